@@ -72,7 +72,7 @@ fn diagnose_dump(read: &dump::Dump, case: &Value, runbooks: &Runbooks) -> Option
         &DiagnosisInput {
             inventory: &read.inventory,
             logs: &read.logs,
-            runbooks: runbooks,
+            runbooks,
             profile: &profile,
             now,
         },

@@ -11,7 +11,6 @@ use redbutton::{
     insight::policy::{Catalogue, Extras, Finding, Judgement, Question, Suppression, judge},
     sources::dump,
 };
-use serde::Deserialize;
 use serde_json::{Value, json};
 
 const NOW: &str = "2026-01-20T12:00:00Z";

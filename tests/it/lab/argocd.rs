@@ -1,7 +1,7 @@
 //! Tests that the lab's Argo CD has the response formats and errors of a real server, and that the
 //! program works against it.
 
-use crate::support::{argocd, console};
+use crate::support::{self, console};
 use console::{Console, TIMEOUT};
 use redbutton::{
     domain::{App, AppVia, Key, Object},
@@ -196,7 +196,7 @@ async fn userinfo_never_fails() {
 }
 
 fn settings(lab: &Running) -> ArgoSettings {
-    argocd::settings(lab, false)
+    support::argocd::settings(lab, false)
 }
 
 fn follow(settings: ArgoSettings) -> Console {

@@ -2,7 +2,7 @@
 //! If they are missing, a test reports that it was skipped, or fails if
 //! `REDBUTTON_REQUIRE_SERVERS=1`.
 
-use crate::support::{actions, lines, pty, skip};
+use crate::support::actions;
 mod argocd;
 mod cascade;
 mod cluster;

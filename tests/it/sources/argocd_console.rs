@@ -1,7 +1,7 @@
 //! Tests the console against the lab's Argo CD: login methods, applications in every state recorded
 //! from a real server, and every kind of server failure.
 
-use crate::support::{argocd, console};
+use crate::support::{self, console};
 use std::{
     fs::Permissions,
     io::Write,
@@ -38,7 +38,7 @@ fn recorded() -> Vec<Value> {
 
 /// Returns the settings for the lab's Argo CD, with a token that has all permissions.
 fn settings(lab: &Running) -> ArgoSettings {
-    argocd::settings(lab, false)
+    support::argocd::settings(lab, false)
 }
 
 fn start_console(settings: ArgoSettings) -> Console {

@@ -1,6 +1,6 @@
 //! Helpers for the screen tests: an app on a small dump of the lab, at a fixed time.
 
-use crate::support::dump;
+use crate::support::dump::{dump, now};
 use std::{path::Path, time::Duration};
 
 use crossterm::event::{KeyCode, KeyEvent};
@@ -16,7 +16,6 @@ use redbutton::{
 };
 
 use crate::support::runbooks::runbooks;
-use dump::{dump, now};
 
 /// Returns a built-in theme.
 pub fn theme(name: &str) -> Theme {

@@ -1,7 +1,7 @@
 //! The program in a pseudo-terminal: the demo opens, every action passes the gate, takes effect in
 //! the lab and is journalled, and the terminal is restored however the program exits.
 
-use crate::support::{pty, world};
+use crate::support::pty;
 mod actions;
 mod failures;
 mod journal;

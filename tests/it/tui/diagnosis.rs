@@ -1,6 +1,7 @@
 //! Key handling in the guided view: copying commands, opening logs and reporting deleted objects.
 
-use crate::support::{lines, render, runbooks, screen};
+use crate::support::dump::{dump, now};
+use crate::support::{render, runbooks, screen};
 use std::time::Duration;
 
 use crossterm::event::KeyCode;
@@ -16,11 +17,7 @@ use redbutton::{
     tui::{App, Effect, Msg, update},
 };
 use render::drawn;
-use screen::{
-    app,
-    dumped::{dump, now},
-    key, press,
-};
+use screen::{app, key, press};
 
 #[test]
 fn hinted_key_copies_the_command() {

@@ -1,7 +1,8 @@
 //! Renders every pane at three sizes, with and without colours, and checks that content never
 //! overflows a frame.
 
-use crate::support::{lines, render, runbooks, screen};
+use crate::support::dump::{dump, now};
+use crate::support::{lines, render, screen};
 use lines::text;
 use proptest::prelude::*;
 use redbutton::{
@@ -12,11 +13,7 @@ use redbutton::{
     tui::{Effect, Msg, update},
 };
 use render::drawn;
-use screen::{
-    app, app_in,
-    dumped::{dump, now},
-    frame, key, press, theme,
-};
+use screen::{app, app_in, frame, key, press, theme};
 
 const SIZES: [(u16, u16); 3] = [(80, 24), (120, 40), (200, 50)];
 

@@ -1,7 +1,7 @@
 //! Checks that the README screenshots match the frames that the program renders. `UPDATE_SCREENS=1`
 //! regenerates them.
 
-use crate::support::{runbooks, screen};
+use crate::support::screen;
 use std::fmt::Write;
 
 use ratatui::{

@@ -1,6 +1,7 @@
 //! Tests the losses that are reported for a change before it is confirmed.
 
-use crate::support::{lines, render, runbooks, screen};
+use crate::support::dump::now;
+use crate::support::{render, screen};
 mod argocd;
 mod backups;
 mod cascade;
@@ -17,7 +18,7 @@ use redbutton::{
     sources::dump,
     tui::{Effect, Msg, update},
 };
-use screen::{dumped::now, key, press};
+use screen::{key, press};
 use serde_json::{Value, json};
 
 fn cluster(items: Vec<Value>) -> Inventory {

@@ -1,14 +1,13 @@
 //! Tests Proxmox VE guests in the lab: the data that each set of privileges can read, the actions
 //! on guests, and the conditions that block them.
 
-use crate::support::proxmox;
+use crate::support::proxmox::settings;
 mod failures;
 mod fixed_rows;
 mod states;
 
 use std::{sync::Arc, time::Duration};
 
-use proxmox::settings;
 use redbutton::{
     domain::{Guest, ObjectRef, Profile, Time},
     inventory::{Inventory, SourceState},

@@ -1,6 +1,5 @@
 //! Scans of small synthetic clusters: one fault at a time, and healthy clusters that look similar.
 
-use crate::support::runbooks;
 mod cluster;
 mod logs;
 mod network;

@@ -1,7 +1,6 @@
 //! Tests capacity planning: where workloads fit, which pods the loss of a node strands, and how the
 //! results are reported.
 
-use crate::support::{lines, render, runbooks, screen};
 mod advice;
 mod cli;
 mod known_faults;

@@ -58,7 +58,7 @@ impl NoWatchFixture {
             kubeconfig: Some(fixture.for_port(port, &authority, "token: any")),
             ..KubeSettings::default()
         };
-        let console = Console::on(SourceId::Kube, |tx| {
+        let console = Console::spawn(SourceId::Kube, |tx| {
             let source = follow(settings, tx).unwrap();
             async move {
                 let _source = source;
@@ -73,14 +73,15 @@ impl NoWatchFixture {
     }
 
     async fn until(&mut self, description: &str, condition: impl Fn(&Console) -> bool) {
-        self.console.until(description, condition).await;
+        self.console.wait_until(description, condition).await;
     }
 
     /// Waits for three status updates that report the server as live.
     async fn wait_for_heartbeats(&mut self) {
         for _ in 0..3 {
             let before = self.console.status().cloned();
-            let again = |now: &Console| now.said() == "live" && now.status() != before.as_ref();
+            let again =
+                |now: &Console| now.status_text() == "live" && now.status() != before.as_ref();
             self.until("alive", again).await;
         }
     }

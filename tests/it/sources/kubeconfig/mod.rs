@@ -1,7 +1,7 @@
 //! Kubeconfigs are read as kubectl reads them (tokens, token files, exec plugins, proxies,
 //! contexts), and invalid ones produce useful errors.
 
-use crate::support::{console, skip};
+use crate::support::console;
 mod auth;
 mod list_fallback;
 mod tls_proxy;

@@ -15,10 +15,10 @@ use redbutton::{
 use tokio::sync::{mpsc, watch};
 
 use super::{
-    console::{Console, TIMEOUT},
     lab, settings,
     wire::{authorization, http, send_request},
 };
+use crate::support::console::{Console, TIMEOUT};
 
 /// Access to the Proxmox state and guests of a console.
 trait Guests {

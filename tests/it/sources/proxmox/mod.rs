@@ -1,10 +1,9 @@
 //! Proxmox VE: the lab's API as other clients see it, and the console connected to it.
 
-use crate::support::{console, proxmox};
+use crate::support::proxmox::settings;
 mod console;
 mod wire;
 
-use proxmox::settings;
 use redbutton::lab::{Options, PveSetup, Running, start};
 
 async fn lab(pve: PveSetup) -> Running {

@@ -5,7 +5,8 @@ use std::time::Duration;
 use redbutton::lab::{self, PveAccount, PveSetup};
 use serde_json::Value;
 
-use super::{console::TIMEOUT, lab};
+use super::lab;
+use crate::support::console::TIMEOUT;
 
 pub fn http() -> reqwest::Client {
     // Another test in this process may have installed the provider already.

@@ -13,7 +13,7 @@ use redbutton::{
 
 use super::{
     HOMER, NODE, PVC, SIZES, add_pods, app_with_closed_glass, armed, drawn, executes, key, now,
-    open_dialog, press, screen,
+    open_dialog, press,
 };
 
 /// Restarts a Deployment and returns the id of the change.
@@ -326,7 +326,7 @@ fn long_confirmation_text_is_fully_visible() {
     let raised = [("workload.restart".to_owned(), "catastrophe".to_owned())];
     let mut app = armed(Rules::new(&raised.into(), 30).unwrap());
     let name = "a-deployment-with-a-name-that-is-as-long-as-names-of-charts-are";
-    let homer = screen::dumped::dump().inventory.deployments;
+    let homer = crate::support::dump::dump().inventory.deployments;
     let homer = homer
         .iter()
         .find(|deployment| &**deployment.meta.name() == "homer");

@@ -1,7 +1,8 @@
 //! The confirmation dialog: its layout at three sizes and with long content, and the keys that
 //! confirm it.
 
-use crate::support::{lines, render, runbooks, screen};
+use crate::support::dump::now;
+use crate::support::{render, screen};
 mod input;
 
 use std::{collections::BTreeMap, time::Duration};
@@ -14,7 +15,7 @@ use redbutton::{
     tui::{App, Effect, Msg, update},
 };
 use render::drawn;
-use screen::{dumped::now, key, press};
+use screen::{key, press};
 use serde_json::{Value, json};
 
 /// Returns an app on OpenShift with the glass closed.

@@ -1,6 +1,7 @@
 //! Tables: filtering, sorting, namespace selection, the details panel and the command bar.
 
-use crate::support::{lines, render, runbooks, screen};
+use crate::support::dump::now;
+use crate::support::{render, screen};
 mod contexts;
 mod sticky;
 
@@ -15,7 +16,7 @@ use redbutton::{
     tui::{App, ContextSwitch, Effect, Keymap, Msg, StartMode, update},
 };
 use render::drawn;
-use screen::{app, dumped::now, key, press, theme};
+use screen::{app, key, press, theme};
 
 fn shown(app: &mut App) -> String {
     drawn(app, 120, 30)
