@@ -177,6 +177,6 @@ async fn a_rollback_without_a_usable_backup_needs_the_typed_override() {
     }
     assert_eq!(rollback(&inventory, 215).unsaved, DataAtRisk::Nothing);
     // An auditor cannot see backups.
-    let unknown = read_once(&settings(&lab, PveAccount::Auditor)).await;
+    let unknown = read_once(&super::settings(&lab, PveAccount::Auditor)).await;
     assert_eq!(rollback(&unknown, 215).unsaved, DataAtRisk::Lost);
 }
