@@ -8,12 +8,14 @@
 
 pub mod cli;
 pub mod config;
+mod console;
 pub mod domain;
 pub mod insight;
 pub mod inventory;
 pub mod journal;
 pub mod lab;
 pub mod redbutton;
+mod runtime;
 pub mod sources;
 pub mod tui;
 mod yaml;

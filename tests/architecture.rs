@@ -1,239 +1,328 @@
-//! The arrows between the rooms of the house, read from the `use` lines and paths of the source.
+//! Checks the architecture from the source text: which layer may import which, which may do I/O or
+//! write to a server, and the size of folders.
+//!
+//! A layer is a folder or a file directly under `src`. Each check scans all layers except those that
+//! it exempts by name, so a new layer is covered without editing the check.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 use std::{
-    collections::BTreeMap,
+    collections::BTreeSet,
     fs,
     path::{Path, PathBuf},
+    sync::LazyLock,
 };
 
 use regex::Regex;
 
-/// What each room may name of the others. A room may always name itself.
-fn arrows() -> BTreeMap<&'static str, &'static [&'static str]> {
-    BTreeMap::from([
-        ("domain", &[] as &[_]),
-        ("inventory", &["domain"]),
-        ("insight", &["domain", "inventory"]),
-        ("sources", &["domain", "inventory"]),
-        ("journal", &["domain", "inventory"]),
-        (
-            "redbutton",
-            &["domain", "inventory", "insight", "journal", "sources"],
-        ),
-        ("config", &["domain"]),
-        (
-            "tui",
-            &["domain", "inventory", "insight", "redbutton", "journal"],
-        ),
-        ("lab", &[]),
-        (
-            "cli",
-            &[
-                "domain",
-                "inventory",
-                "insight",
-                "redbutton",
-                "journal",
-                "tui",
-                "config",
-                "sources",
-                "lab",
-            ],
-        ),
-    ])
-}
-
-fn rust_files(folder: &Path, into: &mut Vec<PathBuf>) {
-    for entry in fs::read_dir(folder).unwrap() {
-        let path = entry.unwrap().path();
-        if path.is_dir() {
-            rust_files(&path, into);
-        } else if path.extension().is_some_and(|ext| ext == "rs") {
-            into.push(path);
-        }
-    }
-}
-
-/// The code of a file without comments, and without what only tests compile.
-fn product_code(path: &Path) -> String {
-    let text = fs::read_to_string(path).unwrap();
-    let code: Vec<&str> = text
-        .lines()
-        .filter(|line| !line.trim_start().starts_with("//"))
-        .collect();
-    let code = code.join("\n");
-    code.split("#[cfg(test)]\nmod tests {")
-        .next()
-        .unwrap()
-        .to_owned()
-}
-
-/// Rooms that a piece of code names as `crate::room`, also inside `use crate::{a::…, b::…}`.
-fn rooms_named(code: &str, rooms: &[&str]) -> Vec<String> {
-    let mut named = Vec::new();
-    let direct = Regex::new(r"\bcrate::([a-z_]+)").unwrap();
-    named.extend(direct.captures_iter(code).map(|found| found[1].to_owned()));
-    let grouped = Regex::new(r"crate::\{").unwrap();
-    for start in grouped.find_iter(code) {
-        let mut depth = 1;
-        let mut word = String::new();
-        for c in code[start.end()..].chars() {
-            match c {
-                '{' => depth += 1,
-                '}' => depth -= 1,
-                c if depth == 1 && (c.is_ascii_alphanumeric() || c == '_') => {
-                    word.push(c);
-                    continue;
-                }
-                _ => {}
-            }
-            if rooms.contains(&word.as_str()) {
-                named.push(word.clone());
-            }
-            word.clear();
-            if depth == 0 {
-                break;
-            }
-        }
-    }
-    named
-}
-
-#[test]
-fn every_folder_under_src_has_a_layering_rule() {
-    let src = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
-    let entries = fs::read_dir(src).unwrap().map(Result::unwrap);
-    for folder in entries.filter(|entry| entry.path().is_dir()) {
-        let name = folder.file_name().into_string().unwrap();
-        assert!(arrows().contains_key(name.as_str()), "src/{name}");
-    }
-}
-
-#[test]
-fn arrows_point_one_way() {
-    let arrows = arrows();
-    let rooms: Vec<&str> = arrows.keys().copied().collect();
-    let src = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
-    let mut wrong = Vec::new();
-    let mut seen = 0;
-    for (room, allowed) in &arrows {
-        let mut files = Vec::new();
-        rust_files(&src.join(room), &mut files);
-        for file in files {
-            seen += 1;
-            for named in rooms_named(&product_code(&file), &rooms) {
-                if named != *room
-                    && rooms.contains(&named.as_str())
-                    && !allowed.contains(&named.as_str())
-                {
-                    wrong.push(format!(
-                        "{} names {named}",
-                        file.strip_prefix(&src).unwrap().display()
-                    ));
-                }
-            }
-        }
-    }
-    assert!(seen > rooms.len(), "the rooms were not found");
-    wrong.sort();
-    wrong.dedup();
-    assert!(
-        wrong.is_empty(),
-        "arrows that point the wrong way:\n{}",
-        wrong.join("\n")
-    );
-}
-
-/// What reads a clock, the network or files, by the names that would have to be used for it.
-const FORBIDDEN_IN_INSIGHT: [&str; 11] = [
-    "Timestamp::now",
-    "Time::now",
-    "Instant::now",
-    "SystemTime",
-    "std::fs",
-    "TcpStream",
-    "UdpSocket",
-    "ToSocketAddrs",
-    "std::env",
-    "tokio::",
-    "reqwest",
+/// Each layer and the layers that it may import, in addition to [`HELPERS`].
+#[rustfmt::skip]
+const LAYERS: &[(&str, &[&str])] = &[
+    ("domain",    &[]),
+    ("text",      &["domain"]),
+    ("yaml",      &["domain"]),
+    ("config",    &["domain"]),
+    ("inventory", &["domain"]),
+    ("insight",   &["domain", "inventory"]),
+    ("sources",   &["domain", "inventory"]),
+    ("journal",   &["domain", "inventory"]),
+    ("redbutton", &["domain", "inventory", "insight", "journal", "sources"]),
+    ("tui",       &["domain", "inventory", "insight", "journal", "redbutton"]),
+    ("lab",       &[]),
+    ("runtime",   &["domain", "inventory", "insight", "journal", "sources", "redbutton", "config", "lab", "tui"]),
+    ("console",   &["domain", "inventory", "insight", "journal", "sources", "redbutton", "config", "lab", "tui", "runtime"]),
+    ("cli",       &["domain", "inventory", "insight", "journal", "sources", "redbutton", "config", "lab", "tui", "runtime", "console"]),
+    ("lib",       &[]),
+    ("main",      &["cli"]),
 ];
 
-#[test]
-fn insight_reads_no_clock_and_does_no_io() {
-    let src = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
-    let mut files = Vec::new();
-    for room in ["insight", "domain", "inventory"] {
-        rust_files(&src.join(room), &mut files);
+/// Layers that every layer may import, except the helpers themselves.
+const HELPERS: [&str; 2] = ["text", "yaml"];
+
+/// Maximum number of files directly in one folder.
+const MAX_FILES_PER_FOLDER: usize = 25;
+
+/// A Rust file under `src`.
+struct SourceFile {
+    /// Path relative to `src`.
+    path: String,
+    /// Module path, starting with the layer.
+    module: Vec<String>,
+    /// The code without comment lines and without its test module.
+    code: String,
+}
+
+static SOURCES: LazyLock<Vec<SourceFile>> = LazyLock::new(|| {
+    let paths = folders(&src()).into_iter().flat_map(|path| entries(&path));
+    let files: Vec<SourceFile> = paths
+        .filter(|path| path.extension().is_some_and(|ext| ext == "rs"))
+        .map(|path| SourceFile::read(&path))
+        .collect();
+    assert!(files.len() > LAYERS.len(), "the sources were not found");
+    files
+});
+
+impl SourceFile {
+    fn read(file: &Path) -> Self {
+        let text = fs::read_to_string(file).unwrap();
+        Self::new(&relative(file), &text)
     }
-    assert!(files.len() > 10);
-    for file in files {
-        let code = product_code(&file);
-        for word in FORBIDDEN_IN_INSIGHT {
-            assert!(!code.contains(word), "{} uses {word}", file.display());
+
+    fn new(path: &str, text: &str) -> Self {
+        static TEST_MODULE: LazyLock<Regex> = LazyLock::new(|| {
+            Regex::new(r"(?ms)^#\[cfg\(test\)\]\n(pub\S* )?mod tests \{$.*^\}$").unwrap()
+        });
+        let lines = text.lines();
+        let code: Vec<&str> = lines
+            .filter(|line| !line.trim_start().starts_with("//"))
+            .collect();
+        let module = path.trim_end_matches(".rs").trim_end_matches("/mod");
+        Self {
+            path: path.to_owned(),
+            module: module.split('/').map(str::to_owned).collect(),
+            code: TEST_MODULE.replace(&code.join("\n"), "").into_owned(),
         }
+    }
+
+    fn layer(&self) -> &str {
+        &self.module[0]
+    }
+
+    /// Returns the absolute paths of everything that the code names through `crate::` or `super::`.
+    fn imports(&self) -> Vec<Vec<String>> {
+        static START: LazyLock<Regex> =
+            LazyLock::new(|| Regex::new(r"(?:^|[^:\w])((?:crate|super)::)").unwrap());
+        let mut imports = Vec::new();
+        for start in START.captures_iter(&self.code) {
+            let rest = &self.code[start.get(1).unwrap().start()..];
+            parse_paths(rest, self.module.clone(), &mut imports);
+        }
+        imports
     }
 }
 
-#[test]
-fn the_screen_never_talks_to_the_network() {
-    let src = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
-    let mut files = Vec::new();
-    rust_files(&src.join("tui"), &mut files);
-    for file in files {
-        let code = product_code(&file);
-        for word in [
-            "reqwest",
-            "kube::",
-            "hyper",
-            "TcpStream",
-            "tokio::net",
-            "std::net",
-        ] {
-            assert!(!code.contains(word), "{} uses {word}", file.display());
+/// Parses a path with nested `{…}` groups at the start of `text`, and adds each full path to `paths`.
+/// Returns the remaining text.
+fn parse_paths<'t>(
+    mut text: &'t str,
+    mut path: Vec<String>,
+    paths: &mut Vec<Vec<String>>,
+) -> &'t str {
+    loop {
+        if let Some(mut group) = text.strip_prefix('{') {
+            loop {
+                group = group.trim_start();
+                if let Some(rest) = group.strip_prefix('}') {
+                    return rest;
+                }
+                let rest = parse_paths(group, path.clone(), paths);
+                // skip `*` or `as NAME`
+                group = rest[rest.find([',', '}']).unwrap()..].trim_start_matches(',');
+            }
         }
+        let end = text.find(|c: char| !c.is_alphanumeric() && c != '_');
+        let (segment, rest) = text.split_at(end.unwrap_or(text.len()));
+        match segment {
+            "crate" => path.clear(),
+            "super" => drop(path.pop()),
+            "self" | "" => {}
+            name => path.push(name.to_owned()),
+        }
+        let Some(next) = rest.strip_prefix("::") else {
+            paths.push(path);
+            return rest;
+        };
+        text = next;
     }
 }
 
+fn src() -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("src")
+}
+
+fn relative(path: &Path) -> String {
+    path.strip_prefix(src()).unwrap().display().to_string()
+}
+
+fn entries(folder: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(folder).unwrap();
+    entries.map(|entry| entry.unwrap().path()).collect()
+}
+
+/// Returns `folder` and all folders below it.
+fn folders(folder: &Path) -> Vec<PathBuf> {
+    let children = entries(folder).into_iter().filter(|path| path.is_dir());
+    let below = children.flat_map(|child| folders(&child));
+    below.chain([folder.to_owned()]).collect()
+}
+
+/// Returns the files of all layers except the `exempt` ones.
+fn files_outside(exempt: &[&str]) -> impl Iterator<Item = &'static SourceFile> {
+    SOURCES
+        .iter()
+        .filter(|file| !exempt.contains(&file.layer()))
+}
+
+/// Returns a line for each of `words` that is used outside the `exempt` layers.
+fn uses_outside(exempt: &[&str], words: &[&str]) -> Vec<String> {
+    let uses = files_outside(exempt).flat_map(|file| {
+        let used = words.iter().filter(|word| file.code.contains(**word));
+        used.map(|word| format!("{} uses {word}", file.path))
+    });
+    uses.collect()
+}
+
+#[track_caller]
+fn assert_none(violations: impl IntoIterator<Item = String>) {
+    let sorted: BTreeSet<String> = violations.into_iter().collect();
+    let lines = Vec::from_iter(sorted).join("\n");
+    assert!(lines.is_empty(), "\n{lines}");
+}
+
+fn is_layer(name: &str) -> bool {
+    LAYERS.iter().any(|(layer, _)| *layer == name)
+}
+
+fn may_import(layer: &str, imported: &str) -> bool {
+    let mut rules = LAYERS.iter();
+    layer == imported
+        || HELPERS.contains(&imported) && !HELPERS.contains(&layer)
+        || rules.any(|(name, allowed)| *name == layer && allowed.contains(&imported))
+}
+
 #[test]
-fn only_the_red_button_holds_what_can_write() {
-    let src = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
-    let writes =
-        Regex::new(r"Method::(POST|PUT|PATCH|DELETE)|\.(post|patch|delete)\(|\.put\(\s*(&?format!|&?url|&?path)").unwrap();
-    // reviews of one's own rights and sessions are created by POST and change nothing
-    let harmless = Regex::new(r"(?i)selfsubject|self_subject|/session|access/ticket").unwrap();
-    let mut files = Vec::new();
-    for room in [
-        "sources",
-        "insight",
-        "tui",
+fn every_layer_has_a_rule() {
+    let unknown = SOURCES.iter().filter(|file| !is_layer(file.layer()));
+    assert_none(unknown.map(|file| format!("add `{}` to LAYERS", file.layer())));
+}
+
+#[test]
+fn layers_import_only_what_their_rule_allows() {
+    let mut violations = Vec::new();
+    for file in SOURCES.iter() {
+        for path in file.imports() {
+            let Some(imported) = path.first() else {
+                continue;
+            };
+            if is_layer(imported) && !may_import(file.layer(), imported) {
+                violations.push(format!("{} imports {imported}", file.path));
+            }
+        }
+    }
+    assert_none(violations);
+}
+
+#[test]
+fn no_subcommand_imports_another() {
+    fn subcommand(path: &[String]) -> Option<&String> {
+        match path {
+            [layer, folder, name, ..] if layer == "cli" && folder == "commands" => Some(name),
+            _ => None,
+        }
+    }
+    let mut violations = Vec::new();
+    for file in SOURCES.iter().filter(|file| file.path != "cli/mod.rs") {
+        for path in file.imports() {
+            if let Some(other) = subcommand(&path)
+                && subcommand(&file.module) != Some(other)
+            {
+                violations.push(format!("{} imports the subcommand {other}", file.path));
+            }
+        }
+    }
+    assert_none(violations);
+}
+
+#[test]
+fn pure_layers_read_no_clock_and_do_no_io() {
+    let impure = [
         "cli",
-        "journal",
-        "inventory",
-        "domain",
         "config",
-    ] {
-        rust_files(&src.join(room), &mut files);
-    }
-    for file in files {
-        let code = product_code(&file);
-        for found in writes.find_iter(&code) {
-            let near: String = code[..found.start()]
-                .chars()
-                .rev()
-                .take(400)
-                .collect::<Vec<_>>()
-                .into_iter()
-                .rev()
-                .collect();
-            let after: String = code[found.end()..].chars().take(200).collect();
-            assert!(
-                harmless.is_match(&near) || harmless.is_match(&after),
-                "{} seems to write: {}",
-                file.display(),
-                found.as_str()
-            );
+        "console",
+        "journal",
+        "lab",
+        "redbutton",
+        "runtime",
+        "sources",
+        "tui",
+    ];
+    let words = [
+        "Timestamp::now",
+        "Time::now",
+        "Instant::now",
+        "SystemTime",
+        "std::fs",
+        "TcpStream",
+        "UdpSocket",
+        "ToSocketAddrs",
+        "std::env",
+        "tokio::",
+        "reqwest",
+    ];
+    assert_none(uses_outside(&impure, &words));
+}
+
+#[test]
+fn only_clients_and_the_lab_use_the_network() {
+    let words = [
+        "reqwest",
+        "hyper::",
+        "hyper_util",
+        "TcpStream",
+        "UdpSocket",
+        "tokio::net",
+    ];
+    assert_none(uses_outside(&["lab", "redbutton", "sources"], &words));
+}
+
+#[test]
+fn the_tui_names_no_client_and_no_address_type() {
+    let others = LAYERS.iter().map(|(layer, _)| *layer);
+    let others: Vec<&str> = others.filter(|layer| *layer != "tui").collect();
+    assert_none(uses_outside(&others, &["kube::", "hyper", "std::net"]));
+}
+
+#[test]
+fn only_redbutton_writes_to_a_server() {
+    let write = Regex::new(
+        r"Method::(POST|PUT|PATCH|DELETE)|\.(post|patch|delete)\(|\.put\(\s*(&?format!|&?url|&?path)",
+    )
+    .unwrap();
+    // access reviews and logins are POST requests that change nothing
+    let harmless = Regex::new(r"(?i)selfsubject|self_subject|/session|access/ticket").unwrap();
+    let mut violations = Vec::new();
+    // the lab is a server: it handles these methods
+    for file in files_outside(&["redbutton", "lab"]) {
+        for found in write.find_iter(&file.code) {
+            let nearby = found.start().saturating_sub(400)..found.end() + 200;
+            let mut exceptions = harmless.find_iter(&file.code);
+            if !exceptions.any(|exception| nearby.contains(&exception.start())) {
+                violations.push(format!("{} writes: {}", file.path, found.as_str()));
+            }
         }
     }
+    assert_none(violations);
+}
+
+#[test]
+fn no_folder_holds_too_many_files() {
+    assert_none(folders(&src()).iter().filter_map(|folder| {
+        let count = entries(folder).iter().filter(|path| path.is_file()).count();
+        (count > MAX_FILES_PER_FOLDER)
+            .then(|| format!("src/{} holds {count} files", relative(folder)))
+    }));
+}
+
+#[test]
+fn imports_are_found_in_groups_and_relative_paths_but_not_in_tests() {
+    let code = "use crate::{a::{self, B as C}, d::*,};
+// crate::comment
+fn f() { super::super::e::g::<u8>(); }
+#[cfg(test)]
+mod tests {
+    use crate::h;
+}
+";
+    let imports = SourceFile::new("tui/table/mod.rs", code).imports();
+    let imports: Vec<String> = imports.iter().map(|path| path.join("::")).collect();
+    assert_eq!(imports, ["a", "a::B", "d", "e::g"]);
 }

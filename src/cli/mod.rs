@@ -1,27 +1,20 @@
 //! The command line: parses the arguments and runs a subcommand or the console.
 
-#[macro_use]
-mod print;
-
-mod backends;
 mod commands;
-mod console;
-mod context;
 mod deprecated;
-mod exit;
-mod gather;
 mod output;
-mod scope;
 mod subject;
-mod subprocess;
 
-pub use context::{Ctx, Globals};
+pub use crate::runtime::{
+    context::{Ctx, Globals},
+    exit::Exit,
+    snapshot::{Snapshot, gather},
+};
 pub use deprecated::*;
-pub use exit::Exit;
-pub use gather::{Snapshot, gather};
 
-use clap::{Parser, Subcommand};
+use clap::{CommandFactory, Parser, Subcommand};
 
+use crate::{console, runtime::print::complain};
 use commands::{
     advise, capacity, capture, completions, config, diagnose, doctor, journal, lab, policy, report,
     run, runbooks, timeline,
@@ -160,24 +153,6 @@ async fn demo(globals: &mut Globals) -> std::io::Result<(crate::lab::Running, st
     Ok((running, folder))
 }
 
-/// Resolves on SIGTERM, SIGHUP or Ctrl-C.
-pub(crate) async fn stop_signal() {
-    use tokio::signal::unix::{SignalKind, signal};
-    let wait = |kind| async move {
-        match signal(kind) {
-            Ok(mut signal) => {
-                signal.recv().await;
-            }
-            Err(_) => std::future::pending().await,
-        }
-    };
-    tokio::select! {
-        () = wait(SignalKind::terminate()) => {}
-        () = wait(SignalKind::hangup()) => {}
-        () = wait(SignalKind::interrupt()) => {}
-    }
-}
-
 async fn command(cli: Cli) -> Exit {
     match cli.command {
         Some(Command::Config(command)) => config::run(&command, &cli.globals),
@@ -226,8 +201,8 @@ async fn command(cli: Cli) -> Exit {
             Ok(ctx) => runbooks::run(&command, &ctx),
             Err(exit) => exit,
         },
-        Some(Command::Completions(command)) => completions::run(&command),
-        Some(Command::Man) => completions::man(),
+        Some(Command::Completions(command)) => completions::run(&command, Cli::command()),
+        Some(Command::Man) => completions::man(Cli::command()),
         None => match Ctx::load(&cli.globals) {
             Ok(ctx) => console::run(&cli.console, &ctx).await,
             Err(exit) => exit,

@@ -1,10 +1,16 @@
 //! Resolves an object named on the command line, possibly without its namespace.
 
-use super::{Ctx, Exit, Snapshot, commands::runbooks, gather::is_kube_unavailable};
 use crate::{
     domain::{ApiKind, ObjectRef, ReadState, Subject},
     insight::diagnosis::{DiagnosisInput, diagnose},
     inventory::Inventory,
+    runtime::{
+        context::Ctx,
+        exit::Exit,
+        print::complain,
+        runbooks,
+        snapshot::{Snapshot, is_kube_unavailable},
+    },
     sources::kube::FetchError,
 };
 
@@ -15,11 +21,11 @@ use crate::{
 /// After the reason was printed: [`Exit::Usage`] if the kind is unknown, [`Exit::Unreadable`] if
 /// there is no such object, [`Exit::Config`] if the runbooks needed to find the unhealthy one
 /// cannot be read.
-pub async fn find(ctx: &Ctx, scene: &mut Snapshot, typed: &Subject) -> Result<ObjectRef, Exit> {
+pub async fn find(ctx: &Ctx, snapshot: &mut Snapshot, typed: &Subject) -> Result<ObjectRef, Exit> {
     let namespace = ctx.globals.namespace.as_deref();
-    let kinds = scene.inventory.kinds_matching(&typed.kind);
+    let kinds = snapshot.inventory.kinds_matching(&typed.kind);
     let Some(likeliest) = kinds.first().cloned() else {
-        return Err(unknown_kind(ctx, scene, &typed.kind));
+        return Err(unknown_kind(ctx, snapshot, &typed.kind));
     };
     let mut found = Vec::new();
     for kind in kinds {
@@ -27,25 +33,25 @@ pub async fn find(ctx: &Ctx, scene: &mut Snapshot, typed: &Subject) -> Result<Ob
             kind,
             ..typed.clone()
         };
-        found = candidates(&scene.inventory, &subject, namespace);
+        found = candidates(&snapshot.inventory, &subject, namespace);
         if found.is_empty() {
-            if let Err(err) = fetch(scene, &subject, namespace).await {
+            if let Err(err) = fetch(snapshot, &subject, namespace).await {
                 complain!("redbutton: {} {}: {err}", subject.kind, subject.name);
             }
-            found = candidates(&scene.inventory, &subject, namespace);
+            found = candidates(&snapshot.inventory, &subject, namespace);
         }
         if !found.is_empty() {
             break;
         }
     }
-    let inventory = &scene.inventory;
+    let inventory = &snapshot.inventory;
     let index = if found.len() > 1 {
         let input = DiagnosisInput {
             inventory,
-            logs: &scene.logs,
+            logs: &snapshot.logs,
             runbooks: &runbooks::of(ctx)?,
             profile: &ctx.profile,
-            now: scene.now,
+            now: snapshot.now,
         };
         first_unhealthy(&input, &found)
     } else {
@@ -58,13 +64,13 @@ pub async fn find(ctx: &Ctx, scene: &mut Snapshot, typed: &Subject) -> Result<Ob
 }
 
 /// Reports an unknown kind, or that the kinds could not be read.
-fn unknown_kind(ctx: &Ctx, scene: &Snapshot, word: &str) -> Exit {
-    let inventory = &scene.inventory;
+fn unknown_kind(ctx: &Ctx, snapshot: &Snapshot, word: &str) -> Exit {
+    let inventory = &snapshot.inventory;
     let is_discovered = inventory
         .discovered_kinds()
         .any(|(_, state)| state == ReadState::Core);
     if ctx.globals.dump.is_none() && (is_kube_unavailable(inventory) || !is_discovered) {
-        let reason = scene
+        let reason = snapshot
             .unread(&[])
             .unwrap_or_else(|| "API discovery did not respond".into());
         complain!("redbutton: cannot resolve kind `{word}`: {reason}");
@@ -88,18 +94,18 @@ fn unknown_kind(ctx: &Ctx, scene: &Snapshot, word: &str) -> Exit {
 
 /// Fetches the subject from the cluster if its kind has not been fully listed.
 async fn fetch(
-    scene: &mut Snapshot,
+    snapshot: &mut Snapshot,
     subject: &Subject,
     namespace: Option<&str>,
 ) -> Result<(), FetchError> {
-    let inventory = &scene.inventory;
+    let inventory = &snapshot.inventory;
     let is_unlisted =
         |kind: &ApiKind| kind.name == subject.kind && !inventory.is_listed(&kind.name);
     let kind = inventory
         .discovered_kinds()
         .map(|(kind, _)| kind)
         .find(is_unlisted);
-    let Some((reader, kind)) = scene.reader().zip(kind) else {
+    let Some((reader, kind)) = snapshot.reader().zip(kind) else {
         return Ok(());
     };
     let namespaces = match subject.namespace.as_deref().or(namespace) {
@@ -113,7 +119,7 @@ async fn fetch(
     };
     for namespace in namespaces {
         if let Some(object) = reader.fetch(&kind, &namespace, &subject.name).await? {
-            scene.inventory.put(object);
+            snapshot.inventory.put(object);
         }
     }
     Ok(())

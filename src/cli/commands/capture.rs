@@ -9,15 +9,21 @@ use std::{
 use clap::Args;
 use serde_json::json;
 
-use super::runbooks;
 use crate::{
-    cli::{Ctx, Exit, Snapshot, backends, gather},
     domain::{App, AppVia, Freshness, Kind, LogKey, ReadState, Text},
     insight::{
         diagnosis::{DiagnosisInput, Runbooks},
         incidents,
     },
     inventory::{SourceId, SourceState},
+    runtime::{
+        backends,
+        context::Ctx,
+        exit::Exit,
+        print::{complain, say},
+        runbooks,
+        snapshot::{Snapshot, gather},
+    },
     sources::{
         argocd::{self, Captured},
         dump::CaptureExtras,
@@ -52,26 +58,26 @@ pub async fn run(args: &CaptureArgs, ctx: &Ctx) -> Exit {
         Ok(books) => books,
         Err(exit) => return exit,
     };
-    let mut scene = match gather(ctx).await {
-        Ok(scene) => scene,
+    let mut snapshot = match gather(ctx).await {
+        Ok(snapshot) => snapshot,
         Err(exit) => return exit,
     };
-    let Some(reader) = scene.reader() else {
+    let Some(reader) = snapshot.reader() else {
         return Exit::Unreadable;
     };
-    if let Some(reason) = unreachable_reason(&scene, &SourceId::Kube) {
+    if let Some(reason) = unreachable_reason(&snapshot, &SourceId::Kube) {
         complain!("redbutton: {reason}: nothing was captured");
         return Exit::Unreadable;
     }
-    read_logs(&mut scene, &runbooks, ctx).await;
+    read_logs(&mut snapshot, &runbooks, ctx).await;
     let dir = &args.dir;
     let write_all = async {
-        let (kinds, missing) = write_objects(dir, &scene, &reader).await?;
-        let (other_kinds, other_missing) = write_other_kinds(dir, &scene, &reader).await?;
+        let (kinds, missing) = write_objects(dir, &snapshot, &reader).await?;
+        let (other_kinds, other_missing) = write_other_kinds(dir, &snapshot, &reader).await?;
         let (kinds, missing) = (kinds + other_kinds, missing + other_missing);
-        let (argocd, unread) = applications(&scene, ctx).await;
-        write_extras(dir, &scene, &reader, argocd).await?;
-        Ok((kinds, missing + unread, write_logs(dir, &scene)?))
+        let (argocd, unread) = applications(&snapshot, ctx).await;
+        write_extras(dir, &snapshot, &reader, argocd).await?;
+        Ok((kinds, missing + unread, write_logs(dir, &snapshot)?))
     };
     let (kinds, missing, logs) = match write_all.await {
         Ok(counts) => counts,
@@ -92,8 +98,8 @@ pub async fn run(args: &CaptureArgs, ctx: &Ctx) -> Exit {
 }
 
 /// Returns the reason why a backend could not be read at all.
-fn unreachable_reason(scene: &Snapshot, source: &SourceId) -> Option<Text> {
-    let status = scene.inventory.sources.get(source)?;
+fn unreachable_reason(snapshot: &Snapshot, source: &SourceId) -> Option<Text> {
+    let status = snapshot.inventory.sources.get(source)?;
     match &status.state {
         SourceState::Refused { why: reason, .. } | SourceState::Unreachable { why: reason, .. } => {
             Some(reason.clone())
@@ -109,17 +115,17 @@ struct WriteError {
     source: io::Error,
 }
 
-async fn read_logs(scene: &mut Snapshot, runbooks: &Runbooks, ctx: &Ctx) {
+async fn read_logs(snapshot: &mut Snapshot, runbooks: &Runbooks, ctx: &Ctx) {
     for _ in 0..ROUNDS {
         let input = DiagnosisInput {
-            inventory: &scene.inventory,
-            logs: &scene.logs,
+            inventory: &snapshot.inventory,
+            logs: &snapshot.logs,
             runbooks,
             profile: &ctx.profile,
-            now: scene.now,
+            now: snapshot.now,
         };
         let wanted: Vec<LogKey> = incidents::survey(&input).wanted();
-        if !scene.fetch_logs(&wanted).await {
+        if !snapshot.fetch_logs(&wanted).await {
             break;
         }
     }
@@ -129,13 +135,13 @@ async fn read_logs(scene: &mut Snapshot, runbooks: &Runbooks, ctx: &Ctx) {
 /// not be read.
 async fn write_objects(
     dir: &Path,
-    scene: &Snapshot,
+    snapshot: &Snapshot,
     reader: &KubeReader,
 ) -> Result<(usize, usize), WriteError> {
     let (mut kinds, mut missing) = (0, 0);
     for kind in Kind::ALL {
         if matches!(
-            scene.inventory.freshness(*kind),
+            snapshot.inventory.freshness(*kind),
             Freshness::NotInstalled | Freshness::NotConfigured
         ) {
             continue;
@@ -166,12 +172,12 @@ async fn write_objects(
 /// Like `write_objects`, for the other watched kinds. Forbidden kinds do not count as missing.
 async fn write_other_kinds(
     dir: &Path,
-    scene: &Snapshot,
+    snapshot: &Snapshot,
     reader: &KubeReader,
 ) -> Result<(usize, usize), WriteError> {
     let (mut kinds, mut missing) = (0, 0);
-    for (kind, state) in scene.inventory.discovered_kinds() {
-        let is_empty = scene
+    for (kind, state) in snapshot.inventory.discovered_kinds() {
+        let is_empty = snapshot
             .inventory
             .custom(&kind.name)
             .is_none_or(|table| table.is_empty());
@@ -210,15 +216,15 @@ async fn write_other_kinds(
 
 /// Reads the applications from each Argo CD API. Returns them by instance name, with the number of
 /// failed reads.
-async fn applications(scene: &Snapshot, ctx: &Ctx) -> (BTreeMap<Text, Vec<Captured>>, usize) {
+async fn applications(snapshot: &Snapshot, ctx: &Ctx) -> (BTreeMap<Text, Vec<Captured>>, usize) {
     let (mut captured, mut unread) = (BTreeMap::<Text, Vec<_>>::new(), 0);
     for instance in &ctx.config.argocd {
         let is_of_instance = |app: &&App| app.via == AppVia::Api && *app.instance == instance.name;
-        let apps = scene.inventory.apps.iter().map(|app| &**app);
+        let apps = snapshot.inventory.apps.iter().map(|app| &**app);
         let apps: Vec<&App> = apps.filter(is_of_instance).collect();
         let read = async {
             if let Some(reason) =
-                unreachable_reason(scene, &SourceId::Argo(instance.name.as_str().into()))
+                unreachable_reason(snapshot, &SourceId::Argo(instance.name.as_str().into()))
             {
                 return Err(reason.to_string());
             }
@@ -247,11 +253,11 @@ async fn applications(scene: &Snapshot, ctx: &Ctx) -> (BTreeMap<Text, Vec<Captur
 /// identity.
 async fn write_extras(
     dir: &Path,
-    scene: &Snapshot,
+    snapshot: &Snapshot,
     reader: &KubeReader,
     argocd: BTreeMap<Text, Vec<Captured>>,
 ) -> Result<(), WriteError> {
-    let nodes: Vec<Text> = scene
+    let nodes: Vec<Text> = snapshot
         .inventory
         .nodes
         .keys()
@@ -260,7 +266,7 @@ async fn write_extras(
     for (file, text) in reader.usage(&nodes).await {
         write_private(dir.join(file), &text)?;
     }
-    let mut extras = CaptureExtras::of(&scene.inventory, scene.now);
+    let mut extras = CaptureExtras::of(&snapshot.inventory, snapshot.now);
     extras.argocd = argocd;
     let file = dir.join("redbutton.json");
     match serde_json::to_string(&extras) {
@@ -273,9 +279,9 @@ async fn write_extras(
 }
 
 /// Writes the logs that were read and returns their number.
-fn write_logs(dir: &Path, scene: &Snapshot) -> Result<usize, WriteError> {
+fn write_logs(dir: &Path, snapshot: &Snapshot) -> Result<usize, WriteError> {
     let mut logs = 0;
-    for (key, text) in scene.logs.iter() {
+    for (key, text) in snapshot.logs.iter() {
         let name = if key.previous {
             format!("{}.previous.log", key.container)
         } else {

@@ -1,8 +1,8 @@
 //! `redbutton completions SHELL` and `redbutton man`.
 
-use clap::{Args, CommandFactory};
+use clap::{Args, Command};
 
-use crate::cli::{Cli, Exit};
+use crate::runtime::{exit::Exit, print::complain};
 
 /// Print shell completions.
 #[derive(Debug, Args)]
@@ -14,20 +14,15 @@ pub struct Completions {
 
 /// Prints the completions.
 #[must_use]
-pub fn run(command: &Completions) -> Exit {
-    clap_complete::generate(
-        command.shell,
-        &mut Cli::command(),
-        "redbutton",
-        &mut std::io::stdout(),
-    );
+pub fn run(args: &Completions, mut cli: Command) -> Exit {
+    clap_complete::generate(args.shell, &mut cli, "redbutton", &mut std::io::stdout());
     Exit::Healthy
 }
 
 /// Prints the manual page.
 #[must_use]
-pub fn man() -> Exit {
-    match clap_mangen::Man::new(Cli::command()).render(&mut std::io::stdout()) {
+pub fn man(cli: Command) -> Exit {
+    match clap_mangen::Man::new(cli).render(&mut std::io::stdout()) {
         Ok(()) => Exit::Healthy,
         Err(err) => {
             complain!("redbutton: {err}");

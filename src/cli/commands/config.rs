@@ -4,11 +4,16 @@ use std::{io::Write, path::Path};
 
 use clap::Subcommand;
 
-use super::{policy, runbooks};
 use crate::{
-    cli::{Exit, Globals},
     config::{self, Config, Paths, TEMPLATE},
     redbutton::Rules,
+    runtime::{
+        context::Globals,
+        exit::Exit,
+        policy,
+        print::{complain, say},
+        runbooks,
+    },
     tui::{Background, Keymap, Theme},
 };
 

@@ -3,18 +3,26 @@
 use clap::Args;
 use serde_json::json;
 
-use super::runbooks;
 use crate::{
     cli::{
-        Ctx, Exit, Snapshot, gather,
-        output::format::OutputFormat,
-        scope::{Scope, reference_json},
+        output::{
+            format::OutputFormat,
+            scope::{Scope, reference_json},
+        },
         subject,
     },
-    domain::{Kind, LogKey, ObjectRef, Subject},
+    domain::{Kind, Subject},
     insight::{
-        diagnosis::{CheckResult, Diagnosis, DiagnosisInput, Runbooks, diagnose},
-        incidents::{self, Incident, Scan, Severity},
+        diagnosis::{CheckResult, Diagnosis, Runbooks},
+        incidents::{Incident, Severity},
+    },
+    runtime::{
+        context::Ctx,
+        exit::Exit,
+        journal,
+        print::{complain, say},
+        runbooks,
+        snapshot::{Snapshot, diagnose_with_logs, gather, scan_with_logs},
     },
 };
 
@@ -29,8 +37,6 @@ pub struct DiagnoseArgs {
     output: OutputFormat,
 }
 
-/// Maximum number of diagnosis rounds. One log may point to another, which the next round reads.
-const ROUNDS: usize = 3;
 /// Maximum pieces of evidence per cause in Markdown.
 const MAX_EVIDENCE: usize = 8;
 
@@ -47,47 +53,32 @@ pub async fn run(args: &DiagnoseArgs, ctx: &Ctx) -> Exit {
             return Exit::Usage;
         }
     };
-    let mut scene = match gather(ctx).await {
-        Ok(scene) => scene,
+    let mut snapshot = match gather(ctx).await {
+        Ok(snapshot) => snapshot,
         Err(exit) => return exit,
     };
     match subject {
-        Some(subject) => diagnose_subject(args, ctx, &mut scene, &runbooks, &subject).await,
-        None => diagnose_all(args, ctx, &mut scene, &runbooks).await,
-    }
-}
-
-fn input<'a>(ctx: &'a Ctx, scene: &'a Snapshot, runbooks: &'a Runbooks) -> DiagnosisInput<'a> {
-    DiagnosisInput {
-        inventory: &scene.inventory,
-        logs: &scene.logs,
-        runbooks,
-        profile: &ctx.profile,
-        now: scene.now,
+        Some(subject) => diagnose_subject(args, ctx, &mut snapshot, &runbooks, &subject).await,
+        None => diagnose_all(args, ctx, &mut snapshot, &runbooks).await,
     }
 }
 
 async fn diagnose_subject(
     args: &DiagnoseArgs,
     ctx: &Ctx,
-    scene: &mut Snapshot,
+    snapshot: &mut Snapshot,
     runbooks: &Runbooks,
     subject: &Subject,
 ) -> Exit {
-    let object = match subject::find(ctx, scene, subject).await {
+    let object = match subject::find(ctx, snapshot, subject).await {
         Ok(object) => object,
         Err(exit) => return exit,
     };
-    let Some(mut diagnosis) = diagnose_with_logs(ctx, scene, runbooks, &object).await else {
+    let Some(mut diagnosis) = diagnose_with_logs(ctx, snapshot, runbooks, &object).await else {
         complain!("redbutton: {object} not found");
         return Exit::Unreadable;
     };
-    super::journal::add_history(
-        &super::journal::history(ctx),
-        &mut diagnosis,
-        None,
-        ctx.now(),
-    );
+    journal::add_history(&journal::history(ctx), &mut diagnosis, None, ctx.now());
     match args.output {
         OutputFormat::Json => print_json(&diagnosis_json(&diagnosis)),
         OutputFormat::Text => say!("{}", text(&diagnosis).trim_end()),
@@ -100,23 +91,6 @@ async fn diagnose_subject(
     }
 }
 
-/// Diagnoses one object, fetching the logs that the diagnosis requests.
-async fn diagnose_with_logs(
-    ctx: &Ctx,
-    scene: &mut Snapshot,
-    runbooks: &Runbooks,
-    object: &ObjectRef,
-) -> Option<Diagnosis> {
-    let mut diagnosis = diagnose(&input(ctx, scene, runbooks), object)?;
-    for _ in 1..ROUNDS {
-        if !scene.fetch_logs(&diagnosis.wanted).await {
-            break;
-        }
-        diagnosis = diagnose(&input(ctx, scene, runbooks), object)?;
-    }
-    Some(diagnosis)
-}
-
 fn print_json(value: &impl serde::Serialize) {
     match serde_json::to_string_pretty(value) {
         Ok(text) => say!("{text}"),
@@ -124,33 +98,19 @@ fn print_json(value: &impl serde::Serialize) {
     }
 }
 
-/// Scans the cluster for incidents, fetching the logs that the scan requests.
-pub async fn scan_with_logs(ctx: &Ctx, scene: &mut Snapshot, runbooks: &Runbooks) -> Scan {
-    let mut cache = incidents::Cache::default();
-    let mut scan = cache.scan(&input(ctx, scene, runbooks), &[]);
-    for _ in 1..ROUNDS {
-        let wanted: Vec<LogKey> = scan.wanted();
-        if !scene.fetch_logs(&wanted).await {
-            break;
-        }
-        scan = cache.scan(&input(ctx, scene, runbooks), &[]);
-    }
-    scan
-}
-
 async fn diagnose_all(
     args: &DiagnoseArgs,
     ctx: &Ctx,
-    scene: &mut Snapshot,
+    snapshot: &mut Snapshot,
     runbooks: &Runbooks,
 ) -> Exit {
-    let scan = scan_with_logs(ctx, scene, runbooks).await;
+    let scan = scan_with_logs(ctx, snapshot, runbooks).await;
     let found = &scan.incidents;
-    let unread = scene.unread(&[Kind::Pod]);
+    let unread = snapshot.unread(&[Kind::Pod]);
     if let Some(reason) = &unread {
         complain!("redbutton: {reason}");
     }
-    let scope = Scope::of(&scene.inventory, &scan, scene.now, |_| true);
+    let scope = Scope::of(&snapshot.inventory, &scan, snapshot.now, |_| true);
     match args.output {
         OutputFormat::Json => print_json(&json!({
             "unread": unread,
@@ -227,7 +187,7 @@ fn diagnosis_json(diagnosis: &Diagnosis) -> serde_json::Value {
 }
 
 /// Converts an incident to JSON.
-pub fn incident_json(incident: &Incident) -> serde_json::Value {
+fn incident_json(incident: &Incident) -> serde_json::Value {
     let blocked: Vec<_> = incident
         .holds_up
         .iter()

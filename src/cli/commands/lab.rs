@@ -5,8 +5,11 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 
 use crate::{
-    cli::Exit,
     lab::{self, Options, PveRelease, PveSetup, Scale},
+    runtime::{
+        exit::Exit,
+        print::{complain, say},
+    },
 };
 
 /// Subcommands of `lab`.
@@ -105,7 +108,25 @@ async fn serve(args: &ServeArgs) -> Exit {
         );
         say!("contexts: admin, viewer, nsviewer, norights, badtoken");
     }
-    crate::cli::stop_signal().await;
+    stop_signal().await;
     running.stop();
     Exit::Healthy
+}
+
+/// Resolves on SIGTERM, SIGHUP or Ctrl-C.
+async fn stop_signal() {
+    use tokio::signal::unix::{SignalKind, signal};
+    let wait = |kind| async move {
+        match signal(kind) {
+            Ok(mut signal) => {
+                signal.recv().await;
+            }
+            Err(_) => std::future::pending().await,
+        }
+    };
+    tokio::select! {
+        () = wait(SignalKind::terminate()) => {}
+        () = wait(SignalKind::hangup()) => {}
+        () = wait(SignalKind::interrupt()) => {}
+    }
 }

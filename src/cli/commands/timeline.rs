@@ -4,9 +4,16 @@ use clap::{Args, ValueEnum};
 use serde_json::json;
 
 use crate::{
-    cli::{Ctx, Exit, gather, subject},
+    cli::subject,
     domain::{Kind, Subject},
     insight::timeline::{Suspect, TimedChange, suspect, timeline},
+    runtime::{
+        context::Ctx,
+        exit::Exit,
+        journal,
+        print::{complain, say},
+        snapshot::gather,
+    },
     tui::clean,
 };
 
@@ -38,17 +45,17 @@ pub async fn run(args: &TimelineArgs, ctx: &Ctx) -> Exit {
             return Exit::Usage;
         }
     };
-    let mut scene = match gather(ctx).await {
-        Ok(scene) => scene,
+    let mut snapshot = match gather(ctx).await {
+        Ok(snapshot) => snapshot,
         Err(exit) => return exit,
     };
     // rollouts, syncs, tasks and journal entries are shown even without events
-    let unread = scene.unread(&[Kind::Event]);
+    let unread = snapshot.unread(&[Kind::Event]);
     if let Some(reason) = &unread {
         complain!("redbutton: {reason}");
     }
     let object = match &subject {
-        Some(subject) => match subject::find(ctx, &mut scene, subject).await {
+        Some(subject) => match subject::find(ctx, &mut snapshot, subject).await {
             Ok(object) => Some(object),
             Err(exit) => return exit,
         },
@@ -57,10 +64,10 @@ pub async fn run(args: &TimelineArgs, ctx: &Ctx) -> Exit {
     // a dump does not record which context it was taken from
     let context = match ctx.globals.dump {
         Some(_) => "",
-        None => &scene.inventory.identity.context,
+        None => &snapshot.inventory.identity.context,
     };
-    let actions = super::journal::actions(ctx, context);
-    let changes = timeline(&scene.inventory, object.as_ref(), &actions);
+    let actions = journal::actions(ctx, context);
+    let changes = timeline(&snapshot.inventory, object.as_ref(), &actions);
     let found = object.as_ref().and_then(|_| suspect(&changes));
     match args.output {
         Form::Json => print_json(&changes, found.as_ref()),

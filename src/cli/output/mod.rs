@@ -1,4 +1,6 @@
-//! Output formats and text tables.
+//! Output that several subcommands share.
 
+pub(super) mod capacity;
 pub(super) mod format;
+pub(super) mod scope;
 pub(super) mod table;

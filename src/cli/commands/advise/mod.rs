@@ -9,14 +9,20 @@ use std::collections::BTreeMap;
 use clap::{Args, ValueEnum};
 
 use crate::{
-    cli::{Ctx, Exit, gather, subject},
+    cli::subject,
     domain::{Object, ObjectRef, Subject},
     insight::advise::{
-        BUNDLED, Known, Outcome, Question, Step, Target, Tree, Verdict, fill, judged, known,
-        places, verdict, walk,
+        BUNDLED, Step, Target, Tree, Verdict, fill, judged, known, places, verdict, walk,
     },
     inventory::Inventory,
+    runtime::{
+        context::Ctx,
+        exit::Exit,
+        print::{complain, say},
+        snapshot::gather,
+    },
 };
+use print::Advice;
 
 /// Options of `advise`.
 #[derive(Debug, Args)]
@@ -46,20 +52,6 @@ enum Form {
     Json,
     /// Only the manifest, ready to commit
     Yaml,
-}
-
-/// The advice and the answers that led to it.
-struct Advice<'a> {
-    tree: &'a Tree,
-    path: Vec<(&'a Question, &'a str)>,
-    known: BTreeMap<String, Known>,
-    outcome: &'a Outcome,
-    title: String,
-    manifest: String,
-    /// Values that the user must fill in.
-    to_fill_in: Vec<String>,
-    object: Option<ObjectRef>,
-    verdict: Option<Verdict>,
 }
 
 /// Runs the command.
@@ -99,15 +91,15 @@ pub async fn run(args: &AdviseArgs, ctx: &Ctx) -> Exit {
         };
         return advise(args, ctx, &tree, &Inventory::new(), answers, &target);
     };
-    let mut scene = match gather(ctx).await {
-        Ok(scene) => scene,
+    let mut snapshot = match gather(ctx).await {
+        Ok(snapshot) => snapshot,
         Err(exit) => return exit,
     };
-    let found = match subject::find(ctx, &mut scene, &subject).await {
+    let found = match subject::find(ctx, &mut snapshot, &subject).await {
         Ok(found) => found,
         Err(exit) => return exit,
     };
-    let inventory = &scene.inventory;
+    let inventory = &snapshot.inventory;
     let Some(object) = judged(&tree, inventory, &found) else {
         let kinds = tree.about.join(" or ");
         complain!(

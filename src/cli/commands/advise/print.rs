@@ -1,11 +1,29 @@
 //! Advice as text and as JSON.
 
-use std::fmt::Write;
+use std::{collections::BTreeMap, fmt::Write};
 
 use serde_json::{Value, json};
 
-use super::Advice;
-use crate::{cli::output::table::Grid, tui::clean};
+use crate::{
+    cli::output::table::Grid,
+    domain::ObjectRef,
+    insight::advise::{Known, Outcome, Question, Tree, Verdict},
+    tui::clean,
+};
+
+/// The advice and the answers that led to it.
+pub(super) struct Advice<'a> {
+    pub tree: &'a Tree,
+    pub path: Vec<(&'a Question, &'a str)>,
+    pub known: BTreeMap<String, Known>,
+    pub outcome: &'a Outcome,
+    pub title: String,
+    pub manifest: String,
+    /// Values that the user must fill in.
+    pub to_fill_in: Vec<String>,
+    pub object: Option<ObjectRef>,
+    pub verdict: Option<Verdict>,
+}
 
 /// Formats the advice as text: the answers, the recommendation, whether it is followed, and the
 /// manifest.

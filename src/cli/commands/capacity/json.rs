@@ -2,8 +2,8 @@
 
 use serde_json::{Value, json};
 
-use super::CapacityOverview;
 use crate::{
+    cli::output::capacity::CapacityOverview,
     domain::{Profile, Quantity, Time},
     insight::capacity::{
         Answer, Cluster, Forecast, NOT_MODELLED, NodeCapacity, Share, WorkloadRequest,

@@ -2,9 +2,9 @@
 
 use super::checklist::Checklist;
 use crate::{
-    cli::Exit,
     domain::{ProbeOutcome, PveState, Time},
     inventory::{Inventory, SourceId, SourceState},
+    runtime::exit::Exit,
 };
 
 /// Checks each watched source and each probed endpoint.

@@ -1,6 +1,9 @@
 //! The output of `doctor`: each line has a mark, a finding and, for a problem, a suggested fix.
 
-use crate::{cli::Exit, tui::clean};
+use crate::{
+    runtime::{exit::Exit, print::say},
+    tui::clean,
+};
 
 /// Width in columns at which a list of names wraps.
 const WIDTH: usize = 96;

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 
 use super::checklist::Checklist;
 use crate::{
-    cli::gather::is_kube_unavailable,
     domain::{Freshness, Kind, ReadState},
     inventory::Inventory,
+    runtime::snapshot::is_kube_unavailable,
 };
 
 #[derive(Default)]

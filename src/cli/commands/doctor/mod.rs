@@ -4,8 +4,7 @@ mod backends;
 mod checklist;
 mod kinds;
 
-use super::{journal, runbooks};
-use crate::cli::{Ctx, Exit, gather};
+use crate::runtime::{context::Ctx, exit::Exit, journal, runbooks, snapshot::gather};
 use checklist::Checklist;
 
 /// Runs the command.
@@ -14,9 +13,9 @@ pub async fn run(ctx: &Ctx) -> Exit {
     check_local_files(ctx, &mut checklist);
     secrets(ctx, &mut checklist).await;
     match gather(ctx).await {
-        Ok(scene) => {
-            backends::check(&scene.inventory, ctx.now(), &mut checklist);
-            kinds::check(&scene.inventory, &mut checklist);
+        Ok(snapshot) => {
+            backends::check(&snapshot.inventory, ctx.now(), &mut checklist);
+            kinds::check(&snapshot.inventory, &mut checklist);
         }
         Err(exit) => checklist.fail(
             exit,

@@ -4,12 +4,17 @@ use std::{collections::BTreeMap, io::ErrorKind, sync::LazyLock};
 
 use regex::Regex;
 
-use super::{Ctx, Exit, complain, of};
 use crate::{
-    cli::commands::runbooks,
     config,
     insight::diagnosis::{Runbook, fill},
     journal::search,
+    runtime::{
+        context::Ctx,
+        exit::Exit,
+        journal,
+        print::{complain, say},
+        runbooks,
+    },
 };
 
 /// Matches a placeholder that [`fill`] could not resolve.
@@ -17,10 +22,13 @@ static UNRESOLVED: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new("<[a-z_
 
 /// Prints the lines that contain all of the words.
 pub(super) fn run(ctx: &Ctx, text: &str) -> Exit {
-    let journal = of(ctx);
+    let journal = journal::of(ctx);
     let entries = match journal.entries() {
         Ok(entries) => entries,
-        Err(err) => return complain(format!("{}: {err}", journal.path().display())),
+        Err(err) => {
+            complain!("redbutton: {}: {err}", journal.path().display());
+            return Exit::Unreadable;
+        }
     };
     let journal_lines: Vec<String> = entries
         .iter()

@@ -1,19 +1,13 @@
 //! `redbutton policy`: checks the cluster against the policy rules.
 
-mod inputs;
 mod print;
-
-use std::collections::BTreeSet;
 
 use clap::Args;
 
 use crate::{
-    cli::{Ctx, Exit, gather, output::format::OutputFormat},
-    config::Config,
-    domain::Time,
-    insight::policy::{Judgement, Question, Severity, Suppression, judge},
-    inventory::Inventory,
-    sources::kube::KubeReader,
+    cli::output::format::OutputFormat,
+    insight::policy::{Judgement, Severity},
+    runtime::{context::Ctx, exit::Exit, policy::evaluate, print::say, snapshot::gather},
 };
 
 /// Options of `policy`.
@@ -26,13 +20,13 @@ pub struct PolicyArgs {
 
 /// Runs the command.
 pub async fn run(args: &PolicyArgs, ctx: &Ctx) -> Exit {
-    let scene = match gather(ctx).await {
-        Ok(scene) => scene,
+    let snapshot = match gather(ctx).await {
+        Ok(snapshot) => snapshot,
         Err(exit) => return exit,
     };
     let namespace = ctx.globals.namespace.clone();
-    let reader = scene.reader();
-    let judgement = evaluate(ctx, scene.inventory, reader, namespace, scene.now).await;
+    let reader = snapshot.reader();
+    let judgement = evaluate(ctx, snapshot.inventory, reader, namespace, snapshot.now).await;
     let text = match args.output {
         OutputFormat::Text => print::text(&judgement),
         OutputFormat::Markdown => print::markdown(&judgement),
@@ -41,46 +35,6 @@ pub async fn run(args: &PolicyArgs, ctx: &Ctx) -> Exit {
     };
     say!("{}", text.trim_end());
     exit(&judgement)
-}
-
-/// Reads the additional data that the rules need, and evaluates the rules.
-pub(crate) async fn evaluate(
-    ctx: &Ctx,
-    inventory: Inventory,
-    reader: Option<KubeReader>,
-    namespace: Option<String>,
-    now: Time,
-) -> Judgement {
-    let facts = inputs::read(
-        inventory,
-        reader,
-        ctx.globals.dump.as_deref(),
-        namespace.clone(),
-    )
-    .await;
-    judge(&Question {
-        inventory: &facts.inventory,
-        extras: &facts.extras,
-        profile: &ctx.profile,
-        suppressions: &suppressions(&ctx.config),
-        namespace: namespace.as_deref(),
-        now,
-    })
-}
-
-/// Returns the accepted findings listed in the configuration.
-fn suppressions(config: &Config) -> Vec<Suppression> {
-    config
-        .policy
-        .suppress
-        .iter()
-        .map(|entry| Suppression {
-            id: entry.id.clone(),
-            object: entry.object.clone(),
-            reason: entry.reason.clone(),
-            until: entry.until.0,
-        })
-        .collect()
 }
 
 /// Returns the exit code. Low-severity findings count as healthy; a rule that could not be checked
@@ -92,12 +46,4 @@ fn exit(judgement: &Judgement) -> Exit {
         Some(Severity::High | Severity::Medium) => Exit::Warnings,
         Some(Severity::Low) | None => Exit::Healthy,
     }
-}
-
-/// Returns the IDs in `named`, from a profile or a suppression, that match no rule.
-pub(super) fn unknown_rules<'a>(named: impl Iterator<Item = &'a String>) -> BTreeSet<&'a String> {
-    let catalogue = crate::insight::policy::Catalogue::new();
-    named
-        .filter(|id| !id.contains('*') && catalogue.get(id).is_none())
-        .collect()
 }

@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 use crate::{
-    cli::{Ctx, Exit, Snapshot, gather::is_kube_unavailable, scope::Scope},
+    cli::output::scope::Scope,
     domain::{
         Conditions, Denial, Freshness, Health, Kind, ObjectRef, ProbeOutcome, SyncStatus, Time,
         counted,
@@ -13,6 +13,11 @@ use crate::{
         incidents::{Incident, Scan, Severity},
     },
     inventory::{Inventory, SourceId, SourceState},
+    runtime::{
+        context::Ctx,
+        exit::Exit,
+        snapshot::{Snapshot, is_kube_unavailable},
+    },
 };
 
 /// The overview at one time.
@@ -139,18 +144,18 @@ impl Report {
 }
 
 /// Builds the overview of the cluster, or of one namespace and the nodes.
-pub(super) fn report(scene: &Snapshot, ctx: &Ctx, scan: &Scan) -> Report {
-    let (inventory, only) = (&scene.inventory, ctx.globals.namespace.as_deref());
+pub(super) fn report(snapshot: &Snapshot, ctx: &Ctx, scan: &Scan) -> Report {
+    let (inventory, only) = (&snapshot.inventory, ctx.globals.namespace.as_deref());
     let identity = &inventory.identity;
     let nodes = capacity::nodes(inventory, &ctx.profile);
-    let no_pods = scene.unread(&[Kind::Pod]);
+    let no_pods = snapshot.unread(&[Kind::Pod]);
     let mut unread = unread(inventory);
     // a dump that lacks a kind records no reason for it
     if why_unread(inventory, Kind::Pod).is_none() {
         unread.extend(no_pods.clone());
     }
     Report {
-        time: scene.now,
+        time: snapshot.now,
         context: identity.context.to_string(),
         cluster: identity.cluster.to_string(),
         kubernetes: identity.kubernetes.to_string(),
@@ -163,7 +168,7 @@ pub(super) fn report(scene: &Snapshot, ctx: &Ctx, scan: &Scan) -> Report {
         troubles: incident_lines(inventory, scan, only),
         unread,
         is_blind: no_pods.is_some(),
-        scope: Scope::of(inventory, scan, scene.now, |object| {
+        scope: Scope::of(inventory, scan, snapshot.now, |object| {
             only.is_none_or(|only| belongs_to(inventory, object, only))
         }),
     }

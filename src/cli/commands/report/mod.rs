@@ -7,8 +7,16 @@ mod print;
 
 use clap::{Args, ValueEnum};
 
-use super::{capacity::CapacityOverview, diagnose, runbooks};
-use crate::cli::{Ctx, Exit, gather};
+use crate::{
+    cli::output::capacity::CapacityOverview,
+    runtime::{
+        context::Ctx,
+        exit::Exit,
+        print::say,
+        runbooks,
+        snapshot::{gather, scan_with_logs},
+    },
+};
 
 /// Print the overview and exit
 #[derive(Debug, Args)]
@@ -33,26 +41,26 @@ pub enum ReportForm {
 
 /// Runs the command.
 pub async fn run(args: &ReportArgs, ctx: &Ctx) -> Exit {
-    let mut scene = match gather(ctx).await {
-        Ok(scene) => scene,
+    let mut snapshot = match gather(ctx).await {
+        Ok(snapshot) => snapshot,
         Err(exit) => return exit,
     };
     let runbooks = match runbooks::of(ctx) {
         Ok(books) => books,
         Err(exit) => return exit,
     };
-    let scan = diagnose::scan_with_logs(ctx, &mut scene, &runbooks).await;
-    let report = collect::report(&scene, ctx, &scan);
+    let scan = scan_with_logs(ctx, &mut snapshot, &runbooks).await;
+    let report = collect::report(&snapshot, ctx, &scan);
     let text = match args.output {
         ReportForm::Text => print::text(&report),
         ReportForm::Markdown => print::markdown(&report),
         ReportForm::Html => html::html(&html::Overview {
             report: &report,
-            capacity: &CapacityOverview::of(&scene.inventory, ctx),
+            capacity: &CapacityOverview::of(&snapshot.inventory, ctx),
             scan: &scan,
-            inventory: &scene.inventory,
+            inventory: &snapshot.inventory,
             profile: &ctx.profile,
-            now: scene.now,
+            now: snapshot.now,
         }),
         ReportForm::Json => serde_json::to_string_pretty(&report)
             .unwrap_or_else(|err| format!("{{\"error\":\"{err}\"}}")),

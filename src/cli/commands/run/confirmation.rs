@@ -6,7 +6,6 @@ use std::{
 };
 
 use crate::{
-    cli::{Ctx, console::writer::Writer, gather::gather},
     domain::Kind,
     inventory::Inventory,
     redbutton::{
@@ -16,6 +15,7 @@ use crate::{
             scales_stateful_set, typed_for,
         },
     },
+    runtime::{context::Ctx, print::complain, snapshot::gather, writer::Writer},
     tui::clean,
 };
 
@@ -62,7 +62,7 @@ pub(super) async fn assess(
         }));
     };
     complain!("redbutton: reading the cluster to assess the impact …");
-    let Ok(scene) = gather(ctx).await else {
+    let Ok(snapshot) = gather(ctx).await else {
         let plan = unread
             .ok()
             .filter(Plan::deletes_data)
@@ -72,9 +72,9 @@ pub(super) async fn assess(
             ..unknown("the cluster could not be read, so the impact is not known")
         });
     };
-    Ok(match plan_for(&scene.inventory) {
+    Ok(match plan_for(&snapshot.inventory) {
         Some(Ok(plan)) => CommandImpact {
-            plan: Some(rules.applied_to(refreshed(ctx, &scene.inventory, plan).await?)),
+            plan: Some(rules.applied_to(refreshed(ctx, &snapshot.inventory, plan).await?)),
             no_plan_reason: String::new(),
         },
         Some(Err(refusal @ Refusal::Elsewhere(..))) => return Err(refusal.to_string()),
@@ -214,11 +214,11 @@ pub(super) async fn scale_deletes_data(ctx: &Ctx, judgement: &Judgement) -> bool
     if !scales_stateful_set(judgement) {
         return false;
     }
-    let Ok(scene) = gather(ctx).await else {
+    let Ok(snapshot) = gather(ctx).await else {
         return true;
     };
-    match as_plan(judgement, &scene.inventory, &ctx.profile, scene.now) {
+    match as_plan(judgement, &snapshot.inventory, &ctx.profile, snapshot.now) {
         Some(Ok(plan)) => plan.deletes_data(),
-        _ => !scene.inventory.is_listed(Kind::StatefulSet.as_str()),
+        _ => !snapshot.inventory.is_listed(Kind::StatefulSet.as_str()),
     }
 }

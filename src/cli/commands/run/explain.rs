@@ -6,15 +6,17 @@ use serde::Serialize;
 
 use super::confirmation::marker;
 use crate::{
-    cli::{
-        Ctx, Exit,
-        gather::{gather, is_kube_unavailable},
-    },
     insight::backup::BackupStatus,
     inventory::Inventory,
     redbutton::{
         DataAtRisk, ImpactLevel, ImpactLine, Refusal,
         command::{Judgement, UNCHECKED_DATA, Verdict, as_plan, may_delete_unlisted_pvcs},
+    },
+    runtime::{
+        context::Ctx,
+        exit::Exit,
+        print::{complain, say},
+        snapshot::{gather, is_kube_unavailable},
     },
     tui::clean,
 };
@@ -61,14 +63,14 @@ impl Impact {
             return (Self::without_plan(judgement), Exit::Healthy);
         }
         let (mut inventory, now, exit) = match gather(ctx).await {
-            Ok(scene) if is_kube_unavailable(&scene.inventory) => {
+            Ok(snapshot) if is_kube_unavailable(&snapshot.inventory) => {
                 complain!(
                     "redbutton: {}",
-                    clean(&scene.unread(&[]).unwrap_or_default())
+                    clean(&snapshot.unread(&[]).unwrap_or_default())
                 );
-                (scene.inventory, scene.now, Exit::Unreadable)
+                (snapshot.inventory, snapshot.now, Exit::Unreadable)
             }
-            Ok(scene) => (scene.inventory, scene.now, Exit::Healthy),
+            Ok(snapshot) => (snapshot.inventory, snapshot.now, Exit::Healthy),
             Err(exit) => (empty, ctx.now(), exit),
         };
         // a dump has no context whose namespace `-n` would have replaced
@@ -128,7 +130,7 @@ impl Impact {
 }
 
 /// Prints the explanation as JSON.
-pub(in crate::cli::commands) fn print_json(judgement: &Judgement, impact: Option<&Impact>) {
+pub(super) fn print_json(judgement: &Judgement, impact: Option<&Impact>) {
     match serde_json::to_string_pretty(&Explanation { judgement, impact }) {
         Ok(text) => say!("{text}"),
         Err(err) => complain!("redbutton: {err}"),
@@ -136,7 +138,7 @@ pub(in crate::cli::commands) fn print_json(judgement: &Judgement, impact: Option
 }
 
 /// Prints the explanation as text.
-pub(in crate::cli::commands) fn print_text(judgement: &Judgement, impact: Option<&Impact>) {
+pub(super) fn print_text(judgement: &Judgement, impact: Option<&Impact>) {
     let (verdict, tier) = (judgement.verdict.as_str(), judgement.tier.as_str());
     say!("{verdict} ({tier}): {}", clean(&judgement.why));
     for part in &judgement.parts {

@@ -10,14 +10,19 @@ use std::{
 
 use clap::{Args, ValueEnum};
 
-use super::journal;
 use crate::{
-    cli::{Ctx, Exit, subprocess},
-    config,
     journal::{EntryKind, Journal, Record, Registry},
     redbutton::{
         Tier,
         command::{Judgement, Verdict, is_asked, judge_line, judge_words},
+    },
+    runtime::{
+        approvals::{learn, registry},
+        context::Ctx,
+        exit::Exit,
+        journal,
+        print::complain,
+        subprocess,
     },
     sources::kube::KubeconfigRef,
 };
@@ -58,46 +63,8 @@ enum Form {
     Json,
 }
 
-/// Returns the approved commands of the profile and of the user, and warns about malformed lines.
-///
-/// # Errors
-/// [`Exit::Unreadable`] after the reason was printed.
-pub fn registry(ctx: &Ctx) -> Result<Registry, Exit> {
-    let registry = approved(ctx).map_err(|err| {
-        complain!("redbutton: {err}");
-        Exit::Unreadable
-    })?;
-    let path = registry_file(ctx);
-    for bad in registry.malformed() {
-        let (file, line) = (path.display(), bad.line);
-        complain!(
-            "redbutton: {file}:{line}: {}; the line approves nothing",
-            bad.why
-        );
-    }
-    Ok(registry)
-}
-
-/// Like [`registry`], but prints nothing.
-///
-/// # Errors
-/// A message if the user's list cannot be read.
-pub(crate) fn approved(ctx: &Ctx) -> Result<Registry, String> {
-    let path = registry_file(ctx);
-    let user_list = Registry::read(&path).map_err(|err| format!("{}: {err}", path.display()))?;
-    Ok(Registry::bundled(&ctx.profile.approved).and(user_list))
-}
-
-fn registry_file(ctx: &Ctx) -> std::path::PathBuf {
-    ctx.config
-        .journal
-        .approved
-        .as_deref()
-        .map_or_else(|| ctx.paths.config.join("approved.txt"), config::expand)
-}
-
 /// Classifies the typed command.
-pub fn judge(words: &[String], registry: &Registry) -> Judgement {
+fn judge(words: &[String], registry: &Registry) -> Judgement {
     match words {
         [line] if line.contains(char::is_whitespace) => judge_line(line, registry),
         words => judge_words(words, registry),
@@ -194,14 +161,6 @@ async fn explain(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Exit {
     exit
 }
 
-/// Appends a pattern to the user's list of approved commands.
-pub(crate) fn learn(ctx: &Ctx, pattern: &str, reason: &str) -> Result<(), String> {
-    let file = registry_file(ctx);
-    let date = ctx.now().strftime("%Y-%m-%d").to_string();
-    Registry::append(&file, pattern, &date, reason)
-        .map_err(|err| format!("{}: {err}", file.display()))
-}
-
 /// Runs the command attached to the terminal, with a journal record before and after.
 async fn execute(
     ctx: &Ctx,
@@ -276,4 +235,40 @@ fn at_terminal() -> bool {
 
 fn user() -> String {
     std::env::var("USER").unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::runtime::context::Globals;
+
+    #[test]
+    fn the_command_runs_exactly_as_classified() {
+        let ctx = Ctx::load(&Globals::default()).unwrap();
+        let run = |words: &[&str]| {
+            let words: Vec<String> = words.iter().map(|word| (*word).to_owned()).collect();
+            let judged = judge(&words, &Registry::default());
+            let command = subprocess::command(&judged.line, judged.shell, &ctx, None).unwrap();
+            let command = command.as_std();
+            let run = [command.get_program()]
+                .into_iter()
+                .chain(command.get_args());
+            run.map(|word| word.to_str().unwrap().to_owned())
+                .collect::<Vec<_>>()
+        };
+        for words in [
+            ["grep", "b  c", "it's", "#a", "$HOME;*"].as_slice(),
+            // a literal program name, not an escaped `reboot`
+            &["re\\boot"],
+        ] {
+            assert_eq!(run(words), words);
+        }
+        assert_eq!(run(&["grep 'b  c' d"]), ["grep", "b  c", "d"]);
+        assert_eq!(
+            run(&["oc get pods|wc"]),
+            ["sh", "-c", "'oc' 'get' 'pods' | 'wc'"]
+        );
+        let line = "oc get pods -n $NS | wc -l";
+        assert_eq!(run(&[line]), ["sh", "-c", line]);
+    }
 }

@@ -8,7 +8,7 @@ pub(super) struct Page(String);
 
 impl Page {
     /// Starts a page that allows no scripts and no external resources.
-    pub(in crate::cli::commands::report) fn new(title: &str) -> Self {
+    pub(super) fn new(title: &str) -> Self {
         let mut page = Self(String::from(
             "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n\
              <meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n\
@@ -55,7 +55,7 @@ impl Page {
     }
 
     /// Appends escaped text. Safe for untrusted input.
-    pub(in crate::cli::commands::report) fn text(&mut self, text: &str) {
+    pub(super) fn text(&mut self, text: &str) {
         for letter in clean(text).chars() {
             match letter {
                 '&' => self.0.push_str("&amp;"),

@@ -1,6 +1,6 @@
 //! The incidents section of the HTML report.
 
-use super::{Overview, builder::Page};
+use super::{builder::Page, overview::Overview};
 use crate::{
     domain::Time,
     insight::{

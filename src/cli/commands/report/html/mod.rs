@@ -2,32 +2,24 @@
 
 mod builder;
 mod causes;
+mod overview;
 mod systems;
 
-use super::{collect::Report, print::title};
+pub(super) use overview::Overview;
+
+use super::print::title;
 use crate::{
-    cli::commands::capacity::{CapacityOverview, class_grid, loss_lines, mark, node_grid},
-    domain::{Key, Profile, Time, counted},
+    cli::output::capacity::{class_grid, loss_lines, mark, node_grid},
+    domain::{Key, counted},
     insight::{
         Level,
         backup::Gaps,
         capacity::{NodeCapacity, Share},
-        incidents::{Scan, Severity},
+        incidents::Severity,
     },
-    inventory::Inventory,
     tui::bytes,
 };
 use builder::Page;
-
-/// The data shown on the page.
-pub(super) struct Overview<'a> {
-    pub report: &'a Report,
-    pub capacity: &'a CapacityOverview,
-    pub scan: &'a Scan,
-    pub inventory: &'a Inventory,
-    pub profile: &'a Profile,
-    pub now: Time,
-}
 
 /// Renders the whole page.
 pub(super) fn html(overview: &Overview<'_>) -> String {

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use super::{Overview, builder::Page};
+use super::{builder::Page, overview::Overview};
 use crate::{
-    cli::{commands::capacity::mark, output::table::Grid},
+    cli::output::{capacity::mark, table::Grid},
     domain::{Health, ObjectRef, SyncStatus},
     insight::{Level, symptoms::symptoms},
     tui::bytes,

@@ -8,12 +8,11 @@ use tokio::{
     sync::mpsc,
 };
 
-use super::writer::Writer;
 use crate::{
-    cli::{Ctx, subprocess},
     domain::Time,
     journal::{EntryKind, InFlight, Record},
     redbutton::{Outcome, command::Cleared},
+    runtime::{context::Ctx, journal, subprocess, writer::Writer},
     tui::Msg,
 };
 
@@ -26,7 +25,7 @@ pub(super) async fn run(id: u64, cleared: Cleared, who: &str, ctx: &Ctx, tx: &mp
         tx.send(Msg::LogEnd(id, Some(message))).await.ok();
         return;
     }
-    let journal = crate::cli::commands::journal::of(ctx);
+    let journal = journal::of(ctx);
     let at = Time::now();
     let key = format!("run-{}", at.as_nanosecond());
     let intent = cleared.intent(who, &key, at);

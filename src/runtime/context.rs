@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use tokio::sync::watch;
 
-use super::{Exit, backends::Asked};
+use super::{exit::Exit, once_map::OnceMap, print::complain};
 use crate::{
     config::{self, Config, Paths, ProfileError},
     domain::{Profile, Time},
@@ -53,7 +53,7 @@ pub struct Globals {
 impl Globals {
     /// Takes the configuration file from `REDBUTTON_CONFIG` if `--config` is not given. The demo
     /// uses its own.
-    pub(super) fn apply_env(&mut self) {
+    pub(crate) fn apply_env(&mut self) {
         let named = std::env::var_os("REDBUTTON_CONFIG").filter(|file| !file.is_empty());
         if self.config.is_none() && !self.demo {
             self.config = named.map(PathBuf::from);
@@ -78,9 +78,9 @@ pub struct Ctx {
     /// date.
     pub guests_changed: watch::Sender<()>,
     /// Resolved connection settings of the Argo CD instances.
-    pub argocd: Asked<ArgoSettings>,
+    pub argocd: OnceMap<ArgoSettings>,
     /// Resolved connection settings of the Proxmox VE installations.
-    pub proxmox: Asked<ProxmoxSettings>,
+    pub proxmox: OnceMap<ProxmoxSettings>,
 }
 
 impl Ctx {
@@ -108,8 +108,8 @@ impl Ctx {
             profile,
             paths,
             guests_changed: watch::Sender::new(()),
-            argocd: Asked::default(),
-            proxmox: Asked::default(),
+            argocd: OnceMap::default(),
+            proxmox: OnceMap::default(),
         })
     }
 
@@ -190,7 +190,7 @@ fn profile_of_context<'c>(globals: &Globals, config: &'c Config) -> Option<&'c s
 }
 
 #[cfg(test)]
-pub(super) mod tests {
+pub(crate) mod tests {
     use super::*;
 
     const KUBECONFIG: &str = "apiVersion: v1
@@ -203,7 +203,7 @@ contexts:
 ";
 
     /// Returns options with this configuration and two contexts whose server does not exist.
-    pub(in crate::cli) fn two_contexts(config: &str) -> (tempfile::TempDir, Globals) {
+    pub(crate) fn two_contexts(config: &str) -> (tempfile::TempDir, Globals) {
         let folder = tempfile::tempdir().unwrap();
         let file = |name: &str, text: &str| {
             let path = folder.path().join(name);

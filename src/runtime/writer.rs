@@ -1,18 +1,18 @@
 //! Selects the client that applies a plan.
 
+use super::{
+    backends::{argo_settings, proxmox_settings},
+    context::Ctx,
+    snapshot::kube_settings,
+};
 use crate::{
-    cli::{
-        Ctx,
-        backends::{argo_settings, proxmox_settings},
-        gather::kube_settings,
-    },
     journal::Journal,
     redbutton::{ArgoWriter, Confirmed, DryRun, KubeWriter, Outcome, Plan, PveWriter, Stop},
     sources::kube::KubeSettings,
 };
 
 /// A client that can make changes.
-pub(in crate::cli) enum Writer {
+pub(crate) enum Writer {
     /// Writes to the cluster.
     Kube(Box<KubeWriter>),
     /// Writes to a Proxmox VE installation.
@@ -26,7 +26,7 @@ impl Writer {
     ///
     /// # Errors
     /// A message if no writer can be created.
-    pub(in crate::cli) async fn of(ctx: &Ctx, plan: &Plan, stop: Stop) -> Result<Self, String> {
+    pub(crate) async fn of(ctx: &Ctx, plan: &Plan, stop: Stop) -> Result<Self, String> {
         let instance = &*plan.apps.instance;
         if plan.verb.is_of_apps() && !instance.is_empty() {
             let config = ctx
@@ -75,7 +75,7 @@ impl Writer {
     }
 
     /// Dry-runs a plan and adds the findings to it.
-    pub(in crate::cli) async fn preflight(&self, plan: Plan) -> (Plan, DryRun) {
+    pub(crate) async fn preflight(&self, plan: Plan) -> (Plan, DryRun) {
         match self {
             Self::Kube(writer) => writer.preflight(plan).await,
             Self::Pve(writer) => writer.preflight(plan).await,
@@ -87,7 +87,7 @@ impl Writer {
     ///
     /// # Errors
     /// The reason why the command must not run.
-    pub(in crate::cli) async fn recheck(ctx: &Ctx, plan: &Plan) -> Result<(), String> {
+    pub(crate) async fn recheck(ctx: &Ctx, plan: &Plan) -> Result<(), String> {
         if !plan.verb.deploys() {
             return Ok(());
         }
@@ -103,7 +103,7 @@ impl Writer {
     ///
     /// # Errors
     /// The reason why nothing was done.
-    pub(super) async fn execute(
+    pub(crate) async fn execute(
         &self,
         confirmed: Confirmed,
         journal: &Journal,

@@ -4,12 +4,11 @@ use std::path::Path;
 
 use tokio::sync::mpsc;
 
-use super::writer::Writer;
 use crate::{
-    cli::Ctx,
     domain::Time,
     journal::{EntryKind, Journal, ProgressLog, ProgressLogError, Record},
     redbutton::{Confirmed, DryRun, Plan, Readers, Stop, recover},
+    runtime::{backends, context::Ctx, journal, writer::Writer},
     sources::kube::KubeReader,
     tui::{Msg, NOTED},
 };
@@ -21,7 +20,7 @@ pub(super) async fn preflight(ctx: Ctx, plan: Box<Plan>, tx: mpsc::Sender<Msg>) 
         Ok(writer) => writer.preflight(*plan).await,
         Err(err) => (*plan, DryRun::Unknown(err)),
     };
-    match crate::cli::commands::journal::of(&ctx).under_way() {
+    match journal::of(&ctx).under_way() {
         Ok(in_flight) => plan.beside(&in_flight),
         // the user sees this error before any change, because the intent cannot be written either
         Err(err) => tracing::warn!(%err, "the journal cannot be read"),
@@ -85,9 +84,7 @@ pub(super) async fn recover_all(
             .flat_map(|intent| &intent.objects)
             .any(|line| prefixes.iter().any(|start| line.starts_with(start)));
         // an installation whose token cannot be resolved is treated as not configured
-        if concerned
-            && let Ok(settings) = crate::cli::backends::proxmox_settings(&ctx, config).await
-        {
+        if concerned && let Ok(settings) = backends::proxmox_settings(&ctx, config).await {
             proxmox.push(settings);
         }
     }

@@ -5,7 +5,7 @@ use std::{io, path::PathBuf};
 use sha2::{Digest, Sha256};
 use tokio::process::Command;
 
-use super::{Ctx, gather::kube_settings};
+use super::{context::Ctx, snapshot::kube_settings};
 use crate::{
     redbutton::command::pipeline,
     sources::kube::{KubeSettings, KubeconfigRef, pointer},
@@ -185,10 +185,7 @@ fn write_context_file(context: &KubeconfigRef, ctx: &Ctx) -> io::Result<PathBuf>
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{
-        cli::{Globals, commands::run::judge},
-        journal::Registry,
-    };
+    use crate::runtime::context::Globals;
 
     const KUBECONFIG: &str = "apiVersion: v1
 kind: Config
@@ -266,36 +263,6 @@ contexts:
         // the child uses the same namespace as the confirmation did
         let namespace = lab.context.as_ref().unwrap().namespace.as_deref();
         assert_eq!(namespace, Some("media"));
-    }
-
-    #[test]
-    fn the_command_runs_exactly_as_classified() {
-        let ctx = Ctx::load(&Globals::default()).unwrap();
-        let run = |words: &[&str]| {
-            let words: Vec<String> = words.iter().map(|word| (*word).to_owned()).collect();
-            let judged = judge(&words, &Registry::default());
-            let command = command(&judged.line, judged.shell, &ctx, None).unwrap();
-            let command = command.as_std();
-            let run = [command.get_program()]
-                .into_iter()
-                .chain(command.get_args());
-            run.map(|word| word.to_str().unwrap().to_owned())
-                .collect::<Vec<_>>()
-        };
-        for words in [
-            ["grep", "b  c", "it's", "#a", "$HOME;*"].as_slice(),
-            // a literal program name, not an escaped `reboot`
-            &["re\\boot"],
-        ] {
-            assert_eq!(run(words), words);
-        }
-        assert_eq!(run(&["grep 'b  c' d"]), ["grep", "b  c", "d"]);
-        assert_eq!(
-            run(&["oc get pods|wc"]),
-            ["sh", "-c", "'oc' 'get' 'pods' | 'wc'"]
-        );
-        let line = "oc get pods -n $NS | wc -l";
-        assert_eq!(run(&[line]), ["sh", "-c", line]);
     }
 
     #[test]

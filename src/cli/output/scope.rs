@@ -19,7 +19,7 @@ const MAX_NAMES: usize = 3;
 
 /// Notes and coverage, as `diagnose` and `report` print them.
 #[derive(Debug, Serialize)]
-pub(super) struct Scope {
+pub(crate) struct Scope {
     pub checked: usize,
     pub not_checked: Vec<Unchecked>,
     pub notes: Vec<Note>,
@@ -27,14 +27,14 @@ pub(super) struct Scope {
 
 /// Something that was not checked.
 #[derive(Debug, Serialize)]
-pub(super) struct Unchecked {
+pub(crate) struct Unchecked {
     pub what: String,
     pub why: String,
 }
 
 /// A finding that is not an incident.
 #[derive(Debug, Serialize)]
-pub(super) struct Note {
+pub(crate) struct Note {
     title: String,
     cause: String,
     confidence: f64,
@@ -46,13 +46,13 @@ pub(super) struct Note {
 }
 
 /// Converts an object reference to `{"kind", "namespace", "name"}`.
-pub(super) fn reference_json(object: &ObjectRef) -> Value {
+pub(crate) fn reference_json(object: &ObjectRef) -> Value {
     json!({"kind": &*object.kind, "namespace": &*object.key.namespace, "name": &*object.key.name})
 }
 
 impl Scope {
     /// Returns the coverage of a scan, and its notes about the objects that `include` accepts.
-    pub(super) fn of(
+    pub(crate) fn of(
         inventory: &Inventory,
         scan: &Scan,
         now: crate::domain::Time,
@@ -84,7 +84,7 @@ impl Scope {
     }
 
     /// Returns a line such as `No incidents in 412 objects checked.`
-    pub(super) fn summary(&self, incidents: usize) -> String {
+    pub(crate) fn summary(&self, incidents: usize) -> String {
         let objects = counted(self.checked, "object");
         match (incidents, self.checked) {
             (0, 0) => "No objects were checked.".into(),
@@ -94,7 +94,7 @@ impl Scope {
     }
 
     /// Returns one line per note, safe to print.
-    pub(super) fn note_lines(&self) -> Vec<String> {
+    pub(crate) fn note_lines(&self) -> Vec<String> {
         let notes = self.notes.iter().take(MAX_NOTES);
         let lines = notes.map(|note| format!("{} ({})", note.title, note.short_name));
         let mut lines: Vec<String> = lines.map(|line| clean(&line).into_owned()).collect();
@@ -107,7 +107,7 @@ impl Scope {
 
     /// Returns one `Not checked: …` line per reason, safe to print. Leaves out what the lines in
     /// `already_printed` name.
-    pub(super) fn not_checked_lines(&self, already_printed: &[String]) -> Vec<String> {
+    pub(crate) fn not_checked_lines(&self, already_printed: &[String]) -> Vec<String> {
         let is_printed = |what: &str| {
             let mut names = already_printed
                 .iter()

@@ -6,9 +6,13 @@ use std::time::Duration;
 use futures::StreamExt;
 use tokio::sync::mpsc;
 
-use super::{Ctx, Exit};
+use super::{backends, context::Ctx, exit::Exit, print::complain};
 use crate::{
-    domain::{Freshness, Kind, LogBook, LogKey, Time},
+    domain::{Freshness, Kind, LogBook, LogKey, ObjectRef, Time},
+    insight::{
+        diagnosis::{Diagnosis, DiagnosisInput, Runbooks, diagnose},
+        incidents::{self, Scan},
+    },
     inventory::{Inventory, SourceId, SourceState, SourceStatus, Update},
     sources::{
         dump,
@@ -28,6 +32,8 @@ const LOG_LINES: u32 = 400;
 const MAX_LOGS: usize = 300;
 /// Maximum number of logs fetched concurrently.
 const CONCURRENT_LOGS: usize = 8;
+/// Maximum number of diagnosis rounds. One log may point to another, which the next round reads.
+const ROUNDS: usize = 3;
 
 /// A snapshot of the cluster and the other backends.
 pub struct Snapshot {
@@ -83,7 +89,7 @@ fn from_dump(ctx: &Ctx, path: &std::path::Path) -> Result<Snapshot, Exit> {
 async fn live(ctx: &Ctx) -> Result<Snapshot, Exit> {
     let (tx, mut rx) = mpsc::channel(256);
     // the other backends are watched until this function returns
-    let _others = super::backends::follow(ctx, &tx);
+    let _others = backends::follow(ctx, &tx);
     let source = kube::follow(kube_settings(ctx), tx).map_err(|err| {
         complain!("redbutton: {err}");
         if matches!(err, ConnectError::NoKubeconfig) {
@@ -140,7 +146,7 @@ async fn receive_until(
 }
 
 /// Whether the API server refuses all requests or cannot be reached.
-pub(in crate::cli) fn is_kube_unavailable(inventory: &Inventory) -> bool {
+pub(crate) fn is_kube_unavailable(inventory: &Inventory) -> bool {
     inventory
         .sources
         .get(&SourceId::Kube)
@@ -267,7 +273,7 @@ pub async fn fetch_log(
 }
 
 /// Fetches the tails of several logs, a few at a time.
-pub(in crate::cli) async fn fetch_logs(
+pub(crate) async fn fetch_logs(
     reader: &KubeReader,
     keys: Vec<LogKey>,
 ) -> Vec<(LogKey, Result<std::sync::Arc<str>, crate::domain::Text>)> {
@@ -276,4 +282,45 @@ pub(in crate::cli) async fn fetch_logs(
         (key, log)
     });
     fetches.buffer_unordered(CONCURRENT_LOGS).collect().await
+}
+
+fn input<'a>(ctx: &'a Ctx, snapshot: &'a Snapshot, runbooks: &'a Runbooks) -> DiagnosisInput<'a> {
+    DiagnosisInput {
+        inventory: &snapshot.inventory,
+        logs: &snapshot.logs,
+        runbooks,
+        profile: &ctx.profile,
+        now: snapshot.now,
+    }
+}
+
+/// Diagnoses one object, fetching the logs that the diagnosis requests.
+pub async fn diagnose_with_logs(
+    ctx: &Ctx,
+    snapshot: &mut Snapshot,
+    runbooks: &Runbooks,
+    object: &ObjectRef,
+) -> Option<Diagnosis> {
+    let mut diagnosis = diagnose(&input(ctx, snapshot, runbooks), object)?;
+    for _ in 1..ROUNDS {
+        if !snapshot.fetch_logs(&diagnosis.wanted).await {
+            break;
+        }
+        diagnosis = diagnose(&input(ctx, snapshot, runbooks), object)?;
+    }
+    Some(diagnosis)
+}
+
+/// Scans the cluster for incidents, fetching the logs that the scan requests.
+pub async fn scan_with_logs(ctx: &Ctx, snapshot: &mut Snapshot, runbooks: &Runbooks) -> Scan {
+    let mut cache = incidents::Cache::default();
+    let mut scan = cache.scan(&input(ctx, snapshot, runbooks), &[]);
+    for _ in 1..ROUNDS {
+        let wanted: Vec<LogKey> = scan.wanted();
+        if !snapshot.fetch_logs(&wanted).await {
+            break;
+        }
+        scan = cache.scan(&input(ctx, snapshot, runbooks), &[]);
+    }
+    scan
 }

@@ -12,14 +12,10 @@ use super::{
     writes::{self, ConfirmedChange},
 };
 use crate::{
-    cli::{
-        Ctx,
-        commands::{policy, runbooks::LazyRunbooks},
-        subprocess,
-    },
     domain::ObjectRef,
     journal::{Journal, ProgressLog, ProgressLogError},
     redbutton::Stop,
+    runtime::{approvals, context::Ctx, journal, policy, runbooks::LazyRunbooks, subprocess},
     sources::kube::LogQuery,
     tui::{Effect, Msg},
 };
@@ -121,12 +117,11 @@ impl Worker {
             }
             Effect::SwitchContext(name) => self.switch(&name).await,
             Effect::ReadDeeds => {
-                let actions =
-                    crate::cli::commands::journal::actions(&self.ctx, self.session.context());
+                let actions = journal::actions(&self.ctx, self.session.context());
                 self.tx.send(Msg::Deeds(actions)).await.ok();
             }
             Effect::ReadJournal { about, of } => {
-                let text = crate::cli::commands::journal::format_records(&self.ctx, of);
+                let text = journal::format_records(&self.ctx, of);
                 self.tx.send(Msg::Yaml(about, text)).await.ok();
             }
             Effect::Preflight(_)
@@ -168,7 +163,7 @@ impl Worker {
                 pattern,
                 why: reason,
             } => {
-                let message = match crate::cli::commands::run::learn(&ctx, &pattern, &reason) {
+                let message = match approvals::learn(&ctx, &pattern, &reason) {
                     Ok(()) => format!("approved from now on: {pattern}"),
                     Err(err) => err,
                 };
@@ -284,7 +279,7 @@ impl Worker {
     }
 
     fn journal(&self) -> Journal {
-        crate::cli::commands::journal::of(&self.ctx)
+        journal::of(&self.ctx)
     }
 }
 

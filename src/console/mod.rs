@@ -6,23 +6,23 @@ mod scan;
 mod session;
 mod shell;
 mod worker;
-pub(super) mod writer;
 mod writes;
 
-use super::{Ctx, Exit, gather::kube_settings};
+use clap::Args;
+use tokio::sync::mpsc;
+
 use crate::{
     domain::{LogBook, Time},
-    journal::Record,
-    redbutton::Glass,
+    runtime::{
+        approvals, context::Ctx, exit::Exit, print::complain, runbooks, snapshot::kube_settings,
+    },
     sources::{
         dump,
         kube::{self, ConnectError},
     },
     tui::{App, Background, Keymap, Msg, RunOptions, StartMode, Theme, ThemePair},
 };
-use clap::Args;
-use session::Session;
-use tokio::sync::mpsc;
+use session::{Session, glass, interrupted_changes};
 
 /// Capacity of the UI's message queue. When it is full, the sources wait.
 const QUEUE: usize = 1024;
@@ -55,7 +55,7 @@ pub async fn run(args: &ConsoleArgs, ctx: &Ctx) -> Exit {
     };
     let (tx, rx) = mpsc::channel(QUEUE);
     let (effects_tx, effects_rx) = mpsc::unbounded_channel();
-    let runbooks = match super::commands::runbooks::load_lazily(ctx) {
+    let runbooks = match runbooks::load_lazily(ctx) {
         Ok(runbooks) => runbooks,
         Err(exit) => return exit,
     };
@@ -156,7 +156,7 @@ fn open(ctx: &Ctx, theme: Theme, keys: Keymap, tx: mpsc::Sender<Msg>) -> Result<
                 .with_namespace(ctx.globals.namespace.clone())
                 .with_contexts(kube::contexts(&kube_settings(ctx)).unwrap_or_default())
                 .with_rules(rules, ctx.config.journal.progress.is_some())
-                .with_registry(super::commands::run::registry(ctx)?)
+                .with_registry(approvals::registry(ctx)?)
                 .with_unsettled(interrupted_changes(ctx, context));
             Ok((app, clock, session))
         }
@@ -176,23 +176,6 @@ fn open(ctx: &Ctx, theme: Theme, keys: Keymap, tx: mpsc::Sender<Msg>) -> Result<
             Err(Exit::Unreadable)
         }
     }
-}
-
-/// Returns the interrupted changes of a context: the journal has no outcome for them, and no other
-/// console is running them.
-fn interrupted_changes(ctx: &Ctx, context: &str) -> Vec<Record> {
-    let Ok(verified) = super::commands::journal::of(ctx).verify() else {
-        return Vec::new();
-    };
-    let mut open = verified.open;
-    open.retain(|record| record.context == context);
-    open
-}
-
-/// Returns the initial state of the glass, which is locked if the context is read-only.
-fn glass(ctx: &Ctx, context: &str) -> Glass {
-    ctx.read_only(context)
-        .map_or_else(Glass::default, Glass::locked)
 }
 
 /// Logs to a file, because the UI occupies the terminal.

@@ -9,9 +9,11 @@ use tokio::{
 
 use super::scan::Scanner;
 use crate::{
-    cli::{Ctx, backends, commands::run::approved, gather::kube_settings},
     domain::LogBook,
     inventory::Update,
+    journal::Record,
+    redbutton::Glass,
+    runtime::{approvals::approved, backends, context::Ctx, journal, snapshot::kube_settings},
     sources::kube::{self, ConnectError, KubeReader, KubeSource},
     tui::{ContextSwitch, Msg},
 };
@@ -94,9 +96,9 @@ impl Session {
         let switch = ContextSwitch {
             context: context.into(),
             profile: ctx.profile.clone(),
-            glass: super::glass(&ctx, context),
+            glass: glass(&ctx, context),
             registry: approved(&ctx)?,
-            unsettled: super::interrupted_changes(&ctx, context),
+            unsettled: interrupted_changes(&ctx, context),
         };
         let (next, updates) = Self::open(&ctx).map_err(|err| err.to_string())?;
         let mut previous = std::mem::replace(self, next);
@@ -118,6 +120,23 @@ impl Session {
     }
 }
 
+/// Returns the interrupted changes of a context: the journal has no outcome for them, and no other
+/// console is running them.
+pub(super) fn interrupted_changes(ctx: &Ctx, context: &str) -> Vec<Record> {
+    let Ok(verified) = journal::of(ctx).verify() else {
+        return Vec::new();
+    };
+    let mut open = verified.open;
+    open.retain(|record| record.context == context);
+    open
+}
+
+/// Returns the initial state of the glass, which is locked if the context is read-only.
+pub(super) fn glass(ctx: &Ctx, context: &str) -> Glass {
+    ctx.read_only(context)
+        .map_or_else(Glass::default, Glass::locked)
+}
+
 #[cfg(test)]
 mod tests {
     use std::sync::Arc;
@@ -127,13 +146,14 @@ mod tests {
 
     use super::*;
     use crate::{
-        cli::{Globals, console::worker::Worker, context::tests::two_contexts},
+        console::worker::Worker,
         domain::{ObjectRef, Text, Time},
         journal::Registry,
         redbutton::{
             Glass,
             command::{clear, judge_line},
         },
+        runtime::context::{Globals, tests::two_contexts},
         tui::Effect,
     };
 

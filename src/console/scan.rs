@@ -9,7 +9,6 @@ use std::{
 use tokio::sync::mpsc;
 
 use crate::{
-    cli::{Ctx, gather::fetch_logs},
     domain::{ContainerState, LogBook, LogKey, ObjectRef, Profile, Time},
     insight::{
         diagnosis::{DiagnosisInput, Runbooks},
@@ -17,6 +16,7 @@ use crate::{
     },
     inventory::Inventory,
     journal::History,
+    runtime::{context::Ctx, journal, snapshot::fetch_logs},
     sources::kube::KubeReader,
     tui::Msg,
 };
@@ -135,12 +135,7 @@ fn add_history(scan: &mut Scan, request: &ScanRequest) {
             .get_mut(subject)
             .filter(|diagnosis| diagnosis.fault)
         {
-            crate::cli::commands::journal::add_history(
-                &request.history,
-                diagnosis,
-                began,
-                request.now,
-            );
+            journal::add_history(&request.history, diagnosis, began, request.now);
         }
     }
 }
@@ -166,7 +161,7 @@ impl HistoryCache {
         match &self.read {
             Some((at, history)) if at.elapsed() < HISTORY_TTL => history.clone(),
             _ => {
-                let history = Arc::new(crate::cli::commands::journal::history(ctx));
+                let history = Arc::new(journal::history(ctx));
                 self.read = Some((Instant::now(), history.clone()));
                 history
             }

@@ -2,13 +2,64 @@
 
 use std::{collections::BTreeMap, fmt::Write};
 
-use super::CapacityOverview;
+use super::table::{Grid, escaped};
 use crate::{
-    cli::output::table::{Grid, escaped},
     domain::{Quantity, Text, counted},
-    insight::capacity::{Answer, Forecast, Level, NOT_MODELLED, Share, Verdict, WorkloadRequest},
+    insight::capacity::{
+        self, Answer, Cluster, Forecast, Level, NOT_MODELLED, NamespaceUse, NodeCapacity, Share,
+        Verdict, WorkloadRequest,
+    },
+    inventory::Inventory,
+    runtime::context::Ctx,
     tui::{bytes, clean},
 };
+
+/// The capacity overview, shown when nothing is simulated.
+pub(crate) struct CapacityOverview {
+    pub(crate) nodes: Vec<NodeCapacity>,
+    pub(crate) cluster: Cluster,
+    /// Labels of the nodes whose free capacity does not count, each with the reason.
+    pub(crate) unavailable: Vec<(String, &'static str)>,
+    pub(crate) namespaces: Vec<NamespaceUse>,
+    pub(crate) classes: Vec<capacity::ClassUse>,
+    pub(crate) losses: Vec<Forecast>,
+}
+
+impl CapacityOverview {
+    pub(crate) fn of(inventory: &Inventory, ctx: &Ctx) -> Self {
+        let nodes = capacity::nodes(inventory, &ctx.profile);
+        let unavailable =
+            |node: &NodeCapacity| Some((node.label.clone(), node.unavailable_reason(inventory)?));
+        Self {
+            unavailable: nodes.iter().filter_map(unavailable).collect(),
+            cluster: capacity::cluster(inventory, &ctx.profile, &nodes),
+            nodes,
+            namespaces: capacity::namespaces(inventory),
+            classes: capacity::classes(inventory, &ctx.profile),
+            losses: capacity::loss_forecasts(inventory),
+        }
+    }
+
+    /// Returns the label that the profile gives a node.
+    pub(crate) fn label(&self, node: &str) -> String {
+        let found = self.nodes.iter().find(|capacity| *capacity.node == *node);
+        found.map_or_else(|| node.to_owned(), |capacity| capacity.label.clone())
+    }
+
+    pub(crate) fn level(&self, ctx: &Ctx) -> Level {
+        let limits = &ctx.profile.thresholds;
+        let classes = self.classes.iter().map(|class| {
+            Level::of(
+                class.share(),
+                limits.storage_warning,
+                limits.storage_critical,
+            )
+        });
+        // a single full node is only a warning: the other nodes may have room for new pods
+        let nodes = self.nodes.iter().map(|node| node.level.min(Level::Warning));
+        classes.chain(nodes).fold(self.cluster.level, Level::max)
+    }
+}
 
 pub(crate) const fn mark(level: Level) -> &'static str {
     match level {
@@ -238,7 +289,7 @@ fn table(grid: &Grid, markdown: bool) -> String {
     }
 }
 
-pub(super) fn overview(overview: &CapacityOverview, markdown: bool) -> String {
+pub(crate) fn overview(overview: &CapacityOverview, markdown: bool) -> String {
     let mut out = table(&node_grid(overview), markdown);
     out.push('\n');
     let list = if markdown { "- " } else { "" };
@@ -262,7 +313,7 @@ pub(super) fn overview(overview: &CapacityOverview, markdown: bool) -> String {
 }
 
 /// Describes the simulated workload, such as `3 x medium`.
-pub(super) fn describe_request(request: &WorkloadRequest) -> String {
+pub(crate) fn describe_request(request: &WorkloadRequest) -> String {
     let mut text = format!("{} x {}", request.count, request.size);
     if let Some((class, amount)) = &request.storage {
         let _ = write!(text, ", each with {} of {class}", size(*amount));
@@ -270,7 +321,7 @@ pub(super) fn describe_request(request: &WorkloadRequest) -> String {
     text
 }
 
-pub(super) fn answer(request: &WorkloadRequest, answer: &Answer, markdown: bool) -> String {
+pub(crate) fn answer(request: &WorkloadRequest, answer: &Answer, markdown: bool) -> String {
     let [cpu, memory] = answer.each;
     let (verdict, list) = if markdown { ("**", "- ") } else { ("", "  ") };
     let mut out = format!(
@@ -345,7 +396,7 @@ pub(super) fn answer(request: &WorkloadRequest, answer: &Answer, markdown: bool)
     out
 }
 
-pub(super) fn loss(
+pub(crate) fn loss(
     name: &str,
     forecast: &Forecast,
     label: &dyn Fn(&Text) -> String,

@@ -16,3 +16,6 @@ macro_rules! complain {
         writeln!(std::io::stderr().lock(), $($part)*).ok();
     }};
 }
+
+pub(crate) use complain;
+pub(crate) use say;

@@ -1,17 +1,9 @@
 //! Backends other than Kubernetes: resolves their settings from the configuration and starts
 //! watching them.
 
-use std::{
-    collections::BTreeMap,
-    sync::{Arc, Mutex, PoisonError},
-};
+use tokio::{sync::mpsc, task::JoinSet};
 
-use tokio::{
-    sync::{OnceCell, mpsc},
-    task::JoinSet,
-};
-
-use super::Ctx;
+use super::context::Ctx;
 use crate::{
     config::{ArgoConfig, ProxmoxConfig},
     inventory::{SourceId, SourceState, SourceStatus, Update},
@@ -21,32 +13,6 @@ use crate::{
         proxmox::{self, ProxmoxSettings},
     },
 };
-
-/// A map whose values are computed once per name. A secret may come from a command that takes
-/// seconds or prompts the user.
-#[derive(Clone, Debug)]
-pub struct Asked<T>(Arc<Mutex<BTreeMap<String, Arc<OnceCell<T>>>>>);
-
-impl<T> Default for Asked<T> {
-    fn default() -> Self {
-        Self(Arc::default())
-    }
-}
-
-impl<T: Clone> Asked<T> {
-    /// Returns the value for `name`, running `init` if there is none yet.
-    async fn get_or_try_init(
-        &self,
-        name: &str,
-        init: impl Future<Output = Result<T, String>>,
-    ) -> Result<T, String> {
-        let cell = {
-            let mut cells = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-            cells.entry(name.to_owned()).or_default().clone()
-        };
-        cell.get_or_try_init(|| init).await.cloned()
-    }
-}
 
 /// Watches every configured Argo CD and Proxmox VE and probes every endpoint, until the returned
 /// set is dropped.

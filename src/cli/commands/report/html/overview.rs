@@ -1,0 +1,18 @@
+//! The input of the HTML report.
+
+use crate::{
+    cli::{commands::report::collect::Report, output::capacity::CapacityOverview},
+    domain::{Profile, Time},
+    insight::incidents::Scan,
+    inventory::Inventory,
+};
+
+/// The data shown on the page.
+pub(in crate::cli::commands::report) struct Overview<'a> {
+    pub report: &'a Report,
+    pub capacity: &'a CapacityOverview,
+    pub scan: &'a Scan,
+    pub inventory: &'a Inventory,
+    pub profile: &'a Profile,
+    pub now: Time,
+}

@@ -1,0 +1,50 @@
+//! The approved commands of the profile and of the user.
+
+use super::{context::Ctx, exit::Exit, print::complain};
+use crate::{config, journal::Registry};
+
+/// Returns the approved commands of the profile and of the user, and warns about malformed lines.
+///
+/// # Errors
+/// [`Exit::Unreadable`] after the reason was printed.
+pub fn registry(ctx: &Ctx) -> Result<Registry, Exit> {
+    let registry = approved(ctx).map_err(|err| {
+        complain!("redbutton: {err}");
+        Exit::Unreadable
+    })?;
+    let path = registry_file(ctx);
+    for bad in registry.malformed() {
+        let (file, line) = (path.display(), bad.line);
+        complain!(
+            "redbutton: {file}:{line}: {}; the line approves nothing",
+            bad.why
+        );
+    }
+    Ok(registry)
+}
+
+/// Like [`registry`], but prints nothing.
+///
+/// # Errors
+/// A message if the user's list cannot be read.
+pub(crate) fn approved(ctx: &Ctx) -> Result<Registry, String> {
+    let path = registry_file(ctx);
+    let user_list = Registry::read(&path).map_err(|err| format!("{}: {err}", path.display()))?;
+    Ok(Registry::bundled(&ctx.profile.approved).and(user_list))
+}
+
+fn registry_file(ctx: &Ctx) -> std::path::PathBuf {
+    ctx.config
+        .journal
+        .approved
+        .as_deref()
+        .map_or_else(|| ctx.paths.config.join("approved.txt"), config::expand)
+}
+
+/// Appends a pattern to the user's list of approved commands.
+pub(crate) fn learn(ctx: &Ctx, pattern: &str, reason: &str) -> Result<(), String> {
+    let file = registry_file(ctx);
+    let date = ctx.now().strftime("%Y-%m-%d").to_string();
+    Registry::append(&file, pattern, &date, reason)
+        .map_err(|err| format!("{}: {err}", file.display()))
+}

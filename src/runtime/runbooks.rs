@@ -1,0 +1,100 @@
+//! Loads the bundled runbooks and the user's own.
+
+use std::{
+    path::{Path, PathBuf},
+    sync::Arc,
+};
+
+use futures::{
+    FutureExt,
+    future::{BoxFuture, Shared},
+};
+
+use super::{context::Ctx, exit::Exit, print::complain};
+use crate::insight::diagnosis::{
+    Runbook, RunbookError, Runbooks, bundled_runbooks, parse_runbooks,
+};
+
+/// An error in loading the user's runbooks.
+#[derive(Debug, thiserror::Error)]
+pub enum LoadError {
+    /// A file cannot be read.
+    #[error("{0}: {1}")]
+    Read(PathBuf, std::io::Error),
+    /// A file is invalid.
+    #[error("{0}")]
+    Invalid(#[from] RunbookError),
+}
+
+/// Loads the bundled runbooks, then those in `folder`, which replace bundled ones with the same ID.
+///
+/// # Errors
+/// [`LoadError`] with file, line and what was expected.
+pub fn load(folder: &Path) -> Result<Runbooks, LoadError> {
+    let mut all = bundled_runbooks()?;
+    all.extend(load_user_runbooks(folder)?);
+    Ok(Runbooks::new(all))
+}
+
+/// Loads the user's runbooks.
+fn load_user_runbooks(folder: &Path) -> Result<Vec<Runbook>, LoadError> {
+    let mut all = Vec::new();
+    for file in files(folder) {
+        let text =
+            std::fs::read_to_string(&file).map_err(|err| LoadError::Read(file.clone(), err))?;
+        all.extend(parse_runbooks(&file.display().to_string(), &text)?);
+    }
+    Ok(all)
+}
+
+/// Runbooks that are compiled when they are first awaited.
+pub type LazyRunbooks = Shared<BoxFuture<'static, Arc<Runbooks>>>;
+
+/// Loads the runbooks for the console. The user's files are parsed at once, so that errors are
+/// printed before the TUI starts. Regular expressions, bundled ones included, are compiled at the
+/// first diagnosis: that is slower than loading the first tables, which need all cores.
+///
+/// # Errors
+/// [`Exit::Config`] after the reason was printed.
+pub fn load_lazily(ctx: &Ctx) -> Result<LazyRunbooks, Exit> {
+    let own = load_user_runbooks(&ctx.paths.runbooks()).map_err(|err| {
+        complain!("redbutton: {err}");
+        Exit::Config
+    })?;
+    let read = move || {
+        let mut all = bundled_runbooks().unwrap_or_else(|err| {
+            tracing::error!("{err}");
+            Vec::new()
+        });
+        all.extend(own);
+        Arc::new(Runbooks::new(all))
+    };
+    let reading = async move { tokio::task::spawn_blocking(read).await.unwrap_or_default() };
+    Ok(reading.boxed().shared())
+}
+
+/// Returns the user's runbook files, sorted by name.
+fn files(folder: &Path) -> Vec<PathBuf> {
+    let mut files: Vec<PathBuf> = std::fs::read_dir(folder)
+        .into_iter()
+        .flatten()
+        .filter_map(|entry| Some(entry.ok()?.path()))
+        .filter(|path| {
+            path.extension()
+                .is_some_and(|extension| extension == "toml")
+        })
+        .collect();
+    files.sort();
+    files
+}
+
+/// Loads the runbooks for a command.
+///
+/// # Errors
+/// [`Exit::Config`] after the reason was printed.
+pub fn of(ctx: &Ctx) -> Result<Runbooks, Exit> {
+    load(&ctx.paths.runbooks()).map_err(|err| {
+        complain!("redbutton: {err}");
+        Exit::Config
+    })
+}
