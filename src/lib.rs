@@ -17,5 +17,6 @@ pub mod lab;
 pub mod redbutton;
 mod runtime;
 pub mod sources;
+mod text;
 pub mod tui;
 mod yaml;

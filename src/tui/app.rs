@@ -3,19 +3,21 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use super::{
-    chrome::{command_bar::Input, picker::Picker, progress_tray::Tray},
-    detail::Detail,
-    diagnosis::{guide::Guide, scan::ScanState},
-    keymap::Keymap,
-    modal::{Modal, note_queue::NoteQueue},
-    overview::PaneArea,
-    pager::log_view::TextView,
-    policy::{PolicyInput, PolicyResult},
-    table::{
-        kinds::{TableData, TableId},
-        ordering::is_in,
-        screen::TableScreen,
+    chrome::{
+        state::{Input, Picker},
+        tray::Tray,
     },
+    detail::Detail,
+    diagnosis::{scan_state::ScanState, state::Guide},
+    keymap::Keymap,
+    modal::{
+        note_queue::NoteQueue,
+        state::{InterruptedChanges, Modal},
+    },
+    overview::content::PaneArea,
+    pager::state::TextView,
+    policy::state::{PolicyInput, PolicyResult},
+    table::{data::TableData, id::TableId, rows::is_in, state::TableScreen},
     theme::Theme,
 };
 use crate::{
@@ -198,8 +200,16 @@ impl App {
     /// Shows changes whose outcome was never recorded.
     #[must_use]
     pub fn with_unsettled(mut self, intents: Vec<Record>) -> Self {
-        super::modal::interrupted::open(&mut self, intents);
+        self.show_interrupted(intents);
         self
+    }
+
+    /// Opens the dialog for interrupted changes, if there are any.
+    pub(super) fn show_interrupted(&mut self, intents: Vec<Record>) {
+        if !intents.is_empty() {
+            let changes = InterruptedChanges::new(intents);
+            self.modal = Some(Modal::Interrupted(Box::new(changes)));
+        }
     }
 
     /// Sets the contexts that the user can switch to.
@@ -366,15 +376,15 @@ impl App {
             inventory: &self.inventory,
             profile: &self.profile,
             nodes: &self.derived.nodes,
-            losses: scan.map_or(&[], |survey| &survey.losses),
-            incidents: scan.map_or(&[], |survey| &survey.incidents),
+            losses: scan.map_or(&[], |scan| &scan.losses),
+            incidents: scan.map_or(&[], |scan| &scan.incidents),
             symptoms: &self.derived.symptoms,
             changes: &self.derived.changes,
             namespace: self.namespace.as_deref(),
             findings: self
                 .policy_results
                 .as_ref()
-                .map_or(&[], |judged| &judged.findings),
+                .map_or(&[], |result| &result.findings),
             now: self.now,
         }
     }

@@ -1,10 +1,10 @@
-//! Navigation: the cursor, panes, opening and closing screens, and the mouse.
+//! Navigation: the cursor, panes, opening and closing screens, the mouse, and quitting.
 
 use super::{
     app::{App, PANES, Screen},
-    chrome::command_bar::set_filter,
     detail::Detail,
     diagnosis::scan::diagnose,
+    keymap::action::KeyScope,
     modal::confirm::command,
     msg::Effect,
     overview,
@@ -12,9 +12,13 @@ use super::{
         journal,
         logs::{is_task, task_log},
     },
-    table::{kinds::TableId, ordering::set_namespace, screen::TableScreen},
+    selection::current,
+    table::{
+        id::TableId,
+        state::TableScreen,
+        update::{set_filter, set_namespace},
+    },
 };
-use crate::domain::ObjectRef;
 
 /// Clears the filter or closes the current screen. On the overview, which cannot be closed,
 /// dismisses the outcomes of finished changes.
@@ -125,30 +129,6 @@ pub(super) fn sideways(app: &mut App, right: bool) {
     }
 }
 
-/// Returns the object under the cursor.
-pub(super) fn current(app: &App) -> Option<ObjectRef> {
-    match app.stack.last() {
-        None => overview::selected(app),
-        Some(Screen::Table(table)) => table.object(),
-        Some(Screen::Detail(detail)) => {
-            let lines = detail.lines(&app.inventory, &app.profile, app.now);
-            Some(
-                lines
-                    .get(detail.cursor)
-                    .and_then(|line| line.link())
-                    .unwrap_or(&detail.object)
-                    .clone(),
-            )
-        }
-        Some(Screen::Text(view)) => Some(view.about.clone()),
-        Some(Screen::Guide(guide)) => Some(
-            guide
-                .current()
-                .map_or_else(|| guide.subject.clone(), |cause| cause.object.clone()),
-        ),
-    }
-}
-
 /// Opens the item under the cursor: the diagnosis of an incident, the log of a task, or the journal
 /// record of an action.
 pub(super) fn open(app: &mut App) -> Vec<Effect> {
@@ -242,6 +222,31 @@ pub(super) fn click(app: &mut App, x: u16, y: u16) -> Vec<Effect> {
         if at < table.len() {
             table.go_to(at);
         }
+    }
+    Vec::new()
+}
+
+/// Returns the key scope of the current screen. Some keys act differently in a text view than in a
+/// list.
+pub(super) fn key_scope(app: &App) -> KeyScope {
+    match app.stack.last() {
+        Some(Screen::Text(_)) => KeyScope::Texts,
+        Some(Screen::Guide(_)) => KeyScope::Guide,
+        _ => KeyScope::Lists,
+    }
+}
+
+/// Quits, unless work is in progress whose outcome would be missed. Only ctrl-c quits then.
+pub(super) fn quit(app: &mut App) -> Vec<Effect> {
+    match app.tray.running_count() {
+        0 if app.stack.iter().any(command::is_running) => {
+            app.notify("a command is still running: press esc on its screen to stop it");
+        }
+        0 => return vec![Effect::Quit],
+        1 => app.notify("a change is in progress: wait for it to finish, or quit with ctrl-c"),
+        count => app.notify(format!(
+            "{count} changes are in progress: wait for them to finish, or quit with ctrl-c"
+        )),
     }
     Vec::new()
 }

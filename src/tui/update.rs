@@ -4,21 +4,22 @@ use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use super::{
     app::{App, Derived, PANES, Screen},
-    chrome::{
-        command_bar::{self, InputKind},
-        help, picker,
+    chrome::{command_bar, help, picker, state::InputKind},
+    detail::{argocd::status_key, line::DetailLine},
+    diagnosis::{
+        scan::{self, apply_scan, diagnose, scan_if_due},
+        scan_state::ScanState,
     },
-    detail::{DetailLine, argocd::status_key},
-    diagnosis::scan::{self, ScanState, apply_scan, diagnose, scan_if_due},
-    keymap::{Act, KeyScope},
+    keymap::action::Act,
     modal::{
         self, action_menu, break_glass, confirm::command, interrupted, progress_note, what_if,
     },
     msg::{ContextSwitch, Effect, Msg},
-    navigation::{self, current},
-    pager::{documents, logs::logs},
+    navigation::{self, key_scope, quit},
+    pager::{self, logs::logs},
     policy,
-    table::{kinds::TableId, ordering},
+    selection::current,
+    table::{self, id::TableId},
 };
 use crate::{
     domain::{AppDetails, ObjectRef},
@@ -28,7 +29,7 @@ use crate::{
 /// Applies a message to the state and returns the resulting effects.
 pub fn update(app: &mut App, msg: Msg) -> Vec<Effect> {
     let tick = matches!(msg, Msg::Tick(_));
-    let shown = documents::logs_shown(app);
+    let shown = pager::update::logs_shown(app);
     let had_modal = app.modal.is_some();
     let mut effects = step(app, msg);
     if app.modal.is_some() && !had_modal {
@@ -36,7 +37,7 @@ pub fn update(app: &mut App, msg: Msg) -> Vec<Effect> {
         app.close_overlays();
     }
     if !shown.is_empty() {
-        let still_shown = documents::logs_shown(app);
+        let still_shown = pager::update::logs_shown(app);
         let closed = shown.into_iter().filter(|id| !still_shown.contains(id));
         effects.extend(closed.map(Effect::StopLog));
     }
@@ -110,13 +111,13 @@ fn step(app: &mut App, msg: Msg) -> Vec<Effect> {
             return vec![Effect::ReadDeeds];
         }
         Msg::Update(update) => app.inventory.apply(*update),
-        Msg::Yaml(object, result) => documents::on_document(app, &object, result),
+        Msg::Yaml(object, result) => pager::update::on_document(app, &object, result),
         Msg::AppDetails(object, response) => on_app_details(app, &object, &response),
         Msg::LogPart(id, part) => {
-            documents::update_log(app, id, |view, page| view.add(&part, page))
+            pager::update::update_log(app, id, |view, page| view.add(&part, page))
         }
         Msg::LogEnd(id, reason) => {
-            documents::update_log(app, id, |view, page| view.finish(reason, page))
+            pager::update::update_log(app, id, |view, page| view.finish(reason, page))
         }
         Msg::Deeds(actions) => app.set_actions(actions),
         Msg::Settled(results) => interrupted::on_rechecked(app, results),
@@ -168,7 +169,7 @@ fn switch_context(app: &mut App, next: ContextSwitch) -> Vec<Effect> {
     app.modal = None;
     app.close_overlays();
     app.notify(format!("context {}", next.context));
-    interrupted::open(app, next.unsettled);
+    app.show_interrupted(next.unsettled);
     vec![Effect::Arrived]
 }
 
@@ -208,16 +209,6 @@ fn on_key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
     perform(app, act)
 }
 
-/// Returns the key scope of the current screen. Some keys act differently in a text view than in a
-/// list.
-pub(super) fn key_scope(app: &App) -> KeyScope {
-    match app.stack.last() {
-        Some(Screen::Text(_)) => KeyScope::Texts,
-        Some(Screen::Guide(_)) => KeyScope::Guide,
-        _ => KeyScope::Lists,
-    }
-}
-
 fn perform(app: &mut App, act: Act) -> Vec<Effect> {
     let page = isize::try_from(app.page.max(2) - 1).unwrap_or(20);
     match act {
@@ -248,32 +239,17 @@ fn perform(app: &mut App, act: Act) -> Vec<Effect> {
         Act::Namespace => picker::namespaces(app),
         Act::Order if matches!(app.stack.last(), Some(Screen::Guide(_))) => picker::blocked(app),
         Act::Order => picker::columns(app),
-        Act::Sort | Act::Reverse => ordering::sort(app, act == Act::Reverse),
-        Act::Mark => ordering::mark(app),
+        Act::Sort | Act::Reverse => table::update::sort(app, act == Act::Reverse),
+        Act::Mark => table::update::mark(app),
         Act::Side => app.side_panel = !app.side_panel,
-        Act::Yaml => return documents::yaml(app),
+        Act::Yaml => return pager::update::yaml(app),
         Act::Logs => return logs(app),
-        Act::Copy => return documents::copy(app),
+        Act::Copy => return pager::update::copy(app),
         Act::Container if matches!(app.stack.last(), Some(Screen::Guide(_))) => {
-            return documents::copy(app);
+            return pager::update::copy(app);
         }
-        Act::Save => return documents::save(app),
-        act => return documents::act(app, act),
-    }
-    Vec::new()
-}
-
-/// Quits, unless work is in progress whose outcome would be missed. Only ctrl-c quits then.
-pub(super) fn quit(app: &mut App) -> Vec<Effect> {
-    match app.tray.running_count() {
-        0 if app.stack.iter().any(command::is_running) => {
-            app.notify("a command is still running: press esc on its screen to stop it");
-        }
-        0 => return vec![Effect::Quit],
-        1 => app.notify("a change is in progress: wait for it to finish, or quit with ctrl-c"),
-        count => app.notify(format!(
-            "{count} changes are in progress: wait for them to finish, or quit with ctrl-c"
-        )),
+        Act::Save => return pager::update::save(app),
+        act => return pager::update::act(app, act),
     }
     Vec::new()
 }

@@ -9,14 +9,10 @@ use ratatui::{
 
 use super::{
     app::{App, Screen, StartMode},
-    chrome::{command_bar, empty_state, footer, help, picker, progress_tray},
-    detail::view,
-    diagnosis::guide_view,
-    overview,
-    pager::text_view,
-    table::table_view,
-    text::fit,
+    chrome::{command_bar, empty_state, footer, header, help, picker, tray_view},
+    detail, diagnosis, modal, overview, pager, table,
 };
+use crate::text::fit;
 
 /// Minimum screen size. A smaller screen shows only a notice.
 const MIN_SIZE: (u16, u16) = (40, 10);
@@ -37,7 +33,7 @@ pub fn view(app: &mut App, frame: &mut Frame<'_>) {
     if let StartMode::Nothing(reason) = &app.opening {
         return empty_state::draw(frame, area, app, reason);
     }
-    let changes = progress_tray::height(area, app);
+    let changes = tray_view::height(area, app);
     let banner = overview::source_status::cluster(app, area.width);
     let [head, above, body, below, foot] = Layout::vertical([
         Constraint::Length(2),
@@ -47,22 +43,22 @@ pub fn view(app: &mut App, frame: &mut Frame<'_>) {
         Constraint::Length(1),
     ])
     .areas(area);
-    super::chrome::header::header(frame, head, app);
+    header::header(frame, head, app);
     frame.render_widget(Paragraph::new(banner), above);
     app.page = usize::from(body.height.saturating_sub(3));
     match app.stack.pop() {
         None => app.panes = overview::overview(frame, body, app),
         Some(mut screen) => {
             match &mut screen {
-                Screen::Table(table) => table_view::draw(frame, body, app, table),
-                Screen::Detail(detail) => view::draw(frame, body, app, detail),
-                Screen::Text(text) => text_view::draw(frame, body, app, text),
-                Screen::Guide(guide) => guide_view::draw(frame, body, app, guide),
+                Screen::Table(table) => table::view::draw(frame, body, app, table),
+                Screen::Detail(detail) => detail::view::draw(frame, body, app, detail),
+                Screen::Text(text) => pager::view::draw(frame, body, app, text),
+                Screen::Guide(guide) => diagnosis::view::draw(frame, body, app, guide),
             }
             app.stack.push(screen);
         }
     }
-    progress_tray::draw(frame, below, app);
+    tray_view::draw(frame, below, app);
     if let Some(mut modal) = app.modal.take() {
         // keep the glass status above and the key hints below visible
         let kept = footer::notice_height(app, area.width);
@@ -71,7 +67,7 @@ pub fn view(app: &mut App, frame: &mut Frame<'_>) {
             height: (foot.y - head.bottom()).saturating_sub(kept),
             ..area
         };
-        super::modal::modal_view::draw(frame, between, app, &mut modal);
+        modal::view::draw(frame, between, app, &mut modal);
         app.modal = Some(modal);
     }
     footer::footer(frame, foot, app);

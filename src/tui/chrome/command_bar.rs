@@ -8,19 +8,26 @@ use ratatui::{
     widgets::Clear,
 };
 
-use super::{footer::draw_upwards, picker};
+use super::{
+    footer::draw_upwards,
+    picker,
+    state::{Input, InputKind},
+};
 use crate::{
     domain::Kind,
     redbutton::command::is_known_tool,
+    text::{clean, width},
     tui::{
         app::{App, Screen},
-        keymap::Act,
+        keymap::action::Act,
         modal::confirm::command,
         msg::Effect,
-        navigation::{open_view, zoom},
+        navigation::{open_view, quit, zoom},
         pager::journal,
-        table::{kinds::TableId, ordering::set_namespace},
-        text::{clean, width},
+        table::{
+            id::TableId,
+            update::{set_filter, set_namespace},
+        },
         widgets::entry,
     },
 };
@@ -29,24 +36,6 @@ use crate::{
 const HISTORY: usize = 100;
 /// Command-bar words that do not open a table.
 const COMMANDS: [&str; 5] = ["ns", "ctx", "journal", "help", "quit"];
-
-/// The state of the input line.
-pub(crate) struct Input {
-    pub kind: InputKind,
-    pub text: String,
-    /// The index of the completion shown in the line, and the text typed before completing.
-    completed: Option<(usize, String)>,
-    /// The index of the history entry shown in the line, counted from the newest, and the text
-    /// typed before recalling it.
-    recalled: Option<(usize, String)>,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum InputKind {
-    Filter,
-    Command,
-    Search,
-}
 
 /// Opens the input line.
 pub(crate) fn begin(app: &mut App, kind: InputKind) {
@@ -146,12 +135,6 @@ fn cancel(app: &mut App) {
         (Some(InputKind::Filter), _) => set_filter(app, ""),
         (Some(InputKind::Search), Some(Screen::Text(view))) => drop(view.search("", 0)),
         _ => {}
-    }
-}
-
-pub(crate) fn set_filter(app: &mut App, text: &str) {
-    if let Some(Screen::Table(table)) = app.stack.last_mut() {
-        table.set_filter(text);
     }
 }
 
@@ -287,7 +270,7 @@ fn command(app: &mut App, line: &str) -> Vec<Effect> {
     let rest = rest.trim();
     match (word, rest) {
         ("", _) => {}
-        ("q" | "quit", _) => return crate::tui::update::quit(app),
+        ("q" | "quit", _) => return quit(app),
         ("help", _) => app.help = Some(0),
         ("journal", _) => return journal::open(app, None),
         ("ns" | "namespace", "") => picker::namespaces(app),

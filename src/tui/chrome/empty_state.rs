@@ -7,10 +7,12 @@ use ratatui::{
     widgets::{Paragraph, Wrap},
 };
 
-use crate::tui::{
-    app::App,
+use crate::{
     text::clean,
-    widgets::{centred, panel},
+    tui::{
+        app::App,
+        widgets::{centred, panel},
+    },
 };
 
 /// Suggested commands and their descriptions.

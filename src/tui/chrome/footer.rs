@@ -3,16 +3,14 @@
 use ratatui::{
     Frame,
     layout::Rect,
-    text::{Line, Span},
+    text::Line,
     widgets::{Clear, Paragraph},
 };
 
 use super::hints::hints;
-use crate::tui::{
-    app::App,
-    modal::key_hints,
-    text::{clean, width, wrap_within},
-    theme::Theme,
+use crate::{
+    text::{clean, wrap_within},
+    tui::{app::App, modal::key_hints, widgets::key_hint::hint_line},
 };
 
 /// Maximum number of lines for a notice.
@@ -41,7 +39,7 @@ pub(crate) fn footer(frame: &mut Frame<'_>, area: Rect, app: &App) {
             .map(|(act, word)| (app.keys.key(act), word.to_owned()))
             .collect(),
     };
-    frame.render_widget(keys(&app.theme, &next, usize::from(area.width)), area);
+    frame.render_widget(hint_line(&app.theme, &next, usize::from(area.width)), area);
 }
 
 /// Returns the number of lines above the key hints that a modal must leave free for the notice.
@@ -84,29 +82,4 @@ pub(super) fn draw_upwards(
     frame.render_widget(Clear, area);
     frame.render_widget(Paragraph::new(lines).style(app.theme.text()), area);
     area
-}
-
-/// A key and its description.
-pub(crate) type Key<'a> = (&'a str, String);
-
-/// Renders as many key hints as fit. The last one, which exits or opens the help, is always shown.
-fn keys(theme: &Theme, hints: &[Key<'_>], room: usize) -> Line<'static> {
-    let Some((last, others)) = hints.split_last() else {
-        return Line::default();
-    };
-    // in `1-6 zoom` the label continues the key, so there is no gap
-    let gap = |word: &str| if word.starts_with('-') { "" } else { " " };
-    let cells = |(key, word): &Key<'_>| width(key) + gap(word).len() + width(word);
-    let mut left = room.saturating_sub(1 + cells(last));
-    let fitting = others.iter().take_while(|hint| {
-        let rest = left.checked_sub(cells(hint) + 3);
-        left = rest.unwrap_or_default();
-        rest.is_some()
-    });
-    let mut spans = vec![Span::raw(" ")];
-    for (key, word) in fitting.chain([last]) {
-        spans.push(Span::styled((*key).to_owned(), theme.accent()));
-        spans.push(Span::styled(format!("{}{word}   ", gap(word)), theme.dim()));
-    }
-    Line::from(spans)
 }

@@ -12,11 +12,11 @@ use ratatui::{
 use crate::{
     domain::{App as Application, Freshness, Health, Kind, SyncStatus, Time},
     inventory::{SourceId, SourceState, SourceStatus},
+    text::{age, fit, width as cells},
     tui::{
         app::{App, StartMode},
         overview,
         table::kinds::destination_namespace,
-        text::{age, fit, width as cells},
     },
 };
 

@@ -8,13 +8,18 @@ use ratatui::{
     widgets::{Clear, Paragraph},
 };
 
-use crate::tui::{
-    app::App,
-    keymap::{Act, KeyScope, defaults::Binding},
-    table::kinds::TableId,
+use crate::{
     text::{pad, width, wrap},
-    update::key_scope,
-    widgets::{centred, panel},
+    tui::{
+        app::App,
+        keymap::{
+            action::{Act, KeyScope},
+            defaults::Binding,
+        },
+        navigation::key_scope,
+        table::id::TableId,
+        widgets::{centred, panel},
+    },
 };
 
 /// Width of a key label.

@@ -5,13 +5,13 @@ use crate::{
     redbutton::Action,
     tui::{
         app::{App, Screen},
-        diagnosis::{affected, guide::Guide},
-        keymap::Act,
+        diagnosis::{affected, state::Guide},
+        keymap::action::Act,
         modal::confirm::command,
-        navigation::current,
         overview,
         pager::logs::{self, has_log},
-        table::kinds::TableId,
+        selection::current,
+        table::id::TableId,
     },
 };
 

@@ -7,4 +7,6 @@ pub(super) mod header;
 pub(super) mod help;
 mod hints;
 pub(super) mod picker;
-pub(super) mod progress_tray;
+pub(super) mod state;
+pub(super) mod tray;
+pub(super) mod tray_view;

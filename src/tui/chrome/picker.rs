@@ -10,99 +10,21 @@ use ratatui::{
     widgets::Clear,
 };
 
+use super::state::{Choice, Picker, PickerKind};
 use crate::{
     domain::{ContainerState, Text, counted},
+    text::{clean, fit_end, fit_middle, pad, width},
     tui::{
         app::{App, Screen},
         detail::Detail,
         diagnosis::affected,
         msg::Effect,
-        navigation::current,
         pager::logs::restart_log,
-        table::{
-            filter::{contains, literal_marks},
-            kinds::state_at,
-            ordering::set_namespace,
-        },
-        text::{clean, fit_end, fit_middle, pad, width},
+        selection::current,
+        table::{filter::literal_marks, kinds::state_at, update::set_namespace},
         widgets::{centred, marked, match_style, panel},
     },
 };
-
-/// A list to choose from.
-pub(crate) struct Picker {
-    title: &'static str,
-    kind: PickerKind,
-    choices: Vec<Choice>,
-    /// The filter text.
-    text: String,
-    cursor: usize,
-}
-
-/// The type of item that a picker selects.
-#[derive(Clone, Copy)]
-enum PickerKind {
-    Namespace,
-    Context,
-    Column,
-    Container,
-    /// One of the objects that an incident blocks.
-    Blocked,
-}
-
-struct Choice {
-    /// `None` selects all namespaces, or the table's default order.
-    value: Option<String>,
-    label: String,
-    note: String,
-}
-
-impl Choice {
-    fn new(value: &str, note: impl Into<String>) -> Self {
-        Self {
-            value: Some(value.to_owned()),
-            label: value.to_owned(),
-            note: note.into(),
-        }
-    }
-
-    fn none(label: &str, note: impl Into<String>) -> Self {
-        Self {
-            value: None,
-            label: label.to_owned(),
-            note: note.into(),
-        }
-    }
-}
-
-impl Picker {
-    /// Creates a picker with the cursor on `value`.
-    fn new(
-        title: &'static str,
-        kind: PickerKind,
-        choices: Vec<Choice>,
-        value: Option<&str>,
-    ) -> Self {
-        let cursor = choices
-            .iter()
-            .position(|choice| choice.value.as_deref() == value);
-        Self {
-            title,
-            kind,
-            cursor: cursor.unwrap_or_default(),
-            choices,
-            text: String::new(),
-        }
-    }
-
-    fn shown(&self) -> Vec<&Choice> {
-        let needle = self.text.to_lowercase();
-        let choices = self.choices.iter();
-        choices
-            .filter(|choice| contains(&choice.label, &needle))
-            .collect()
-    }
-}
 
 /// Returns the namespaces with their number of pods.
 fn namespaces_with_pods(app: &App) -> BTreeMap<Text, usize> {

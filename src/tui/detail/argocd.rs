@@ -4,16 +4,18 @@
 use std::collections::BTreeSet;
 
 use super::{
-    DetailLine, Lines, Part, Toggled,
     argocd_tree::{side_by_side, tree_lines},
+    builder::Lines,
+    line::{DetailLine, Part, Toggled},
 };
 use crate::{
     domain::{
-        App, AppDetails, AppVia, AutoSync, Difference, DifferenceKind, Health, ObjectRef,
+        App, AppDetails, AppVia, AutoSync, Deployed, Difference, DifferenceKind, Health, ObjectRef,
         Operation, Phase, SyncResult, SyncStatus, SyncWindows, short_revision,
     },
     insight::capacity::Level,
-    tui::{modal::argocd_forms::describe_deployment, table::kinds::health_label, text::age},
+    text::age,
+    tui::table::kinds::health_label,
 };
 
 /// Maximum number of events listed.
@@ -67,12 +69,12 @@ impl Details {
     }
 
     /// Stores a response.
-    pub(crate) fn set_response(&mut self, set_response: Result<Box<AppDetails>, String>) {
+    pub(crate) fn set_response(&mut self, response: Result<Box<AppDetails>, String>) {
         let requested_at = match std::mem::take(self) {
             Self::Waiting(then) | Self::Loaded(then, _) => then,
             Self::NotRequested => return,
         };
-        *self = Self::Loaded(requested_at, set_response);
+        *self = Self::Loaded(requested_at, response);
     }
 }
 
@@ -388,6 +390,22 @@ fn unless_repeated<'m>(message: &'m str, mut shown: impl Iterator<Item = &'m str
     } else {
         message
     }
+}
+
+/// Describes a past deployment: its revision, who started it, and its source path.
+pub(crate) fn describe_deployment(deployment: &Deployed) -> String {
+    let by = if deployment.by.is_empty() {
+        "automatic"
+    } else {
+        &deployment.by
+    };
+    let revision = short_revision(&deployment.revision);
+    let path = if deployment.path.is_empty() {
+        String::new()
+    } else {
+        format!(" from {}", deployment.path)
+    };
+    format!("{revision} by {by}{path}")
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{DetailLine, Part, Toggled};
+use super::line::{DetailLine, Part, Toggled};
 use crate::{
     domain::{DiffLine, Health, ObjectRef, TreeNode},
     insight::capacity::Level,

@@ -1,16 +1,14 @@
 //! Details specific to pods, nodes and workloads.
 
-use super::{DetailLine, Lines};
+use super::{builder::Lines, line::DetailLine};
 use crate::{
     domain::{
         Container, ContainerState, ContainerStatus, Kind, Node, Pod, Quantity, ResourceList, Text,
         Workload,
     },
     insight::capacity::{Forecast, Level, Verdict, is_small},
-    tui::{
-        table::kinds::amount,
-        text::{age, bytes},
-    },
+    text::{age, bytes},
+    tui::table::kinds::amount,
 };
 
 impl Lines<'_> {
@@ -304,7 +302,7 @@ mod tests {
     use crate::{
         domain::{Condition, ConditionData, ConditionStatus, Key, Object, ObjectRef, Time},
         inventory::Inventory,
-        tui::detail::{Detail, DetailLine},
+        tui::detail::{Detail, line::DetailLine},
     };
 
     #[test]

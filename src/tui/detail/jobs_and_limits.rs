@@ -1,10 +1,11 @@
 //! Details of Jobs, CronJobs, quotas, PDBs and NetworkPolicies.
 
-use super::Lines;
+use super::builder::Lines;
 use crate::{
     domain::{CronJob, DisruptionBudget, Job, Key, NetworkPolicy, Quota, Selector, Text},
     insight::capacity::Level,
-    tui::{table::kinds::amount, text::age},
+    text::age,
+    tui::table::kinds::amount,
 };
 
 /// Maximum number of Jobs listed for a CronJob.

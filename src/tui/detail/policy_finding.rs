@@ -1,6 +1,6 @@
 //! Details of a policy finding: its reason, evidence, owner and patch.
 
-use super::{DetailLine, Lines};
+use super::{builder::Lines, line::DetailLine};
 use crate::insight::{
     capacity::Level,
     policy::{Finding, Severity},

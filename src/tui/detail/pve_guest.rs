@@ -1,10 +1,10 @@
 //! Details of a Proxmox VE guest: status, snapshots, backups, configuration and tasks.
 
-use super::{DetailLine, Lines};
+use super::{builder::Lines, line::DetailLine};
 use crate::{
     domain::{Guest, GuestBackup, ObjectRef, PveState, PveTask, Time},
     insight::capacity::Level,
-    tui::text::{age, bytes, seconds},
+    text::{age, bytes, seconds},
 };
 
 /// Maximum number of tasks listed.

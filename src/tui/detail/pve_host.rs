@@ -1,10 +1,10 @@
 //! Details of a Proxmox VE host: status, storages, guests and tasks.
 
-use super::{DetailLine, Lines, pve_guest::task_line};
+use super::{builder::Lines, line::DetailLine, pve_guest::task_line};
 use crate::{
     domain::{ObjectRef, PveNode, PveState, Time},
     insight::capacity::Level,
-    tui::text::{age, bytes},
+    text::{age, bytes},
 };
 
 /// Maximum number of tasks listed.

@@ -1,13 +1,11 @@
 //! Details of a Proxmox VE storage and its content, and of a probed endpoint.
 
-use super::{DetailLine, Lines};
+use super::{builder::Lines, line::DetailLine};
 use crate::{
     domain::{Backup, Guest, ObjectRef, ProbeOutcome, PveState, PveStorage},
     insight::capacity::Level,
-    tui::{
-        table::kinds::probe_past,
-        text::{age, bytes},
-    },
+    text::{age, bytes},
+    tui::table::kinds::probe_past,
 };
 
 /// Maximum number of probe results listed.

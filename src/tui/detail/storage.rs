@@ -1,16 +1,14 @@
 //! Details of PVCs, PVs and StorageClasses.
 
-use super::Lines;
+use super::builder::Lines;
 use crate::{
     domain::{Claim, Key, Quantity, StorageClass, Volume, short_modes},
     insight::{
         backup::{BackupStatus, Backups, Coverage},
         capacity::Level,
     },
-    tui::{
-        table::kinds::{claim_level, claim_status},
-        text::bytes,
-    },
+    text::bytes,
+    tui::table::kinds::{claim_level, claim_status},
 };
 
 impl Lines<'_> {

@@ -7,13 +7,13 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::{Detail, DetailLine};
+use super::{Detail, line::DetailLine};
 use crate::{
     domain::{DiffLine, ObjectRef, Text},
     insight::capacity::Level,
+    text::{clean, fit, fit_middle, pad, width as cells, wrap_within},
     tui::{
         app::App,
-        text::{clean, fit, fit_middle, pad, width as cells, wrap_within},
         theme::Theme,
         widgets::{on_border, panel, rule},
     },

@@ -1,13 +1,13 @@
 //! Detail view of a VM: size, node, disks and migrations.
 
-use super::{DetailLine, Lines};
+use super::{builder::Lines, line::DetailLine};
 use crate::{
     domain::{
         ConditionStatus, Conditions, DiskSource, Key, Migration, MigrationState, ObjectRef,
         Quantity, Vm, VmSize, VmSpec, Vmi,
     },
     insight::capacity::Level,
-    tui::text::{age, bytes},
+    text::{age, bytes},
 };
 
 /// Maximum number of past migrations to list.

@@ -5,11 +5,11 @@ use ratatui::text::{Line, Span};
 use crate::{
     domain::ObjectRef,
     insight::incidents::Scan,
+    text::{fit, fit_middle, width as cells},
     tui::{
         app::{App, Screen},
-        keymap::Act,
+        keymap::action::Act,
         table::kinds::state_at,
-        text::{fit, fit_middle, width as cells},
         widgets::rule,
     },
 };

@@ -8,11 +8,8 @@ use crate::{
         diagnosis::{CheckResult, Diagnosis},
         storage_path,
     },
-    tui::{
-        app::App,
-        text::{clean, fit, width as cells, wrap, wrap_within},
-        theme::Theme,
-    },
+    text::{clean, fit, width as cells, wrap, wrap_within},
+    tui::{app::App, theme::Theme},
 };
 
 /// Maximum number of lines for the detail of a check.

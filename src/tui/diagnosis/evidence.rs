@@ -7,18 +7,15 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::guide_view::display_name;
+use super::parts::display_name;
 use crate::{
     insight::{
         certainty::Certainty,
         diagnosis::{Cause, Evidence, Origin, Via},
         timeline::Suspect,
     },
-    tui::{
-        text::{breaks, clean, fit, fit_end, fit_middle, seconds, width, wrap, wrap_within},
-        theme::Theme,
-        widgets::rule,
-    },
+    text::{breaks, clean, fit, fit_end, fit_middle, seconds, width, wrap, wrap_within},
+    tui::{theme::Theme, widgets::rule},
 };
 
 /// Maximum number of lines for a quote.

@@ -3,22 +3,17 @@
 use ratatui::{Frame, layout::Rect, text::Line, widgets::Paragraph};
 
 use super::{
-    guide::Guide,
-    guide_view::{check_sections, display_name, draw_pane},
+    parts::{check_sections, display_name, draw_pane},
     scan::is_resolved,
+    state::Guide,
 };
 use crate::{
     insight::{
         diagnosis::{CheckResult, Diagnosis},
         incidents::Incident,
     },
-    tui::{
-        app::App,
-        table::kinds::incident_level,
-        text::{clean, wrap},
-        theme::Theme,
-        widgets::panel,
-    },
+    text::{clean, wrap},
+    tui::{app::App, table::kinds::incident_level, theme::Theme, widgets::panel},
 };
 
 /// Draws the view for an object that is unknown or not yet diagnosed.

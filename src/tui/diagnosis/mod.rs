@@ -3,7 +3,9 @@
 pub(super) mod affected;
 mod checks;
 mod evidence;
-pub(super) mod guide;
-pub(super) mod guide_view;
 mod healthy;
+mod parts;
 pub(super) mod scan;
+pub(super) mod scan_state;
+pub(super) mod state;
+pub(super) mod view;

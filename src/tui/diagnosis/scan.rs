@@ -2,9 +2,12 @@
 
 use std::time::Duration;
 
-use super::guide::Guide;
+use super::{
+    scan_state::{AbsentIncident, ResolvedIncident, ScanInput},
+    state::Guide,
+};
 use crate::{
-    domain::{Freshness, Kind, Object, ObjectRef, Text, Time},
+    domain::{Freshness, Kind, Object, ObjectRef, Time},
     insight::{
         diagnosis::Diagnosis,
         incidents::{Incident, Scan},
@@ -14,8 +17,8 @@ use crate::{
     tui::{
         app::{App, PANES, Screen, StartMode},
         msg::Effect,
-        navigation::current,
-        table::{kinds::TableId, screen::TableScreen},
+        selection::current,
+        table::{id::TableId, state::TableScreen},
     },
 };
 
@@ -37,45 +40,6 @@ const SHOW_RESOLVED_SECS: i64 = 600;
 /// Seconds for which a problem must be absent before it counts as resolved. An object that is being
 /// changed often looks healthy for a moment.
 const RESOLVE_AFTER_SECS: i64 = 15;
-
-/// Results of the scans, and the state that decides when the next one is due.
-#[derive(Default)]
-pub(crate) struct ScanState {
-    /// Result of the last scan; `None` before the first one.
-    pub found: Option<Scan>,
-    /// Recently resolved incidents, newest first.
-    pub closed: Vec<ResolvedIncident>,
-    /// Incidents that recent scans no longer found, but that are not yet resolved.
-    absent: Vec<AbsentIncident>,
-    /// Input of the last or the running scan.
-    last: Option<ScanInput>,
-    running: bool,
-    /// When the first pods arrived and the first scan started to wait for the other kinds.
-    loading: Option<Time>,
-    /// Duration of the last scan.
-    took: Duration,
-}
-
-/// Version of the inventory that a scan used.
-#[derive(Clone, Copy)]
-struct ScanInput {
-    version: u64,
-    facts: u64,
-    at: Time,
-}
-
-/// A resolved incident.
-pub(crate) struct ResolvedIncident {
-    pub id: Text,
-    pub title: String,
-    pub at: Time,
-}
-
-/// An incident that scans no longer find, and the time it disappeared.
-struct AbsentIncident {
-    incident: Incident,
-    since: Time,
-}
 
 /// Whether a problem that has been absent since `since` counts as resolved.
 pub(super) fn is_resolved(since: Time, now: Time) -> bool {
@@ -208,18 +172,15 @@ pub(crate) fn open_timeline(app: &mut App) -> Vec<Effect> {
 fn track_absent(app: &mut App, scan: &Scan) {
     let is_open = |id: &str| scan.incidents.iter().any(|incident| &*incident.id == id);
     let is_gone = |old: &Incident| !is_open(&old.id) && !continues_as_other_incident(scan, old);
-    let surveys = &mut app.scans;
-    surveys.closed.retain(|resolved| !is_open(&resolved.id));
-    surveys.absent.retain(|absent| is_gone(&absent.incident));
-    let before = surveys
-        .found
-        .iter()
-        .flat_map(|previous| &previous.incidents);
+    let scans = &mut app.scans;
+    scans.closed.retain(|resolved| !is_open(&resolved.id));
+    scans.absent.retain(|absent| is_gone(&absent.incident));
+    let before = scans.found.iter().flat_map(|previous| &previous.incidents);
     let gone = before.filter(|old| is_gone(old)).map(|old| AbsentIncident {
         incident: old.clone(),
         since: app.now,
     });
-    surveys.absent.extend(gone);
+    scans.absent.extend(gone);
 }
 
 /// Resolves and announces the incidents that have been absent long enough.
@@ -230,14 +191,14 @@ fn resolve_absent(app: &mut App) {
     };
     let is_done = |absent: &AbsentIncident| is_resolved(absent.since, now) && !is_busy(absent);
     let over: Vec<bool> = app.scans.absent.iter().map(is_done).collect();
-    let surveys = &mut app.scans;
+    let scans = &mut app.scans;
     let recent = |resolved: &ResolvedIncident| {
         now.duration_since(resolved.at).as_secs() < SHOW_RESOLVED_SECS
     };
-    surveys.closed.retain(recent);
-    let away = std::mem::take(&mut surveys.absent).into_iter().zip(over);
+    scans.closed.retain(recent);
+    let away = std::mem::take(&mut scans.absent).into_iter().zip(over);
     let (over, away): (Vec<_>, Vec<_>) = away.partition(|(_, over)| *over);
-    surveys.absent = away.into_iter().map(|(absent, _)| absent).collect();
+    scans.absent = away.into_iter().map(|(absent, _)| absent).collect();
     let over: Vec<ResolvedIncident> = over
         .into_iter()
         .map(|(absent, _)| ResolvedIncident {
@@ -252,7 +213,7 @@ fn resolve_absent(app: &mut App) {
         more => format!(" (and {more} more)"),
     };
     let message = format!("● resolved: {}{more}", first.title);
-    surveys.closed.splice(0..0, over);
+    scans.closed.splice(0..0, over);
     app.notify(message);
 }
 
@@ -312,12 +273,12 @@ pub(crate) fn diagnose(app: &mut App) -> Vec<Effect> {
         .scans
         .found
         .as_ref()
-        .and_then(|survey| survey.diagnoses.get(&object))
+        .and_then(|scan| scan.diagnoses.get(&object))
     {
         update_guide(&mut guide, diagnosis, &app.inventory, &app.actions, app.now);
     }
     app.stack.push(Screen::Guide(Box::new(guide)));
-    // the next survey adds what was seen before to the diagnosis that is on the screen
+    // the next scan adds what was seen before to the diagnosis that is on the screen
     app.scans.last = None;
     let mut effects = scan_if_due(app);
     effects.push(Effect::ReadDeeds);

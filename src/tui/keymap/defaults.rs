@@ -1,6 +1,6 @@
 //! Default key bindings, in the order of the help screen.
 
-use super::{Act, KeyScope};
+use super::action::{Act, KeyScope};
 
 /// The name and default keys of an action.
 pub(crate) struct Binding {

@@ -1,5 +1,6 @@
 //! Remappable key bindings. The help screen is generated from them.
 
+pub(super) mod action;
 pub(super) mod defaults;
 mod parse;
 
@@ -7,74 +8,9 @@ use std::collections::BTreeMap;
 
 use crossterm::event::KeyEvent;
 
+use action::{Act, KeyScope};
 use defaults::{BINDINGS, Binding};
 use parse::{Code, of_event, parse};
-
-/// An action that a key can be bound to.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub(super) enum Act {
-    Quit,
-    Help,
-    Back,
-    Open,
-    NextPane,
-    PreviousPane,
-    Pane(u8),
-    Up,
-    Down,
-    PageUp,
-    PageDown,
-    Top,
-    Bottom,
-    Left,
-    Right,
-    Filter,
-    Command,
-    Namespace,
-    Sort,
-    Order,
-    Reverse,
-    Yaml,
-    Logs,
-    Previous,
-    Follow,
-    Wrap,
-    Timestamps,
-    Container,
-    SearchNext,
-    SearchPrevious,
-    Save,
-    Copy,
-    Diagnose,
-    Timeline,
-    WhatIf,
-    Policy,
-    Change,
-    Glass,
-    Note,
-    Halt,
-    Mark,
-    Side,
-}
-
-/// The screens on which a binding applies.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub(super) enum KeyScope {
-    Everywhere,
-    /// Panes, tables, details.
-    Lists,
-    /// Logs and YAML.
-    Texts,
-    /// The guided view: the list bindings, plus the text bindings for keys that lists do not use.
-    Guide,
-}
-
-impl KeyScope {
-    /// Whether the scopes overlap, so that a key cannot have a different action in each.
-    fn overlaps(self, other: Self) -> bool {
-        self == other || self == Self::Everywhere || other == Self::Everywhere
-    }
-}
 
 /// An error in the configured key bindings.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]

@@ -3,40 +3,19 @@
 use crossterm::event::{KeyCode, KeyEvent};
 use ratatui::text::{Line, Span};
 
-use super::{ActionRequest, Modal, argocd_forms, request_action};
+use super::{
+    argocd_forms,
+    start::request_action,
+    state::{ActionRequest, Menu, MenuEntry, Modal},
+};
 use crate::{
     domain::ObjectRef,
     redbutton::{Action, Refusal, Tier, plan},
-    tui::{
-        app::App,
-        msg::Effect,
-        text::{clean, pad, width},
-    },
+    text::{clean, pad, width},
+    tui::{app::App, msg::Effect},
 };
 
-/// The available actions and their target objects.
-pub(crate) struct Menu {
-    objects: Vec<ObjectRef>,
-    /// Sorted by risk, lowest first.
-    entries: Vec<Entry>,
-    /// Starts as `None` if the menu offers only destructive actions.
-    cursor: Option<usize>,
-    /// Whether the rollback target is already selected.
-    exact: bool,
-    /// Digits typed so far for the number in the selected entry.
-    digits: String,
-}
-
-/// One action in the menu.
-struct Entry {
-    verb: Action,
-    label: String,
-    /// Risk tier, as the confirmation dialog will show it. `None` if the action must be done
-    /// elsewhere.
-    tier: Option<Tier>,
-}
-
-impl Entry {
+impl MenuEntry {
     fn new(app: &App, objects: &[ObjectRef], action: Action, exact: bool) -> Self {
         let guest = match objects {
             [object] => app.inventory.guest(object),
@@ -93,7 +72,7 @@ fn renumbered(action: Action, number: u32) -> Action {
 }
 
 impl Menu {
-    fn chosen(&self) -> Option<&Entry> {
+    fn chosen(&self) -> Option<&MenuEntry> {
         self.entries.get(self.cursor?)
     }
 
@@ -106,7 +85,7 @@ impl Menu {
             && let Some(current) = number(entry.verb)
         {
             let action = renumbered(entry.verb, change(current));
-            *entry = Entry::new(app, &self.objects, action, self.exact);
+            *entry = MenuEntry::new(app, &self.objects, action, self.exact);
         }
     }
 
@@ -177,8 +156,8 @@ fn common_actions(mut common: Vec<Action>, supported: &[Action]) -> Vec<Action> 
 /// Shows the menu as a modal.
 fn show(app: &mut App, objects: Vec<ObjectRef>, verbs: &[Action], exact: bool) {
     let entries = verbs.iter();
-    let entries = entries.map(|action| Entry::new(app, &objects, *action, exact));
-    let mut entries: Vec<Entry> = entries.collect();
+    let entries = entries.map(|action| MenuEntry::new(app, &objects, *action, exact));
+    let mut entries: Vec<MenuEntry> = entries.collect();
     entries.sort_by_key(|entry| (entry.tier.is_none(), entry.tier));
     let first = entries.first().and_then(|entry| entry.tier);
     app.modal = Some(Modal::Menu(Box::new(Menu {
@@ -269,7 +248,7 @@ pub(crate) fn lines(app: &App, menu: &Menu, height: usize) -> (String, Vec<Line<
     (title, seal.into_iter().chain(entries).collect())
 }
 
-fn line(app: &App, entry: &Entry, chosen: bool, column: usize) -> Line<'static> {
+fn line(app: &App, entry: &MenuEntry, chosen: bool, column: usize) -> Line<'static> {
     let theme = &app.theme;
     let (mark, style) = if chosen {
         ("▶", theme.selected())

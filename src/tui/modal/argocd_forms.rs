@@ -8,15 +8,15 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::{ActionRequest, Modal, request_action};
+use super::{
+    start::request_action,
+    state::{ActionRequest, Modal, RollbackList, SyncForm},
+};
 use crate::{
-    domain::{App as Application, AppResource, Deployed, ObjectRef, SyncStatus, short_revision},
+    domain::{App as Application, ObjectRef, SyncStatus},
     redbutton::{Action, Refusal, SyncOptions, Tier},
-    tui::{
-        app::App,
-        msg::Effect,
-        text::{age, clean, fit, pad},
-    },
+    text::{age, clean, fit, pad},
+    tui::{app::App, detail::argocd::describe_deployment, msg::Effect},
 };
 
 /// The sync options: key, name and description.
@@ -32,27 +32,6 @@ const OPTIONS: [(char, &str, &str); 4] = [
 ];
 /// Number of lines in the form other than the resource list.
 const FIXED_LINES: usize = 9;
-
-/// State of the sync form.
-pub(crate) struct SyncForm {
-    objects: Vec<ObjectRef>,
-    options: SyncOptions,
-    /// Resources of the application, out-of-sync ones first. Empty if several applications are
-    /// selected.
-    resources: Vec<AppResource>,
-    marked: BTreeSet<usize>,
-    cursor: usize,
-}
-
-/// The list of past deployments to roll back to.
-pub(crate) struct RollbackList {
-    object: ObjectRef,
-    /// Newest first.
-    history: Vec<Deployed>,
-    cursor: usize,
-    /// Whether automated sync is on, in which case a rollback would be refused.
-    pub automated: bool,
-}
 
 /// Opens the sync form.
 pub(crate) fn open_sync(app: &mut App, objects: Vec<ObjectRef>) {
@@ -363,20 +342,4 @@ pub(super) fn rollback_lines(
         lines.push(Line::styled(fit(warning, width), theme.warning()));
     }
     (format!("roll back {}", list.object.short()), lines)
-}
-
-/// Describes a past deployment: its revision, who started it, and its source path.
-pub(crate) fn describe_deployment(deployment: &Deployed) -> String {
-    let by = if deployment.by.is_empty() {
-        "automatic"
-    } else {
-        &deployment.by
-    };
-    let revision = short_revision(&deployment.revision);
-    let path = if deployment.path.is_empty() {
-        String::new()
-    } else {
-        format!(" from {}", deployment.path)
-    };
-    format!("{revision} by {by}{path}")
 }

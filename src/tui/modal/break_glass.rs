@@ -3,37 +3,17 @@
 use crossterm::event::{KeyCode, KeyEvent};
 use ratatui::text::Line;
 
-use super::{Modal, PendingAction, confirm::command, request_action, start_dry_run};
+use super::{
+    confirm::command,
+    start::{ask_reason, is_glass_key, request_action, start_dry_run},
+    state::{Modal, PendingAction, ReasonDialog},
+};
 use crate::{
     domain::Time,
     journal::{EntryKind, Record},
-    tui::{
-        app::App,
-        keymap::{Act, KeyScope},
-        msg::Effect,
-        text::{clean, wrap},
-        widgets::text_area::Draft,
-    },
+    text::{clean, wrap},
+    tui::{app::App, msg::Effect},
 };
-
-/// The dialog that asks why the glass is to be broken, and the action that resumes afterwards.
-pub(crate) struct ReasonDialog {
-    pub draft: Draft,
-    pending: Option<PendingAction>,
-}
-
-/// Opens the dialog that asks for the reason.
-pub(crate) fn ask_reason(app: &mut App, pending: Option<PendingAction>) {
-    app.modal = Some(Modal::Reason(Box::new(ReasonDialog {
-        draft: Draft::default(),
-        pending,
-    })));
-}
-
-/// Whether `key` is bound to the glass action.
-pub(super) fn is_glass_key(app: &App, key: KeyEvent) -> bool {
-    app.keys.act(key, KeyScope::Lists) == Some(Act::Glass)
-}
 
 /// Handles the glass key: asks for a reason if the glass is closed, or offers to close or extend it
 /// if it is open.

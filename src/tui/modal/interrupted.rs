@@ -5,42 +5,13 @@
 use crossterm::event::{KeyCode, KeyEvent};
 use ratatui::text::{Line, Span};
 
-use super::Modal;
+use super::state::{InterruptedChanges, Modal};
 use crate::{
     journal::Record,
     redbutton::Settled,
-    tui::{
-        app::App,
-        msg::Effect,
-        text::{clean, fit, wrap},
-        theme::Theme,
-    },
+    text::{clean, fit, wrap},
+    tui::{app::App, msg::Effect, theme::Theme},
 };
-
-/// The interrupted changes and the result of rechecking each.
-pub(crate) struct InterruptedChanges {
-    intents: Vec<Record>,
-    results: Vec<Settled>,
-    checking: bool,
-}
-
-impl InterruptedChanges {
-    /// Whether the outcome of every change is now in the journal.
-    pub(super) fn all_recorded(&self) -> bool {
-        !self.results.is_empty() && self.results.iter().all(|result| result.recorded)
-    }
-}
-
-/// Opens the dialog if there are interrupted changes.
-pub(crate) fn open(app: &mut App, intents: Vec<Record>) {
-    if !intents.is_empty() {
-        app.modal = Some(Modal::Interrupted(Box::new(InterruptedChanges {
-            intents,
-            results: Vec::new(),
-            checking: false,
-        })));
-    }
-}
 
 /// Handles a key in the dialog.
 pub(crate) fn key(app: &mut App, key: KeyEvent, mut list: Box<InterruptedChanges>) -> Vec<Effect> {

@@ -1,7 +1,7 @@
 //! Key hints for dialogs. While a dialog is open, the last line of the screen shows only these.
 
-use super::Modal;
-use crate::tui::{app::App, chrome::footer::Key, keymap::Act};
+use super::state::Modal;
+use crate::tui::{app::App, keymap::action::Act, widgets::key_hint::Key};
 
 /// Hints for a confirmation dialog that needs no typed text.
 const CONFIRM: [(&str, &str); 4] = [

@@ -4,25 +4,17 @@ use crossterm::event::{KeyCode, KeyEvent};
 use ratatui::text::Line;
 use tui_textarea::{CursorMove, TextArea};
 
-use super::{Modal, note_queue::Proposal};
-use crate::tui::{
-    app::App,
-    msg::Effect,
+use super::{
+    note_queue::Proposal,
+    state::{Modal, Note},
+};
+use crate::{
     text::{clean, fit},
-    widgets::text_area::Draft,
+    tui::{app::App, msg::Effect, widgets::text_area::Draft},
 };
 
 /// Maximum number of other changes listed below the entry.
 const MAX_LISTED: usize = 5;
-
-/// The state of the dialog.
-pub(crate) struct Note {
-    /// The change whose entry is being edited.
-    id: u64,
-    pub draft: Draft,
-    /// The other changes, in the order in which Tab reaches them.
-    others: Vec<Proposal>,
-}
 
 impl Note {
     /// Edits the first of these entries; `None` if there is none.

@@ -4,17 +4,17 @@
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use ratatui::text::{Line, Span};
 
-use super::Modal;
+use super::state::{Modal, WhatIf};
 use crate::{
     domain::Kind,
     insight::capacity::{
         Answer, Footprint, Level, NodeCapacity, Placement, Reason, Share, WorkloadRequest, sizes,
         what_if, with_reserve,
     },
+    text::{bytes, clean, pad, percent, width, wrap},
     tui::{
         app::App,
         msg::Effect,
-        text::{bytes, clean, pad, percent, width, wrap},
         theme::Theme,
         widgets::{bar, entry},
     },
@@ -27,19 +27,6 @@ const REASON_LINES: usize = 5;
 
 /// Maximum number of characters accepted from a paste.
 const MAX_PASTE_CHARS: usize = 200;
-
-/// The query and its result.
-pub(crate) struct WhatIf {
-    text: String,
-    /// Whether the text was picked rather than typed. The next letter then replaces it, and a space
-    /// appends to it.
-    picked: bool,
-    answer: Result<Answer, String>,
-    /// Inventory version from which the result was computed.
-    facts: u64,
-    /// Whether the result includes the simulated loss of each node.
-    complete: bool,
-}
 
 /// Opens the dialog with the smallest size.
 pub(crate) fn open(app: &mut App) {

@@ -4,15 +4,19 @@ use std::sync::Arc;
 
 use ratatui::text::{Line, Span};
 
-use super::{Pane, PaneLine, column, source_status, tally, titled};
+use super::{
+    content::{Pane, PaneLine},
+    format::{column, tally, titled},
+    source_status,
+};
 use crate::{
     domain::{App as Application, AppVia, Freshness, Health, Kind, Object, ObjectRef, SyncStatus},
     insight::capacity::Level,
     inventory::{Inventory, SourceId, SourceState},
+    text::{age, fit, pad},
     tui::{
         app::App,
         table::kinds::{app_level, destination_namespace, health_label, operation_label},
-        text::{age, fit, pad},
         widgets::{fresh_mark, fresh_message},
     },
 };

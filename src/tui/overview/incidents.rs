@@ -2,7 +2,10 @@
 
 use ratatui::text::{Line, Span};
 
-use super::{Pane, PaneLine, spread};
+use super::{
+    content::{Pane, PaneLine},
+    format::spread,
+};
 use crate::{
     domain::{Freshness, Kind, ObjectRef, Time},
     insight::{
@@ -10,10 +13,10 @@ use crate::{
         incidents::{Incident, Scan, Severity},
         symptoms::Symptom,
     },
+    text::{age, clean, width as cells, wrap},
     tui::{
         app::App,
         table::kinds::{concerns, incident_level as level, namespace_of},
-        text::{age, clean, width as cells, wrap},
         widgets::{fresh_mark, fresh_message},
     },
 };

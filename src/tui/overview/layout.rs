@@ -6,10 +6,15 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::{INCIDENTS, Pane, PaneArea, draw, incidents, object_limit, pane};
-use crate::tui::{
-    app::{App, PANES},
+use super::{
+    INCIDENTS,
+    content::{Pane, PaneArea},
+    incidents, object_limit, pane,
+    view::draw,
+};
+use crate::{
     text::{fit, pad, width as cells, wrap},
+    tui::app::{App, PANES},
 };
 
 /// Minimum width for two columns.

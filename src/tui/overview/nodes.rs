@@ -2,13 +2,16 @@
 
 use ratatui::text::{Line, Span};
 
-use super::{Pane, PaneLine, column, titled};
+use super::{
+    content::{Pane, PaneLine},
+    format::{column, tally, titled},
+};
 use crate::{
     domain::{Kind, ObjectRef},
     insight::capacity::{Level, NodeCapacity, Share},
+    text::{bytes, fit, pad, percent},
     tui::{
         app::App,
-        text::{bytes, fit, pad, percent},
         widgets::{bar, fresh_mark, fresh_message},
     },
 };
@@ -68,7 +71,7 @@ pub(super) fn pane(app: &App, width: u16, limit: usize) -> Pane {
 
 fn brief(app: &App) -> Vec<Span<'static>> {
     let cluster = &app.derived.cluster;
-    let mut spans = super::tally(
+    let mut spans = tally(
         &app.theme,
         app.derived
             .nodes
@@ -203,7 +206,7 @@ fn sum(app: &App, width: u16) -> Line<'static> {
         amount(cluster.memory.free()),
         amount(cluster.memory.allocatable),
     );
-    let fits = crate::tui::text::width(&text) <= usize::from(width);
+    let fits = crate::text::width(&text) <= usize::from(width);
     Line::styled(
         if fits { text } else { short },
         app.theme.level(cluster.level.min(Level::Warning)),

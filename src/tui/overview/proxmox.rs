@@ -2,15 +2,19 @@
 
 use ratatui::text::{Line, Span};
 
-use super::{Pane, PaneLine, column, source_status, tally};
+use super::{
+    content::{Pane, PaneLine},
+    format::{column, tally},
+    source_status,
+};
 use crate::{
     domain::{Guest, GuestKind, GuestState, ObjectRef, PveNode, PveState, PveStorage, Text},
     insight::capacity::Level,
+    text::{age, bytes, fit, pad, percent, seconds, width as text_width},
     tui::{
         app::App,
         detail::pve_guest::describe_task,
         table::kinds::{guest_level, pve_level, storage_fill, used_fraction},
-        text::{age, bytes, fit, pad, percent, seconds, width as text_width},
         widgets::bar,
     },
 };

@@ -3,15 +3,12 @@
 
 use ratatui::text::Line;
 
-use super::PaneLine;
+use super::content::PaneLine;
 use crate::{
     domain::{MissingRight, PveState, Text, Time},
     inventory::{SourceId, SourceState, SourceStatus},
-    tui::{
-        app::App,
-        table::kinds::TableId,
-        text::{age, clean, wrap_within},
-    },
+    text::{age, clean, wrap_within},
+    tui::{app::App, table::id::TableId},
 };
 
 /// Maximum number of rows for one problem.

@@ -2,14 +2,17 @@
 
 use ratatui::{style::Style, text::Span};
 
-use super::{Pane, PaneLine, column, join_fitting, spread, tally, titled};
+use super::{
+    content::{Pane, PaneLine},
+    format::{column, join_fitting, spread, tally, titled},
+};
 use crate::{
     domain::{Claim, Kind, ObjectRef, Time, VolumeUsage, counted},
     insight::capacity::{ClassUse, Level},
+    text::{age, bytes, fit, pad, percent, width as cells},
     tui::{
         app::App,
         table::kinds::{claim_level, claim_status},
-        text::{age, bytes, fit, pad, percent, width as cells},
         widgets::{bar, fresh_mark, fresh_message},
     },
 };

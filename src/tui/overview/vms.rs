@@ -2,14 +2,17 @@
 
 use ratatui::text::{Line, Span};
 
-use super::{Pane, PaneLine, column, join_fitting, tally, titled};
+use super::{
+    content::{Pane, PaneLine},
+    format::{column, join_fitting, tally, titled},
+};
 use crate::{
     domain::{Conditions, Kind, Vm, Vmi},
     insight::capacity::Level,
+    text::{bytes, pad},
     tui::{
         app::App,
         table::kinds::{status_level, vm_level},
-        text::{bytes, pad},
         widgets::{fresh_mark, fresh_message},
     },
 };

@@ -1,6 +1,6 @@
 //! Shows one or all journal records in full.
 
-use super::log_view::TextView;
+use super::state::TextView;
 use crate::{
     domain::{ObjectRef, Time},
     insight::timeline::ChangeKind,

@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use super::log_view::{LogState, TextView};
+use super::state::{LogState, TextView};
 use crate::{
     domain::{ContainerState, ContainerStatus, Kind, LogKey, Object, ObjectRef, Pod, PveTask},
     inventory::Inventory,
     tui::{
         app::{App, Screen},
         msg::Effect,
-        navigation::current,
+        selection::current,
     },
 };
 

@@ -1,11 +1,13 @@
 //! Tables: rows, filters, sorting and rendering. `kinds` has the columns of each resource.
 
+pub(super) mod data;
 pub(super) mod filter;
+pub(super) mod id;
 pub(super) mod kinds;
-mod listing;
-pub(super) mod ordering;
-pub(super) mod render;
-pub(super) mod screen;
+mod render;
+pub(super) mod rows;
 mod spec;
-pub(super) mod table_view;
+pub(super) mod state;
+pub(super) mod update;
+pub(super) mod view;
 mod widths;

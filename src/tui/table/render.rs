@@ -5,22 +5,22 @@ use std::ops::Range;
 use ratatui::{
     Frame,
     layout::Rect,
-    style::{Modifier, Style},
     text::{Line, Span},
 };
 
 use super::{
-    kinds::TableData,
-    listing::Row,
-    screen::{Drawn, TableScreen, widen},
+    data::TableData,
+    rows::Row,
     spec::{Cell, Column, Cut, DETAIL},
+    state::{Drawn, TableScreen, widen},
     widths::{Widths, lay_out, width_with_gap},
 };
 use crate::{
     insight::capacity::Level,
+    text::{fit, fit_middle, width},
     tui::{
-        text::{fit, fit_middle, width},
         theme::Theme,
+        widgets::{marked, match_style},
     },
 };
 
@@ -28,7 +28,7 @@ use crate::{
 const SYMBOL: u16 = 2;
 /// Draws the header and the visible rows. `without` names a column to hide because it is redundant
 /// here.
-pub(in crate::tui) fn draw_table(
+pub(super) fn draw_table(
     frame: &mut Frame<'_>,
     area: Rect,
     theme: &Theme,
@@ -88,7 +88,7 @@ fn preferred_widths(
 }
 
 /// Returns the width needed to show all columns except the detail columns.
-pub(in crate::tui) fn whole_width(table: &TableScreen, without: Option<&str>) -> u16 {
+pub(super) fn whole_width(table: &TableScreen, without: Option<&str>) -> u16 {
     let columns = table.columns();
     let (columns, wanted) = preferred_widths(&columns, &table.widest, table.sort, without);
     let pairs = columns.iter().zip(&wanted);
@@ -223,43 +223,6 @@ fn cell_spans(
     spans.extend(marked(&text, &marks(&text), style, match_style(theme)));
     if !column.right {
         spans.push(Span::raw(space));
-    }
-    spans
-}
-
-/// Returns the style for filter and search matches. It is visible without colour.
-pub(in crate::tui) fn match_style(theme: &Theme) -> Style {
-    theme.accent().add_modifier(Modifier::UNDERLINED)
-}
-
-/// Splits a text into spans and highlights the `marks`.
-pub(in crate::tui) fn marked(
-    text: &str,
-    marks: &[Range<usize>],
-    style: Style,
-    mark: Style,
-) -> Vec<Span<'static>> {
-    let mut spans = Vec::new();
-    let mut from = 0;
-    let mut marks: Vec<&Range<usize>> = marks.iter().collect();
-    marks.sort_by_key(|mark| mark.start);
-    for part in marks {
-        let start = part.start.max(from);
-        let (Some(before), Some(inside)) = (text.get(from..start), text.get(start..part.end))
-        else {
-            continue;
-        };
-        if !before.is_empty() {
-            spans.push(Span::styled(before.to_owned(), style));
-        }
-        if !inside.is_empty() {
-            spans.push(Span::styled(inside.to_owned(), style).patch_style(mark));
-        }
-        from = part.end.max(from);
-    }
-    let rest = text.get(from..).unwrap_or_default();
-    if !rest.is_empty() {
-        spans.push(Span::styled(rest.to_owned(), style));
     }
     spans
 }

@@ -2,7 +2,7 @@
 
 use std::{borrow::Cow, cmp::Ordering, sync::Arc};
 
-use super::kinds::{TableData, TableId};
+use super::{data::TableData, id::TableId};
 use crate::{
     domain::{HasMeta, Labels, ObjectRef},
     insight::capacity::Level,

@@ -26,7 +26,7 @@ use crate::{
     domain::Time,
     tui::{
         app::App,
-        modal::Modal,
+        modal::state::Modal,
         msg::{Effect, Msg},
         theme::Theme,
         update, view,

@@ -2,7 +2,7 @@
 
 use crate::{
     domain::{Freshness, Kind, Time},
-    tui::text::{age, clean},
+    text::{age, clean},
 };
 
 /// Returns a short marker for a title; empty while the data is live.

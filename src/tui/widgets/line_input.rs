@@ -5,9 +5,9 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use crate::tui::{
+use crate::{
     text::{clean, row, width},
-    theme::Theme,
+    tui::theme::Theme,
 };
 
 /// Renders a prompt and its input, wrapped to `cells` cells so that all of the input is visible.

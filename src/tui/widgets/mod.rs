@@ -3,12 +3,14 @@
 pub(super) mod bar;
 pub(super) mod debounce;
 mod freshness;
+mod highlight;
+pub(super) mod key_hint;
 mod line_input;
 pub(super) mod panel;
 pub(super) mod text_area;
 
-pub(super) use super::table::render::{draw_table, marked, match_style, whole_width};
 pub(super) use bar::bar;
 pub(super) use freshness::{fresh_mark, fresh_message};
+pub(super) use highlight::{marked, match_style};
 pub(super) use line_input::entry;
 pub(super) use panel::{centred, on_border, panel, rule};

@@ -9,9 +9,9 @@ use ratatui::{
     widgets::{Block, BorderType, Borders},
 };
 
-use crate::tui::{
+use crate::{
     text::{fit, width},
-    theme::Theme,
+    tui::theme::Theme,
 };
 
 /// Renders a section heading with a line to the edge.

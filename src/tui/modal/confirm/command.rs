@@ -17,26 +17,14 @@ use crate::{
     },
     tui::{
         app::{App, Screen},
-        modal::{self, Modal, PendingAction, break_glass},
+        modal::{
+            start::{ask_reason, is_glass_key, start_dry_run},
+            state::{CommandDialog, Modal, PendingAction},
+        },
         msg::Effect,
-        pager::log_view::{LogState, TextView},
+        pager::state::{LogState, TextView},
     },
 };
-
-/// The confirmation dialog for a typed command whose impact has not been computed.
-pub(crate) struct CommandDialog {
-    /// The command line and its classification.
-    pub judgement: Judgement,
-    /// The user's input so far.
-    pub answer: ConfirmInput,
-    /// Why no impact is shown. Empty if the command is harmless.
-    pub impact_note: String,
-    /// The pattern that would allow this and similar commands from now on. `None` if the command
-    /// always needs confirmation.
-    pub pattern: Option<String>,
-    /// Whether the user chose to allow the pattern.
-    pub learn: bool,
-}
 
 impl CommandDialog {
     /// Whether the user must type a confirmation word.
@@ -101,7 +89,7 @@ pub(crate) fn ask(app: &mut App, line: &str) -> Vec<Effect> {
     let judgement = judge_line(line, &app.registry);
     let context = app.inventory.identity.context.to_string();
     if app.glass.open_for(&context, app.now).is_none() {
-        break_glass::ask_reason(app, Some(PendingAction::Command(line.to_owned())));
+        ask_reason(app, Some(PendingAction::Command(line.to_owned())));
         return Vec::new();
     }
     let planned = as_plan(&judgement, &app.inventory, &app.profile, app.now);
@@ -114,7 +102,7 @@ pub(crate) fn ask(app: &mut App, line: &str) -> Vec<Effect> {
     let impact_note = match planned {
         Some(Ok(plan)) => {
             let plan = app.rules.applied_to(plan);
-            return modal::start_dry_run(app, plan);
+            return start_dry_run(app, plan);
         }
         Some(Err(refusal @ Refusal::Elsewhere(..))) => {
             app.notify(format!("not run: {refusal}"));
@@ -138,8 +126,8 @@ pub(crate) fn ask(app: &mut App, line: &str) -> Vec<Effect> {
 
 /// Handles a key in the dialog. The rules are the same as for any other change.
 pub(crate) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<CommandDialog>) -> Vec<Effect> {
-    if break_glass::is_glass_key(app, key) && dialog.is_behind_glass(app) {
-        break_glass::ask_reason(app, Some(PendingAction::Command(dialog.judgement.line)));
+    if is_glass_key(app, key) && dialog.is_behind_glass(app) {
+        ask_reason(app, Some(PendingAction::Command(dialog.judgement.line)));
         return Vec::new();
     }
     let requirements = Requirements {

@@ -8,20 +8,14 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::{
-    command::CommandDialog,
-    dialog::{self, DialogSection, MarkedLine},
-};
+use super::dialog::{self, DialogSection, MarkedLine};
 use crate::{
     redbutton::{
         Tier,
         command::{Verdict, objection, typed_for},
     },
-    tui::{
-        app::App,
-        text::{clean, fit},
-        theme::Theme,
-    },
+    text::{clean, fit},
+    tui::{app::App, modal::state::CommandDialog, theme::Theme},
 };
 
 /// Draws the dialog over the screen.

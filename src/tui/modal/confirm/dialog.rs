@@ -11,12 +11,8 @@ use ratatui::{
 
 use crate::{
     redbutton::Tier,
-    tui::{
-        app::App,
-        text::{clean, fit, pad, rows, width, wrap},
-        theme::Theme,
-        widgets,
-    },
+    text::{clean, fit, pad, rows, width, wrap},
+    tui::{app::App, theme::Theme, widgets},
 };
 
 /// Width of the column of section headings.

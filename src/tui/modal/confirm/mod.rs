@@ -3,6 +3,6 @@
 pub(crate) mod command;
 pub(super) mod command_view;
 pub(super) mod dialog;
-mod input;
+pub(super) mod input;
 pub(super) mod plan_dialog;
 pub(super) mod plan_view;

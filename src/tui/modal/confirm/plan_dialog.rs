@@ -10,18 +10,13 @@ use crate::{
     redbutton::{Confirmed, DryRun, GateError, Plan, Preflighted, Tier},
     tui::{
         app::App,
-        modal::{Modal, PendingAction, break_glass},
+        modal::{
+            start::{ask_reason, is_glass_key},
+            state::{Modal, PendingAction, PlanDialog},
+        },
         msg::Effect,
     },
 };
-
-/// State of the confirmation dialog for a plan.
-pub(crate) struct PlanDialog {
-    /// The plan and the result of its dry run.
-    pub preflighted: Preflighted,
-    /// The user's input so far.
-    pub answer: ConfirmInput,
-}
 
 impl PlanDialog {
     /// Whether `y` alone confirms the change.
@@ -57,11 +52,11 @@ pub(crate) fn open(app: &mut App, plan: Plan, dry_run: DryRun) {
 
 /// Handles a key in the dialog.
 pub(crate) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<PlanDialog>) -> Vec<Effect> {
-    if break_glass::is_glass_key(app, key)
+    if is_glass_key(app, key)
         && let Some(plan) = dialog.behind_glass(app)
     {
         let plan = Box::new(plan.clone());
-        break_glass::ask_reason(app, Some(PendingAction::Plan(plan)));
+        ask_reason(app, Some(PendingAction::Plan(plan)));
         return Vec::new();
     }
     let requirements = Requirements {

@@ -2,16 +2,11 @@
 
 use ratatui::{Frame, layout::Rect, style::Modifier, text::Line};
 
-use super::{
-    dialog::{self, DialogSection, HEADING_WIDTH, MarkedLine},
-    plan_dialog::PlanDialog,
-};
+use super::dialog::{self, DialogSection, HEADING_WIDTH, MarkedLine};
 use crate::{
     redbutton::{AffectedObject, DryRun, ImpactLevel, Plan, Target},
-    tui::{
-        app::App,
-        text::{fit, pad, width},
-    },
+    text::{fit, pad, width},
+    tui::{app::App, modal::state::PlanDialog},
 };
 
 /// Draws the dialog over the screen.

@@ -1,9 +1,10 @@
 //! The table of Argo CD applications.
 
-use super::{Cell, ColumnSpec, Level, TableSpec, labels, name, since_cell};
+use super::columns::{labels, name, object_ref, since_cell};
 use crate::{
     domain::{App, Health, Phase, SyncStatus, short_revision},
-    tui::table::spec::RowAccessors,
+    insight::capacity::Level,
+    tui::table::spec::{Cell, ColumnSpec, RowAccessors, TableSpec},
 };
 
 pub(super) static APPS: TableSpec<App> = TableSpec {
@@ -72,7 +73,7 @@ pub(super) static APPS: TableSpec<App> = TableSpec {
     worst_first: true,
     accessors: RowAccessors {
         namespace: destination_namespace,
-        ..RowAccessors::of_object(|app| super::object_ref("Application", app))
+        ..RowAccessors::of_object(|app| object_ref("Application", app))
     },
 };
 

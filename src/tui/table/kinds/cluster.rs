@@ -1,10 +1,14 @@
 //! The tables of nodes, events and namespaces.
 
-use super::{Cell, ColumnSpec, Level, TableData, TableSpec, age, labels, since_cell};
+use super::columns::{age, labels, object_ref, since_cell};
 use crate::{
     domain::{Conditions, Event, Key, Node},
-    insight::capacity::{NodeCapacity, Share},
-    tui::{table::spec::RowAccessors, text::bytes},
+    insight::capacity::{Level, NodeCapacity, Share},
+    text::bytes,
+    tui::table::{
+        data::TableData,
+        spec::{Cell, ColumnSpec, RowAccessors, TableSpec},
+    },
 };
 
 pub(super) fn node_capacity<'a>(source: &TableData<'a>, node: &Node) -> Option<&'a NodeCapacity> {
@@ -147,7 +151,7 @@ pub(super) static NODES: TableSpec<Node> = TableSpec {
     },
     cacheable: false,
     worst_first: true,
-    accessors: RowAccessors::of_object(|node| super::object_ref("Node", node)),
+    accessors: RowAccessors::of_object(|node| object_ref("Node", node)),
 };
 
 fn event_level(event: &Event) -> Level {
@@ -253,7 +257,7 @@ pub(super) static NAMESPACES: TableSpec<crate::domain::Namespace> = TableSpec {
     worst_first: true,
     accessors: RowAccessors {
         namespace: |_| "",
-        ..RowAccessors::of_object(|namespace| super::object_ref("Namespace", namespace))
+        ..RowAccessors::of_object(|namespace| object_ref("Namespace", namespace))
     },
 };
 

@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
-use super::{Cell, ColumnSpec, Level, TableData, TableSpec, cluster, storage::percent_cell};
+use super::{cluster, columns::object_ref, storage::percent_cell};
 use crate::{
     domain::{Node, ObjectRef, Profile, PveNode, PveState},
-    insight::capacity::{NodeCapacity, Share},
-    tui::{
-        table::spec::RowAccessors,
-        text::{bytes, seconds},
+    insight::capacity::{Level, NodeCapacity, Share},
+    text::{bytes, seconds},
+    tui::table::{
+        data::TableData,
+        spec::{Cell, ColumnSpec, RowAccessors, TableSpec},
     },
 };
 
@@ -23,7 +24,7 @@ pub(super) enum Host {
 impl Host {
     fn object(&self) -> ObjectRef {
         match self {
-            Self::Node(node) => super::object_ref("Node", &**node),
+            Self::Node(node) => object_ref("Node", &**node),
             Self::Pve(state, at) => {
                 let node = &state.nodes[*at];
                 ObjectRef::new("pve-node", &node.host, &node.name)

@@ -1,13 +1,17 @@
 //! The tables of incidents with their causes, and of the symptoms that they were derived from.
 
-use super::{Cell, ColumnSpec, Kind, Level, TableSpec, since_cell};
+use super::columns::since_cell;
 use crate::{
-    domain::ObjectRef,
+    domain::{Kind, ObjectRef},
     insight::{
+        capacity::Level,
         incidents::{Incident, Severity, incident_of},
         symptoms::Symptom,
     },
-    tui::table::{ordering::is_in, spec::RowAccessors},
+    tui::table::{
+        rows::is_in,
+        spec::{Cell, ColumnSpec, RowAccessors, TableSpec},
+    },
 };
 
 /// Returns the level of an incident.

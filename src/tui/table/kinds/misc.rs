@@ -1,12 +1,17 @@
 //! The tables of Services, Ingresses, quotas and network policies, and the generic table for other
 //! kinds.
 
-use super::{Cell, ColumnSpec, Level, TableId, TableSpec, age, labels, name, namespace, pairs};
+use super::columns::{age, labels, name, namespace, object_ref, pairs, since_cell};
 use crate::{
     domain::{
         Condition, ConditionStatus, Ingress, NetworkPolicy, Object, Quantity, Quota, Service,
     },
-    tui::{table::spec::RowAccessors, text::bytes},
+    insight::capacity::Level,
+    text::bytes,
+    tui::table::{
+        id::TableId,
+        spec::{Cell, ColumnSpec, RowAccessors, TableSpec},
+    },
 };
 
 pub(super) static SERVICES: TableSpec<Service> = TableSpec {
@@ -40,7 +45,7 @@ pub(super) static SERVICES: TableSpec<Service> = TableSpec {
     level: |_, _| Level::Ok,
     cacheable: true,
     worst_first: true,
-    accessors: RowAccessors::of_object(|service| super::object_ref("Service", service)),
+    accessors: RowAccessors::of_object(|service| object_ref("Service", service)),
 };
 
 pub(super) static INGRESSES: TableSpec<Ingress> = TableSpec {
@@ -77,7 +82,7 @@ pub(super) static INGRESSES: TableSpec<Ingress> = TableSpec {
     level: |_, _| Level::Ok,
     cacheable: true,
     worst_first: true,
-    accessors: RowAccessors::of_object(|ingress| super::object_ref("Ingress", ingress)),
+    accessors: RowAccessors::of_object(|ingress| object_ref("Ingress", ingress)),
 };
 
 fn quota_level(quota: &Quota) -> Level {
@@ -129,7 +134,7 @@ pub(super) static QUOTAS: TableSpec<Quota> = TableSpec {
     level: |_, quota| quota_level(quota),
     cacheable: true,
     worst_first: true,
-    accessors: RowAccessors::of_object(|quota| super::object_ref("ResourceQuota", quota)),
+    accessors: RowAccessors::of_object(|quota| object_ref("ResourceQuota", quota)),
 };
 
 pub(super) static POLICIES: TableSpec<NetworkPolicy> = TableSpec {
@@ -149,7 +154,7 @@ pub(super) static POLICIES: TableSpec<NetworkPolicy> = TableSpec {
     level: |_, _| Level::Ok,
     cacheable: true,
     worst_first: true,
-    accessors: RowAccessors::of_object(|policy| super::object_ref("NetworkPolicy", policy)),
+    accessors: RowAccessors::of_object(|policy| object_ref("NetworkPolicy", policy)),
 };
 
 /// The generic table. The state of an object is its phase, or else its conditions.
@@ -165,7 +170,7 @@ pub(super) static OTHERS: TableSpec<Object> = TableSpec {
         })
         .between(8, 44),
         ColumnSpec::<Object>::since("AGE", |source, object| {
-            super::since_cell(object.meta().created.time(), source.now)
+            since_cell(object.meta().created.time(), source.now)
         }),
         ColumnSpec::<Object>::new("MESSAGE", |_, object| {
             let relevant = failing(object).or_else(|| conditions(object).first());

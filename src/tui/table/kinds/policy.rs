@@ -1,10 +1,12 @@
 //! The table of policy findings, most severe first.
 
-use super::{Cell, ColumnSpec, TableSpec};
 use crate::{
     domain::Kind,
     insight::policy::Finding,
-    tui::{detail::policy_finding::finding_level, table::spec::RowAccessors},
+    tui::{
+        detail::policy_finding::finding_level,
+        table::spec::{Cell, ColumnSpec, RowAccessors, TableSpec},
+    },
 };
 
 pub(super) static FINDINGS: TableSpec<Finding> = TableSpec {

@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
-use super::{Cell, ColumnSpec, Level, TableSpec, since_cell};
+use super::columns::since_cell;
 use crate::{
     domain::{ObjectRef, ProbeOutcome, ProbeState, Time},
-    tui::table::spec::RowAccessors,
+    insight::capacity::Level,
+    tui::table::spec::{Cell, ColumnSpec, RowAccessors, TableSpec},
 };
 
 /// Number of results in the history graph, newest last.

@@ -2,15 +2,14 @@
 
 use std::sync::Arc;
 
-use super::{
-    Cell, ColumnSpec, Level, TableData, TableSpec, hosts::used_fraction, since_cell,
-    storage::percent_cell,
-};
+use super::{columns::since_cell, hosts::used_fraction, storage::percent_cell};
 use crate::{
     domain::{Guest, GuestBackup, GuestState, ObjectRef, Profile, PveState, PveStorage, PveTask},
-    tui::{
-        table::spec::RowAccessors,
-        text::{bytes, seconds},
+    insight::capacity::Level,
+    text::{bytes, seconds},
+    tui::table::{
+        data::TableData,
+        spec::{Cell, ColumnSpec, RowAccessors, TableSpec},
     },
 };
 

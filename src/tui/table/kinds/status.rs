@@ -1,7 +1,8 @@
 //! The status text and level of objects, shared by tables, panes and detail views.
 
 use super::{
-    Level, app_level, cluster, health_label,
+    argocd::{app_level, health_label},
+    cluster,
     misc::other_level,
     storage::{claim_level, claim_status, volume_level},
     vms::vm_level,
@@ -9,6 +10,7 @@ use super::{
 };
 use crate::{
     domain::{Object, ObjectRef, Pod},
+    insight::capacity::Level,
     inventory::Inventory,
 };
 

@@ -1,10 +1,15 @@
 //! The tables of PVCs, PVs and storage classes.
 
-use super::{Cell, ColumnSpec, Level, TableData, TableSpec, age, labels, name, namespace};
+use super::columns::{age, labels, name, namespace, object_ref, pairs};
 use crate::{
     domain::{Claim, Quantity, StorageClass, Volume, VolumeUsage, short_modes},
+    insight::capacity::Level,
     inventory::Inventory,
-    tui::{table::spec::RowAccessors, text::bytes},
+    text::bytes,
+    tui::table::{
+        data::TableData,
+        spec::{Cell, ColumnSpec, RowAccessors, TableSpec},
+    },
 };
 
 fn size<'a>(quantity: Quantity) -> Cell<'a> {
@@ -116,7 +121,7 @@ pub(super) static CLAIMS: TableSpec<Claim> = TableSpec {
     level: |source, claim| claim_level(source.inventory, claim).max(fill(source, claim).1),
     cacheable: false,
     worst_first: true,
-    accessors: RowAccessors::of_object(|claim| super::object_ref("PersistentVolumeClaim", claim)),
+    accessors: RowAccessors::of_object(|claim| object_ref("PersistentVolumeClaim", claim)),
 };
 
 pub(super) static VOLUMES: TableSpec<Volume> = TableSpec {
@@ -158,7 +163,7 @@ pub(super) static VOLUMES: TableSpec<Volume> = TableSpec {
     level: |_, volume| volume_level(volume),
     cacheable: true,
     worst_first: true,
-    accessors: RowAccessors::of_object(|volume| super::object_ref("PersistentVolume", volume)),
+    accessors: RowAccessors::of_object(|volume| object_ref("PersistentVolume", volume)),
 };
 
 pub(super) fn volume_level(volume: &Volume) -> Level {
@@ -197,7 +202,7 @@ pub(super) static CLASSES: TableSpec<StorageClass> = TableSpec {
             .rank(3),
         age().rank(4),
         ColumnSpec::<StorageClass>::new("PARAMETERS", |_, class| {
-            Cell::text(super::pairs(&class.parameters))
+            Cell::text(pairs(&class.parameters))
         })
         .between(24, 160)
         .rank(6),
@@ -206,5 +211,5 @@ pub(super) static CLASSES: TableSpec<StorageClass> = TableSpec {
     level: |_, _| Level::Ok,
     cacheable: true,
     worst_first: true,
-    accessors: RowAccessors::of_object(|class| super::object_ref("StorageClass", class)),
+    accessors: RowAccessors::of_object(|class| object_ref("StorageClass", class)),
 };

@@ -1,9 +1,12 @@
 //! The timeline table: changes, newest first.
 
-use super::{Cell, ColumnSpec, Level, TableSpec, since_cell};
+use super::columns::since_cell;
 use crate::{
-    insight::timeline::{ChangeKind, TimedChange},
-    tui::table::spec::RowAccessors,
+    insight::{
+        capacity::Level,
+        timeline::{ChangeKind, TimedChange},
+    },
+    tui::table::spec::{Cell, ColumnSpec, RowAccessors, TableSpec},
 };
 
 fn level(change: &TimedChange) -> Level {

@@ -1,9 +1,14 @@
 //! The table of KubeVirt VMs.
 
-use super::{Cell, ColumnSpec, Level, TableData, TableSpec, age, labels, name, namespace};
+use super::columns::{age, labels, name, namespace, object_ref};
 use crate::{
     domain::{ConditionStatus, Conditions, Vm, Vmi},
-    tui::{table::spec::RowAccessors, text::bytes},
+    insight::capacity::Level,
+    text::bytes,
+    tui::table::{
+        data::TableData,
+        spec::{Cell, ColumnSpec, RowAccessors, TableSpec},
+    },
 };
 
 fn running<'a>(source: &TableData<'a>, vm: &Vm) -> Option<&'a Vmi> {
@@ -126,5 +131,5 @@ pub(super) static VMS: TableSpec<Vm> = TableSpec {
     level: |source, vm| vm_level(vm, running(source, vm)),
     cacheable: false,
     worst_first: true,
-    accessors: RowAccessors::of_object(|vm| super::object_ref("VirtualMachine", vm)),
+    accessors: RowAccessors::of_object(|vm| object_ref("VirtualMachine", vm)),
 };

@@ -1,11 +1,14 @@
 //! The tables of pods and their controllers.
 
-use super::{
-    Cell, ColumnSpec, Level, TableId, TableSpec, age, labels, name, namespace, owner, since_cell,
-};
+use super::columns::{age, labels, name, namespace, object_ref, owner, since_cell};
 use crate::{
     domain::{Conditions, CronJob, DisruptionBudget, Job, Kind, Pod, PodRow, PodSpec, Workload},
-    tui::{table::spec::RowAccessors, text::bytes},
+    insight::capacity::Level,
+    text::bytes,
+    tui::table::{
+        id::TableId,
+        spec::{Cell, ColumnSpec, RowAccessors, TableSpec},
+    },
 };
 
 pub(super) static PODS: TableSpec<Pod> = TableSpec {
@@ -63,7 +66,7 @@ pub(super) static PODS: TableSpec<Pod> = TableSpec {
     level: |_, pod| pod_level(pod, &pod.status_word()),
     cacheable: true,
     worst_first: true,
-    accessors: RowAccessors::of_object(|pod| super::object_ref("Pod", pod)),
+    accessors: RowAccessors::of_object(|pod| object_ref("Pod", pod)),
 };
 
 /// Returns the image of the first container.
@@ -176,7 +179,7 @@ pub(super) static WORKLOADS: TableSpec<Workload> = TableSpec {
     cacheable: true,
     worst_first: true,
     accessors: RowAccessors::of_object(|workload| {
-        super::object_ref(workload.kind.kind().as_str(), workload)
+        object_ref(workload.kind.kind().as_str(), workload)
     }),
 };
 
@@ -222,7 +225,7 @@ pub(super) static JOBS: TableSpec<Job> = TableSpec {
     level: |_, job| job_state(job).1,
     cacheable: true,
     worst_first: true,
-    accessors: RowAccessors::of_object(|job| super::object_ref("Job", job)),
+    accessors: RowAccessors::of_object(|job| object_ref("Job", job)),
 };
 
 pub(super) fn job_state(job: &Job) -> (&'static str, Level) {
@@ -267,7 +270,7 @@ pub(super) static CRON_JOBS: TableSpec<CronJob> = TableSpec {
     },
     cacheable: true,
     worst_first: true,
-    accessors: RowAccessors::of_object(|job| super::object_ref("CronJob", job)),
+    accessors: RowAccessors::of_object(|job| object_ref("CronJob", job)),
 };
 
 pub(super) static BUDGETS: TableSpec<DisruptionBudget> = TableSpec {
@@ -293,7 +296,7 @@ pub(super) static BUDGETS: TableSpec<DisruptionBudget> = TableSpec {
     level: |_, budget| budget_level(budget),
     cacheable: true,
     worst_first: true,
-    accessors: RowAccessors::of_object(|budget| super::object_ref("PodDisruptionBudget", budget)),
+    accessors: RowAccessors::of_object(|budget| object_ref("PodDisruptionBudget", budget)),
 };
 
 const fn budget_level(budget: &DisruptionBudget) -> Level {

@@ -4,10 +4,8 @@ use std::collections::VecDeque;
 
 use crate::{
     domain::ObjectRef,
-    tui::{
-        table::filter::contains,
-        text::{clean, rows},
-    },
+    text::{clean, rows},
+    tui::table::filter::contains,
 };
 
 /// Maximum number of bytes of a log to keep. Older lines are dropped and counted.

@@ -43,7 +43,7 @@ fn is_plain(text: &str) -> bool {
 }
 
 /// Returns the width of a text in cells.
-pub(super) fn width(text: &str) -> usize {
+pub(crate) fn width(text: &str) -> usize {
     if is_plain(text) {
         text.len()
     } else {
@@ -52,7 +52,7 @@ pub(super) fn width(text: &str) -> usize {
 }
 
 /// Truncates a text to at most `cells` cells and marks the cut with `…`. Never splits a character.
-pub(super) fn fit(text: &str, cells: usize) -> String {
+pub(crate) fn fit(text: &str, cells: usize) -> String {
     let text = clean(text);
     if width(&text) <= cells {
         return text.into_owned();
@@ -78,7 +78,7 @@ pub(super) fn fit(text: &str, cells: usize) -> String {
 }
 
 /// Truncates a text to `cells` cells by removing its start, and marks the cut with `…`.
-pub(super) fn fit_end(text: &str, cells: usize) -> String {
+pub(crate) fn fit_end(text: &str, cells: usize) -> String {
     let text = clean(text);
     if width(&text) <= cells {
         return text.into_owned();
@@ -97,7 +97,7 @@ pub(super) fn fit_end(text: &str, cells: usize) -> String {
 
 /// Truncates a text to `cells` cells by removing its middle, because the names of siblings differ
 /// at the end.
-pub(super) fn fit_middle(text: &str, cells: usize) -> String {
+pub(crate) fn fit_middle(text: &str, cells: usize) -> String {
     let text = clean(text);
     if width(&text) <= cells {
         return text.into_owned();
@@ -121,7 +121,7 @@ pub(super) fn fit_middle(text: &str, cells: usize) -> String {
 }
 
 /// Truncates or pads a text to exactly `cells` cells, aligned left or right.
-pub(super) fn pad(text: &str, cells: usize, right: bool) -> String {
+pub(crate) fn pad(text: &str, cells: usize, right: bool) -> String {
     let text = fit(text, cells);
     let space = " ".repeat(cells.saturating_sub(width(&text)));
     if right { space + &text } else { text + &space }
@@ -138,7 +138,7 @@ pub fn wrap(text: &str, cells: usize) -> Vec<String> {
 
 /// Like [`wrap`], but returns at most `max_lines` lines. If text is left over, the last line shows
 /// as much as fits and ends with `…`.
-pub(super) fn wrap_within(text: &str, cells: usize, max_lines: usize) -> Vec<String> {
+pub(crate) fn wrap_within(text: &str, cells: usize, max_lines: usize) -> Vec<String> {
     let ranges = breaks(text, cells);
     let last = max_lines
         .checked_sub(1)
@@ -160,7 +160,7 @@ pub(super) fn wrap_within(text: &str, cells: usize, max_lines: usize) -> Vec<Str
 
 /// Returns the byte ranges of the lines of a text wrapped to `cells` cells. There is always at
 /// least one.
-pub(super) fn breaks(text: &str, cells: usize) -> Vec<Range<usize>> {
+pub(crate) fn breaks(text: &str, cells: usize) -> Vec<Range<usize>> {
     let cells = cells.max(8);
     let mut lines = Vec::new();
     let (mut from, mut to, mut used) = (0, 0, 0);
@@ -197,7 +197,7 @@ pub(super) fn breaks(text: &str, cells: usize) -> Vec<Range<usize>> {
 
 /// Returns the prefix of a text that fits on a row of `cells` cells, ending at a space if one is
 /// near the end. It has at least one character, so that wrapping terminates.
-pub(super) fn row(text: &str, cells: usize) -> &str {
+pub(crate) fn row(text: &str, cells: usize) -> &str {
     let fitting = cut(text, cells);
     if fitting.len() == text.len() || text[fitting.len()..].starts_with(' ') {
         return fitting;
@@ -208,7 +208,7 @@ pub(super) fn row(text: &str, cells: usize) -> &str {
 }
 
 /// Returns the number of rows that a wrapped text takes.
-pub(super) fn rows(text: &str, cells: usize) -> usize {
+pub(crate) fn rows(text: &str, cells: usize) -> usize {
     let (mut rest, mut rows) = (text, 0);
     while !rest.is_empty() {
         rest = &rest[row(rest, cells).len()..];
@@ -218,7 +218,7 @@ pub(super) fn rows(text: &str, cells: usize) -> usize {
 }
 
 /// Returns the longest prefix that fits in `cells` cells, and at least one character.
-pub(super) fn cut(text: &str, cells: usize) -> &str {
+pub(crate) fn cut(text: &str, cells: usize) -> &str {
     let mut used = 0;
     for (at, c) in text.char_indices() {
         used += UnicodeWidthChar::width(c).unwrap_or(0);
@@ -230,7 +230,7 @@ pub(super) fn cut(text: &str, cells: usize) -> &str {
 }
 
 /// Formats the time since `since` in one unit: `14m`, `2h`, `3d`.
-pub(super) fn age(since: Option<Time>, now: Time) -> String {
+pub(crate) fn age(since: Option<Time>, now: Time) -> String {
     let Some(since) = since else {
         return "-".into();
     };
@@ -249,7 +249,7 @@ pub fn seconds(seconds: u64) -> String {
 }
 
 /// Formats a fraction as a percentage, right-aligned in four cells, or as `-` if it is unknown.
-pub(super) fn percent(share: Option<f64>) -> String {
+pub(crate) fn percent(share: Option<f64>) -> String {
     share.map_or_else(|| "   -".into(), |share| format!("{:3.0}%", share * 100.0))
 }
 

@@ -4,9 +4,9 @@
 use std::{any::Any, cmp::Ordering, sync::Arc};
 
 use super::{
+    data::TableData,
     filter::{Filter, MatchCache, Searchable},
-    kinds::{TableData, TableId},
-    ordering::is_in,
+    id::TableId,
     spec::{Cell, Column, ColumnSpec, SortKey, TableSpec},
 };
 use crate::{
@@ -357,3 +357,8 @@ impl<T: Send + Sync> Listing for List<T> {
 
 #[cfg(test)]
 mod tests;
+
+/// Whether `namespace` matches the `wanted` one. Objects without a namespace always match.
+pub(crate) fn is_in(wanted: Option<&str>, namespace: &str) -> bool {
+    wanted.is_none_or(|wanted| namespace.is_empty() || namespace == wanted)
+}

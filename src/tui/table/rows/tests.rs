@@ -2,6 +2,7 @@ use super::*;
 use crate::{
     domain::{Key, Object, Pod, Profile, Text, Time},
     inventory::{Change, Inventory, Update},
+    tui::table::kinds::row_list,
 };
 
 struct Fixture {
@@ -32,7 +33,7 @@ impl Fixture {
         Self {
             inventory: Inventory::new(),
             profile: Profile::default(),
-            list: TableId::Pods.listing(false),
+            list: row_list(TableId::Pods, false),
             filter: Filter::default(),
         }
     }
@@ -175,7 +176,7 @@ fn incremental_filtering_matches_filtering_from_scratch() {
         for end in 1..=text.len() {
             fixture.filter = Filter::new(&text[..end]);
             let typed = fixture.names(&PLAIN);
-            let list = std::mem::replace(&mut fixture.list, TableId::Pods.listing(false));
+            let list = std::mem::replace(&mut fixture.list, row_list(TableId::Pods, false));
             assert_eq!(typed, fixture.names(&PLAIN), "{}", &text[..end]);
             fixture.list = list;
         }

@@ -8,15 +8,17 @@ use ratatui::{
 };
 
 use super::{
-    Modal, action_menu, argocd_forms, break_glass,
+    action_menu, argocd_forms, break_glass,
     confirm::{command_view, dialog::dialog_width, plan_view},
-    interrupted, progress_note, what_if,
+    interrupted, progress_note,
+    state::Modal,
+    what_if,
 };
 use crate::{
     redbutton::Plan,
+    text::fit,
     tui::{
         app::App,
-        text::fit,
         widgets::{centred, panel},
     },
 };

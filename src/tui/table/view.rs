@@ -7,15 +7,20 @@ use ratatui::{
     widgets::{Paragraph, Wrap},
 };
 
-use super::{kinds::TableId, screen::TableScreen};
+use super::{
+    id::TableId,
+    render::{draw_table, whole_width},
+    state::TableScreen,
+};
 use crate::{
     domain::{Freshness, ObjectRef},
     inventory::SourceId,
     tui::{
         app::App,
-        detail::view,
+        detail,
+        keymap::action::Act,
         overview, policy,
-        widgets::{draw_table, fresh_mark, fresh_message, panel, whole_width},
+        widgets::{fresh_mark, fresh_message, panel},
     },
 };
 
@@ -50,7 +55,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, table: &mut Tab
             .unwrap_or_else(|| Box::new(current))
     });
     if let Some((side_area, detail)) = side.zip(table.side.as_mut()) {
-        view::draw_side(frame, side_area, app, detail);
+        detail::view::draw_side(frame, side_area, app, detail);
     }
 }
 
@@ -210,7 +215,7 @@ fn empty(app: &App, table: &TableScreen, freshness: &Freshness) -> String {
         return format!(
             "None of {} rows match the filter. Press {} to clear it.",
             table.unfiltered(),
-            app.keys.key(crate::tui::keymap::Act::Back)
+            app.keys.key(Act::Back)
         );
     }
     if table.view == TableId::Findings {

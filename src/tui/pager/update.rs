@@ -2,21 +2,21 @@
 
 use super::{
     journal::is_journal,
-    log_view::TextView,
     logs::{is_task, restart_log},
+    state::TextView,
 };
 use crate::{
     domain::{Kind, ObjectRef},
+    text::fit,
     tui::{
         app::{App, Screen},
         chrome::picker,
-        detail::DetailLine,
-        keymap::Act,
+        detail::line::DetailLine,
+        keymap::action::Act,
         modal::confirm::command::is_output,
         msg::Effect,
-        navigation::current,
         policy,
-        text::fit,
+        selection::current,
     },
 };
 

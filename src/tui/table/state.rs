@@ -5,15 +5,18 @@ use std::{collections::BTreeSet, sync::Arc};
 use ratatui::layout::Rect;
 
 use super::{
+    data::TableData,
     filter::Filter,
-    kinds::{TableData, TableId},
-    listing::{ListOptions, Listing, Row},
+    id::TableId,
+    kinds::row_list,
+    rows::{ListOptions, Listing, Row},
     spec::Column,
 };
 use crate::{
     domain::{Kind, ObjectRef},
     insight::{policy::Finding, timeline::TimedChange},
-    tui::{detail::Detail, text::width},
+    text::width,
+    tui::detail::Detail,
 };
 
 /// Number of rows sampled to size the columns. Measuring every row of a large table would be too
@@ -73,7 +76,7 @@ impl TableScreen {
         Self {
             view,
             scope: Vec::new(),
-            list: view.listing(false),
+            list: row_list(view, false),
             early: false,
             cursor: 0,
             offset: 0,
@@ -128,7 +131,7 @@ impl TableScreen {
             && !inventory.freshness(Kind::Pod).is_complete();
         if early != self.early {
             self.early = early;
-            self.list = self.view.listing(early);
+            self.list = row_list(self.view, early);
             self.invalidate_rows();
         }
         let sort = self.sort.and_then(|name| {

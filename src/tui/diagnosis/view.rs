@@ -10,21 +10,20 @@ use ratatui::{
 
 use super::{
     affected::blocked_lines,
-    checks::{checks, provisioning_steps},
     evidence::{evidence_lines, fix, more_evidence_lines, paragraph},
-    guide::Guide,
     healthy::{draw_healthy, unknown},
+    parts::{check_sections, display_name, draw_pane},
+    state::Guide,
 };
 use crate::{
     domain::{Object, ObjectRef},
     insight::{capacity::Level, diagnosis::Diagnosis},
+    text::{bytes, clean, fit, pad, width as cells, wrap_within},
     tui::{
         app::App,
-        keymap::Act,
+        keymap::action::Act,
         overview::spread,
-        pager::logs::{is_task, task_title},
         table::kinds::incident_level,
-        text::{bytes, clean, fit, pad, width as cells, wrap_within},
         theme::Theme,
         widgets::{on_border, panel, rule},
     },
@@ -171,34 +170,6 @@ fn inside(area: Rect) -> (usize, usize) {
     (less(area.width), less(area.height))
 }
 
-/// Draws one pane. Only the focused pane has a scroll `offset`. The border shows how many lines are
-/// hidden and the key that reveals them. Returns the number of lines that do not fit.
-pub(crate) fn draw_pane(
-    frame: &mut Frame<'_>,
-    area: Rect,
-    app: &App,
-    title: &str,
-    lines: Vec<Line<'static>>,
-    offset: Option<&mut usize>,
-) -> usize {
-    let focused = offset.is_some();
-    let inner = panel(frame, area, &app.theme, title, "", focused);
-    let overflow = lines.len().saturating_sub(usize::from(inner.height));
-    let above = offset.map_or(0, |offset| {
-        *offset = (*offset).min(overflow);
-        *offset
-    });
-    let below = overflow - above;
-    let shown: Vec<Line<'static>> = lines.into_iter().skip(above).collect();
-    frame.render_widget(Paragraph::new(shown), inner);
-    if below > 0 {
-        let act = if focused { Act::Right } else { Act::NextPane };
-        let hint = format!(" {below} more, {} ", app.keys.key(act));
-        on_border(frame, inner, &hint, app.theme.dim());
-    }
-    overflow
-}
-
 /// Returns the severity of the subject, matching the list that the view was opened from.
 fn level(app: &App, subject: &ObjectRef) -> Level {
     let survey = app.scans.found.as_ref();
@@ -243,16 +214,6 @@ fn headline(app: &App, guide: &Guide, diagnosis: &Diagnosis, width: usize) -> Li
         .filter(|label| cells(label) + 3 <= room)
         .map(|label| Span::styled(label, theme.accent()));
     spread(left, right.into_iter().collect(), width)
-}
-
-/// Returns the short name of an object. A task is named after what it did, because its own name is
-/// not informative.
-pub(crate) fn display_name(object: &ObjectRef) -> String {
-    if is_task(object) {
-        format!("task {}", task_title(object))
-    } else {
-        object.short()
-    }
 }
 
 /// Returns a short description of the subject.
@@ -327,23 +288,6 @@ fn evidence_and_fix(
         lines.extend(after);
     }
     lines.extend(more_evidence_lines(theme, cause, count, width));
-    lines
-}
-
-/// Renders the checks and, for a PVC, its provisioning steps.
-pub(crate) fn check_sections(app: &App, diagnosis: &Diagnosis, width: usize) -> Vec<Line<'static>> {
-    let mut lines = Vec::new();
-    let parts = [
-        ("Checks", checks(&app.theme, diagnosis, width)),
-        (
-            "Provisioning steps",
-            provisioning_steps(app, diagnosis, width),
-        ),
-    ];
-    for (title, part) in parts.into_iter().filter(|(_, part)| !part.is_empty()) {
-        lines.extend([Line::raw(""), rule(&app.theme, title, width)]);
-        lines.extend(part);
-    }
     lines
 }
 

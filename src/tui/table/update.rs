@@ -1,11 +1,6 @@
-//! Actions that choose and order the rows of a table: namespace, sorting and marks.
+//! Actions on a table: namespace, filter, sort order and marks.
 
 use crate::tui::app::{App, Screen};
-
-/// Whether `namespace` matches the `wanted` one. Objects without a namespace always match.
-pub(crate) fn is_in(wanted: Option<&str>, namespace: &str) -> bool {
-    wanted.is_none_or(|wanted| namespace.is_empty() || namespace == wanted)
-}
 
 pub(crate) fn set_namespace(app: &mut App, namespace: Option<String>) {
     app.notify(namespace.as_ref().map_or_else(
@@ -38,5 +33,11 @@ pub(crate) fn mark(app: &mut App) {
         Some(Screen::Detail(detail)) => detail.fold(&app.inventory, &app.profile, app.now),
         Some(Screen::Table(table)) => table.mark(),
         _ => {}
+    }
+}
+
+pub(crate) fn set_filter(app: &mut App, text: &str) {
+    if let Some(Screen::Table(table)) = app.stack.last_mut() {
+        table.set_filter(text);
     }
 }

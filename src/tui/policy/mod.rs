@@ -1,5 +1,7 @@
 //! Policy checks in the UI: schedules them and holds their findings.
 
+pub(super) mod state;
+
 use std::sync::Arc;
 
 use ratatui::text::Line;
@@ -7,32 +9,16 @@ use ratatui::text::Line;
 use super::{
     app::{App, Screen},
     msg::Effect,
-    table::kinds::TableId,
-    text::fit,
+    table::id::TableId,
 };
 use crate::{
-    domain::Time,
-    insight::policy::{Finding, Judgement, Severity},
+    insight::policy::{Judgement, Severity},
+    text::fit,
 };
+use state::{PolicyInput, PolicyResult};
 
 /// Seconds after which the checks run again if the inventory has changed.
 const RECHECK_AFTER_SECS: i64 = 60;
-
-/// The result of the policy checks. It is kept while the findings table is open.
-pub(super) struct PolicyResult {
-    pub findings: Vec<Arc<Finding>>,
-    /// One line for each thing that could not be checked.
-    gaps: Vec<String>,
-    input: PolicyInput,
-}
-
-/// Identifies the input of a policy run.
-#[derive(Clone, PartialEq)]
-pub(super) struct PolicyInput {
-    facts: u64,
-    namespace: Option<String>,
-    at: Time,
-}
 
 /// Requests a policy run if the findings table is open and its findings are missing or stale.
 /// Discards them once the table is closed.

@@ -12,16 +12,16 @@ use ratatui::{
 
 use super::{
     journal::is_journal,
-    log_view::{LogState, TextView},
+    state::{LogState, TextView},
 };
 use crate::{
     domain::ContainerState,
     insight::capacity::Level,
+    text::{clean, cut, row},
     tui::{
         app::App,
-        keymap::Act,
+        keymap::action::Act,
         table::filter::literal_marks,
-        text::{clean, cut, row},
         theme::Theme,
         widgets::{marked, match_style, on_border, panel},
     },

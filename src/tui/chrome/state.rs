@@ -1,0 +1,96 @@
+//! State of the input line and of the picker.
+
+use crate::tui::table::filter::contains;
+
+/// The state of the input line.
+pub(crate) struct Input {
+    pub kind: InputKind,
+    pub text: String,
+    /// The index of the completion shown in the line, and the text typed before completing.
+    pub(super) completed: Option<(usize, String)>,
+    /// The index of the history entry shown in the line, counted from the newest, and the text
+    /// typed before recalling it.
+    pub(super) recalled: Option<(usize, String)>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum InputKind {
+    Filter,
+    Command,
+    Search,
+}
+
+/// A list to choose from.
+pub(crate) struct Picker {
+    pub(super) title: &'static str,
+    pub(super) kind: PickerKind,
+    pub(super) choices: Vec<Choice>,
+    /// The filter text.
+    pub(super) text: String,
+    pub(super) cursor: usize,
+}
+
+/// The type of item that a picker selects.
+#[derive(Clone, Copy)]
+pub(super) enum PickerKind {
+    Namespace,
+    Context,
+    Column,
+    Container,
+    /// One of the objects that an incident blocks.
+    Blocked,
+}
+
+pub(super) struct Choice {
+    /// `None` selects all namespaces, or the table's default order.
+    pub(super) value: Option<String>,
+    pub(super) label: String,
+    pub(super) note: String,
+}
+
+impl Choice {
+    pub(super) fn new(value: &str, note: impl Into<String>) -> Self {
+        Self {
+            value: Some(value.to_owned()),
+            label: value.to_owned(),
+            note: note.into(),
+        }
+    }
+
+    pub(super) fn none(label: &str, note: impl Into<String>) -> Self {
+        Self {
+            value: None,
+            label: label.to_owned(),
+            note: note.into(),
+        }
+    }
+}
+
+impl Picker {
+    /// Creates a picker with the cursor on `value`.
+    pub(super) fn new(
+        title: &'static str,
+        kind: PickerKind,
+        choices: Vec<Choice>,
+        value: Option<&str>,
+    ) -> Self {
+        let cursor = choices
+            .iter()
+            .position(|choice| choice.value.as_deref() == value);
+        Self {
+            title,
+            kind,
+            cursor: cursor.unwrap_or_default(),
+            choices,
+            text: String::new(),
+        }
+    }
+
+    pub(super) fn shown(&self) -> Vec<&Choice> {
+        let needle = self.text.to_lowercase();
+        let choices = self.choices.iter();
+        choices
+            .filter(|choice| contains(&choice.label, &needle))
+            .collect()
+    }
+}

@@ -1,0 +1,47 @@
+//! Results of the diagnosis scans, and the state that schedules them.
+
+use std::time::Duration;
+
+use crate::{
+    domain::{Text, Time},
+    insight::incidents::{Incident, Scan},
+};
+
+/// Results of the scans, and the state that decides when the next one is due.
+#[derive(Default)]
+pub(crate) struct ScanState {
+    /// Result of the last scan; `None` before the first one.
+    pub found: Option<Scan>,
+    /// Recently resolved incidents, newest first.
+    pub closed: Vec<ResolvedIncident>,
+    /// Incidents that recent scans no longer found, but that are not yet resolved.
+    pub(super) absent: Vec<AbsentIncident>,
+    /// Input of the last or the running scan.
+    pub(super) last: Option<ScanInput>,
+    pub(super) running: bool,
+    /// When the first pods arrived and the first scan started to wait for the other kinds.
+    pub(super) loading: Option<Time>,
+    /// Duration of the last scan.
+    pub(super) took: Duration,
+}
+
+/// Version of the inventory that a scan used.
+#[derive(Clone, Copy)]
+pub(super) struct ScanInput {
+    pub(super) version: u64,
+    pub(super) facts: u64,
+    pub(super) at: Time,
+}
+
+/// A resolved incident.
+pub(crate) struct ResolvedIncident {
+    pub id: Text,
+    pub title: String,
+    pub at: Time,
+}
+
+/// An incident that scans no longer find, and the time it disappeared.
+pub(super) struct AbsentIncident {
+    pub(super) incident: Incident,
+    pub(super) since: Time,
+}

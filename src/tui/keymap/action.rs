@@ -1,0 +1,67 @@
+//! The actions that keys can be bound to, and the screens on which a binding applies.
+
+/// An action that a key can be bound to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub(crate) enum Act {
+    Quit,
+    Help,
+    Back,
+    Open,
+    NextPane,
+    PreviousPane,
+    Pane(u8),
+    Up,
+    Down,
+    PageUp,
+    PageDown,
+    Top,
+    Bottom,
+    Left,
+    Right,
+    Filter,
+    Command,
+    Namespace,
+    Sort,
+    Order,
+    Reverse,
+    Yaml,
+    Logs,
+    Previous,
+    Follow,
+    Wrap,
+    Timestamps,
+    Container,
+    SearchNext,
+    SearchPrevious,
+    Save,
+    Copy,
+    Diagnose,
+    Timeline,
+    WhatIf,
+    Policy,
+    Change,
+    Glass,
+    Note,
+    Halt,
+    Mark,
+    Side,
+}
+
+/// The screens on which a binding applies.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
+pub(crate) enum KeyScope {
+    Everywhere,
+    /// Panes, tables, details.
+    Lists,
+    /// Logs and YAML.
+    Texts,
+    /// The guided view: the list bindings, plus the text bindings for keys that lists do not use.
+    Guide,
+}
+
+impl KeyScope {
+    /// Whether the scopes overlap, so that a key cannot have a different action in each.
+    pub(super) fn overlaps(self, other: Self) -> bool {
+        self == other || self == Self::Everywhere || other == Self::Everywhere
+    }
+}

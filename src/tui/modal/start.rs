@@ -1,0 +1,70 @@
+//! The steps that lead to a confirmation: planning, breaking the glass and the dry run.
+
+use crossterm::event::KeyEvent;
+
+use super::state::{ActionRequest, Modal, PendingAction, ReasonDialog};
+use crate::{
+    redbutton::{Plan, Tier, plan, plan_part},
+    tui::{
+        app::App,
+        keymap::action::{Act, KeyScope},
+        msg::Effect,
+        widgets::text_area::Draft,
+    },
+};
+
+/// Starts a requested action: plans it, asks to break the glass, then starts the dry run. Planning
+/// comes first, so that nobody breaks the glass for an impossible action.
+pub(super) fn request_action(app: &mut App, request: ActionRequest) -> Vec<Effect> {
+    let context = app.inventory.identity.context.to_string();
+    if let Some(reason) = app.glass.seal() {
+        app.notify(reason.to_string());
+        return Vec::new();
+    }
+    let (inventory, profile) = (&app.inventory, &app.profile);
+    let (objects, resources) = (&request.objects, &request.resources);
+    let planned = if resources.is_empty() {
+        plan(inventory, profile, request.verb, objects, app.now)
+    } else {
+        plan_part(
+            inventory,
+            profile,
+            request.verb,
+            objects,
+            resources,
+            app.now,
+        )
+    };
+    let plan = match planned {
+        Ok(plan) => app.rules.applied_to(plan),
+        Err(refusal) => {
+            app.notify(refusal.to_string());
+            return Vec::new();
+        }
+    };
+    if app.rules.tier(request.verb) > Tier::Nudge && app.glass.open_for(&context, app.now).is_none()
+    {
+        ask_reason(app, Some(PendingAction::Change(request)));
+        return Vec::new();
+    }
+    start_dry_run(app, plan)
+}
+
+/// Starts the dry run of a plan.
+pub(super) fn start_dry_run(app: &mut App, plan: Plan) -> Vec<Effect> {
+    app.modal = Some(Modal::Waiting(Box::new(plan.clone())));
+    vec![Effect::Preflight(Box::new(plan))]
+}
+
+/// Opens the dialog that asks for the reason.
+pub(super) fn ask_reason(app: &mut App, pending: Option<PendingAction>) {
+    app.modal = Some(Modal::Reason(Box::new(ReasonDialog {
+        draft: Draft::default(),
+        pending,
+    })));
+}
+
+/// Whether `key` is bound to the glass action.
+pub(super) fn is_glass_key(app: &App, key: KeyEvent) -> bool {
+    app.keys.act(key, KeyScope::Lists) == Some(Act::Glass)
+}

@@ -1,0 +1,182 @@
+//! State of the dialogs. Their key handling and rendering are in the sibling modules.
+
+use std::collections::BTreeSet;
+
+use super::{confirm::input::ConfirmInput, note_queue::Proposal};
+use crate::{
+    domain::{AppResource, Deployed, ObjectRef},
+    insight::capacity::Answer,
+    journal::Record,
+    redbutton::{Action, Plan, Preflighted, Settled, SyncOptions, Tier, command::Judgement},
+    tui::widgets::text_area::Draft,
+};
+
+/// The dialog that is open over the screen.
+pub(crate) enum Modal {
+    /// The action menu.
+    Menu(Box<Menu>),
+    /// The prompt for a reason to break the glass.
+    Reason(Box<ReasonDialog>),
+    /// The choice to close or extend the open glass.
+    Glass,
+    /// The sync options of an application.
+    Sync(Box<SyncForm>),
+    /// The rollback targets of an application.
+    Rollback(Box<RollbackList>),
+    /// The dry run is in progress.
+    Waiting(Box<Plan>),
+    /// The confirmation of a plan.
+    Confirm(Box<PlanDialog>),
+    /// The confirmation of a typed command.
+    Command(Box<CommandDialog>),
+    /// Changes whose outcome was never recorded.
+    Interrupted(Box<InterruptedChanges>),
+    /// An entry for PROGRESS.md.
+    Note(Box<Note>),
+    /// The capacity simulation for additional workloads.
+    WhatIf(Box<WhatIf>),
+}
+
+/// The action to resume once the glass is broken.
+pub(crate) enum PendingAction {
+    /// A change.
+    Change(ActionRequest),
+    /// A plan that was awaiting confirmation when the glass closed.
+    Plan(Box<Plan>),
+    /// A typed command.
+    Command(String),
+}
+
+/// An action that the user requested, and its targets.
+pub(crate) struct ActionRequest {
+    pub verb: Action,
+    pub objects: Vec<ObjectRef>,
+    /// Selected resources of an application; empty means all.
+    pub resources: Vec<AppResource>,
+}
+
+impl ActionRequest {
+    pub(super) const fn new(action: Action, objects: Vec<ObjectRef>) -> Self {
+        Self {
+            verb: action,
+            objects,
+            resources: Vec::new(),
+        }
+    }
+}
+
+/// The available actions and their target objects.
+pub(crate) struct Menu {
+    pub(super) objects: Vec<ObjectRef>,
+    /// Sorted by risk, lowest first.
+    pub(super) entries: Vec<MenuEntry>,
+    /// Starts as `None` if the menu offers only destructive actions.
+    pub(super) cursor: Option<usize>,
+    /// Whether the rollback target is already selected.
+    pub(super) exact: bool,
+    /// Digits typed so far for the number in the selected entry.
+    pub(super) digits: String,
+}
+
+/// One action in the menu.
+pub(super) struct MenuEntry {
+    pub(super) verb: Action,
+    pub(super) label: String,
+    /// Risk tier, as the confirmation dialog will show it. `None` if the action must be done
+    /// elsewhere.
+    pub(super) tier: Option<Tier>,
+}
+
+/// The dialog that asks why the glass is to be broken, and the action that resumes afterwards.
+pub(crate) struct ReasonDialog {
+    pub draft: Draft,
+    pub(super) pending: Option<PendingAction>,
+}
+
+/// State of the sync form.
+pub(crate) struct SyncForm {
+    pub(super) objects: Vec<ObjectRef>,
+    pub(super) options: SyncOptions,
+    /// Resources of the application, out-of-sync ones first. Empty if several applications are
+    /// selected.
+    pub(super) resources: Vec<AppResource>,
+    pub(super) marked: BTreeSet<usize>,
+    pub(super) cursor: usize,
+}
+
+/// The list of past deployments to roll back to.
+pub(crate) struct RollbackList {
+    pub(super) object: ObjectRef,
+    /// Newest first.
+    pub(super) history: Vec<Deployed>,
+    pub(super) cursor: usize,
+    /// Whether automated sync is on, in which case a rollback would be refused.
+    pub automated: bool,
+}
+
+/// State of the confirmation dialog for a plan.
+pub(crate) struct PlanDialog {
+    /// The plan and the result of its dry run.
+    pub preflighted: Preflighted,
+    /// The user's input so far.
+    pub answer: ConfirmInput,
+}
+
+/// The confirmation dialog for a typed command whose impact has not been computed.
+pub(crate) struct CommandDialog {
+    /// The command line and its classification.
+    pub judgement: Judgement,
+    /// The user's input so far.
+    pub answer: ConfirmInput,
+    /// Why no impact is shown. Empty if the command is harmless.
+    pub impact_note: String,
+    /// The pattern that would allow this and similar commands from now on. `None` if the command
+    /// always needs confirmation.
+    pub pattern: Option<String>,
+    /// Whether the user chose to allow the pattern.
+    pub learn: bool,
+}
+
+/// The interrupted changes and the result of rechecking each.
+pub(crate) struct InterruptedChanges {
+    pub(super) intents: Vec<Record>,
+    pub(super) results: Vec<Settled>,
+    pub(super) checking: bool,
+}
+
+impl InterruptedChanges {
+    pub(crate) const fn new(intents: Vec<Record>) -> Self {
+        Self {
+            intents,
+            results: Vec::new(),
+            checking: false,
+        }
+    }
+
+    /// Whether the outcome of every change is now in the journal.
+    pub(super) fn all_recorded(&self) -> bool {
+        !self.results.is_empty() && self.results.iter().all(|result| result.recorded)
+    }
+}
+
+/// The state of the dialog.
+pub(crate) struct Note {
+    /// The change whose entry is being edited.
+    pub(super) id: u64,
+    pub draft: Draft,
+    /// The other changes, in the order in which Tab reaches them.
+    pub(super) others: Vec<Proposal>,
+}
+
+/// The query and its result.
+pub(crate) struct WhatIf {
+    pub(super) text: String,
+    /// Whether the text was picked rather than typed. The next letter then replaces it, and a space
+    /// appends to it.
+    pub(super) picked: bool,
+    pub(super) answer: Result<Answer, String>,
+    /// Inventory version from which the result was computed.
+    pub(super) facts: u64,
+    /// Whether the result includes the simulated loss of each node.
+    pub(super) complete: bool,
+}

@@ -1,0 +1,122 @@
+//! Formatting helpers that the panes share.
+
+use ratatui::text::{Line, Span};
+
+use crate::{
+    domain::Freshness,
+    insight::capacity::Level,
+    text::{fit, width as cells},
+    tui::theme::Theme,
+};
+
+/// Appends a count to a title if the data has been loaded.
+pub(super) fn titled(name: &str, freshness: &Freshness, count: &str) -> String {
+    if freshness.has_rows() {
+        format!("{name} · {count}")
+    } else {
+        name.to_owned()
+    }
+}
+
+/// Returns the width of a column that holds these texts, clamped to `min..=max`.
+pub(super) fn column<T: AsRef<str>>(
+    texts: impl Iterator<Item = T>,
+    min: usize,
+    max: usize,
+) -> usize {
+    texts
+        .map(|text| cells(text.as_ref()))
+        .max()
+        .unwrap_or(0)
+        .clamp(min, max)
+}
+
+/// Aligns `left` and `right` on one line. If both do not fit, the last span on the left is
+/// truncated.
+pub(crate) fn spread(
+    mut left: Vec<Span<'static>>,
+    right: Vec<Span<'static>>,
+    width: usize,
+) -> Line<'static> {
+    let taken = |spans: &[Span<'_>]| spans.iter().map(|span| cells(&span.content)).sum::<usize>();
+    let gap = usize::from(!right.is_empty());
+    let room = width.saturating_sub(taken(&right) + gap);
+    if taken(&left) > room
+        && let Some(last) = left.pop()
+    {
+        let before = taken(&left);
+        left.push(Span::styled(
+            fit(&last.content, room.saturating_sub(before)),
+            last.style,
+        ));
+    }
+    let gap = width.saturating_sub(taken(&left) + taken(&right));
+    left.push(Span::raw(" ".repeat(gap)));
+    left.extend(right);
+    Line::from(left)
+}
+
+/// Joins as many items as fit, without truncating any. An item that does not fit may be shortened
+/// to the part before its colon.
+pub(super) fn join_fitting(items: impl Iterator<Item = String>, room: usize) -> String {
+    let mut out = String::new();
+    for item in items {
+        let gap = if out.is_empty() { "" } else { "  " };
+        let room = room.saturating_sub(cells(&out) + gap.len());
+        let brief = item.split(": ").next().unwrap_or_default();
+        let Some(fitting) = [&item, brief]
+            .into_iter()
+            .find(|candidate| cells(candidate) <= room)
+        else {
+            break;
+        };
+        out = format!("{out}{gap}{fitting}");
+        if fitting.len() < item.len() {
+            break;
+        }
+    }
+    out
+}
+
+/// Counts objects by level, as in `✖ 2  ▲ 1  ● 17  ○ 3`. Zero counts are omitted.
+pub(super) fn tally(theme: &Theme, levels: impl Iterator<Item = Level>) -> Vec<Span<'static>> {
+    let mut counts = [0_usize; 4];
+    for level in levels {
+        counts[level as usize] += 1;
+    }
+    [Level::Critical, Level::Warning, Level::Ok, Level::Off]
+        .into_iter()
+        .filter(|level| counts[*level as usize] > 0)
+        .map(|level| {
+            let (symbol, _) = theme.symbol(level);
+            Span::styled(
+                format!("{symbol} {}  ", counts[level as usize]),
+                theme.level(level),
+            )
+        })
+        .collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn items_are_never_truncated() {
+        let joined = |room| {
+            let items = [
+                "not migratable: a disk is not shared",
+                "no agent",
+                "10.128.1.9",
+            ];
+            join_fitting(items.into_iter().map(str::to_owned), room)
+        };
+        assert_eq!(
+            joined(60),
+            "not migratable: a disk is not shared  no agent  10.128.1.9"
+        );
+        assert_eq!(joined(46), "not migratable: a disk is not shared  no agent");
+        assert_eq!(joined(24), "not migratable");
+        assert_eq!(joined(9), "");
+    }
+}

@@ -1,0 +1,31 @@
+//! Finds the object under the cursor, on any screen.
+
+use super::{
+    app::{App, Screen},
+    overview,
+};
+use crate::domain::ObjectRef;
+
+/// Returns the object under the cursor.
+pub(crate) fn current(app: &App) -> Option<ObjectRef> {
+    match app.stack.last() {
+        None => overview::selected(app),
+        Some(Screen::Table(table)) => table.object(),
+        Some(Screen::Detail(detail)) => {
+            let lines = detail.lines(&app.inventory, &app.profile, app.now);
+            Some(
+                lines
+                    .get(detail.cursor)
+                    .and_then(|line| line.link())
+                    .unwrap_or(&detail.object)
+                    .clone(),
+            )
+        }
+        Some(Screen::Text(view)) => Some(view.about.clone()),
+        Some(Screen::Guide(guide)) => Some(
+            guide
+                .current()
+                .map_or_else(|| guide.subject.clone(), |cause| cause.object.clone()),
+        ),
+    }
+}

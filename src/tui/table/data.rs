@@ -1,0 +1,34 @@
+//! The data that tables are built from.
+
+use std::sync::Arc;
+
+use crate::{
+    domain::{Profile, Time},
+    insight::{
+        capacity::{Loss, NodeCapacity},
+        incidents::Incident,
+        policy::Finding,
+        symptoms::Symptom,
+        timeline::TimedChange,
+    },
+    inventory::Inventory,
+};
+
+/// The data that tables are built from.
+#[derive(Clone, Copy)]
+pub(crate) struct TableData<'a> {
+    pub inventory: &'a Inventory,
+    pub profile: &'a Profile,
+    pub nodes: &'a [NodeCapacity],
+    /// The effect of losing each node, in node order. Nodes that were not simulated have no entry.
+    pub losses: &'a [Loss],
+    pub incidents: &'a [Incident],
+    pub symptoms: &'a [Symptom],
+    /// The changes of the open timeline, oldest first.
+    pub changes: &'a [Arc<TimedChange>],
+    /// The selected namespace, if any.
+    pub namespace: Option<&'a str>,
+    /// The policy findings, if their table is open.
+    pub findings: &'a [Arc<Finding>],
+    pub now: Time,
+}

@@ -1,0 +1,67 @@
+//! Columns and cells that several tables share.
+
+use crate::{
+    domain::{HasMeta, Kind, Labels, ObjectRef, Time},
+    tui::table::spec::{Cell, ColumnSpec},
+};
+
+/// Returns a reference to an object of the given kind.
+pub(super) fn object_ref(kind: &str, object: &impl HasMeta) -> ObjectRef {
+    ObjectRef::at(kind, &object.meta().key)
+}
+
+pub(super) const fn namespace<T: HasMeta>() -> ColumnSpec<T> {
+    ColumnSpec::<T>::new("NAMESPACE", |_, object| {
+        Cell::text(&**object.meta().namespace())
+    })
+    .between(9, 30)
+}
+
+pub(super) const fn name<T: HasMeta>() -> ColumnSpec<T> {
+    ColumnSpec::name("NAME", |_, object| Cell::text(&**object.meta().name()))
+}
+
+pub(super) const fn age<T: HasMeta>() -> ColumnSpec<T> {
+    ColumnSpec::since("AGE", |source, object| {
+        since_cell(object.meta().created.time(), source.now)
+    })
+}
+
+/// The column with the controller or the first owner.
+pub(super) const fn owner<T: HasMeta>() -> ColumnSpec<T> {
+    ColumnSpec::<T>::new("OWNER", |_, object| {
+        let meta = object.meta();
+        let owner = meta.controller().or_else(|| meta.owners.first());
+        Cell::text(owner.map_or_else(String::new, |owner| {
+            let kind = Kind::parse(&owner.kind).map_or(&*owner.kind, |kind| kind.short());
+            format!("{kind}/{}", owner.name)
+        }))
+    })
+    .middle()
+    .between(16, 60)
+    .rank(6)
+}
+
+pub(super) const fn labels<T: HasMeta>() -> ColumnSpec<T> {
+    ColumnSpec::<T>::new("LABELS", |_, object| {
+        Cell::text(pairs(&object.meta().labels))
+    })
+    .between(24, 200)
+    .rank(8)
+}
+
+/// Formats labels as `key=value key=value`.
+pub(super) fn pairs(labels: &Labels) -> String {
+    let pairs: Vec<String> = labels
+        .iter()
+        .map(|(key, value)| format!("{key}={value}"))
+        .collect();
+    pairs.join(" ")
+}
+
+/// Returns an age cell that sorts by seconds.
+#[allow(clippy::cast_precision_loss)] // sorting only
+pub(super) fn since_cell<'a>(since: Option<Time>, now: Time) -> Cell<'a> {
+    let seconds = since.map_or(f64::MAX, |since| now.duration_since(since).as_secs() as f64);
+    Cell::number(crate::text::age(since, now), seconds)
+}
