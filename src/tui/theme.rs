@@ -198,13 +198,13 @@ impl Theme {
         }
     }
 
-    /// Style of the requested part of a bar.
+    /// Style of the filled part of a bar: what is both requested and used.
     #[must_use]
     pub fn bar(&self) -> Style {
         self.fg(self.bar)
     }
 
-    /// Style of the used part of a bar.
+    /// Style of the part of a bar that is requested but not used.
     #[must_use]
     pub fn bar_used(&self) -> Style {
         self.fg(self.bar_used)
