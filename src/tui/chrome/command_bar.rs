@@ -247,11 +247,18 @@ fn completions(app: &App, typed: &str) -> Vec<String> {
             .map(|name| format!("{word} {name}"))
             .collect(),
         Some(_) => Vec::new(),
-        None => words()
-            .filter(|word| word.starts_with(typed))
-            .map(str::to_owned)
-            .collect(),
+        None => word_completions(typed),
     }
+}
+
+/// Returns the main words that start with `typed` or, if there are none, the aliases that do.
+fn word_completions(typed: &str) -> Vec<String> {
+    let matches = |word: &&str| word.starts_with(typed);
+    let mut found: Vec<&str> = words().filter(matches).collect();
+    if found.is_empty() {
+        found.extend(TableId::aliases().filter(matches));
+    }
+    found.into_iter().map(str::to_owned).collect()
 }
 
 /// Returns the command-bar words: tables first, then commands, then kinds without a table of their

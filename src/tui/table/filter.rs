@@ -15,6 +15,22 @@ use crate::domain::Labels;
 const MIN_SCORE_PER_LETTER: u32 = 14;
 /// Maximum number of terms in a filter. Each takes three bits of a `u32`.
 const MAX_TERMS: usize = 10;
+/// Other names that `column:value` accepts, each with the column that it stands for.
+const COLUMN_ALIASES: [(&str, &str); 13] = [
+    ("ns", "namespace"),
+    ("about", "id"),
+    ("blade", "node"),
+    ("claim", "pvc"),
+    ("claims", "pvcs"),
+    ("of", "source"),
+    ("past", "history"),
+    ("times", "count"),
+    ("took", "time"),
+    ("unwell", "unhealthy"),
+    ("what", "details"),
+    ("what", "title"),
+    ("why", "reason"),
+];
 
 /// One condition of a filter.
 #[derive(Clone, Debug)]
@@ -229,7 +245,8 @@ fn terms(text: &str, columns: &[Column]) -> Vec<Term> {
     found
 }
 
-/// Finds a column by its name or a prefix of it. `cpu-use` and `cpuuse` both match `CPU USE`.
+/// Finds a column by its name, a prefix of it, or an alias. `cpu-use` and `cpuuse` both match
+/// `CPU USE`.
 fn position(columns: &[Column], name: &str) -> Option<usize> {
     let plain = |name: &str| {
         name.chars()
@@ -237,14 +254,14 @@ fn position(columns: &[Column], name: &str) -> Option<usize> {
             .flat_map(char::to_lowercase)
             .collect::<String>()
     };
-    let wanted = match plain(name) {
-        short if short == "ns" => "namespace".to_owned(),
-        wanted => wanted,
+    let wanted = Some(plain(name)).filter(|wanted| !wanted.is_empty())?;
+    let names: Vec<String> = columns.iter().map(|column| plain(column.name)).collect();
+    let find = |wanted: &str| {
+        let exact = names.iter().position(|name| name == wanted);
+        exact.or_else(|| names.iter().position(|name| name.starts_with(wanted)))
     };
-    let find =
-        |test: &dyn Fn(&str) -> bool| columns.iter().position(|column| test(&plain(column.name)));
-    (!wanted.is_empty()).then_some(())?;
-    find(&|name| name == wanted).or_else(|| find(&|name| name.starts_with(&wanted)))
+    let mut aliases = COLUMN_ALIASES.iter().filter(|(alias, _)| *alias == wanted);
+    find(&wanted).or_else(|| aliases.find_map(|(_, column)| find(column)))
 }
 
 /// Whether a word occurs in the name columns of a row or, if `names` is false, in its other

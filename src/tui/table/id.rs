@@ -39,9 +39,9 @@ pub(crate) enum TableId {
     Custom(Kind),
 }
 
-/// Command-bar words for each table. The first is also its title.
+/// Command-bar words for each table. Help and completion offer the first.
 const COMMAND_WORDS: &[(TableId, &[&str])] = &[
-    (TableId::Nodes, &["blades", "nodes", "node", "no"]),
+    (TableId::Nodes, &["nodes", "node", "no", "blades"]),
     (TableId::Hosts, &["hosts", "host"]),
     (TableId::Incidents, &["incidents", "incident"]),
     (TableId::Symptoms, &["symptoms", "troubles"]),
@@ -50,12 +50,12 @@ const COMMAND_WORDS: &[(TableId, &[&str])] = &[
     (TableId::Pods, &["pods", "pod", "po"]),
     (
         TableId::Claims,
-        &["claims", "pvc", "persistentvolumeclaims", "storage"],
+        &["pvc", "persistentvolumeclaims", "claims", "storage"],
     ),
-    (TableId::Volumes, &["volumes", "pv", "persistentvolumes"]),
-    (TableId::Classes, &["classes", "sc", "storageclasses"]),
+    (TableId::Volumes, &["pv", "persistentvolumes", "volumes"]),
+    (TableId::Classes, &["storageclasses", "sc", "classes"]),
     (TableId::Apps, &["applications", "apps", "app", "argo"]),
-    (TableId::Vms, &["machines", "vms", "vm", "vmi"]),
+    (TableId::Vms, &["vms", "vm", "vmi", "machines"]),
     (
         TableId::Guests,
         &["guests", "lxc", "qemu", "proxmox", "pve"],
@@ -72,7 +72,7 @@ const COMMAND_WORDS: &[(TableId, &[&str])] = &[
     (TableId::Namespaces, &["namespaces"]),
     (TableId::Services, &["services", "svc"]),
     (TableId::Ingresses, &["ingresses", "ing"]),
-    (TableId::Budgets, &["budgets", "pdb"]),
+    (TableId::Budgets, &["pdb", "budgets"]),
     (TableId::Quotas, &["quotas", "quota"]),
     (
         TableId::Policies,
@@ -110,15 +110,49 @@ impl TableId {
         COMMAND_WORDS.iter().map(|(_, words)| words[0])
     }
 
-    /// Returns the title of the table.
-    pub(crate) fn title(self) -> String {
-        match self {
-            Self::Custom(kind) => kind.resource().plural.to_owned(),
-            view => COMMAND_WORDS
-                .iter()
-                .find(|(id, _)| *id == view)
-                .map_or_else(String::new, |(_, words)| words[0].to_owned()),
-        }
+    /// Returns the other command-bar words of all tables.
+    pub(crate) fn aliases() -> impl Iterator<Item = &'static str> {
+        COMMAND_WORDS
+            .iter()
+            .flat_map(|(_, words)| &words[1..])
+            .copied()
+    }
+
+    /// Returns the title of the table, which also names its rows in messages.
+    pub(super) fn title(self) -> String {
+        let title = match self {
+            Self::Nodes => "nodes",
+            Self::Hosts => "hosts",
+            Self::Incidents => "incidents",
+            Self::Symptoms => "symptoms",
+            Self::Timeline => "timeline",
+            Self::Findings => "policy",
+            Self::Pods => "pods",
+            Self::Claims => "PVCs",
+            Self::Volumes => "PVs",
+            Self::Classes => "StorageClasses",
+            Self::Apps => "applications",
+            Self::Vms => "VMs",
+            Self::Guests => "guests",
+            Self::Tasks => "tasks",
+            Self::PveStorages => "Proxmox VE storages",
+            Self::Probes => "probes",
+            Self::Deployments => "deployments",
+            Self::ReplicaSets => "ReplicaSets",
+            Self::StatefulSets => "StatefulSets",
+            Self::DaemonSets => "DaemonSets",
+            Self::Jobs => "jobs",
+            Self::CronJobs => "CronJobs",
+            Self::Events => "events",
+            Self::Namespaces => "namespaces",
+            Self::Services => "services",
+            Self::Ingresses => "ingresses",
+            Self::Budgets => "PDBs",
+            Self::Quotas => "quotas",
+            Self::Policies => "NetworkPolicies",
+            Self::Custom(kind) => kind.resource().plural,
+        };
+        title.to_owned()
     }
 
     /// Returns the kind whose freshness the table shows, or `None` for tables with several sources.
@@ -170,5 +204,25 @@ impl TableId {
             },
             |kind| kind.resource().namespaced,
         )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn standard_word_is_offered_and_its_alias_opens_the_same_table() {
+        for (word, alias) in [
+            ("nodes", "blades"),
+            ("pvc", "claims"),
+            ("pv", "volumes"),
+            ("storageclasses", "classes"),
+            ("vms", "machines"),
+            ("pdb", "budgets"),
+        ] {
+            assert!(TableId::words().any(|offered| offered == word), "{word}");
+            assert_eq!(TableId::named(alias), TableId::named(word), "{alias}");
+        }
     }
 }

@@ -77,6 +77,14 @@ fn filters_by_word_negation_column_and_label() {
 }
 
 #[test]
+fn alias_selects_a_column_unless_another_has_that_name() {
+    assert_eq!(names("blade:node3"), ["sonarr-1"]);
+    let columns = ["NAMESPACE", "TIME", "TOOK", "TITLE", "PVCS"].map(|name| column(name, false, 0));
+    let found = ["ns", "took", "what", "claim", "why"].map(|name| position(&columns, name));
+    assert_eq!(found, [Some(0), Some(2), Some(3), Some(4), None]);
+}
+
+#[test]
 fn bare_word_skips_numeric_and_detail_columns() {
     assert_eq!(names("3d"), [""; 0]);
     assert_eq!(names("age:3d"), ["plex-0", "sonarr-1"]);

@@ -194,7 +194,7 @@ fn click_focuses_a_pane() {
         Msg::Click(u16::try_from(x).unwrap(), u16::try_from(y).unwrap()),
     );
     press(&mut app, "/");
-    assert_shows(&mut app, &["machines · "]);
+    assert_shows(&mut app, &["VMs · "]);
 }
 
 #[test]
@@ -248,7 +248,7 @@ fn quitting_from_help_is_blocked_while_a_command_runs() {
 fn filter_prefers_substring_matches_to_fuzzy_matches() {
     let mut app = app(false);
     press(&mut app, ":pvc<enter>/prometheus-0<enter>");
-    assert_shows(&mut app, &["claims · 1 of", "prometheus-data"]);
+    assert_shows(&mut app, &["PVCs · 1 of", "prometheus-data"]);
     // Letters scattered across a row do not make it a match.
     press(&mut app, ":applications<enter>/nfs<enter>");
     assert_shows(&mut app, &["None of 8 rows match the filter"]);
@@ -278,7 +278,7 @@ fn filter_selects_the_best_match() {
     press(&mut app, "Y");
     assert_shows(&mut app, &["copied nautobot/nautobot-media"]);
     press(&mut app, "<esc>Y");
-    assert_shows(&mut app, &["claims · 15", "copied nautobot/nautobot-media"]);
+    assert_shows(&mut app, &["PVCs · 15", "copied nautobot/nautobot-media"]);
 }
 
 #[test]
