@@ -253,6 +253,13 @@ pub(crate) fn percent(share: Option<f64>) -> String {
     share.map_or_else(|| "   -".into(), |share| format!("{:3.0}%", share * 100.0))
 }
 
+/// Returns the text with its first letter in upper case.
+pub(crate) fn capitalized(text: &str) -> String {
+    let mut letters = text.chars();
+    let first = letters.next().into_iter().flat_map(char::to_uppercase);
+    first.chain(letters).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;

@@ -82,6 +82,25 @@ mod tests {
     }
 
     #[test]
+    fn node_keys_are_aliases_of_the_blade_keys() {
+        let parsed = |word: &str| {
+            let text = format!(
+                "[{word}s.a]\nlink-gbit = 10\n[thresholds]\n{word}-warning = 0.5\n{word}-critical = 0.6"
+            );
+            parse(Path::new("test.toml"), &text).unwrap()
+        };
+        assert_eq!(parsed("node"), parsed("blade"));
+        assert_eq!(parsed("node").blades["a"].link_gbit, 10);
+    }
+
+    #[test]
+    fn nodes_are_blades_only_where_the_profile_says_so() {
+        assert_eq!(Profile::default().nodes_noun(), "nodes");
+        assert_eq!(profile("neutral").unwrap().nodes_noun(), "nodes");
+        assert_eq!(profile("seed-lab").unwrap().nodes_noun(), "blades");
+    }
+
+    #[test]
     fn unknown_profile_error_lists_the_bundled_ones() {
         assert!(
             profile("nowhere")

@@ -14,7 +14,11 @@ use serde::{Deserialize, Serialize};
 pub struct Profile {
     /// Name, as shown in the header and given to `--profile`.
     pub name: String,
+    /// The word for a node in titles and headings, such as `blade`; empty means `node`.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub node_label: String,
     /// Node facts by node name.
+    #[serde(alias = "nodes")]
     pub blades: BTreeMap<String, NodeProfile>,
     /// Capabilities of StorageClasses, by name.
     pub storage: BTreeMap<String, StorageFacts>,
@@ -43,6 +47,21 @@ pub struct Profile {
     pub endpoints: Vec<Endpoint>,
     /// Thresholds and switches of the `policy` rules.
     pub policy: PolicyFacts,
+}
+
+impl Profile {
+    /// Returns the word for a node in titles and headings.
+    pub(crate) fn node_noun(&self) -> &str {
+        match self.node_label.trim() {
+            "" => "node",
+            label => label,
+        }
+    }
+
+    /// Returns the plural of [`Self::node_noun`].
+    pub(crate) fn nodes_noun(&self) -> String {
+        format!("{}s", self.node_noun())
+    }
 }
 
 /// Facts about a node.
@@ -82,8 +101,10 @@ pub struct Thresholds {
     /// Critical threshold for the requests of the whole cluster.
     pub cluster_critical: f64,
     /// Warning threshold for the requests of one node.
+    #[serde(alias = "node-warning")]
     pub blade_warning: f64,
     /// Critical threshold for the requests of one node.
+    #[serde(alias = "node-critical")]
     pub blade_critical: f64,
     /// Warning threshold for the usage of a PVC or storage.
     pub storage_warning: f64,

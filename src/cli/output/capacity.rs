@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, fmt::Write};
 
 use super::table::{Grid, escaped};
 use crate::{
-    domain::{Quantity, Text, counted},
+    domain::{Profile, Quantity, Text, counted},
     insight::capacity::{
         self, Answer, Cluster, Forecast, Level, NOT_MODELLED, NamespaceUse, NodeCapacity, Share,
         Verdict, WorkloadRequest,
@@ -17,6 +17,8 @@ use crate::{
 /// The capacity overview, shown when nothing is simulated.
 pub(crate) struct CapacityOverview {
     pub(crate) nodes: Vec<NodeCapacity>,
+    /// The heading of the column of node names.
+    node_heading: String,
     pub(crate) cluster: Cluster,
     /// Labels of the nodes whose free capacity does not count, each with the reason.
     pub(crate) unavailable: Vec<(String, &'static str)>,
@@ -34,6 +36,7 @@ impl CapacityOverview {
             unavailable: nodes.iter().filter_map(unavailable).collect(),
             cluster: capacity::cluster(inventory, &ctx.profile, &nodes),
             nodes,
+            node_heading: node_heading(&ctx.profile),
             namespaces: capacity::namespaces(inventory),
             classes: capacity::classes(inventory, &ctx.profile),
             losses: capacity::loss_forecasts(inventory),
@@ -68,6 +71,10 @@ pub(crate) const fn mark(level: Level) -> &'static str {
         Level::Warning => "▲",
         Level::Critical => "✖",
     }
+}
+
+fn node_heading(profile: &Profile) -> String {
+    profile.node_noun().to_uppercase()
 }
 
 fn percent(share: Option<f64>) -> String {
@@ -143,7 +150,7 @@ pub(crate) fn node_grid(overview: &CapacityOverview) -> Grid {
     let cluster = &overview.cluster;
     let mut grid = Grid::new(&[
         "",
-        "NODE",
+        &overview.node_heading,
         ">LINK",
         ">CPU REQ",
         ">LIMIT",
@@ -321,7 +328,12 @@ pub(crate) fn describe_request(request: &WorkloadRequest) -> String {
     text
 }
 
-pub(crate) fn answer(request: &WorkloadRequest, answer: &Answer, markdown: bool) -> String {
+pub(crate) fn answer(
+    request: &WorkloadRequest,
+    answer: &Answer,
+    profile: &Profile,
+    markdown: bool,
+) -> String {
     let [cpu, memory] = answer.each;
     let (verdict, list) = if markdown { ("**", "- ") } else { ("", "  ") };
     let mut out = format!(
@@ -348,7 +360,7 @@ pub(crate) fn answer(request: &WorkloadRequest, answer: &Answer, markdown: bool)
     );
     let mut grid = Grid::new(&[
         "",
-        "NODE",
+        &node_heading(profile),
         ">REPLICAS",
         ">CPU NOW",
         ">AFTER",

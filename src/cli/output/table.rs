@@ -16,15 +16,15 @@ pub(crate) struct Grid {
 }
 
 struct Head {
-    name: &'static str,
+    name: String,
     right: bool,
 }
 
 impl Grid {
     /// Creates an empty table. A column whose name starts with `>` is right-aligned, for numbers.
-    pub(crate) fn new(names: &[&'static str]) -> Self {
+    pub(crate) fn new(names: &[&str]) -> Self {
         let head = names.iter().map(|name| Head {
-            name: name.trim_start_matches('>'),
+            name: name.trim_start_matches('>').to_owned(),
             right: name.starts_with('>'),
         });
         Self {
@@ -45,8 +45,10 @@ impl Grid {
     }
 
     /// Returns the name of each column, and whether it is right-aligned.
-    pub(crate) fn columns(&self) -> impl Iterator<Item = (&'static str, bool)> {
-        self.head.iter().map(|head| (head.name, head.right))
+    pub(crate) fn columns(&self) -> impl Iterator<Item = (&str, bool)> {
+        self.head
+            .iter()
+            .map(|head| (head.name.as_str(), head.right))
     }
 
     /// Returns the sanitised rows.
@@ -81,7 +83,7 @@ impl Grid {
             }
             format!("{}\n", out.trim_end())
         };
-        let mut out = line(&mut self.head.iter().map(|head| head.name));
+        let mut out = line(&mut self.head.iter().map(|head| head.name.as_str()));
         for row in &self.rows {
             out.push_str(&line(&mut row.iter().map(String::as_str)));
         }

@@ -3,6 +3,7 @@
 use crate::{
     domain::masked,
     redbutton::{Outcome, Plan, Tier, command::Cleared},
+    text::capitalized,
 };
 
 /// The start of the notice that confirms an entry was appended.
@@ -45,11 +46,10 @@ impl NoteQueue {
             0 => String::new(),
             more => format!(" and {more} more"),
         };
-        let action = plan.verb.describe();
-        let (head, rest) = action.split_at(action.chars().next().map_or(0, char::len_utf8));
+        let action = capitalized(&plan.verb.describe());
         self.changes.push(Change {
             id,
-            task: format!("{}{rest}: {}{more}", head.to_uppercase(), first.title),
+            task: format!("{action}: {}{more}", first.title),
             reason: reason.into(),
             is_batch: plan.targets.len() > 1,
             result: None,

@@ -9,7 +9,7 @@ use super::{
 use crate::{
     domain::{Kind, ObjectRef},
     insight::capacity::{Level, NodeCapacity, Share},
-    text::{bytes, fit, pad, percent},
+    text::{bytes, capitalized, fit, pad, percent},
     tui::{
         app::App,
         widgets::{bar, fresh_mark, fresh_message},
@@ -47,6 +47,7 @@ impl Columns {
 pub(super) fn pane(app: &App, width: u16, limit: usize) -> Pane {
     let freshness = app.inventory.freshness(Kind::Node);
     let nodes = &app.derived.nodes;
+    let noun = app.profile.nodes_noun();
     let columns = Columns::new(app, width);
     let mut lines: Vec<PaneLine> = Vec::new();
     if !nodes.is_empty() {
@@ -59,13 +60,13 @@ pub(super) fn pane(app: &App, width: u16, limit: usize) -> Pane {
     }
     lines.extend(loss(app, width));
     Pane {
-        title: titled("Nodes", freshness, &nodes.len().to_string()),
+        title: titled(&capitalized(&noun), freshness, &nodes.len().to_string()),
         mark: fresh_mark(freshness, app.now),
         brief: brief(app),
         lines,
         spare: 0,
         more: nodes.len().saturating_sub(limit),
-        empty: fresh_message(freshness, "nodes", app.now),
+        empty: fresh_message(freshness, &noun, app.now),
     }
 }
 

@@ -1,6 +1,6 @@
 //! The identity of each table: its command-bar words, title and kind.
 
-use crate::domain::Kind;
+use crate::domain::{Kind, Profile};
 
 /// Identifies a full-screen table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -119,9 +119,9 @@ impl TableId {
     }
 
     /// Returns the title of the table, which also names its rows in messages.
-    pub(super) fn title(self) -> String {
+    pub(super) fn title(self, profile: &Profile) -> String {
         let title = match self {
-            Self::Nodes => "nodes",
+            Self::Nodes => return profile.nodes_noun(),
             Self::Hosts => "hosts",
             Self::Incidents => "incidents",
             Self::Symptoms => "symptoms",

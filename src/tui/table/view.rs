@@ -162,7 +162,7 @@ fn namespace(app: &App, view: TableId) -> Option<&str> {
 }
 
 fn title(app: &App, table: &TableScreen) -> String {
-    let mut title = table.view.title();
+    let mut title = table.view.title(&app.profile);
     title.push_str(&format!(" · {}", table.len()));
     if !table.filter.text.is_empty() {
         title.push_str(&format!(" of {}", table.unfiltered()));
@@ -230,7 +230,10 @@ fn empty(app: &App, table: &TableScreen, freshness: &Freshness) -> String {
     if let Some(namespace) = namespace(app, table.view)
         && freshness.is_complete()
     {
-        return format!("No {} in namespace {namespace}.", table.view.title());
+        return format!(
+            "No {} in namespace {namespace}.",
+            table.view.title(&app.profile)
+        );
     }
     let is_proxmox = matches!(
         table.view,
@@ -247,7 +250,10 @@ fn empty(app: &App, table: &TableScreen, freshness: &Freshness) -> String {
     let filter = overview::source_status::of_view(table.view);
     match filter.and_then(|filter| overview::source_status::mark(app, filter)) {
         Some(mark) if mark.starts_with('◌') => {
-            return format!("◌ Waiting for the first {}.", table.view.title());
+            return format!(
+                "◌ Waiting for the first {}.",
+                table.view.title(&app.profile)
+            );
         }
         // the error is already shown above
         Some(mark) if !mark.is_empty() => return String::new(),
@@ -256,7 +262,7 @@ fn empty(app: &App, table: &TableScreen, freshness: &Freshness) -> String {
     if table.view == TableId::Probes && app.inventory.probes.is_empty() {
         return "No endpoint is configured: see [[probe]] in the configuration.".into();
     }
-    fresh_message(freshness, &table.view.title(), app.now)
+    fresh_message(freshness, &table.view.title(&app.profile), app.now)
 }
 
 #[cfg(test)]

@@ -98,8 +98,14 @@ fn simulate_workload(
 ) -> Exit {
     let answer = capacity::with_reserve(&snapshot.inventory, &ctx.profile, request);
     match format {
-        OutputFormat::Text => say!("{}", print::answer(request, &answer, false).trim_end()),
-        OutputFormat::Markdown => say!("{}", print::answer(request, &answer, true).trim_end()),
+        OutputFormat::Text => say!(
+            "{}",
+            print::answer(request, &answer, &ctx.profile, false).trim_end()
+        ),
+        OutputFormat::Markdown => say!(
+            "{}",
+            print::answer(request, &answer, &ctx.profile, true).trim_end()
+        ),
         OutputFormat::Json => say!("{:#}", json::answer(request, &answer)),
     }
     exit(answer.level)

@@ -32,6 +32,9 @@ pub(super) struct Report {
     /// The namespace that the report is limited to, or `None` for all.
     pub namespace: Option<String>,
     pub sources: Vec<Source>,
+    /// The profile's word for a node.
+    #[serde(skip)]
+    pub node_noun: String,
     pub blades: Vec<NodeLine>,
     pub counts: Counts,
     pub troubles: Vec<IncidentLine>,
@@ -99,6 +102,11 @@ pub(super) struct IncidentLine {
 }
 
 impl Report {
+    /// Returns the label of the count of ready nodes.
+    pub(super) fn nodes_ready_label(&self) -> String {
+        format!("{}s ready", self.node_noun)
+    }
+
     /// Returns lines that say what was checked, then what was not checked and is not already in
     /// `unread`.
     pub(super) fn coverage_lines(&self) -> Vec<String> {
@@ -164,6 +172,7 @@ pub(super) fn report(snapshot: &Snapshot, ctx: &Ctx, scan: &Scan) -> Report {
         namespace: only.map(str::to_owned),
         sources: sources(inventory),
         counts: counts(inventory, &nodes, only),
+        node_noun: ctx.profile.node_noun().to_owned(),
         blades: nodes.iter().map(node_line).collect(),
         troubles: incident_lines(inventory, scan, only),
         unread,

@@ -32,7 +32,7 @@ fn summary(report: &Report) -> String {
     let counts = &report.counts;
     let mut parts = Vec::new();
     for (name, (good, all)) in [
-        ("nodes ready", counts.blades),
+        (report.nodes_ready_label().as_str(), counts.blades),
         ("pods ready", counts.pods),
         ("PVCs bound", counts.claims),
         ("apps healthy", counts.apps),
@@ -162,7 +162,8 @@ pub(super) fn markdown(report: &Report) -> String {
     );
     let _ = writeln!(
         out,
-        "| node | cpu requested | memory requested | pods |\n|---|---:|---:|---:|"
+        "| {} | cpu requested | memory requested | pods |\n|---|---:|---:|---:|",
+        escaped(&report.node_noun)
     );
     for node in &report.blades {
         let _ = writeln!(

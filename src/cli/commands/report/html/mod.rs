@@ -66,7 +66,7 @@ fn tiles(page: &mut Page, overview: &Overview<'_>) {
     }
     let counts = &overview.report.counts;
     for (label, (good, all)) in [
-        ("nodes ready", counts.blades),
+        (overview.report.nodes_ready_label().as_str(), counts.blades),
         ("pods ready", counts.pods),
         ("PVCs bound", counts.claims),
         ("apps healthy", counts.apps),
