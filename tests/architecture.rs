@@ -28,7 +28,7 @@ const LAYERS: &[(&str, &[&str])] = &[
     ("redbutton", &["domain", "inventory", "insight", "journal", "sources"]),
     ("tui",       &["domain", "inventory", "insight", "journal", "redbutton"]),
     ("lab",       &[]),
-    ("runtime",   &["domain", "inventory", "insight", "journal", "sources", "redbutton", "config", "lab", "tui"]),
+    ("runtime",   &["domain", "inventory", "insight", "journal", "sources", "redbutton", "config", "lab"]),
     ("console",   &["domain", "inventory", "insight", "journal", "sources", "redbutton", "config", "lab", "tui", "runtime"]),
     ("cli",       &["domain", "inventory", "insight", "journal", "sources", "redbutton", "config", "lab", "tui", "runtime", "console"]),
     ("lib",       &[]),

@@ -4,7 +4,7 @@
 use crate::{
     journal::{EntryKind, Record},
     redbutton::{GIT_WAY, UNKNOWN},
-    tui::{clean, seconds, wrap},
+    text::{clean, seconds, wrap},
 };
 
 /// Line width. It fits every terminal, and longer lines are hard to read.

@@ -144,9 +144,9 @@ async fn diagnose_all(
             for incident in found {
                 say!(
                     "- **{}** ({})\n  - `{}`",
-                    crate::tui::clean(&incident.title),
+                    crate::text::clean(&incident.title),
                     incident.cause_label(),
-                    crate::tui::clean(&incident.evidence)
+                    crate::text::clean(&incident.evidence)
                 );
                 if !incident.holds_up.is_empty() {
                     say!("  - blocks {}", incident.holds_up_words());
@@ -215,14 +215,14 @@ fn incident_text(incident: &Incident) -> String {
     };
     let mut out = format!(
         "{mark} {}\n  {} · {}\n",
-        crate::tui::clean(&incident.title),
+        crate::text::clean(&incident.title),
         incident.cause_label(),
         incident.root.short()
     );
     if !incident.evidence.is_empty() {
         out.push_str(&format!(
             "  \"{}\"\n",
-            crate::tui::clean(&incident.evidence)
+            crate::text::clean(&incident.evidence)
         ));
     }
     if !incident.holds_up.is_empty() {
@@ -252,7 +252,7 @@ fn prefix(diagnosis: &Diagnosis, index: usize) -> String {
 
 /// Formats a diagnosis as plain text.
 fn text(diagnosis: &Diagnosis) -> String {
-    let clean = crate::tui::clean;
+    let clean = crate::text::clean;
     let mut out = format!(
         "{}  {}\n",
         diagnosis.subject.short(),
@@ -306,7 +306,7 @@ fn text(diagnosis: &Diagnosis) -> String {
 
 /// Formats a diagnosis as Markdown.
 fn markdown(diagnosis: &Diagnosis) -> String {
-    let clean = |text: &str| crate::tui::clean(text).replace('`', "'");
+    let clean = |text: &str| crate::text::clean(text).replace('`', "'");
     let mut out = format!(
         "## {}\n\nState: {}\n",
         diagnosis.subject.short(),

@@ -14,7 +14,7 @@ use crate::{
         print::{complain, say},
         snapshot::gather,
     },
-    tui::clean,
+    text::clean,
 };
 
 /// Options of `timeline`.
@@ -101,7 +101,7 @@ fn print_text(changes: &[TimedChange], found: Option<&Suspect>) {
             "\nSuspect ({}): {}, {} before the first symptom",
             crate::insight::certainty::Certainty::of(found.confidence).as_str(),
             clean(&found.describe()),
-            crate::tui::seconds(found.before.unsigned_abs())
+            crate::text::seconds(found.before.unsigned_abs())
         );
     }
 }

@@ -11,7 +11,7 @@ use crate::{
     },
     inventory::Inventory,
     runtime::context::Ctx,
-    tui::{bytes, clean},
+    text::{bytes, clean},
 };
 
 /// The capacity overview, shown when nothing is simulated.

@@ -7,7 +7,7 @@ use crate::{
     domain::{ObjectRef, counted, join_truncated},
     insight::incidents::{Scan, coverage},
     inventory::Inventory,
-    tui::clean,
+    text::clean,
 };
 
 /// Maximum number of notes in text; JSON has all.

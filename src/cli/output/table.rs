@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use unicode_width::UnicodeWidthStr;
 
-use crate::tui::clean;
+use crate::text::clean;
 
 /// Number of spaces between two columns.
 const GAP: usize = 2;

@@ -8,7 +8,7 @@ use crate::{
     cli::output::table::Grid,
     domain::ObjectRef,
     insight::advise::{Known, Outcome, Question, Tree, Verdict},
-    tui::clean,
+    text::clean,
 };
 
 /// The advice and the answers that led to it.

@@ -2,7 +2,7 @@
 
 use crate::{
     runtime::{exit::Exit, print::say},
-    tui::clean,
+    text::clean,
 };
 
 /// Width in columns at which a list of names wraps.

@@ -64,7 +64,7 @@ pub(super) fn run(ctx: &Ctx, text: &str) -> Exit {
         ("runbook", runbook_lines.join("\n")),
     ] {
         for hit in search(&lines, text) {
-            say!("{source:13}{}", crate::tui::clean(hit));
+            say!("{source:13}{}", crate::text::clean(hit));
             found += 1;
         }
     }

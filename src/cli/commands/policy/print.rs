@@ -4,7 +4,7 @@ use std::fmt::Write;
 
 use crate::{
     insight::policy::{Finding, Judgement, Severity},
-    tui::clean,
+    text::clean,
 };
 
 const fn symbol(severity: Severity) -> char {

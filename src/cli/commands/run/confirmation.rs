@@ -16,7 +16,7 @@ use crate::{
         },
     },
     runtime::{context::Ctx, print::complain, snapshot::gather, writer::Writer},
-    tui::clean,
+    text::clean,
 };
 
 /// The impact of a command, as far as it is known.

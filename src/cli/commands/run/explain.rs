@@ -18,7 +18,7 @@ use crate::{
         print::{complain, say},
         snapshot::{gather, is_kube_unavailable},
     },
-    tui::clean,
+    text::clean,
 };
 
 /// The content of the dialog before a command.

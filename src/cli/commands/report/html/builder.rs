@@ -1,7 +1,7 @@
 //! HTML page builder. Data from a cluster is always escaped as text; markup comes only from the
 //! program.
 
-use crate::{cli::output::table::Grid, tui::clean};
+use crate::{cli::output::table::Grid, text::clean};
 
 /// An HTML page under construction.
 pub(super) struct Page(String);

@@ -7,7 +7,7 @@ use crate::{
         diagnosis::{Cause, CheckResult, Diagnosis, Evidence},
         incidents::{Incident, Severity},
     },
-    tui::seconds,
+    text::seconds,
 };
 
 /// Maximum number of quotes shown for a cause.

@@ -17,7 +17,7 @@ use crate::{
         capacity::{NodeCapacity, Share},
         incidents::Severity,
     },
-    tui::bytes,
+    text::bytes,
 };
 use builder::Page;
 

@@ -7,7 +7,7 @@ use crate::{
     cli::output::{capacity::mark, table::Grid},
     domain::{Health, ObjectRef, SyncStatus},
     insight::{Level, symptoms::symptoms},
-    tui::bytes,
+    text::bytes,
 };
 
 /// Appends the three sections.
