@@ -17,6 +17,7 @@ mod probe;
 mod profile;
 mod proxmox;
 mod quantity;
+mod redacted;
 mod subject;
 mod text;
 
@@ -53,6 +54,7 @@ pub(crate) use proxmox::backup::*;
 pub use proxmox::guest::*;
 pub(crate) use proxmox::state::*;
 pub use quantity::*;
+pub(crate) use redacted::{redacted, without_query};
 pub use subject::*;
 pub use text::*;
 

@@ -14,7 +14,7 @@ use std::{
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use super::in_flight::InFlight;
+use super::lock;
 use crate::domain::{Time, masked};
 
 /// The type of a journal entry.
@@ -154,6 +154,13 @@ impl Journal {
     /// # Errors
     /// When the file cannot be opened, locked or written. The action must not run in that case.
     pub fn append(&self, record: &Record) -> io::Result<()> {
+        let (kind, id) = (record.kind, record.id.as_str());
+        self.write(record)
+            .inspect(|()| tracing::debug!(?kind, id, "journal entry written"))
+            .inspect_err(|error| tracing::warn!(?kind, id, path = ?self.path, %error, "journal entry not written"))
+    }
+
+    fn write(&self, record: &Record) -> io::Result<()> {
         if let Some(folder) = self.path.parent() {
             std::fs::create_dir_all(folder)?;
         }
@@ -182,21 +189,10 @@ impl Journal {
         file.unlock()
     }
 
-    /// Appends an intent. It counts as in flight until its outcome is written or the process exits
-    /// for any reason.
-    ///
-    /// # Errors
-    /// As for [`Journal::append`]. The action must not run in that case.
-    pub fn begin(&self, intent: &Record) -> io::Result<InFlight> {
-        let in_flight = InFlight::acquire(self.clone(), &intent.id)?;
-        self.append(intent)?;
-        Ok(in_flight)
-    }
-
     /// Whether a process is currently running the intent with this ID.
     #[must_use]
     pub fn is_under_way(&self, id: &str) -> bool {
-        InFlight::is_locked(self, id)
+        lock::is_held(&lock::path(&self.path, id))
     }
 
     /// Returns the intents that a process is currently running.

@@ -1,14 +1,15 @@
-//! Tracks changes that are in flight. Each one holds a lock on its own file. The kernel releases
-//! the lock when the process exits, even if it is killed, which distinguishes an interrupted change
-//! from one that another console is running.
+//! Changes that are in flight: their intent is in the journal, and their outcome is not yet.
+//!
+//! Every journalled change passes through here, whether it is an action or a typed command, so this
+//! is also where its start and end are logged.
 
-use std::{
-    fs::{File, TryLockError},
-    io,
-    path::PathBuf,
+use std::{fs::File, io, path::PathBuf};
+
+use super::{
+    audit::{Journal, Record},
+    lock,
 };
-
-use super::{Journal, Record};
+use crate::domain::redacted;
 
 /// A change that is in flight until its outcome is appended.
 #[derive(Debug)]
@@ -18,47 +19,45 @@ pub struct InFlight {
     _lock: File,
 }
 
-impl InFlight {
-    pub(super) fn acquire(journal: Journal, id: &str) -> io::Result<Self> {
-        let file = lock_path(&journal, id);
-        if let Some(folder) = file.parent() {
-            std::fs::create_dir_all(folder)?;
-        }
-        let lock = File::create(&file)?;
-        lock.lock()?;
-        Ok(Self {
-            journal,
+impl Journal {
+    /// Appends an intent. It counts as in flight until its outcome is written or the process exits
+    /// for any reason.
+    ///
+    /// # Errors
+    /// As for [`Journal::append`]. The action must not run in that case.
+    pub fn begin(&self, intent: &Record) -> io::Result<InFlight> {
+        let file = lock::path(self.path(), &intent.id);
+        let lock = lock::acquire(&file)?;
+        self.append(intent)?;
+        // The arguments of a typed command may contain secrets that masking does not recognize.
+        let program = intent.command.split_whitespace().next();
+        tracing::info!(
+            id = intent.id,
+            context = intent.context,
+            program = program.filter(|word| !word.contains('=')),
+            targets = ?intent.objects,
+            dry_run = ?redacted(&intent.dry_run),
+            "change started"
+        );
+        Ok(InFlight {
+            journal: self.clone(),
             file,
             _lock: lock,
         })
     }
+}
 
-    pub(super) fn is_locked(journal: &Journal, id: &str) -> bool {
-        File::open(lock_path(journal, id))
-            .is_ok_and(|file| matches!(file.try_lock(), Err(TryLockError::WouldBlock)))
-    }
-
+impl InFlight {
     /// Appends the outcome.
     ///
     /// # Errors
     /// When it cannot be written. The intent then stays open.
     pub fn end(self, outcome: &Record) -> io::Result<()> {
+        tracing::info!(id = outcome.id, outcome = ?redacted(&outcome.result), took_ms = outcome.took_ms, "change ended");
         self.journal.append(outcome)?;
         // The outcome is on disk, so a leftover lock file is harmless.
         std::fs::remove_file(&self.file).or(Ok(()))
     }
-}
-
-/// Returns the path of a change's lock file. IDs contain only the characters that are kept here.
-fn lock_path(journal: &Journal, id: &str) -> PathBuf {
-    let name: String = id
-        .chars()
-        .filter(|c| c.is_ascii_alphanumeric() || *c == '-')
-        .collect();
-    journal
-        .path()
-        .with_file_name("under-way")
-        .join(format!("{name}.lock"))
 }
 
 #[cfg(test)]

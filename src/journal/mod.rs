@@ -4,6 +4,7 @@ mod audit;
 mod deprecated;
 mod history;
 mod in_flight;
+mod lock;
 mod progress_log;
 mod registry;
 

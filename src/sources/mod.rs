@@ -7,4 +7,5 @@ mod mask;
 mod par_map;
 pub mod probe;
 pub mod proxmox;
+mod state_log;
 pub(crate) mod tls;

@@ -1,10 +1,22 @@
 //! Journals the intent before a change and the outcome after it.
 
+use std::{io, path::PathBuf};
+
+use tracing::Instrument;
+
 use crate::{
-    domain::Time,
+    domain::{Time, redacted},
     journal::{EntryKind, Journal, Record},
     redbutton::{Confirmed, ImpactLine, Outcome},
 };
+
+/// The intent could not be written to the journal.
+#[derive(Debug, thiserror::Error)]
+#[error("{}: {source}; nothing was done", path.display())]
+pub(super) struct NotRecorded {
+    path: PathBuf,
+    source: io::Error,
+}
 
 /// The record that is written before a confirmed plan is executed.
 pub(in crate::redbutton) fn intent(confirmed: &Confirmed, user: &str, id: &str) -> Record {
@@ -35,12 +47,25 @@ pub(in crate::redbutton) fn intent(confirmed: &Confirmed, user: &str, id: &str) 
 ///
 /// # Errors
 /// The intent could not be written. Nothing was changed.
-pub(in crate::redbutton) async fn with_journal(
+pub(super) async fn with_journal(
     confirmed: &Confirmed,
     journal: &Journal,
     user: &str,
     change: impl Future<Output = Outcome>,
-) -> Result<Outcome, String> {
+) -> Result<Outcome, NotRecorded> {
+    // At this level the span names the action in every line of the change, whatever the filter.
+    let span = tracing::error_span!("change", action = confirmed.plan().verb.name());
+    run_recorded(confirmed, journal, user, change)
+        .instrument(span)
+        .await
+}
+
+async fn run_recorded(
+    confirmed: &Confirmed,
+    journal: &Journal,
+    user: &str,
+    change: impl Future<Output = Outcome>,
+) -> Result<Outcome, NotRecorded> {
     let plan = confirmed.plan();
     // the screen's clock ticks once a second, so two changes can have the same time
     let id = format!(
@@ -50,11 +75,16 @@ pub(in crate::redbutton) async fn with_journal(
         fastrand::u32(..)
     );
     let intent = intent(confirmed, user, &id);
-    let not_recorded =
-        |err: std::io::Error| format!("{}: {err}; nothing was done", journal.path().display());
+    let not_recorded = |source| NotRecorded {
+        path: journal.path().to_owned(),
+        source,
+    };
     let in_flight = journal.begin(&intent).map_err(not_recorded)?;
     let started = std::time::Instant::now();
     let outcome = change.await;
+    if matches!(outcome, Outcome::Failed(_) | Outcome::Unknown(_)) {
+        tracing::warn!(id, targets = ?intent.objects, outcome = ?redacted(outcome.describe()), "change did not succeed");
+    }
     let record = Record {
         context: plan.context.clone(),
         command: intent.command.clone(),

@@ -2,26 +2,33 @@
 
 use std::{path::Path, time::Duration};
 
-use crate::sources::tls::{self, CertificateRejection};
+use crate::sources::tls::{self, CertificateRejection, TlsError};
+
+/// The reason why no client can be built.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum ClientError {
+    #[error(transparent)]
+    Tls(#[from] TlsError),
+    #[error(transparent)]
+    Http(#[from] reqwest::Error),
+}
 
 /// A client that never retries and reuses no connection. Certificate errors are reported through the second
 /// value.
 ///
 /// # Errors
 /// The CA file or the fingerprint is invalid.
-pub(in crate::redbutton) fn client(
+pub(super) fn client(
     ca_file: Option<&Path>,
     fingerprint: Option<&str>,
-) -> Result<(reqwest::Client, CertificateRejection), String> {
-    let (config, untrusted) =
-        tls::client_config(ca_file, fingerprint).map_err(|err| err.to_string())?;
+) -> Result<(reqwest::Client, CertificateRejection), ClientError> {
+    let (config, untrusted) = tls::client_config(ca_file, fingerprint)?;
     let client = reqwest::Client::builder()
         .tls_backend_preconfigured(config)
         .http1_only()
         .pool_max_idle_per_host(0)
         .retry(reqwest::retry::never())
         .connect_timeout(Duration::from_secs(4))
-        .build()
-        .map_err(|err| err.to_string())?;
+        .build()?;
     Ok((client, untrusted))
 }

@@ -7,4 +7,5 @@ mod http;
 pub(super) mod kube;
 pub(super) mod proxmox;
 pub(super) mod recover;
+mod request_log;
 mod response;

@@ -7,8 +7,8 @@ use crate::{
     domain::{Kind, ObjectRef, Subject, Time},
     journal::{EntryKind, Journal, Record},
     sources::{
-        kube::KubeReader,
-        proxmox::{self, ProxmoxSettings},
+        kube::{KubeReader, ReaderError},
+        proxmox::{self, ProxmoxSettings, PveError},
     },
 };
 
@@ -32,6 +32,30 @@ pub struct Readers<'a> {
     pub proxmox: &'a [ProxmoxSettings],
 }
 
+/// The reason why the state of an object is not known.
+#[derive(Debug, thiserror::Error)]
+enum StateError {
+    #[error(transparent)]
+    InvalidName(<Subject as std::str::FromStr>::Err),
+    #[error("{object} could not be read: {source}")]
+    Unreadable { object: String, source: ReadFailure },
+    #[error("{object} is not in this cluster: check it in {instance}")]
+    OtherCluster { object: String, instance: String },
+}
+
+/// The reason why an object could not be read.
+#[derive(Debug, thiserror::Error)]
+enum ReadFailure {
+    #[error("{0} is not configured")]
+    UnknownHost(String),
+    #[error("no cluster is connected")]
+    NoCluster,
+    #[error(transparent)]
+    Proxmox(PveError),
+    #[error(transparent)]
+    Kube(Box<ReaderError>),
+}
+
 /// Reads the objects of an intent and journals their state as its outcome. If one cannot be read, the intent
 /// stays open and is offered again.
 pub async fn recover(readers: Readers<'_>, journal: &Journal, intent: &Record) -> Settled {
@@ -42,7 +66,7 @@ pub async fn recover(readers: Readers<'_>, journal: &Journal, intent: &Record) -
             Ok(state) => states.push(state),
             Err(err) => {
                 all_read = false;
-                states.push(err);
+                states.push(err.to_string());
             }
         }
     }
@@ -62,6 +86,12 @@ pub async fn recover(readers: Readers<'_>, journal: &Journal, intent: &Record) -
         ..Record::new(EntryKind::Outcome, &intent.id, &Time::now().to_string())
     };
     let recorded = all_read && journal.append(&outcome).is_ok();
+    tracing::info!(
+        id = intent.id,
+        all_read,
+        recorded,
+        "checked an interrupted change"
+    );
     Settled {
         id: intent.id.clone(),
         words,
@@ -71,22 +101,26 @@ pub async fn recover(readers: Readers<'_>, journal: &Journal, intent: &Record) -
 
 /// Describes the current state of an object that the journal records as `deploy/ns/name uid U`. A
 /// suffix ` of INSTANCE` names an Argo CD instance, which may run in another cluster.
-async fn current_state(readers: Readers<'_>, line: &str) -> Result<String, String> {
+async fn current_state(readers: Readers<'_>, line: &str) -> Result<String, StateError> {
     let (short, uid) = line.split_once(" uid ").unwrap_or((line, ""));
+    let unreadable = |source| StateError::Unreadable {
+        object: short.to_owned(),
+        source,
+    };
     if let ["lxc" | "qemu", host, _] = short.split('/').collect::<Vec<_>>()[..] {
         let settings = readers
             .proxmox
             .iter()
             .find(|settings| settings.name == host)
-            .ok_or_else(|| format!("{short} could not be read: {host} is not configured"))?;
-        return match proxmox::standing(settings, uid).await {
+            .ok_or_else(|| unreadable(ReadFailure::UnknownHost(host.to_owned())))?;
+        return match proxmox::guest_state(settings, uid).await {
             Ok(state) => Ok(format!("{short} is {state}")),
-            Err(err) => Err(format!("{short} could not be read: {err}")),
+            Err(err) => Err(unreadable(ReadFailure::Proxmox(err))),
         };
     }
     let reader = readers
         .kube
-        .ok_or_else(|| format!("{short} could not be read: no cluster is connected"))?;
+        .ok_or_else(|| unreadable(ReadFailure::NoCluster))?;
     let (uid, instance) = uid
         .split_once(" of ")
         .map_or((uid, None), |(uid, instance)| (uid, Some(instance)));
@@ -99,16 +133,17 @@ async fn current_state(readers: Readers<'_>, line: &str) -> Result<String, Strin
             },
             kind: subject.kind,
         })
-        .map_err(|err| err.to_string())?;
-    let unreadable = |err: String| format!("{short} could not be read: {err}");
+        .map_err(StateError::InvalidName)?;
+    let unreadable = |err: ReaderError| unreadable(ReadFailure::Kube(err.into()));
     let now = reader.find_json(&object).await.map_err(unreadable)?;
     let is_same = now
         .as_ref()
         .is_some_and(|now| now["metadata"]["uid"] == uid);
     match (now, instance) {
-        (_, Some(instance)) if !is_same => Err(format!(
-            "{short} is not in this cluster: check it in {instance}"
-        )),
+        (_, Some(instance)) if !is_same => Err(StateError::OtherCluster {
+            object: short.to_owned(),
+            instance: instance.to_owned(),
+        }),
         (None, _) => Ok(format!("{short} no longer exists")),
         (Some(_), _) if !is_same => Ok(format!("{short} was recreated under the same name")),
         (Some(now), _) => {
@@ -128,7 +163,7 @@ async fn pods_left_to_evict(
     reader: &KubeReader,
     node: &ObjectRef,
     now: &Value,
-) -> Result<String, String> {
+) -> Result<String, ReaderError> {
     if *node.kind != *Kind::Node.as_str() || now["spec"]["unschedulable"] != true {
         return Ok(String::new());
     }
@@ -139,7 +174,9 @@ async fn pods_left_to_evict(
         let pods = page["items"].as_array().into_iter().flatten();
         left += pods.filter(|pod| is_evictable(pod)).count();
     };
-    reader.pages("/api/v1/pods", &query, false, count).await?;
+    reader
+        .visit_pages("/api/v1/pods", &query, false, count)
+        .await?;
     Ok(match left {
         0 => "; no pod is left to evict".into(),
         1 => "; 1 pod is left to evict".into(),

@@ -83,6 +83,7 @@ impl Glass {
         if reason.is_empty() {
             return Err(GlassError::NoReason);
         }
+        tracing::info!(context, %until, "glass broken");
         self.broken = Some(OpenWindow {
             context: context.into(),
             reason: reason.into(),
@@ -100,6 +101,7 @@ impl Glass {
         match &mut self.broken {
             Some(broken) if open => {
                 broken.until = broken.until.max(until);
+                tracing::info!(context, until = %broken.until, "glass extended");
                 Ok(())
             }
             _ => Err(GlassError::Closed),
@@ -108,7 +110,9 @@ impl Glass {
 
     /// Closes the glass immediately.
     pub fn close(&mut self) {
-        self.broken = None;
+        if let Some(window) = self.broken.take() {
+            tracing::info!(context = window.context, "glass closed");
+        }
     }
 
     /// Returns the seconds for which the glass stays open for a context, or `None` if it is closed.

@@ -2,11 +2,14 @@
 //! the applications of other clusters. It reports resource health only for a single application,
 //! not in a list.
 
-use futures::{StreamExt, stream};
+use futures::{StreamExt, TryFutureExt, stream};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{ArgoSettings, CONCURRENT_READS, client::Client};
+use super::{
+    ArgoSettings, CONCURRENT_READS,
+    client::{ArgoError, Client},
+};
 use crate::{
     domain::{App, AppVia, Text},
     sources::{
@@ -42,22 +45,24 @@ pub async fn capture(
 ) -> Result<Vec<Result<Captured, String>>, String> {
     let client = Client::new(settings).map_err(|err| err.to_string())?;
     client.log_in().await.map_err(|err| err.to_string())?;
-    let requests: Vec<_> = apps.iter().map(|app| read(&client, app)).collect();
+    let requests: Vec<_> = apps
+        .iter()
+        .map(|app| read(&client, app).map_err(|err| format!("{}: {err}", app.meta.key)))
+        .collect();
     Ok(stream::iter(requests)
         .buffered(CONCURRENT_READS)
         .collect()
         .await)
 }
 
-async fn read(client: &Client, app: &App) -> Result<Captured, String> {
+async fn read(client: &Client, app: &App) -> Result<Captured, ArgoError> {
     let key = &app.meta.key;
     let path = format!("/v1/applications/{}", key.name);
     let query = [
         ("appNamespace", app.namespace_there()),
         ("project", &*app.project),
     ];
-    let response = client.get(&path, &query).await;
-    let mut application = response.map_err(|err| format!("{key}: {err}"))?;
+    let mut application = client.get(&path, &query).await?;
     sanitize(&mut application);
     Ok(Captured {
         namespace: key.namespace.clone(),

@@ -7,7 +7,7 @@ use serde::Deserialize;
 
 /// An error in reading a token from the file. It never contains a token.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum CliConfigError {
+pub(crate) enum CliConfigError {
     /// The file cannot be read.
     #[error("{0}: {1}")]
     Read(String, String),

@@ -9,8 +9,14 @@ use reqwest::{
 use secrecy::{ExposeSecret, SecretString};
 use serde_json::{Value, json};
 
-use super::{ArgoSettings, Credentials, Session, cli_config::cli_token};
-use crate::sources::tls::{self, CertificateRejection, TlsError};
+use super::{
+    ArgoSettings, Credentials, Session,
+    cli_config::{CliConfigError, cli_token},
+};
+use crate::{
+    domain::redacted,
+    sources::tls::{self, CertificateRejection, TlsError},
+};
 
 /// Request timeout. A full list of a thousand applications takes about a second.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -22,13 +28,13 @@ const MIN_SESSION_AGE: Duration = Duration::from_secs(60);
 
 /// An error from the Argo CD client.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum ArgoError {
+pub(crate) enum ArgoError {
     /// TLS cannot be set up.
     #[error("{0}")]
     Tls(#[from] TlsError),
     /// The HTTP client cannot be built.
     #[error("{0}")]
-    Client(String),
+    Client(#[source] reqwest::Error),
     /// The certificate is not trusted.
     #[error("{0}")]
     Untrusted(String),
@@ -40,7 +46,10 @@ pub(super) enum ArgoError {
     NotArgoCd,
     /// The argocd CLI's login cannot be used.
     #[error("{0}")]
-    Login(String),
+    Login(#[from] CliConfigError),
+    /// The session was discarded right after the login.
+    #[error("the login returned no token")]
+    NoToken,
     /// The credentials were rejected.
     #[error("401 {0}")]
     Refused(String),
@@ -148,6 +157,7 @@ fn plain_text_error(status: u16, body: &[u8]) -> String {
 /// An Argo CD API client.
 pub(super) struct Client {
     http: reqwest::Client,
+    name: String,
     url: String,
     base: String,
     credentials: Credentials,
@@ -165,9 +175,10 @@ impl Client {
             .connect_timeout(Duration::from_secs(4))
             .tcp_keepalive(Duration::from_secs(15))
             .build()
-            .map_err(|err| ArgoError::Client(err.to_string()))?;
+            .map_err(ArgoError::Client)?;
         Ok(Self {
             http,
+            name: settings.name.clone(),
             url: settings.url.clone(),
             base: format!("{}/api", settings.url.trim_end_matches('/')),
             credentials: settings.credentials.clone(),
@@ -183,12 +194,16 @@ impl Client {
         }
         let token = match &self.credentials {
             Credentials::Token(token) => token.clone(),
-            Credentials::Cli { file, context } => cli_token(file, context.as_deref(), &self.url)
-                .map_err(|err| ArgoError::Login(err.to_string()))?,
+            Credentials::Cli { file, context } => cli_token(file, context.as_deref(), &self.url)?,
             Credentials::Password { username, password } => {
                 self.new_session(username, password).await?
             }
         };
+        tracing::debug!(
+            instance = self.name,
+            auth = self.credentials.method(),
+            "token obtained"
+        );
         self.session.set(token);
         Ok(())
     }
@@ -233,6 +248,7 @@ impl Client {
         if !may_have_expired {
             return Ok(false);
         }
+        tracing::debug!(instance = self.name, "token rejected, logging in again");
         self.session.clear();
         self.log_in().await?;
         let new_token = self.token();
@@ -262,14 +278,17 @@ impl Client {
         query: &[(&str, &str)],
         timeout: Duration,
     ) -> Result<Value, ArgoError> {
-        let response = self
-            .request(path, query)
-            .timeout(timeout)
-            .send()
-            .await
-            .map_err(|err| self.transport(&err))?;
-        self.renew(&response);
-        self.read_json(response).await
+        let result = match self.request(path, query).timeout(timeout).send().await {
+            Ok(response) => {
+                self.renew(&response);
+                self.read_json(response).await
+            }
+            Err(err) => Err(self.transport(&err)),
+        };
+        // The message starts with the status, if any.
+        result.inspect_err(|err| {
+            tracing::debug!(instance = self.name, path, error = ?redacted(err), "request failed");
+        })
     }
 
     /// Opens an event stream. There is no timeout, because the headers arrive only with the first
@@ -321,6 +340,7 @@ impl Client {
             .get(RENEW_TOKEN_HEADER)
             .and_then(|value| value.to_str().ok());
         if let Some(token) = renewed {
+            tracing::debug!(instance = self.name, "token renewed by the server");
             self.session.set(token.to_owned().into());
         }
     }

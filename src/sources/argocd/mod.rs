@@ -16,12 +16,16 @@ use serde_json::Value;
 use tokio::{sync::mpsc, task::JoinSet, time::Instant};
 
 use crate::{
-    domain::{App, AppVia, Key, Object, Text, Time, key_of_instance, namespace_there},
+    domain::{App, AppVia, Key, Object, Text, Time, key_of_instance, namespace_there, redacted},
     inventory::{Change, SourceId, SourceState, SourceStatus, Update},
-    sources::kube::{Json, Translator},
+    sources::{
+        kube::{Json, Translator},
+        state_log::StateLog,
+    },
 };
 pub use captured::{Captured, capture};
-use client::{ArgoError, Client};
+pub(crate) use client::ArgoError;
+use client::Client;
 pub use details::details;
 use feed::read;
 pub use settings::{ArgoSettings, Credentials, Session};
@@ -63,11 +67,14 @@ pub fn application(object: &Value, via: AppVia) -> App {
 /// # Errors
 /// Returns a message when no token can be obtained.
 pub async fn token(settings: &ArgoSettings) -> Result<SecretString, String> {
-    let client = Client::new(settings).map_err(|err| err.to_string())?;
-    client.log_in().await.map_err(|err| err.to_string())?;
-    client
-        .token()
-        .ok_or_else(|| "the login returned no token".to_owned())
+    session_token(settings).await.map_err(|err| err.to_string())
+}
+
+/// [`token`] with a typed error.
+pub(crate) async fn session_token(settings: &ArgoSettings) -> Result<SecretString, ArgoError> {
+    let client = Client::new(settings)?;
+    client.log_in().await?;
+    client.token().ok_or(ArgoError::NoToken)
 }
 
 /// Watches an instance until the receiver is dropped.
@@ -82,7 +89,10 @@ pub async fn follow_apart(settings: ArgoSettings, tx: mpsc::Sender<Update>) {
 }
 
 async fn run(settings: ArgoSettings, qualify_keys: bool, tx: mpsc::Sender<Update>) {
+    let log = StateLog::new(&SourceId::Argo(settings.name.as_str().into()));
+    log.connecting(&settings.url, settings.credentials.method());
     let mut watcher = ArgoWatcher {
+        log,
         name: settings.name.as_str().into(),
         qualify_keys,
         address: settings.url.as_str().into(),
@@ -108,7 +118,10 @@ async fn run(settings: ArgoSettings, qualify_keys: bool, tx: mpsc::Sender<Update
         let err = match watcher.session(&client).await {
             Ok(()) => return,
             // If the server itself is down, the next session reports that.
-            Err(ArgoError::StreamClosed(_)) if started.elapsed() > STABLE_STREAM_AGE => continue,
+            Err(ArgoError::StreamClosed(reason)) if started.elapsed() > STABLE_STREAM_AGE => {
+                tracing::debug!(instance = settings.name, reason = ?redacted(reason), "stream restarts");
+                continue;
+            }
             Err(err) => err,
         };
         if matches!(err, ArgoError::Refused(_) | ArgoError::Login(_)) {
@@ -122,6 +135,7 @@ async fn run(settings: ArgoSettings, qualify_keys: bool, tx: mpsc::Sender<Update
             backoff = Duration::from_secs(1);
         }
         let wait = backoff.mul_f64(1.0 + fastrand::f64() / 5.0);
+        tracing::debug!(instance = settings.name, error = ?redacted(&err), retry_ms = wait.as_millis(), "session failed");
         if !watcher.report_failure(&err, Some(wait)).await {
             return;
         }
@@ -149,6 +163,7 @@ enum AppStreamState {
 }
 
 struct ArgoWatcher {
+    log: StateLog,
     name: Text,
     /// Whether the keys of its applications include the instance name.
     qualify_keys: bool,
@@ -215,6 +230,7 @@ impl ArgoWatcher {
         }
         let (events, mut feed) = mpsc::channel(64);
         let mut reading = JoinSet::new();
+        tracing::debug!(instance = &*self.name, "starting the application stream");
         reading.spawn(read(client.clone(), events));
         let replay =
             REPLAY_TIME_PER_APP.saturating_mul(u32::try_from(self.known.len()).unwrap_or(u32::MAX));
@@ -279,6 +295,12 @@ impl ArgoWatcher {
             }
             known.insert(key, summary);
         }
+        tracing::debug!(
+            instance = &*self.name,
+            applications = known.len(),
+            changed = changed.len(),
+            "list completed"
+        );
         self.known = known;
         // A closed channel is detected in the next iteration of the loop.
         self.tx.send(self.listed()).await.ok();
@@ -393,7 +415,7 @@ impl ArgoWatcher {
         out
     }
 
-    async fn report_failure(&self, err: &ArgoError, pause: Option<Duration>) -> bool {
+    async fn report_failure(&mut self, err: &ArgoError, pause: Option<Duration>) -> bool {
         let retry = pause.and_then(|pause| {
             let pause = jiff::SignedDuration::try_from(pause).ok()?;
             Time::now().checked_add(pause).ok()
@@ -417,7 +439,8 @@ impl ArgoWatcher {
         self.send_status(state).await
     }
 
-    async fn send_status(&self, state: SourceState) -> bool {
+    async fn send_status(&mut self, state: SourceState) -> bool {
+        self.log.record(&state);
         let status = SourceStatus {
             state,
             version: self.version.clone(),

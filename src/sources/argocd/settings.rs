@@ -30,6 +30,17 @@ pub enum Credentials {
     },
 }
 
+impl Credentials {
+    /// Names the authentication method.
+    pub(super) const fn method(&self) -> &'static str {
+        match self {
+            Self::Token(_) => "token",
+            Self::Password { .. } => "password",
+            Self::Cli { .. } => "argocd CLI login",
+        }
+    }
+}
+
 /// One Argo CD instance.
 #[derive(Clone, Debug)]
 pub struct ArgoSettings {

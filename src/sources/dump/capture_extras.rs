@@ -14,6 +14,17 @@ use crate::{
 /// File format version. It increases when older releases can no longer read new files.
 const FORMAT_VERSION: u32 = 1;
 
+/// The reason why a capture file cannot be parsed.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum CaptureError {
+    #[error(
+        "written by a newer redbutton (format {0}; this version reads format {FORMAT_VERSION})"
+    )]
+    NewerFormat(u32),
+    #[error(transparent)]
+    Json(#[from] serde_json::Error),
+}
+
 /// The file of a capture that contains everything except Kubernetes objects.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct CaptureExtras {
@@ -54,8 +65,8 @@ impl CaptureExtras {
     /// Parses the file; `None` if the text is not a capture file.
     ///
     /// # Errors
-    /// Returns a message when it is a capture file but cannot be parsed.
-    pub(super) fn read(text: &str) -> Result<Option<Self>, String> {
+    /// When it is a capture file but cannot be parsed.
+    pub(super) fn read(text: &str) -> Result<Option<Self>, CaptureError> {
         #[derive(Deserialize)]
         struct Head {
             redbutton_capture: u32,
@@ -64,13 +75,9 @@ impl CaptureExtras {
             return Ok(None);
         };
         if redbutton_capture > FORMAT_VERSION {
-            return Err(format!(
-                "written by a newer redbutton (format {redbutton_capture}; this version reads format {FORMAT_VERSION})"
-            ));
+            return Err(CaptureError::NewerFormat(redbutton_capture));
         }
-        serde_json::from_str(text)
-            .map(Some)
-            .map_err(|err| err.to_string())
+        Ok(Some(serde_json::from_str(text)?))
     }
 
     /// Converts the contents to the updates that live sources would send.

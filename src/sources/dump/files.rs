@@ -6,7 +6,6 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use super::Skipped;
 use crate::sources::par_map::par_map;
 
 /// Maximum file size. Larger files are skipped and reported.
@@ -24,6 +23,15 @@ pub(super) trait FileSink {
     fn file(&mut self, name: &str, body: Vec<u8>);
     /// Records a file, or part of one, that could not be read.
     fn skip(&mut self, file: &str, reason: String);
+}
+
+/// A file, or a part of one, that could not be read.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Skipped {
+    /// Path from the root of the dump.
+    pub file: String,
+    /// The reason, with the line number if known.
+    pub why: String,
 }
 
 /// An error in opening a dump.
@@ -152,7 +160,7 @@ fn read_directory(root: &Path, path: &Path, builder: &mut dyn FileSink, remainin
 /// Whether a file may contain objects or a container log. Logs of node services are excluded,
 /// because they can be of any size.
 fn is_relevant(name: &str) -> bool {
-    match super::extension(name) {
+    match extension(name) {
         "json" | "yaml" | "yml" => true,
         "log" => super::logs::key_of(name).is_some(),
         _ => false,
@@ -233,4 +241,8 @@ fn entries(reader: impl Read, builder: &mut dyn FileSink) -> io::Result<()> {
         builder.file(&name, body);
     }
     Ok(())
+}
+
+pub(super) fn extension(name: &str) -> &str {
+    name.rsplit_once('.').map_or("", |(_, extension)| extension)
 }

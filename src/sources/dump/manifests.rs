@@ -2,7 +2,10 @@
 
 use std::path::Path;
 
-use super::{DumpError, extension, files, text, yaml};
+use super::{
+    files::{self, DumpError, extension},
+    text, yaml,
+};
 use crate::sources::kube::each_manifest;
 
 /// Calls `visit` with the kind and JSON text of every object of the given kinds in a dump.

@@ -25,8 +25,8 @@ use crate::{
 
 pub use capture_extras::CaptureExtras;
 pub use deprecated::*;
-pub use files::DumpError;
-use files::FileSink;
+pub use files::{DumpError, Skipped};
+use files::{FileSink, extension};
 pub use manifests::manifests;
 
 /// Number of bytes of files to collect before parsing them in parallel.
@@ -43,15 +43,6 @@ pub struct Dump {
     pub now: Time,
     /// The files, or parts of files, that could not be read.
     pub skipped: Vec<Skipped>,
-}
-
-/// A file, or a part of one, that could not be read.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Skipped {
-    /// Path from the root of the dump.
-    pub file: String,
-    /// The reason, with the line number if known.
-    pub why: String,
 }
 
 /// Reads a directory, a file, or an archive of either.
@@ -126,9 +117,9 @@ impl Builder {
         }
     }
 
-    fn add_file(&mut self, name: &str, result: Result<objects::FileContents, String>) {
-        let contents = result.unwrap_or_else(|reason| {
-            self.skip(name, reason);
+    fn add_file(&mut self, name: &str, result: Result<objects::FileContents, objects::FileError>) {
+        let contents = result.unwrap_or_else(|err| {
+            self.skip(name, err.to_string());
             objects::FileContents::default()
         });
         for reason in contents.skipped {
@@ -212,10 +203,6 @@ impl Builder {
             skipped: self.skipped,
         }
     }
-}
-
-fn extension(name: &str) -> &str {
-    name.rsplit_once('.').map_or("", |(_, extension)| extension)
 }
 
 #[cfg(test)]

@@ -1,11 +1,32 @@
 //! Parses the objects and statistics in the files of a dump.
 
-use super::{CaptureExtras, printed, text, yaml};
+use super::{
+    capture_extras::{CaptureError, CaptureExtras},
+    files::extension,
+    printed, text, yaml,
+};
 use crate::{
     domain::{Kind, Object, Time},
     inventory::Update,
-    sources::kube::{Manifest, ManifestReader, summary_update, usage_updates},
+    sources::kube::{Manifest, ManifestReader, MetricsListError, summary_update, usage_updates},
 };
+
+/// The reason why a file cannot be read. Syntax errors include the line and column.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum FileError {
+    #[error("not valid UTF-8: {0}")]
+    Encoding(#[from] std::str::Utf8Error),
+    #[error(transparent)]
+    Json(#[from] serde_json::Error),
+    #[error(transparent)]
+    Yaml(#[from] crate::yaml::Error),
+    #[error("the file is truncated: the list's `kind`, which comes last, is missing")]
+    Truncated,
+    #[error(transparent)]
+    Capture(#[from] CaptureError),
+    #[error(transparent)]
+    Metrics(#[from] MetricsListError),
+}
 
 /// The contents of one file.
 #[derive(Debug, Default)]
@@ -31,12 +52,9 @@ pub(super) struct Reader {
 
 impl Reader {
     /// Parses a file of objects, lists or statistics, in JSON or in single- or multi-document YAML.
-    ///
-    /// # Errors
-    /// Returns a message, with line and column if the file is text.
-    pub(super) fn file(&mut self, name: &str, body: &[u8]) -> Result<FileContents, String> {
+    pub(super) fn file(&mut self, name: &str, body: &[u8]) -> Result<FileContents, FileError> {
         let body = text::normalize(body);
-        let is_json = super::extension(name) == "json";
+        let is_json = extension(name) == "json";
         let split = if is_json {
             printed::json
         } else {
@@ -45,7 +63,7 @@ impl Reader {
         if let Some(list) = split(&body).and_then(|pieces| self.manifests.read_split(&pieces)) {
             return Ok(list.into());
         }
-        let text = str::from_utf8(&body).map_err(|err| format!("not valid UTF-8: {err}"))?;
+        let text = str::from_utf8(&body)?;
         if is_json {
             return self.json(text);
         }
@@ -53,9 +71,7 @@ impl Reader {
         for document in yaml::documents(text)? {
             let read = self.json(&document)?;
             if read.unfinished {
-                return Err(
-                    "the file is truncated: the list's `kind`, which comes last, is missing".into(),
-                );
+                return Err(FileError::Truncated);
             }
             all.objects.extend(read.objects);
             all.kinds.extend(read.kinds);
@@ -67,7 +83,7 @@ impl Reader {
         Ok(all)
     }
 
-    fn json(&mut self, text: &str) -> Result<FileContents, String> {
+    fn json(&mut self, text: &str) -> Result<FileContents, FileError> {
         // Kubernetes objects are maps. A top-level array comes from another program, such as etcd
         // in a must-gather.
         if text.trim().is_empty() || text.trim_start().starts_with('[') {

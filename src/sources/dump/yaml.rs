@@ -5,7 +5,10 @@
 //! without anchors, tags, comments or flow style. This module converts that subset line by line.
 //! Anything it is not sure about goes to the full parser, which also produces all error messages.
 
+mod cursor;
 mod scalar;
+
+use cursor::{Cursor, spaces};
 
 /// Maximum nesting depth. The full parser has its own limit.
 const MAX_DEPTH: usize = 100;
@@ -14,7 +17,7 @@ const MAX_DEPTH: usize = 100;
 ///
 /// # Errors
 /// When the text is not valid YAML. The message includes the line and column.
-pub(super) fn documents(text: &str) -> Result<Vec<String>, String> {
+pub(super) fn documents(text: &str) -> Result<Vec<String>, crate::yaml::Error> {
     let printed = text.strip_prefix("---\n").unwrap_or(text);
     split_documents(printed)
         .map(convert_subset)
@@ -31,9 +34,9 @@ fn split_documents(text: &str) -> impl Iterator<Item = &str> {
         })
 }
 
-fn convert_with_full_parser(text: &str) -> Result<Vec<String>, String> {
+fn convert_with_full_parser(text: &str) -> Result<Vec<String>, crate::yaml::Error> {
     match crate::yaml::documents(text) {
-        (_, Some(err)) => Err(err.to_string()),
+        (_, Some(err)) => Err(err),
         (documents, None) => Ok(documents.iter().map(ToString::to_string).collect()),
     }
 }
@@ -67,51 +70,11 @@ fn convert_subset(text: &str) -> Option<String> {
     cursor.line.is_empty().then_some(cursor.json)
 }
 
-/// A position in the text, and the JSON output so far.
-struct Cursor<'a> {
-    /// The remainder of the current line; empty only at the end of the text.
-    line: &'a str,
-    /// The column at which `line` starts.
-    indent: usize,
-    /// Blank lines just before it.
-    blanks: usize,
-    /// The lines after it.
-    rest: &'a str,
-    json: String,
-}
-
 fn is_entry(line: &str) -> bool {
     matches!(line.as_bytes(), [b'-'] | [b'-', b' ', ..])
 }
 
-/// Counts leading spaces.
-fn spaces(text: &str) -> usize {
-    super::text::spaces(text.as_bytes())
-}
-
-/// Returns the first line without its newline, and the rest.
-fn first_line(text: &str) -> (&str, &str) {
-    match memchr::memchr(b'\n', text.as_bytes()) {
-        Some(end) => (&text[..end], &text[end + 1..]),
-        None => (text, ""),
-    }
-}
-
 impl<'a> Cursor<'a> {
-    /// Advances to the next non-blank line.
-    fn advance(&mut self) {
-        self.blanks = 0;
-        while !self.rest.is_empty() {
-            self.indent = spaces(self.rest);
-            (self.line, self.rest) = first_line(&self.rest[self.indent..]);
-            if !self.line.is_empty() {
-                return;
-            }
-            self.blanks += 1;
-        }
-        (self.line, self.indent) = ("", 0);
-    }
-
     /// Converts the node at the cursor, inside a block at column `outer`.
     fn node(&mut self, outer: usize, depth: usize) -> Option<()> {
         if depth > MAX_DEPTH {

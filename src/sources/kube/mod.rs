@@ -20,8 +20,9 @@ pub(crate) use decode::manifest::{Manifest, ManifestReader, SplitList, each_mani
 pub use decode::read_list;
 pub use deprecated::*;
 pub(crate) use metrics::kubelet_summary::summary_update;
-pub(crate) use metrics::usage_updates;
+pub(crate) use metrics::{MetricsListError, usage_updates};
 pub(crate) use other_kinds::FetchError;
+pub(crate) use reader::ReaderError;
 pub use reader::{KubeReader, LogQuery};
 pub use source::{KubeSource, follow};
 pub(in crate::sources) use translate::Translator;

@@ -9,13 +9,14 @@ use serde_json::Value;
 use super::{
     client::{
         discovery::Served,
+        error_chain::error_chain,
         http::{Getter, JSON, ReadError, read_body, url_encode},
     },
     metrics::PATH as METRICS,
     other_kinds::without_secrets,
 };
 use crate::{
-    domain::{ApiKind, Kind, ObjectRef, Text, namespace_there},
+    domain::{ApiKind, Denial, Kind, ObjectRef, Text, namespace_there},
     sources::mask::{mask_values, sanitize, sanitize_keeping_writers},
 };
 
@@ -27,6 +28,29 @@ const METADATA: &str = "application/json;as=PartialObjectMetadataList;g=meta.k8s
 pub struct KubeReader {
     pub(super) getter: Getter,
     pub(super) served: std::sync::Arc<tokio::sync::RwLock<Served>>,
+}
+
+/// An error from an on-demand read.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum ReaderError {
+    #[error(transparent)]
+    Read(#[from] ReadError),
+    #[error(transparent)]
+    Json(#[from] serde_json::Error),
+    #[error("forbidden: cannot {} {}", .0.verb, .0.resource)]
+    Forbidden(Denial),
+    #[error("the server does not serve {}", .0.plural_group())]
+    NotServed(Kind),
+    #[error("{0} is not read from this cluster")]
+    UnknownKind(Text),
+    #[error("{0} does not exist")]
+    Missing(ObjectRef),
+    /// The server's explanation: the container is waiting or has no previous instance.
+    #[error("{0}")]
+    NoLog(Text),
+    /// Holds the content type of the response.
+    #[error("expected a log, but the response is {0}")]
+    NotALog(String),
 }
 
 /// Selects a container log and the part of it to read.
@@ -75,12 +99,12 @@ impl KubeReader {
         &self,
         query: &LogQuery,
     ) -> Result<BoxStream<'static, Result<String, String>>, String> {
-        let response = self.open_log(query).await?;
+        let response = self.open_log(query).await.map_err(|err| err.to_string())?;
         let stream = response.into_body().into_data_stream();
         Ok(stream
             .map(|part| match part {
                 Ok(bytes) => Ok(String::from_utf8_lossy(&bytes).into_owned()),
-                Err(err) => Err(super::client::kubeconfig::error_chain(&err)),
+                Err(err) => Err(error_chain(&err)),
             })
             .boxed())
     }
@@ -90,19 +114,17 @@ impl KubeReader {
     /// # Errors
     /// Returns the server's error message.
     pub async fn log(&self, query: &LogQuery) -> Result<String, String> {
-        let response = self.open_log(query).await?;
+        let response = self.open_log(query).await.map_err(|err| err.to_string())?;
         let body = read_body(response).await.map_err(|err| err.to_string())?;
         Ok(String::from_utf8_lossy(&body).into_owned())
     }
 
     /// Opens a log. Rejects JSON and HTML responses, which a proxy may send in place of the server.
-    async fn open_log(&self, query: &LogQuery) -> Result<Response<Body>, String> {
+    async fn open_log(&self, query: &LogQuery) -> Result<Response<Body>, ReaderError> {
         let opened = self.getter.open(&query.path(), "*/*").await;
         let (_, response) = opened.map_err(|err| match err {
-            // The message explains why there is no log: the container is waiting or has no previous
-            // instance.
-            ReadError::Refused(400, message) => message.to_string(),
-            err => err.to_string(),
+            ReadError::Refused(400, message) => ReaderError::NoLog(message),
+            err => err.into(),
         })?;
         let content_type = response.headers().get(header::CONTENT_TYPE);
         let content_type = content_type
@@ -112,9 +134,7 @@ impl KubeReader {
             .iter()
             .any(|other| content_type.starts_with(other))
         {
-            return Err(format!(
-                "expected a log, but the response is {content_type}"
-            ));
+            return Err(ReaderError::NotALog(content_type.to_owned()));
         }
         Ok(response)
     }
@@ -124,7 +144,10 @@ impl KubeReader {
     /// # Errors
     /// Returns the server's error message.
     pub async fn yaml(&self, reference: &ObjectRef) -> Result<String, String> {
-        let mut object = self.object_json(reference).await?;
+        let mut object = self
+            .object_json(reference)
+            .await
+            .map_err(|err| err.to_string())?;
         match self.other_kind(&reference.kind).await {
             Some(kind) => without_secrets(&kind, &mut object),
             None => sanitize(&mut object),
@@ -139,12 +162,16 @@ impl KubeReader {
     /// # Errors
     /// Returns the server's error message.
     pub async fn list(&self, kind: Kind) -> Result<Vec<Value>, String> {
+        self.list_json(kind).await.map_err(|err| err.to_string())
+    }
+
+    async fn list_json(&self, kind: Kind) -> Result<Vec<Value>, ReaderError> {
         let path = self
             .served
             .read()
             .await
             .path(kind, None)
-            .ok_or_else(|| format!("the server does not serve {}", kind.plural_group()))?;
+            .ok_or(ReaderError::NotServed(kind))?;
         let mut items = Vec::new();
         let mut token = String::new();
         loop {
@@ -152,11 +179,7 @@ impl KubeReader {
                 .append_pair("limit", "500")
                 .append_pair("continue", &token)
                 .finish();
-            let mut page = self
-                .getter
-                .json(&format!("{path}?{query}"))
-                .await
-                .map_err(|err| err.to_string())?;
+            let mut page = self.getter.json(&format!("{path}?{query}")).await?;
             let version = page["apiVersion"].clone();
             if let Some(list) = page["items"].as_array_mut() {
                 for mut item in list.drain(..) {
@@ -192,8 +215,21 @@ impl KubeReader {
         path: &str,
         query: &str,
         metadata_only: bool,
-        mut visit: impl FnMut(&str),
+        visit: impl FnMut(&str),
     ) -> Result<(), String> {
+        self.visit_pages(path, query, metadata_only, visit)
+            .await
+            .map_err(|err| err.to_string())
+    }
+
+    /// [`Self::pages`] with a typed error.
+    pub(crate) async fn visit_pages(
+        &self,
+        path: &str,
+        query: &str,
+        metadata_only: bool,
+        mut visit: impl FnMut(&str),
+    ) -> Result<(), ReaderError> {
         #[derive(serde::Deserialize)]
         struct Page {
             metadata: ContinueToken,
@@ -212,15 +248,12 @@ impl KubeReader {
                 Ok((_, body)) => body,
                 Err(ReadError::NotFound(_)) => return Ok(()),
                 Err(ReadError::Forbidden(denial, _)) => {
-                    return Err(format!(
-                        "forbidden: cannot {} {}",
-                        denial.verb, denial.resource
-                    ));
+                    return Err(ReaderError::Forbidden(denial));
                 }
-                Err(err) => return Err(err.to_string()),
+                Err(err) => return Err(err.into()),
             };
             let text = String::from_utf8_lossy(&body);
-            let page: Page = serde_json::from_str(&text).map_err(|err| err.to_string())?;
+            let page: Page = serde_json::from_str(&text)?;
             visit(&text);
             if page.metadata.token.is_empty() {
                 return Ok(());
@@ -258,10 +291,10 @@ impl KubeReader {
         found.filter(|_| Kind::parse(name).is_none()).cloned()
     }
 
-    async fn object_json(&self, reference: &ObjectRef) -> Result<Value, String> {
+    async fn object_json(&self, reference: &ObjectRef) -> Result<Value, ReaderError> {
         self.find_json(reference)
             .await?
-            .ok_or_else(|| format!("{reference} does not exist"))
+            .ok_or_else(|| ReaderError::Missing(reference.clone()))
     }
 
     /// Returns the UID of an object, or `None` if the server reports that it does not exist.
@@ -269,7 +302,10 @@ impl KubeReader {
     /// # Errors
     /// Returns the server's error message.
     pub async fn uid(&self, reference: &ObjectRef) -> Result<Option<String>, String> {
-        let found = self.find_json(reference).await?;
+        let found = self
+            .find_json(reference)
+            .await
+            .map_err(|err| err.to_string())?;
         Ok(found.map(|object| {
             object["metadata"]["uid"]
                 .as_str()
@@ -282,19 +318,22 @@ impl KubeReader {
     ///
     /// # Errors
     /// Returns the server's error message.
-    pub(crate) async fn find_json(&self, reference: &ObjectRef) -> Result<Option<Value>, String> {
+    pub(crate) async fn find_json(
+        &self,
+        reference: &ObjectRef,
+    ) -> Result<Option<Value>, ReaderError> {
         // The key of an application may include the Argo CD instance that reports it.
         let namespace = namespace_there(&reference.key);
         let path = match Kind::parse(&reference.kind) {
             Some(kind) => {
                 let namespace = (!namespace.is_empty()).then_some(namespace);
                 let path = self.served.read().await.path(kind, namespace);
-                path.ok_or_else(|| format!("the server does not serve {}", kind.plural_group()))?
+                path.ok_or(ReaderError::NotServed(kind))?
             }
             None => self
                 .other_kind(&reference.kind)
                 .await
-                .ok_or_else(|| format!("{} is not read from this cluster", reference.kind))?
+                .ok_or_else(|| ReaderError::UnknownKind(reference.kind.clone()))?
                 .path(namespace),
         };
         match self
@@ -302,9 +341,9 @@ impl KubeReader {
             .get(&format!("{path}/{}", reference.key.name), JSON)
             .await
         {
-            Ok((_, body)) => serde_json::from_slice(&body).map_err(|err| err.to_string()),
+            Ok((_, body)) => Ok(serde_json::from_slice(&body)?),
             Err(ReadError::NotFound(_)) => Ok(None),
-            Err(err) => Err(err.to_string()),
+            Err(err) => Err(err.into()),
         }
     }
 }

@@ -25,7 +25,8 @@ use super::{
 };
 use crate::{
     domain::{Freshness, Kind, Text, Time},
-    inventory::{Identity, Update},
+    inventory::{Identity, SourceId, Update},
+    sources::state_log::StateLog,
 };
 
 /// Delay before retrying a forbidden or missing kind, because permissions and kinds can change.
@@ -55,6 +56,8 @@ pub fn follow(
     tx: mpsc::Sender<Update>,
 ) -> Result<KubeSource, ConnectError> {
     let connection = kubeconfig::context(&settings)?;
+    let log = StateLog::new(&SourceId::Kube);
+    log.connecting(&connection.server, connection.auth_method());
     let getter = Getter::waiting();
     let reader = KubeReader {
         getter: getter.clone(),
@@ -74,10 +77,10 @@ pub fn follow(
         getter: getter.clone(),
         tx: tx.clone(),
         health: health_tx,
-        standing: auth_state_tx,
+        auth_state: auth_state_tx,
         address: connection.server.as_str().into(),
     };
-    tasks.spawn(health_checker.run());
+    tasks.spawn(health_checker.run(log));
     let cluster = ClusterTasks {
         settings,
         connection,
@@ -152,6 +155,7 @@ impl ClusterTasks {
 
     async fn first_discovery(&self) -> Option<Served> {
         let mut health = self.health.clone();
+        let mut has_failed = false;
         loop {
             let found = tokio::select! {
                 reason = wait_for_outage(&mut health) => Err(ReadError::Transport(reason)),
@@ -160,6 +164,12 @@ impl ClusterTasks {
             match found {
                 Ok(served) => return Some(served),
                 Err(err) => {
+                    let retry_ms = DISCOVERY_RETRY_DELAY.as_millis();
+                    if std::mem::replace(&mut has_failed, true) {
+                        tracing::debug!(error = ?err.for_log(), retry_ms, "discovery failed");
+                    } else {
+                        tracing::warn!(error = ?err.for_log(), retry_ms, "discovery failed");
+                    }
                     let retry = Time::now().checked_add(DISCOVERY_RETRY_DELAY).ok();
                     let freshness = match &err {
                         ReadError::Forbidden(denial, _) => Freshness::Forbidden(denial.clone()),
@@ -240,6 +250,7 @@ impl ClusterTasks {
             server: self.connection.server.as_str().into(),
             ..self.initial_identity()
         };
+        tracing::info!(user = ?identity.user, admin, version = ?identity.kubernetes, "identified");
         self.tx.send(Update::Identity(identity)).await.ok();
     }
 
@@ -251,20 +262,21 @@ impl ClusterTasks {
     }
 
     /// Watches one kind indefinitely, in all namespaces or in those that the user may read.
-    async fn watch_kind(self: Arc<Self>, watch_kind: Kind) {
+    async fn watch_kind(self: Arc<Self>, kind: Kind) {
         // ConfigMaps and Secrets may contain secrets, and the relevant events name them anyway.
-        if matches!(watch_kind, Kind::ConfigMap | Kind::Secret) {
+        if matches!(kind, Kind::ConfigMap | Kind::Secret) {
             self.tx
-                .send(Update::Freshness(watch_kind, Freshness::NotConfigured))
+                .send(Update::Freshness(kind, Freshness::NotConfigured))
                 .await
                 .ok();
             return;
         }
+        let mut was_forbidden = false;
         loop {
-            let path = self.served.read().await.path(watch_kind, None);
+            let path = self.served.read().await.path(kind, None);
             let denied = match path {
                 Some(path) => {
-                    self.watcher(watch_kind, path, None, PartialAccess::default())
+                    self.watcher(kind, path, None, PartialAccess::default())
                         .run()
                         .await
                 }
@@ -273,11 +285,15 @@ impl ClusterTasks {
             match denied {
                 None => return,
                 Some(ReadError::Forbidden(denial, _)) => {
-                    self.watch_by_namespace(watch_kind, denial).await
+                    if !std::mem::replace(&mut was_forbidden, true) {
+                        tracing::warn!(kind = kind.as_str(), verb = ?denial.verb, status = 403, "forbidden cluster-wide");
+                    }
+                    self.watch_by_namespace(kind, denial).await
                 }
                 Some(_) => {
+                    tracing::debug!(kind = kind.as_str(), "kind is not served");
                     self.tx
-                        .send(Update::Freshness(watch_kind, Freshness::NotInstalled))
+                        .send(Update::Freshness(kind, Freshness::NotInstalled))
                         .await
                         .ok();
                     self.next_discovery().await;
@@ -338,6 +354,7 @@ impl ClusterTasks {
         } else {
             Vec::new()
         };
+        tracing::debug!(kind = kind.as_str(), ?namespaces, "watching by namespace");
         if namespaces.is_empty() {
             self.tx
                 .send(Update::Freshness(kind, Freshness::Forbidden(denial)))

@@ -7,12 +7,26 @@ use tokio::net::UdpSocket;
 /// Maximum size of a UDP response without EDNS.
 const MAX_RESPONSE_BYTES: usize = 512;
 
-/// Queries a server for the A records of a name. The inner error is the reason why the response has
-/// no address.
+/// The reason why a response has no address.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub(super) enum DnsError {
+    #[error("the name has no address")]
+    NoAddress,
+    #[error("the server failed (SERVFAIL)")]
+    ServerFailure,
+    #[error("the name does not exist (NXDOMAIN)")]
+    NoSuchName,
+    #[error("the server refused the query (REFUSED)")]
+    Refused,
+    #[error("the server returned an error")]
+    Other,
+}
+
+/// Queries a server for the A records of a name.
 ///
 /// # Errors
 /// Fails if the query cannot be sent or the response cannot be received.
-pub(super) async fn query(server: SocketAddr, name: &str) -> std::io::Result<Result<(), String>> {
+pub(super) async fn query(server: SocketAddr, name: &str) -> std::io::Result<Result<(), DnsError>> {
     let id = fastrand::u16(..);
     let local = if server.is_ipv4() {
         "0.0.0.0:0"
@@ -30,7 +44,7 @@ pub(super) async fn query(server: SocketAddr, name: &str) -> std::io::Result<Res
             .get(..length)
             .and_then(|answer| parse_response(answer, id))
         {
-            return Ok(result.map_err(|reason| format!("{name}: {reason}")));
+            return Ok(result);
         }
     }
 }
@@ -50,7 +64,7 @@ fn encode_query(id: u16, name: &str) -> Vec<u8> {
 }
 
 /// Parses a response. Returns `None` if it is not a response to the query `id`.
-fn parse_response(answer: &[u8], id: u16) -> Option<Result<(), &'static str>> {
+fn parse_response(answer: &[u8], id: u16) -> Option<Result<(), DnsError>> {
     let [a, b, flags, code, _, _, answers_high, answers_low, ..] = *answer else {
         return None;
     };
@@ -58,12 +72,12 @@ fn parse_response(answer: &[u8], id: u16) -> Option<Result<(), &'static str>> {
         return None;
     }
     Some(match code & 0x0f {
-        0 if (answers_high, answers_low) == (0, 0) => Err("the name has no address"),
+        0 if (answers_high, answers_low) == (0, 0) => Err(DnsError::NoAddress),
         0 => Ok(()),
-        2 => Err("the server failed (SERVFAIL)"),
-        3 => Err("the name does not exist (NXDOMAIN)"),
-        5 => Err("the server refused the query (REFUSED)"),
-        _ => Err("the server returned an error"),
+        2 => Err(DnsError::ServerFailure),
+        3 => Err(DnsError::NoSuchName),
+        5 => Err(DnsError::Refused),
+        _ => Err(DnsError::Other),
     })
 }
 
@@ -90,9 +104,10 @@ mod tests {
             parse_response(&answer(0x80, 0), 0x0102),
             Some(Err(_))
         ));
-        assert!(
-            matches!(parse_response(&answer(0x83, 0), 0x0102), Some(Err(reason)) if reason.contains("NXDOMAIN"))
-        );
+        assert!(matches!(
+            parse_response(&answer(0x83, 0), 0x0102),
+            Some(Err(DnsError::NoSuchName))
+        ));
         assert_eq!(parse_response(&answer(0x80, 1), 0x0103), None);
         assert_eq!(parse_response(&encode_query(0x0102, "a"), 0x0102), None);
         assert_eq!(parse_response(&[1, 2], 0x0102), None);

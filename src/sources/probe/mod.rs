@@ -3,7 +3,7 @@
 mod certificate;
 mod dns;
 
-use std::{io::ErrorKind, time::Duration};
+use std::{io::ErrorKind, mem::discriminant, time::Duration};
 
 use tokio::{
     net::TcpStream,
@@ -12,7 +12,7 @@ use tokio::{
 };
 
 use crate::{
-    domain::{ProbeOutcome, ProbeResult, ProbeState, Text, Time},
+    domain::{ProbeOutcome, ProbeResult, ProbeState, Text, Time, redacted},
     inventory::{SourceId, SourceState, SourceStatus, Update},
 };
 
@@ -67,10 +67,24 @@ impl ScheduledProbe {
         let (outcome, until) = probe(&self.endpoint).await;
         // Keep the last known expiry time while the endpoint is unreachable.
         self.state.certificate_until = until.or(self.state.certificate_until);
+        self.log_change(&outcome);
         let at = Time::now();
         self.state.history.push(ProbeResult { at, outcome });
         if self.state.history.len() > HISTORY_LEN {
             self.state.history.remove(0);
+        }
+    }
+
+    /// Logs an outcome of another type than the previous one.
+    fn log_change(&self, outcome: &ProbeOutcome) {
+        let previous = self.state.history.last();
+        if previous.is_some_and(|last| discriminant(&last.outcome) == discriminant(outcome)) {
+            return;
+        }
+        let (probe, endpoint) = (&*self.state.name, &*self.state.target);
+        match outcome {
+            ProbeOutcome::Open(_) => tracing::info!(probe, endpoint, "probe succeeded"),
+            _ => tracing::warn!(probe, endpoint, error = ?redacted(outcome), "probe failed"),
         }
     }
 }
@@ -129,7 +143,7 @@ async fn connect(
             .ok_or_else(|| std::io::Error::other("the host name has no address"))?;
         let outcome = match dns::query(server, name).await? {
             Ok(()) => open(started),
-            Err(reason) => ProbeOutcome::Failed(Text::from(reason)),
+            Err(err) => ProbeOutcome::Failed(format!("{name}: {err}").into()),
         };
         return Ok((outcome, None));
     }
@@ -141,7 +155,7 @@ async fn connect(
     Ok(
         match certificate::valid_until(stream, &endpoint.host).await {
             Ok(until) => (outcome, Some(until)),
-            Err(reason) => (ProbeOutcome::Failed(Text::from(reason)), None),
+            Err(err) => (ProbeOutcome::Failed(err.to_string().into()), None),
         },
     )
 }

@@ -6,9 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{
-    client::{Client, PveError},
-    log::error_summary,
-    poll::DETAIL_TIMEOUT,
+    client::{Client, DETAIL_TIMEOUT, PveError},
+    task_log::error_summary,
     translate,
 };
 use crate::domain::{PveState, PveTask, Text};

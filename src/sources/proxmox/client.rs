@@ -7,28 +7,33 @@ use secrecy::ExposeSecret;
 use serde_json::Value;
 
 use super::{
-    ProxmoxSettings,
     credentials::Login,
     response::{self, PveResponseError},
+    settings::ProxmoxSettings,
 };
-use crate::sources::tls::{self, CertificateRejection, TlsError};
+use crate::{
+    domain::{redacted, without_query},
+    sources::tls::{self, CertificateRejection, TlsError},
+};
 
 /// Request timeout, just above the 30 s after which the API proxy gives up on its backend.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(32);
 /// Timeout for data that the API serves from memory.
 const CACHED_TIMEOUT: Duration = Duration::from_secs(8);
+/// Timeout for a per-guest request. A slower one is left for the next poll.
+pub(super) const DETAIL_TIMEOUT: Duration = Duration::from_secs(8);
 /// The server closes idle connections after 5 s.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// An error from the Proxmox VE API or the connection to it.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum PveError {
+pub(crate) enum PveError {
     /// TLS cannot be set up.
     #[error("{0}")]
     Tls(#[from] TlsError),
     /// The HTTP client cannot be built.
     #[error("{0}")]
-    Client(String),
+    Client(#[source] reqwest::Error),
     /// The certificate is not trusted.
     #[error("{0}")]
     Untrusted(String),
@@ -44,6 +49,9 @@ pub(super) enum PveError {
     /// The backend behind the API proxy did not respond.
     #[error("{0} {1}: the API proxy responds, but its backend does not")]
     Backend(u16, String),
+    /// A request that the API proxy passes to its backend got no response in the given time.
+    #[error("no response within {} s", .0.as_secs())]
+    TimedOut(Duration),
     /// Any other error status.
     #[error("{0} {1}")]
     Status(u16, String),
@@ -81,7 +89,7 @@ impl PveError {
             Self::Backend(595, _) => Some(
                 "check pvedaemon on that host (systemctl status pvedaemon), and whether the host is up",
             ),
-            Self::Backend(..) => Some(
+            Self::Backend(..) | Self::TimedOut(_) => Some(
                 "the backend is blocked, usually by an unresponsive storage: run pvesm status on that host",
             ),
             Self::Status(500, _) => {
@@ -113,7 +121,7 @@ impl Client {
             .connect_timeout(Duration::from_secs(4))
             .timeout(REQUEST_TIMEOUT)
             .build()
-            .map_err(|err| PveError::Client(err.to_string()))?;
+            .map_err(PveError::Client)?;
         Ok(Self {
             http,
             base: format!("{}/api2/json", settings.url),
@@ -142,23 +150,36 @@ impl Client {
             .post(format!("{}/access/ticket", self.base))
             .form(&form);
         let response = request.send().await.map_err(|err| self.transport(&err))?;
-        let answer = self.parse_response(response).await.inspect_err(|_| {
+        let result = self.parse_response(response).await.inspect_err(|_| {
             // An old ticket may be rejected, so use the password for the next attempt.
             self.login.forget();
         })?;
         self.login
-            .store_ticket(&answer)
-            .map_err(|reason| PveError::Refused(reason.into()))
+            .store_ticket(&result)
+            .map_err(|err| PveError::Refused(err.to_string()))
     }
 
     /// Returns the `data` at a path. If the ticket is rejected before it expires (the host's key
     /// changed), logs in again and retries.
     pub(super) async fn get(&self, path: &str) -> Result<Value, PveError> {
         let had_ticket = self.login.has_ticket();
-        match self.get_once(path).await {
-            Err(PveError::Refused(_)) if had_ticket => self.get_once(path).await,
-            answer => answer,
-        }
+        let result = match self.get_once(path).await {
+            Err(PveError::Refused(_)) if had_ticket => {
+                tracing::info!(
+                    installation = self.name,
+                    "ticket rejected, logging in again"
+                );
+                self.get_once(path).await
+            }
+            result => result,
+        };
+        result.map_err(|err| self.logged(path, err))
+    }
+
+    /// Logs the failure of a request and returns it. The message starts with the status, if any.
+    fn logged(&self, path: &str, err: PveError) -> PveError {
+        tracing::debug!(installation = self.name, path = without_query(path), error = ?redacted(&err), "request failed");
+        err
     }
 
     async fn get_once(&self, path: &str) -> Result<Value, PveError> {
@@ -168,11 +189,11 @@ impl Client {
             .get(format!("{}{path}", self.base))
             .headers(self.login.headers(false));
         let response = request.send().await.map_err(|err| self.transport(&err))?;
-        let answer = self.parse_response(response).await;
-        if matches!(answer, Err(PveError::Refused(_))) {
+        let result = self.parse_response(response).await;
+        if matches!(result, Err(PveError::Refused(_))) {
             self.login.forget();
         }
-        answer
+        result
     }
 
     /// Like `get`, with a short timeout, for cluster-wide lists. The API serves them from memory,
@@ -180,7 +201,9 @@ impl Client {
     pub(super) async fn get_cached(&self, path: &str) -> Result<Value, PveError> {
         tokio::time::timeout(CACHED_TIMEOUT, self.get(path))
             .await
-            .unwrap_or_else(|_| Err(PveError::Transport("request timed out".into())))
+            .unwrap_or_else(|_| {
+                Err(self.logged(path, PveError::Transport("request timed out".into())))
+            })
     }
 
     /// Like `get`, with a custom timeout, so that one slow storage or node does not block the rest.
@@ -191,7 +214,7 @@ impl Client {
     ) -> Result<Value, PveError> {
         tokio::time::timeout(timeout, self.get(path))
             .await
-            .unwrap_or_else(|_| Err(PveError::Backend(596, "request timed out".into())))
+            .unwrap_or_else(|_| Err(self.logged(path, PveError::TimedOut(timeout))))
     }
 
     /// Returns the `data` of a response, or the corresponding error.

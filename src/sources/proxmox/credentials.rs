@@ -35,6 +35,14 @@ pub enum Credentials {
 }
 
 impl Credentials {
+    /// Names the authentication method.
+    pub(super) const fn method(&self) -> &'static str {
+        match self {
+            Self::Token { .. } => "token",
+            Self::Password { .. } => "password",
+        }
+    }
+
     /// Returns the `Authorization` header value for a token, or `None` for a password.
     fn token_header(&self) -> Option<SecretString> {
         match self {
@@ -44,6 +52,15 @@ impl Credentials {
             Self::Password { .. } => None,
         }
     }
+}
+
+/// The reason why a login response has no usable ticket.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum TicketError {
+    #[error("this user requires two-factor authentication: create an API token for the console")]
+    TwoFactor,
+    #[error("the login response contains no ticket")]
+    Missing,
 }
 
 /// An authentication ticket.
@@ -107,15 +124,14 @@ impl Login {
     }
 
     /// Stores the ticket from a login response, or returns the reason why it is unusable.
-    pub(crate) fn store_ticket(&self, response: &Value) -> Result<(), &'static str> {
+    pub(crate) fn store_ticket(&self, response: &Value) -> Result<(), TicketError> {
         if response["NeedTFA"].as_i64() == Some(1) {
-            return Err(
-                "this user requires two-factor authentication: create an API token for the console",
-            );
+            return Err(TicketError::TwoFactor);
         }
         let part = |name: &str| response[name].as_str().map(|text| text.to_owned().into());
         let ticket = part("ticket").zip(part("CSRFPreventionToken"));
-        let (cookie, csrf) = ticket.ok_or("the login response contains no ticket")?;
+        let (cookie, csrf) = ticket.ok_or(TicketError::Missing)?;
+        tracing::debug!(is_renewal = self.has_ticket(), "ticket obtained");
         self.set_ticket(Some(Ticket {
             cookie,
             csrf,

@@ -4,27 +4,32 @@ mod backup_tasks;
 mod backups;
 mod client;
 mod credentials;
-mod log;
+mod fields;
 mod poll;
 mod privileges;
 mod response;
+mod settings;
+mod task_log;
 mod translate;
 
-use std::{path::PathBuf, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
-use serde_json::Value;
 use tokio::sync::{mpsc, watch};
 
 use crate::{
-    domain::{Guest, PveState, Text, Time},
+    domain::{PveState, Text, Time},
     inventory::{SourceId, SourceState, SourceStatus, Update},
+    sources::state_log::StateLog,
 };
-use client::{Client, PveError};
+use client::Client;
+pub(crate) use client::PveError;
 pub use credentials::Credentials;
-pub(crate) use credentials::Login;
-pub use log::task_log;
+pub(crate) use credentials::{Login, TicketError};
+pub(crate) use fields::{describe_state, run_state, truthy};
 use poll::PollCache;
 pub(crate) use response::{PveResponseError, data};
+pub use settings::ProxmoxSettings;
+pub use task_log::task_log;
 
 /// Maximum poll interval while a task is running.
 const BUSY_INTERVAL: Duration = Duration::from_secs(3);
@@ -36,28 +41,6 @@ const AUTH_FAILURE_DELAY: Duration = Duration::from_secs(15);
 /// Maximum delay after failures.
 const MAX_BACKOFF: Duration = Duration::from_secs(30);
 
-/// One Proxmox VE host or cluster.
-#[derive(Clone, Debug)]
-pub struct ProxmoxSettings {
-    /// Display name.
-    pub name: String,
-    /// URL without a trailing slash.
-    pub url: String,
-    /// Credentials to log in with.
-    pub credentials: Credentials,
-    /// PEM file of a certificate authority.
-    pub ca_file: Option<PathBuf>,
-    /// SHA-256 fingerprint of the server's certificate.
-    pub fingerprint: Option<String>,
-    /// Poll interval for data that changes quickly.
-    pub every: Duration,
-}
-
-impl ProxmoxSettings {
-    /// The default poll interval. The API's own data is 10 s old.
-    pub const EVERY: Duration = Duration::from_secs(8);
-}
-
 /// Polls an installation until the receiver is dropped. A signal on `changed` means that a guest
 /// was modified. It starts a new poll immediately and cancels a running one, whose data about that
 /// guest would be out of date.
@@ -66,7 +49,10 @@ pub async fn follow(
     mut changed: watch::Receiver<()>,
     tx: mpsc::Sender<Update>,
 ) {
+    let log = StateLog::new(&SourceId::Proxmox(settings.name.as_str().into()));
+    log.connecting(&settings.url, settings.credentials.method());
     let mut reporter = Reporter {
+        log,
         name: Text::from(settings.name.as_str()),
         address: Text::from(settings.url.as_str()),
         version: Text::default(),
@@ -110,9 +96,14 @@ pub async fn follow(
                         .min(MAX_BACKOFF)
                 };
                 pause = backoff.mul_f64(1.0 + fastrand::f64() / 10.0);
-                reporter
-                    .send_status(failure_state(&err, reporter.last_success, Some(pause)))
-                    .await
+                tracing::debug!(
+                    installation = settings.name,
+                    failures,
+                    retry_ms = pause.as_millis(),
+                    "poll failed"
+                );
+                let state = failure_state(&err, reporter.last_success, Some(pause));
+                reporter.send_status(state).await
             }
         };
         if !sent {
@@ -135,6 +126,7 @@ async fn wait_for_change(changed: &mut watch::Receiver<()>) {
 
 /// Sends the status and data of an installation to the inventory.
 struct Reporter {
+    log: StateLog,
     name: Text,
     address: Text,
     version: Text,
@@ -153,7 +145,8 @@ impl Reporter {
         sent && self.tx.send(update).await.is_ok()
     }
 
-    async fn send_status(&self, state: SourceState) -> bool {
+    async fn send_status(&mut self, state: SourceState) -> bool {
+        self.log.record(&state);
         let status = SourceStatus {
             state,
             version: self.version.clone(),
@@ -170,7 +163,12 @@ fn source_state(state: &PveState, now: Time) -> SourceState {
     let mut limitations: Vec<String> = state
         .missing
         .iter()
-        .map(|right| format!("no {} on {}: {}", right.privilege, right.path, right.hides))
+        .map(|missing| {
+            format!(
+                "no {} on {}: {}",
+                missing.privilege, missing.path, missing.hides
+            )
+        })
         .collect();
     limitations.extend(state.gaps.iter().map(ToString::to_string));
     if limitations.is_empty() {
@@ -187,25 +185,19 @@ fn source_state(state: &PveState, now: Time) -> SourceState {
 /// # Errors
 /// Returns the server's error message.
 pub async fn standing(settings: &ProxmoxSettings, path: &str) -> Result<String, String> {
-    let client = Client::new(settings).map_err(|err| err.to_string())?;
-    let current = client
-        .get(&format!("{path}/status/current"))
+    guest_state(settings, path)
         .await
-        .map_err(|err| err.to_string())?;
+        .map_err(|err| err.to_string())
+}
+
+/// [`standing`] with a typed error.
+pub(crate) async fn guest_state(
+    settings: &ProxmoxSettings,
+    path: &str,
+) -> Result<String, PveError> {
+    let client = Client::new(settings)?;
+    let current = client.get(&format!("{path}/status/current")).await?;
     Ok(describe_state(&current))
-}
-
-/// Describes the state and lock of a guest, given its `status/current`.
-pub(crate) fn describe_state(current: &Value) -> String {
-    let lock = current["lock"].as_str().unwrap_or_default();
-    Guest::standing(run_state(current), lock)
-}
-
-/// The status in `status/current` as `/cluster/resources` reports it. There `status` is `running`
-/// for any VM with a process, and `qmpstatus` has its real state.
-pub(crate) fn run_state(current: &Value) -> &str {
-    let status = current["qmpstatus"].as_str();
-    status.or(current["status"].as_str()).unwrap_or_default()
 }
 
 fn failure_state(
@@ -231,19 +223,5 @@ fn failure_state(
             retry,
         },
         None => SourceState::Unreachable { why: reason, retry },
-    }
-}
-
-fn guest_path(guest: &Guest) -> String {
-    format!("/nodes/{}/{}/{}", guest.node, guest.kind.as_str(), guest.id)
-}
-
-/// Parses an API boolean, which is a number or sometimes a string.
-pub(crate) fn truthy(value: &Value) -> bool {
-    match value {
-        Value::Bool(yes) => *yes,
-        Value::Number(number) => number.as_i64() == Some(1),
-        Value::String(text) => text == "1",
-        _ => false,
     }
 }

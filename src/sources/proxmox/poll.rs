@@ -13,8 +13,9 @@ use tokio::time::Instant;
 use super::{
     backup_tasks::BackupTasks,
     backups::Backups,
-    client::{Client, PveError},
-    guest_path, privileges, translate, truthy,
+    client::{Client, DETAIL_TIMEOUT, PveError},
+    fields::{guest_path, truthy},
+    privileges, translate,
 };
 use crate::domain::{Guest, GuestKind, PveState, PveTask, Snapshot, Text, Time};
 
@@ -24,8 +25,6 @@ const DETAILS_INTERVAL: Duration = Duration::from_secs(60);
 const DETAILS_RETRY_INTERVAL: Duration = Duration::from_secs(15);
 /// The cluster-wide lists reflect any task that ended longer ago than this.
 const RECENT: Duration = Duration::from_secs(30);
-/// Timeout for a per-guest request. A slower one is left for the next poll.
-pub(super) const DETAIL_TIMEOUT: Duration = Duration::from_secs(8);
 /// Number of guests queried concurrently.
 const CONCURRENT_GUESTS: usize = 4;
 
@@ -283,7 +282,10 @@ fn gaps(failed: &[PveError]) -> Vec<Text> {
     for err in failed {
         let is_connection_error = matches!(
             err,
-            PveError::Backend(..) | PveError::Transport(_) | PveError::Untrusted(_)
+            PveError::Backend(..)
+                | PveError::TimedOut(_)
+                | PveError::Transport(_)
+                | PveError::Untrusted(_)
         );
         if is_connection_error {
             *counted.entry(err.with_hint()).or_default() += 1;

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::truthy;
+use super::fields::truthy;
 use crate::domain::{GuestKind, MissingRight, PveState, Text};
 
 /// Whether a privilege is granted on a path. The nearest listed path applies: its entry replaces

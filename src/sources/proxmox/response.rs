@@ -4,15 +4,18 @@ use reqwest::Response;
 use serde_json::Value;
 
 /// A response that contains no data.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
 pub(crate) enum PveResponseError {
     /// A status of 400 or above, with the full message or else the reason phrase. The phrase
     /// contains the first line of the message, and is all that older servers, rejected logins and
     /// the backend behind the API proxy return.
+    #[error("{1} ({0})")]
     Status(u16, String),
     /// The connection broke while the body was read.
-    Broken(reqwest::Error),
+    #[error("the connection was lost")]
+    Broken(#[source] reqwest::Error),
     /// The body is not complete, valid JSON. Contains the reason.
+    #[error("{0}")]
     InvalidJson(String),
 }
 

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::{run_state, truthy};
+use super::fields::{run_state, truthy};
 use crate::domain::{
     Backup, Guest, GuestChange, GuestKind, PveNode, PveState, PveStorage, PveTask, Snapshot, Text,
     Time,

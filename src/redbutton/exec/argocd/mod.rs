@@ -18,7 +18,7 @@ use super::{
     kube::app_deletion::wait_after_approval,
 };
 use crate::{
-    domain::AppVia,
+    domain::{AppVia, redacted},
     journal::Journal,
     redbutton::{
         Action, Confirmed, DryRun, Outcome, Plan, Stop, Target,
@@ -51,8 +51,12 @@ impl ArgoWriter {
     /// # Errors
     /// The settings are invalid, or the login was refused.
     pub async fn connect(settings: &ArgoSettings) -> Result<Self, String> {
+        let sender = Sender::connect(settings, TIMEOUT).await.map_err(|err| {
+            tracing::warn!(instance = settings.name, error = ?redacted(&err), "the writer cannot connect");
+            err.to_string()
+        })?;
         Ok(Self {
-            sender: Sender::connect(settings, TIMEOUT).await?,
+            sender,
             stop: Stop::default(),
         })
     }
@@ -102,7 +106,9 @@ impl ArgoWriter {
         on_progress: &(dyn Fn(String) + Send + Sync),
     ) -> Result<Outcome, String> {
         let change = execute_plan(self, confirmed.plan(), on_progress);
-        with_journal(&confirmed, journal, user, change).await
+        with_journal(&confirmed, journal, user, change)
+            .await
+            .map_err(|err| err.to_string())
     }
 
     /// Waits for the result of an accepted request.

@@ -23,6 +23,21 @@ const READ_TIMEOUT: Duration = Duration::from_secs(60);
 /// Argo CD updates the health and the sync status shortly after an operation ends.
 const COMPARISON_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// The reason why the end of an operation was not observed.
+#[derive(Debug, thiserror::Error)]
+enum WaitError {
+    #[error("it no longer exists")]
+    Deleted,
+    #[error("Argo CD accepted it and continues; the result is not awaited")]
+    Stopped,
+    /// Holds the message of the last failed read.
+    #[error("it can no longer be read: {0}")]
+    Unreadable(String),
+    /// Holds the last reported progress.
+    #[error("it has not finished after {seconds} s: {0}", seconds = OPERATION_TIMEOUT.as_secs())]
+    TimedOut(String),
+}
+
 /// Reads one Application, through Argo CD's API or through Kubernetes.
 pub(in crate::redbutton::exec) trait AppReader: Sync {
     /// Returns the current state of the Application.
@@ -46,7 +61,9 @@ pub(in crate::redbutton::exec) async fn watch_operation(
     let name = target.object.short();
     let app = match wait_for_end(reader, via, on_progress).await {
         Ok(object) => wait_for_comparison(reader, via, action, object).await,
-        Err(reason) if reader.stop().is_requested() => return WaitResult::Stopped(reason),
+        Err(reason) if reader.stop().is_requested() => {
+            return WaitResult::Stopped(reason.to_string());
+        }
         Err(reason) => {
             return WaitResult::Unknown(format!(
                 "Argo CD accepted it, but the result is not known: {reason}"
@@ -81,14 +98,11 @@ pub(in crate::redbutton::exec) async fn watch_operation(
 }
 
 /// Returns the Application once its operation has ended.
-///
-/// # Errors
-/// The reason why the end was not observed.
 async fn wait_for_end(
     reader: &impl AppReader,
     via: AppVia,
     on_progress: ProgressFn<'_>,
-) -> Result<Value, String> {
+) -> Result<Value, WaitError> {
     let start = Instant::now();
     let mut last_read = start;
     let mut reported = String::new();
@@ -104,14 +118,14 @@ async fn wait_for_end(
                 }
             }
             Response::Ok(object) => return Ok(object),
-            Response::Rejected(404, _) => return Err("it no longer exists".into()),
+            Response::Rejected(404, _) => return Err(WaitError::Deleted),
             Response::Rejected(_, reason) | Response::Unknown(reason) => last_error = reason,
         }
         if reader.stop().is_requested() {
-            return Err("Argo CD accepted it and continues; the result is not awaited".into());
+            return Err(WaitError::Stopped);
         }
         if last_read.elapsed() > READ_TIMEOUT {
-            return Err(format!("it can no longer be read: {last_error}"));
+            return Err(WaitError::Unreadable(last_error));
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }
@@ -120,10 +134,7 @@ async fn wait_for_end(
     } else {
         &reported
     };
-    Err(format!(
-        "it has not finished after {} s: {status}",
-        OPERATION_TIMEOUT.as_secs()
-    ))
+    Err(WaitError::TimedOut(status.to_owned()))
 }
 
 /// Returns the Application once it was compared with Git after the operation, or its latest state

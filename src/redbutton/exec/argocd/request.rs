@@ -14,12 +14,16 @@ use crate::{
     domain::{AppResource, AppVia, Time, namespace_there},
     redbutton::{
         Action, Shown, SyncOptions, Target,
-        exec::{http, response::Response},
+        exec::{
+            http::{self, ClientError},
+            request_log::RequestLog,
+            response::Response,
+        },
         model::app_preview::REPLACE,
         planner::argocd,
     },
     sources::{
-        argocd::{ArgoSettings, application, token},
+        argocd::{ArgoError, ArgoSettings, application, session_token},
         tls::CertificateRejection,
     },
 };
@@ -239,6 +243,15 @@ pub(super) const fn permission(action: Action) -> &'static str {
     }
 }
 
+/// The reason why no sender can be created.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum SenderError {
+    #[error(transparent)]
+    Client(#[from] ClientError),
+    #[error(transparent)]
+    Login(#[from] ArgoError),
+}
+
 /// Sends requests to the API. No request is sent twice.
 pub(super) struct Sender {
     http: reqwest::Client,
@@ -250,19 +263,28 @@ pub(super) struct Sender {
 
 impl Sender {
     /// Connects with the same settings as the reader, and logs in if there is no token.
-    pub async fn connect(settings: &ArgoSettings, timeout: Duration) -> Result<Self, String> {
+    pub async fn connect(settings: &ArgoSettings, timeout: Duration) -> Result<Self, SenderError> {
         let ca = settings.ca_file.as_deref();
         let (http, untrusted) = http::client(ca, settings.fingerprint.as_deref())?;
         Ok(Self {
             http,
             base: format!("{}/api/v1", settings.url.trim_end_matches('/')),
-            token: token(settings).await?,
+            token: session_token(settings).await?,
             untrusted,
             timeout,
         })
     }
 
     pub async fn send(&self, call: &ArgoCall) -> Response {
+        let log = RequestLog::new(
+            call.method.as_str(),
+            &call.path,
+            call.body["dryRun"] == true,
+        );
+        self.exchange(call).await.logged(&log)
+    }
+
+    async fn exchange(&self, call: &ArgoCall) -> Response {
         let mut request = self
             .http
             .request(call.method.clone(), format!("{}{}", self.base, call.path))

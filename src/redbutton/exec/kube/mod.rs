@@ -13,11 +13,9 @@ mod revert;
 mod send;
 pub(super) mod status;
 mod wait;
-
-use std::time::Duration;
+mod writer;
 
 use serde_json::{Value, json};
-use tokio::sync::Semaphore;
 
 use super::{
     argocd::{
@@ -39,7 +37,6 @@ use crate::{
         },
         planner::kubevirt,
     },
-    sources::kube::{ConnectError, KubeSettings, connect},
 };
 use app_client::KubeApp;
 use app_deletion::wait_after_approval;
@@ -48,63 +45,11 @@ use replacement::controller_of;
 use request::{KubeCall, spec_patch};
 use revert::AppliedChange;
 use wait::WaitSpec;
+pub use writer::KubeWriter;
 
-/// The time after which a response counts as lost.
-const TIMEOUT: Duration = Duration::from_secs(20);
-/// The maximum number of concurrent requests.
-const MAX_CONCURRENT: usize = 16;
 const NOT_KUBERNETES: &str = "this action exists only for Proxmox guests";
 
-/// The client that writes to a Kubernetes cluster.
-pub struct KubeWriter {
-    client: kube::Client,
-    timeout: Duration,
-    stop: Stop,
-    permits: Semaphore,
-    max_wait: Option<Duration>,
-}
-
 impl KubeWriter {
-    /// Connects with the same settings as the reader.
-    ///
-    /// # Errors
-    /// Returns a [`ConnectError`] if no client can be built from the settings.
-    pub async fn connect(settings: &KubeSettings) -> Result<Self, ConnectError> {
-        Ok(Self {
-            client: connect(settings).await?,
-            timeout: TIMEOUT,
-            stop: Stop::default(),
-            permits: Semaphore::new(MAX_CONCURRENT),
-            max_wait: None,
-        })
-    }
-
-    /// Stops when this flag is set.
-    #[must_use]
-    pub fn until(mut self, stop: Stop) -> Self {
-        self.stop = stop;
-        self
-    }
-
-    /// Sets the time after which a response counts as lost.
-    #[must_use]
-    pub const fn with_patience(mut self, timeout: Duration) -> Self {
-        self.timeout = timeout;
-        self
-    }
-
-    /// Limits how long an accepted change is awaited.
-    #[must_use]
-    pub const fn waiting_at_most(mut self, max_wait: Duration) -> Self {
-        self.max_wait = Some(max_wait);
-        self
-    }
-
-    fn cap_timeout(&self, timeout: Duration) -> Duration {
-        self.max_wait
-            .map_or(timeout, |max_wait| max_wait.min(timeout))
-    }
-
     /// Checks a plan before its dialog opens. Argo CD applications are refreshed first where that starts
     /// nothing, and the findings are added to the plan. A plan that turns out to be outdated is refused:
     /// see [`Plan::revised`].
@@ -181,7 +126,9 @@ impl KubeWriter {
         on_progress: &(dyn Fn(String) + Send + Sync),
     ) -> Result<Outcome, String> {
         let change = self.execute_plan(confirmed.plan(), on_progress);
-        with_journal(&confirmed, journal, user, change).await
+        with_journal(&confirmed, journal, user, change)
+            .await
+            .map_err(|err| err.to_string())
     }
 
     async fn execute_plan(&self, plan: &Plan, on_progress: ProgressFn<'_>) -> Outcome {

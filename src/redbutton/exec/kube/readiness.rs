@@ -2,7 +2,28 @@
 
 use serde_json::Value;
 
-use super::status::{is_condition_true, number};
+/// A failure that a controller reports in an object's status, with its message.
+#[derive(Debug, PartialEq, Eq, thiserror::Error)]
+pub(super) enum WorkloadFailure {
+    #[error("the rollout exceeded its progress deadline: {0}")]
+    ProgressDeadline(String),
+    #[error("{0}")]
+    Job(String),
+}
+
+/// The integer at a JSON pointer, or 0.
+pub(super) fn number(object: &Value, path: &str) -> i64 {
+    object.pointer(path).and_then(Value::as_i64).unwrap_or(0)
+}
+
+/// Whether a condition of an object is true.
+pub(super) fn is_condition_true(object: &Value, condition: &str) -> bool {
+    object["status"]["conditions"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .any(|entry| entry["type"] == condition && entry["status"] == "True")
+}
 
 /// Whether a pod has finished.
 pub(in crate::redbutton::exec) fn has_ended(pod: &Value) -> bool {
@@ -24,7 +45,7 @@ pub(super) fn has_replicas(object: &Value, wanted: i64) -> bool {
 }
 
 /// Whether all pods use the newest template and are ready, as `rollout status` determines it.
-pub(super) fn rolled_out(object: &Value) -> Result<bool, String> {
+pub(super) fn rolled_out(object: &Value) -> Result<bool, WorkloadFailure> {
     let deadline_exceeded = object["status"]["conditions"]
         .as_array()
         .into_iter()
@@ -32,9 +53,7 @@ pub(super) fn rolled_out(object: &Value) -> Result<bool, String> {
         .find(|condition| condition["reason"] == "ProgressDeadlineExceeded");
     if let Some(condition) = deadline_exceeded.filter(|_| is_observed(object)) {
         let message = condition["message"].as_str().unwrap_or_default();
-        return Err(format!(
-            "the rollout exceeded its progress deadline: {message}"
-        ));
+        return Err(WorkloadFailure::ProgressDeadline(message.to_owned()));
     }
     // its pods are replaced only when they are deleted
     if object["spec"]["updateStrategy"]["type"] == "OnDelete" {
@@ -68,7 +87,7 @@ pub(in crate::redbutton) fn vm_status(object: &Value) -> &str {
 ///
 /// # Errors
 /// The message of a failed Job.
-pub(in crate::redbutton) fn job_completed(object: &Value) -> Result<bool, String> {
+pub(super) fn job_completed(object: &Value) -> Result<bool, WorkloadFailure> {
     let conditions = object["status"]["conditions"].as_array();
     let mut active = conditions
         .into_iter()
@@ -79,10 +98,12 @@ pub(in crate::redbutton) fn job_completed(object: &Value) -> Result<bool, String
     match end {
         None => Ok(false),
         Some(end) if end["type"] == "Complete" => Ok(true),
-        Some(end) => Err(end["message"]
-            .as_str()
-            .unwrap_or("the Job failed")
-            .to_owned()),
+        Some(end) => Err(WorkloadFailure::Job(
+            end["message"]
+                .as_str()
+                .unwrap_or("the Job failed")
+                .to_owned(),
+        )),
     }
 }
 

@@ -8,7 +8,10 @@ use serde_json::{Value, json};
 use super::request::{KUBEVIRT_SUBRESOURCES, KubeCall, get, path};
 use crate::{
     domain::ObjectRef,
-    redbutton::{KubeWriter, exec::response::Response},
+    redbutton::{
+        KubeWriter,
+        exec::{request_log::RequestLog, response::Response},
+    },
 };
 
 impl KubeWriter {
@@ -24,6 +27,11 @@ impl KubeWriter {
 
     /// Sends a request once, as a dry run if `dry` is set.
     pub(super) async fn send(&self, call: &KubeCall, dry: bool) -> Response {
+        let log = RequestLog::new(call.method, &call.path, dry);
+        self.exchange(call, dry).await.logged(&log)
+    }
+
+    async fn exchange(&self, call: &KubeCall, dry: bool) -> Response {
         let request = match request(call, dry) {
             Ok(request) => request,
             Err(err) => return Response::Rejected(0, err.to_string()),
@@ -31,23 +39,14 @@ impl KubeWriter {
         // the timeout starts only when the request is sent
         let _turn = self.permits.acquire().await;
         let exchange = tokio::time::timeout(self.timeout, async {
-            let response = self
-                .client
-                .send(request)
-                .await
-                .map_err(|err| err.to_string())?;
+            let response = self.client.send(request).await?;
             let code = response.status().as_u16();
-            let bytes = response
-                .into_body()
-                .collect()
-                .await
-                .map_err(|err| err.to_string())?
-                .to_bytes();
-            Ok::<_, String>((code, bytes))
+            let bytes = response.into_body().collect().await?.to_bytes();
+            Ok::<_, kube::Error>((code, bytes))
         });
         match exchange.await {
             Err(_) => Response::Unknown(format!("no response within {} s", self.timeout.as_secs())),
-            Ok(Err(err)) => Response::Unknown(err),
+            Ok(Err(err)) => Response::Unknown(err.to_string()),
             Ok(Ok((code, bytes))) => classify_response(code, &bytes),
         }
     }

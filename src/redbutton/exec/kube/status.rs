@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::readiness::job_completed;
+use super::readiness::{is_condition_true, job_completed, number};
 use crate::{domain::counted, redbutton::model::action::size};
 
 fn text<'v>(object: &'v Value, path: &str) -> &'v str {
@@ -10,19 +10,6 @@ fn text<'v>(object: &'v Value, path: &str) -> &'v str {
         .pointer(path)
         .and_then(Value::as_str)
         .unwrap_or_default()
-}
-
-pub(in crate::redbutton) fn number(object: &Value, path: &str) -> i64 {
-    object.pointer(path).and_then(Value::as_i64).unwrap_or(0)
-}
-
-/// Whether a condition of an object is true.
-pub(in crate::redbutton) fn is_condition_true(object: &Value, condition: &str) -> bool {
-    object["status"]["conditions"]
-        .as_array()
-        .into_iter()
-        .flatten()
-        .any(|entry| entry["type"] == condition && entry["status"] == "True")
 }
 
 /// An object's state, worded to follow its name.

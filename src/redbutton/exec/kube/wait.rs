@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::{
     blockers,
-    readiness::{has_ended, has_replicas, job_completed, rolled_out, vm_status},
+    readiness::{has_ended, has_replicas, is_condition_true, job_completed, rolled_out, vm_status},
     replacement::wait_for_replacement,
     request::vmi_of,
     revert::AppliedChange,
@@ -236,22 +236,20 @@ impl KubeWriter {
             Condition::Evacuated => has_ended(found),
             Condition::RolledOut => match rolled_out(found) {
                 Ok(reached) => reached,
-                Err(err) => return Progress::Failed(err),
+                Err(err) => return Progress::Failed(err.to_string()),
             },
             Condition::Replicas(wanted) => has_replicas(found, wanted.into()),
             Condition::VmStatus(wanted) => vm_status(found) == wanted,
             Condition::NewVmi => vm_status(found) == "Running" && self.has_new_vmi(spec).await,
             Condition::JobFinished => match job_completed(found) {
                 Ok(has_ended) => has_ended,
-                Err(err) => return Progress::Failed(err),
+                Err(err) => return Progress::Failed(err.to_string()),
             },
             Condition::Migrated => match found["status"]["phase"].as_str() {
                 Some("Failed") => return Progress::Failed("the migration failed".into()),
                 phase => phase == Some("Succeeded"),
             },
-            Condition::Capacity(_)
-                if status::is_condition_true(found, "FileSystemResizePending") =>
-            {
+            Condition::Capacity(_) if is_condition_true(found, "FileSystemResizePending") => {
                 let name = spec.target.object.short();
                 let later = "its file system is resized when a pod uses it";
                 return Progress::Blocked(format!("the volume of {name} was expanded; {later}"));

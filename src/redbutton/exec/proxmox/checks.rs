@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use super::{
     PveWriter,
+    error::{CheckError, RequestError},
     request::{self, LiveSnapshot, PveCall},
 };
 use crate::{
@@ -18,9 +19,8 @@ impl PveWriter {
         &self,
         plan: &Plan,
         target: &Target,
-    ) -> Result<(GuestAction, LiveSnapshot, PveCall), String> {
-        let action = GuestAction::from_verb(plan.verb)
-            .ok_or("Proxmox VE guests do not support this action")?;
+    ) -> Result<(GuestAction, LiveSnapshot, PveCall), CheckError> {
+        let action = GuestAction::from_verb(plan.verb).ok_or(CheckError::Unsupported)?;
         let snapshot = self.snapshot(action, target).await?;
         // a typed rollback starts the guest, or not, by its own options and privileges
         let status = target.version.split(',').next().unwrap_or_default();
@@ -30,7 +30,11 @@ impl PveWriter {
     }
 
     /// The snapshot that an action acts on, found by its time: a newer one may have the same name.
-    async fn snapshot(&self, action: GuestAction, target: &Target) -> Result<LiveSnapshot, String> {
+    async fn snapshot(
+        &self,
+        action: GuestAction,
+        target: &Target,
+    ) -> Result<LiveSnapshot, CheckError> {
         let Some(second) = action.snapshot() else {
             return Ok(LiveSnapshot::default());
         };
@@ -38,9 +42,9 @@ impl PveWriter {
         let row = rows
             .iter()
             .find(|row| row["snaptime"].as_i64() == Some(second))
-            .ok_or("the snapshot no longer exists")?;
+            .ok_or(CheckError::SnapshotMissing)?;
         if let (GuestAction::Rollback(_), Some(state)) = (action, row["snapstate"].as_str()) {
-            return Err(format!("the snapshot is unfinished ({state})"));
+            return Err(CheckError::SnapshotUnfinished(state.to_owned()));
         }
         Ok(LiveSnapshot {
             name: row["name"].as_str().unwrap_or_default().to_owned(),
@@ -48,11 +52,11 @@ impl PveWriter {
         })
     }
 
-    pub(super) async fn snapshots(&self, target: &Target) -> Result<Vec<Value>, String> {
+    pub(super) async fn snapshots(&self, target: &Target) -> Result<Vec<Value>, CheckError> {
         match self.client.get(&format!("{}/snapshot", target.uid)).await {
             Ok(Value::Array(rows)) => Ok(rows),
             Ok(_) => Ok(Vec::new()),
-            Err(err) => Err(format!("its snapshots could not be read: {err}")),
+            Err(err) => Err(CheckError::SnapshotsUnreadable(err)),
         }
     }
 
@@ -74,16 +78,16 @@ impl PveWriter {
         Some(format!("the {account} lacks {missing} on {acl_path}"))
     }
 
-    pub(super) async fn current_status(&self, target: &Target) -> Result<Value, String> {
+    pub(super) async fn current_status(&self, target: &Target) -> Result<Value, RequestError> {
         self.client
             .get(&format!("{}/status/current", target.uid))
             .await
     }
 
-    pub(super) async fn digest(&self, target: &Target) -> Result<String, String> {
+    pub(super) async fn digest(&self, target: &Target) -> Result<String, CheckError> {
         match self.client.get(&format!("{}/config", target.uid)).await {
             Ok(config) => Ok(config["digest"].as_str().unwrap_or_default().to_owned()),
-            Err(err) => Err(format!("it could not be read: {err}")),
+            Err(err) => Err(CheckError::Unreadable(err)),
         }
     }
 
@@ -93,7 +97,7 @@ impl PveWriter {
             Ok(now) => {
                 (now != shown).then(|| "its configuration changed since it was shown".into())
             }
-            Err(err) => Some(err),
+            Err(err) => Some(err.to_string()),
         }
     }
 
@@ -109,7 +113,7 @@ impl PveWriter {
                     )
                 })
             }
-            Err(err) => Some(format!("it could not be read: {err}")),
+            Err(err) => Some(CheckError::Unreadable(err).to_string()),
         }
     }
 }

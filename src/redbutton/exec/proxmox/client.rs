@@ -6,34 +6,17 @@ use reqwest::Method;
 use secrecy::ExposeSecret;
 use serde_json::Value;
 
+use super::error::RequestError;
 use crate::{
-    redbutton::exec::http,
-    sources::proxmox::{Login, ProxmoxSettings, PveResponseError, data},
+    redbutton::exec::{
+        http::{self, ClientError},
+        request_log::RequestLog,
+    },
+    sources::proxmox::{Login, ProxmoxSettings, data},
 };
 
 /// The time allowed for one request.
 const TIMEOUT: Duration = Duration::from_secs(32);
-/// The lock file of the host's task list, which is taken after a task has started.
-const TASK_LIST: &str = "/.active.lock";
-
-/// The response to one request.
-pub(super) enum PveResponse {
-    Ok(Value),
-    Rejected(String),
-    /// The credentials were refused, so nothing was done.
-    Unauthorized(String),
-    Unknown(String),
-}
-
-impl PveResponse {
-    /// The data or the error, for a request that changes nothing.
-    fn into_result(self) -> Result<Value, String> {
-        match self {
-            Self::Ok(value) => Ok(value),
-            Self::Rejected(err) | Self::Unauthorized(err) | Self::Unknown(err) => Err(err),
-        }
-    }
-}
 
 /// A logged-in client.
 pub(super) struct Client {
@@ -43,7 +26,7 @@ pub(super) struct Client {
 }
 
 impl Client {
-    pub(super) fn new(settings: &ProxmoxSettings) -> Result<Self, String> {
+    pub(super) fn new(settings: &ProxmoxSettings) -> Result<Self, ClientError> {
         let ca = settings.ca_file.as_deref();
         let (http, _) = http::client(ca, settings.fingerprint.as_deref())?;
         Ok(Self {
@@ -63,18 +46,18 @@ impl Client {
     }
 
     /// Reads a path. If the ticket is refused, logs in again and retries once.
-    pub(super) async fn get(&self, path: &str) -> Result<Value, String> {
+    pub(super) async fn get(&self, path: &str) -> Result<Value, RequestError> {
         let has_ticket = self.login.has_ticket();
         match self.send(Method::GET, path, &[]).await {
-            PveResponse::Unauthorized(_) if has_ticket => {
-                self.send(Method::GET, path, &[]).await.into_result()
+            Err(RequestError::Rejected(401, _)) if has_ticket => {
+                self.send(Method::GET, path, &[]).await
             }
-            response => response.into_result(),
+            result => result,
         }
     }
 
     /// Gets or renews the ticket, if the account uses one.
-    async fn log_in(&self) -> Result<(), String> {
+    async fn log_in(&self) -> Result<(), RequestError> {
         let Some((username, password)) = self.login.login_needed(tokio::time::Instant::now())
         else {
             return Ok(());
@@ -84,14 +67,12 @@ impl Client {
             ("password", password.expose_secret()),
         ];
         let request = self.http.post(format!("{}/access/ticket", self.base));
-        let stored = match exchange(request.form(&form)).await.into_result() {
-            Ok(ticket) => self.login.store_ticket(&ticket).map_err(ToOwned::to_owned),
-            Err(err) => Err(err),
-        };
+        let ticket = exchange(request.form(&form)).await;
+        let stored = ticket.and_then(|ticket| Ok(self.login.store_ticket(&ticket)?));
         stored.map_err(|err| {
             // an old ticket may be refused, so the next attempt uses the password
             self.login.forget();
-            format!("the login failed: {err}")
+            RequestError::Login(err.into())
         })
     }
 
@@ -100,10 +81,21 @@ impl Client {
         method: Method,
         path: &str,
         form: &[(&str, String)],
-    ) -> PveResponse {
-        if let Err(err) = self.log_in().await {
-            return PveResponse::Rejected(err);
-        }
+    ) -> Result<Value, RequestError> {
+        let log = RequestLog::new(method.as_str(), path, false);
+        self.log_in_and_send(&method, path, form)
+            .await
+            .inspect(|_| log.accepted())
+            .inspect_err(|err| log.failed(err.status(), err, err.may_have_applied()))
+    }
+
+    async fn log_in_and_send(
+        &self,
+        method: &Method,
+        path: &str,
+        form: &[(&str, String)],
+    ) -> Result<Value, RequestError> {
+        self.log_in().await?;
         let writes = method != Method::GET;
         let mut request = self
             .http
@@ -113,41 +105,15 @@ impl Client {
             request = request.form(form);
         }
         let result = exchange(request).await;
-        if matches!(result, PveResponse::Unauthorized(_)) {
+        if matches!(result, Err(RequestError::Rejected(401, _))) {
             self.login.forget();
         }
         result
     }
 }
 
-/// Sends a request and classifies the response.
-async fn exchange(request: reqwest::RequestBuilder) -> PveResponse {
-    let response = match request.timeout(TIMEOUT).send().await {
-        Ok(response) => response,
-        Err(err) if err.is_connect() => return PveResponse::Rejected("cannot connect".into()),
-        Err(err) if err.is_timeout() => {
-            return PveResponse::Unknown("the request timed out".into());
-        }
-        Err(_) => return PveResponse::Unknown("the connection was lost".into()),
-    };
-    match data(response).await {
-        Ok(data) => PveResponse::Ok(data),
-        Err(PveResponseError::Broken(_) | PveResponseError::InvalidJson(_)) => {
-            PveResponse::Unknown("the response was incomplete".into())
-        }
-        // the daemon behind the proxy did not respond, but may have started the task
-        Err(PveResponseError::Status(code @ 595..=599, message)) => {
-            PveResponse::Unknown(format!("{code} {message}"))
-        }
-        // the task has started, but could not be added to the task list
-        Err(PveResponseError::Status(500, message)) if message.contains(TASK_LIST) => {
-            PveResponse::Unknown(message)
-        }
-        Err(PveResponseError::Status(401, message)) => {
-            PveResponse::Unauthorized(format!("{message} (401)"))
-        }
-        Err(PveResponseError::Status(code, message)) => {
-            PveResponse::Rejected(format!("{message} ({code})"))
-        }
-    }
+/// Sends a request and returns the `data` of the response.
+async fn exchange(request: reqwest::RequestBuilder) -> Result<Value, RequestError> {
+    let response = request.timeout(TIMEOUT).send().await?;
+    Ok(data(response).await?)
 }

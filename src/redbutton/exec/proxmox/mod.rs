@@ -2,6 +2,7 @@
 
 mod checks;
 mod client;
+mod error;
 mod request;
 
 use std::time::Duration;
@@ -21,7 +22,7 @@ use crate::{
     },
     sources::proxmox::{ProxmoxSettings, describe_state, run_state},
 };
-use client::{Client, PveResponse};
+use client::Client;
 
 /// The interval between two reads of a task or a guest.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -31,6 +32,15 @@ const TASK_TIMEOUT: Duration = Duration::from_secs(200);
 const UNREADABLE_TIMEOUT: Duration = Duration::from_secs(30);
 /// The longest wait for a guest to reach its state after its task has ended.
 const STATE_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// The result of waiting for a task.
+enum TaskEnd {
+    Succeeded,
+    /// It failed, with its exit status.
+    Failed(String),
+    /// Its end was not observed, for this reason.
+    Unknown(String),
+}
 
 /// Performs confirmed actions on Proxmox VE guests.
 pub struct PveWriter {
@@ -45,7 +55,7 @@ impl PveWriter {
     /// If the CA file or the fingerprint is invalid.
     pub fn connect(settings: &ProxmoxSettings) -> Result<Self, String> {
         Ok(Self {
-            client: Client::new(settings)?,
+            client: Client::new(settings).map_err(|err| err.to_string())?,
             stop: Stop::default(),
         })
     }
@@ -66,7 +76,7 @@ impl PveWriter {
                 plan.digests = digests;
                 self.dry_run(&plan).await
             }
-            Err(err) => DryRun::Refused(err),
+            Err(err) => DryRun::Refused(err.to_string()),
         };
         (plan, result)
     }
@@ -80,7 +90,7 @@ impl PveWriter {
             }
             let call = match self.prepare(plan, target).await {
                 Ok((_, _, call)) => call,
-                Err(err) => return DryRun::Refused(err),
+                Err(err) => return DryRun::Refused(err.to_string()),
             };
             if let Some(err) = self.missing_privilege(&call, target).await {
                 return DryRun::Refused(err);
@@ -102,7 +112,9 @@ impl PveWriter {
         on_progress: &(dyn Fn(String) + Send + Sync),
     ) -> Result<Outcome, String> {
         let change = execute_plan(self, confirmed.plan(), on_progress);
-        with_journal(&confirmed, journal, user, change).await
+        with_journal(&confirmed, journal, user, change)
+            .await
+            .map_err(|err| err.to_string())
     }
 
     /// Checks the result of a task that succeeded. Returns the guest's state, as an error if it is not
@@ -127,7 +139,10 @@ impl PveWriter {
             | GuestAction::Reboot
             | GuestAction::Stop => return Ok(state),
         };
-        let rows = self.snapshots(target).await?;
+        let rows = self
+            .snapshots(target)
+            .await
+            .map_err(|err| err.to_string())?;
         let exists = rows.iter().any(|row| row["name"] == *name);
         let presence = if exists { "present" } else { "absent" };
         let message = format!("snapshot {name} of {guest} is {presence}");
@@ -139,7 +154,7 @@ impl PveWriter {
     }
 
     /// Waits for a task to end. Failed reads are retried.
-    async fn wait_for_task(&self, upid: &str, on_progress: ProgressFn<'_>) -> PveResponse {
+    async fn wait_for_task(&self, upid: &str, on_progress: ProgressFn<'_>) -> TaskEnd {
         // the UPID names the node that runs the task
         let node = upid.split(':').nth(1).unwrap_or_default();
         let path = format!("/nodes/{node}/tasks/{upid}");
@@ -150,7 +165,7 @@ impl PveWriter {
                 Ok(state) => state,
                 Err(err) => {
                     if last_read.elapsed() > UNREADABLE_TIMEOUT {
-                        return PveResponse::Unknown(format!("its task cannot be read: {err}"));
+                        return TaskEnd::Unknown(format!("its task cannot be read: {err}"));
                     }
                     tokio::time::sleep(POLL_INTERVAL).await;
                     continue;
@@ -159,9 +174,7 @@ impl PveWriter {
             last_read = tokio::time::Instant::now();
             if state["status"] != "stopped" {
                 if self.stop.is_requested() {
-                    return PveResponse::Unknown(
-                        "stopped waiting; its task is still running".into(),
-                    );
+                    return TaskEnd::Unknown("stopped waiting; its task is still running".into());
                 }
                 let kind = state["type"].as_str().unwrap_or("task");
                 on_progress(format!("{kind} is running"));
@@ -171,14 +184,12 @@ impl PveWriter {
             let exit = state["exitstatus"].as_str().unwrap_or_default().to_owned();
             return match exit.as_str() {
                 // the worker process died, so its progress is unknown
-                "" | "unexpected status" => PveResponse::Unknown("its task was interrupted".into()),
-                status if status == "OK" || status.starts_with("WARNINGS") => {
-                    PveResponse::Ok(state)
-                }
-                _ => PveResponse::Rejected(exit),
+                "" | "unexpected status" => TaskEnd::Unknown("its task was interrupted".into()),
+                status if status == "OK" || status.starts_with("WARNINGS") => TaskEnd::Succeeded,
+                _ => TaskEnd::Failed(exit),
             };
         }
-        PveResponse::Unknown(format!(
+        TaskEnd::Unknown(format!(
             "its task is still running after {} s",
             TASK_TIMEOUT.as_secs()
         ))
@@ -240,17 +251,15 @@ impl Executor for PveWriter {
         };
         let path = format!("{}/{}", target.uid, call.path);
         let upid = match self.client.send(call.method, &path, &call.form).await {
-            PveResponse::Ok(upid) => upid.as_str().unwrap_or_default().to_owned(),
-            PveResponse::Rejected(err) | PveResponse::Unauthorized(err) => {
-                return WaitResult::Failed(err);
-            }
-            PveResponse::Unknown(err) => {
+            Ok(upid) => upid.as_str().unwrap_or_default().to_owned(),
+            Err(err) if !err.may_have_applied() => return WaitResult::Failed(err.to_string()),
+            Err(err) => {
                 let now = self.describe(target).await;
                 return WaitResult::Unknown(format!("the response was lost ({err}); now {now}"));
             }
         };
         match self.wait_for_task(&upid, on_progress).await {
-            PveResponse::Ok(_) => {
+            TaskEnd::Succeeded => {
                 let verified = async {
                     let state = self
                         .wait_for_status(call.end_status, target, on_progress)
@@ -263,8 +272,8 @@ impl Executor for PveWriter {
                     Err(message) => WaitResult::Unknown(message),
                 }
             }
-            PveResponse::Rejected(err) | PveResponse::Unauthorized(err) => WaitResult::Failed(err),
-            PveResponse::Unknown(err) => {
+            TaskEnd::Failed(err) => WaitResult::Failed(err),
+            TaskEnd::Unknown(err) => {
                 let message = format!("{err} (task {upid}); now {}", self.describe(target).await);
                 match self.stop.is_requested() {
                     true => WaitResult::Stopped(message),

@@ -3,7 +3,7 @@
 
 use std::{borrow::Cow, fmt::Write, iter::repeat_n};
 
-use super::{Cursor, first_line, spaces};
+use super::cursor::{Cursor, first_line, spaces};
 
 /// Bytes that have no special meaning inside a string in either YAML or JSON.
 const ORDINARY: [bool; 256] = {

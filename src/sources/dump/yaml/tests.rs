@@ -49,7 +49,12 @@ fn the_rest_of_the_language_is_left_to_the_full_parser() {
             json!({"d": "1"})
         ]
     );
-    assert!(documents("a: 1\n b: 2\n").unwrap_err().contains("line 2"));
+    assert!(
+        documents("a: 1\n b: 2\n")
+            .unwrap_err()
+            .to_string()
+            .contains("line 2")
+    );
     assert!(documents(&"- ".repeat(100_000)).is_err());
 }
 

@@ -11,6 +11,7 @@ use super::{
 use crate::{
     domain::{Text, Time},
     inventory::{SourceId, SourceState, SourceStatus, Update},
+    sources::state_log::StateLog,
 };
 
 const INTERVAL: Duration = Duration::from_secs(2);
@@ -92,7 +93,7 @@ pub(in crate::sources::kube) struct HealthChecker {
     pub getter: Getter,
     pub tx: mpsc::Sender<Update>,
     pub health: watch::Sender<Health>,
-    pub standing: watch::Sender<AuthState>,
+    pub auth_state: watch::Sender<AuthState>,
     pub address: Text,
 }
 
@@ -104,7 +105,7 @@ struct LastContact {
 }
 
 impl HealthChecker {
-    pub(in crate::sources::kube) async fn run(self) {
+    pub(in crate::sources::kube) async fn run(self, mut log: StateLog) {
         let mut contact = LastContact::default();
         // Wait for credentials first, so that a plugin waiting for a login is not mistaken for an
         // outage.
@@ -124,12 +125,18 @@ impl HealthChecker {
                 }
                 _ => INTERVAL,
             };
+            let is_logged_out = matches!(response, Err(ReadError::NotLoggedIn(_)));
             let status = SourceStatus {
                 state: self.evaluate(response, &mut contact, (pause, timed_out)),
                 version: contact.version.clone(),
                 address: self.address.clone(),
                 heard: contact.last_live,
             };
+            if is_logged_out {
+                log.record_logged_out();
+            } else {
+                log.record(&status.state);
+            }
             let update = Update::Source(SourceId::Kube, status);
             if self.tx.send(update).await.is_err() {
                 return;
@@ -145,12 +152,12 @@ impl HealthChecker {
         (pause, timed_out): (Duration, bool),
     ) -> SourceState {
         let now = Time::now();
-        let standing = match &response {
+        let auth_state = match &response {
             Err(ReadError::Unauthorized(_) | ReadError::NotLoggedIn(_)) => AuthState::Rejected,
             Err(ReadError::Transport(_)) => AuthState::NoResponse,
             _ => AuthState::Accepted,
         };
-        self.standing.send_replace(standing);
+        self.auth_state.send_replace(auth_state);
         let lost = |contact: &LastContact, reason: Text| {
             let retry = now.checked_add(pause).ok();
             match contact.last_live {

@@ -12,9 +12,9 @@ use kube::client::Body;
 use prost::Message;
 use tokio::sync::watch;
 
-use super::kubeconfig::error_chain;
+use super::error_chain::error_chain;
 use crate::{
-    domain::{Denial, Text},
+    domain::{Denial, Text, redacted, without_query},
     sources::kube::{decode::BodyEncoding, wire},
 };
 
@@ -36,7 +36,7 @@ pub(crate) enum ReadError {
     /// The server was not reached, the connection was lost, or the request timed out.
     #[error("{0}")]
     Transport(Text),
-    /// No credentials are available.
+    /// No credentials are available. The reason may quote a credential plugin.
     #[error("{0}")]
     NotLoggedIn(Text),
     /// The credentials were rejected.
@@ -65,6 +65,16 @@ pub(crate) enum ReadError {
     /// The response cannot be decoded.
     #[error("unreadable response: {0}")]
     Unreadable(Text),
+}
+
+impl ReadError {
+    /// Describes the error without secrets and without the output of a credential plugin.
+    pub(in crate::sources::kube) fn for_log(&self) -> String {
+        match self {
+            Self::NotLoggedIn(_) => "not logged in".into(),
+            _ => redacted(self),
+        }
+    }
 }
 
 impl From<wire::WireError> for ReadError {
@@ -145,16 +155,13 @@ impl Getter {
         request: Request<Body>,
         path: &str,
     ) -> Result<(BodyEncoding, Response<Body>), ReadError> {
-        let client = self.client().await?;
-        let result = tokio::time::timeout(RESPONSE_TIMEOUT, client.send(request)).await;
-        let response = result
-            .inspect(|_| self.mark_received())
-            .map_err(|_| {
-                ReadError::Transport(
-                    format!("no response within {} s", RESPONSE_TIMEOUT.as_secs()).into(),
-                )
-            })?
-            .map_err(|err| ReadError::Transport(error_chain(&err).into()))?;
+        let log_failure = |status: Option<u16>, err: &ReadError| {
+            tracing::debug!(path = without_query(path), status, error = ?err.for_log(), "request failed");
+        };
+        let response = self
+            .send(request)
+            .await
+            .inspect_err(|err| log_failure(None, err))?;
         let form = match response
             .headers()
             .get(header::CONTENT_TYPE)
@@ -168,7 +175,23 @@ impl Getter {
         if response.status().is_success() {
             return Ok((form, response));
         }
-        Err(self.failure(form, response, path).await)
+        let status = response.status().as_u16();
+        let err = self.failure(form, response, path).await;
+        log_failure(Some(status), &err);
+        Err(err)
+    }
+
+    async fn send(&self, request: Request<Body>) -> Result<Response<Body>, ReadError> {
+        let client = self.client().await?;
+        let result = tokio::time::timeout(RESPONSE_TIMEOUT, client.send(request)).await;
+        result
+            .inspect(|_| self.mark_received())
+            .map_err(|_| {
+                ReadError::Transport(
+                    format!("no response within {} s", RESPONSE_TIMEOUT.as_secs()).into(),
+                )
+            })?
+            .map_err(|err| ReadError::Transport(error_chain(&err).into()))
     }
 
     async fn failure(&self, form: BodyEncoding, response: Response<Body>, path: &str) -> ReadError {
@@ -321,7 +344,7 @@ fn denial(path: &str, message: &str) -> Denial {
         .and_then(|rest| rest.split(' ').next())
         .unwrap_or("get");
     let resource = match (resource, group) {
-        ("", _) => path.split('?').next().unwrap_or(path).to_owned(),
+        ("", _) => without_query(path).to_owned(),
         (resource, "") => resource.to_owned(),
         (resource, group) => format!("{resource}.{group}"),
     };

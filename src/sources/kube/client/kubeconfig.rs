@@ -7,7 +7,11 @@ use kube::config::{
     NamedContext,
 };
 
-use super::exec_plugin;
+use super::{
+    error::{EntryError, LoginError},
+    error_chain::error_chain,
+    exec_plugin,
+};
 
 /// A server that does not accept a connection within this time counts as unreachable.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(4);
@@ -185,12 +189,17 @@ pub(crate) fn context(settings: &KubeSettings) -> Result<Context, ConnectError> 
 /// Builds a client, running the exec plugin if the context has one.
 pub(crate) async fn connect(settings: &KubeSettings) -> Result<kube::Client, ConnectError> {
     let context = context(settings)?;
+    tracing::info!(
+        context = context.name,
+        auth = context.auth_method(),
+        "connecting to write"
+    );
     let login = context.log_in().await;
     login
         .map(|login| login.client)
         .map_err(|err| ConnectError::Client {
             context: context.name,
-            why: err,
+            why: err.to_string(),
         })
 }
 
@@ -227,16 +236,49 @@ impl Context {
         }
     }
 
+    /// Names the authentication method, in the client's order of precedence.
+    pub(in crate::sources::kube) fn auth_method(&self) -> &'static str {
+        let ContextOrigin::File { user, .. } = &self.from else {
+            return "service account";
+        };
+        let has_certificate =
+            user.client_certificate.is_some() || user.client_certificate_data.is_some();
+        let methods = [
+            (user.auth_provider.is_some(), "auth provider"),
+            (user.password.is_some(), "password"),
+            (user.token.is_some(), "token"),
+            (user.exec.is_some(), "exec plugin"),
+            (has_certificate, "client certificate"),
+        ];
+        let configured = methods.into_iter().find(|(is_set, _)| *is_set);
+        configured.map_or("none", |(_, method)| method)
+    }
+
     /// Obtains the credentials and builds a client with them.
-    pub(super) async fn log_in(&self) -> Result<Login, String> {
+    pub(super) async fn log_in(&self) -> Result<Login, LoginError> {
+        let (context, auth) = (self.name.as_str(), self.auth_method());
+        let login = self.build_client().await;
+        match &login {
+            Ok(login) => {
+                let expires = login.expires.map(tracing::field::display);
+                tracing::debug!(context, auth, expires, "credentials loaded");
+            }
+            Err(err) => tracing::warn!(context, auth, error = ?err.for_log(), "login failed"),
+        }
+        login
+    }
+
+    async fn build_client(&self) -> Result<Login, LoginError> {
         let (config, expires) = match &self.from {
-            ContextOrigin::Pod => (
-                kube::Config::incluster().map_err(|err| error_chain(&err))?,
-                None,
-            ),
+            ContextOrigin::Pod => (kube::Config::incluster()?, None),
             ContextOrigin::File { cluster, user } => {
                 let mut user = user.clone();
-                let expires = exec_plugin::resolve(&mut user, cluster).await?;
+                let expires = exec_plugin::resolve(&mut user, cluster)
+                    .await
+                    .map_err(|source| LoginError::Plugin {
+                        command: self.plugin().unwrap_or_default().to_owned(),
+                        source,
+                    })?;
                 (self.config(cluster, &user).await?, expires)
             }
         };
@@ -246,35 +288,35 @@ impl Context {
         })
     }
 
-    async fn config(&self, cluster: &Cluster, user: &AuthInfo) -> Result<kube::Config, String> {
+    async fn config(&self, cluster: &Cluster, user: &AuthInfo) -> Result<kube::Config, LoginError> {
         let some = |name: &str| Some(name.to_owned());
         let file = Kubeconfig {
             clusters: vec![NamedCluster {
-                name: "it".into(),
+                name: "cluster".into(),
                 cluster: Some(cluster.clone()),
                 ..NamedCluster::default()
             }],
             auth_infos: vec![NamedAuthInfo {
-                name: "me".into(),
+                name: "user".into(),
                 auth_info: Some(user.clone()),
                 ..NamedAuthInfo::default()
             }],
             contexts: vec![NamedContext {
-                name: "here".into(),
+                name: "context".into(),
                 context: Some(kube::config::Context {
-                    cluster: "it".into(),
-                    user: some("me"),
+                    cluster: "cluster".into(),
+                    user: some("user"),
                     namespace: some(&self.namespace),
                     ..kube::config::Context::default()
                 }),
                 ..NamedContext::default()
             }],
-            current_context: some("here"),
+            current_context: some("context"),
             ..Kubeconfig::default()
         };
         kube::Config::from_custom_kubeconfig(file, &KubeConfigOptions::default())
             .await
-            .map_err(|err| error_chain(&err))
+            .map_err(|err| LoginError::Config(err.into()))
     }
 }
 
@@ -408,29 +450,28 @@ fn no_context(kubeconfig: &Kubeconfig, wanted: String, file: &str) -> ConnectErr
 }
 
 /// Validates and returns the server URL.
-fn server_url(cluster: &Cluster) -> Result<String, String> {
+fn server_url(cluster: &Cluster) -> Result<String, EntryError> {
     let given = cluster.server.clone().unwrap_or_default();
-    let address: http::Uri = given
-        .parse()
-        .map_err(|err| format!("`{given}` is not a valid URL: {err}"))?;
+    let address: http::Uri = given.parse().map_err(|source| EntryError::InvalidUrl {
+        url: given.clone(),
+        source,
+    })?;
     match address.scheme_str() {
         Some("https" | "http") if address.host().is_some() => {
             Ok(given.trim_end_matches('/').to_owned())
         }
-        _ => Err(format!(
-            "`{given}` is not a valid URL: expected https://HOST:PORT"
-        )),
+        _ => Err(EntryError::NotHttp(given)),
     }
 }
 
 /// Loads the token from `tokenFile` and trims the trailing newline, which is not allowed in a
 /// header.
-fn load_token_file(mut user: AuthInfo) -> Result<AuthInfo, String> {
+fn load_token_file(mut user: AuthInfo) -> Result<AuthInfo, EntryError> {
     if user.token.is_none()
         && let Some(path) = user.token_file.take()
     {
-        let text =
-            std::fs::read_to_string(&path).map_err(|err| format!("tokenFile {path}: {err}"))?;
+        let text = std::fs::read_to_string(&path)
+            .map_err(|source| EntryError::TokenFile { path, source })?;
         user.token = Some(text.trim().to_owned().into());
     }
     Ok(user)
@@ -451,33 +492,9 @@ fn in_cluster(settings: &KubeSettings) -> Result<Context, ConnectError> {
     })
 }
 
-fn client(mut config: kube::Config) -> Result<kube::Client, String> {
+fn client(mut config: kube::Config) -> Result<kube::Client, LoginError> {
     config.connect_timeout = Some(CONNECT_TIMEOUT);
     config.read_timeout = None;
     config.default_retry = false;
-    kube::Client::try_from(config).map_err(|err| error_chain(&err))
-}
-
-/// Formats an error and its causes on one line.
-pub(in crate::sources::kube) fn error_chain(error: &dyn std::error::Error) -> String {
-    let mut text = error.to_string();
-    let mut source = error.source();
-    while let Some(cause) = source {
-        let cause_text = cause.to_string();
-        if !text.contains(&cause_text) {
-            text = format!("{text}: {cause_text}");
-        }
-        source = cause.source();
-    }
-    // Strip wrapper prefixes that add no information.
-    [
-        "ServiceError: ",
-        "client error (Connect): ",
-        "Failed to infer provided configuration: ",
-    ]
-    .iter()
-    .fold(text.as_str(), |text, layer| {
-        text.strip_prefix(layer).unwrap_or(text)
-    })
-    .to_owned()
+    kube::Client::try_from(config).map_err(|err| LoginError::Client(err.into()))
 }

@@ -2,6 +2,8 @@
 
 pub(super) mod access_review;
 pub(super) mod discovery;
+mod error;
+pub(super) mod error_chain;
 mod exec_plugin;
 pub(super) mod health;
 pub(super) mod http;

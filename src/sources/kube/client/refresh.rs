@@ -53,7 +53,7 @@ pub(in crate::sources::kube) async fn keep_logged_in(
                 expires
             }
             Err(err) => {
-                getter.close(ReadError::NotLoggedIn(err.into()));
+                getter.close(ReadError::NotLoggedIn(err.to_string().into()));
                 None
             }
         };
@@ -80,7 +80,10 @@ async fn next_context(
         tokio::time::sleep(RELOAD_INTERVAL).await;
         let state = tokio::select! {
             state = auth_state.wait_for(|state| *state != AuthState::Accepted) => *state.ok()?,
-            () = sleep_until_renewal(expires) => return kubeconfig::context(settings).ok().or_else(|| Some(context.clone())),
+            () = sleep_until_renewal(expires) => {
+                tracing::debug!(reason = "they expire soon", "renewing credentials");
+                return kubeconfig::context(settings).ok().or_else(|| Some(context.clone()));
+            }
         };
         // The file may be partly written, so try again in the next round.
         let Ok(reloaded) = kubeconfig::context(settings) else {
@@ -88,6 +91,7 @@ async fn next_context(
         };
         if !reloaded.has_same_settings(context) {
             *backoff = PLUGIN_BACKOFF[0];
+            tracing::info!(reason = "the kubeconfig changed", "renewing credentials");
             return Some(reloaded);
         }
         if state == AuthState::Rejected
@@ -95,6 +99,11 @@ async fn next_context(
             && started.elapsed() >= *backoff
         {
             *backoff = (*backoff * 2).min(PLUGIN_BACKOFF[1]);
+            tracing::info!(
+                reason = "they are missing or rejected",
+                next_retry_ms = backoff.as_millis(),
+                "renewing credentials"
+            );
             return Some(reloaded);
         }
     }

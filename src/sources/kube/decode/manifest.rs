@@ -162,8 +162,8 @@ impl ManifestReader {
     ///
     /// # Errors
     /// Fails if the text is not valid JSON. The message includes the line and column.
-    pub(crate) fn read(&mut self, text: &str) -> Result<Manifest, String> {
-        let head: Head<'_> = serde_json::from_str(text).map_err(|err| err.to_string())?;
+    pub(crate) fn read(&mut self, text: &str) -> serde_json::Result<Manifest> {
+        let head: Head<'_> = serde_json::from_str(text)?;
         let mut manifest = Manifest::default();
         match &head.items {
             Some(_) if head.is_usage() => manifest.usage = true,

@@ -18,6 +18,7 @@ use super::{
 use crate::{
     domain::{Interner, Key, NodeUsage, PodUsage, Quantity, Text, Time},
     inventory::{SourceId, SourceState, SourceStatus, Update},
+    sources::state_log::StateLog,
 };
 use kubelet_summary::summary_update;
 use metrics_api::{MetricsItem, MetricsParser, Usage};
@@ -43,6 +44,7 @@ pub(super) async fn metrics(
     mut health: watch::Receiver<Health>,
 ) {
     let mut last_live = None;
+    let mut log = StateLog::new(&SourceId::Metrics);
     let mut names = Interner::new();
     let mut interval = MIN_METRICS_INTERVAL;
     loop {
@@ -57,7 +59,8 @@ pub(super) async fn metrics(
                 .clamp(MIN_METRICS_INTERVAL, MAX_METRICS_INTERVAL);
         });
         let advice = "request `get` and `list` permission on pods and nodes of metrics.k8s.io";
-        let (state, delay) = state_after_poll(polled, &mut last_live, interval, advice);
+        let (state, delay) = state_after_poll(&polled, &mut last_live, interval, advice);
+        log_state(&mut log, &polled, &state);
         if !send_state(&tx, SourceId::Metrics, state).await {
             return;
         }
@@ -67,6 +70,7 @@ pub(super) async fn metrics(
 
 /// Reports why no usage data will arrive.
 pub(super) async fn report_unavailable(tx: &mpsc::Sender<Update>, reason: &str) {
+    tracing::debug!(reason, "usage metrics are unavailable");
     let state = SourceState::Unreachable {
         why: reason.into(),
         retry: None,
@@ -77,7 +81,7 @@ pub(super) async fn report_unavailable(tx: &mpsc::Sender<Update>, reason: &str) 
 
 /// Returns the state of a metrics source after a poll, and the delay until the next poll.
 fn state_after_poll(
-    polled: Result<(), ReadError>,
+    polled: &Result<(), ReadError>,
     last_live: &mut Option<Time>,
     interval: Duration,
     advice: &str,
@@ -93,7 +97,7 @@ fn state_after_poll(
         return (SourceState::Refused { why: text, advice }, interval);
     }
     let delay = match err {
-        ReadError::Busy(seconds) => Duration::from_secs(seconds).clamp(RETRY_DELAY, interval),
+        ReadError::Busy(seconds) => Duration::from_secs(*seconds).clamp(RETRY_DELAY, interval),
         _ => RETRY_DELAY,
     };
     let retry = now.checked_add(delay).ok();
@@ -106,6 +110,13 @@ fn state_after_poll(
         None => SourceState::Unreachable { why: text, retry },
     };
     (state, delay)
+}
+
+fn log_state(log: &mut StateLog, polled: &Result<(), ReadError>, state: &SourceState) {
+    match polled {
+        Err(ReadError::NotLoggedIn(_)) => log.record_logged_out(),
+        _ => log.record(state),
+    }
 }
 
 /// Sends the state of a source. Returns whether the receiver still exists.
@@ -186,18 +197,26 @@ fn sort_by_pod(pods: &mut [PodUsage]) {
     pods.sort_unstable_by(|a, b| a.pod.cmp(&b.pod));
 }
 
+/// An error in a metrics list from a file.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum MetricsListError {
+    #[error(transparent)]
+    Kind(#[from] ReadError),
+    #[error(transparent)]
+    Items(#[from] serde_json::Error),
+}
+
 /// Converts a metrics list to an update.
 ///
 /// # Errors
-/// Returns a message with the line and column.
-pub(crate) fn usage_updates(body: &[u8]) -> Result<Option<Update>, String> {
+/// Fails if the list is invalid. The message includes the line and column.
+pub(crate) fn usage_updates(body: &[u8]) -> Result<Option<Update>, MetricsListError> {
     #[derive(Deserialize)]
     struct Head<'a> {
         #[serde(borrow)]
         kind: Cow<'a, str>,
     }
-    let to_message = |err: ReadError| err.to_string();
-    let head: Head<'_> = read(body).map_err(to_message)?;
+    let head: Head<'_> = read(body)?;
     let mut names = Interner::new();
     Ok(match &*head.kind {
         "NodeMetricsList" => {
@@ -213,12 +232,14 @@ pub(crate) fn usage_updates(body: &[u8]) -> Result<Option<Update>, String> {
     })
 }
 
-fn parse_all<T>(body: &[u8], mut row: impl FnMut(MetricsItem<'_>) -> T) -> Result<Vec<T>, String> {
+fn parse_all<T>(
+    body: &[u8],
+    mut row: impl FnMut(MetricsItem<'_>) -> T,
+) -> serde_json::Result<Vec<T>> {
     let mut rows = Vec::new();
     let mut list = MetricsParser::default();
-    list.feed(body, &mut |item| rows.push(row(item)))
-        .and_then(|()| list.end())
-        .map_err(|err| err.to_string())?;
+    list.feed(body, &mut |item| rows.push(row(item)))?;
+    list.end()?;
     Ok(rows)
 }
 
@@ -233,13 +254,15 @@ pub(super) async fn kubelets(
     mut health: watch::Receiver<Health>,
 ) {
     let mut last_live = None;
+    let mut log = StateLog::new(&SourceId::Kubelets);
     loop {
         let polled = tokio::select! {
             reason = wait_for_outage(&mut health) => Err(ReadError::Transport(reason)),
             polled = poll_kubelets(&getter, &tx) => polled,
         };
         let advice = "request `get` permission on nodes/proxy to see volume usage";
-        let (state, delay) = state_after_poll(polled, &mut last_live, KUBELET_INTERVAL, advice);
+        let (state, delay) = state_after_poll(&polled, &mut last_live, KUBELET_INTERVAL, advice);
+        log_state(&mut log, &polled, &state);
         if !send_state(&tx, SourceId::Kubelets, state).await {
             return;
         }

@@ -2,18 +2,19 @@
 //!
 //! A cluster may have hundreds of them, and each open watch costs a connection. Only a limited
 //! number of kinds therefore get one. The others share a few connections and poll in turn (see
-//! `follower.rs`).
+//! `kind_watcher.rs`).
 
-mod follower;
+mod kind_watcher;
 mod on_demand;
 mod requests;
 mod selection;
+mod shared;
 mod slim;
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use tokio::{
-    sync::{Notify, RwLock, Semaphore, mpsc, watch},
+    sync::{Notify, RwLock, mpsc, watch},
     task::{AbortHandle, JoinSet},
 };
 
@@ -26,33 +27,23 @@ use super::{
     translate::SharedTranslator,
 };
 use crate::{
-    domain::{ApiKind, KIND_RECORD, Object, ReadState, Text},
+    domain::{ApiKind, KIND_RECORD, ReadState, Text},
     inventory::{Change, Update},
 };
-use follower::KindWatcher;
+use kind_watcher::KindWatcher;
+use shared::{Shared, record};
 
 pub(crate) use on_demand::FetchError;
 pub(super) use slim::without_secrets;
 
-/// Maximum number of concurrent lists and short watches.
-const MAX_REQUESTS: usize = 8;
-/// Maximum number of long-running watches, not counting those of essential kinds.
-const MAX_WATCHES: usize = 24;
 /// Interval between discovery runs.
 const DISCOVERY_INTERVAL: Duration = Duration::from_secs(60);
 /// Delay before discovery is repeated after a failure or after an APIService changed.
 const REDISCOVERY_DELAY: Duration = Duration::from_secs(2);
 
-/// State shared by the kind watchers of one cluster.
+/// Discovers the other kinds of one cluster and runs their watchers.
 pub(super) struct OtherKinds {
-    getter: Getter,
-    tx: mpsc::Sender<Update>,
-    health: watch::Receiver<Health>,
-    translator: SharedTranslator,
-    requests: Semaphore,
-    watches: Semaphore,
-    /// Notified when an APIService changes, for example when the first CRD of a group is installed.
-    apis_changed: Notify,
+    shared: Arc<Shared>,
 }
 
 /// A kind that was reported to the inventory.
@@ -69,10 +60,6 @@ fn undiscovered() -> ApiKind {
     }
 }
 
-fn record(kind: &ApiKind, state: &ReadState) -> Change {
-    Change::Put(Object::Custom(Arc::new(kind.record(state))))
-}
-
 fn remove_record(kind: &ApiKind) -> Change {
     Change::GoneCustom(KIND_RECORD.into(), kind.record_key())
 }
@@ -83,44 +70,42 @@ impl OtherKinds {
         tx: mpsc::Sender<Update>,
         health: watch::Receiver<Health>,
         translator: SharedTranslator,
-    ) -> Arc<Self> {
-        Arc::new(Self {
-            getter,
-            tx,
-            health,
-            translator,
-            requests: Semaphore::new(MAX_REQUESTS),
-            watches: Semaphore::new(MAX_WATCHES),
-            apis_changed: Notify::new(),
-        })
+    ) -> Self {
+        Self {
+            shared: Shared::new(getter, tx, health, translator),
+        }
     }
 
     /// Marks the other kinds as loading, so that the inventory is not mistaken for complete.
     pub(super) async fn announce(&self) {
         let loading = record(&undiscovered(), &ReadState::Loading);
-        self.send(vec![loading]).await;
+        self.shared.send(vec![loading]).await;
     }
 
     /// Repeats discovery and keeps a watcher running for each selected kind. After each run,
     /// updates `served` and notifies `discovered`.
-    pub(super) async fn run(self: Arc<Self>, served: Arc<RwLock<Served>>, discovered: Arc<Notify>) {
-        let mut health = self.health.clone();
+    pub(super) async fn run(self, served: Arc<RwLock<Served>>, discovered: Arc<Notify>) {
+        let mut health = self.shared.health.clone();
         let mut tasks = JoinSet::new();
         let mut registered = BTreeMap::new();
         let mut is_first = true;
-        while !self.tx.is_closed() {
-            let found = match discover_all(&self.getter).await {
+        while !self.shared.tx.is_closed() {
+            let found = match discover_all(&self.shared.getter).await {
                 Ok(found) => found,
                 Err(err) => {
+                    tracing::debug!(error = ?err.for_log(), retry_ms = REDISCOVERY_DELAY.as_millis(), "discovery failed");
                     if std::mem::take(&mut is_first) {
                         let failed = ReadState::Failed(format!("discovery: {err}"));
-                        self.send(vec![record(&undiscovered(), &failed)]).await;
+                        self.shared
+                            .send(vec![record(&undiscovered(), &failed)])
+                            .await;
                     }
                     health::pause(&mut health, REDISCOVERY_DELAY).await;
                     continue;
                 }
             };
             is_first = false;
+            tracing::debug!(kinds = found.kinds.len(), "discovery completed");
             let kinds = found.kinds.clone();
             *served.write().await = found;
             discovered.notify_waiters();
@@ -128,7 +113,7 @@ impl OtherKinds {
             while tasks.try_join_next().is_some() {}
             tokio::select! {
                 () = health::pause(&mut health, DISCOVERY_INTERVAL) => {}
-                () = self.apis_changed.notified() => tokio::time::sleep(REDISCOVERY_DELAY).await,
+                () = self.shared.apis_changed.notified() => tokio::time::sleep(REDISCOVERY_DELAY).await,
             }
         }
     }
@@ -136,7 +121,7 @@ impl OtherKinds {
     /// Removes the kinds that are no longer served or have changed, and starts watchers for new
     /// ones.
     async fn reconcile(
-        self: &Arc<Self>,
+        &self,
         registered: &mut BTreeMap<Text, RegisteredKind>,
         kinds: Vec<ApiKind>,
         tasks: &mut JoinSet<()>,
@@ -164,20 +149,13 @@ impl OtherKinds {
             new.iter()
                 .map(|kind| record(kind, &selection::initial_state(kind))),
         );
-        self.send(changes).await;
+        self.shared.send(changes).await;
         for kind in new {
             let watcher = (selection::initial_state(&kind) == ReadState::Loading).then(|| {
-                let watcher = Arc::new(KindWatcher::new(self.clone(), kind.clone()));
+                let watcher = Arc::new(KindWatcher::new(self.shared.clone(), kind.clone()));
                 (watcher.clone(), tasks.spawn(watcher.run()))
             });
             registered.insert(kind.name.clone(), RegisteredKind { kind, watcher });
-        }
-    }
-
-    async fn send(&self, changes: Vec<Change>) {
-        if !changes.is_empty() {
-            // The loops end once the receiver is dropped.
-            self.tx.send(Update::Changes(changes)).await.ok();
         }
     }
 }

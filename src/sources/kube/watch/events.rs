@@ -6,8 +6,8 @@ use std::{
 };
 
 use super::{
-    WatchEnd, WatchState, Watcher,
     frames::{Frame, FrameDecoder},
+    state::{WatchEnd, WatchState, Watcher},
 };
 use crate::{
     domain::{Freshness, Key},

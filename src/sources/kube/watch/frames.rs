@@ -90,7 +90,7 @@ impl FrameDecoder {
         };
         let length = u32::from_be_bytes(*head) as usize;
         if length > MAX_FRAME_BYTES {
-            return Err(WireError::NoMagic);
+            return Err(WireError::FrameTooLarge(length));
         }
         if self.buffer.len() < 4 + length {
             self.buffer.reserve(4 + length - self.buffer.len());
@@ -196,6 +196,17 @@ mod tests {
             assert_eq!(found.len(), 7);
             assert!(matches!(found.last(), Some(Frame::Bookmark(_, true))));
         }
+    }
+
+    #[test]
+    fn an_oversized_frame_is_reported_with_its_length() {
+        let mut frames = FrameDecoder::new(Kind::Pod, BodyEncoding::Protobuf);
+        frames.feed(&u32::MAX.to_be_bytes());
+        let err = frames.next(&mut Translator::default()).unwrap_err();
+        assert_eq!(
+            err.to_string(),
+            "a watch frame of 4294967295 bytes is too large"
+        );
     }
 
     #[test]

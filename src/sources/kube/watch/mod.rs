@@ -1,33 +1,39 @@
 //! Watches one kind, cluster-wide or in one namespace, and reconnects indefinitely.
+//!
+//! The watcher of `kube-runtime` is not used because it has no protobuf support. Built-in kinds are
+//! requested as protobuf, which is smaller than JSON and faster to decode.
 
 mod events;
 mod frames;
 mod paged_list;
 pub(super) mod pod_table;
+mod retry_log;
 mod stall;
+mod state;
 
 use std::time::Duration;
 
 use http_body_util::BodyExt;
 use kube::client::Body;
-use tokio::sync::{mpsc, watch};
 
 use super::{
     client::{
+        error_chain::error_chain,
         health::{self, Health},
-        http::{Getter, JSON, PROTOBUF, ReadError},
-        kubeconfig::error_chain,
+        http::{JSON, PROTOBUF, ReadError},
     },
     decode::BodyEncoding,
-    translate::SharedTranslator,
 };
 use crate::{
-    domain::{Freshness, Key, Kind, Text, Time},
-    inventory::{Change, Update},
+    domain::{Freshness, Key, Text, Time},
+    inventory::Update,
 };
 use events::WatchProgress;
 use frames::FrameDecoder;
+use retry_log::RetryLog;
 use stall::{StallDetector, StallEvent};
+pub(super) use state::{PartialAccess, Watcher};
+use state::{WatchEnd, WatchState, end_for_stall};
 
 /// Initial delay between attempts. It doubles after each failure.
 const INITIAL_BACKOFF: Duration = Duration::from_millis(250);
@@ -51,65 +57,6 @@ const MAX_EARLY_ENDS: u32 = 5;
 /// Interval between lists when watching is not possible.
 const RELIST_INTERVAL: Duration = Duration::from_secs(30);
 
-/// Watches one kind and sends its changes to the inventory.
-pub(super) struct Watcher {
-    pub getter: Getter,
-    pub kind: Kind,
-    /// Path of the list.
-    pub path: String,
-    /// Namespace, or `None` for all namespaces.
-    pub namespace: Option<Text>,
-    pub tx: mpsc::Sender<Update>,
-    pub health: watch::Receiver<Health>,
-    /// Builds the freshness to report while the watch is live.
-    pub live: fn(Time, &PartialAccess) -> Freshness,
-    /// The second argument of `live`.
-    pub partial: PartialAccess,
-    /// Interns the parts that objects have in common.
-    pub translator: SharedTranslator,
-}
-
-/// Describes a kind that is readable in some namespaces only.
-#[derive(Clone, Debug, Default)]
-pub(super) struct PartialAccess {
-    /// The readable namespaces.
-    pub namespaces: Vec<Text>,
-    /// The permission that is denied in the other namespaces.
-    pub denial: crate::domain::Denial,
-}
-
-/// The reason why a watch ended.
-enum WatchEnd {
-    /// The receiver of the updates was dropped.
-    Shutdown,
-    /// The request or the stream failed.
-    Failed(ReadError),
-    /// The watch ended normally, or can resume from the same resource version.
-    Resume,
-    /// The watch failed to start or ended immediately. Reopening it without a delay would loop
-    /// forever.
-    EndedEarly(ReadError),
-    /// The server cannot stream lists.
-    NoStream,
-    /// The kind can be listed but not watched.
-    NoWatch,
-}
-
-struct WatchState {
-    version: String,
-    changes: Vec<Change>,
-    since_sweep: usize,
-    streams: bool,
-    listed: bool,
-    live_at: Option<Time>,
-    /// Whether no failure was detected since `live_at`.
-    is_live: bool,
-    /// Time to wait for an expensive request after the server recovers. Doubles after each timeout.
-    stall_timeout: Duration,
-    /// Number of consecutive watches that ended early although the server was reachable.
-    early_ends: u32,
-}
-
 impl Watcher {
     /// Watches until the receiver is dropped (`None`), or until the kind is forbidden or not found
     /// (that error).
@@ -124,12 +71,14 @@ impl Watcher {
             is_live: false,
             stall_timeout: STALL_TIMEOUT,
             early_ends: 0,
+            log: RetryLog::new(self.kind, self.namespace.clone()),
         };
         let mut backoff = INITIAL_BACKOFF;
         loop {
             let err = match self.list_and_watch(&mut state).await {
                 WatchEnd::Shutdown => return None,
                 WatchEnd::Resume => {
+                    state.log.resume();
                     backoff = INITIAL_BACKOFF;
                     state.early_ends = 0;
                     continue;
@@ -139,6 +88,7 @@ impl Watcher {
                     err
                 }
                 WatchEnd::NoStream => {
+                    state.log.restart("falling back to a paged list");
                     state.streams = false;
                     state.version.clear();
                     continue;
@@ -149,6 +99,7 @@ impl Watcher {
                 }
                 WatchEnd::NoWatch => return None,
                 WatchEnd::Failed(ReadError::Gone) => {
+                    state.log.restart("the resource version is too old");
                     state.version.clear();
                     continue;
                 }
@@ -165,6 +116,7 @@ impl Watcher {
                     .clamp(Duration::from_secs(1), Duration::from_secs(60)),
                 _ => backoff.mul_f64(0.75 + fastrand::f64() * 0.5),
             };
+            state.log.failure(&err, pause, &self.health.borrow());
             if !self.report_stale(&mut state, &err, pause).await || !self.pause(pause).await {
                 return None;
             }
@@ -214,6 +166,9 @@ impl Watcher {
     async fn wait_for_relist(&mut self, state: &mut WatchState) -> bool {
         state.version.clear();
         state.is_live = false;
+        state
+            .log
+            .restart("watching is not possible, so the kind is polled");
         let time = RELIST_INTERVAL.mul_f64(0.9 + fastrand::f64() / 5.0);
         // The pause ends early if the server goes down, so that the next list reports the failure.
         health::pause(&mut self.health, time).await;
@@ -256,6 +211,7 @@ impl Watcher {
 
     async fn finish_list(&self, state: &mut WatchState, keys: Vec<Key>) -> Result<(), WatchEnd> {
         state.listed = true;
+        state.log.step("list completed");
         state.stall_timeout = STALL_TIMEOUT;
         self.send(Update::Listed {
             kind: self.kind,
@@ -270,6 +226,7 @@ impl Watcher {
         let now = Time::now();
         state.live_at = Some(now);
         state.is_live = true;
+        state.log.live();
         self.send(Update::Freshness(
             self.kind,
             (self.live)(now, &self.partial),
@@ -290,8 +247,12 @@ impl Watcher {
     ) -> Result<(BodyEncoding, Body), WatchEnd> {
         let seconds = WATCH_SECONDS + fastrand::u64(0..60);
         let from = if stream {
+            state.log.step("starting a watch with a streaming list");
             "sendInitialEvents=true&resourceVersionMatch=NotOlderThan".to_owned()
         } else {
+            state
+                .log
+                .step("starting a watch from the last resource version");
             format!("resourceVersion={}", state.version)
         };
         let path = format!(
@@ -377,6 +338,7 @@ impl Watcher {
         stall: StallEvent,
     ) -> Result<(), WatchEnd> {
         if let StallEvent::Silent(reason) = &stall {
+            state.log.step("watch stalled: the server is unresponsive");
             let err = ReadError::Transport(reason.clone());
             return match self.report_stale(state, &err, state.stall_timeout).await {
                 true => Ok(()),
@@ -387,19 +349,5 @@ impl Watcher {
             state.stall_timeout = (state.stall_timeout * 2).min(MAX_STALL_TIMEOUT);
         }
         end_for_stall(stall).map_or(Ok(()), Err)
-    }
-}
-
-/// Returns the end of the watch that a stall event causes, or `None` if the watch continues.
-fn end_for_stall(stall: StallEvent) -> Option<WatchEnd> {
-    match stall {
-        StallEvent::Lost(err) => Some(WatchEnd::Failed(err)),
-        StallEvent::Unanswered => {
-            let reason = "the server responds to other requests, but not to this one";
-            Some(WatchEnd::Failed(ReadError::Transport(reason.into())))
-        }
-        StallEvent::Recovered => Some(WatchEnd::Resume),
-        StallEvent::Shutdown => Some(WatchEnd::Shutdown),
-        StallEvent::Silent(_) => None,
     }
 }

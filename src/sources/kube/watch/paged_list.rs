@@ -1,6 +1,9 @@
 //! Paginated lists for servers that cannot stream them.
 
-use super::{WatchEnd, WatchState, Watcher, end_for_stall, stall::StallDetector};
+use super::{
+    stall::StallDetector,
+    state::{WatchEnd, WatchState, Watcher, end_for_stall},
+};
 use crate::{
     domain::Freshness,
     inventory::{Change, Update},
@@ -17,6 +20,7 @@ const PAGE_SIZE: usize = 1000;
 impl Watcher {
     /// Reads a list, unless the request stalls.
     pub(super) async fn list(&self, state: &mut WatchState) -> Result<(), WatchEnd> {
+        state.log.step("starting a paged list");
         let mut health = self.health.clone();
         let mut detector = StallDetector::new(Some(state.stall_timeout));
         let stalled = async {

@@ -70,6 +70,9 @@ pub(crate) enum WireError {
     /// The body is not in the Kubernetes protobuf format.
     #[error("the body lacks the Kubernetes protobuf prefix")]
     NoMagic,
+    /// A watch frame declares this implausible length.
+    #[error("a watch frame of {0} bytes is too large")]
+    FrameTooLarge(usize),
     /// Invalid protobuf.
     #[error("invalid protobuf: {0}")]
     Protobuf(#[from] prost::DecodeError),

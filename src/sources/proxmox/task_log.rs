@@ -5,9 +5,8 @@ use std::time::Duration;
 use serde_json::Value;
 
 use super::{
-    ProxmoxSettings,
-    client::{Client, PveError},
-    poll::DETAIL_TIMEOUT,
+    client::{Client, DETAIL_TIMEOUT, PveError},
+    settings::ProxmoxSettings,
 };
 use crate::domain::{PveTask, Text};
 

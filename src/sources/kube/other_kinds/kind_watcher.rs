@@ -17,9 +17,9 @@ use serde_json::Value;
 use tokio::{sync::Mutex, time::Instant};
 
 use super::{
-    OtherKinds, record,
     requests::{self, Limit, ListError, unreadable},
     selection,
+    shared::{Shared, record},
     slim::slim,
 };
 use crate::{
@@ -27,9 +27,9 @@ use crate::{
     inventory::Change,
     sources::kube::{
         client::{
+            error_chain::error_chain,
             health,
             http::{RESPONSE_TIMEOUT, ReadError},
-            kubeconfig::error_chain,
         },
         decode::crd::Json,
         translate::Translator,
@@ -50,7 +50,7 @@ const MIN_WATCH_DURATION: Duration = Duration::from_secs(5);
 const SWEEP_EVERY: usize = 2_000;
 
 pub(super) struct KindWatcher {
-    shared: Arc<OtherKinds>,
+    shared: Arc<Shared>,
     kind: ApiKind,
     sent: Mutex<SentState>,
 }
@@ -79,7 +79,7 @@ fn key_of(object: &Value) -> Key {
 }
 
 impl KindWatcher {
-    pub(super) fn new(shared: Arc<OtherKinds>, kind: ApiKind) -> Self {
+    pub(super) fn new(shared: Arc<Shared>, kind: ApiKind) -> Self {
         let sent = SentState {
             state: ReadState::Loading,
             objects: BTreeMap::new(),
@@ -119,6 +119,16 @@ impl KindWatcher {
 
     /// Reports a failed list and returns the delay until the next attempt.
     async fn report_list_error(&self, err: ListError) -> Duration {
+        let error = err.for_log();
+        // The health check logs failures that affect all kinds. Forbidden kinds are the norm for a
+        // restricted user.
+        let is_own = matches!(
+            err,
+            ListError::TooLarge
+                | ListError::Read(
+                    ReadError::Unreadable(_) | ReadError::Refused(..) | ReadError::Server(..)
+                )
+        );
         let (state, wait, mut changes) = match err {
             ListError::TooLarge => (
                 ReadState::TooLarge,
@@ -137,7 +147,14 @@ impl KindWatcher {
                 Vec::new(),
             ),
         };
-        changes.extend(self.set_state(&mut *self.sent.lock().await, state));
+        let change = self.set_state(&mut *self.sent.lock().await, state);
+        let (kind, retry_ms) = (&*self.kind.name, wait.as_millis());
+        if is_own && change.is_some() {
+            tracing::warn!(kind, ?error, retry_ms, "list failed");
+        } else {
+            tracing::debug!(kind, ?error, retry_ms, "list failed");
+        }
+        changes.extend(change);
         self.shared.send(changes).await;
         wait
     }
@@ -146,6 +163,7 @@ impl KindWatcher {
     /// resource version.
     async fn list(&self) -> Result<String, ListError> {
         let _turn = self.shared.requests.acquire().await;
+        tracing::debug!(kind = &*self.kind.name, "starting a list");
         let list = requests::list(&self.shared.getter, &self.kind, "").await?;
         let mut sent = self.sent.lock().await;
         let mut missing: BTreeSet<Key> = sent.objects.keys().cloned().collect();
@@ -188,6 +206,9 @@ impl KindWatcher {
                     _ = health::wait_for_outage(&mut health) => return Duration::ZERO,
                 }
             };
+            if let Err(err) = &watched {
+                tracing::debug!(kind = &*self.kind.name, error = ?err.for_log(), "watch failed");
+            }
             if started.elapsed() < MIN_WATCH_DURATION {
                 return POLL_INTERVAL;
             }
@@ -199,6 +220,7 @@ impl KindWatcher {
     }
 
     async fn watch(&self, version: &mut String, seconds: u64) -> Result<(), ListError> {
+        tracing::debug!(kind = &*self.kind.name, seconds, "starting a watch");
         let path = requests::watch_path(&self.kind, version, seconds);
         let (_, response) = self
             .shared

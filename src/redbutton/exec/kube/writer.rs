@@ -1,0 +1,66 @@
+//! The Kubernetes writer's connection and its limits.
+
+use std::time::Duration;
+
+use tokio::sync::Semaphore;
+
+use crate::{
+    redbutton::Stop,
+    sources::kube::{ConnectError, KubeSettings, connect},
+};
+
+/// The time after which a response counts as lost.
+const TIMEOUT: Duration = Duration::from_secs(20);
+/// The maximum number of concurrent requests.
+const MAX_CONCURRENT: usize = 16;
+
+/// The client that writes to a Kubernetes cluster.
+pub struct KubeWriter {
+    pub(super) client: kube::Client,
+    pub(super) timeout: Duration,
+    pub(super) stop: Stop,
+    pub(super) permits: Semaphore,
+    max_wait: Option<Duration>,
+}
+
+impl KubeWriter {
+    /// Connects with the same settings as the reader.
+    ///
+    /// # Errors
+    /// Returns a [`ConnectError`] if no client can be built from the settings.
+    pub async fn connect(settings: &KubeSettings) -> Result<Self, ConnectError> {
+        Ok(Self {
+            client: connect(settings).await?,
+            timeout: TIMEOUT,
+            stop: Stop::default(),
+            permits: Semaphore::new(MAX_CONCURRENT),
+            max_wait: None,
+        })
+    }
+
+    /// Stops when this flag is set.
+    #[must_use]
+    pub fn until(mut self, stop: Stop) -> Self {
+        self.stop = stop;
+        self
+    }
+
+    /// Sets the time after which a response counts as lost.
+    #[must_use]
+    pub const fn with_patience(mut self, timeout: Duration) -> Self {
+        self.timeout = timeout;
+        self
+    }
+
+    /// Limits how long an accepted change is awaited.
+    #[must_use]
+    pub const fn waiting_at_most(mut self, max_wait: Duration) -> Self {
+        self.max_wait = Some(max_wait);
+        self
+    }
+
+    pub(super) fn cap_timeout(&self, timeout: Duration) -> Duration {
+        self.max_wait
+            .map_or(timeout, |max_wait| max_wait.min(timeout))
+    }
+}

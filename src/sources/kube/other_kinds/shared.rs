@@ -1,0 +1,62 @@
+//! The client, channel and request limits that the kind watchers of one cluster share.
+
+use std::sync::Arc;
+
+use tokio::sync::{Notify, Semaphore, mpsc, watch};
+
+use crate::{
+    domain::{ApiKind, Object, ReadState},
+    inventory::{Change, Update},
+    sources::kube::{
+        client::{health::Health, http::Getter},
+        translate::SharedTranslator,
+    },
+};
+
+/// Maximum number of concurrent lists and short watches.
+const MAX_REQUESTS: usize = 8;
+/// Maximum number of long-running watches, not counting those of essential kinds.
+const MAX_WATCHES: usize = 24;
+
+/// State shared by the kind watchers of one cluster.
+pub(super) struct Shared {
+    pub getter: Getter,
+    pub tx: mpsc::Sender<Update>,
+    pub health: watch::Receiver<Health>,
+    pub translator: SharedTranslator,
+    pub requests: Semaphore,
+    pub watches: Semaphore,
+    /// Notified when an APIService changes, for example when the first CRD of a group is installed.
+    pub apis_changed: Notify,
+}
+
+impl Shared {
+    pub(super) fn new(
+        getter: Getter,
+        tx: mpsc::Sender<Update>,
+        health: watch::Receiver<Health>,
+        translator: SharedTranslator,
+    ) -> Arc<Self> {
+        Arc::new(Self {
+            getter,
+            tx,
+            health,
+            translator,
+            requests: Semaphore::new(MAX_REQUESTS),
+            watches: Semaphore::new(MAX_WATCHES),
+            apis_changed: Notify::new(),
+        })
+    }
+
+    pub(super) async fn send(&self, changes: Vec<Change>) {
+        if !changes.is_empty() {
+            // The loops end once the receiver is dropped.
+            self.tx.send(Update::Changes(changes)).await.ok();
+        }
+    }
+}
+
+/// Returns the change that records the read state of a kind.
+pub(super) fn record(kind: &ApiKind, state: &ReadState) -> Change {
+    Change::Put(Object::Custom(Arc::new(kind.record(state))))
+}
