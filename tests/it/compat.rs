@@ -1,0 +1,227 @@
+//! The compatibility promises of `docs/compatibility.md`: files of format version 1 open whole, and
+//! the subcommands, flags and JSON fields of the release still exist.
+
+use std::{
+    fs,
+    path::{Path, PathBuf},
+    process::{Command, Output, Stdio},
+};
+
+use redbutton::sources::dump;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+/// Each stored file, with its path in the home directory.
+const STORED: [(&str, &str); 8] = [
+    ("PROGRESS.md", "PROGRESS.md"),
+    ("approved.txt", "approved.txt"),
+    ("capture.tar.gz", "capture.tar.gz"),
+    ("config.toml", ".config/redbutton/config.toml"),
+    ("journal.jsonl", "journal/journal.jsonl"),
+    ("profile.toml", "profile.toml"),
+    ("runbook.toml", ".config/redbutton/runbooks/stored.toml"),
+    ("theme.toml", ".config/redbutton/themes/stored.toml"),
+];
+
+fn fixture(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("tests/fixtures/compat")
+        .join(name)
+}
+
+/// A temporary home directory with copies of the stored files.
+struct Home(TempDir);
+
+impl Home {
+    fn new() -> Self {
+        let dir = tempfile::tempdir().unwrap();
+        for (name, path) in STORED {
+            let path = dir.path().join(path);
+            fs::create_dir_all(path.parent().unwrap()).unwrap();
+            fs::copy(fixture(name), path).unwrap();
+        }
+        Self(dir)
+    }
+
+    fn read(&self, path: &str) -> String {
+        fs::read_to_string(self.0.path().join(path)).unwrap()
+    }
+
+    /// Runs the program on the stored capture, so that it contacts no server. The program reports a
+    /// file or line that it skips on standard error, so any output there fails the test.
+    fn run(&self, line: &str) -> Output {
+        let output = Command::new(env!("CARGO_BIN_EXE_redbutton"))
+            .args(["--dump", "capture.tar.gz"])
+            .args(shlex::split(line).unwrap())
+            .env_clear()
+            .env("HOME", self.0.path())
+            .current_dir(self.0.path())
+            .stdin(Stdio::null())
+            .output()
+            .unwrap();
+        assert_eq!(String::from_utf8_lossy(&output.stderr), "", "{line}");
+        output
+    }
+
+    /// Returns the output of a command that must succeed.
+    fn text(&self, line: &str) -> String {
+        let output = self.run(line);
+        let text = String::from_utf8(output.stdout).unwrap();
+        assert!(output.status.success(), "{line}: {text}");
+        text
+    }
+
+    fn json(&self, line: &str) -> Value {
+        serde_json::from_slice(&self.run(line).stdout).unwrap_or_else(|err| panic!("{line}: {err}"))
+    }
+}
+
+/// Parses a list of names into the arguments of each `$ redbutton` line and the names below it.
+fn sections(list: &str) -> Vec<(String, Vec<String>)> {
+    let text = fs::read_to_string(fixture(list)).unwrap();
+    let sections: Vec<_> = text
+        .split("\n$ redbutton")
+        .skip(1)
+        .map(|section| {
+            let (arguments, names) = section.split_once('\n').unwrap();
+            let names = names.split_whitespace().map(str::to_owned).collect();
+            (arguments.trim().to_owned(), names)
+        })
+        .collect();
+    assert!(!sections.is_empty(), "{list}");
+    sections
+}
+
+/// Whether a help text defines the flag, as opposed to mentioning it in a description.
+fn defines_flag(help: &str, flag: &str) -> bool {
+    help.lines()
+        .filter(|line| line.starts_with("  -") || line.starts_with("      --"))
+        .flat_map(|line| {
+            line.split_whitespace()
+                .take_while(|word| word.starts_with('-'))
+        })
+        .any(|word| word.trim_end_matches(',') == flag)
+}
+
+/// Whether a value has a field at a path such as `.incidents[].root.name`.
+fn has_field(value: &Value, path: &str) -> bool {
+    if let Some(rest) = path.strip_prefix("[]") {
+        let mut items = value.as_array().into_iter().flatten();
+        return items.any(|item| has_field(item, rest));
+    }
+    let Some(path) = path.strip_prefix('.') else {
+        return path.is_empty();
+    };
+    let (key, rest) = path.split_at(path.find(['.', '[']).unwrap_or(path.len()));
+    value.get(key).is_some_and(|field| has_field(field, rest))
+}
+
+#[test]
+fn released_subcommands_and_flags_exist() {
+    let home = Home::new();
+    let commands = sections("commands.txt");
+    let is_global = |flag: &&String| !["--theme", "-V", "--version"].contains(&flag.as_str());
+    let mut missing = Vec::new();
+    for (command, flags) in &commands {
+        let help = home.text(&format!("{command} --help"));
+        let global = commands[0].1.iter().filter(is_global);
+        for flag in global.chain(flags) {
+            if !defines_flag(&help, flag) {
+                missing.push(format!("{command} {flag}"));
+            }
+        }
+    }
+    assert!(missing.is_empty(), "{missing:#?}");
+}
+
+#[test]
+fn released_json_fields_exist() {
+    let home = Home::new();
+    let mut missing = Vec::new();
+    for (command, paths) in sections("json-fields.txt") {
+        let output = home.json(&command);
+        let paths = paths.iter().filter(|path| !has_field(&output, path));
+        missing.extend(paths.map(|path| format!("{command}: {path}")));
+    }
+    assert!(missing.is_empty(), "{missing:#?}");
+}
+
+#[test]
+fn stored_configuration_profile_and_theme_are_valid() {
+    let summary = Home::new().text("config check");
+    assert!(summary.contains("3 Argo CD, 2 Proxmox VE"), "{summary}");
+}
+
+#[test]
+fn stored_profile_sets_node_facts_and_thresholds() {
+    let capacity = Home::new().json("capacity -o json");
+    assert_eq!(capacity["blades"][0]["label"], "node2");
+    assert_eq!(capacity["blades"][0]["link_gbit"], 10);
+    assert_eq!(capacity["thresholds"]["blade-warning"], 0.7);
+    assert_eq!(capacity["thresholds"]["blade-critical"], 0.95);
+}
+
+#[test]
+fn stored_runbook_is_loaded() {
+    let runbook = Home::new().text("runbooks show stored-cache-lock");
+    for step in ["to block storage", "oc delete pod", "oc get pod"] {
+        assert!(runbook.contains(step), "{runbook}");
+    }
+}
+
+#[test]
+fn stored_approvals_apply() {
+    let home = Home::new();
+    for (command, verdict, pattern) in [
+        ("touch marker", "allowed", "touch *"),
+        ("oc label pvc a b=c", "allowed", "oc label *"),
+        ("oc label node a b=c", "ask", "oc label node *"),
+    ] {
+        let output = home.json(&format!("run --explain -o json -- {command}"));
+        assert_eq!(output["verdict"], verdict, "{command}");
+        assert_eq!(output["matched"], pattern, "{command}");
+    }
+}
+
+#[test]
+fn stored_journal_and_progress_log_are_read_and_extended() {
+    let home = Home::new();
+    assert!(home.text("journal verify").contains(": 6 "));
+    let found = home.text("journal search Forgejo");
+    assert!(found.contains("oc delete pvc forgejo-data"), "{found}");
+    assert!(found.contains("PROGRESS.md"), "{found}");
+
+    let files = ["journal/journal.jsonl", "PROGRESS.md"];
+    let before = files.map(|path| home.read(path));
+    home.text("journal add Upgrade 'Installed a newer version'");
+    assert!(home.text("journal verify").contains(": 7 "));
+    for (path, before) in files.iter().zip(before) {
+        let after = home.read(path);
+        let added = after.strip_prefix(&before).expect("an append-only file");
+        assert!(added.contains("Upgrade - Installed a newer version"));
+    }
+}
+
+#[test]
+fn stored_capture_opens_whole() {
+    let report = Home::new().json("report -o json");
+    let counts = json!({
+        "blades": [3, 3],
+        "pods": [112, 122],
+        "claims": [21, 24],
+        "apps": [16, 24],
+        "machines": [4, 4],
+        "guests": [10, 12],
+    });
+    for (name, count) in counts.as_object().unwrap() {
+        assert_eq!(&report["counts"][name], count, "{name}");
+    }
+    assert!(report["blades"][0]["cpu_used"].is_number());
+    let sources = report["sources"].as_array().unwrap();
+    assert!(sources.iter().any(|source| source["name"] == "argo gitops"));
+
+    let dump = dump::read(&fixture("capture.tar.gz")).unwrap();
+    assert!(dump.skipped.is_empty());
+    assert_eq!(dump.logs.len(), 9);
+    assert_eq!(dump.inventory.probes.len(), 1);
+}
