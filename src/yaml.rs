@@ -10,13 +10,9 @@ use serde_saphyr::{
 
 pub(crate) use serde_saphyr::Error;
 
-/// Deep enough for the schemas in a CustomResourceDefinition; `serde_json` has the same limit.
-const MAX_DEPTH: usize = 128;
-
 fn options() -> Options {
-    // A dump can be of any size, so only nesting and alias expansion are limited.
+    // A dump can be of any size, so only nesting (64 levels) and alias expansion are limited.
     let mut budget = Budget::default();
-    budget.max_depth = MAX_DEPTH;
     budget.max_reader_input_bytes = None;
     budget.max_documents = usize::MAX;
     budget.max_events = usize::MAX;

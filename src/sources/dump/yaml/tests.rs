@@ -13,9 +13,12 @@ fn agrees(text: &str) -> bool {
     let Some(quick) = convert_subset(text) else {
         return false;
     };
-    let full =
-        convert_with_full_parser(text).unwrap_or_else(|err| panic!("{err}: {text:?} as {quick}"));
-    assert_eq!(value(&quick), value(&full[0]), "{text:?}");
+    match crate::yaml::documents(text) {
+        // Only the fast path accepts `null` as a key.
+        (_, Some(crate::yaml::Error::NullIntoString { .. })) => return false,
+        (_, Some(err)) => panic!("{err}: {text:?} as {quick}"),
+        (full, None) => assert_eq!([value(&quick)], *full, "{text:?}"),
+    }
     true
 }
 
