@@ -14,10 +14,7 @@ use serde::{Deserialize, Serialize};
 pub struct Profile {
     /// Name, as shown in the header and given to `--profile`.
     pub name: String,
-    /// The word for a node in titles and headings, such as `blade`; empty means `node`.
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pub node_label: String,
-    /// Node facts by node name.
+    /// Node facts by node name. The label of the entry `*` is the word for any node, such as `blade`.
     #[serde(alias = "nodes")]
     pub blades: BTreeMap<String, NodeProfile>,
     /// Capabilities of StorageClasses, by name.
@@ -52,10 +49,8 @@ pub struct Profile {
 impl Profile {
     /// Returns the word for a node in titles and headings.
     pub(crate) fn node_noun(&self) -> &str {
-        match self.node_label.trim() {
-            "" => "node",
-            label => label,
-        }
+        let label = self.blades.get("*").map(|all| all.label.trim());
+        label.filter(|label| !label.is_empty()).unwrap_or("node")
     }
 
     /// Returns the plural of [`Self::node_noun`].

@@ -34,7 +34,7 @@ pub(crate) async fn data(response: Response) -> Result<Value, PveResponseError> 
         let mut envelope: Value = serde_json::from_slice(&body.map_err(PveResponseError::Broken)?)
             .map_err(|err| {
                 PveResponseError::InvalidJson(if err.is_eof() {
-                    "the response is truncated".into()
+                    "the response was truncated".into()
                 } else {
                     format!("the response is not valid JSON: {err}")
                 })

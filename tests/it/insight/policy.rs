@@ -318,7 +318,7 @@ fn unparsable_object_is_reported_as_not_checked() {
     let text = run(folder.path(), &[]).stdout;
     let text = String::from_utf8(text).unwrap();
     assert!(
-        text.contains("media/other") && text.contains("media/web has not"),
+        text.contains("media/other") && text.contains("media/web has a malformed manifest"),
         "{text}"
     );
 }

@@ -175,7 +175,7 @@ fn incident_is_resolved_only_after_it_stays_absent() {
     };
     let is_resolved_at = |app: &mut App, seconds| {
         update(app, Msg::Tick(now() + Duration::from_secs(seconds)));
-        drawn(app, 120, 40).contains("over: keycloak: keycloak-db")
+        drawn(app, 120, 40).contains("resolved: keycloak: keycloak-db")
     };
     send_scan(&mut app, scan_without("keycloak-db"));
     assert!(!is_resolved_at(&mut app, 5));
@@ -238,7 +238,7 @@ fn incident_is_not_resolved_while_the_replacement_pod_is_starting() {
     );
     let is_resolved_at = |app: &mut App, seconds| {
         update(app, Msg::Tick(now() + Duration::from_secs(seconds)));
-        drawn(app, 120, 40).contains("over: ")
+        drawn(app, 120, 40).contains("resolved: ")
     };
     assert!(!is_resolved_at(&mut app, 60));
     // All pods of the workload are now ready.

@@ -240,7 +240,7 @@ fn sync_and_rollback_forms_fit_every_size() {
         for expected in [
             "sync app/openshift-gitops/homer",
             "d [ ] dry run",
-            "differs",
+            "OutOfSync",
             "disrupt",
         ] {
             assert!(form.contains(expected), "{expected}: {form}");

@@ -307,7 +307,7 @@ impl Sender {
         };
         let status = response.status();
         let Ok(body) = response.bytes().await else {
-            return Response::Unknown("the response was incomplete".into());
+            return Response::Unknown("the response was truncated".into());
         };
         classify_response(status, &body)
     }
@@ -333,7 +333,7 @@ fn classify_response(status: StatusCode, body: &[u8]) -> Response {
     let code = status.as_u16();
     if status.is_success() {
         return parsed.map_or_else(
-            |_| Response::Unknown("the response was incomplete".into()),
+            |_| Response::Unknown("the response was truncated".into()),
             Response::Ok,
         );
     }

@@ -18,7 +18,7 @@ pub(super) enum RequestError {
     TimedOut(#[source] reqwest::Error),
     #[error("the connection was lost")]
     ConnectionLost(#[source] reqwest::Error),
-    #[error("the response was incomplete")]
+    #[error("the response was truncated")]
     Incomplete(#[source] PveResponseError),
     /// The daemon behind the proxy did not respond, but may have started the task.
     #[error("{0} {1}")]

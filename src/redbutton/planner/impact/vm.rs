@@ -146,7 +146,7 @@ fn of_target(plan: &mut Plan, forecast: &Forecast, launcher: &Pod) {
         ),
         PodPlacement::Nowhere(reason) => (
             ImpactLevel::Caution,
-            format!("and fits on no other node now: {reason}"),
+            format!("and cannot be scheduled on any other node now: {reason}"),
         ),
     };
     plan.add_impact(weight, format!("it runs on {node}, {text}"));

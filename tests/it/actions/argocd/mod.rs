@@ -82,7 +82,7 @@ async fn sync_preflight_starts_no_operation_and_the_sync_succeeds() {
     );
     assert!(message.contains("is Synced"), "{message}");
     // A short operation may finish before the next poll. Intermediate progress has its own test.
-    assert_eq!(progress.first().map(String::as_str), Some("filed"));
+    assert_eq!(progress.first().map(String::as_str), Some("requested"));
     assert_eq!(bench.replicas("nautobot").await, 2);
     let app = bench
         .wait_until("nautobot", |app| app.sync == SyncStatus::Synced)

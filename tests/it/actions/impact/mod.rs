@@ -219,7 +219,7 @@ fn stopping_a_vm_loses_the_data_on_its_ephemeral_disks() {
     let vms = [ObjectRef::new("VirtualMachine", "vms", "router")];
     for action in [Action::Stop, Action::RestartMachine] {
         let plan = planned(&inventory, action, &vms);
-        let lost = "what the guest wrote to disks root, scratch is lost";
+        let lost = "data that the guest wrote to disks root, scratch is lost";
         assert!(has_impact(&plan, lost), "{plan:?}");
     }
     assert_eq!(losses(&planned(&inventory, Action::Pause, &vms)), [""; 0]);

@@ -254,7 +254,7 @@ async fn a_snapshot_is_taken_restored_and_deleted() {
     let take = planned(&before, Action::Snapshot(0), container(212)).unwrap();
     let message = expect_done(confirm_and_execute(&writer, take).await);
     assert!(
-        message.contains(" of 212 ") && message.ends_with(" is there"),
+        message.contains(" of 212 ") && message.ends_with(" is present"),
         "{message}"
     );
     let taken = read_once(&settings).await;

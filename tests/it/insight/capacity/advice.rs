@@ -21,7 +21,7 @@ fn advice_is_based_on_answers_or_on_cluster_state() {
     );
     assert!(
         output_of(&["advise", "storage", "--answer", "rwx=yes"], 64)
-            .contains("there are: existing")
+            .contains("expected one of: existing")
     );
 
     // The disk of a VM that cannot migrate because the disk is on a node's local storage.

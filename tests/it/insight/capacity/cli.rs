@@ -79,7 +79,9 @@ fn lose_accepts_the_short_or_the_full_node_name() {
     assert_eq!(reason(1), "not enough memory", "{found}");
     let text = output_of(&["capacity", "--lose", "wow-ocp-node3"], 2);
     assert!(text.contains("2 of 13 pods cannot be scheduled"), "{text}");
-    assert!(output_of(&["capacity", "--lose", "node9"], 3).contains("only node2, node3, node4"));
+    assert!(
+        output_of(&["capacity", "--lose", "node9"], 3).contains("known nodes: node2, node3, node4")
+    );
 }
 
 #[test]

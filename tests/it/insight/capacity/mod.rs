@@ -112,7 +112,7 @@ fn the_verdict_follows_the_thresholds() {
         (
             "2 x 1/8500Mi",
             "CAUTION",
-            "n1 has 10 % of its CPU and 83 % of its memory",
+            "n1 would have 10 % of its CPU and 83 % of its memory",
         ),
         (
             "2 x 1/9Gi",
@@ -187,7 +187,7 @@ fn taints_quotas_and_storage_class_capacity_are_considered() {
     assert_reason(
         &answer,
         Level::Critical,
-        "quota a/q leaves 1Gi of requests.memory, and 2Gi are wanted",
+        "quota a/q has 1Gi of requests.memory left, but 2Gi is requested",
     );
 }
 

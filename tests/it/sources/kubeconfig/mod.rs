@@ -228,12 +228,12 @@ async fn errors_name_the_file_and_field() {
         (
             "current-context: c",
             "current-context: d",
-            "no context `d`; there are: c",
+            "no context `d`; available contexts: c",
         ),
         (
             "current-context: c\n",
             "",
-            "no current-context is set: specify one with --context; there are: c",
+            "no current-context is set: specify one with --context; available contexts: c",
         ),
         ("contexts:", "contexts: 3\nx:", "line 10 column"),
     ];

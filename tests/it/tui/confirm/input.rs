@@ -312,7 +312,7 @@ fn rejected_dry_run_offers_no_confirmation() {
     open_dialog(&mut app, PVC, 2, DryRun::Refused("no".into()));
     update(&mut app, Msg::Quiet);
     let shown = drawn(&mut app, 120, 40);
-    for offered in ["Type \"", "[ Proceed ]", "y run"] {
+    for offered in ["Type \"", "[ Proceed ]", " y run"] {
         assert!(!shown.contains(offered), "{offered}: {shown}");
     }
     key(&mut app, KeyCode::Tab);

@@ -178,7 +178,7 @@ fn dialog_names_autoscalers_of_the_workload() {
             "HorizontalPodAutoscaler",
             &hpa,
             1,
-            "hpa/scaler keeps it at 2 to 6 pods and sets",
+            "hpa/scaler keeps it at 2 to 6 pods and resets",
         ),
         (
             "HorizontalPodAutoscaler",
@@ -308,7 +308,7 @@ fn raised_tier_requires_stronger_confirmation() {
     open_dialog(&mut app, HOMER, 2, DryRun::Passed);
     update(&mut app, Msg::Quiet);
     let shown = drawn(&mut app, 120, 40);
-    for expected in ["tier: catastrophe", "Type \"homer 1\"", "cools down, 30 s"] {
+    for expected in ["tier: catastrophe", "Type \"homer 1\"", "cooldown, 30 s"] {
         assert!(shown.contains(expected), "{expected}\n{shown}");
     }
 }

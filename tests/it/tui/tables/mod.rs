@@ -80,7 +80,7 @@ fn table_sorts_by_any_column_and_shows_the_order() {
     // Each table remembers its sort order.
     press(&mut app, "<esc>:pods<enter>");
     assert_eq!(shown(&mut app), next);
-    press(&mut app, "oown<enter>");
+    press(&mut app, "odefault<enter>");
     assert!(!shown(&mut app).contains(" · by "));
 }
 
@@ -169,7 +169,7 @@ fn click_selects_a_row_or_sorts_by_a_column_header() {
     };
     click(&mut app, column + 1, head);
     let sorted = drawn(&mut app, 80, 24);
-    assert!(sorted.contains("by CLAIMS ↓"), "{sorted}");
+    assert!(sorted.contains("by PVCS ↓"), "{sorted}");
     // The first click selects the third row, and the second opens it.
     let third = sorted.lines().nth(head + 3).unwrap().to_owned();
     let name = third.split_whitespace().nth(1).unwrap().to_owned();
@@ -375,7 +375,11 @@ fn footer_hints_only_at_keys_that_work() {
             press(&mut app, key);
             let after = drawn(&mut app, 200, 50);
             // A message that the container never started is a valid result.
-            let refused = ["no actions are available", "there is no", "has no log"];
+            let refused = [
+                "no actions are available",
+                "there is no",
+                "this item has no log",
+            ];
             let refused = refused.iter().any(|text| after.contains(text));
             assert!(!refused, "{view}: {hint}: {after}");
             press(&mut app, "<esc>");
@@ -426,7 +430,7 @@ fn timeline_action_opens_its_journal_record() {
         what: "oc scale deploy/sonarr --replicas=0 by sigtom (too loud): done".into(),
     };
     update(&mut app, Msg::Deeds(vec![action]));
-    press(&mut app, "/change:deed<enter>");
+    press(&mut app, "/change:action<enter>");
     let effects = key(&mut app, KeyCode::Enter);
     let [Effect::ReadJournal { about, of }] = &effects[..] else {
         panic!("{effects:?}");
