@@ -33,6 +33,7 @@ pub use kubernetes::condition::*;
 pub use kubernetes::custom::*;
 pub use kubernetes::event::*;
 pub(crate) use kubernetes::extra::*;
+pub(crate) use kubernetes::extra_accessors::*;
 pub use kubernetes::kind::*;
 pub(crate) use kubernetes::kind_name::*;
 pub use kubernetes::meta::*;

@@ -48,6 +48,14 @@ impl ObjectRef {
     }
 }
 
+impl Kind {
+    /// Returns a reference to the object of this kind with the given key.
+    #[must_use]
+    pub fn at(self, key: &Key) -> ObjectRef {
+        ObjectRef::at(self.as_str(), key)
+    }
+}
+
 impl fmt::Display for ObjectRef {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} {}", self.kind, self.key)

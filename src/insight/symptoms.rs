@@ -2,6 +2,7 @@
 
 mod guests;
 mod platform;
+mod types;
 
 use crate::{
     domain::{
@@ -11,21 +12,9 @@ use crate::{
     insight::{Level, capacity, superseded},
     inventory::Inventory,
 };
+use types::symptom;
 
-/// An object in an abnormal state.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Symptom {
-    /// The severity.
-    pub level: Level,
-    /// The affected object.
-    pub object: ObjectRef,
-    /// The state in a word or two.
-    pub what: String,
-    /// The reason that the cluster reports; may be empty.
-    pub why: String,
-    /// When the state began, if known.
-    pub since: Option<Time>,
-}
+pub use types::Symptom;
 
 /// Seconds that a new pod or PVC may take to become ready before it counts as a symptom.
 const GRACE_SECONDS: i64 = 120;
@@ -59,16 +48,6 @@ pub fn symptoms(inventory: &Inventory, profile: &Profile, now: Time) -> Vec<Symp
             .then_with(|| a.object.cmp(&b.object))
     });
     found
-}
-
-fn symptom(level: Level, object: ObjectRef, state: impl Into<String>) -> Symptom {
-    Symptom {
-        level,
-        object,
-        what: state.into(),
-        why: String::new(),
-        since: None,
-    }
 }
 
 fn nodes(inventory: &Inventory, profile: &Profile, found: &mut Vec<Symptom>) {
@@ -111,7 +90,7 @@ fn pod_symptom(inventory: &Inventory, pod: &Pod, now: Time) -> Option<Symptom> {
         .created
         .time()
         .is_some_and(|created| now.duration_since(created).as_secs() < GRACE_SECONDS);
-    let ready = pod.conditions.as_slice().holds("Ready");
+    let ready = pod.is_ready();
     if superseded::pod(inventory, pod) {
         return None;
     }

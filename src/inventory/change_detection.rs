@@ -2,7 +2,13 @@
 //! not trigger a redraw or a diagnosis.
 
 use super::{Change, Inventory, SourceState, SourceStatus, Update};
-use crate::domain::{Freshness, Kind, NodeDisk, NodeUsage, PveState, VolumeUsage};
+use crate::domain::{Freshness, Kind, Node, NodeDisk, NodeUsage, Object, PveState, VolumeUsage};
+
+/// No rule distinguishes event counts above this.
+const RECURRING_COUNT: i32 = 6;
+
+/// An event that recurs after this many seconds had stopped in between, so it counts as a change.
+const RECURRENCE_GAP_SECS: i64 = 600;
 
 /// The effect of an update on the inventory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -138,6 +144,40 @@ fn same_pve_status(old: &PveState, new: &PveState) -> bool {
             .iter()
             .zip(&new.tasks)
             .all(|(a, b)| (&a.upid, &a.status) == (&b.upid, &b.status))
+}
+
+impl Inventory {
+    /// Whether the update of an object only repeats what is already known.
+    pub(super) fn is_repeat(&self, object: &Object) -> bool {
+        match object {
+            Object::Node(node) => self.is_heartbeat(node),
+            Object::Event(event) => self.events.get(&event.meta.key).is_some_and(|existing| {
+                let gap = existing
+                    .last
+                    .zip(event.last)
+                    .map(|(before, now)| now.duration_since(before).as_secs());
+                existing.count >= RECURRING_COUNT
+                    && existing.message == event.message
+                    && gap.is_some_and(|gap| gap < RECURRENCE_GAP_SECS)
+            }),
+            _ => false,
+        }
+    }
+
+    /// Whether a node differs from the stored one only by its heartbeat.
+    fn is_heartbeat(&self, node: &Node) -> bool {
+        self.nodes.get(&node.meta.key).is_some_and(|existing| {
+            let mut before = Node {
+                heartbeat: node.heartbeat,
+                ..(**existing).clone()
+            };
+            before
+                .meta
+                .resource_version
+                .clone_from(&node.meta.resource_version);
+            before == *node
+        })
+    }
 }
 
 #[cfg(test)]

@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, hash::Hash, sync::Arc};
 use hashbrown::HashMap;
 use smallvec::SmallVec;
 
-use crate::domain::{App, Claim, Conditions, Event, HasMeta, Key, Pod, Quantity, Text, Vmi};
+use crate::domain::{App, Claim, Event, HasMeta, Key, Pod, Quantity, Text, Vmi};
 
 /// Most values belong to a single object, so one key is stored inline.
 type Keys = SmallVec<[Key; 1]>;
@@ -264,7 +264,7 @@ fn set<K: Hash + Eq + Clone>(index: &mut Index<K>, value: K, key: &Key, present:
 fn is_healthy(pod: &Pod) -> bool {
     match pod.status_word().as_str() {
         "Completed" | "Succeeded" => true,
-        "Running" => pod.conditions.as_slice().holds("Ready"),
+        "Running" => pod.is_ready(),
         _ => false,
     }
 }

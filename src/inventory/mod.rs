@@ -4,6 +4,7 @@
 //! One task owns an [`Inventory`]; others get cheap clones. Every table is behind an `Arc` and is
 //! copied only if it changes while a clone exists.
 
+mod apply;
 mod apps;
 mod change_detection;
 mod changes;

@@ -1,15 +1,8 @@
-//! The inventory, and the application of updates to it.
+//! The inventory: its tables and its version counters.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::Arc,
-};
+use std::{collections::BTreeMap, sync::Arc};
 
-use super::{
-    Change, Identity, Indexes, SourceId, SourceStatus, Table, Update,
-    change_detection::{UpdateEffect, effect_of},
-    changes::Changes,
-};
+use super::{Identity, Indexes, SourceId, SourceStatus, Table, changes::Changes};
 use crate::domain::*;
 
 /// All objects and state from all sources.
@@ -73,11 +66,11 @@ pub struct Inventory {
     pub identity: Arc<Identity>,
     /// State of each source.
     pub sources: Arc<BTreeMap<SourceId, SourceStatus>>,
-    freshness: Arc<BTreeMap<Kind, Freshness>>,
-    version: u64,
+    pub(super) freshness: Arc<BTreeMap<Kind, Freshness>>,
+    pub(super) version: u64,
     pub(super) changes: Changes,
-    facts: u64,
-    repeats: u64,
+    pub(super) facts: u64,
+    pub(super) repeats: u64,
 }
 
 impl Inventory {
@@ -113,6 +106,28 @@ impl Inventory {
         self.version - self.repeats
     }
 
+    /// Returns a counter that grows on any change that objects in `namespace` may depend on, except
+    /// changes of usage.
+    pub(crate) fn changes_in(&self, namespace: &str) -> u64 {
+        self.changes.shared
+            + self
+                .changes
+                .namespaces
+                .get(namespace)
+                .copied()
+                .unwrap_or_default()
+    }
+
+    /// Returns the part of `changes_in` that is common to all namespaces.
+    pub(crate) const fn shared_changes(&self) -> u64 {
+        self.changes.shared
+    }
+
+    /// Returns every namespace that has ever contained an object.
+    pub(crate) fn changed_namespaces(&self) -> impl Iterator<Item = &Text> {
+        self.changes.namespaces.keys()
+    }
+
     /// Freshness of a kind.
     #[must_use]
     pub fn freshness(&self, kind: Kind) -> &Freshness {
@@ -123,158 +138,5 @@ impl Inventory {
     #[must_use]
     pub fn custom(&self, kind: &str) -> Option<&Table<Custom>> {
         self.customs.get(kind)
-    }
-
-    /// Applies an update from a source.
-    pub fn apply(&mut self, update: Update) {
-        match effect_of(self, &update) {
-            UpdateEffect::None => {}
-            UpdateEffect::Repeats => {
-                self.version += 1;
-                self.repeats += 1;
-            }
-            UpdateEffect::Usage => self.version += 1,
-            UpdateEffect::Facts => {
-                self.version += 1;
-                self.facts += 1;
-            }
-        }
-        match update {
-            Update::Source(id, status) => {
-                Arc::make_mut(&mut self.sources).insert(id, status);
-            }
-            Update::Identity(identity) => self.identity = Arc::new(identity),
-            Update::Freshness(kind, freshness) => self.set_freshness(kind, freshness),
-            Update::Changes(changes) => changes.into_iter().for_each(|change| self.change(change)),
-            Update::Listed {
-                kind,
-                namespace,
-                keys,
-            } => self.keep_listed(kind, namespace.as_deref(), keys),
-            Update::AppsListed { instance, keys } => self.keep_apps(&instance, keys),
-            // Table rows are not needed once the pods themselves have loaded.
-            Update::PodRows(_) if self.freshness(Kind::Pod).is_complete() => {}
-            Update::PodRows(rows) => self.pod_rows = Arc::new(rows),
-            Update::NodeUsage(usage) => {
-                self.node_usage = Arc::new(
-                    usage
-                        .into_iter()
-                        .map(|row| (row.node.clone(), row))
-                        .collect(),
-                );
-            }
-            Update::PodUsage(usage) => self.pod_usage = Arc::new(self.usage_by_pod(usage)),
-            Update::NodeFill { disk, volumes } => {
-                Arc::make_mut(&mut self.node_disks).insert(disk.node.clone(), disk);
-                let volume_usage = Arc::make_mut(&mut self.volume_usage);
-                volume_usage.extend(volumes.into_iter().map(|row| (row.claim.clone(), row)));
-            }
-            Update::Proxmox(name, state) => {
-                Arc::make_mut(&mut self.proxmox).insert(name, state);
-            }
-            Update::Probes(probes) => self.probes = Arc::new(probes),
-        }
-    }
-
-    /// Sorts usage rows and makes them share the pods' keys, so that each name is stored once.
-    fn usage_by_pod(&self, mut usage: Vec<PodUsage>) -> Vec<PodUsage> {
-        usage.sort_unstable_by(|a, b| a.pod.cmp(&b.pod));
-        let mut keys = self.pods.keys().peekable();
-        for row in &mut usage {
-            while keys.next_if(|key| **key < row.pod).is_some() {}
-            if let Some(key) = keys.next_if(|key| **key == row.pod) {
-                row.pod.clone_from(key);
-            }
-        }
-        usage.shrink_to_fit();
-        usage
-    }
-
-    fn set_freshness(&mut self, kind: Kind, freshness: Freshness) {
-        if kind == Kind::Pod && freshness.is_complete() {
-            self.pod_rows = Arc::default();
-        }
-        if std::mem::discriminant(self.freshness(kind)) != std::mem::discriminant(&freshness) {
-            self.changes.record_global();
-        }
-        Arc::make_mut(&mut self.freshness).insert(kind, freshness);
-    }
-
-    fn change(&mut self, change: Change) {
-        match change {
-            Change::Put(object) => self.put(object),
-            Change::Gone(Kind::App, key) => self.remove_app_object(&key),
-            Change::Gone(kind, key) => self.remove(kind, &key),
-            Change::GoneCustom(kind, key) => {
-                if let Some(table) = self.customs.get_mut(&kind) {
-                    table.remove(&key);
-                    self.changes.record_in(&key.namespace);
-                }
-            }
-        }
-    }
-
-    /// Inserts or replaces an object.
-    pub fn put(&mut self, object: Object) {
-        if !self.is_repeat(&object) {
-            self.changes.record_object(&object);
-        }
-        match object {
-            Object::Pod(pod) => {
-                let old = self.pods.put(pod.clone());
-                self.indexes.replace_pod(old.as_deref(), &pod);
-            }
-            Object::Event(event) => {
-                if let Some(old) = self.events.put(event.clone()) {
-                    self.indexes.event(&old, false);
-                }
-                self.indexes.event(&event, true);
-            }
-            Object::Claim(claim) => {
-                if let Some(old) = self.claims.put(claim.clone()) {
-                    self.indexes.claim(&old, false);
-                }
-                self.indexes.claim(&claim, true);
-            }
-            Object::App(app) => self.put_app(app),
-            Object::Vmi(vmi) => {
-                if let Some(old) = self.vmis.put(vmi.clone()) {
-                    self.indexes.vmi(&old, false);
-                }
-                self.indexes.vmi(&vmi, true);
-            }
-            other => self.put_plain(other),
-        }
-    }
-
-    pub(super) fn remove(&mut self, kind: Kind, key: &Key) {
-        let old = self.take(kind, key);
-        if let Some(old) = &old {
-            self.changes.record_object(old);
-        }
-        match old {
-            Some(Object::Pod(old)) => self.indexes.remove_pod(&old),
-            Some(Object::Event(old)) => self.indexes.event(&old, false),
-            Some(Object::Claim(old)) => self.indexes.claim(&old, false),
-            Some(Object::App(old)) => self.indexes.app(&old, false),
-            Some(Object::Vmi(old)) => self.indexes.vmi(&old, false),
-            _ => {}
-        }
-    }
-
-    fn keep_listed(&mut self, kind: Kind, namespace: Option<&str>, keys: Vec<Key>) {
-        let listed: BTreeSet<Key> = keys.into_iter().collect();
-        let deleted: Vec<Key> = self
-            .keys_of(kind)
-            .into_iter()
-            .filter(|key| {
-                namespace.is_none_or(|namespace| namespace_there(key) == namespace)
-                    && !listed.contains(key)
-                    && (kind != Kind::App || self.is_unlisted_object(key, &listed))
-            })
-            .collect();
-        for key in deleted {
-            self.remove(kind, &key);
-        }
     }
 }

@@ -12,10 +12,11 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 
 use super::{
-    Lab, argocd,
+    argocd,
     kube::response,
-    outage, pve,
+    pve,
     scenario::faults::{FAULTS, set},
+    state::Lab,
 };
 
 /// Handles `/lab/faults`, `/lab/fault/NAME`, `/lab/outage/KIND?seconds=N&server=argocd|proxmox`,
@@ -49,16 +50,11 @@ pub fn admin(
         }
         ("POST", ["outage", kind]) => {
             let seconds = query.get("seconds").and_then(|text| text.parse().ok());
-            outage::begin(
-                lab,
-                server,
-                kind,
-                Duration::from_secs(seconds.unwrap_or(10)),
-            );
+            lab.begin_outage(server, kind, Duration::from_secs(seconds.unwrap_or(10)));
             done()
         }
         ("DELETE", ["outage"]) => {
-            outage::end(lab, server);
+            lab.end_outage(server);
             done()
         }
         (method, ["argocd", path @ ..])

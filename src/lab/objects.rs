@@ -195,3 +195,11 @@ pub fn event(
         at,
     );
 }
+
+/// Parses a size into MiB.
+pub fn mebi(text: &str) -> i64 {
+    text.strip_suffix("Gi").map_or_else(
+        || text.trim_end_matches("Mi").parse().unwrap_or(0),
+        |gibi| gibi.parse::<i64>().unwrap_or(0) * 1024,
+    )
+}

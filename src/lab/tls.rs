@@ -7,13 +7,12 @@ use std::{
 };
 
 use axum::Router;
-use sha2::{Digest, Sha256};
-
 use hyper_util::{
     rt::{TokioExecutor, TokioIo, TokioTimer},
     server::conn::auto,
     service::TowerToHyperService,
 };
+use sha2::{Digest, Sha256};
 use tokio::net::TcpListener;
 use tokio_rustls::{
     TlsAcceptor,
@@ -25,8 +24,8 @@ use tokio_rustls::{
 };
 
 use super::{
-    Lab,
     outage::{self, Outage},
+    state::Lab,
 };
 
 /// A server's TLS configuration, and the certificate that clients must trust.

@@ -1,6 +1,7 @@
 //! The lab's object store, called the world: all objects with their versions, and the recent
 //! changes.
 
+pub mod git_store;
 mod identity;
 mod query;
 mod stored_object;
@@ -14,19 +15,14 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 use tokio::sync::watch;
 
-use super::{
-    argocd::git::Git,
-    kube::kinds::{ServedKind, of_kind},
-};
+use super::kube::kinds::{ServedKind, of_kind};
+use git_store::Git;
 
 pub use identity::{digest, name_suffix, template_hash, uid};
-pub use stored_object::StoredObject;
+pub use stored_object::{ObjectKey, StoredObject};
 
 /// Number of changes kept for watches. Older versions get 410 Gone.
 const MAX_CHANGES: usize = 4000;
-
-/// The namespace and name of an object. The namespace is empty for cluster-scoped objects.
-pub type ObjectKey = (String, String);
 
 /// The type of a change, as in a watch event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,7 +1,5 @@
 //! The kinds that the console watches, and their API resources.
 
-use crate::domain::{Key, ObjectRef};
-
 /// The API resource of a kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Resource {
@@ -163,12 +161,6 @@ impl Kind {
     #[must_use]
     pub const fn as_str(self) -> &'static str {
         self.resource().kind
-    }
-
-    /// Returns a reference to the object of this kind with the given key.
-    #[must_use]
-    pub fn at(self, key: &Key) -> ObjectRef {
-        ObjectRef::at(self.as_str(), key)
     }
 
     /// Group and version, as manifests write them.

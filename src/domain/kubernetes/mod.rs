@@ -6,6 +6,7 @@ pub(super) mod condition;
 pub(super) mod custom;
 pub(super) mod event;
 pub(super) mod extra;
+pub(super) mod extra_accessors;
 pub(super) mod kind;
 pub(super) mod kind_name;
 pub(super) mod meta;

@@ -3,8 +3,8 @@
 use std::{ops::Deref, sync::Arc};
 
 use crate::domain::{
-    Condition, HasMeta, Key, List, Meta, Moment, PodSpec, PodVolume, Quantity, Text, Time,
-    VolumeSource,
+    Condition, Conditions, HasMeta, Key, List, Meta, Moment, PodSpec, PodVolume, Quantity, Text,
+    Time, VolumeSource,
 };
 
 /// A pod.
@@ -90,6 +90,11 @@ impl Pod {
     #[must_use]
     pub fn ready_count(&self) -> usize {
         self.statuses.iter().filter(|status| status.ready).count()
+    }
+
+    /// Whether the pod's `Ready` condition is true.
+    pub(crate) fn is_ready(&self) -> bool {
+        self.conditions.as_slice().holds("Ready")
     }
 
     /// Whether the pod has terminated and no longer holds resources.
@@ -204,6 +209,16 @@ pub struct ContainerStatus {
     pub state: ContainerState,
     /// The previous termination. Boxed, because most containers have none.
     pub last: Option<Box<Terminated>>,
+}
+
+impl ContainerStatus {
+    /// Returns the current or else the previous termination.
+    pub(crate) fn last_termination(&self) -> Option<&Terminated> {
+        match &self.state {
+            ContainerState::Terminated(end) => Some(end),
+            _ => self.last.as_deref(),
+        }
+    }
 }
 
 impl Deref for ContainerStatus {

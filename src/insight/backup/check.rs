@@ -2,79 +2,22 @@
 //! per PVC.
 
 use jiff::SignedDuration;
-use serde::Serialize;
 use serde_json::Value;
 
 use super::{
-    all, began, ended, expired,
+    coverage::{BackupStatus, Coverage, Finding},
     filters::Filters,
     method::{Method, method},
-    objects, phase,
+    parsed::Backup,
     records::{Record, RecordKind, Records, label_value},
     snapshots,
-    volume_policy::{PolicyError, VolumePolicies},
+    velero::{all, began, ended, expired, objects, phase},
+    volume_policy::VolumePolicies,
 };
 use crate::{
-    domain::{Claim, Custom, Freshness, Key, Kind, Text, Time, ago},
+    domain::{Claim, Custom, Freshness, Key, Kind, Time, ago},
     inventory::Inventory,
 };
-
-/// The certainty that a PVC's data is in a backup, worst first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-#[serde(rename_all = "lowercase")]
-pub(crate) enum BackupStatus {
-    /// No backup has the data.
-    None,
-    /// Something that the status depends on could not be read or reached.
-    Unknown,
-    /// Velero's rules select the data, but the evidence could not be read.
-    Likely,
-    /// A finished, unexpired copy of this exact PVC is in an available location.
-    Proven,
-}
-
-impl BackupStatus {
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::None => "none",
-            Self::Unknown => "unknown",
-            Self::Likely => "likely",
-            Self::Proven => "proven",
-        }
-    }
-}
-
-/// The backup status of one PVC, with its evidence.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Coverage {
-    pub status: BackupStatus,
-    /// The evidence, as a sentence.
-    pub reason: String,
-    /// The time and name of the Backup or snapshot that the status refers to.
-    pub source: Option<(Time, Text)>,
-}
-
-impl Coverage {
-    pub fn new(status: BackupStatus, reason: impl Into<String>) -> Self {
-        Self {
-            status,
-            reason: reason.into(),
-            source: None,
-        }
-    }
-}
-
-/// A status with its reason, which is worded to follow a Backup's name.
-pub(super) type Finding = (BackupStatus, String);
-
-/// A Backup with its spec parsed.
-pub(super) struct Backup<'a> {
-    pub object: &'a Custom,
-    /// Its name as it appears in the labels of records.
-    pub label: String,
-    pub filters: Filters,
-    policies: Result<VolumePolicies, PolicyError>,
-}
 
 /// The backups and snapshots of a cluster, indexed so that many PVCs can be checked.
 pub(crate) struct Backups<'a> {

@@ -3,7 +3,7 @@
 use glob::Pattern;
 use serde_json::Value;
 
-use super::began;
+use super::velero::began;
 use crate::domain::{Claim, Custom, Labels, Meta, Requirement, Selector, Text, Time};
 
 const EXCLUDE_LABEL: &str = "velero.io/exclude-from-backup";

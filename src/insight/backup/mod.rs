@@ -2,27 +2,26 @@
 //! policy checks all use `Backups::check`. `docs/backups.md` lists the rules.
 
 mod check;
+mod coverage;
 mod filters;
 mod gaps;
 mod method;
+mod parsed;
 mod records;
 mod snapshots;
+mod velero;
 mod volume_policy;
 
-pub(crate) use check::{BackupStatus, Backups, Coverage};
+pub(crate) use check::Backups;
+pub(crate) use coverage::{BackupStatus, Coverage};
 pub(crate) use gaps::{CachedGaps, Gaps};
+pub use velero::{all, began, ended, expired, phase};
 
 use crate::{
     domain::{Claim, Custom, Kind, Text, Time},
     inventory::Inventory,
 };
 use filters::Filters;
-
-/// All Velero Backups.
-pub fn all(inventory: &Inventory) -> impl Iterator<Item = &Custom> {
-    objects(inventory, Kind::Backup.as_str())
-        .filter(|backup| backup.api_version.starts_with("velero.io/"))
-}
 
 /// The time and name of the newest proven or likely backup of a PVC. The outer `None` means that the
 /// cluster has no Backups, or that they were not read.
@@ -35,30 +34,6 @@ pub fn last(inventory: &Inventory, claim: &Claim, now: Time) -> Option<Option<(T
             .source
             .filter(|_| coverage.status >= BackupStatus::Likely),
     )
-}
-
-/// A Backup's `status.phase`.
-#[must_use]
-pub fn phase(backup: &Custom) -> &str {
-    backup.text("status.phase").unwrap_or_default()
-}
-
-/// Returns the time at which a Backup started.
-#[must_use]
-pub fn began(backup: &Custom) -> Option<Time> {
-    time(backup, "status.startTimestamp").or(backup.meta.created.time())
-}
-
-/// Returns the time at which a Backup completed.
-#[must_use]
-pub fn ended(backup: &Custom) -> Option<Time> {
-    time(backup, "status.completionTimestamp")
-}
-
-/// Whether Velero may already have deleted a Backup's data.
-#[must_use]
-pub fn expired(backup: &Custom, now: Time) -> bool {
-    time(backup, "status.expiration").is_some_and(|at| at < now)
 }
 
 /// Whether a Backup includes a namespace.
@@ -93,13 +68,4 @@ pub fn holds(backup: &Custom, claim: &Claim) -> Result<(), &'static str> {
         return Err("backs up only manifests, no volumes");
     }
     Ok(())
-}
-
-fn objects<'a>(inventory: &'a Inventory, kind: &str) -> impl Iterator<Item = &'a Custom> + use<'a> {
-    let table = inventory.custom(kind).into_iter();
-    table.flat_map(|table| table.iter()).map(|object| &**object)
-}
-
-fn time(object: &Custom, path: &str) -> Option<Time> {
-    object.text(path)?.parse().ok()
 }

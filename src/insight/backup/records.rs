@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 
-use super::{objects, time};
+use super::velero::{objects, time};
 use crate::{
     domain::{Backend, Claim, Custom, Key, Time},
     inventory::Inventory,

@@ -4,10 +4,11 @@
 use serde_json::Value;
 
 use super::{
-    check::{Backup, BackupStatus, Finding},
+    coverage::{BackupStatus, Finding},
     method::unread_pv,
-    phase,
+    parsed::Backup,
     records::{RecordKind, Records},
+    velero::phase,
 };
 use crate::{
     domain::{Backend, Claim},

@@ -1,43 +1,16 @@
 //! Simulates the loss of a node: which nodes its pods would move to, and which could not be
 //! scheduled.
 
-use std::collections::BTreeMap;
-
 use super::{
     Forecast, Verdict,
     forecast::{Order, Scenario, migrates},
+    loss::Loss,
     scheduler::{Scoring, Simulation, Snapshot},
 };
 use crate::{
-    domain::{Freshness, Key, Kind, Pod, Text},
+    domain::{Freshness, Kind, Pod, Text},
     inventory::Inventory,
 };
-
-/// The result of losing a node.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct Loss {
-    /// The lost node.
-    pub node: Text,
-    /// Pods that are rescheduled, with their new node. In a scan, the node name is empty for a pod
-    /// that is not certain to be scheduled.
-    pub moves: Vec<(Key, Text)>,
-    /// Pods that cannot be rescheduled.
-    pub stranded: Vec<Stranded>,
-    /// Number of DaemonSet, mirror and finished pods, which belong to the node and are not
-    /// rescheduled.
-    pub bound_to_node: usize,
-}
-
-/// A pod that cannot be scheduled on any other node.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Stranded {
-    /// The pod.
-    pub pod: Key,
-    /// Whether it runs a VM.
-    pub machine: bool,
-    /// The shortest accurate reason.
-    pub why: String,
-}
 
 /// Largest cluster for which the loss of each node is simulated. In a larger one, losing a single
 /// node does not matter.
@@ -47,52 +20,6 @@ const MAX_NODES: usize = 32;
 #[must_use]
 pub fn is_small(inventory: &Inventory) -> bool {
     (2..=MAX_NODES).contains(&inventory.nodes.len())
-}
-
-impl Loss {
-    /// Returns the number of pods in a scan's loss that are not certain to be scheduled.
-    pub(crate) fn tight_pods(&self) -> usize {
-        self.moves
-            .iter()
-            .filter(|(_, node)| node.is_empty())
-            .count()
-    }
-
-    /// Describes the pods that cannot be scheduled, as in `2 VMs, 1 pod (node affinity of PV
-    /// vol-1)`. Empty if all can be.
-    #[must_use]
-    pub fn describe(&self) -> String {
-        let vms = self
-            .stranded
-            .iter()
-            .filter(|stranded| stranded.machine)
-            .count();
-        let counts = [
-            (vms, "VM", "VMs"),
-            (self.stranded.len() - vms, "pod", "pods"),
-        ];
-        let counts: Vec<String> = counts
-            .into_iter()
-            .filter(|(count, ..)| *count > 0)
-            .map(|(count, singular, plural)| {
-                format!("{count} {}", if count == 1 { singular } else { plural })
-            })
-            .collect();
-        let mut reasons: BTreeMap<&str, usize> = BTreeMap::new();
-        for stranded in &self.stranded {
-            *reasons.entry(&stranded.why).or_default() += 1;
-        }
-        match reasons.into_iter().max_by_key(|(_, count)| *count) {
-            Some((reason, _)) => {
-                let reason = reason.strip_prefix("not enough ").unwrap_or(reason);
-                // In `node selector or required affinity`, the first reason is enough for a narrow
-                // screen.
-                let reason = reason.split(" or ").next().unwrap_or(reason);
-                format!("{} ({reason})", counts.join(", "))
-            }
-            None => String::new(),
-        }
-    }
 }
 
 /// Simulates the loss of one node, or its drain, in the likely order: by priority, with VMs last, and each pod
@@ -199,6 +126,8 @@ fn for_each_node<T>(inventory: &Inventory, lose: impl Fn(Simulation<'_, '_>, &st
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::domain::Key;
+    use crate::insight::capacity::loss::Stranded;
 
     #[test]
     fn loss_is_described_with_its_most_common_reason() {

@@ -1,9 +1,11 @@
 //! Capacity per node and for the cluster: allocatable resources, requests, limits and usage.
 
+mod answer;
 mod deprecated;
 mod disks;
 mod drain;
 mod forecast;
+mod loss;
 mod namespaces;
 mod node;
 mod request;
@@ -14,14 +16,16 @@ mod weigh;
 mod what_if;
 
 pub use super::Level;
+pub use answer::{Answer, Placement, Reason};
 pub use deprecated::*;
-pub use drain::{Loss, Stranded, elsewhere, is_small, lose, lose_at_best, losses};
+pub use drain::{elsewhere, is_small, lose, lose_at_best, losses};
 pub(crate) use drain::{loss_forecasts, scan_losses};
 pub(crate) use forecast::{Forecast, PodPlacement, Verdict, migrates};
+pub use loss::{Loss, Stranded};
 pub use namespaces::{NamespaceUse, namespaces};
 pub use node::{Cluster, NodeCapacity, Share, blade, cluster, nodes};
 pub use request::{Footprint, GRAMMAR, WorkloadRequest, sizes};
 pub(crate) use scheduler::is_hotplug_pod;
 pub use storage::{ClassUse, classes, unprotected};
 pub(crate) use unchecked::NOT_MODELLED;
-pub use what_if::{Answer, Placement, Reason, what_if, with_reserve};
+pub use what_if::{what_if, with_reserve};

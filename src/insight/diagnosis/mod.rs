@@ -3,20 +3,25 @@
 //!
 //! Rules are data where possible (`assets/runbooks/*.toml`, [`Runbooks`]), and code where they need
 //! the object graph. Diagnosis is a pure function of the inventory, the logs and the time.
+//!
+//! Each layer imports only those before it: `runbook`, `logs` and `spec`; `engine`; `lookup`; `rules`;
+//! `passes`. Rules call each other recursively, as from a pod to its PVC to the provisioner's pod.
 
 mod deprecated;
 mod engine;
+mod input;
 mod logs;
 mod lookup;
 mod passes;
 mod rules;
 mod runbook;
+mod spec;
 mod types;
 
 use std::sync::Arc;
 
 use crate::{
-    domain::{LogBook, Object, ObjectRef, Profile, Time},
+    domain::{Object, ObjectRef},
     inventory::Inventory,
 };
 use engine::{context::Context, rank};
@@ -29,29 +34,18 @@ pub(crate) use engine::{
     inputs::{Inputs, Stamp},
     memo::Memo,
 };
+pub use input::DiagnosisInput;
 pub use rules::scheduling::message::unplaced;
-pub use runbook::lazy_regex::{LazyRegex, Topics};
 pub use runbook::load::{RunbookError, bundled_runbooks, parse_runbooks};
-pub use runbook::{Facts, Hit, LOG_TOPICS, Pattern, Runbook, Runbooks, fill, fill_title};
+pub use runbook::{
+    Hit, LOG_TOPICS, Pattern, Runbook, Runbooks,
+    template::{Facts, fill, fill_title},
+};
+pub use runbook::{lazy_regex::LazyRegex, topics::Topics};
 pub use types::{Cause, Check, CheckResult, Diagnosis, Evidence, Fix, Origin, Via};
 
 /// Causes that are reported even without a fault, because the state may be intentional.
 const INTENTIONAL: [&str; 3] = ["wait-for-first-consumer", "unbound-pvc", "node-cordoned"];
-
-/// The input of a diagnosis.
-#[derive(Clone, Copy, Debug)]
-pub struct DiagnosisInput<'a> {
-    /// The known objects.
-    pub inventory: &'a Inventory,
-    /// The logs that were fetched.
-    pub logs: &'a LogBook,
-    /// The runbooks to match against.
-    pub runbooks: &'a Runbooks,
-    /// The profile of the environment.
-    pub profile: &'a Profile,
-    /// The current time.
-    pub now: Time,
-}
 
 /// Looks up the subject. Falls back from a VM to its instance, and vice versa.
 fn find(inventory: &Inventory, subject: &ObjectRef) -> Option<Object> {
@@ -68,7 +62,10 @@ fn find(inventory: &Inventory, subject: &ObjectRef) -> Option<Object> {
 /// Runs `examine` on a cluster that contains only these objects.
 #[cfg(test)]
 fn with_objects<T>(objects: Vec<Object>, examine: impl FnOnce(&mut Context<'_>) -> T) -> T {
-    use crate::inventory::{Change, Update};
+    use crate::{
+        domain::{LogBook, Profile, Time},
+        inventory::{Change, Update},
+    };
     let mut inventory = Inventory::new();
     let changes = objects.into_iter().map(Change::Put).collect();
     inventory.apply(Update::Changes(changes));
@@ -139,7 +136,7 @@ fn diagnose_object(cx: &mut Context<'_>, object: &Object) -> Diagnosis {
         fallback::subject(cx, object);
         class_capacity::examine(cx);
         log_evidence::quote_pod_logs(cx);
-        counter_evidence::weigh(cx);
+        counter_evidence::apply(cx);
     } else if let Object::Pod(pod) = object {
         pod::waits_for(cx, pod);
     }

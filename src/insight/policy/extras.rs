@@ -11,7 +11,7 @@ use serde::{Deserialize, de::IgnoredAny};
 use serde_json::Value;
 
 use super::{
-    read_gaps::{ReadGap, Reliable},
+    read_failure::{ReadGap, Reliable},
     secret_patterns,
 };
 use crate::{

@@ -12,6 +12,7 @@ mod finding;
 mod fuse;
 mod patch;
 mod platform;
+mod read_failure;
 mod read_gaps;
 mod rules;
 mod score;

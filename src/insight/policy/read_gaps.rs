@@ -2,7 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use super::{Catalogue, Extras, Place, Unjudged};
+use super::{
+    Catalogue, Extras, Place, Unjudged,
+    read_failure::{ReadGap, Reliable},
+};
 use crate::{
     domain::{Denial, Freshness, Kind, Text},
     inventory::{Inventory, SourceId},
@@ -25,26 +28,6 @@ const SUBJECTS: [Kind; 14] = [
     Kind::App,
     Kind::ConfigMap,
 ];
-
-/// A failure to read a kind, in whole or in part.
-#[derive(Clone, Debug)]
-pub(super) struct ReadGap {
-    /// The reason for the failure.
-    pub reason: String,
-    /// The findings that remain reliable.
-    pub reliable: Reliable,
-}
-
-/// The findings that remain reliable after a read failure.
-#[derive(Clone, Debug)]
-pub(super) enum Reliable {
-    /// None: the whole kind is missing.
-    Nothing,
-    /// Findings in these namespaces.
-    In(Vec<Text>),
-    /// All findings, although some may be missing.
-    All,
-}
 
 /// The read failures of one policy check.
 pub(super) struct ReadGaps {

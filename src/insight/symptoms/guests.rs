@@ -1,6 +1,6 @@
 //! Proxmox VE symptoms: guests, storages, nodes and backups.
 
-use super::{Symptom, symptom};
+use super::{Symptom, types::symptom};
 use crate::{
     domain::{GuestState, ObjectRef, Profile, PveState, Text},
     insight::Level,

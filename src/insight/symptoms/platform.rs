@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use super::{Symptom, symptom};
+use super::{Symptom, types::symptom};
 use crate::{
     domain::{Condition, ConditionStatus, Conditions, Custom, Time},
     insight::{

@@ -1,71 +1,15 @@
 //! The timeline of changes, and the change that most closely preceded a problem.
 
+mod change;
 mod related;
 mod rollouts;
 
-use serde::Serialize;
-
 use crate::{
-    domain::{
-        App, ContainerState, ObjectRef, Phase, Pod, PveState, PveTask, Text, Time, short_revision,
-    },
+    domain::{App, ContainerState, ObjectRef, Phase, Pod, PveState, PveTask, Text, short_revision},
     inventory::Inventory,
 };
 
-/// The kind of a change.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-#[serde(rename_all = "lowercase")]
-pub enum ChangeKind {
-    /// A pod template changed.
-    Rollout,
-    /// Argo CD synced a revision.
-    Sync,
-    /// A warning event.
-    Event,
-    /// A condition became unhealthy.
-    Condition,
-    /// A container terminated.
-    Restart,
-    /// A Proxmox VE task.
-    Task,
-    /// An action taken from this console.
-    Deed,
-}
-
-impl ChangeKind {
-    /// Returns the label shown in the timeline.
-    #[must_use]
-    pub const fn word(self) -> &'static str {
-        match self {
-            Self::Rollout => "rollout",
-            Self::Sync => "sync",
-            Self::Event => "event",
-            Self::Condition => "condition",
-            Self::Restart => "restart",
-            Self::Task => "task",
-            Self::Deed => "action",
-        }
-    }
-
-    /// Whether this is a symptom of a problem, rather than a change that someone made.
-    #[must_use]
-    pub const fn is_symptom(self) -> bool {
-        matches!(self, Self::Event | Self::Condition | Self::Restart)
-    }
-}
-
-/// One change.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct TimedChange {
-    /// The time of the change.
-    pub at: Time,
-    /// The kind of the change.
-    pub kind: ChangeKind,
-    /// The object that changed.
-    pub object: ObjectRef,
-    /// A description. It may contain text from the cluster: sanitize it before display.
-    pub what: String,
-}
+pub use change::{ChangeKind, TimedChange};
 
 /// The last change before the first symptom.
 #[derive(Clone, Debug, PartialEq)]
@@ -322,6 +266,7 @@ fn task_subject(state: &PveState, host: &Text, task: &PveTask) -> ObjectRef {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::domain::Time;
     use crate::{
         domain::{Condition, ConditionData, ConditionStatus, Node, Object},
         inventory::{Change, Update},

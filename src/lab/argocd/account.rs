@@ -8,7 +8,7 @@ use axum::{
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD as BASE64};
 use serde_json::{Value, json};
 
-use super::{ArgoError, json_response};
+use super::response::{ArgoError, json_response};
 
 /// The user that can log in with a password. The password is the lab's secret.
 pub const USER: &str = "admin";

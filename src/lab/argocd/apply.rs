@@ -3,12 +3,15 @@
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-use super::git::{Item, app_key, at as entry_at, has_option, matches_manifest, qualified_name};
+use super::git::{app_key, has_option, matches_manifest, qualified_name};
 use crate::lab::{
     kube::{kinds::of_kind, patch},
     objects::put,
     sim::{apps, garbage_collector, provision},
-    world::World,
+    world::{
+        World,
+        git_store::{Item, at as entry_at},
+    },
 };
 
 /// The outcome of a sync.

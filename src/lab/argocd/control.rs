@@ -1,10 +1,10 @@
 //! Admin-only endpoints under `/lab/argocd/…` that let tests and demos change Git and projects.
 
 use super::{
-    NAMESPACE,
-    git::{SYNC_OPTIONS, at, retag},
+    application::NAMESPACE,
+    git::{SYNC_OPTIONS, retag},
 };
-use crate::lab::world::World;
+use crate::lab::world::{World, git_store::at};
 
 /// Runs a control request. Returns `false` if the route or its target does not exist.
 pub fn control(world: &World, method: &str, path: &[&str], manual: bool) -> bool {

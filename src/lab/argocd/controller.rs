@@ -8,15 +8,18 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 
 use super::{
+    application::kind,
     apply, deletion, events,
-    git::{Commit, REVISION, app_key, at as entry_at, differs_from, is_scripted},
-    kind,
+    git::{REVISION, app_key, differs_from, is_scripted},
 };
 use crate::lab::{
     kube::kinds::of_kind,
     objects::{stamp, text},
     sim::apps,
-    world::{ObjectKey, StoredObject, World},
+    world::{
+        ObjectKey, StoredObject, World,
+        git_store::{Commit, at as entry_at},
+    },
 };
 
 /// Number of history entries that the controller keeps.

@@ -3,8 +3,12 @@
 use jiff::Timestamp;
 use serde_json::Value;
 
-use super::git::{app_key, at as entry_at, has_option};
-use crate::lab::{objects::text, sim::garbage_collector, world::World};
+use super::git::{app_key, has_option};
+use crate::lab::{
+    objects::text,
+    sim::garbage_collector,
+    world::{World, git_store::at as entry_at},
+};
 
 /// The finalizer that deletes an application's resources. An optional suffix selects the
 /// propagation policy.

@@ -4,7 +4,7 @@
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-use super::form::metadata_field;
+use super::application::metadata_field;
 use crate::lab::{objects, world::World};
 
 /// Records that self-heal or auto-sync started an operation.

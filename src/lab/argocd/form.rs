@@ -31,13 +31,6 @@ const LISTABLE: &[&str] = &[
     "status.operationState.finishedAt",
 ];
 
-pub fn metadata_field(app: &Value, field: &str) -> String {
-    app["metadata"][field]
-        .as_str()
-        .unwrap_or_default()
-        .to_owned()
-}
-
 /// Filters a response by `fields`, a list of plain paths that also descend into arrays.
 pub fn select_fields(response: &Value, fields: &str) -> Value {
     if fields.is_empty() {

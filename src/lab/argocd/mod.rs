@@ -2,6 +2,7 @@
 //! the formats, rules and errors of the real server.
 
 mod account;
+pub mod application;
 mod apply;
 pub mod control;
 pub mod controller;
@@ -11,6 +12,7 @@ mod form;
 pub mod git;
 mod outage;
 mod project;
+mod request;
 mod response;
 mod stream;
 mod tree;
@@ -25,125 +27,16 @@ use axum::{
 };
 use serde_json::{Value, json};
 
-use super::{Lab, kube::kinds::served, outage as outages};
+use super::state::Lab;
+use request::ArgoRequest;
+use response::{
+    ArgoError, json_response, no_route, null_if_empty, plain, with_grpc_header, with_type,
+};
+
 pub use account::{Account, USER, Wear, token};
-use response::{ArgoError, json_response, null_if_empty, plain, with_grpc_header, with_type};
 
 /// The version that the server reports.
 const VERSION: &str = "v3.6.0+37ee009";
-/// Namespace of the instance.
-pub const NAMESPACE: &str = "openshift-gitops";
-/// Namespaces whose applications the server serves.
-const SERVED: [&str; 2] = [NAMESPACE, "team-apps"];
-
-/// A parsed request.
-#[derive(Clone)]
-struct ArgoRequest {
-    lab: Arc<Lab>,
-    query: Vec<(String, String)>,
-    accept: String,
-    account: Account,
-}
-
-impl ArgoRequest {
-    fn param(&self, name: &str) -> &str {
-        let key = self.query.iter().find(|(key, _)| key == name);
-        key.map_or("", |(_, value)| value.as_str())
-    }
-
-    /// Returns all values of a repeatable parameter.
-    fn params<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a str> {
-        let all = self.query.iter().filter(move |(key, _)| key == name);
-        all.map(|(_, value)| value.as_str())
-    }
-
-    /// Returns whether an application passes the request's project filter, if it has one.
-    fn in_projects(&self, app: &Value) -> bool {
-        let mut wanted = self
-            .params("projects")
-            .chain(self.params("project"))
-            .peekable();
-        wanted.peek().is_none() || wanted.any(|project| app["spec"]["project"] == project)
-    }
-
-    /// Returns whether the account may read an application.
-    fn may_read(&self, app: &Value) -> bool {
-        self.account.may("applications", "get", &subject(app))
-    }
-
-    fn applications(&self) -> Vec<Value> {
-        self.lab.world.all("Application")
-    }
-
-    /// Looks up an application by name, following the real server's rules for what an error may
-    /// reveal. A request with a body gives the namespace and project there.
-    fn application_of(&self, name: &str, body: &[u8]) -> Result<Value, ArgoError> {
-        let sent: Value = serde_json::from_slice(body).unwrap_or_default();
-        let argument = |field: &str| match self.param(field) {
-            "" => sent[field].as_str().unwrap_or_default().to_owned(),
-            other => other.to_owned(),
-        };
-        let namespace = match argument("appNamespace") {
-            none if none.is_empty() => NAMESPACE.to_owned(),
-            other => other,
-        };
-        if !SERVED.contains(&namespace.as_str()) {
-            return Err(ArgoError::new(403, 7, "permission denied"));
-        }
-        let project = argument("project");
-        let found = self.lab.world.find("Application", &namespace, name);
-        match found {
-            Some(found) if project.is_empty() || found["spec"]["project"] == *project => {
-                if !self.may_read(&found) {
-                    return Err(ArgoError::new(403, 7, "permission denied"));
-                }
-                let own = found["spec"]["project"].as_str().unwrap_or_default();
-                if !project::exists(self, own) {
-                    return Err(ArgoError::new(
-                        400,
-                        3,
-                        format!(
-                            "app is not allowed in project \"{own}\", or the project does not exist"
-                        ),
-                    ));
-                }
-                Ok(found)
-            }
-            // Without a project, the server does not reveal that an application does not exist.
-            None if project.is_empty() => Err(ArgoError::new(403, 7, "permission denied")),
-            _ => Err(ArgoError::new(
-                404,
-                5,
-                format!("applications.argoproj.io \"{name}\" not found"),
-            )),
-        }
-    }
-
-    fn may_write(&self, action: &str, app: &Value) -> Result<(), ArgoError> {
-        let rbac_subject = subject(app);
-        if self.account.may("applications", action, &rbac_subject) {
-            return Ok(());
-        }
-        Err(ArgoError::new(
-            403,
-            7,
-            format!(
-                "permission denied: applications, {action}, {rbac_subject}, sub: {}, iat: 2026-01-01T00:00:00Z",
-                self.account.name()
-            ),
-        ))
-    }
-}
-
-/// Returns an application's name in RBAC rules: `project/name`, or `project/namespace/name` outside
-/// the instance's namespace.
-fn subject(app: &Value) -> String {
-    let project = app["spec"]["project"].as_str().unwrap_or_default();
-    match form::metadata_field(app, "namespace").as_str() {
-        NAMESPACE => format!("{project}/{}", form::metadata_field(app, "name")),
-        other => format!("{project}/{other}/{}", form::metadata_field(app, "name")),
-    }
-}
 
 /// Handles a request.
 pub async fn handle(
@@ -195,7 +88,10 @@ pub async fn handle(
     };
     let response = route(&method, &path, &request, &body).await;
     let response = account::renew(response, login, &request.lab.secret);
-    let lost = outages::of_argocd(&request.lab).is_some_and(|(kind, _)| kind == "lost");
+    let lost = request
+        .lab
+        .argocd_outage()
+        .is_some_and(|(kind, _)| kind == "lost");
     // A refresh is requested with a GET.
     if lost && (method != Method::GET || !request.param("refresh").is_empty()) {
         // The change is applied, but the response is lost.
@@ -299,10 +195,6 @@ fn handle_subresource(
     written.unwrap_or_else(ArgoError::into_response)
 }
 
-fn no_route() -> Response {
-    plain(404, "Not Found\n")
-}
-
 fn get_subresource(request: &ArgoRequest, app: &Value, part: &str) -> Option<Response> {
     let world = &request.lab.world;
     Some(json_response(&match part {
@@ -327,8 +219,8 @@ fn get_subresource(request: &ArgoRequest, app: &Value, part: &str) -> Option<Res
 fn get(request: &ArgoRequest, mut app: Value) -> Response {
     if !request.param("refresh").is_empty() {
         let (namespace, name) = (
-            form::metadata_field(&app, "namespace"),
-            form::metadata_field(&app, "name"),
+            application::metadata_field(&app, "namespace"),
+            application::metadata_field(&app, "name"),
         );
         controller::refresh(&request.lab.world, &app, jiff::Timestamp::now());
         app = request
@@ -381,9 +273,4 @@ fn list(request: &ArgoRequest) -> Response {
         format!("{{\"metadata\":{meta}\n,\"items\":[{}]}}", rows.join(","))
     };
     with_grpc_header(with_type(200, Body::from(text), "application/json"))
-}
-
-/// Returns the Application kind.
-fn kind() -> Option<&'static super::kube::kinds::ServedKind> {
-    served("argoproj.io", "applications")
 }

@@ -8,11 +8,11 @@ use axum::{
     response::Response,
 };
 
-use super::{ArgoError, stream, with_type};
-use crate::lab::{Lab, outage};
-
-/// Streams stay open but report no changes, as when the server drops events it cannot send in time.
-pub const MUTE: &str = "mute";
+use super::{
+    response::{ArgoError, with_type},
+    stream::{self, MUTE},
+};
+use crate::lab::state::Lab;
 
 /// A proxy buffers streams and then times out.
 const PROXY: &str = "proxy";
@@ -21,7 +21,7 @@ const PROXY_TIMEOUT: Duration = Duration::from_secs(6);
 
 /// Returns the response to send if an outage affects the request.
 pub async fn outage_response(lab: &Lab, uri: &Uri, headers: &HeaderMap) -> Option<Response> {
-    let (kind, left) = outage::of_argocd(lab)?;
+    let (kind, left) = lab.argocd_outage()?;
     let accept = headers
         .get(header::ACCEPT)
         .and_then(|value| value.to_str().ok())

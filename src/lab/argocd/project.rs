@@ -3,7 +3,12 @@
 use axum::response::Response;
 use serde_json::{Value, json};
 
-use super::{ArgoError, ArgoRequest, NAMESPACE, form, json_response, no_route, null_if_empty};
+use super::{
+    application::NAMESPACE,
+    form,
+    request::ArgoRequest,
+    response::{ArgoError, json_response, no_route, null_if_empty},
+};
 
 /// Actions that an RBAC rule can name.
 const ACTIONS: &str = "get create update delete sync rollback override action invoke";
@@ -22,13 +27,6 @@ pub fn can_i(request: &ArgoRequest, resource: &str, action: &str, subject: &[&st
     let subject = subject.join("/").replace("%2F", "/");
     let may = request.account.may(resource, action, &subject);
     json_response(&json!({"value": if may { "yes" } else { "no" }}))
-}
-
-/// Returns whether a project exists. The lab's own applications are in `default`, which has no
-/// AppProject object.
-pub fn exists(request: &ArgoRequest, project: &str) -> bool {
-    let world = &request.lab.world;
-    project == "default" || world.find("AppProject", NAMESPACE, project).is_some()
 }
 
 /// Handles `/projects` and the routes below it.

@@ -71,3 +71,7 @@ pub fn with_type(status: u16, body: Body, content: &'static str) -> Response {
         .insert(header::CONTENT_TYPE, HeaderValue::from_static(content));
     response
 }
+
+pub fn no_route() -> Response {
+    plain(404, "Not Found\n")
+}

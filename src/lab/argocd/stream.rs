@@ -10,11 +10,19 @@ use futures::StreamExt;
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
 
-use super::{ArgoRequest, form, kind, outage, with_type};
-use crate::lab::outage as outages;
+use super::{
+    application::{self, kind},
+    form,
+    request::ArgoRequest,
+    response::{ArgoError, with_type},
+};
+use crate::lab::state::Lab;
 
 /// Interval of the comments that keep an event stream open, counted from its first message.
 const KEEPALIVE: Duration = Duration::from_secs(15);
+/// The outage in which streams stay open but report no changes, as when the server drops events
+/// it cannot send in time.
+pub const MUTE: &str = "mute";
 
 fn is_sse(accept: &str) -> bool {
     accept == "text/event-stream"
@@ -44,7 +52,7 @@ pub fn failure(accept: &str, status: u16, code: u16, message: &str, status_text:
 }
 
 /// Like `failure`, for an `ArgoError`.
-pub fn refused(accept: &str, err: &super::ArgoError) -> Response {
+pub fn refused(accept: &str, err: &ArgoError) -> Response {
     let status_text = match err.status {
         400 => "Bad Request",
         403 => "Forbidden",
@@ -104,7 +112,7 @@ struct ApplicationWatcher {
 }
 
 impl ApplicationWatcher {
-    async fn follow(mut self, lab: &super::Lab, replays: bool) {
+    async fn follow(mut self, lab: &Lab, replays: bool) {
         let Some(kind) = kind() else { return };
         if replays {
             for app in lab.world.list(kind) {
@@ -134,7 +142,7 @@ impl ApplicationWatcher {
                 continue;
             };
             at = at.max(lab.world.version());
-            if outages::of_argocd(lab).is_some_and(|(kind, _)| kind == outage::MUTE) {
+            if lab.argocd_outage().is_some_and(|(kind, _)| kind == MUTE) {
                 continue;
             }
             for change in &changes {
@@ -150,13 +158,13 @@ impl ApplicationWatcher {
 
     fn matches_filters(&self, app: &Value) -> bool {
         let namespace = if self.namespace.is_empty() {
-            super::NAMESPACE
+            crate::lab::argocd::application::NAMESPACE
         } else {
             &self.namespace
         };
         let named = self.name.is_empty()
-            || (self.name == form::metadata_field(app, "name")
-                && namespace == form::metadata_field(app, "namespace"));
+            || (self.name == application::metadata_field(app, "name")
+                && namespace == application::metadata_field(app, "namespace"));
         named
             && self.request.may_read(app)
             && self.request.in_projects(app)
@@ -165,8 +173,8 @@ impl ApplicationWatcher {
 
     /// Sends a message unless it repeats the last one. Returns whether the client is still
     /// connected.
-    async fn send(&mut self, lab: &super::Lab, event_type: &str, app: &Value) -> bool {
-        let name = form::metadata_field(app, "name");
+    async fn send(&mut self, lab: &Lab, event_type: &str, app: &Value) -> bool {
+        let name = application::metadata_field(app, "name");
         if !self.matches_filters(app) {
             return true;
         }

@@ -2,11 +2,11 @@
 
 use serde_json::{Value, json};
 
-use super::git::{app_key, at};
+use super::{git::app_key, request::ArgoRequest, response::ArgoError};
 use crate::lab::{
     kube::{kinds::of_kind, patch::strategic},
     sim::apps,
-    world::World,
+    world::{World, git_store::at},
 };
 
 fn str_field<'v>(value: &'v Value, field: &str) -> &'v str {
@@ -167,7 +167,7 @@ pub fn resource_tree(world: &World, app: &Value) -> Value {
 }
 
 /// Returns the live and desired manifests, each as a JSON string.
-pub fn managed_resources(world: &World, app: &Value, request: &super::ArgoRequest) -> Value {
+pub fn managed_resources(world: &World, app: &Value, request: &ArgoRequest) -> Value {
     let commit = world.git.commit(&app_key(app), None);
     let named = commit.map_or_else(Default::default, |commit| commit.items);
     let fights = world.fault(app).as_deref() == Some("self-heal-fight");
@@ -213,7 +213,7 @@ pub fn managed_resources(world: &World, app: &Value, request: &super::ArgoReques
 
 /// Returns the manifests of a revision, each as a JSON string. Without `noCache`, the branch
 /// resolves to the commit that was last fetched.
-pub fn manifests(request: &super::ArgoRequest, app: &Value) -> Result<Value, super::ArgoError> {
+pub fn manifests(request: &ArgoRequest, app: &Value) -> Result<Value, ArgoError> {
     let (git, place) = (&request.lab.world.git, app_key(app));
     let Some(head) = git.head(&place) else {
         return Ok(json!({}));
@@ -228,7 +228,7 @@ pub fn manifests(request: &super::ArgoRequest, app: &Value) -> Result<Value, sup
     };
     let commit = commit.ok_or_else(|| {
         let cause = format!("unable to resolve '{revision}' to a commit SHA");
-        super::ArgoError::new(500, 2, format!("error generating manifests: {cause}"))
+        ArgoError::new(500, 2, format!("error generating manifests: {cause}"))
     })?;
     let all = commit.items.iter().map(|item| {
         let mut manifest = item.manifest.clone();

@@ -4,7 +4,12 @@
 use axum::response::Response;
 use serde_json::{Value, json};
 
-use super::{ArgoError, ArgoRequest, events, form, git::app_key, json_response};
+use super::{
+    events, form,
+    git::app_key,
+    request::ArgoRequest,
+    response::{ArgoError, json_response},
+};
 use crate::lab::kube::patch;
 
 fn is_automated(app: &Value) -> bool {

@@ -1,4 +1,4 @@
-//! Authentication and request routing for the simulated API server.
+//! Request routing for the simulated API server.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -12,163 +12,16 @@ use serde_json::{Value, json};
 use super::{
     discovery,
     kinds::{ServedKind, served},
+    kubevirt,
     lists::list,
-    openapi,
+    openapi, outage,
     protobuf::{self, Encoding},
-    response, selector, stream, table, usage, write,
+    request::KubeRequest,
+    response,
+    role::Role,
+    stream, usage, write,
 };
-use crate::lab::Lab;
-
-/// The role of the client that sends a request.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Role {
-    /// Has all permissions.
-    Admin,
-    /// Can read everything except Secrets.
-    Viewer,
-    /// Can read one namespace.
-    NamespaceViewer,
-    /// Has no permissions.
-    NoPermissions,
-    /// Sends no credentials and has no permissions.
-    Anonymous,
-}
-
-/// The namespace of [`Role::NamespaceViewer`].
-pub const OWN_NAMESPACE: &str = "media";
-
-impl Role {
-    /// Returns the role for the request's bearer token, or `None` if the token is invalid.
-    fn authenticate(headers: &HeaderMap, secret: &str) -> Option<Self> {
-        let Some(authorization) = headers.get(header::AUTHORIZATION) else {
-            return Some(Self::Anonymous);
-        };
-        let token = authorization.to_str().ok()?.strip_prefix("Bearer ")?;
-        let role = token.strip_suffix(secret)?;
-        Some(match role {
-            "admin-" => Self::Admin,
-            "viewer-" => Self::Viewer,
-            "nsviewer-" => Self::NamespaceViewer,
-            "norights-" => Self::NoPermissions,
-            _ => return None,
-        })
-    }
-
-    /// Returns the role's user name.
-    #[must_use]
-    pub const fn user(self) -> &'static str {
-        match self {
-            Self::Admin => "lab-admin",
-            Self::Viewer => "lab-viewer",
-            Self::NamespaceViewer => "lab-nsviewer",
-            Self::NoPermissions => "lab-nobody",
-            Self::Anonymous => "system:anonymous",
-        }
-    }
-
-    /// Returns whether the role may use `verb` on a resource in a namespace.
-    #[must_use]
-    pub fn may(self, verb: &str, plural: &str, namespace: &str) -> bool {
-        let reads = matches!(verb, "get" | "list" | "watch");
-        match self {
-            Self::Admin => true,
-            Self::Viewer => reads && plural != "secrets",
-            Self::NamespaceViewer => reads && plural != "secrets" && namespace == OWN_NAMESPACE,
-            Self::NoPermissions | Self::Anonymous => false,
-        }
-    }
-}
-
-impl Role {
-    /// Returns the role's RBAC rules in a namespace.
-    fn rules(self, namespace: &str) -> Value {
-        let all = |verbs: &[&str], resources: &[&str]| json!([{"verbs": verbs, "apiGroups": ["*"], "resources": resources}]);
-        let reads = ["get", "list", "watch"];
-        // Everything except Secrets, like the `view` role. RBAC has no exclusions, so list the
-        // kinds.
-        let readable: Vec<&str> = super::kinds::KINDS
-            .iter()
-            .map(|kind| kind.plural)
-            .filter(|plural| *plural != "secrets")
-            .collect();
-        match self {
-            Self::Admin => all(&["*"], &["*"]),
-            Self::Viewer => all(&reads, &readable),
-            Self::NamespaceViewer if namespace == OWN_NAMESPACE => all(&reads, &readable),
-            Self::NamespaceViewer | Self::NoPermissions | Self::Anonymous => json!([]),
-        }
-    }
-}
-
-/// A parsed request.
-pub struct KubeRequest {
-    /// The client's role.
-    pub role: Role,
-    /// The requested kind.
-    pub kind: &'static ServedKind,
-    /// Namespace; empty for all or none.
-    pub namespace: String,
-    /// Name; empty for a collection.
-    pub name: String,
-    /// Subresource; may be empty.
-    pub sub: String,
-    /// The query parameters.
-    pub query: BTreeMap<String, String>,
-    /// The media type chosen from the `Accept` header, with its parameters.
-    pub accept: String,
-    /// The response encoding, or `None` if the kind supports none of the accepted media types.
-    pub form: Option<Encoding>,
-}
-
-impl KubeRequest {
-    /// Returns a query parameter, or an empty string if it is absent.
-    #[must_use]
-    pub fn param(&self, name: &str) -> &str {
-        self.query.get(name).map_or("", String::as_str)
-    }
-
-    /// Returns whether a query parameter is `true` or `1`.
-    #[must_use]
-    pub fn flag(&self, name: &str) -> bool {
-        matches!(self.param(name), "true" | "1")
-    }
-
-    /// Returns whether the request filters by name, label selector or field selector.
-    #[must_use]
-    pub fn has_filter(&self) -> bool {
-        !(self.name.is_empty()
-            && self.param("labelSelector").is_empty()
-            && self.param("fieldSelector").is_empty())
-    }
-
-    /// Returns whether an object matches the request.
-    #[must_use]
-    pub fn matches_object(&self, object: &Value) -> bool {
-        let namespace = object["metadata"]["namespace"].as_str().unwrap_or_default();
-        (self.namespace.is_empty() || namespace == self.namespace)
-            && (self.name.is_empty() || object["metadata"]["name"] == self.name.as_str())
-            && selector::labels(self.param("labelSelector"), object)
-            && selector::fields(self.param("fieldSelector"), object)
-    }
-
-    /// Returns the object in the requested representation: whole, metadata only, or a one-row
-    /// table.
-    #[must_use]
-    pub fn represent(&self, object: &Value) -> Value {
-        if self.accept.contains("as=Table") {
-            table::single_row(
-                self.kind,
-                object,
-                self.param("includeObject"),
-                jiff::Timestamp::now().as_second(),
-            )
-        } else if self.accept.contains("as=PartialObjectMetadata") {
-            response::metadata_only(object)
-        } else {
-            object.clone()
-        }
-    }
-}
+use crate::lab::state::Lab;
 
 /// Handles a request.
 pub async fn handle(
@@ -190,7 +43,7 @@ pub async fn handle(
     if path.first() == Some(&"lab") {
         return crate::lab::control::admin(&lab, &method, &path[1..], &headers, &query);
     }
-    if let Some(failing) = crate::lab::outage::outage(&lab).await {
+    if let Some(failing) = outage::outage_response(&lab).await {
         return failing;
     }
     let accept = headers
@@ -238,10 +91,10 @@ pub async fn handle(
         let reply = dispatch(&lab, &method, &request, &headers, &body).await;
         return response::encode_failure(request.form.unwrap_or(Encoding::Json), reply).await;
     }
-    if let Some(denied) = crate::lab::outage::denied(&lab) {
+    if let Some(denied) = outage::denied(&lab) {
         return denied;
     }
-    crate::lab::outage::drop_if_lost(
+    outage::drop_if_lost(
         &lab,
         dispatch(&lab, &method, &request, &headers, &body).await,
     )
@@ -258,10 +111,10 @@ fn proxied_routes(
 ) -> Option<Response> {
     match path {
         ["apis", "metrics.k8s.io", "v1beta1", rest @ ..] => Some(usage::metrics(lab, role, rest)),
-        ["apis", crate::lab::sim::kubevirt::GROUP, "v1", rest @ ..] => {
-            let respond = || crate::lab::sim::kubevirt::handle(lab, role, method, rest, body);
-            let denied = crate::lab::outage::denied(lab);
-            Some(denied.unwrap_or_else(|| crate::lab::outage::drop_if_lost(lab, respond())))
+        ["apis", kubevirt::GROUP, "v1", rest @ ..] => {
+            let respond = || kubevirt::handle(lab, role, method, rest, body);
+            let denied = outage::denied(lab);
+            Some(denied.unwrap_or_else(|| outage::drop_if_lost(lab, respond())))
         }
         ["apis", "project.openshift.io", "v1", "projects", name @ ..] => {
             Some(projects(lab, role, name.first().copied()))

@@ -4,7 +4,10 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
-use super::kinds::{KINDS, ServedKind};
+use super::{
+    kinds::{KINDS, ServedKind},
+    kubevirt,
+};
 
 const VERBS: [&str; 8] = [
     "create",
@@ -105,7 +108,7 @@ pub fn group_list() -> Value {
 
 /// Groups without stored objects.
 const EXTRA: [(&str, &str); 5] = [
-    (crate::lab::sim::kubevirt::GROUP, "v1"),
+    (kubevirt::GROUP, "v1"),
     ("authorization.k8s.io", "v1"),
     ("authentication.k8s.io", "v1"),
     ("metrics.k8s.io", "v1beta1"),
@@ -137,7 +140,7 @@ pub fn resource_list(group: &str, version: &str) -> Option<Value> {
             json!({"name": "nodes", "singularName": "", "namespaced": false, "kind": "NodeMetrics", "verbs": ["get", "list"]}),
             json!({"name": "pods", "singularName": "", "namespaced": true, "kind": "PodMetrics", "verbs": ["get", "list"]}),
         ],
-        crate::lab::sim::kubevirt::GROUP => crate::lab::sim::kubevirt::SUBRESOURCES
+        kubevirt::GROUP => kubevirt::SUBRESOURCES
             .iter()
             .map(|(name, kind)| json!({"name": name, "singularName": "", "namespaced": true, "kind": kind, "verbs": ["update"]}))
             .collect(),

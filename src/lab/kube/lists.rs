@@ -4,12 +4,12 @@ use axum::{http::StatusCode, response::Response};
 use serde_json::{Value, json};
 
 use super::{
-    api::KubeRequest,
     protobuf::{self, Encoding},
+    request::KubeRequest,
     response, table,
 };
 use crate::lab::{
-    Lab,
+    state::Lab,
     world::{ObjectKey, StoredObject, object_key},
 };
 

@@ -11,12 +11,12 @@ use serde_json::{Value, json};
 use tokio::sync::mpsc;
 
 use super::{
-    api::KubeRequest,
     protobuf::{self, Encoding},
+    request::KubeRequest,
     response,
 };
 use crate::lab::{
-    Lab,
+    state::Lab,
     world::{Change, ObjectKey, WatchEventType, object_key},
 };
 

@@ -5,11 +5,12 @@ use std::collections::BTreeMap;
 use axum::{http::StatusCode, response::Response};
 use serde_json::{Value, json};
 
-use super::{api::Role, kinds::served, response};
+use super::{kinds::served, response, role::Role};
 use crate::lab::{
-    Lab, objects,
+    objects,
     scenario::workloads,
     sim::schedule,
+    state::Lab,
     world::{StoredObject, World, digest},
 };
 

@@ -9,11 +9,11 @@ use axum::{
 };
 use serde_json::{Value, json};
 
-use super::{api::KubeRequest, patch, response};
+use super::{patch, request::KubeRequest, response};
 use crate::lab::{
-    Lab,
     objects::stamp,
     sim::{garbage_collector, provision},
+    state::Lab,
     world::WriteError,
 };
 

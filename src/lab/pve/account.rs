@@ -1,6 +1,6 @@
 //! Proxmox VE accounts: API tokens, a user with a password, and their privileges.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, time::Duration};
 
 use axum::http::{HeaderMap, header};
 use serde_json::{Map, Value, json};
@@ -9,6 +9,8 @@ use super::{release::Release, response::PveError};
 
 /// The user that all tokens belong to.
 pub const USER: &str = "sre-bot@pve";
+/// Delay before the server rejects invalid credentials.
+pub(super) const AUTH_FAILURE_DELAY: Duration = Duration::from_secs(3);
 /// The guests that the narrow token may see.
 const NARROW_GUESTS: [&str; 6] = [
     "/vms/210", "/vms/211", "/vms/212", "/vms/213", "/vms/215", "/vms/216",

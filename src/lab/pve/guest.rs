@@ -4,8 +4,8 @@ use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
 use super::{
-    node::{LOCAL_NODE, OFFLINE_NODE},
     release::Release,
+    setup::{LOCAL_NODE, OFFLINE_NODE},
 };
 
 /// A guest.

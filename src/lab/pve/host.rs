@@ -3,11 +3,12 @@
 use serde_json::{Value, json};
 
 use super::{
-    PveRequest, Setup,
     fault::{self, Faults},
     guest::{self, Guest},
-    node::{self, LOCAL_NODE, Node},
+    node::{self, Node},
+    request::PveRequest,
     response::{PveError, PveResult},
+    setup::{LOCAL_NODE, Setup},
     storage,
     task::{GuestAction, Task},
 };

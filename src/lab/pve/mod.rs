@@ -9,7 +9,9 @@ mod host;
 mod node;
 mod outage;
 mod release;
+mod request;
 mod response;
+mod setup;
 mod storage;
 mod task;
 
@@ -22,87 +24,21 @@ use axum::{
 };
 use serde_json::{Value, json};
 
-use super::Lab;
-pub use account::{Account, USER};
-use account::{Login, TicketKey};
-use fault::Faults;
+use super::state::Lab;
+use account::{AUTH_FAILURE_DELAY, TicketKey};
 use guest::Guest;
-pub use host::Host;
-use node::LOCAL_NODE;
-pub use release::Release;
+use request::PveRequest;
 use response::{PveError, PveResult, bare, success};
+use setup::LOCAL_NODE;
 use task::GuestAction;
 
-/// Delay before the server rejects invalid credentials.
-const AUTH_FAILURE_DELAY: Duration = Duration::from_secs(3);
+pub use account::{Account, USER};
+pub use host::Host;
+pub use release::Release;
+pub use setup::Setup;
+
 /// Time after which an idle connection is closed.
 pub const IDLE: Duration = Duration::from_secs(5);
-
-/// The version and size of a lab's Proxmox VE.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Setup {
-    /// Version.
-    pub release: Release,
-    /// Whether to simulate a cluster of two hosts, one of which is offline.
-    pub cluster: bool,
-}
-
-/// A parsed request.
-struct PveRequest<'a> {
-    method: &'a Method,
-    login: Login,
-    release: Release,
-    /// Parameters from the query and the body. The query takes precedence.
-    parameters: BTreeMap<String, String>,
-    now: i64,
-    /// The lab's start time in Unix seconds.
-    began: i64,
-    /// The injected faults that are not part of a guest.
-    faults: Faults,
-}
-
-impl PveRequest<'_> {
-    fn parameter(&self, name: &str) -> Option<&str> {
-        self.parameters.get(name).map(String::as_str)
-    }
-
-    fn number(&self, name: &str, default: usize) -> usize {
-        self.parameter(name)
-            .and_then(|text| text.parse().ok())
-            .unwrap_or(default)
-    }
-
-    fn may(&self, path: &str, privilege: &str) -> bool {
-        !self.faults.revoked.contains(privilege)
-            && self.login.account.may(self.release, path, privilege)
-    }
-
-    /// Fails with 403 unless the client has the privilege.
-    fn require(&self, path: &str, privilege: &str) -> Result<(), PveError> {
-        if self.may(path, privilege) {
-            return Ok(());
-        }
-        Err(PveError::new(
-            403,
-            format!("Permission check failed ({path}, {privilege})"),
-        ))
-    }
-
-    /// Fails with 400 if the request has a parameter that is not in `names`.
-    fn allow_parameters(&self, names: &[&str]) -> Result<(), PveError> {
-        match self
-            .parameters
-            .keys()
-            .find(|name| !names.contains(&name.as_str()))
-        {
-            None => Ok(()),
-            Some(other) => Err(PveError::parameter(
-                other,
-                "property is not defined in schema and the schema does not allow additional properties",
-            )),
-        }
-    }
-}
 
 /// Handles a request.
 pub async fn handle(
@@ -129,7 +65,7 @@ pub async fn handle(
         // The real server also sends this text as a plain body. The lab omits it.
         Err((code, phrase)) => return bare(code, &phrase),
     };
-    let outage = super::outage::of_pve(lab);
+    let outage = lab.proxmox_outage();
     if let Some((kind, left)) = &outage
         && let Some(failing) = outage::outage_response(kind, *left, release, path).await
     {

@@ -2,12 +2,11 @@
 
 use serde_json::{Value, json};
 
-use super::{PveRequest, release::Release};
-
-/// The name of the host that serves the API.
-pub(super) const LOCAL_NODE: &str = "wow-prox1";
-/// The name of a cluster's second host, which is offline.
-pub(super) const OFFLINE_NODE: &str = "wow-prox2";
+use super::{
+    release::Release,
+    request::PveRequest,
+    setup::{LOCAL_NODE, OFFLINE_NODE},
+};
 
 /// A host.
 #[derive(Clone, Copy, Debug)]

@@ -5,7 +5,7 @@ use std::time::Duration;
 use axum::response::Response;
 
 use super::{
-    AUTH_FAILURE_DELAY,
+    account::AUTH_FAILURE_DELAY,
     release::Release,
     response::{self, PveError},
 };

@@ -3,8 +3,8 @@
 use serde_json::{Value, json};
 
 use super::{
-    PveRequest,
     node::Node,
+    request::PveRequest,
     response::{PveError, PveResult},
 };
 

@@ -3,10 +3,10 @@
 use serde_json::{Value, json};
 
 use super::{
-    PveRequest,
     guest::{Guest, Snapshot},
-    node::LOCAL_NODE,
+    request::PveRequest,
     response::PveError,
+    setup::LOCAL_NODE,
 };
 
 /// An action on a guest.

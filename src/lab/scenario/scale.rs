@@ -7,9 +7,9 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use crate::lab::{
-    Lab,
     kube::kinds::{ServedKind, of_kind},
     objects::{event, namespace, node, put, stamp},
+    state::Lab,
     world::{World, object_key},
 };
 use objects::{App, REPLICAS};

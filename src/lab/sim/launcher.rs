@@ -4,10 +4,9 @@ use axum::response::Response;
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-use super::schedule;
 use crate::lab::{
     kube::response,
-    objects::{put, stamp, text},
+    objects::{self, put, stamp, text},
     world::World,
 };
 
@@ -52,7 +51,7 @@ pub fn create_pod(world: &World, instance: &Value, migration: Option<&Value>, at
 fn spec(instance: &Value) -> Value {
     let domain = &instance["spec"]["domain"];
     let cores = domain["cpu"]["cores"].as_i64().unwrap_or(1);
-    let guest = schedule::mebi(text(domain, "/memory/guest"));
+    let guest = objects::mebi(text(domain, "/memory/guest"));
     // KubeVirt adds the guest's page tables and its own processes to the guest's memory.
     let memory = guest + guest / 512 + PER_CPU * cores + OVERHEAD_MIB;
     let cpu = match &domain["resources"]["requests"]["cpu"] {

@@ -3,9 +3,8 @@
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-use super::schedule::mebi;
 use crate::lab::{
-    objects::{event, put, text},
+    objects::{event, mebi, put, text},
     world::World,
 };
 

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::provision;
 use crate::lab::{
-    objects::{event, stamp, text},
+    objects::{event, mebi, stamp, text},
     world::World,
 };
 
@@ -15,14 +15,6 @@ fn milli(text: &str) -> i64 {
     text.strip_suffix('m').map_or_else(
         || text.parse::<i64>().unwrap_or(0) * 1000,
         |milli| milli.parse().unwrap_or(0),
-    )
-}
-
-/// Parses a size into MiB.
-pub fn mebi(text: &str) -> i64 {
-    text.strip_suffix("Gi").map_or_else(
-        || text.trim_end_matches("Mi").parse().unwrap_or(0),
-        |gibi| gibi.parse::<i64>().unwrap_or(0) * 1024,
     )
 }
 

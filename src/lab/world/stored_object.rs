@@ -34,6 +34,9 @@ impl StoredObject {
     }
 }
 
+/// The namespace and name of an object. The namespace is empty for cluster-scoped objects.
+pub type ObjectKey = (String, String);
+
 #[cfg(test)]
 mod tests {
     use serde_json::json;

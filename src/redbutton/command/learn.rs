@@ -1,6 +1,6 @@
 //! Suggests the pattern that would approve a command in the future.
 
-use super::{Verdict, catalog::tool, judge_line};
+use super::{Verdict, catalog::find_tool, judge_line};
 use crate::journal::Registry;
 
 /// The pattern to add to the approved list for this command's verb. `None` for a destructive or
@@ -17,7 +17,7 @@ pub fn learnable(line: &str, registry: &Registry) -> Option<String> {
     }
     let (name, verb) = part.matched.split_once(' ')?;
     let words: Vec<&str> = verb.split(' ').collect();
-    let is_known_verb = tool::tool(name)?.verb(&words)?.0 == verb;
+    let is_known_verb = find_tool(name)?.verb(&words)?.0 == verb;
     let pattern = is_known_verb.then(|| format!("{name} {verb} *"))?;
     let extended = registry.clone().and(Registry::parse(&pattern));
     (judge_line(line, &extended).verdict == Verdict::Allowed).then_some(pattern)

@@ -30,5 +30,5 @@ pub use verdict::{Judgement, Part, Verdict};
 /// Whether a tool is in the catalog.
 #[must_use]
 pub fn is_known_tool(name: &str) -> bool {
-    catalog::tool::tool(name).is_some()
+    catalog::find_tool(name).is_some()
 }

@@ -21,7 +21,7 @@ use crate::{
         model::{app_preview::Preview, batch::ObjectImpact, target::target},
     },
 };
-use impact::{ImpactContext, ownership::Deletion};
+use impact::{context::ImpactContext, ownership::Deletion};
 use no_op::refusal_if_no_op;
 
 /// Makes a plan for one or several objects.

@@ -13,9 +13,10 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use super::{
     Incoming, Simulation,
     pod_index::PodIndex,
+    relation::Relation,
     request::Request,
     simulation::lacking,
-    topology::{Relation, Skew, Topology},
+    topology::{Skew, Topology},
 };
 use crate::domain::{Pod, Text};
 

@@ -5,8 +5,8 @@ use std::cell::OnceCell;
 use rustc_hash::FxHashMap;
 
 use super::{
+    relation::{Relation, host_ports},
     request::Request,
-    topology::{Relation, host_ports},
 };
 use crate::{
     domain::{Pod, Selector},
@@ -81,7 +81,12 @@ impl<'a> PodIndex<'a> {
         }
         candidates.sort_unstable();
         candidates.dedup();
-        let relation = |at: usize| Some((at, Relation::of(inventory, request, self.pods[at])?));
+        let relation = |at: usize| {
+            Some((
+                at,
+                Relation::of(inventory, request.pod, &request.spread, self.pods[at])?,
+            ))
+        };
         candidates.into_iter().filter_map(relation).collect()
     }
 

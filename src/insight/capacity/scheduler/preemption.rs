@@ -5,10 +5,8 @@ use std::{cmp::Reverse, ptr};
 use rustc_hash::FxHashMap;
 
 use super::{
-    Simulation,
-    request::{Request, amounts},
-    simulation::lacking,
-    topology::{Relation, Topology},
+    Simulation, prefilter::amounts, relation::Relation, request::Request, simulation::lacking,
+    topology::Topology,
 };
 use crate::{domain::Pod, inventory::Inventory};
 
@@ -116,7 +114,7 @@ fn lower_priority<'a>(
         is_new: new.is_some(),
         amounts: new.map_or_else(|| amounts(snapshot, [pod]), |new| new.amounts.clone()),
         relation: match new {
-            Some(_) => Relation::of(inventory, request, pod),
+            Some(_) => Relation::of(inventory, request.pod, &request.spread, pod),
             None => {
                 let neighbour = request
                     .neighbours

@@ -1,10 +1,10 @@
 //! The nodes and pods of a cluster, indexed once for any number of simulations.
 
-use std::{cell::RefCell, rc::Rc, sync::Arc};
+use std::{cell::RefCell, rc::Rc};
 
 use rustc_hash::FxHashMap;
 
-use super::{Incoming, pod_index::PodIndex, request::Request};
+use super::{pod_index::PodIndex, request::Request};
 use crate::{
     domain::{Conditions, Extra, Labels, Node, Pod, PodSpec, Quantity, Text},
     inventory::Inventory,
@@ -16,7 +16,7 @@ pub(super) const CPU: usize = 1;
 pub(super) const PODS: usize = 2;
 
 /// Pods that agree in spec, namespace, labels and controller are scheduled alike.
-type Template<'a> = (*const PodSpec, &'a Text, &'a Labels, Option<&'a Text>);
+pub(super) type Template<'a> = (*const PodSpec, &'a Text, &'a Labels, Option<&'a Text>);
 
 /// A cluster as the scheduler sees it. A node is identified by its index in `nodes`.
 pub struct Snapshot<'a> {
@@ -32,7 +32,7 @@ pub struct Snapshot<'a> {
     /// Pods that are already waiting for the scheduler.
     pub(super) pending: Vec<&'a Pod>,
     pub(super) lowest_priority: i32,
-    requests: RefCell<FxHashMap<Template<'a>, Rc<Request<'a>>>>,
+    pub(super) requests: RefCell<FxHashMap<Template<'a>, Rc<Request<'a>>>>,
 }
 
 impl<'a> Snapshot<'a> {
@@ -109,31 +109,6 @@ impl<'a> Snapshot<'a> {
     /// The value of a topology key on a node.
     pub(super) fn domain(&self, node: usize, key: &str) -> Option<&'a str> {
         self.nodes[node].meta.labels.get(key).map(|value| &**value)
-    }
-
-    /// Returns a new pod with the same requirements as `pod`.
-    pub fn incoming(&self, pod: &'a Pod) -> Incoming<'a> {
-        let meta = &pod.meta;
-        let controller = meta.controller().map(|owner| &owner.uid);
-        let template = (
-            Arc::as_ptr(&pod.spec),
-            meta.namespace(),
-            &meta.labels,
-            controller,
-        );
-        let mut requests = self.requests.borrow_mut();
-        let request = requests.entry(template);
-        let request = request.or_insert_with(|| Rc::new(Request::new(self, pod, None)));
-        Incoming {
-            pod,
-            request: request.clone(),
-        }
-    }
-
-    /// The target pod of a live migration away from this virt-launcher pod.
-    pub fn migration_target(&self, pod: &'a Pod) -> Incoming<'a> {
-        let request = Rc::new(Request::new(self, pod, self.node_of(pod)));
-        Incoming { pod, request }
     }
 }
 

@@ -1,104 +1,9 @@
 //! Filters that depend on where other pods run: host ports, pod affinity and anti-affinity, topology spread.
 
 use rustc_hash::FxHashMap;
-use smallvec::SmallVec;
 
-use super::{Refusal, Snapshot, request::Request};
-use crate::{
-    domain::{Pod, PodSpec, PodTerm, Spread},
-    inventory::Inventory,
-};
-
-/// How another pod affects the scheduling of a pod.
-#[derive(Clone, Debug, Default)]
-pub(super) struct Relation<'a> {
-    /// A host port that both use.
-    pub port: Option<i32>,
-    /// The topology keys over which the anti-affinity of either keeps them apart.
-    pub apart: SmallVec<[&'a str; 1]>,
-    /// The other pod matches all of the pod's affinity terms.
-    pub attracts: bool,
-    /// The positions of the spread constraints that count the other pod.
-    pub counted_by: SmallVec<[usize; 2]>,
-}
-
-/// A running pod that affects the scheduling of another.
-pub(super) struct Neighbour<'a> {
-    pub pod: &'a Pod,
-    pub node: usize,
-    pub relation: Relation<'a>,
-}
-
-/// Host ports with their protocols. The API server fills them in for the host network; a template lacks them.
-pub(super) fn host_ports(spec: &PodSpec) -> impl Iterator<Item = (i32, &str)> {
-    spec.ports().filter_map(|port| {
-        let number = if spec.host_network {
-            port.container
-        } else {
-            port.host
-        };
-        (number > 0).then_some((number, &*port.protocol))
-    })
-}
-
-impl<'a> Relation<'a> {
-    /// Returns `None` if the other pod has no effect beyond the resources that it uses.
-    pub fn of(inventory: &Inventory, request: &Request<'a>, other: &'a Pod) -> Option<Self> {
-        let pod = request.pod;
-        let selects = |term: &PodTerm, own: &Pod, other: &Pod| {
-            term.selects(&own.meta, &other.meta, || {
-                let namespace = inventory.namespaces.find("", other.meta.namespace())?;
-                Some(&namespace.meta.labels)
-            })
-        };
-        let mut relation = Self::default();
-        for (own, other) in [(pod, other), (other, pod)] {
-            for term in &own.spec.affinity.anti_required {
-                let key = &*term.topology_key;
-                if !relation.apart.contains(&key) && selects(term, own, other) {
-                    relation.apart.push(key);
-                }
-            }
-        }
-        let shared =
-            host_ports(&pod.spec).find(|own| host_ports(&other.spec).any(|port| port == *own));
-        relation.port = shared.map(|(number, _)| number);
-        let terms = &pod.spec.affinity.pod_required;
-        relation.attracts = !terms.is_empty() && terms.iter().all(|term| selects(term, pod, other));
-        let spread = request.spread.iter().enumerate();
-        let counting = spread.filter(|(_, rule)| rule.counts(&pod.meta, &other.meta));
-        relation.counted_by = counting.map(|(at, _)| at).collect();
-        let matters = relation.conflicts() || relation.attracts || !relation.counted_by.is_empty();
-        matters.then_some(relation)
-    }
-
-    pub fn conflicts(&self) -> bool {
-        self.port.is_some() || !self.apart.is_empty()
-    }
-}
-
-/// Returns the running pods that affect a request.
-pub(super) fn neighbours<'a>(snapshot: &Snapshot<'a>, request: &Request<'a>) -> Vec<Neighbour<'a>> {
-    let related = snapshot
-        .running
-        .related(snapshot.inventory, request)
-        .into_iter();
-    let related = related.filter_map(|(at, mut relation)| {
-        let other = snapshot.running.pods[at];
-        if other.meta.deleting.is_some() {
-            // the scheduler leaves it out of the skew, and it will not be there for an affinity
-            relation.counted_by.clear();
-            relation.attracts = false;
-        }
-        let node = snapshot.node_of(other)?;
-        Some(Neighbour {
-            pod: other,
-            node,
-            relation,
-        })
-    });
-    related.collect()
-}
+use super::{Refusal, Snapshot, relation::Relation, request::Request};
+use crate::domain::{PodTerm, Spread};
 
 /// The pods that one spread constraint counts.
 pub(super) struct Skew<'a> {
@@ -188,8 +93,13 @@ impl<'s, 'a> Topology<'s, 'a> {
         Self {
             snapshot,
             affinity: &pod.spec.affinity.pod_required,
-            matches_own_affinity: Relation::of(snapshot.inventory, request, pod)
-                .is_some_and(|own| own.attracts),
+            matches_own_affinity: Relation::of(
+                snapshot.inventory,
+                request.pod,
+                &request.spread,
+                pod,
+            )
+            .is_some_and(|own| own.attracts),
             ports: FxHashMap::default(),
             repelling: FxHashMap::default(),
             attracting: FxHashMap::default(),

@@ -13,7 +13,7 @@ use crate::{
             placeholders,
             signal::{Finding, Signal},
         },
-        runbook::{confirm::Agreement, fill},
+        runbook::{confirm::Agreement, template::fill},
     },
     inventory::Inventory,
 };

@@ -9,8 +9,8 @@ use crate::{
     insight::diagnosis::{
         Facts,
         engine::signal::Signal,
-        lookup::{log_tail, ports},
         runbook::confirm::{Agreement, Confirmation},
+        spec::ports,
     },
     inventory::Inventory,
 };
@@ -75,7 +75,8 @@ fn pod_fact(pod: &Pod, signal: &Signal, fact: &str) -> Option<String> {
             ContainerState::Waiting { reason, .. } => reason.to_string(),
             _ => String::new(),
         },
-        "ended" => log_tail::last_termination(status?)
+        "ended" => status?
+            .last_termination()
             .map_or_else(String::new, |end| end.reason.to_string()),
         "read_only_root" => (container?.security.read_only_root == Some(true)).to_string(),
         "memory_limit" => container?

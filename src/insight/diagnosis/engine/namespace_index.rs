@@ -5,10 +5,17 @@ use std::sync::{Arc, OnceLock};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::{
-    domain::{EndpointSlice, Labels, Pod, Service, Text, Workload},
-    insight::diagnosis::lookup::{addresses, workloads},
+    domain::{EndpointSlice, Labels, Pod, Service, Text, Workload, WorkloadKind},
+    insight::diagnosis::spec::addresses,
     inventory::Inventory,
 };
+
+/// The workload kinds that users create directly.
+const KINDS: [WorkloadKind; 3] = [
+    WorkloadKind::Deployment,
+    WorkloadKind::StatefulSet,
+    WorkloadKind::DaemonSet,
+];
 
 type Label = (Text, Text);
 
@@ -89,7 +96,7 @@ impl NamespaceIndex {
                     .push(pod.clone());
             }
         }
-        for kind in workloads::KINDS {
+        for kind in KINDS {
             for workload in inventory.workloads(kind).in_namespace(namespace) {
                 add(&mut index.workloads, &workload.template_labels, workload);
                 index.all_workloads.push(workload.clone());
@@ -152,7 +159,7 @@ impl NamespaceIndex {
         self.without_ready_pods.get_or_init(|| {
             let has_no_ready_pods = |service: &&Arc<Service>| {
                 let mut pods = self.pods(&service.selector);
-                !service.selector.is_empty() && !pods.any(|pod| workloads::is_ready(pod))
+                !service.selector.is_empty() && !pods.any(|pod| pod.is_ready())
             };
             self.all_services
                 .iter()

@@ -7,7 +7,7 @@ use crate::{
     insight::diagnosis::{
         Cause, DiagnosisInput, Evidence, Facts, Fix, Runbook, Via,
         engine::{placeholders, signal::Finding},
-        runbook::{fill, fill_known, fill_title},
+        runbook::template::{fill, fill_known, fill_title},
     },
 };
 

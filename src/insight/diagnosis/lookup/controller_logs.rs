@@ -8,7 +8,7 @@ use crate::{
         Evidence,
         engine::{context::Context, signal::Signal},
         logs::digest::Entry,
-        lookup::{csi_drivers, log_evidence, log_tail},
+        lookup::{log_evidence, log_tail, words},
     },
 };
 
@@ -204,7 +204,7 @@ fn names(cx: &Context<'_>, object: &ObjectRef) -> Vec<String> {
 }
 
 fn line_mentions(key: &LogKey, line: &str, object: &ObjectRef) -> bool {
-    csi_drivers::contains_word(line, &object.key.name) && matches_namespace(key, line, object)
+    words::contains_word(line, &object.key.name) && matches_namespace(key, line, object)
 }
 
 /// Whether a line comes from an object's namespace or mentions that namespace.

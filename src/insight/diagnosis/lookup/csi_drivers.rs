@@ -5,7 +5,10 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use crate::{
     domain::{EnvValue, Key, Pod, PodSpec, Text, VolumeSource, Workload, WorkloadKind},
-    insight::diagnosis::{engine::context::Context, lookup::workloads::pods_of},
+    insight::diagnosis::{
+        engine::context::Context,
+        lookup::{words::contains_word, workloads::pods_of},
+    },
 };
 
 /// The environment variable that gives a non-CSI provisioner its name.
@@ -89,14 +92,6 @@ fn strip_affixes(name: &str) -> &str {
     ];
     let shorter = common.iter().find_map(|end| name.strip_suffix(end));
     shorter.filter(|rest| rest.len() > 2).unwrap_or(name)
-}
-
-/// Whether `name` contains `word` as a whole word.
-pub(crate) fn contains_word(name: &str, word: &str) -> bool {
-    let edge = |c: Option<char>| c.is_none_or(|c| !c.is_ascii_alphanumeric());
-    name.match_indices(word).any(|(at, found)| {
-        edge(name[..at].chars().next_back()) && edge(name[at + found.len()..].chars().next())
-    })
 }
 
 /// LVMS provisions `TopoLVM` volumes in its operator.

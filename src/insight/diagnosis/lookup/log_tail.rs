@@ -1,10 +1,11 @@
-//! Reads the end of a container's log: its fatal error and the lines around it.
+//! Reads a container's log: its fatal error, the lines around it, and the ports that it listens on.
 
 use std::sync::Arc;
 
 use crate::{
-    domain::{ContainerState, ContainerStatus, LogKey, Pod, Terminated, Text},
+    domain::{Container, ContainerState, ContainerStatus, LogKey, Pod, Text},
     insight::diagnosis::{
+        Evidence,
         engine::{context::Context, signal::Signal},
         logs::digest::{self, Digest, Entry},
         lookup::csi_drivers,
@@ -99,10 +100,24 @@ pub(crate) fn log_topic(pod: &Pod, container: &str) -> &'static str {
     }
 }
 
-/// Returns the current or else the previous termination of a container.
-pub(crate) fn last_termination(status: &ContainerStatus) -> Option<&Terminated> {
-    match &status.state {
-        ContainerState::Terminated(end) => Some(end),
-        _ => status.last.as_deref(),
+/// Returns the ports that these containers listen on, according to the logs fetched so far.
+pub(crate) fn listening_ports(
+    cx: &Context<'_>,
+    pod: &Pod,
+    containers: &[&Container],
+) -> Vec<(i32, Evidence)> {
+    let mut found = Vec::new();
+    for container in containers {
+        for (key, digest) in digests(cx, pod, &container.name) {
+            let line =
+                |text: &str| Signal::line(&pod.reference(), "log:app", &key, text, None).evidence();
+            found.extend(
+                digest
+                    .listening
+                    .iter()
+                    .map(|(port, text)| (*port, line(text))),
+            );
+        }
     }
+    found
 }

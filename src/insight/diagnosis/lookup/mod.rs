@@ -1,6 +1,5 @@
 //! Read-only helpers that the rules share. They never descend into another object.
 
-pub(crate) mod addresses;
 pub(crate) mod applications;
 pub(crate) mod conditions;
 pub(crate) mod controller_logs;
@@ -9,7 +8,8 @@ pub(crate) mod hostnames;
 pub(crate) mod log_evidence;
 pub(crate) mod log_tail;
 pub(crate) mod pod_stage;
-pub(crate) mod ports;
+pub(crate) mod probe_failures;
 pub(crate) mod similar;
 pub(crate) mod summary;
+pub(crate) mod words;
 pub(crate) mod workloads;

@@ -8,7 +8,10 @@ use crate::{
         Pod, Time,
     },
     insight::{
-        diagnosis::{engine::context::Context, lookup::workloads, rules::pod::probes},
+        diagnosis::{
+            engine::context::Context,
+            lookup::{probe_failures, workloads},
+        },
         superseded,
     },
 };
@@ -205,7 +208,7 @@ pub(crate) fn flaps(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> bo
             .get(&(Kind::Pod.as_str().into(), pod.meta.key.clone()))
             .is_empty()
     };
-    if has_events() && probes::fail_permanently(cx, pod, status) {
+    if has_events() && probe_failures::fail_permanently(cx, pod, status) {
         return true;
     }
     // A container ends with the reason `Unknown` when its node goes down.

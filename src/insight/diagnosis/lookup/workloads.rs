@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use crate::{
-    domain::{Conditions, Key, Labels, Owner, Pod, PodSpec, Service, Vmi, Workload, WorkloadKind},
+    domain::{Key, Labels, Owner, Pod, PodSpec, Service, Vmi, Workload, WorkloadKind},
     insight::diagnosis::{
         Evidence,
         engine::{context::Context, signal::field},
-        lookup::csi_drivers,
+        lookup::words,
     },
 };
 
@@ -32,7 +32,7 @@ pub(crate) fn backing_workloads(cx: &Context<'_>, service: &Service) -> Vec<Arc<
     let kinds = [WorkloadKind::Deployment, WorkloadKind::StatefulSet];
     let in_namespace = kinds.map(|kind| cx.inventory().workloads(kind).in_namespace(namespace));
     let named =
-        |workload: &Workload| csi_drivers::contains_word(workload.meta.name(), service.meta.name());
+        |workload: &Workload| words::contains_word(workload.meta.name(), service.meta.name());
     let in_namespace = in_namespace.into_iter().flatten();
     in_namespace
         .filter(|workload| named(workload) && workload.ready < workload.desired)
@@ -61,13 +61,6 @@ pub(crate) fn launcher_pods(cx: &Context<'_>, vmi: &Vmi) -> Vec<Arc<Pod>> {
         .collect()
 }
 
-/// The workload kinds that users create directly.
-pub(crate) const KINDS: [WorkloadKind; 3] = [
-    WorkloadKind::Deployment,
-    WorkloadKind::StatefulSet,
-    WorkloadKind::DaemonSet,
-];
-
 /// Returns the workloads whose pods match a selector.
 pub(crate) fn selected_by(
     cx: &Context<'_>,
@@ -75,11 +68,6 @@ pub(crate) fn selected_by(
     selector: &Labels,
 ) -> Vec<Arc<Workload>> {
     cx.index(namespace).workloads(selector).cloned().collect()
-}
-
-/// Whether a pod is ready.
-pub(crate) fn is_ready(pod: &Pod) -> bool {
-    pod.conditions.as_slice().holds("Ready")
 }
 
 /// Returns the ReplicaSets of a Deployment.

@@ -8,7 +8,6 @@ use crate::{
             context::Context,
             signal::{Finding, field},
         },
-        lookup::log_tail,
     },
 };
 
@@ -16,7 +15,7 @@ use crate::{
 const CONFIDENCE_FACTOR: f64 = 0.85;
 
 /// Looks for counter-evidence to each finding and lowers the confidence of those that have some.
-pub(crate) fn weigh(cx: &mut Context<'_>) {
+pub(crate) fn apply(cx: &mut Context<'_>) {
     let objections: Vec<_> = cx
         .findings
         .iter()
@@ -90,7 +89,7 @@ fn newer_ready_replica(cx: &Context<'_>, pod: &Pod) -> Option<Evidence> {
         .find(|replica| {
             replica.meta.created.time() > Some(since)
                 && replica.restarts() == 0
-                && replica.conditions.as_slice().holds("Ready")
+                && replica.is_ready()
         })?;
     let text = "True, although created later from the same template";
     Some(field(
@@ -102,7 +101,7 @@ fn newer_ready_replica(cx: &Context<'_>, pod: &Pod) -> Option<Evidence> {
 
 /// Returns evidence that the container was last terminated by the OOM killer, not by a probe.
 fn killed_for_memory(pod: &Pod, container: &str) -> Option<Evidence> {
-    let terminated = log_tail::last_termination(pod.status_of(container)?)?;
+    let terminated = pod.status_of(container)?.last_termination()?;
     let path = format!("status.containerStatuses[{container}].lastState.terminated.reason");
     (&*terminated.reason == "OOMKilled")
         .then(|| field(&pod.reference(), &path, &*terminated.reason))

@@ -227,7 +227,7 @@ fn pod_evidence(cx: &Context<'_>, pod: &Pod) -> Vec<Evidence> {
             let text = text.trim_end_matches([':', ' ']);
             evidence.push(field(&object, &path, text));
         }
-        let Some(terminated) = log_tail::last_termination(status) else {
+        let Some(terminated) = status.last_termination() else {
             let lines = log_tail::last_lines(cx, pod, status);
             evidence.extend(lines.iter().take(MAX_LOG_LINES).map(Signal::evidence));
             continue;
@@ -247,7 +247,9 @@ fn pod_evidence(cx: &Context<'_>, pod: &Pod) -> Vec<Evidence> {
     let node = pod.node.as_ref();
     if let Some(node) = node.and_then(|name| cx.inventory().nodes.find("", name)) {
         evidence.extend(failing_conditions(&node.conditions, &node.reference()));
-        let mut terminations = pod.all_statuses().filter_map(log_tail::last_termination);
+        let mut terminations = pod
+            .all_statuses()
+            .filter_map(ContainerStatus::last_termination);
         if terminations.any(|terminated| terminated.exit_code == EXIT_SIGKILL) {
             let events = cx.inventory().events_about("Node", &node.meta);
             let oom_event = events.iter().rfind(|event| event.reason.contains("OOM"));

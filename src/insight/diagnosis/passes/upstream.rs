@@ -189,23 +189,6 @@ fn missing_crd(cx: &mut Context<'_>, quote: &str) {
     }
 }
 
-/// Examines the failing pods of a component, identified by a keyword in their name or namespace.
-pub(crate) fn failing_pods_of(cx: &mut Context<'_>, keywords: &[&str]) {
-    cx.depends_on_cluster();
-    let inventory = cx.inventory();
-    let unhealthy = inventory.indexes.unwell_pods.iter();
-    let matching = unhealthy.filter(|key| {
-        keywords
-            .iter()
-            .any(|word| key.name.contains(word) || key.namespace.contains(word))
-    });
-    for pod in matching.filter_map(|key| inventory.pods.get(key)).take(2) {
-        cx.descend(&pod.reference(), |cx| {
-            pod::examine(cx, pod);
-        });
-    }
-}
-
 /// Follows a PVC that the Ceph driver cannot provision or mount to the CephCluster, if that reports
 /// a problem.
 pub(crate) fn storage_cluster(cx: &mut Context<'_>) {

@@ -8,7 +8,7 @@ use crate::{
     insight::diagnosis::{
         Evidence,
         engine::{context::Context, signal::Signal},
-        lookup::{hostnames, log_tail, workloads},
+        lookup::{hostnames, log_tail},
         rules::network::service,
     },
 };
@@ -40,7 +40,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Custom) {
             .iter()
             .flat_map(|status| log_tail::last_errors(cx, pod, status));
         let errors: Vec<Signal> = errors.take(3).collect();
-        if workloads::is_ready(pod) {
+        if pod.is_ready() {
             for error in &errors {
                 cx.match_runbooks(&Signal {
                     weight: 0.9,

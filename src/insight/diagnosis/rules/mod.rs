@@ -3,6 +3,7 @@
 pub(crate) mod argocd;
 pub(crate) mod certificate;
 pub(crate) mod cluster_operator;
+pub(crate) mod component;
 pub(crate) mod custom_resource;
 pub(crate) mod fallback;
 pub(crate) mod issuer_backend;

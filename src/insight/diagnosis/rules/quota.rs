@@ -7,7 +7,7 @@ use crate::{
     insight::diagnosis::{
         Evidence,
         engine::{context::Context, signal::field},
-        lookup::ports,
+        spec::ports,
     },
 };
 

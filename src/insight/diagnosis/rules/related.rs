@@ -6,11 +6,7 @@ use serde_json::Value;
 use crate::{
     domain::{Custom, Meta, Object, ObjectRef, Owner},
     insight::{
-        diagnosis::{
-            engine::context::Context,
-            lookup::{csi_drivers, workloads},
-            rules,
-        },
+        diagnosis::{engine::context::Context, lookup::words, rules},
         status::{self, Problem, Status},
     },
 };
@@ -43,7 +39,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Custom, problems: &[Problem
     );
     let pods = cx.inventory().pods_owned_by(&object.meta.uid);
     related.extend(
-        pods.filter(|pod| !workloads::is_ready(pod))
+        pods.filter(|pod| !pod.is_ready())
             .map(|pod| pod.reference()),
     );
     let before = cx.findings.len();
@@ -84,7 +80,7 @@ fn owns(owner: &Custom, meta: &Meta) -> bool {
 fn names(message: &str, object: &Custom) -> bool {
     let kind = object.kind.split('.').next().unwrap_or_default();
     message.contains(&**object.meta.name())
-        && csi_drivers::contains_word(message, object.meta.name())
+        && words::contains_word(message, object.meta.name())
         && message.to_lowercase().contains(&kind.to_lowercase())
 }
 

@@ -4,7 +4,7 @@ use crate::{
     domain::{Conditions, Workload},
     insight::diagnosis::{
         engine::{context::Context, signal::field},
-        passes::upstream,
+        rules::component,
     },
 };
 
@@ -59,7 +59,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, workload: &Workload) -> bool {
             format!("No controller has observed {}", workload.meta.key),
             "",
         );
-        upstream::failing_pods_of(cx, &["kube-controller-manager"]);
+        component::failing_pods_of(cx, &["kube-controller-manager"]);
     }
     cx.report_or_note(fault, "spec-not-observed", &object, 0.55, evidence, &[])
 }

@@ -288,7 +288,7 @@ pub(crate) fn while_ready(cx: &mut Context<'_>, workload: &Workload) -> bool {
     let newest = pods
         .iter()
         .rev()
-        .filter(|pod| workloads::is_ready(pod))
+        .filter(|pod| pod.is_ready())
         .max_by_key(|pod| {
             let is_current = pod
                 .spec

@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 use serde_json::json;
 
-use super::Fault;
+use super::catalog::Fault;
 use crate::lab::{
     objects::{event, stamp},
     world::World,

@@ -6,7 +6,7 @@ pub(super) mod keywords;
 pub(super) mod scope;
 pub(super) mod tool;
 
-use std::sync::LazyLock;
+use std::{collections::BTreeMap, sync::LazyLock};
 
 use serde::Deserialize;
 
@@ -205,6 +205,17 @@ pub(super) struct ReadMostlyTool {
     /// The maximum number of positional arguments with which the tool is still read-only; unlimited
     /// if absent.
     pub most: Option<usize>,
+}
+
+static BY_NAME: LazyLock<BTreeMap<&str, &Tool>> = LazyLock::new(|| {
+    let named = |tool: &'static Tool| tool.names.iter().map(move |name| (name.as_str(), tool));
+    catalog().tool.iter().flat_map(named).collect()
+});
+
+/// Looks up a tool by name.
+#[must_use]
+pub(super) fn find_tool(name: &str) -> Option<&'static Tool> {
+    BY_NAME.get(name).copied()
 }
 
 #[cfg(test)]

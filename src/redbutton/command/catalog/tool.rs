@@ -1,10 +1,8 @@
 //! A catalog entry: the verbs and flags of one tool.
 
-use std::{collections::BTreeMap, sync::LazyLock};
-
 use serde::Deserialize;
 
-use super::{catalog, flags::Flag};
+use super::flags::Flag;
 use crate::redbutton::Tier;
 
 /// One tool, or several with the same command-line syntax.
@@ -40,17 +38,6 @@ pub struct Tool {
     dry_flags: Vec<String>,
     disrupt_flags: Vec<String>,
     destroy_flags: Vec<String>,
-}
-
-static BY_NAME: LazyLock<BTreeMap<&str, &Tool>> = LazyLock::new(|| {
-    let named = |tool: &'static Tool| tool.names.iter().map(move |name| (name.as_str(), tool));
-    catalog().tool.iter().flat_map(named).collect()
-});
-
-/// Looks up a tool by name.
-#[must_use]
-pub fn tool(name: &str) -> Option<&'static Tool> {
-    BY_NAME.get(name).copied()
 }
 
 impl Tool {
@@ -166,7 +153,7 @@ fn is_abbreviation(name: &str, wanted: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use crate::redbutton::command::catalog::catalog;
 
     #[test]
     fn no_tool_is_described_twice_and_no_verb_has_two_tiers() {

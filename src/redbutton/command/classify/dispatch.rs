@@ -1,7 +1,7 @@
 //! Dispatches to the rules for tools with their own argument language: SQL, HTTP, refspecs,
 //! scripts.
 
-use super::{git, scripts};
+use super::{git, scripts, sql};
 use crate::redbutton::command::{
     Word,
     tools::{db, http, misc, network, python, read_mostly, storage, tar},
@@ -16,7 +16,7 @@ pub(in crate::redbutton::command) fn classify(
 ) -> Option<Part> {
     match name {
         "psql" | "mysql" | "mariadb" | "sqlite3" | "clickhouse-client" | "sqlcmd" | "cockroach"
-        | "influx" | "cqlsh" => Some(db::sql(name, arguments, command)),
+        | "influx" | "cqlsh" => Some(sql::sql(name, arguments, command)),
         "redis-cli" | "valkey-cli" | "keydb-cli" => Some(db::redis(arguments, command)),
         "mongosh" | "mongo" => Some(db::mongo(arguments, command)),
         "curl" | "http" | "https" | "xh" => Some(http::curl(name, arguments, command)),

@@ -8,10 +8,10 @@ use crate::redbutton::{
     command::{
         Line, Word,
         catalog::{
+            find_tool,
             flags::Flag,
             invocation::Call,
             keywords::{self, Keyword},
-            tool,
         },
         verdict::{Part, Verdict, destructive, needs_confirmation, part},
         words::{base_name, joined},
@@ -72,7 +72,7 @@ impl Hazard {
 
 /// Whether a tool is `kubectl` under any of its names.
 pub(super) fn is_client(name: &str) -> bool {
-    tool::tool(name).is_some_and(|tool| tool.names.iter().any(|name| name == "kubectl"))
+    find_tool(name).is_some_and(|tool| tool.names.iter().any(|name| name == "kubectl"))
 }
 
 /// Corrects the catalog's verdict on a call that is not a dry run.
@@ -130,7 +130,7 @@ fn client_call(words: &[Word]) -> Option<Call<'_>> {
         .iter()
         .position(|word| is_client(base_name(&word.text)))?;
     let name = base_name(&words[start].text);
-    Some(Call::parse(tool::tool(name)?, name, &words[start + 1..]))
+    Some(Call::parse(find_tool(name)?, name, &words[start + 1..]))
 }
 
 /// Whether a call sends its standard input to the cluster.

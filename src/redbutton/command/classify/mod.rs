@@ -11,6 +11,7 @@ mod overrides;
 mod remote_exec;
 mod scripts;
 mod shells;
+mod sql;
 mod stdin;
 mod tool;
 mod variables;

@@ -5,7 +5,7 @@ use crate::redbutton::{
     Tier,
     command::{
         Word,
-        catalog::{catalog, invocation::Call, tool},
+        catalog::{catalog, find_tool, invocation::Call},
         verdict::{Verdict, allowed, destructive, needs_confirmation, part},
         words::{after_flags, joined, texts},
     },
@@ -15,7 +15,7 @@ use crate::redbutton::{
 pub(super) fn classify_exec(classifier: &mut Classifier, name: &str, words: &[Word]) -> bool {
     let values = &catalog().remote_exec.exec;
     // the tool's global flags precede the verb
-    let global_flags = tool::tool(name).map_or(values, |tool| &tool.values);
+    let global_flags = find_tool(name).map_or(values, |tool| &tool.values);
     let before = after_flags(global_flags, &words[1..]);
     let Some((verb, mut rest)) = exec_verb(before).or_else(|| must_gather(before)) else {
         return false;
@@ -85,7 +85,7 @@ fn runs_nothing(name: &str, arguments: &[Word], rest: &[Word]) -> bool {
     let own_args = &arguments[..separator.unwrap_or(arguments.len())];
     let dry = |tool| Call::parse(tool, name, own_args).dry_run_flag().is_some();
     let help = rest.first().is_some_and(|word| word.text == "--help");
-    help || tool::tool(name).is_some_and(dry)
+    help || find_tool(name).is_some_and(dry)
 }
 
 /// Classifies a bundled client: `k3s kubectl get pods`, `minikube kubectl -- get pods`.

@@ -8,6 +8,7 @@ use crate::{
         command::{
             Word,
             catalog::{
+                find_tool,
                 invocation::Call,
                 keywords::{self, Keyword},
                 scope::destructive_tier,
@@ -28,7 +29,7 @@ pub(in crate::redbutton::command) fn classify(
     let command = joined(words);
     let arguments = &words[1..];
     let found =
-        dispatch::classify(name, arguments, &command).unwrap_or_else(|| match tool::tool(name) {
+        dispatch::classify(name, arguments, &command).unwrap_or_else(|| match find_tool(name) {
             Some(tool) => by_catalog(tool, name, arguments, &command),
             None => unknown_tool(name, arguments, &command),
         });
@@ -103,7 +104,7 @@ fn apply_approvals(found: Part, name: &str, words: &[Word], registry: &Registry)
         return found;
     }
     let plain: Vec<&str> = words.iter().map(|word| word.text.as_str()).collect();
-    let values: &[String] = tool::tool(name).map_or(&[], |tool| &tool.values);
+    let values: &[String] = find_tool(name).map_or(&[], |tool| &tool.values);
     let Some((approval, entry)) = registry.look_up(name, &plain, values) else {
         return found;
     };

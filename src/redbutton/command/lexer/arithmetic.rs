@@ -1,7 +1,7 @@
 //! Arithmetic expressions, such as `$((1 << 30))` and `((i++))`, which run nothing.
 
 use super::Lexer;
-use crate::redbutton::command::catalog::tool;
+use crate::redbutton::command::catalog::find_tool;
 
 impl Lexer {
     /// Skips `((…))` if it starts here and is certainly arithmetic. Anything that may be a nested
@@ -44,7 +44,7 @@ fn is_arithmetic(text: &str) -> bool {
     // a POSIX shell has no `((…))` and runs its content
     if text
         .split(|c| !is_operand_char(c))
-        .any(|name| tool::tool(name).is_some())
+        .any(|name| find_tool(name).is_some())
     {
         return false;
     }

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::ImpactContext;
+use super::context::ImpactContext;
 use crate::{
     domain::{Custom, Kind, Workload},
     redbutton::{Action, ImpactLevel, Plan},

@@ -1,6 +1,6 @@
 //! The rule "no backup, no delete": unless a PVC's backup is proven, deleting it needs the typed override.
 
-use super::ImpactContext;
+use super::context::ImpactContext;
 use crate::{
     domain::Claim,
     insight::backup::{BackupStatus, Coverage, phase},

@@ -1,10 +1,12 @@
 //! The impact of deleting an object: its contents, its pods, and every PVC that depends on it.
 
 use super::{
-    ImpactContext, names, of_data,
+    context::ImpactContext,
+    endpoints::lost_endpoints,
+    format::{names, singular_or_plural},
     ownership::{CRD, Cause, Deletion},
-    pvc, singular_or_plural, vm,
-    workload::lost_endpoints,
+    pvc::{self, of_data},
+    vm,
 };
 use crate::{
     domain::{App, Claim, Freshness, Kind, Object, ObjectRef, Vm, Workload, WorkloadKind, counted},

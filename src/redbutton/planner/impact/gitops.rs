@@ -1,6 +1,6 @@
 //! Describes how Argo CD reacts to a manual change, and how to make the change in Git.
 
-use super::ImpactContext;
+use super::context::ImpactContext;
 use crate::{
     domain::{App, Meta, ObjectRef, SyncStatus},
     redbutton::{Action, ImpactLevel, ImpactLine, Plan},

@@ -4,6 +4,9 @@ mod argocd;
 mod autoscaler;
 mod backup;
 mod cascade;
+pub(super) mod context;
+mod endpoints;
+mod format;
 mod gitops;
 mod node;
 pub(in crate::redbutton) mod ownership;
@@ -17,48 +20,10 @@ mod workload;
 
 use super::no_op;
 use crate::{
-    domain::{
-        Claim, Freshness, Key, Kind, Labels, Meta, Object, Pod, Profile, Quantity, Service,
-        counted, join_truncated,
-    },
-    insight::backup::Backups,
-    inventory::Inventory,
+    domain::{Kind, Object},
     redbutton::{Action, ImpactLevel, Plan},
 };
-use ownership::{Cause, Deletion};
-use pvc::of_data;
-
-use std::{collections::BTreeSet, sync::Arc};
-
-/// The inputs from which the impact is computed.
-#[derive(Clone, Copy)]
-pub(super) struct ImpactContext<'a> {
-    pub inventory: &'a Inventory,
-    pub profile: &'a Profile,
-    /// All targets of the plan.
-    pub targets: &'a BTreeSet<&'a Key>,
-    pub backups: &'a Backups<'a>,
-    /// The objects that are deleted, with all their dependents.
-    pub deletion: &'a Deletion<'a>,
-    /// The PVCs that are deleted with the plan's targets.
-    pub dependent_pvcs: &'a [(&'a Claim, Cause)],
-}
-
-impl ImpactContext<'_> {
-    /// Adds a line if a kind was not read completely, and returns whether any of its objects are known.
-    fn require_kind(&self, plan: &mut Plan, kind: Kind, label: &str) -> bool {
-        let freshness = self.inventory.freshness(kind);
-        if !freshness.is_complete() {
-            let problem = match freshness {
-                Freshness::Stale { .. } => "were last read before the connection was lost",
-                Freshness::NotInstalled => return false,
-                _ => "could not be read",
-            };
-            plan.add_impact(ImpactLevel::Unknown, format!("{label} {problem}"));
-        }
-        freshness.has_rows()
-    }
-}
+use context::ImpactContext;
 
 /// Adds the impact on one target.
 pub(super) fn of(plan: &mut Plan, cx: &ImpactContext<'_>, object: &Object) {
@@ -157,69 +122,4 @@ fn of_finalizers(plan: &mut Plan, cx: &ImpactContext<'_>, object: &Object, index
     if let Object::Volume(volume) = object {
         pvc::of_volume(plan, cx, volume);
     }
-}
-
-/// The PDBs that select pods with these labels.
-fn budgets<'a>(
-    cx: &ImpactContext<'a>,
-    namespace: &'a str,
-    labels: &'a Labels,
-) -> impl Iterator<Item = &'a Arc<crate::domain::DisruptionBudget>> {
-    cx.inventory
-        .budgets
-        .in_namespace(namespace)
-        .filter(|budget| budget.selector.matches(labels))
-}
-
-/// The Services that select pods with these labels.
-fn selecting_services<'a>(
-    cx: &ImpactContext<'a>,
-    namespace: &'a str,
-    labels: &'a Labels,
-) -> impl Iterator<Item = &'a Arc<Service>> {
-    let services = cx.inventory.services.in_namespace(namespace);
-    services.filter(|service| {
-        service.selector.iter().next().is_some() && labels.contains(&service.selector)
-    })
-}
-
-/// The names of those Services.
-fn services(cx: &ImpactContext<'_>, namespace: &str, labels: &Labels) -> Vec<String> {
-    let matching = selecting_services(cx, namespace, labels);
-    matching
-        .map(|service| service.meta.key.name.to_string())
-        .collect()
-}
-
-/// The controller that recreates a pod.
-fn controller_name(pod: &Pod) -> Option<String> {
-    pod.meta
-        .controller()
-        .map(|owner| format!("{} {}", owner.kind, owner.name))
-}
-
-/// An object's short kind and name.
-fn kind_and_name(kind: Kind, meta: &Meta) -> String {
-    format!("{} {}", kind.short(), meta.key.name)
-}
-
-/// A list of names, shortened if it is long.
-fn names(items: &[String]) -> String {
-    const MAX_LISTED: usize = 8;
-    join_truncated(items, MAX_LISTED)
-}
-
-/// The singular or plural sentence, with the names in place of its `{}`.
-fn singular_or_plural(items: &[String], singular: &str, plural: &str) -> String {
-    let sentence = if items.len() == 1 { singular } else { plural };
-    sentence.replace("{}", &names(items))
-}
-
-/// An amount of CPU, to a tenth.
-fn cores(cpu: Quantity) -> String {
-    let milli = cpu.milli();
-    if (1..100).contains(&milli) {
-        return format!("{milli}m");
-    }
-    format!("{}.{}", milli / 1000, milli.abs() % 1000 / 100)
 }

@@ -3,12 +3,14 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use super::{
-    ImpactContext, budgets, controller_name, cores, placement,
+    context::{ImpactContext, budgets},
+    format::{controller_name, cores},
+    placement,
     pod::{ephemeral_pvcs, loses_empty_dir},
     terminating_pvc, vm,
 };
 use crate::{
-    domain::{Conditions, Kind, Node, Object, Pod, Quantity, Text},
+    domain::{Kind, Node, Object, Pod, Quantity, Text},
     insight::capacity::{self, Forecast, NodeCapacity, PodPlacement},
     redbutton::{
         Action, ImpactLevel, ImpactLine, Plan, Target,
@@ -233,10 +235,7 @@ fn of_budgets(plan: &mut Plan, cx: &ImpactContext<'_>, pods: &[Arc<Pod>]) {
             );
         }
     }
-    let unready = pods
-        .iter()
-        .filter(|pod| !pod.conditions.as_slice().holds("Ready"))
-        .count();
+    let unready = pods.iter().filter(|pod| !pod.is_ready()).count();
     if unready > 0 {
         plan.add_impact(
             ImpactLevel::Plain,

@@ -1,8 +1,8 @@
 //! Impact lines about where new pods are scheduled.
 
-use super::{ImpactContext, counted};
+use super::context::ImpactContext;
 use crate::{
-    domain::{Kind, Pod, Workload},
+    domain::{Kind, Pod, Workload, counted},
     insight::capacity::{Forecast, NOT_MODELLED, Verdict},
     redbutton::{ImpactLevel, ImpactLine, Plan},
 };

@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use super::{
-    ImpactContext, budgets, controller_name, placement, selecting_services, singular_or_plural,
-    terminating_pvc, vm,
+    context::{ImpactContext, budgets, selecting_services},
+    format::{controller_name, singular_or_plural},
+    placement, terminating_pvc, vm,
 };
 use crate::{
     domain::{Conditions, DisruptionBudget, Kind, Labels, Pod, VolumeSource},
@@ -40,7 +41,7 @@ pub(super) fn of_pod(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod) {
     plan.impact.extend(ephemeral_pvcs(pod));
     terminating_pvc::of_pod(plan, cx, pod);
     let stays = plan.verb == Action::Evict && is_delayed_by_pdb(cx, pod);
-    if !is_launcher(pod) && !stays && pod.conditions.as_slice().holds("Ready") {
+    if !is_launcher(pod) && !stays && pod.is_ready() {
         plan.impact.extend(lost_endpoints(cx, pod));
     }
 }

@@ -1,12 +1,12 @@
 //! The impact of deleting or expanding a PVC, and of deleting a PV.
 
 use super::{
-    ImpactContext,
     backup::{of_backup, of_unbound, prefix, push},
-    counted, names,
+    context::ImpactContext,
+    format::names,
 };
 use crate::{
-    domain::{Claim, Kind, PodSpec, Quantity, Volume, VolumeSource, WorkloadKind},
+    domain::{Claim, Kind, PodSpec, Quantity, Volume, VolumeSource, WorkloadKind, counted},
     insight::capacity,
     redbutton::{Action, DataAtRisk, ImpactLevel, ImpactLine, Plan, Tier, model::action::size},
 };

@@ -1,6 +1,6 @@
 //! PVCs that are deleted when a pod ends: Terminating ones that it still uses, and those that it owns.
 
-use super::{ImpactContext, cascade, of_data};
+use super::{cascade, context::ImpactContext, pvc::of_data};
 use crate::{
     domain::{Kind, Pod, Text, Workload},
     redbutton::{Action, ImpactLevel, Plan},

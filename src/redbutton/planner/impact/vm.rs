@@ -1,6 +1,10 @@
 //! Impact of a change on a KubeVirt VM and its clients.
 
-use super::{ImpactContext, placement, services, singular_or_plural};
+use super::{
+    context::{ImpactContext, services},
+    format::singular_or_plural,
+    placement,
+};
 use crate::{
     domain::{
         Condition, ConditionStatus, Conditions, DiskSource, Key, Kind, Meta, Pod, VmSpec, Vmi,

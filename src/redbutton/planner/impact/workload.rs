@@ -1,11 +1,15 @@
 //! The impact of a change on a workload's pods and their clients.
 
 use super::{
-    ImpactContext, autoscaler, budgets, cores, counted, kind_and_name, names, of_data, services,
-    singular_or_plural, terminating_pvc,
+    autoscaler,
+    context::{ImpactContext, budgets},
+    endpoints::lost_endpoints,
+    format::{cores, kind_and_name, names},
+    pvc::of_data,
+    terminating_pvc,
 };
 use crate::{
-    domain::{CronJob, Freshness, Job, Kind, Workload},
+    domain::{CronJob, Freshness, Job, Kind, Workload, counted},
     insight::capacity,
     redbutton::{Action, DataAtRisk, ImpactLevel, ImpactLine, Plan},
 };
@@ -103,21 +107,6 @@ fn of_scale(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload, replic
     if more < 0 && workload.kind.kind() == Kind::StatefulSet {
         of_claims(plan, cx, workload, replicas);
     }
-}
-
-/// Returns the impact line about the Services that lose their endpoints without a workload's pods.
-pub(super) fn lost_endpoints(cx: &ImpactContext<'_>, workload: &Workload) -> ImpactLine {
-    let service_names = services(cx, workload.meta.namespace(), &workload.template_labels);
-    let text = if service_names.is_empty() {
-        "none of its pods is left".to_owned()
-    } else {
-        singular_or_plural(
-            &service_names,
-            "Service {} has no endpoints left",
-            "Services {} have no endpoints left",
-        )
-    };
-    ImpactLine::new(ImpactLevel::Loss, text).with_plural("have no pods left")
 }
 
 /// Adds the PVCs of the pods that scaling down a StatefulSet removes.

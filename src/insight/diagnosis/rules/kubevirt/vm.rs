@@ -11,9 +11,9 @@ use crate::{
             signal::{Signal, field},
         },
         lookup::{
-            csi_drivers, log_evidence, log_tail,
+            log_evidence, log_tail,
             pod_stage::{self, Stage},
-            workloads,
+            words, workloads,
         },
         rules::{
             kubevirt::{data_volume, migration},
@@ -105,7 +105,7 @@ fn volumes(
 /// PVC.
 fn missing_pvc(cx: &mut Context<'_>, claim: &Key) -> bool {
     let events = cx.inventory().events.in_namespace(&claim.namespace);
-    let mentions = events.filter(|event| csi_drivers::contains_word(&event.message, &claim.name));
+    let mentions = events.filter(|event| words::contains_word(&event.message, &claim.name));
     let evidence: Vec<_> = mentions
         .map(|event| Signal::event(event).evidence())
         .take(2)

@@ -9,13 +9,14 @@ use crate::{
             context::Context,
             signal::{Signal, field},
         },
-        lookup::{
-            addresses::{self, Address},
-            hostnames, log_tail, ports, similar, workloads,
-        },
+        lookup::{hostnames, log_tail, similar},
         rules::{
             network::{dns, network_policy},
             quota,
+        },
+        spec::{
+            addresses::{self, Address},
+            ports,
         },
     },
 };
@@ -85,7 +86,7 @@ fn wrong_port(cx: &mut Context<'_>, pod: &Pod, address: &Address, service: &Serv
     };
     let error_line = logged_error(cx, pod, &address.container, mentions_address);
     let (object, ports) = (pod.reference(), ports::format_service_ports(service));
-    let confidence = if error_line.is_some() || !workloads::is_ready(pod) {
+    let confidence = if error_line.is_some() || !pod.is_ready() {
         0.95
     } else {
         0.85
@@ -120,7 +121,7 @@ fn missing(cx: &mut Context<'_>, pod: &Pod, address: &Address, key: &Key) -> boo
         return false;
     }
     let unresolved = |line: &str| {
-        !workloads::is_ready(pod)
+        !pod.is_ready()
             && hostnames::is_unresolved(line)
             && hostnames::unresolved_name(line).is_none()
     };

@@ -9,11 +9,12 @@ use crate::{
             context::Context,
             signal::{Signal, field},
         },
-        lookup::{addresses::Address, hostnames, workloads},
+        lookup::{hostnames, workloads},
         rules::{
             network::{client, network_policy},
             workload,
         },
+        spec::addresses::Address,
     },
 };
 
@@ -126,7 +127,7 @@ pub(crate) fn failed_lookup(
     };
     let in_reach = host.contains('.') || service.meta.namespace() == pod.meta.namespace();
     let mut pods = workloads::pods_behind(cx, &service.meta.key).into_iter();
-    if !in_reach || !pods.any(|backend| workloads::is_ready(&backend)) {
+    if !in_reach || !pods.any(|backend| backend.is_ready()) {
         return false;
     }
     let evidence = vec![

@@ -8,7 +8,7 @@ use crate::{
             context::Context,
             signal::{Signal, field},
         },
-        passes::upstream,
+        rules::component,
     },
 };
 
@@ -55,7 +55,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, service: &Service) -> bool {
         return true;
     }
     let before = cx.findings.len();
-    upstream::failing_pods_of(cx, &["metallb", "kube-vip", "svclb"]);
+    component::failing_pods_of(cx, &["metallb", "kube-vip", "svclb"]);
     let message = warning.map_or("", |event| &event.message);
     cx.report(
         "load-balancer-no-address",

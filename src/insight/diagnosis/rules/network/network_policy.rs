@@ -13,8 +13,9 @@ use crate::{
             context::Context,
             signal::{Signal, field},
         },
-        lookup::{addresses::Address, hostnames, ports},
+        lookup::hostnames,
         rules::network::{client, service},
+        spec::{addresses::Address, ports},
     },
 };
 

@@ -9,9 +9,9 @@ use crate::{
     insight::diagnosis::{
         Evidence,
         engine::{context::Context, signal::field},
-        lookup::{ports, similar, workloads},
-        passes::upstream,
-        rules::{self, network::service, quota},
+        lookup::{similar, workloads},
+        rules::{self, component, network::service, quota},
+        spec::ports,
     },
 };
 
@@ -418,7 +418,7 @@ fn missing_address(cx: &mut Context<'_>, ingress: &Ingress, object: &ObjectRef) 
     }));
     let before = cx.findings.len();
     if !ingress.class.is_empty() {
-        upstream::failing_pods_of(cx, &[&ingress.class]);
+        component::failing_pods_of(cx, &[&ingress.class]);
     }
     let fault = waiting.is_some() || served.is_some() || cx.findings.len() > before;
     cx.fail(format!("Ingress {} has no address", ingress.meta.key), "");

@@ -7,11 +7,12 @@ use crate::{
     domain::{Service, SyncStatus, Text, Workload, WorkloadKind},
     insight::diagnosis::{
         engine::{context::Context, signal::field},
-        lookup::{ports, similar, workloads},
+        lookup::{similar, workloads},
         rules::{
             network::{service, usage},
             workload,
         },
+        spec::ports,
     },
 };
 

@@ -26,7 +26,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, service: &Service) -> bool {
     let pods = live_pods(cx, service);
     let mut failing = false;
     // One ready pod keeps a Service up. The others are left to the rules for their workload.
-    if !pods.iter().any(|pod| workloads::is_ready(pod)) {
+    if !pods.iter().any(|pod| pod.is_ready()) {
         for backend in pods.iter().take(MAX_PODS) {
             cx.descend(&backend.reference(), |cx| {
                 failing |= pod::examine(cx, backend)
@@ -119,7 +119,7 @@ fn stale_slices(cx: &mut Context<'_>, service: &Service, pods: &[Arc<Pod>]) -> b
             .as_slice()
             .condition("Ready")
             .and_then(|condition| condition.since.time());
-        workloads::is_ready(pod) && !pod.ip.is_empty() && settled(since)
+        pod.is_ready() && !pod.ip.is_empty() && settled(since)
     });
     let Some(ready) = ready.filter(|_| settled(service.meta.created.time())) else {
         return false;

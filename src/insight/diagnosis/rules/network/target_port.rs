@@ -9,12 +9,10 @@ use crate::{
     domain::{Container, Pod, Port, Service, ServicePort},
     insight::diagnosis::{
         Evidence,
-        engine::{
-            context::Context,
-            signal::{Signal, field},
-        },
-        lookup::{log_tail, ports},
+        engine::{context::Context, signal::field},
+        lookup::log_tail,
         rules::network::usage,
+        spec::ports,
     },
 };
 
@@ -147,7 +145,7 @@ fn undeclared(
         .map(|container| &**container)
         .filter(|container| !PROXIES.contains(&&*container.name))
         .collect();
-    let listening = listening(cx, pod, &containers);
+    let listening = log_tail::listening_ports(cx, pod, &containers);
     let number = target.parse::<i32>().ok();
     if let Some(number) = number {
         let uses = |container: &&Container| {
@@ -279,26 +277,4 @@ fn served_instead(
         }
     });
     candidates.max_by_key(|served| served.is_confirmed)
-}
-
-/// Returns the ports that these containers listen on, according to the logs fetched so far.
-pub(crate) fn listening(
-    cx: &Context<'_>,
-    pod: &Pod,
-    containers: &[&Container],
-) -> Vec<(i32, Evidence)> {
-    let mut found = Vec::new();
-    for container in containers {
-        for (key, digest) in log_tail::digests(cx, pod, &container.name) {
-            let line =
-                |text: &str| Signal::line(&pod.reference(), "log:app", &key, text, None).evidence();
-            found.extend(
-                digest
-                    .listening
-                    .iter()
-                    .map(|(port, text)| (*port, line(text))),
-            );
-        }
-    }
-    found
 }

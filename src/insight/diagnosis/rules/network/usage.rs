@@ -9,11 +9,9 @@ use crate::{
             signal::{Signal, field},
         },
         logs::digest::Entry,
-        lookup::{
-            addresses::{self, Address},
-            workloads,
-        },
+        lookup::workloads,
         rules::network::routes,
+        spec::addresses::{self, Address},
     },
 };
 

@@ -21,7 +21,7 @@ const CONFIG: &str = "app-config-error";
 /// Examines a failing container.
 pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus) {
     let object = pod.reference();
-    let end = log_tail::last_termination(status);
+    let end = status.last_termination();
     let exit = end.map(|end| end.exit_code);
     if let ContainerState::Waiting { reason, message } = &status.state {
         let text = if message.is_empty() { reason } else { message };

@@ -44,7 +44,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) -> bool {
         Stage::WithinGrace => "is still starting",
         Stage::Unscheduled => "is not scheduled",
         Stage::Starting => "does not start",
-        Stage::Running if workloads::is_ready(pod) => "keeps being restarted",
+        Stage::Running if pod.is_ready() => "keeps being restarted",
         Stage::Running => "is not ready",
         Stage::Failed => "has failed",
         Stage::Stuck => "is stuck terminating",
@@ -277,7 +277,7 @@ fn mounts(cx: &mut Context<'_>, pod: &Pod) {
 
 /// Checks for problems that a ready pod can still have. Returns whether it is failing.
 pub(crate) fn while_ready(cx: &mut Context<'_>, pod: &Pod) -> bool {
-    workloads::is_ready(pod)
+    pod.is_ready()
         && pod.meta.deleting.is_none()
         && client::examine(cx, pod) | recurring_errors::examine(cx, pod)
 }

@@ -9,19 +9,20 @@ use std::{
 use regex::Regex;
 
 use crate::{
-    domain::{Conditions, EnvValue, Key, ObjectRef, Pod, Service, Text, Workload, counted},
+    domain::{EnvValue, Key, ObjectRef, Pod, Service, Text, Workload, counted},
     insight::diagnosis::{
         Evidence,
         engine::{
             context::Context,
             signal::{Finding, Signal, field},
         },
-        lookup::{addresses, hostnames, log_tail, ports, similar, workloads},
+        lookup::{hostnames, log_tail, similar, workloads},
         rules::{
             network::{dns, network_policy, service},
             pod::{self, recovered},
             workload,
         },
+        spec::{addresses, ports},
     },
 };
 
@@ -148,11 +149,7 @@ pub(crate) fn awaited(cx: &mut Context<'_>, pod: &Pod, container: &str) {
 fn has_ready_pod(cx: &Context<'_>, service: &Key) -> bool {
     let index = cx.index(&service.namespace);
     let found = cx.inventory().services.get(service);
-    found.is_some_and(|service| {
-        index
-            .pods(&service.selector)
-            .any(|pod| workloads::is_ready(pod))
-    })
+    found.is_some_and(|service| index.pods(&service.selector).any(|pod| pod.is_ready()))
 }
 
 /// Identifies the Service behind a bare IP address by its port. It must be the only one with that
@@ -223,9 +220,7 @@ pub(crate) fn service_down(
     let object = service.reference();
     let mut backends = workloads::pods_behind(cx, &service.meta.key);
     backends.retain(|backend| backend.meta.key != pod.meta.key);
-    let has_ready = backends
-        .iter()
-        .any(|backend| backend.conditions.as_slice().holds("Ready"));
+    let has_ready = backends.iter().any(|backend| backend.is_ready());
     let name = service.meta.key.name.to_string();
     cx.expect(
         has_ready,
@@ -266,7 +261,7 @@ pub(crate) fn service_down(
         }
     }
     let deeper = has_cause(cx, signal, &backends, before);
-    if has_ready && !deeper && backends.iter().all(|backend| workloads::is_ready(backend)) {
+    if has_ready && !deeper && backends.iter().all(|backend| backend.is_ready()) {
         return reachable(cx, pod, signal, service);
     }
     let confidence = match (deeper, has_ready) {

@@ -12,7 +12,8 @@ use crate::{
             context::Context,
             signal::{Finding, Signal},
         },
-        lookup::{addresses, controller_logs, log_tail, workloads},
+        lookup::{controller_logs, log_tail, workloads},
+        spec::addresses,
     },
 };
 

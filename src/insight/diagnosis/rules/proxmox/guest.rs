@@ -8,13 +8,16 @@ use crate::{
         PveTask, task_words,
     },
     insight::diagnosis::{
-        Diagnosis, DiagnosisInput, Evidence,
+        Diagnosis, DiagnosisInput,
         engine::{
             context::{Context, span},
             rank,
             signal::field,
         },
-        rules::proxmox::host::{describe_usage, host, offline, storage},
+        rules::proxmox::{
+            evidence::{report_cause, task_evidence},
+            host::{describe_usage, host, offline, storage},
+        },
     },
 };
 
@@ -133,21 +136,6 @@ fn names(guest: &Guest) -> Vec<(&'static str, String)> {
     ]
 }
 
-pub(crate) fn report_cause(
-    cx: &mut Context<'_>,
-    cause: &str,
-    object: &ObjectRef,
-    confidence: f64,
-    evidence: Vec<Evidence>,
-    names: &[(&'static str, String)],
-) {
-    let names: Vec<(&str, &str)> = names
-        .iter()
-        .map(|(name, value)| (*name, value.as_str()))
-        .collect();
-    cx.report(cause, object, confidence, evidence, &names);
-}
-
 /// Tasks about a guest, newest first.
 fn tasks_of<'s>(guest: &Guest, state: &'s PveState) -> impl Iterator<Item = &'s PveTask> {
     let id = guest.id.to_string();
@@ -187,12 +175,6 @@ fn task(cx: &mut Context<'_>, subject: &ObjectRef, state: &PveState) -> Option<(
     }
     let state = if failed { "failed" } else { "done" };
     Some((format!("{what} by {}, {state}", task.user), failed))
-}
-
-pub(crate) fn task_evidence(task: &PveTask) -> Evidence {
-    let object = ObjectRef::new("task", &task.host, &task.upid);
-    let text = format!("{} by {}: {}", task.kind, task.user, task.status);
-    field(&object, "status", text)
 }
 
 /// Explains why a guest is down.

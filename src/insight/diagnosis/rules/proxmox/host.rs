@@ -6,7 +6,7 @@ use crate::{
         Level,
         diagnosis::{
             engine::{context::Context, signal::field},
-            rules::proxmox::guest::{report_cause, task_evidence},
+            rules::proxmox::evidence::{report_cause, task_evidence},
         },
     },
 };

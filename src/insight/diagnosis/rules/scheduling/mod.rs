@@ -13,8 +13,7 @@ use crate::{
             signal::{Signal, field},
         },
         lookup::pod_stage::{self, Stage},
-        passes::upstream,
-        rules::{kubevirt::vm, node, pod, storage::lvms},
+        rules::{component, kubevirt::vm, node, pod, storage::lvms},
     },
 };
 use fit::{clause_facts, unavailable_volume_node};
@@ -139,7 +138,7 @@ fn no_scheduler(cx: &mut Context<'_>, pod: &Pod, object: &ObjectRef) {
             &[("scheduler", name)],
         );
         let before = cx.findings.len();
-        upstream::failing_pods_of(cx, &[if custom { name } else { "kube-scheduler" }]);
+        component::failing_pods_of(cx, &[if custom { name } else { "kube-scheduler" }]);
         cx.demote_if_deeper("scheduler-not-found", before);
     }
 }

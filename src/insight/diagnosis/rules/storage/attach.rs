@@ -13,7 +13,7 @@ use crate::{
             context::{Context, is_resolved},
             signal::{Signal, field},
         },
-        lookup::{conditions, csi_drivers, log_tail, workloads},
+        lookup::{conditions, csi_drivers, log_tail, words, workloads},
         rules::{node, pod, workload},
     },
     inventory::Table,
@@ -151,7 +151,7 @@ fn missing_plugin(cx: &mut Context<'_>, driver: &str) -> Vec<Evidence> {
 /// Whether a pod spec is a CSI plugin that mentions the driver or is named after it.
 fn serves(spec: &PodSpec, key: &Key, driver: &str) -> bool {
     let stem = csi_drivers::stem(driver);
-    (csi_drivers::is_driver(spec) || csi_drivers::contains_word(&key.name, "csi"))
+    (csi_drivers::is_driver(spec) || words::contains_word(&key.name, "csi"))
         && (csi_drivers::mentions(spec, driver)
             || key.name.contains(stem)
             || key.namespace.contains(stem))
@@ -289,7 +289,7 @@ fn attached_node_is_down(
 ) -> bool {
     let is_named = |name: &str| {
         holder == Some(name)
-            || multi_attach.is_some_and(|event| csi_drivers::contains_word(&event.message, name))
+            || multi_attach.is_some_and(|event| words::contains_word(&event.message, name))
     };
     let nodes = cx.inventory().nodes.iter();
     let dead = nodes

@@ -8,7 +8,7 @@ use crate::{
             context::Context,
             signal::{Signal, field},
         },
-        lookup::{csi_drivers, log_evidence},
+        lookup::{log_evidence, words},
         rules::storage::pvc::{failures, pending},
     },
 };
@@ -72,8 +72,7 @@ pub(crate) fn unfinished_snapshots(cx: &mut Context<'_>, claim: &Claim) -> Vec<E
         .map(|snapshot| field(&snapshot.reference(), path, &**name))
         .collect();
     if !evidence.is_empty() {
-        let relevant =
-            |line: &str| csi_drivers::contains_word(line, name) && line.contains("snapshot");
+        let relevant = |line: &str| words::contains_word(line, name) && line.contains("snapshot");
         evidence.extend(log_evidence::find_controller_line(
             cx,
             "snapshot-controller",

@@ -3,9 +3,7 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use crate::{
-    domain::{
-        Claim, Conditions, EnvValue, Kind, LogKey, ObjectRef, Pod, StorageClass, Workload, counted,
-    },
+    domain::{Claim, EnvValue, Kind, LogKey, ObjectRef, Pod, StorageClass, Workload, counted},
     insight::diagnosis::{
         Evidence,
         engine::{
@@ -317,7 +315,7 @@ pub(crate) fn health(
 
 /// Matches the log of a ready driver pod, which often has more detail than the event.
 fn read_log(cx: &mut Context<'_>, pod: &Pod, claim: &Claim) {
-    if !pod.conditions.as_slice().holds("Ready") {
+    if !pod.is_ready() {
         return;
     }
     let logs = cx.case.logs;

@@ -2,8 +2,6 @@
 
 mod mongo;
 mod redis;
-mod sql;
 
 pub(in crate::redbutton::command) use mongo::mongo;
 pub(in crate::redbutton::command) use redis::redis;
-pub(in crate::redbutton::command) use sql::sql;

@@ -1,15 +1,15 @@
 //! The backup rule for resources that Argo CD deletes.
 
-use super::deploy::Deploy;
 use crate::{
     domain::{App, AppResource, AppVia, Kind, Object, ObjectRef, SyncStatus},
     redbutton::{
         DataAtRisk, ImpactLevel, Plan, Tier,
-        model::app_preview::{Preview, SYNC_OPTIONS, lists_option},
+        model::app_preview::{SYNC_OPTIONS, lists_option},
         planner::{
             argocd::names,
             impact::{
-                ImpactContext, cascade,
+                cascade,
+                context::ImpactContext,
                 ownership::{CRD, deletes_resources},
             },
         },
@@ -24,27 +24,12 @@ pub(super) fn of_app(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App) {
     of_listed(plan, cx, app, &deleted);
 }
 
-/// Adds the resources that a sync waiting for approval prunes.
-pub(super) fn of_approved_prune(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App) {
-    let preview = Preview::default();
-    let deploy = Deploy {
-        prune: true,
-        ..Deploy::new(app, &preview)
-    };
-    // the status compares with the newest commit, which need not be the one that waits
-    let operation = app.operation.as_ref();
-    if operation.is_some_and(|operation| operation.revision != app.revision) {
-        let text = "which resources are pruned: the waiting sync is for a different revision than the one Argo CD compared";
-        plan.add_impact(ImpactLevel::Unknown, text);
-        return of_possible(plan, MAY_BE_PRUNED, |plan| {
-            of_resources(plan, cx, app, deploy.without_hooks());
-        });
-    }
-    let deleted: Vec<&AppResource> = deploy.to_prune(cx).collect();
-    of_listed(plan, cx, app, &deleted);
-}
-
-fn of_listed(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App, deleted: &[&AppResource]) {
+pub(super) fn of_listed(
+    plan: &mut Plan,
+    cx: &ImpactContext<'_>,
+    app: &App,
+    deleted: &[&AppResource],
+) {
     let names = names(deleted.iter().copied());
     let text = match deleted.len() {
         0 => "Argo CD lists no resource that it would delete".to_owned(),

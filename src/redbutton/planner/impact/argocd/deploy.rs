@@ -11,7 +11,7 @@ use crate::{
         model::app_preview::{Effect, FORCE, Manifests, Preview, REPLACE},
         planner::{
             argocd::names,
-            impact::{ImpactContext, cascade},
+            impact::{cascade, context::ImpactContext},
         },
     },
 };

@@ -4,7 +4,7 @@ mod deletion;
 mod deploy;
 mod sync;
 
-use super::ImpactContext;
+use super::context::ImpactContext;
 use crate::{
     domain::{App, AppResource, AppVia, Deployed, short_revision},
     redbutton::{
@@ -28,7 +28,7 @@ pub(super) fn of(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App) {
         Action::AutoSync(true) => of_auto_sync_on(plan, cx, app, &preview),
         Action::AutoSync(false) => of_auto_sync_off(plan, app, &preview),
         Action::ApproveDeletion if app.meta.deleting.is_none() => {
-            deletion::of_approved_prune(plan, cx, app);
+            sync::of_approved_prune(plan, cx, app);
         }
         Action::ApproveDeletion | Action::Delete { alone: false } => {
             deletion::of_app(plan, cx, app)

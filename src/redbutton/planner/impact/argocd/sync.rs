@@ -1,6 +1,9 @@
 //! The impact of a sync.
 
-use super::deploy::{Deploy, differs};
+use super::{
+    deletion::{MAY_BE_PRUNED, of_listed, of_possible, of_resources},
+    deploy::{Deploy, differs},
+};
 use crate::{
     domain::{App, AppResource},
     redbutton::{
@@ -8,7 +11,7 @@ use crate::{
         model::app_preview::{FORCE, Preview, REPLACE},
         planner::{
             argocd::{is_selected, names},
-            impact::ImpactContext,
+            impact::context::ImpactContext,
         },
     },
 };
@@ -128,4 +131,24 @@ fn of_pruning(plan: &mut Plan, cx: &ImpactContext<'_>, deploy: &Deploy<'_>, is_d
         ),
     };
     plan.add_impact(weight, text);
+}
+
+/// Adds the resources that a sync waiting for approval prunes.
+pub(super) fn of_approved_prune(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App) {
+    let preview = Preview::default();
+    let deploy = Deploy {
+        prune: true,
+        ..Deploy::new(app, &preview)
+    };
+    // the status compares with the newest commit, which need not be the one that waits
+    let operation = app.operation.as_ref();
+    if operation.is_some_and(|operation| operation.revision != app.revision) {
+        let text = "which resources are pruned: the waiting sync is for a different revision than the one Argo CD compared";
+        plan.add_impact(ImpactLevel::Unknown, text);
+        return of_possible(plan, MAY_BE_PRUNED, |plan| {
+            of_resources(plan, cx, app, deploy.without_hooks());
+        });
+    }
+    let deleted: Vec<&AppResource> = deploy.to_prune(cx).collect();
+    of_listed(plan, cx, app, &deleted);
 }

@@ -1,11 +1,11 @@
 //! SQL clients, classified by each statement's first word and by keywords that write.
 
+use super::embedded_shell_line;
 use crate::redbutton::{
     Tier,
     command::{
         Word,
         catalog::catalog,
-        classify::embedded_shell_line,
         verdict::{Part, allowed, destructive, needs_confirmation},
         words::texts,
     },

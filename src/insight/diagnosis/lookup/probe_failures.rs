@@ -1,0 +1,300 @@
+//! Finds the failing probes of a container, and the misconfiguration that explains a failure.
+
+use crate::{
+    domain::{Container, ContainerStatus, Event, HealthProbe, Pod, ProbeAction},
+    insight::diagnosis::{
+        Evidence,
+        engine::{context::Context, signal::field},
+        lookup::log_tail,
+        spec::ports,
+    },
+};
+
+/// Phrases in the message of a probe whose connection was not accepted.
+const NOT_LISTENING: [&str; 4] = [
+    "connection refused",
+    "failed to connect service",
+    "i/o timeout",
+    "no route to host",
+];
+
+/// Phrases in the message of a probe that reached a server with a different protocol.
+const WRONG_PROTOCOL: [&str; 9] = [
+    "malformed HTTP",
+    "HTTP response to HTTPS client",
+    "does not look like a TLS handshake",
+    "server preface",
+    "does not implement the grpc health protocol",
+    "unknown service grpc.health",
+    "HTTP request to an HTTPS server",
+    "frame too large",
+    "statuscode: 415",
+];
+
+/// The port to which Istio redirects the probes of an application.
+const ISTIO_PROBES: i32 = 15020;
+
+/// A probe of a container and the events of its failures.
+pub(crate) struct FailingProbe<'a> {
+    /// `liveness`, `readiness` or `startup`.
+    name: &'static str,
+    container: &'a Container,
+    pub probe: Option<&'a HealthProbe>,
+    pub unhealthy: Option<&'a Event>,
+    pub killed: Option<&'a Event>,
+    /// Total number of failures, over all events.
+    count: i32,
+}
+
+/// A probe misconfiguration, with its evidence and facts. `kind` is the suffix of the runbook id.
+pub(crate) struct ProbeMisconfiguration {
+    pub kind: &'static str,
+    pub confidence: f64,
+    pub evidence: Vec<Evidence>,
+    pub actual: String,
+}
+
+pub(crate) fn failing<'a>(
+    cx: &Context<'a>,
+    pod: &'a Pod,
+    status: &ContainerStatus,
+    name: &'static str,
+) -> Option<FailingProbe<'a>> {
+    let container = pod.spec.container(&status.name)?;
+    let events = cx.inventory().events_about("Pod", &pod.meta);
+    let is_own = |event: &Event| {
+        event.field.is_empty() || event.field.contains(&format!("{{{}}}", status.name))
+    };
+    let of_probe = |event: &Event| {
+        event
+            .message
+            .get(..name.len())
+            .is_some_and(|start| start.eq_ignore_ascii_case(name))
+    };
+    let failures: Vec<&Event> = events
+        .iter()
+        .map(|event| &***event)
+        .filter(|event| event.reason == "Unhealthy" && of_probe(event) && is_own(event))
+        .collect();
+    let killed = events.iter().map(|event| &***event).rfind(|event| {
+        event.reason == "Killing"
+            && event.message.contains(&format!("failed {name} probe"))
+            && event.message.contains(&format!(" {} ", status.name))
+    });
+    // Probes also fail while a container starts or stops. The most frequent message shows the real
+    // problem.
+    let unhealthy = failures
+        .iter()
+        .copied()
+        .max_by_key(|event| (has_any(event, &WRONG_PROTOCOL), event.count));
+    let probe = ports::probes(container)
+        .find(|(own, _)| *own == name)
+        .map(|(_, probe)| probe);
+    // An event without a field path may be about the probe of another container.
+    let is_others = probe.is_none() && pod.spec.containers.len() > 1;
+    (unhealthy.or(killed).is_some() && !is_others).then(|| FailingProbe {
+        name,
+        container,
+        probe,
+        unhealthy,
+        killed,
+        count: failures.iter().map(|event| event.count.max(1)).sum(),
+    })
+}
+
+fn has_any(event: &Event, phrases: &[&str]) -> bool {
+    phrases.iter().any(|word| event.message.contains(word))
+}
+
+/// Whether a probe failed recently in a way that waiting will not fix, or has just caused its
+/// container to be killed.
+pub(crate) fn fail_permanently(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> bool {
+    let names = ["liveness", "startup", "readiness"].into_iter();
+    let relevant = names.filter(|name| *name == "liveness" || !status.ready);
+    relevant
+        .filter_map(|name| failing(cx, pod, status, name))
+        .any(|failure| {
+            let within = |event: Option<&Event>, seconds: i64| {
+                event
+                    .and_then(|event| event.last)
+                    .is_some_and(|at| cx.age(at) < seconds)
+            };
+            let kills = failure.name != "readiness"
+                && status.restarts > 0
+                && (failure.killed.is_some()
+                    || failure
+                        .probe
+                        .is_some_and(|probe| failure.count >= probe.failures.max(2)));
+            let recently = within(failure.unhealthy, 120) || within(failure.killed, 120);
+            recently
+                && (kills
+                    || failure.count >= 2
+                        && misconfiguration(cx, pod, status, &failure)
+                            .is_some_and(|found| found.confidence >= 0.9))
+        })
+}
+
+pub(crate) fn misconfiguration(
+    cx: &Context<'_>,
+    pod: &Pod,
+    status: &ContainerStatus,
+    failure: &FailingProbe<'_>,
+) -> Option<ProbeMisconfiguration> {
+    let (probe, event) = failure.probe.zip(failure.unhealthy)?;
+    let plain = |kind, confidence, actual: &str| {
+        Some(ProbeMisconfiguration {
+            kind,
+            confidence,
+            evidence: Vec::new(),
+            actual: actual.into(),
+        })
+    };
+    let port = ports::probe_port_number(failure.container, probe);
+    if has_any(event, &WRONG_PROTOCOL) {
+        return plain("protocol", 0.95, "");
+    }
+    if let Some(code) = ["404", "400", "401", "403", "405"]
+        .into_iter()
+        .find(|code| event.message.contains(&format!("statuscode: {code}")))
+    {
+        return plain(
+            "path",
+            if code == "404" && failure.count >= probe.failures {
+                0.9
+            } else {
+                0.8
+            },
+            code,
+        );
+    }
+    let unreachable = has_any(event, &NOT_LISTENING) || event.message.contains("strconv.Atoi");
+    if unreachable
+        && port != Some(ISTIO_PROBES)
+        && ports::probe_port(probe).is_some()
+        && (port.is_some() || event.message.contains("strconv.Atoi"))
+        && let Some(found) = wrong_port(cx, pod, status, failure, port)
+    {
+        return Some(found);
+    }
+    // The same port responds to another kind of probe, so the server is up and this probe uses the
+    // wrong protocol.
+    let hangs_up = event.message.ends_with("EOF") || event.message.contains("connection reset");
+    let differs = |other: &HealthProbe| {
+        ports::probe_port_number(failure.container, other) == port
+            && match (&probe.action, &other.action) {
+                (ProbeAction::Http(..), ProbeAction::Grpc(_))
+                | (ProbeAction::Grpc(_), ProbeAction::Http(..)) => true,
+                (ProbeAction::Http(..), ProbeAction::Tcp(_)) => hangs_up,
+                _ => false,
+            }
+    };
+    if passing_probes(cx, pod, status, failure).any(differs)
+        && failure.count >= probe.failures.max(3)
+    {
+        return plain("protocol", 0.9, "");
+    }
+    if failure.name == "liveness" && unreachable {
+        return too_early(status, failure, probe);
+    }
+    (failure.name != "startup"
+        && has_any(event, &["Client.Timeout", "timed out after"])
+        && probe.timeout <= 1)
+        .then(|| plain("timeout", 0.6, ""))
+        .flatten()
+}
+
+/// Returns the container's other probes that show that it is up.
+fn passing_probes<'a>(
+    cx: &'a Context<'_>,
+    pod: &'a Pod,
+    status: &'a ContainerStatus,
+    failure: &'a FailingProbe<'_>,
+) -> impl Iterator<Item = &'a HealthProbe> {
+    let others = ports::probes(failure.container).filter(|(name, _)| *name != failure.name);
+    let passes = move |name| {
+        let failures = failing(cx, pod, status, name).map_or(0, |other| other.count);
+        // A liveness probe that really failed would have restarted the container.
+        let survives = name == "liveness" && status.restarts == 0 && failures < failure.count;
+        name == "readiness" && status.ready || survives || failures * 2 < failure.count
+    };
+    // No other probe runs until the startup probe passes.
+    others
+        .filter(move |(name, _)| failure.name != "startup" && passes(name))
+        .map(|(_, probe)| probe)
+}
+
+/// Detects a probe of a port that the container neither declares nor is configured with, or does
+/// not listen on.
+fn wrong_port(
+    cx: &Context<'_>,
+    pod: &Pod,
+    status: &ContainerStatus,
+    failure: &FailingProbe<'_>,
+    port: Option<i32>,
+) -> Option<ProbeMisconfiguration> {
+    let listening = log_tail::listening_ports(cx, pod, &[failure.container]);
+    let declared = |port: i32| {
+        pod.spec
+            .all_containers()
+            .flat_map(|container| &container.ports)
+            .any(|other| other.container == port)
+    };
+    if port.is_some_and(|port| {
+        listening
+            .iter()
+            .any(|(listen_port, _)| *listen_port == port)
+    }) {
+        return None;
+    }
+    let is_known =
+        port.is_some_and(|port| declared(port) || ports::is_configured(failure.container, port));
+    let mut passing = passing_probes(cx, pod, status, failure)
+        .filter_map(|other| ports::probe_port_number(failure.container, other));
+    let answered = passing.find(|other| Some(*other) != port);
+    let first = failure
+        .container
+        .ports
+        .first()
+        .map(|container_port| container_port.container);
+    let (actual, confidence) = match (listening.first(), answered, is_known) {
+        (Some((listen_port, _)), _, false) => (*listen_port, 0.96),
+        (None, Some(other), false) => (other, 0.93),
+        (Some((listen_port, _)), _, true) if !declared(*listen_port) => (*listen_port, 0.85),
+        (None, None, false) => (first?, if port.is_none() { 0.95 } else { 0.8 }),
+        _ => return None,
+    };
+    let path = format!("spec.containers[{}].ports[].containerPort", status.name);
+    let mut evidence: Vec<Evidence> = listening
+        .into_iter()
+        .take(1)
+        .map(|(_, line)| line)
+        .collect();
+    evidence.extend(declared(actual).then(|| field(&pod.reference(), &path, actual.to_string())));
+    Some(ProbeMisconfiguration {
+        kind: "port",
+        confidence,
+        evidence,
+        actual: actual.to_string(),
+    })
+}
+
+/// Detects a liveness probe that killed the container as early as possible, with no startup probe
+/// to delay it.
+fn too_early(
+    status: &ContainerStatus,
+    failure: &FailingProbe<'_>,
+    probe: &HealthProbe,
+) -> Option<ProbeMisconfiguration> {
+    let end = status
+        .last_termination()
+        .filter(|_| failure.container.startup.is_none())?;
+    let lived = end.finished?.duration_since(end.started?).as_secs();
+    let allowed = i64::from(probe.delay) + i64::from(probe.period) * i64::from(probe.failures);
+    // The kubelet waits up to 30 s after it sends the signal.
+    (lived <= allowed + i64::from(probe.period) + 30).then(|| ProbeMisconfiguration {
+        kind: "timing",
+        confidence: 0.8,
+        evidence: Vec::new(),
+        actual: allowed.to_string(),
+    })
+}

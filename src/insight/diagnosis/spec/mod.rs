@@ -1,0 +1,4 @@
+//! Reads addresses and ports from the specs of pods and Services. Independent of any diagnosis.
+
+pub(crate) mod addresses;
+pub(crate) mod ports;

@@ -1,0 +1,80 @@
+//! Outages of the API server, started with `POST /lab/outage/KIND`.
+
+use axum::{
+    body::{Body, Bytes},
+    http::{HeaderValue, header},
+    response::Response,
+};
+use serde_json::json;
+
+use super::response;
+use crate::lab::state::Lab;
+
+/// Returns the admission webhook's response to any write during a `deny` outage.
+pub fn denied(lab: &Lab) -> Option<Response> {
+    let outage = lab.api_outage().filter(|outage| outage.kind == "deny")?;
+    let message = format!(
+        "admission webhook \"policy.lab\" denied the request: no changes while `{}` is on",
+        outage.kind
+    );
+    Some(response::failure(403, "Forbidden", &message, json!({})))
+}
+
+/// Passes the response to a write through. During a `lost` outage, the connection breaks instead,
+/// after the write was applied.
+pub fn drop_if_lost(lab: &Lab, response: Response) -> Response {
+    if lab.api_outage().is_none_or(|outage| outage.kind != "lost") {
+        return response;
+    }
+    let broken = futures::stream::once(async {
+        Err::<Bytes, _>(std::io::Error::from(std::io::ErrorKind::ConnectionReset))
+    });
+    Response::new(Body::from_stream(broken))
+}
+
+/// Returns the response to send during an outage.
+pub async fn outage_response(lab: &Lab) -> Option<Response> {
+    let outage = lab
+        .api_outage()
+        .filter(|outage| !outage.affects_only_writes())?;
+    Some(match outage.kind.as_str() {
+        "429" => {
+            let mut response = response::failure(
+                429,
+                "TooManyRequests",
+                "too many requests, please try again later",
+                json!({}),
+            );
+            response
+                .headers_mut()
+                .insert(header::RETRY_AFTER, HeaderValue::from_static("1"));
+            response
+        }
+        "401" => response::unauthorized(),
+        "half" => {
+            let mut response = Response::new(Body::from(
+                "{\"kind\":\"PodList\",\"apiVersion\":\"v1\",\"items\":[{\"metadata\":{\"na",
+            ));
+            response.headers_mut().insert(
+                header::CONTENT_TYPE,
+                HeaderValue::from_static("application/json"),
+            );
+            response
+        }
+        "hang" => {
+            tokio::time::sleep(outage.remaining()).await;
+            response::failure(
+                504,
+                "Timeout",
+                "the server was unable to return a response in the time allotted",
+                json!({}),
+            )
+        }
+        _ => response::failure(
+            500,
+            "InternalError",
+            "Internal error occurred: etcdserver: request timed out",
+            json!({}),
+        ),
+    })
+}

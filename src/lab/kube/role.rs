@@ -1,0 +1,83 @@
+//! The roles of the API server's clients, and their permissions.
+
+use axum::http::{HeaderMap, header};
+use serde_json::{Value, json};
+
+/// The role of the client that sends a request.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Role {
+    /// Has all permissions.
+    Admin,
+    /// Can read everything except Secrets.
+    Viewer,
+    /// Can read one namespace.
+    NamespaceViewer,
+    /// Has no permissions.
+    NoPermissions,
+    /// Sends no credentials and has no permissions.
+    Anonymous,
+}
+
+/// The namespace of [`Role::NamespaceViewer`].
+pub const OWN_NAMESPACE: &str = "media";
+
+impl Role {
+    /// Returns the role for the request's bearer token, or `None` if the token is invalid.
+    pub(super) fn authenticate(headers: &HeaderMap, secret: &str) -> Option<Self> {
+        let Some(authorization) = headers.get(header::AUTHORIZATION) else {
+            return Some(Self::Anonymous);
+        };
+        let token = authorization.to_str().ok()?.strip_prefix("Bearer ")?;
+        let role = token.strip_suffix(secret)?;
+        Some(match role {
+            "admin-" => Self::Admin,
+            "viewer-" => Self::Viewer,
+            "nsviewer-" => Self::NamespaceViewer,
+            "norights-" => Self::NoPermissions,
+            _ => return None,
+        })
+    }
+
+    /// Returns the role's user name.
+    #[must_use]
+    pub const fn user(self) -> &'static str {
+        match self {
+            Self::Admin => "lab-admin",
+            Self::Viewer => "lab-viewer",
+            Self::NamespaceViewer => "lab-nsviewer",
+            Self::NoPermissions => "lab-nobody",
+            Self::Anonymous => "system:anonymous",
+        }
+    }
+
+    /// Returns whether the role may use `verb` on a resource in a namespace.
+    #[must_use]
+    pub fn may(self, verb: &str, plural: &str, namespace: &str) -> bool {
+        let reads = matches!(verb, "get" | "list" | "watch");
+        match self {
+            Self::Admin => true,
+            Self::Viewer => reads && plural != "secrets",
+            Self::NamespaceViewer => reads && plural != "secrets" && namespace == OWN_NAMESPACE,
+            Self::NoPermissions | Self::Anonymous => false,
+        }
+    }
+
+    /// Returns the role's RBAC rules in a namespace.
+    pub(super) fn rules(self, namespace: &str) -> Value {
+        let all = |verbs: &[&str], resources: &[&str]| json!([{"verbs": verbs, "apiGroups": ["*"], "resources": resources}]);
+        let reads = ["get", "list", "watch"];
+        // Everything except Secrets, like the `view` role. RBAC has no exclusions, so list the
+        // kinds.
+        let readable: Vec<&str> = super::kinds::KINDS
+            .iter()
+            .map(|kind| kind.plural)
+            .filter(|plural| *plural != "secrets")
+            .collect();
+        match self {
+            Self::Admin => all(&["*"], &["*"]),
+            Self::Viewer => all(&reads, &readable),
+            Self::NamespaceViewer if namespace == OWN_NAMESPACE => all(&reads, &readable),
+            Self::NamespaceViewer | Self::NoPermissions | Self::Anonymous => json!([]),
+        }
+    }
+}

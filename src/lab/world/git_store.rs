@@ -1,0 +1,200 @@
+//! The commits and sync state of the Argo CD applications.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::{Arc, Mutex, PoisonError},
+};
+
+use jiff::Timestamp;
+use serde_json::Value;
+
+use super::ObjectKey;
+
+/// One resource in Git.
+#[derive(Clone, Debug)]
+pub struct Item {
+    /// The resource as listed in an application's status, without its sync status.
+    pub entry: Value,
+    /// The resource's manifest.
+    pub manifest: Value,
+}
+
+impl Item {
+    /// Returns the kind, namespace and name.
+    pub fn key(&self) -> (&str, &str, &str) {
+        at(&self.entry)
+    }
+}
+
+/// Returns the kind, namespace and name of a resource listed in an application's status.
+pub fn at(entry: &Value) -> (&str, &str, &str) {
+    let text = |field: &str| entry[field].as_str().unwrap_or_default();
+    (text("kind"), text("namespace"), text("name"))
+}
+
+/// A commit.
+#[derive(Clone, Debug)]
+pub struct Commit {
+    /// The commit hash.
+    pub revision: String,
+    /// All resources in the commit. Commits with identical content share the list.
+    pub items: Arc<Vec<Item>>,
+}
+
+#[derive(Debug, Default)]
+pub struct State {
+    /// Commits by application, newest last.
+    pub commits: BTreeMap<ObjectKey, Vec<Commit>>,
+    /// Applications without a webhook, and how many of their commits the controller has fetched.
+    fetched: BTreeMap<ObjectKey, usize>,
+    /// Projects with an active deny window, and whether that window allows manual syncs.
+    denied: BTreeMap<String, bool>,
+    /// Applications whose hook never finishes.
+    stuck_hooks: BTreeSet<String>,
+    /// The time at which drift was first seen, for each application with self-heal.
+    drifted: BTreeMap<ObjectKey, Timestamp>,
+    /// The last version of the world that the controller has seen.
+    seen: u64,
+    /// Seconds until self-heal acts.
+    heals_after: i64,
+}
+
+/// The Git history and the controller's state.
+#[derive(Debug, Default)]
+pub struct Git(Mutex<State>);
+
+impl Git {
+    pub fn with<T>(&self, work: impl FnOnce(&mut State) -> T) -> T {
+        work(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    /// Sets how long self-heal waits.
+    pub fn heal_after(&self, seconds: i64) {
+        self.with(|state| state.heals_after = seconds);
+    }
+
+    /// Returns the application's commit at `revision`, or else the newest one that the controller
+    /// has fetched.
+    pub fn commit(&self, app: &ObjectKey, revision: Option<&str>) -> Option<Commit> {
+        self.with(|state| {
+            let all = state.commits.get(app)?;
+            match revision {
+                Some(wanted) => all.iter().find(|commit| commit.revision == wanted).cloned(),
+                None => {
+                    let fetched = state.fetched.get(app).copied().unwrap_or(all.len());
+                    all.get(fetched.checked_sub(1)?).cloned()
+                }
+            }
+        })
+    }
+
+    /// The head of the branch, whether or not the controller has fetched it.
+    pub fn head(&self, app: &ObjectKey) -> Option<Commit> {
+        self.with(|state| state.commits.get(app)?.last().cloned())
+    }
+
+    /// Removes the application's webhook, so that the controller sees new commits only when it
+    /// fetches.
+    pub fn remove_webhook(&self, app: &ObjectKey) -> bool {
+        self.with(|state| {
+            let count = state.commits.get(app).map(Vec::len);
+            state
+                .fetched
+                .extend(count.map(|count| (app.clone(), count)));
+            count.is_some()
+        })
+    }
+
+    /// Lets the controller see the head of the branch.
+    pub fn fetch(&self, app: &ObjectKey) {
+        self.with(|state| {
+            if let Some((fetched, all)) = state.fetched.get_mut(app).zip(state.commits.get(app)) {
+                *fetched = all.len();
+            }
+        });
+    }
+
+    /// Resolves a branch name or a hash to a commit hash.
+    pub fn resolve(&self, app: &ObjectKey, target: &str, revision: &str) -> Option<String> {
+        let commit = if revision == target || revision.is_empty() {
+            self.head(app)
+        } else {
+            self.commit(app, Some(revision))
+        };
+        commit.map(|commit| commit.revision)
+    }
+
+    /// Pushes a new commit, made by applying `change` to the last one.
+    pub fn push(&self, app: &ObjectKey, change: impl FnOnce(&mut Vec<Item>)) -> bool {
+        self.with(|state| {
+            let Some(all) = state.commits.get_mut(app) else {
+                return false;
+            };
+            let Some(mut next) = all.last().cloned() else {
+                return false;
+            };
+            change(Arc::make_mut(&mut next.items));
+            next.revision = format!(
+                "{:032x}{:08x}",
+                (all.len() as u128).wrapping_mul(0x9E37_79B9_7F4A_7C15_F39C_C060_5CED_C835),
+                all.len()
+            );
+            all.push(next);
+            state.seen = 0;
+            true
+        })
+    }
+
+    /// Denies all syncs in a project. Manual syncs are still allowed if `manual` is set.
+    pub fn deny(&self, project: &str, manual: bool) {
+        self.with(|state| state.denied.insert(project.to_owned(), manual));
+    }
+
+    /// Allows syncs in a project again.
+    pub fn allow(&self, project: &str) {
+        self.with(|state| state.denied.remove(project));
+    }
+
+    /// If a deny window is active, returns whether it allows manual syncs.
+    pub fn window(&self, project: &str) -> Option<bool> {
+        self.with(|state| state.denied.get(project).copied())
+    }
+
+    /// Makes the application's next sync wait for a hook, or lets the hook finish.
+    pub fn set_hook_stuck(&self, app: &str, on: bool) {
+        self.with(|state| {
+            if on {
+                state.stuck_hooks.insert(app.to_owned());
+            } else {
+                state.stuck_hooks.remove(app);
+            }
+        });
+    }
+
+    /// Returns whether the application's hook never finishes.
+    pub fn is_hook_stuck(&self, app: &str) -> bool {
+        self.with(|state| state.stuck_hooks.contains(app))
+    }
+
+    /// Records whether an application has drifted. Returns whether self-heal is due now.
+    pub fn drift(&self, app: &ObjectKey, differs: bool, now: Timestamp) -> bool {
+        self.with(|state| {
+            if !differs {
+                state.drifted.remove(app);
+                return false;
+            }
+            let since = *state.drifted.entry(app.clone()).or_insert(now);
+            now.duration_since(since).as_secs() >= state.heals_after
+        })
+    }
+
+    /// Returns the applications that have drifted and are waiting for self-heal.
+    pub fn drifting(&self) -> BTreeSet<ObjectKey> {
+        self.with(|state| state.drifted.keys().cloned().collect())
+    }
+
+    /// Records `version` as seen and returns the version seen before.
+    pub fn replace_seen_version(&self, version: u64) -> u64 {
+        self.with(|state| std::mem::replace(&mut state.seen, version))
+    }
+}

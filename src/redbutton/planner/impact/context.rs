@@ -1,0 +1,73 @@
+//! The inputs of an impact analysis, and lookups in them.
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use super::ownership::{Cause, Deletion};
+use crate::{
+    domain::{Claim, Freshness, Key, Kind, Labels, Profile, Service},
+    insight::backup::Backups,
+    inventory::Inventory,
+    redbutton::{ImpactLevel, Plan},
+};
+
+/// The inputs from which the impact is computed.
+#[derive(Clone, Copy)]
+pub(in crate::redbutton::planner) struct ImpactContext<'a> {
+    pub inventory: &'a Inventory,
+    pub profile: &'a Profile,
+    /// All targets of the plan.
+    pub targets: &'a BTreeSet<&'a Key>,
+    pub backups: &'a Backups<'a>,
+    /// The objects that are deleted, with all their dependents.
+    pub deletion: &'a Deletion<'a>,
+    /// The PVCs that are deleted with the plan's targets.
+    pub dependent_pvcs: &'a [(&'a Claim, Cause)],
+}
+
+impl ImpactContext<'_> {
+    /// Adds a line if a kind was not read completely, and returns whether any of its objects are known.
+    pub(super) fn require_kind(&self, plan: &mut Plan, kind: Kind, label: &str) -> bool {
+        let freshness = self.inventory.freshness(kind);
+        if !freshness.is_complete() {
+            let problem = match freshness {
+                Freshness::Stale { .. } => "were last read before the connection was lost",
+                Freshness::NotInstalled => return false,
+                _ => "could not be read",
+            };
+            plan.add_impact(ImpactLevel::Unknown, format!("{label} {problem}"));
+        }
+        freshness.has_rows()
+    }
+}
+
+/// The PDBs that select pods with these labels.
+pub(super) fn budgets<'a>(
+    cx: &ImpactContext<'a>,
+    namespace: &'a str,
+    labels: &'a Labels,
+) -> impl Iterator<Item = &'a Arc<crate::domain::DisruptionBudget>> {
+    cx.inventory
+        .budgets
+        .in_namespace(namespace)
+        .filter(|budget| budget.selector.matches(labels))
+}
+
+/// The Services that select pods with these labels.
+pub(super) fn selecting_services<'a>(
+    cx: &ImpactContext<'a>,
+    namespace: &'a str,
+    labels: &'a Labels,
+) -> impl Iterator<Item = &'a Arc<Service>> {
+    let services = cx.inventory.services.in_namespace(namespace);
+    services.filter(|service| {
+        service.selector.iter().next().is_some() && labels.contains(&service.selector)
+    })
+}
+
+/// The names of those Services.
+pub(super) fn services(cx: &ImpactContext<'_>, namespace: &str, labels: &Labels) -> Vec<String> {
+    let matching = selecting_services(cx, namespace, labels);
+    matching
+        .map(|service| service.meta.key.name.to_string())
+        .collect()
+}
