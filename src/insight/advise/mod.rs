@@ -3,12 +3,12 @@
 
 mod facts;
 mod manifest;
-mod places;
+mod placeholders;
 mod tree;
 
 pub use facts::{Known, Verdict, judged, known, verdict};
 pub use manifest::{Place, fill};
-pub use places::{Target, places};
+pub use placeholders::{Target, places};
 pub use tree::{Outcome, Question, Step, Tree, TreeError, walk};
 
 /// The bundled decision trees, by topic.

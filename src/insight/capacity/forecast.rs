@@ -6,11 +6,10 @@ use std::{cmp::Reverse, collections::BTreeSet, ptr, sync::Arc};
 use rustc_hash::FxHashSet;
 
 use super::{
-    Loss, Stranded,
+    Loss, Stranded, not_modelled,
     scheduler::{
         Incoming, Run, Scoring, Simulation, Snapshot, is_hotplug_pod, migrates_on_eviction, risks,
     },
-    unchecked,
 };
 use crate::{
     domain::{Key, Pod, PodSpec, Text, Workload},
@@ -349,7 +348,10 @@ impl<'s, 'a> Scenario<'s, 'a> {
         });
         Forecast {
             preemptions: preemptions.collect(),
-            unchecked: unchecked::of(snapshot.inventory, self.incoming.iter().map(|new| new.pod)),
+            unchecked: not_modelled::of(
+                snapshot.inventory,
+                self.incoming.iter().map(|new| new.pod),
+            ),
             loss: outcome.loss,
             tight,
         }

@@ -9,9 +9,10 @@ use super::{
     cluster,
     disks::Disks,
     forecast::Scenario,
-    is_small, nodes,
+    is_small,
+    limits::check_limits,
+    nodes,
     scheduler::{KVM, Preempted, SCHEDULABLE, Scoring, Simulation, Snapshot},
-    weigh::check_limits,
 };
 use crate::{
     domain::{

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use rustc_hash::FxHashMap;
 
-use super::sweep;
+use super::candidates;
 use crate::{
     domain::{LogBook, ObjectRef, Text, Time},
     insight::{
@@ -125,7 +125,7 @@ impl Cache {
     /// diagnosis.
     pub(super) fn sweep(&mut self, case: &DiagnosisInput<'_>) -> Vec<ObjectRef> {
         let mut notable = Vec::new();
-        for namespace in sweep::namespaces(case.inventory) {
+        for namespace in candidates::namespaces(case.inventory) {
             let cached = self
                 .sweeps
                 .remove(&namespace)
@@ -140,7 +140,7 @@ impl Cache {
     fn sweep_namespace(&mut self, case: &DiagnosisInput<'_>, namespace: &str) -> Sweep {
         let (mut notable, mut other_inputs) = (Vec::new(), Inputs::default());
         other_inputs.add_namespace(namespace);
-        for subject in sweep::subjects(case.inventory, namespace) {
+        for subject in candidates::subjects(case.inventory, namespace) {
             if self
                 .subjects
                 .get(&subject)

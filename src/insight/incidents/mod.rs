@@ -1,16 +1,16 @@
 //! Groups symptoms into incidents by root cause.
 
 mod cache;
+mod candidates;
 mod coverage;
 mod deprecated;
-mod roots;
-mod survey;
-mod sweep;
+mod grouping;
+mod scan;
 mod types;
 
 pub(crate) use cache::Cache;
 pub(crate) use coverage::coverage;
 pub use deprecated::*;
-pub use survey::{Scan, incident_of, survey, survey_with};
+pub use scan::{Scan, incident_of, survey, survey_with};
 pub(crate) use types::is_known_cause;
 pub use types::{Consequence, Incident, Severity};

@@ -3,21 +3,21 @@
 //! Rules read the [`Inventory`] and [`Extras`], facts from manifests that are read for one check
 //! only. A rule whose input cannot be read is reported as not checked; it never passes silently.
 
-mod build;
 mod catalogue;
-mod claims;
 mod context;
 mod extras;
 mod finding;
-mod fuse;
+mod finding_builder;
+mod image_reference;
+mod mount_sidecars;
 mod patch;
 mod platform;
+mod pvc_users;
 mod read_failure;
 mod read_gaps;
 mod rules;
 mod score;
 mod secret_patterns;
-mod software;
 mod suppress;
 mod wildcard;
 mod workload;

@@ -3,7 +3,8 @@
 use jiff::{civil::Date, tz::TimeZone};
 
 use super::{
-    Finding, Place, Severity, Suppressed, build::ownerless_finding, wildcard::glob_matches,
+    Finding, Place, Severity, Suppressed, finding_builder::ownerless_finding,
+    wildcard::glob_matches,
 };
 use crate::domain::{Kind, ObjectRef, Time};
 

@@ -8,10 +8,10 @@ pub mod control;
 pub mod controller;
 mod deletion;
 mod events;
-mod form;
 pub mod git;
 mod outage;
 mod project;
+mod representation;
 mod request;
 mod response;
 mod stream;
@@ -199,7 +199,7 @@ fn get_subresource(request: &ArgoRequest, app: &Value, part: &str) -> Option<Res
     let world = &request.lab.world;
     Some(json_response(&match part {
         "resource-tree" => tree::resource_tree(world, app),
-        "managed-resources" => form::select_fields(
+        "managed-resources" => representation::select_fields(
             &tree::managed_resources(world, app, request),
             request.param("fields"),
         ),
@@ -229,7 +229,7 @@ fn get(request: &ArgoRequest, mut app: Value) -> Response {
             .find("Application", &namespace, &name)
             .unwrap_or(app);
     }
-    json_response(&form::with_health(&request.lab.world, &app))
+    json_response(&representation::with_health(&request.lab.world, &app))
 }
 
 fn list(request: &ArgoRequest) -> Response {
@@ -254,12 +254,12 @@ fn list(request: &ArgoRequest) -> Response {
         .filter(|app| name.is_empty() || app["metadata"]["name"] == name)
         .filter(|app| repo.is_empty() || app["spec"]["source"]["repoURL"] == repo)
         .filter(|app| super::kube::selector::labels(selector, app))
-        .map(form::bare)
+        .map(representation::bare)
         .map(|app| {
             if fields.is_empty() {
                 app
             } else {
-                form::filter_list_item(&app, fields)
+                representation::filter_list_item(&app, fields)
             }
         })
         .collect();

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::{
     application::NAMESPACE,
-    form,
+    representation,
     request::ArgoRequest,
     response::{ArgoError, json_response, no_route, null_if_empty},
 };
@@ -35,9 +35,11 @@ pub fn route(request: &ArgoRequest, rest: &[&str]) -> Response {
     let [name, below @ ..] = rest else {
         let all = world.all("AppProject").into_iter();
         let items = match request.param("fields") {
-            "" => all.map(|project| form::bare(&project)).collect(),
+            "" => all.map(|project| representation::bare(&project)).collect(),
             fields => all
-                .map(|project| form::select_fields(&form::bare(&project), fields))
+                .map(|project| {
+                    representation::select_fields(&representation::bare(&project), fields)
+                })
                 .collect(),
         };
         return json_response(&json!({"items": null_if_empty(items)}));
@@ -47,7 +49,7 @@ pub fn route(request: &ArgoRequest, rest: &[&str]) -> Response {
         return ArgoError::new(404, 5, message).into_response();
     };
     match below {
-        [] => json_response(&form::bare(&project)),
+        [] => json_response(&representation::bare(&project)),
         ["syncwindows"] => match &project["spec"]["syncWindows"] {
             Value::Null => json_response(&json!({})),
             windows => json_response(&json!({"windows": windows})),

@@ -12,7 +12,7 @@ use tokio::sync::mpsc;
 
 use super::{
     application::{self, kind},
-    form,
+    representation,
     request::ArgoRequest,
     response::{ArgoError, with_type},
 };
@@ -178,11 +178,11 @@ impl ApplicationWatcher {
         if !self.matches_filters(app) {
             return true;
         }
-        let app = form::with_health(&lab.world, app);
+        let app = representation::with_health(&lab.world, app);
         let message = json!({"result": {"type": event_type, "application": app}});
         let part = framed(
             &self.request.accept,
-            &form::filter_stream_message(&message, &self.fields),
+            &representation::filter_stream_message(&message, &self.fields),
         );
         if self.sent.get(&name) == Some(&part) {
             return true;

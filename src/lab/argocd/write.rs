@@ -5,8 +5,9 @@ use axum::response::Response;
 use serde_json::{Value, json};
 
 use super::{
-    events, form,
+    events,
     git::app_key,
+    representation,
     request::ArgoRequest,
     response::{ArgoError, json_response},
 };
@@ -45,7 +46,7 @@ fn start_operation(
     if busy {
         return Err(in_progress());
     }
-    Ok(json_response(&form::bare(&updated)))
+    Ok(json_response(&representation::bare(&updated)))
 }
 
 fn in_progress() -> ArgoError {
@@ -255,7 +256,7 @@ pub fn patch_application(
             return Err(ArgoError::new(400, 3, message));
         }
     }
-    Ok(json_response(&form::bare(&apply_update(
+    Ok(json_response(&representation::bare(&apply_update(
         request, app, &after,
     ))))
 }
@@ -264,7 +265,7 @@ pub fn patch_application(
 pub fn put(request: &ArgoRequest, app: &Value, body: &[u8]) -> Result<Response, ArgoError> {
     let after = parse_body(body)?;
     request.may_write("update", app)?;
-    Ok(json_response(&form::bare(&apply_update(
+    Ok(json_response(&representation::bare(&apply_update(
         request, app, &after,
     ))))
 }

@@ -1,10 +1,10 @@
 //! The seed lab scenario: three nodes, the media stack, and VMs on both kinds of storage. The
 //! cluster runs for weeks without problems, and then the faults begin.
 
-mod everyday;
 pub(super) mod faults;
 mod platform;
 mod policy_fixtures;
+mod routine;
 pub(super) mod scale;
 mod velero;
 pub(super) mod workloads;
@@ -28,7 +28,7 @@ pub fn build(world: &World, wanted: &[String]) {
     let ago = |span: Span| now.checked_sub(span).unwrap_or(now);
     let long_ago = ago(Span::new().hours(47 * 24));
     build_healthy(world, long_ago);
-    everyday::build(world, long_ago, now);
+    routine::build(world, long_ago, now);
     policy_fixtures::build(world, long_ago, now);
     vary_ages(world, now);
     velero::build(world, long_ago, now);

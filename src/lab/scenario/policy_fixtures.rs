@@ -8,7 +8,7 @@ use crate::lab::{
     world::World,
 };
 
-const OBJECTS: &str = include_str!("../../../assets/lab/house.yaml");
+const OBJECTS: &str = include_str!("../../../assets/lab/policy_fixtures.yaml");
 
 /// Creates the objects in `OBJECTS`.
 pub(super) fn build(world: &World, at: Timestamp, now: Timestamp) {

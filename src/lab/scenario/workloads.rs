@@ -112,7 +112,7 @@ impl ApplicationRow {
 }
 
 const WORKLOADS: &str = include_str!("../../../assets/lab/workloads.txt");
-const CLAIMS: &str = include_str!("../../../assets/lab/claims.txt");
+const CLAIMS: &str = include_str!("../../../assets/lab/pvcs.txt");
 const APPS: &str = include_str!("../../../assets/lab/apps.txt");
 
 fn rows(table: &'static str) -> impl Iterator<Item = Vec<&'static str>> {

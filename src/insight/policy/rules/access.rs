@@ -4,8 +4,12 @@ use std::collections::BTreeMap;
 
 use serde_json::Value;
 
-use super::super::{Finding, Severity, build::ownerless_finding, context::PolicyContext};
-use crate::domain::{Custom, Key, Meta, ObjectRef};
+use crate::{
+    domain::{Custom, Key, Meta, ObjectRef},
+    insight::policy::{
+        Finding, Severity, context::PolicyContext, finding_builder::ownerless_finding,
+    },
+};
 
 pub(super) fn find(cx: &PolicyContext<'_>) -> Vec<Finding> {
     let mut found: BTreeMap<Key, Finding> = BTreeMap::new();

@@ -2,13 +2,15 @@
 
 use serde_json::json;
 
-use super::super::{
-    Finding, Severity, build::ownerless_finding, context::PolicyContext, patch::manifest,
-    workload::PolicyWorkload,
-};
 use crate::{
     domain::{DisruptionBudget, Kind, ObjectRef},
-    insight::capacity::{self, Share},
+    insight::{
+        capacity::{self, Share},
+        policy::{
+            Finding, Severity, context::PolicyContext, finding_builder::ownerless_finding,
+            patch::manifest, workload::PolicyWorkload,
+        },
+    },
 };
 
 pub(super) fn find(cx: &PolicyContext<'_>) -> Vec<Finding> {

@@ -2,12 +2,12 @@
 
 use jiff::SignedDuration;
 
-use super::{
-    super::{Finding, Severity, Unjudged, build::ownerless_finding, context::PolicyContext},
-    storage::BACKUP_AGE,
-};
+use super::storage::BACKUP_AGE;
 use crate::{
     domain::{Guest, GuestBackup, ObjectRef},
+    insight::policy::{
+        Finding, Severity, Unjudged, context::PolicyContext, finding_builder::ownerless_finding,
+    },
     inventory::SourceId,
 };
 

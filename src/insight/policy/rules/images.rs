@@ -2,14 +2,16 @@
 
 use serde_json::json;
 
-use super::super::{
-    Finding, Severity,
-    context::PolicyContext,
-    patch::manifest,
-    software::{is_docker_hub_image, is_docker_hub_login, is_floating},
-    workload::{ContainerKind, PolicyWorkload},
+use crate::{
+    domain::{Container, Custom},
+    insight::policy::{
+        Finding, Severity,
+        context::PolicyContext,
+        image_reference::{is_docker_hub_image, is_docker_hub_login, is_floating},
+        patch::manifest,
+        workload::{ContainerKind, PolicyWorkload},
+    },
 };
-use crate::domain::{Container, Custom};
 
 pub(super) fn find(cx: &PolicyContext<'_>) -> Vec<Finding> {
     let mut found = Vec::new();

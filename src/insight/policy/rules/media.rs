@@ -3,13 +3,15 @@
 
 use serde_json::json;
 
-use super::super::{
-    Finding, Severity,
-    context::PolicyContext,
-    fuse::is_listed_sidecar,
-    workload::{ContainerKind, PolicyWorkload},
+use crate::{
+    domain::{Container, Key, Labels, Mount, NodeTerm, PodSpec, Text, VolumeSource},
+    insight::policy::{
+        Finding, Severity,
+        context::PolicyContext,
+        mount_sidecars::is_listed_sidecar,
+        workload::{ContainerKind, PolicyWorkload},
+    },
 };
-use crate::domain::{Container, Key, Labels, Mount, NodeTerm, PodSpec, Text, VolumeSource};
 
 /// Minimum speed of a fast link, in Gbit/s.
 const FAST_LINK_GBIT: u32 = 10;

@@ -2,7 +2,7 @@
 
 mod access;
 mod capacity;
-mod git;
+mod gitops;
 pub(super) mod guests;
 mod images;
 mod ingress;
@@ -23,7 +23,7 @@ pub(super) fn all(cx: &PolicyContext<'_>) -> Vec<Finding> {
     let families = [
         resources::find,
         probes::find,
-        git::find,
+        gitops::find,
         secrets::find,
         security::find,
         access::find,

@@ -2,13 +2,15 @@
 
 use serde_json::json;
 
-use super::super::{
-    Finding, Severity,
-    context::PolicyContext,
-    software::{is_database_image, is_database_port},
-    workload::{ContainerKind, PolicyWorkload, tcp_port},
+use crate::{
+    domain::{Container, Kind},
+    insight::policy::{
+        Finding, Severity,
+        context::PolicyContext,
+        image_reference::{is_database_image, is_database_port},
+        workload::{ContainerKind, PolicyWorkload, tcp_port},
+    },
 };
-use crate::domain::{Container, Kind};
 
 pub(super) fn find(cx: &PolicyContext<'_>) -> Vec<Finding> {
     let mut found = Vec::new();

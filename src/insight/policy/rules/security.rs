@@ -2,14 +2,16 @@
 
 use serde_json::json;
 
-use super::super::{
-    Finding, Severity,
-    context::PolicyContext,
-    fuse::is_fuse,
-    secret_patterns::has_word,
-    workload::{ContainerKind, PolicyWorkload},
+use crate::{
+    domain::{Container, Text, VolumeSource},
+    insight::policy::{
+        Finding, Severity,
+        context::PolicyContext,
+        mount_sidecars::is_fuse,
+        secret_patterns::has_word,
+        workload::{ContainerKind, PolicyWorkload},
+    },
 };
-use crate::domain::{Container, Text, VolumeSource};
 
 /// Capabilities that let a container escape its isolation.
 const DANGEROUS: &str = "ALL SYS_ADMIN NET_ADMIN SYS_PTRACE SYS_MODULE SYS_RAWIO SYS_BOOT SYS_TIME DAC_READ_SEARCH \

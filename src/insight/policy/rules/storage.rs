@@ -5,17 +5,19 @@ use std::collections::BTreeMap;
 use jiff::SignedDuration;
 use serde_json::json;
 
-use super::super::{
-    Finding, Severity,
-    build::ownerless_finding,
-    claims::{is_used, mounts_claim, used_by_databases},
-    context::PolicyContext,
-    patch::patch,
-    wildcard::glob_matches,
-};
 use crate::{
     domain::{Backend, Claim, Kind, Text, Volume, VolumeUsage, bytes},
-    insight::backup::{BackupStatus, Backups},
+    insight::{
+        backup::{BackupStatus, Backups},
+        policy::{
+            Finding, Severity,
+            context::PolicyContext,
+            finding_builder::ownerless_finding,
+            patch::patch,
+            pvc_users::{is_used, mounts_claim, used_by_databases},
+            wildcard::glob_matches,
+        },
+    },
 };
 
 const BACKUP_LABEL: &str = "velero.io/backup";

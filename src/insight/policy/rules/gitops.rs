@@ -5,10 +5,13 @@ use std::collections::BTreeSet;
 use jiff::SignedDuration;
 use serde_json::{Value, json};
 
-use super::super::{
-    Finding, Severity, context::PolicyContext, patch::manifest, platform::is_created_by_platform,
+use crate::{
+    domain::{App, Kind, Meta, SyncStatus},
+    insight::policy::{
+        Finding, Severity, context::PolicyContext, patch::manifest,
+        platform::is_created_by_platform,
+    },
 };
-use crate::domain::{App, Kind, Meta, SyncStatus};
 
 /// Maximum total size of an object's annotations, in bytes.
 const MAX_ANNOTATION_BYTES: usize = 262_144;

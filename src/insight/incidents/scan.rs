@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{
     Incident,
     cache::{Cache, is_notable},
-    roots::IncidentBuilder,
+    grouping::IncidentBuilder,
 };
 use crate::{
     domain::{LogKey, ObjectRef, Time, WorkloadKind},

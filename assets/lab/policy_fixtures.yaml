@@ -1,4 +1,4 @@
-# What keeps the rules of the house in the seed's lab, and what breaks them: bounds, secrets, ways in, rights.
+# Objects of the seed lab that pass or violate the policy checks: limits, secrets, ingress, permissions.
 # `@58d` stands for the time in 58 days.
 kind: LimitRange
 metadata: {name: defaults, namespace: media}
@@ -12,7 +12,7 @@ kind: NetworkPolicy
 metadata: {name: allow-same-namespace, namespace: media}
 spec: {podSelector: {}, policyTypes: [Ingress], ingress: [{from: [{podSelector: {}}, {namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: openshift-ingress}}}]}]}
 ---
-# meant for the web server's own database, and lets in whatever runs beside it
+# meant for the web server's own database, but also admits other pods
 kind: NetworkPolicy
 metadata: {name: database, namespace: nautobot}
 spec: {podSelector: {matchLabels: {app: nautobot-postgres}}, ingress: [{from: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: nautobot}}}]}]}
@@ -22,7 +22,7 @@ metadata: {name: pull-secret, namespace: openshift-config}
 type: kubernetes.io/dockerconfigjson
 data: {.dockerconfigjson: eyJhdXRocyI6eyJkb2NrZXIuaW8iOnt9LCJxdWF5LmlvIjp7fX19}
 ---
-# made by hand one evening, and never put into the vault
+# created manually and never stored in the vault
 kind: Secret
 metadata: {name: smtp, namespace: uptime-kuma}
 type: Opaque

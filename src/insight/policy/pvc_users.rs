@@ -2,7 +2,7 @@
 
 use super::{
     context::PolicyContext,
-    software::{is_database_image, is_database_port},
+    image_reference::{is_database_image, is_database_port},
     workload::{PolicyWorkload, tcp_port},
 };
 use crate::domain::{Claim, Container, Key, Kind, Text, VolumeSource};
