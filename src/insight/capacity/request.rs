@@ -116,18 +116,37 @@ fn footprint(name: &str, size: &Size, is_vm: bool) -> Option<Footprint> {
     })
 }
 
+/// An invalid workload request.
+#[derive(Debug, thiserror::Error)]
+enum ParseError {
+    #[error("expected {GRAMMAR}")]
+    NoSize,
+    #[error("{0} replicas: expected 1 to {MAX_REPLICAS}")]
+    Replicas(String),
+    #[error("`{word}` is not a size: expected {known}, or CPU/MEMORY such as 500m/1Gi")]
+    UnknownSize { word: String, known: String },
+    #[error("`{word}`: `{text}` is not a quantity such as 2, 500m or 4Gi")]
+    NotAQuantity { word: String, text: String },
+    #[error("`{word}`: `{text}` must be greater than zero")]
+    NotPositive { word: String, text: String },
+    #[error("`{0}` requests less than 1Mi of memory: is a unit missing?")]
+    TooLittleMemory(String),
+    #[error("cannot parse `{0}`: expected {GRAMMAR}")]
+    UnknownWord(String),
+}
+
 impl Footprint {
-    fn parse(word: &str, profile: &Profile) -> Result<Self, String> {
+    fn parse(word: &str, profile: &Profile) -> Result<Self, ParseError> {
         let named_sizes = sizes(profile);
         if let Some(size) = named_sizes.iter().find(|size| size.name == word) {
             return Ok(size.clone());
         }
         let Some((cpu, memory)) = word.split_once('/') else {
             let names: Vec<&str> = named_sizes.iter().map(|size| size.name.as_str()).collect();
-            return Err(format!(
-                "`{word}` is not a size: expected {}, or CPU/MEMORY such as 500m/1Gi",
-                names.join(", ")
-            ));
+            return Err(ParseError::UnknownSize {
+                word: word.into(),
+                known: names.join(", "),
+            });
         };
         let amount = |text: &str| amount(text, word);
         Ok(Self {
@@ -140,14 +159,18 @@ impl Footprint {
 
 /// Parses a positive quantity. Memory without a unit (`2/4`) is a common mistake, which the caller
 /// checks.
-fn amount(text: &str, word: &str) -> Result<Quantity, String> {
-    let quantity: Quantity = text
-        .parse()
-        .map_err(|_| format!("`{word}`: `{text}` is not a quantity such as 2, 500m or 4Gi"))?;
+fn amount(text: &str, word: &str) -> Result<Quantity, ParseError> {
+    let quantity: Quantity = text.parse().map_err(|_| ParseError::NotAQuantity {
+        word: word.into(),
+        text: text.into(),
+    })?;
     if quantity > Quantity::ZERO {
         Ok(quantity)
     } else {
-        Err(format!("`{word}`: `{text}` must be greater than zero"))
+        Err(ParseError::NotPositive {
+            word: word.into(),
+            text: text.into(),
+        })
     }
 }
 
@@ -157,10 +180,14 @@ impl WorkloadRequest {
     /// # Errors
     /// Returns a message that says what is invalid and what was expected.
     pub fn parse(text: &str, profile: &Profile) -> Result<Self, String> {
+        Self::parse_words(text, profile).map_err(|err| err.to_string())
+    }
+
+    fn parse_words(text: &str, profile: &Profile) -> Result<Self, ParseError> {
         let (count, words) = split_count(text)?;
         let mut words = words.into_iter();
         let Some(size) = words.next() else {
-            return Err(format!("expected {GRAMMAR}"));
+            return Err(ParseError::NoSize);
         };
         let mut request = Self {
             count,
@@ -168,9 +195,7 @@ impl WorkloadRequest {
             ..Self::default()
         };
         if request.size.memory < Quantity::whole(1 << 20) {
-            return Err(format!(
-                "`{size}` requests less than 1Mi of memory: is a unit missing?"
-            ));
+            return Err(ParseError::TooLittleMemory(size.into()));
         }
         let mut labels = Vec::new();
         for word in words {
@@ -181,7 +206,7 @@ impl WorkloadRequest {
             } else if let Some((class, size)) = word.split_once('/') {
                 request.storage = Some((class.into(), amount(size, word)?));
             } else {
-                return Err(format!("cannot parse `{word}`: expected {GRAMMAR}"));
+                return Err(ParseError::UnknownWord(word.into()));
             }
         }
         request.selector = Labels::new(labels);
@@ -190,7 +215,7 @@ impl WorkloadRequest {
 }
 
 /// Splits off the leading replica count: `3 x medium`, `3x medium`, `3xmedium` or `3 medium`.
-fn split_count(text: &str) -> Result<(u32, Vec<&str>), String> {
+fn split_count(text: &str) -> Result<(u32, Vec<&str>), ParseError> {
     let mut words: Vec<&str> = text.split_whitespace().collect();
     let first = words.first().copied().unwrap_or_default();
     let (number, rest) = first.split_at(first.chars().take_while(char::is_ascii_digit).count());
@@ -208,7 +233,7 @@ fn split_count(text: &str) -> Result<(u32, Vec<&str>), String> {
     }
     match number.parse() {
         Ok(count) if (1..=MAX_REPLICAS).contains(&count) => Ok((count, words)),
-        _ => Err(format!("{number} replicas: expected 1 to {MAX_REPLICAS}")),
+        _ => Err(ParseError::Replicas(number.into())),
     }
 }
 

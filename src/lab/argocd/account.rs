@@ -105,8 +105,25 @@ pub struct Login {
     pub expires_soon: bool,
 }
 
-/// Authenticates a request. Returns the login, or the error message that the real server sends.
-pub fn authenticate(headers: &HeaderMap, secret: &str) -> Result<Login, String> {
+/// A rejected token. The messages are those of the real server.
+#[derive(Debug, thiserror::Error)]
+pub enum AuthError {
+    #[error("no session information")]
+    NoToken,
+    #[error("invalid session: token signature is invalid: signature is invalid")]
+    BadSignature,
+    #[error("invalid session: token has invalid claims: token is expired")]
+    Expired,
+    #[error("invalid session: account password has changed since token issued")]
+    PasswordChanged,
+    #[error("invalid session: account {account} does not have token with id {id}")]
+    UnknownToken { account: String, id: String },
+    #[error("invalid session: account '{0}' does not exist")]
+    UnknownAccount(String),
+}
+
+/// Authenticates a request.
+pub fn authenticate(headers: &HeaderMap, secret: &str) -> Result<Login, AuthError> {
     let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
     let cookie = text(header::COOKIE.as_str())
         .into_iter()
@@ -118,10 +135,10 @@ pub fn authenticate(headers: &HeaderMap, secret: &str) -> Result<Login, String> 
         .unwrap_or_default();
     // Anything that is not a JWT is treated as no token.
     let [_, claims, signature] = sent.split('.').collect::<Vec<_>>()[..] else {
-        return Err("no session information".into());
+        return Err(AuthError::NoToken);
     };
     if signature != secret {
-        return Err("invalid session: token signature is invalid: signature is invalid".into());
+        return Err(AuthError::BadSignature);
     }
     let claims: Value = BASE64
         .decode(claims)
@@ -132,10 +149,10 @@ pub fn authenticate(headers: &HeaderMap, secret: &str) -> Result<Login, String> 
         .as_i64()
         .map(|end| end - jiff::Timestamp::now().as_second());
     if left.is_some_and(|left| left <= 0) {
-        return Err("invalid session: token has invalid claims: token is expired".into());
+        return Err(AuthError::Expired);
     }
     if claims["iat"] == 0 {
-        return Err("invalid session: account password has changed since token issued".into());
+        return Err(AuthError::PasswordChanged);
     }
     let name = claims["sub"]
         .as_str()
@@ -143,9 +160,10 @@ pub fn authenticate(headers: &HeaderMap, secret: &str) -> Result<Login, String> 
         .unwrap_or_default();
     if claims["jti"] != "lab" {
         let id = claims["jti"].as_str().unwrap_or_default();
-        return Err(format!(
-            "invalid session: account {name} does not have token with id {id}"
-        ));
+        return Err(AuthError::UnknownToken {
+            account: name.into(),
+            id: id.into(),
+        });
     }
     [
         Account::Console,
@@ -159,7 +177,7 @@ pub fn authenticate(headers: &HeaderMap, secret: &str) -> Result<Login, String> 
         account,
         expires_soon: left.is_some_and(|left| left < RENEW_BELOW_SECONDS),
     })
-    .ok_or_else(|| format!("invalid session: account '{name}' does not exist"))
+    .ok_or_else(|| AuthError::UnknownAccount(name.into()))
 }
 
 /// Handles `POST /session`.

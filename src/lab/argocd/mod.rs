@@ -75,10 +75,10 @@ pub async fn handle(
         .to_owned();
     let login = match login {
         Ok(login) => login,
-        Err(reason) if path.get(2) == Some(&"stream") => {
-            return stream::failure(&accept, 401, 16, &reason, "Unauthorized");
+        Err(err) if path.get(2) == Some(&"stream") => {
+            return stream::failure(&accept, 401, 16, &err.to_string(), "Unauthorized");
         }
-        Err(reason) => return ArgoError::new(401, 16, reason).into_response(),
+        Err(err) => return ArgoError::new(401, 16, err.to_string()).into_response(),
     };
     let request = ArgoRequest {
         lab,

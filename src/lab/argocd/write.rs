@@ -248,7 +248,8 @@ pub fn patch_application(
             ));
         }
         ("json", Some(change)) => {
-            patch::json(&mut after, &change).map_err(|message| ArgoError::new(500, 2, message))?;
+            patch::json(&mut after, &change)
+                .map_err(|err| ArgoError::new(500, 2, err.to_string()))?;
         }
         ("json", None) => return Err(ArgoError::new(500, 2, "Invalid JSON Patch")),
         (other, _) => {

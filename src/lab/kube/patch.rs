@@ -70,23 +70,34 @@ fn merge_lists(target: &mut Vec<Value>, patch: &[Value]) {
     }
 }
 
+/// A JSON patch operation that cannot be applied. The messages are those of the API server.
+#[derive(Debug, thiserror::Error)]
+pub enum PatchError {
+    #[error("add operation does not apply: doc is missing path")]
+    NoPath,
+    #[error("the path of the operation does not apply: {0}")]
+    PathNotFound(String),
+    #[error("testing value {0} failed")]
+    TestFailed(String),
+    #[error("unexpected kind: {0}")]
+    UnknownOperation(String),
+}
+
 /// Applies a JSON patch (RFC 6902). `move` and `copy` are not supported.
 ///
 /// # Errors
-/// Returns the API server's message for the first operation that cannot be applied.
-pub fn json(target: &mut Value, operations: &Value) -> Result<(), String> {
+/// Fails at the first operation that cannot be applied.
+pub fn json(target: &mut Value, operations: &Value) -> Result<(), PatchError> {
     for operation in operations.as_array().into_iter().flatten() {
         let path = operation["path"].as_str().unwrap_or_default();
-        let (parent, last) = path
-            .rsplit_once('/')
-            .ok_or("add operation does not apply: doc is missing path")?;
+        let (parent, last) = path.rsplit_once('/').ok_or(PatchError::NoPath)?;
         let last = last.replace("~1", "/").replace("~0", "~");
-        let missing = || format!("the path of the operation does not apply: {path}");
+        let missing = || PatchError::PathNotFound(path.into());
         match operation["op"].as_str().unwrap_or_default() {
             "test" => {
                 // A missing value counts as null.
                 if target.pointer(path).unwrap_or(&Value::Null) != &operation["value"] {
-                    return Err(format!("testing value {path} failed"));
+                    return Err(PatchError::TestFailed(path.into()));
                 }
             }
             "add" | "replace" => {
@@ -125,7 +136,7 @@ pub fn json(target: &mut Value, operations: &Value) -> Result<(), String> {
                 }
                 _ => return Err(missing()),
             },
-            other => return Err(format!("unexpected kind: {other}")),
+            other => return Err(PatchError::UnknownOperation(other.into())),
         }
     }
     Ok(())

@@ -242,7 +242,7 @@ pub fn log(lab: &Arc<Lab>, request: &KubeRequest) -> Response {
     let refused = |message: &str| response::failure(400, "BadRequest", message, json!({}));
     let wanted = match container(&pod, request) {
         Ok(container) => container,
-        Err(message) => return refused(&message),
+        Err(err) => return refused(&err.to_string()),
     };
     let source = LogSource {
         lab: lab.clone(),
@@ -269,8 +269,17 @@ pub fn log(lab: &Arc<Lab>, request: &KubeRequest) -> Response {
     response
 }
 
-/// Returns the container whose log is requested, or the error message.
-fn container(pod: &Value, request: &KubeRequest) -> Result<String, String> {
+/// A log request that does not name a container of its pod.
+#[derive(Debug, thiserror::Error)]
+enum ContainerError {
+    #[error("a container name must be specified for pod {pod}, choose one of: [{choices}]")]
+    Ambiguous { pod: String, choices: String },
+    #[error("container {container} is not valid for pod {pod}")]
+    Unknown { pod: String, container: String },
+}
+
+/// Returns the container whose log is requested.
+fn container(pod: &Value, request: &KubeRequest) -> Result<String, ContainerError> {
     let names = |list: &str| -> Vec<&str> {
         let all = pod["spec"][list].as_array().into_iter().flatten();
         all.filter_map(|container| container["name"].as_str())
@@ -280,19 +289,20 @@ fn container(pod: &Value, request: &KubeRequest) -> Result<String, String> {
     let wanted = match (request.param("container"), choice.as_slice()) {
         ("", [first]) => *first,
         ("", _) => {
-            return Err(format!(
-                "a container name must be specified for pod {}, choose one of: [{}]",
-                request.name,
-                choice.join(" ")
-            ));
+            return Err(ContainerError::Ambiguous {
+                pod: request.name.clone(),
+                choices: choice.join(" "),
+            });
         }
         (name, _) => name,
     };
     if choice.contains(&wanted) || names("initContainers").contains(&wanted) {
         Ok(wanted.to_owned())
     } else {
-        let pod = &request.name;
-        Err(format!("container {wanted} is not valid for pod {pod}"))
+        Err(ContainerError::Unknown {
+            pod: request.name.clone(),
+            container: wanted.into(),
+        })
     }
 }
 

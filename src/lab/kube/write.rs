@@ -367,7 +367,7 @@ fn scale(
         preconditions(object, sent)?;
         let mut scale = scale_of(object);
         if content == "application/json-patch+json" {
-            patch::json(&mut scale, sent).map_err(WriteError::Conflict)?;
+            patch::json(&mut scale, sent).map_err(|err| WriteError::Conflict(err.to_string()))?;
         } else {
             patch::merge(&mut scale, sent);
         }

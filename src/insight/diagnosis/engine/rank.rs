@@ -284,7 +284,7 @@ fn fix(runbook: &Runbook, display_facts: &Facts, facts: &Facts) -> Fix {
         runbook
             .glass
             .iter()
-            .filter_map(|line| fill_known(line, facts).ok())
+            .filter_map(|line| fill_known(line, facts))
             .map(|step| format!("Break-glass: {step}")),
     );
     Fix {
@@ -323,7 +323,7 @@ fn with_namespace(title: String, object: &ObjectRef) -> String {
 fn known_lines(templates: &[String], facts: &Facts) -> Vec<String> {
     templates
         .iter()
-        .filter_map(|line| fill_known(line, facts).ok())
+        .filter_map(|line| fill_known(line, facts))
         .collect()
 }
 

@@ -1,6 +1,6 @@
 //! Parses runbook files, both bundled and user-defined.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, fmt::Display};
 
 use regex::Regex;
 use serde::Deserialize;
@@ -29,6 +29,18 @@ pub struct RunbookError {
     pub line: usize,
     /// Description of the problem and of what was expected.
     pub why: String,
+}
+
+/// An invalid regex in a runbook.
+#[derive(Debug, thiserror::Error)]
+enum RegexError {
+    #[error(transparent)]
+    Syntax(#[from] Box<regex_syntax::Error>),
+    #[error(transparent)]
+    Compile(#[from] regex::Error),
+    /// One regex of a list is invalid.
+    #[error("`{text}`: {source}")]
+    Alternative { text: String, source: Box<Self> },
 }
 
 #[derive(Deserialize)]
@@ -113,10 +125,13 @@ impl RawPattern {
     }
 
     /// Validates each regex and their combination.
-    fn check(&self) -> Result<(), String> {
+    fn check(&self) -> Result<(), RegexError> {
         if let Self::Any(texts) = self {
             for text in texts {
-                check(text).map_err(|err| format!("`{text}`: {err}"))?;
+                check(text).map_err(|source| RegexError::Alternative {
+                    text: text.clone(),
+                    source: Box::new(source),
+                })?;
             }
         }
         check(&self.combined())
@@ -166,12 +181,12 @@ fn parse(file: &str, text: &str, is_bundled: bool) -> Result<Vec<Runbook>, Runbo
 }
 
 /// Validates a regex.
-fn check(text: &str) -> Result<(), String> {
-    regex_syntax::parse(text).map_err(|err| err.to_string())?;
+fn check(text: &str) -> Result<(), RegexError> {
+    regex_syntax::parse(text).map_err(Box::new)?;
     // Only a counted repetition can make a short regex too large. Compiling every regex would slow
     // down startup.
     if text.contains('{') {
-        Regex::new(text).map_err(|err| err.to_string())?;
+        Regex::new(text)?;
     }
     Ok(())
 }
@@ -235,8 +250,8 @@ impl Reader<'_> {
         }
     }
 
-    fn invalid_regex(&self, offset: usize, field: &str, err: &str) -> RunbookError {
-        let err = err.replace('\n', " ");
+    fn invalid_regex(&self, offset: usize, field: &str, err: &impl Display) -> RunbookError {
+        let err = err.to_string().replace('\n', " ");
         self.error_at(
             offset,
             format!("`{field}`: expected a regular expression: {err}"),

@@ -9,14 +9,17 @@ pub type Facts = BTreeMap<String, String>;
 /// is unknown. An unknown fact without a fallback becomes `<name>`.
 #[must_use]
 pub fn fill(template: &str, facts: &Facts) -> String {
-    fill_known(template, facts).unwrap_or_else(|filled| filled)
+    substitute(template, facts).0
 }
 
-/// Like [`fill`], but fails if a fact is unknown.
-///
-/// # Errors
-/// Returns the line with `<name>` in place of each unknown fact.
-pub(crate) fn fill_known(template: &str, facts: &Facts) -> Result<String, String> {
+/// Like [`fill`], but returns `None` if a fact is unknown.
+pub(crate) fn fill_known(template: &str, facts: &Facts) -> Option<String> {
+    let (line, known) = substitute(template, facts);
+    known.then_some(line)
+}
+
+/// Returns the filled line, and whether all its facts are known.
+fn substitute(template: &str, facts: &Facts) -> (String, bool) {
     let mut out = String::with_capacity(template.len() + 16);
     let mut rest = template;
     let mut known = true;
@@ -51,7 +54,7 @@ pub(crate) fn fill_known(template: &str, facts: &Facts) -> Result<String, String
         rest = &after[close + 1..];
     }
     out.push_str(rest);
-    if known { Ok(out) } else { Err(out) }
+    (out, known)
 }
 
 /// Fills in a title. For a part in brackets, such as `[PVC {claim}|a PVC of {name}]`, uses the
