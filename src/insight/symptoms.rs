@@ -187,9 +187,8 @@ fn last_warning(inventory: &Inventory, kind: &str, meta: &crate::domain::Meta) -
 fn claim_symptom(inventory: &Inventory, claim: &Claim, now: Time) -> Option<Symptom> {
     let key = &claim.meta.key;
     if let Some(since) = claim.meta.deleting.time() {
-        let reason = "a pod still uses it".into();
         return Some(Symptom {
-            why: reason,
+            why: deletion_blocker(inventory, claim),
             since: Some(since),
             ..symptom(Level::Warning, claim.reference(), "Terminating")
         });
@@ -218,6 +217,21 @@ fn claim_symptom(inventory: &Inventory, claim: &Claim, now: Time) -> Option<Symp
                 ..symptom(Level::Critical, claim.reference(), "Pending")
             })
         }
+    }
+}
+
+/// Returns the reason that a deleted PVC still exists.
+fn deletion_blocker(inventory: &Inventory, claim: &Claim) -> String {
+    // PVC protection ignores pods that have no node.
+    let mut pods = inventory.pods_of_claim(&claim.meta.key);
+    if pods.any(|pod| pod.node.is_some()) {
+        return "a pod still uses it".into();
+    }
+    let finalizers: Vec<&str> = claim.meta.finalizers.iter().map(|name| &**name).collect();
+    match finalizers.as_slice() {
+        [] => String::new(),
+        [name] => format!("waiting for finalizer {name}"),
+        names => format!("waiting for finalizers {}", names.join(", ")),
     }
 }
 
