@@ -3,8 +3,10 @@
 use jiff::SignedDuration;
 use serde_json::json;
 
-use super::super::{Finding, Severity, context::PolicyContext, patch::patch};
-use crate::domain::{Conditions, Custom, Ingress, Kind, Service, ServicePort, Time};
+use crate::{
+    domain::{Conditions, Custom, Ingress, Kind, Service, ServicePort, Time, counted},
+    insight::policy::{Finding, Severity, context::PolicyContext, patch::patch},
+};
 
 const INSECURE: &str = "route.openshift.io/insecure-policy";
 /// Annotations that request a certificate from cert-manager.
@@ -236,7 +238,7 @@ fn expiring(cx: &PolicyContext<'_>, certificate: &Custom) -> Option<Finding> {
         let quote = if days < 0 || left.is_some_and(|left| left.is_negative()) {
             format!("expired on {day}")
         } else {
-            format!("expires in {days} days, on {day}")
+            format!("expires in {}, on {day}", counted(days, "day"))
         };
         finding = finding.with_evidence("status.notAfter", quote);
     }
