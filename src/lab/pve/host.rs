@@ -94,6 +94,7 @@ impl Host {
 
     /// Simulates another user destroying a guest. Returns whether the guest existed.
     pub fn destroy(&mut self, id: &str) -> bool {
+        self.invalidate_report();
         let index = self
             .guests
             .iter()
@@ -101,12 +102,16 @@ impl Host {
         index.map(|at| self.guests.remove(at)).is_some()
     }
 
+    /// Makes the next request build a new report. Its rows are paired with the guests by position.
+    const fn invalidate_report(&mut self) {
+        self.report.0 = 0;
+    }
+
     /// Injects a fault, named by the path below `/lab/proxmox`. Returns whether there is such a fault.
     pub fn inject(&mut self, path: &[&str]) -> bool {
         match path {
             ["guest", id, name] => {
-                // the next request gets a new report
-                self.report.0 = 0;
+                self.invalidate_report();
                 let mut guests = self.guests.iter_mut();
                 let guest = guests.find(|guest| guest.id.to_string() == *id);
                 guest.is_some_and(|guest| fault::inject(guest, name, &mut self.faults))
