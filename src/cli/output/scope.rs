@@ -171,7 +171,7 @@ mod tests {
         let lines = scope.not_checked_lines(&[]);
         assert_eq!(lines[0], "Not checked: pods, jobs (a)");
         assert_eq!(lines[3], "Not checked: 1 more (-o json lists all)");
-        let lines = scope.not_checked_lines(&["no permission to list: nodes, pods".into()]);
+        let lines = scope.not_checked_lines(&["forbidden: cannot list: nodes, pods".into()]);
         assert_eq!(lines[0], "Not checked: jobs (a)");
     }
 }

@@ -2,7 +2,7 @@
 
 use super::checklist::Checklist;
 use crate::{
-    domain::{ProbeOutcome, PveState, Time},
+    domain::{ProbeOutcome, PveState, Time, counted},
     inventory::{Inventory, SourceId, SourceState},
     runtime::exit::Exit,
 };
@@ -98,7 +98,10 @@ fn certificate(endpoint: &str, until: Option<Time>, now: Time, checklist: &mut C
         let finding = format!("{endpoint}: its certificate expired on {date}");
         checklist.fail(Exit::Warnings, &finding, "renew it");
     } else if days < EXPIRY_WARNING_DAYS {
-        let finding = format!("{endpoint}: its certificate expires in {days} days, on {date}");
+        let finding = format!(
+            "{endpoint}: its certificate expires in {}, on {date}",
+            counted(days, "day")
+        );
         checklist.warn(&finding, "renew it before then");
     } else {
         checklist.pass(&format!(

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use super::checklist::Checklist;
 use crate::{
-    domain::{Freshness, Kind, ReadState},
+    domain::{Freshness, Kind, ReadState, counted},
     inventory::Inventory,
     runtime::snapshot::is_kube_unavailable,
 };
@@ -26,7 +26,10 @@ pub(super) fn check(inventory: &Inventory, checklist: &mut Checklist) {
     }
     let groups = grouped(inventory);
     if !groups.live.is_empty() {
-        checklist.pass(&format!("{} kinds are watched:", groups.live.len()));
+        checklist.pass(&format!(
+            "{} watched:",
+            count_and_verb(groups.live.len(), "kind")
+        ));
         checklist.names(&groups.live);
     }
     if !groups.absent.is_empty() {
@@ -34,21 +37,27 @@ pub(super) fn check(inventory: &Inventory, checklist: &mut Checklist) {
         checklist.names(&groups.absent);
     }
     for (namespaces, kinds) in &groups.partial {
-        let finding = format!("{} kinds are read in {namespaces} only:", kinds.len());
+        let finding = format!(
+            "{} read in {namespaces} only:",
+            count_and_verb(kinds.len(), "kind")
+        );
         checklist.warn_about(&finding, kinds, "");
     }
     for (verb, kinds) in &groups.denied {
         let advice = grant(kinds, &inventory.identity.user);
-        if groups.live.is_empty() && groups.partial.is_empty() {
+        if groups.live.is_empty() && groups.partial.is_empty() && kinds.len() > 1 {
             let finding = format!("forbidden: cannot {verb} any of {} kinds", kinds.len());
             checklist.warn(&finding, &advice);
         } else {
-            let finding = format!("forbidden: cannot {verb} {} kinds:", kinds.len());
+            let finding = format!("forbidden: cannot {verb} {}:", counted(kinds.len(), "kind"));
             checklist.warn_about(&finding, kinds, &advice);
         }
     }
     for (reason, kinds) in &groups.failed {
-        let finding = format!("{} kinds are not read ({reason}):", kinds.len());
+        let finding = format!(
+            "{} not read ({reason}):",
+            count_and_verb(kinds.len(), "kind")
+        );
         checklist.warn_about(&finding, kinds, "");
     }
     other_kinds(inventory, checklist);
@@ -75,11 +84,13 @@ fn other_kinds(inventory: &Inventory, checklist: &mut Checklist) {
         }
     }
     if listed > 0 {
-        checklist.pass(&format!("{listed} other kinds are read"));
+        checklist.pass(&format!("{} read", count_and_verb(listed, "other kind")));
     }
     if forbidden > 0 {
         checklist.note(&format!(
-            "{forbidden} other kinds are not checked: listing them in all namespaces is forbidden"
+            "{} not checked: listing {} in all namespaces is forbidden",
+            count_and_verb(forbidden, "other kind"),
+            if forbidden == 1 { "it" } else { "them" }
         ));
     }
     if !too_large.is_empty() {
@@ -88,11 +99,20 @@ fn other_kinds(inventory: &Inventory, checklist: &mut Checklist) {
     }
     for (reason, kinds) in &failed {
         checklist.warn_about(
-            &format!("{} other kinds are not read ({reason}):", kinds.len()),
+            &format!(
+                "{} not read ({reason}):",
+                count_and_verb(kinds.len(), "other kind")
+            ),
             kinds,
             "",
         );
     }
+}
+
+/// Returns the start of a sentence: `1 kind is`, `2 kinds are`.
+fn count_and_verb(count: usize, noun: &str) -> String {
+    let verb = if count == 1 { "is" } else { "are" };
+    format!("{} {verb}", counted(count, noun))
 }
 
 fn grant(kinds: &[String], user: &str) -> String {

@@ -49,7 +49,12 @@ fn check_local_files(ctx: &Ctx, checklist: &mut Checklist) {
             );
         }
     };
-    let entries = format!("journal {path} ({} entries)", found.entries);
+    let noun = if found.entries == 1 {
+        "entry"
+    } else {
+        "entries"
+    };
+    let entries = format!("journal {path} ({} {noun})", found.entries);
     if found.faults.is_empty() {
         checklist.pass(&entries);
     } else {
@@ -61,10 +66,10 @@ fn check_local_files(ctx: &Ctx, checklist: &mut Checklist) {
     }
     if !found.open.is_empty() {
         checklist.warn(
-            &format!(
-                "{} changes were started but have no recorded outcome",
-                found.open.len()
-            ),
+            &match found.open.len() {
+                1 => "1 change was started but has no recorded outcome".into(),
+                count => format!("{count} changes were started but have no recorded outcome"),
+            },
             "the console shows them at startup and checks whether they were applied",
         );
     }

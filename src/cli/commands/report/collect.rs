@@ -346,7 +346,7 @@ fn unread(inventory: &Inventory) -> Vec<String> {
 }
 
 fn why_unread(inventory: &Inventory, kind: Kind) -> Option<(String, String)> {
-    let denied = |denial: &Denial| format!("no permission to {}", denial.verb);
+    let denied = |denial: &Denial| format!("forbidden: cannot {}", denial.verb);
     Some(match inventory.freshness(kind) {
         Freshness::Forbidden(denial) => (denied(denial), denial.resource.to_string()),
         Freshness::Partial(namespaces, denial) => (
