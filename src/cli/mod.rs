@@ -14,7 +14,10 @@ pub use deprecated::*;
 
 use clap::{CommandFactory, Parser, Subcommand};
 
-use crate::{console, runtime::print::complain};
+use crate::{
+    console,
+    runtime::{log, print::complain},
+};
 use commands::{
     advise, capacity, capture, completions, config, diagnose, doctor, journal, lab, policy, report,
     run, runbooks, timeline,
@@ -154,58 +157,29 @@ async fn demo(globals: &mut Globals) -> std::io::Result<(crate::lab::Running, st
 }
 
 async fn command(cli: Cli) -> Exit {
-    match cli.command {
-        Some(Command::Config(command)) => config::run(&command, &cli.globals),
-        Some(Command::Report(args)) => match Ctx::load(&cli.globals) {
-            Ok(ctx) => report::run(&args, &ctx).await,
-            Err(exit) => exit,
-        },
-        Some(Command::Policy(args)) => match Ctx::load(&cli.globals) {
-            Ok(ctx) => policy::run(&args, &ctx).await,
-            Err(exit) => exit,
-        },
-        Some(Command::Diagnose(args)) => match Ctx::load(&cli.globals) {
-            Ok(ctx) => diagnose::run(&args, &ctx).await,
-            Err(exit) => exit,
-        },
-        Some(Command::Capacity(args)) => match Ctx::load(&cli.globals) {
-            Ok(ctx) => capacity::run(&args, &ctx).await,
-            Err(exit) => exit,
-        },
-        Some(Command::Advise(args)) => match Ctx::load(&cli.globals) {
-            Ok(ctx) => advise::run(&args, &ctx).await,
-            Err(exit) => exit,
-        },
-        Some(Command::Capture(args)) => match Ctx::load(&cli.globals) {
-            Ok(ctx) => capture::run(&args, &ctx).await,
-            Err(exit) => exit,
-        },
-        Some(Command::Timeline(args)) => match Ctx::load(&cli.globals) {
-            Ok(ctx) => timeline::run(&args, &ctx).await,
-            Err(exit) => exit,
-        },
-        Some(Command::Doctor) => match Ctx::load(&cli.globals) {
-            Ok(ctx) => doctor::run(&ctx).await,
-            Err(exit) => exit,
-        },
-        Some(Command::Lab(command)) => lab::run(&command).await,
-        Some(Command::Run(args)) => match Ctx::load(&cli.globals) {
-            Ok(ctx) => run::run(&args, &ctx).await,
-            Err(exit) => exit,
-        },
-        Some(Command::Journal(command)) => match Ctx::load(&cli.globals) {
-            Ok(ctx) => journal::run(&command, &ctx),
-            Err(exit) => exit,
-        },
-        Some(Command::Runbooks(command)) => match Ctx::load(&cli.globals) {
-            Ok(ctx) => runbooks::run(&command, &ctx),
-            Err(exit) => exit,
-        },
-        Some(Command::Completions(command)) => completions::run(&command, Cli::command()),
+    run_command(cli).await.unwrap_or_else(|exit| exit)
+}
+
+/// Runs the subcommand or the console. Fails if its context cannot be loaded.
+async fn run_command(cli: Cli) -> Result<Exit, Exit> {
+    // only commands with a context connect to a server or write to the journal
+    let ctx = || Ctx::load(&cli.globals).inspect(|ctx| log::start(ctx.paths.log_file()));
+    Ok(match &cli.command {
+        Some(Command::Config(command)) => config::run(command, &cli.globals),
+        Some(Command::Report(args)) => report::run(args, &ctx()?).await,
+        Some(Command::Policy(args)) => policy::run(args, &ctx()?).await,
+        Some(Command::Diagnose(args)) => diagnose::run(args, &ctx()?).await,
+        Some(Command::Capacity(args)) => capacity::run(args, &ctx()?).await,
+        Some(Command::Advise(args)) => advise::run(args, &ctx()?).await,
+        Some(Command::Capture(args)) => capture::run(args, &ctx()?).await,
+        Some(Command::Timeline(args)) => timeline::run(args, &ctx()?).await,
+        Some(Command::Run(args)) => run::run(args, &ctx()?).await,
+        Some(Command::Doctor) => doctor::run(&ctx()?).await,
+        Some(Command::Journal(command)) => journal::run(command, &ctx()?),
+        Some(Command::Runbooks(command)) => runbooks::run(command, &ctx()?),
+        Some(Command::Lab(command)) => lab::run(command).await,
+        Some(Command::Completions(args)) => completions::run(args, Cli::command()),
         Some(Command::Man) => completions::man(Cli::command()),
-        None => match Ctx::load(&cli.globals) {
-            Ok(ctx) => console::run(&cli.console, &ctx).await,
-            Err(exit) => exit,
-        },
-    }
+        None => console::run(&cli.console, &ctx()?).await,
+    })
 }

@@ -20,14 +20,14 @@ use crate::{
         dump,
         kube::{self, ConnectError},
     },
-    tui::{App, Background, Keymap, Msg, RunOptions, StartMode, Theme, ThemePair},
+    tui::{
+        App, Background, KeyError, Keymap, Msg, RunOptions, StartMode, Theme, ThemeError, ThemePair,
+    },
 };
 use session::{Session, glass, interrupted_changes};
 
 /// Capacity of the UI's message queue. When it is full, the sources wait.
 const QUEUE: usize = 1024;
-/// Capacity of the log writer's buffer, in lines. It is allocated at startup.
-const LOG_LINES: usize = 1024;
 
 /// Open the console
 #[derive(Clone, Debug, Default, Args)]
@@ -39,14 +39,7 @@ pub struct ConsoleArgs {
 
 /// Runs the console.
 pub async fn run(args: &ConsoleArgs, ctx: &Ctx) -> Exit {
-    let _log = start_log(ctx);
-    let (
-        Appearance {
-            theme,
-            theme_pair: grounds,
-        },
-        keys,
-    ) = match load_appearance(args, ctx) {
+    let (Appearance { theme, theme_pair }, keys) = match load_appearance(args, ctx) {
         Ok(appearance) => appearance,
         Err(err) => {
             complain!("redbutton: {}: {err}", ctx.config_file.display());
@@ -67,7 +60,7 @@ pub async fn run(args: &ConsoleArgs, ctx: &Ctx) -> Exit {
     let worker = tokio::spawn(worker.work(effects_rx));
     let options = RunOptions {
         mouse: ctx.config.mouse,
-        grounds,
+        grounds: theme_pair,
         log_file: ctx.paths.log_file().display().to_string(),
         clock,
     };
@@ -76,6 +69,7 @@ pub async fn run(args: &ConsoleArgs, ctx: &Ctx) -> Exit {
     match result {
         Ok(None) => Exit::Healthy,
         Ok(Some(signal)) => {
+            tracing::info!(%signal, "the console was terminated");
             let log = ctx.paths.log_file();
             complain!(
                 "redbutton: terminated by {signal}; the log is in {}",
@@ -97,7 +91,16 @@ struct Appearance {
     theme_pair: Option<ThemePair>,
 }
 
-fn load_appearance(args: &ConsoleArgs, ctx: &Ctx) -> Result<(Appearance, Keymap), String> {
+/// An invalid field of the configuration.
+#[derive(Debug, thiserror::Error)]
+enum AppearanceError {
+    #[error("field `theme`: {0}")]
+    Theme(#[from] ThemeError),
+    #[error("field `keys`: {0}")]
+    Keys(#[from] KeyError),
+}
+
+fn load_appearance(args: &ConsoleArgs, ctx: &Ctx) -> Result<(Appearance, Keymap), AppearanceError> {
     let variable = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty());
     let name = args.theme.as_deref().unwrap_or(&ctx.config.theme);
     let terminal = variable("TERM");
@@ -105,12 +108,9 @@ fn load_appearance(args: &ConsoleArgs, ctx: &Ctx) -> Result<(Appearance, Keymap)
         Some("linux") => Background::Dark,
         _ => Background::told(variable("COLORFGBG").as_deref()),
     };
-    let named = |background: Background| {
-        Theme::named(name, &ctx.paths.themes(), background)
-            .map_err(|err| format!("field `theme`: {err}"))
-    };
+    let named = |background: Background| Theme::named(name, &ctx.paths.themes(), background);
     let theme = named(background)?;
-    let keys = Keymap::new(&ctx.config.keys).map_err(|err| format!("field `keys`: {err}"))?;
+    let keys = Keymap::new(&ctx.config.keys)?;
     if variable("NO_COLOR").is_some() {
         let theme = theme.without_colours();
         let theme_pair = None;
@@ -176,22 +176,4 @@ fn open(ctx: &Ctx, theme: Theme, keys: Keymap, tx: mpsc::Sender<Msg>) -> Result<
             Err(Exit::Unreadable)
         }
     }
-}
-
-/// Logs to a file, because the UI occupies the terminal.
-fn start_log(ctx: &Ctx) -> Option<tracing_appender::non_blocking::WorkerGuard> {
-    std::fs::create_dir_all(&ctx.paths.state).ok()?;
-    let appender = tracing_appender::rolling::never(&ctx.paths.state, "redbutton.log");
-    let (writer, guard) = tracing_appender::non_blocking::NonBlockingBuilder::default()
-        .buffered_lines_limit(LOG_LINES)
-        .finish(appender);
-    let filter = tracing_subscriber::EnvFilter::try_from_env("REDBUTTON_LOG")
-        .unwrap_or_else(|_| "warn".into());
-    tracing_subscriber::fmt()
-        .with_writer(writer)
-        .with_ansi(false)
-        .with_env_filter(filter)
-        .try_init()
-        .ok()?;
-    Some(guard)
 }

@@ -36,7 +36,9 @@ pub(super) async fn app_details(
         let config = instances
             .find(|config| config.name == *instance)
             .ok_or("its instance is not configured")?;
-        let settings = backends::argo_settings(&ctx, config).await?;
+        let settings = backends::argo_settings(&ctx, config)
+            .await
+            .map_err(|err| err.to_string())?;
         argocd::details(&settings, &object.key, &project).await
     };
     let result = result.await.map(Box::new);
@@ -83,7 +85,9 @@ pub(super) async fn task_log(ctx: Ctx, id: u64, task: ObjectRef, tx: mpsc::Sende
             .iter()
             .find(|config| config.name == *task.key.namespace)
             .ok_or("this installation is not configured")?;
-        let settings = backends::proxmox_settings(&ctx, config).await?;
+        let settings = backends::proxmox_settings(&ctx, config)
+            .await
+            .map_err(|err| err.to_string())?;
         proxmox::task_log(&settings, &task.key.name, |part| {
             let tx = tx.clone();
             async move { tx.send(Msg::LogPart(id, part)).await.is_ok() }

@@ -9,17 +9,34 @@ use tokio::{
 
 use super::scan::Scanner;
 use crate::{
+    config::ProfileError,
     domain::LogBook,
     inventory::Update,
     journal::Record,
     redbutton::Glass,
-    runtime::{approvals::approved, backends, context::Ctx, journal, snapshot::kube_settings},
+    runtime::{
+        approvals::approved, backends, context::Ctx, file_error::FileError, journal,
+        snapshot::kube_settings,
+    },
     sources::kube::{self, ConnectError, KubeReader, KubeSource},
     tui::{ContextSwitch, Msg},
 };
 
 /// Capacity of the queue of updates for the UI. When it is full, the sources wait.
 const QUEUE: usize = 1024;
+
+/// The reason why the context cannot be switched.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum SwitchError {
+    #[error("a dump has no other context")]
+    Dump,
+    #[error(transparent)]
+    Profile(#[from] ProfileError),
+    #[error(transparent)]
+    Approvals(#[from] FileError),
+    #[error(transparent)]
+    Connect(#[from] ConnectError),
+}
 
 /// The connection to one context, or to none for a dump. Dropping it stops all its tasks.
 pub(super) struct Session {
@@ -82,17 +99,17 @@ impl Session {
     /// context after the switch message, and none of the new context before it.
     ///
     /// # Errors
-    /// A message if the switch fails. The session then stays on the current context.
+    /// If the switch fails. The session then stays on the current context.
     pub(super) async fn switch_context(
         &mut self,
         ctx: &Ctx,
         context: &str,
         screen: &mpsc::Sender<Msg>,
-    ) -> Result<Ctx, String> {
+    ) -> Result<Ctx, SwitchError> {
         if ctx.globals.dump.is_some() {
-            return Err("a dump has no other context".into());
+            return Err(SwitchError::Dump);
         }
-        let ctx = ctx.on(context).map_err(|err| err.to_string())?;
+        let ctx = ctx.on(context)?;
         let switch = ContextSwitch {
             context: context.into(),
             profile: ctx.profile.clone(),
@@ -100,7 +117,7 @@ impl Session {
             registry: approved(&ctx)?,
             unsettled: interrupted_changes(&ctx, context),
         };
-        let (next, updates) = Self::open(&ctx).map_err(|err| err.to_string())?;
+        let (next, updates) = Self::open(&ctx)?;
         let mut previous = std::mem::replace(self, next);
         previous.tasks.shutdown().await;
         // the receiver is dropped when the program exits

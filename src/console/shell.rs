@@ -12,7 +12,12 @@ use crate::{
     domain::Time,
     journal::{EntryKind, InFlight, Record},
     redbutton::{Outcome, command::Cleared},
-    runtime::{context::Ctx, journal, subprocess, writer::Writer},
+    runtime::{
+        context::Ctx,
+        journal,
+        subprocess::{self, Process},
+        writer::Writer,
+    },
     tui::Msg,
 };
 
@@ -138,15 +143,16 @@ async fn stream(id: u64, cleared: &Cleared, ctx: &Ctx, tx: &mpsc::Sender<Msg>) -
         .stderr(Stdio::piped())
         .process_group(0)
         .kill_on_drop(true);
-    let mut child = match command.spawn() {
-        Ok(child) => child,
+    let mut process = match Process::spawn(&mut command) {
+        Ok(process) => process,
         Err(err) => return without_error(subprocess::spawn_error(cleared.line(), &err)),
     };
+    let child = &mut process.child;
     let mut group = ProcessGroup(child.id());
     let (out, err) = (child.stdout.take(), child.stderr.take());
     let (_, stderr) =
         futures::future::join(forward_output(id, out, tx), forward_output(id, err, tx)).await;
-    let status = child.wait().await;
+    let status = process.wait().await;
     group.0 = None;
     match status {
         Ok(status) if status.success() => CommandResult {
@@ -183,6 +189,7 @@ struct ProcessGroup(Option<u32>);
 impl Drop for ProcessGroup {
     fn drop(&mut self) {
         let Some(group) = self.0 else { return };
+        tracing::info!(pid = group, "command cancelled");
         // the shell's built-in kill supports process groups on every platform
         let result = std::process::Command::new("sh")
             .args(["-c", &format!("kill -TERM -- -{group}")])

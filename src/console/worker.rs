@@ -122,7 +122,10 @@ impl Worker {
             }
             Effect::ReadJournal { about, of } => {
                 let text = journal::format_records(&self.ctx, of);
-                self.tx.send(Msg::Yaml(about, text)).await.ok();
+                self.tx
+                    .send(Msg::Yaml(about, text.map_err(|err| err.to_string())))
+                    .await
+                    .ok();
             }
             Effect::Preflight(_)
             | Effect::Execute { .. }
@@ -165,7 +168,7 @@ impl Worker {
             } => {
                 let message = match approvals::learn(&ctx, &pattern, &reason) {
                     Ok(()) => format!("approved from now on: {pattern}"),
-                    Err(err) => err,
+                    Err(err) => err.to_string(),
                 };
                 tx.send(Msg::Notice(message)).await.ok();
             }
@@ -263,17 +266,21 @@ impl Worker {
     }
 
     async fn switch(&mut self, context: &str) {
+        let from = self.session.context().to_owned();
         match self
             .session
             .switch_context(&self.ctx, context, &self.tx)
             .await
         {
             Ok(ctx) => {
+                tracing::info!(from, to = context, "context switched");
                 self.ctx = ctx;
                 self.pending_switches += 1;
             }
             Err(err) => {
-                self.tx.send(Msg::Notice(err)).await.ok();
+                // the error is not logged: it may quote the kubeconfig
+                tracing::warn!(from, to = context, "context switch failed");
+                self.tx.send(Msg::Notice(err.to_string())).await.ok();
             }
         }
     }

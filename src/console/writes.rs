@@ -18,7 +18,7 @@ pub(super) async fn preflight(ctx: Ctx, plan: Box<Plan>, tx: mpsc::Sender<Msg>) 
     let stop = Stop::default();
     let (mut plan, dry_run) = match Writer::of(&ctx, &plan, stop).await {
         Ok(writer) => writer.preflight(*plan).await,
-        Err(err) => (*plan, DryRun::Unknown(err)),
+        Err(err) => (*plan, DryRun::Unknown(err.to_string())),
     };
     match journal::of(&ctx).under_way() {
         Ok(in_flight) => plan.beside(&in_flight),

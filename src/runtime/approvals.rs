@@ -1,6 +1,6 @@
 //! The approved commands of the profile and of the user.
 
-use super::{context::Ctx, exit::Exit, print::complain};
+use super::{context::Ctx, exit::Exit, file_error::FileError, print::complain};
 use crate::{config, journal::Registry};
 
 /// Returns the approved commands of the profile and of the user, and warns about malformed lines.
@@ -26,10 +26,10 @@ pub fn registry(ctx: &Ctx) -> Result<Registry, Exit> {
 /// Like [`registry`], but prints nothing.
 ///
 /// # Errors
-/// A message if the user's list cannot be read.
-pub(crate) fn approved(ctx: &Ctx) -> Result<Registry, String> {
+/// If the user's list cannot be read.
+pub(crate) fn approved(ctx: &Ctx) -> Result<Registry, FileError> {
     let path = registry_file(ctx);
-    let user_list = Registry::read(&path).map_err(|err| format!("{}: {err}", path.display()))?;
+    let user_list = Registry::read(&path).map_err(|err| FileError::new(&path, err))?;
     Ok(Registry::bundled(&ctx.profile.approved).and(user_list))
 }
 
@@ -42,9 +42,8 @@ fn registry_file(ctx: &Ctx) -> std::path::PathBuf {
 }
 
 /// Appends a pattern to the user's list of approved commands.
-pub(crate) fn learn(ctx: &Ctx, pattern: &str, reason: &str) -> Result<(), String> {
+pub(crate) fn learn(ctx: &Ctx, pattern: &str, reason: &str) -> Result<(), FileError> {
     let file = registry_file(ctx);
     let date = ctx.now().strftime("%Y-%m-%d").to_string();
-    Registry::append(&file, pattern, &date, reason)
-        .map_err(|err| format!("{}: {err}", file.display()))
+    Registry::append(&file, pattern, &date, reason).map_err(|err| FileError::new(&file, err))
 }

@@ -5,7 +5,7 @@ use tokio::{sync::mpsc, task::JoinSet};
 
 use super::context::Ctx;
 use crate::{
-    config::{ArgoConfig, ProxmoxConfig},
+    config::{ArgoConfig, ProxmoxConfig, SecretError},
     inventory::{SourceId, SourceState, SourceStatus, Update},
     sources::{
         argocd::{self, ArgoSettings, Credentials, Session},
@@ -13,6 +13,15 @@ use crate::{
         proxmox::{self, ProxmoxSettings},
     },
 };
+
+/// The reason why the credentials of a backend are not available.
+#[derive(Debug, thiserror::Error)]
+pub enum CredentialsError {
+    #[error("no credentials are configured")]
+    Missing,
+    #[error(transparent)]
+    Secret(#[from] SecretError),
+}
 
 /// Watches every configured Argo CD and Proxmox VE and probes every endpoint, until the returned
 /// set is dropped.
@@ -28,7 +37,7 @@ pub fn follow(ctx: &Ctx, tx: &mpsc::Sender<Update>) -> JoinSet<()> {
                 Ok(settings) => argocd::follow_apart(settings, tx).await,
                 Err(err) => {
                     let id = SourceId::Argo(config.name.as_str().into());
-                    send_refused(&tx, id, err, "correct the login settings").await;
+                    send_refused(&tx, id, &err, "correct the login settings").await;
                 }
             }
         });
@@ -42,7 +51,7 @@ pub fn follow(ctx: &Ctx, tx: &mpsc::Sender<Update>) -> JoinSet<()> {
                 Ok(settings) => proxmox::follow(settings, changed, tx).await,
                 Err(err) => {
                     let id = SourceId::Proxmox(config.name.as_str().into());
-                    send_refused(&tx, id, err.to_string(), "correct the token reference").await;
+                    send_refused(&tx, id, &err, "correct the token reference").await;
                 }
             }
         });
@@ -76,10 +85,17 @@ async fn send_connecting(tx: &mpsc::Sender<Update>, id: SourceId) {
 }
 
 /// Reports that a source cannot be started.
-async fn send_refused(tx: &mpsc::Sender<Update>, id: SourceId, reason: String, advice: &str) {
+async fn send_refused(
+    tx: &mpsc::Sender<Update>,
+    id: SourceId,
+    err: &CredentialsError,
+    advice: &str,
+) {
+    // the error is not logged: it may quote the output of a secret's command
+    tracing::warn!(source = ?id, "credentials are not available");
     let status = SourceStatus {
         state: SourceState::Refused {
-            why: reason.into(),
+            why: err.to_string().into(),
             advice: advice.into(),
         },
         ..SourceStatus::default()
@@ -91,17 +107,17 @@ async fn send_refused(tx: &mpsc::Sender<Update>, id: SourceId, reason: String, a
 /// Returns the connection settings of a Proxmox VE installation, with its secret resolved.
 ///
 /// # Errors
-/// A message if the secret cannot be resolved.
+/// If the secret cannot be resolved.
 pub async fn proxmox_settings(
     ctx: &Ctx,
     config: &ProxmoxConfig,
-) -> Result<ProxmoxSettings, String> {
+) -> Result<ProxmoxSettings, CredentialsError> {
     ctx.proxmox
         .get_or_try_init(&config.name, resolve_proxmox(config))
         .await
 }
 
-async fn resolve_proxmox(config: &ProxmoxConfig) -> Result<ProxmoxSettings, String> {
+async fn resolve_proxmox(config: &ProxmoxConfig) -> Result<ProxmoxSettings, CredentialsError> {
     let credentials = match (
         &config.token_id,
         &config.token,
@@ -110,13 +126,13 @@ async fn resolve_proxmox(config: &ProxmoxConfig) -> Result<ProxmoxSettings, Stri
     ) {
         (Some(id), Some(token), ..) => proxmox::Credentials::Token {
             id: id.clone(),
-            secret: token.resolve().await.map_err(|err| err.to_string())?,
+            secret: token.resolve().await?,
         },
         (.., Some(username), Some(password)) => proxmox::Credentials::Password {
             username: username.clone(),
-            password: password.resolve().await.map_err(|err| err.to_string())?,
+            password: password.resolve().await?,
         },
-        _ => return Err("no credentials are configured".into()),
+        _ => return Err(CredentialsError::Missing),
     };
     Ok(ProxmoxSettings {
         name: config.name.clone(),
@@ -131,32 +147,33 @@ async fn resolve_proxmox(config: &ProxmoxConfig) -> Result<ProxmoxSettings, Stri
 /// Returns the connection settings of an Argo CD instance, with its secret resolved.
 ///
 /// # Errors
-/// A message if the secret cannot be resolved.
-pub async fn argo_settings(ctx: &Ctx, config: &ArgoConfig) -> Result<ArgoSettings, String> {
+/// If the secret cannot be resolved.
+pub async fn argo_settings(
+    ctx: &Ctx,
+    config: &ArgoConfig,
+) -> Result<ArgoSettings, CredentialsError> {
     ctx.argocd
         .get_or_try_init(&config.name, resolve_argo(config))
         .await
 }
 
-async fn resolve_argo(config: &ArgoConfig) -> Result<ArgoSettings, String> {
+async fn resolve_argo(config: &ArgoConfig) -> Result<ArgoSettings, CredentialsError> {
     let credentials = match (
         &config.token,
         &config.username,
         &config.password,
         &config.cli_config,
     ) {
-        (Some(token), ..) => {
-            Credentials::Token(token.resolve().await.map_err(|err| err.to_string())?)
-        }
+        (Some(token), ..) => Credentials::Token(token.resolve().await?),
         (_, Some(username), Some(password), _) => Credentials::Password {
             username: username.clone(),
-            password: password.resolve().await.map_err(|err| err.to_string())?,
+            password: password.resolve().await?,
         },
         (.., Some(file)) => Credentials::Cli {
             file: file.clone(),
             context: config.cli_context.clone(),
         },
-        _ => return Err("no credentials are configured".into()),
+        _ => return Err(CredentialsError::Missing),
     };
     Ok(ArgoSettings {
         name: config.name.clone(),

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use jiff::SignedDuration;
 
-use super::{context::Ctx, journal_format};
+use super::{context::Ctx, file_error::FileError, journal_format};
 use crate::{
     config,
     domain::{ObjectRef, Subject, Time},
@@ -108,11 +108,11 @@ pub fn actions(ctx: &Ctx, context: &str) -> Vec<TimedChange> {
 /// Formats all journal records in full, newest first, or only those that started at `started`.
 ///
 /// # Errors
-/// A message if the journal cannot be read.
-pub fn format_records(ctx: &Ctx, started: Option<Time>) -> Result<String, String> {
+/// If the journal cannot be read.
+pub fn format_records(ctx: &Ctx, started: Option<Time>) -> Result<String, FileError> {
     let journal = of(ctx);
     let entries = journal.entries();
-    let entries = entries.map_err(|err| format!("{}: {err}", journal.path().display()))?;
+    let entries = entries.map_err(|err| FileError::new(journal.path(), err))?;
     let is_selected = |record: &Record| started.is_none_or(|at| record.at.parse().ok() == Some(at));
     let outcome_by_id = outcomes(&entries);
     let pages: Vec<String> = entries

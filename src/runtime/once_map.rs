@@ -20,11 +20,11 @@ impl<T> Default for OnceMap<T> {
 
 impl<T: Clone> OnceMap<T> {
     /// Returns the value for `name`, running `init` if there is none yet.
-    pub(super) async fn get_or_try_init(
+    pub(super) async fn get_or_try_init<E>(
         &self,
         name: &str,
-        init: impl Future<Output = Result<T, String>>,
-    ) -> Result<T, String> {
+        init: impl Future<Output = Result<T, E>>,
+    ) -> Result<T, E> {
         let cell = {
             let mut cells = self.0.lock().unwrap_or_else(PoisonError::into_inner);
             cells.entry(name.to_owned()).or_default().clone()

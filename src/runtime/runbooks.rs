@@ -10,7 +10,7 @@ use futures::{
     future::{BoxFuture, Shared},
 };
 
-use super::{context::Ctx, exit::Exit, print::complain};
+use super::{context::Ctx, exit::Exit, file_error::FileError, print::complain};
 use crate::insight::diagnosis::{
     Runbook, RunbookError, Runbooks, bundled_runbooks, parse_runbooks,
 };
@@ -19,8 +19,8 @@ use crate::insight::diagnosis::{
 #[derive(Debug, thiserror::Error)]
 pub enum LoadError {
     /// A file cannot be read.
-    #[error("{0}: {1}")]
-    Read(PathBuf, std::io::Error),
+    #[error(transparent)]
+    Read(#[from] FileError),
     /// A file is invalid.
     #[error("{0}")]
     Invalid(#[from] RunbookError),
@@ -40,8 +40,7 @@ pub fn load(folder: &Path) -> Result<Runbooks, LoadError> {
 fn load_user_runbooks(folder: &Path) -> Result<Vec<Runbook>, LoadError> {
     let mut all = Vec::new();
     for file in files(folder) {
-        let text =
-            std::fs::read_to_string(&file).map_err(|err| LoadError::Read(file.clone(), err))?;
+        let text = std::fs::read_to_string(&file).map_err(|err| FileError::new(&file, err))?;
         all.extend(parse_runbooks(&file.display().to_string(), &text)?);
     }
     Ok(all)

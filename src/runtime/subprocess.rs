@@ -1,9 +1,9 @@
 //! Builds child processes that use the same kubeconfig context as the console.
 
-use std::{io, path::PathBuf};
+use std::{io, path::PathBuf, process::ExitStatus};
 
 use sha2::{Digest, Sha256};
-use tokio::process::Command;
+use tokio::process::{Child, Command};
 
 use super::{context::Ctx, snapshot::kube_settings};
 use crate::{
@@ -53,6 +53,43 @@ pub fn command(
     command.args(rest);
     set_kubeconfig(&mut command, ctx, kubeconfig)?;
     Ok(command)
+}
+
+/// A running command whose start and exit status are logged.
+pub struct Process {
+    pub child: Child,
+    program: String,
+}
+
+impl Process {
+    /// Starts a command.
+    pub fn spawn(command: &mut Command) -> io::Result<Self> {
+        let program = program_name(command);
+        let child = command.spawn().inspect_err(|err| {
+            tracing::warn!(program, %err, "command cannot be started");
+        })?;
+        tracing::info!(program, pid = child.id(), "command started");
+        Ok(Self { child, program })
+    }
+
+    /// Waits for the command to exit.
+    pub async fn wait(mut self) -> io::Result<ExitStatus> {
+        let (program, pid) = (self.program, self.child.id());
+        let status = self.child.wait().await;
+        match &status {
+            Ok(status) => tracing::info!(program, pid, %status, "command ended"),
+            Err(err) => tracing::warn!(program, pid, %err, "exit status unknown"),
+        }
+        status
+    }
+}
+
+/// Returns the only part of a command that may be logged: `sh` for a shell line, otherwise the
+/// program. Arguments may contain secrets, and so may a leading `NAME=value`.
+fn program_name(command: &Command) -> String {
+    let program = command.as_std().get_program().to_string_lossy();
+    let mut words = program.split(|c: char| c == '=' || c.is_whitespace());
+    words.next().unwrap_or_default().to_owned()
 }
 
 /// Subcommands that `oc` shares with `kubectl`.
@@ -195,6 +232,15 @@ contexts:
 - {name: lab, context: {cluster: c, namespace: homer}}
 - {name: production, context: {cluster: c}}
 ";
+
+    #[test]
+    fn the_logged_name_has_no_argument_and_no_variable_value() {
+        let ctx = Ctx::load(&Globals::default()).unwrap();
+        let name = |line, shell| program_name(&command(line, shell, &ctx, None).unwrap());
+        assert_eq!(name("oc login --token=secret", false), "oc");
+        assert_eq!(name("TOKEN=secret oc whoami", false), "TOKEN");
+        assert_eq!(name("TOKEN=$(echo secret) oc whoami", true), "sh");
+    }
 
     #[test]
     fn a_missing_tool_is_reported_with_its_alternative() {

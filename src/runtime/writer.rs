@@ -1,15 +1,40 @@
 //! Selects the client that applies a plan.
 
 use super::{
-    backends::{argo_settings, proxmox_settings},
+    backends::{CredentialsError, argo_settings, proxmox_settings},
     context::Ctx,
     snapshot::kube_settings,
 };
 use crate::{
     journal::Journal,
     redbutton::{ArgoWriter, Confirmed, DryRun, KubeWriter, Outcome, Plan, PveWriter, Stop},
-    sources::kube::KubeSettings,
+    sources::kube::{ConnectError, KubeSettings},
 };
+
+/// The reason why no writer can be created for a plan.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum WriterError {
+    #[error("{0} is not configured")]
+    NotConfigured(String),
+    #[error("the guests are in different installations: select guests of only one")]
+    SeveralInstallations,
+    #[error(transparent)]
+    Credentials(#[from] CredentialsError),
+    #[error(transparent)]
+    Kube(#[from] ConnectError),
+    /// The public constructors of the Argo CD and Proxmox VE writers report errors as text.
+    #[error("{0}")]
+    Connect(String),
+}
+
+/// The reason why a plan did not pass its dry run.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum DryRunError {
+    #[error(transparent)]
+    Writer(#[from] WriterError),
+    #[error("{}", .0.describe())]
+    Failed(DryRun),
+}
 
 /// A client that can make changes.
 pub(crate) enum Writer {
@@ -23,10 +48,7 @@ pub(crate) enum Writer {
 
 impl Writer {
     /// Connects the writer for a plan. It stops when `stop` is triggered.
-    ///
-    /// # Errors
-    /// A message if no writer can be created.
-    pub(crate) async fn of(ctx: &Ctx, plan: &Plan, stop: Stop) -> Result<Self, String> {
+    pub(crate) async fn of(ctx: &Ctx, plan: &Plan, stop: Stop) -> Result<Self, WriterError> {
         let instance = &*plan.apps.instance;
         if plan.verb.is_of_apps() && !instance.is_empty() {
             let config = ctx
@@ -34,8 +56,11 @@ impl Writer {
                 .argocd
                 .iter()
                 .find(|config| config.name == instance)
-                .ok_or_else(|| format!("{instance} is not configured"))?;
-            let writer = ArgoWriter::connect(&argo_settings(ctx, config).await?).await?;
+                .ok_or_else(|| WriterError::NotConfigured(instance.into()))?;
+            let settings = argo_settings(ctx, config).await?;
+            let writer = ArgoWriter::connect(&settings)
+                .await
+                .map_err(WriterError::Connect)?;
             return Ok(Self::Argo(Box::new(writer.until(stop))));
         }
         let guest = plan
@@ -48,9 +73,7 @@ impl Writer {
                 context: Some(plan.context.clone()),
                 ..kube_settings(ctx)
             };
-            let writer = KubeWriter::connect(&settings)
-                .await
-                .map_err(|err| err.to_string())?;
+            let writer = KubeWriter::connect(&settings).await?;
             return Ok(Self::Kube(Box::new(writer.until(stop))));
         };
         let host = &*guest.object.key.namespace;
@@ -60,17 +83,16 @@ impl Writer {
             .iter()
             .any(|target| &*target.object.key.namespace != host)
         {
-            return Err(
-                "the guests are in different installations: select guests of only one".into(),
-            );
+            return Err(WriterError::SeveralInstallations);
         }
         let config = ctx
             .config
             .proxmox
             .iter()
             .find(|config| config.name == host)
-            .ok_or_else(|| format!("{host} is not configured"))?;
-        let writer = PveWriter::connect(&proxmox_settings(ctx, config).await?)?;
+            .ok_or_else(|| WriterError::NotConfigured(host.into()))?;
+        let settings = proxmox_settings(ctx, config).await?;
+        let writer = PveWriter::connect(&settings).map_err(WriterError::Connect)?;
         Ok(Self::Pve(writer.until(stop)))
     }
 
@@ -87,7 +109,7 @@ impl Writer {
     ///
     /// # Errors
     /// The reason why the command must not run.
-    pub(crate) async fn recheck(ctx: &Ctx, plan: &Plan) -> Result<(), String> {
+    pub(crate) async fn recheck(ctx: &Ctx, plan: &Plan) -> Result<(), DryRunError> {
         if !plan.verb.deploys() {
             return Ok(());
         }
@@ -96,7 +118,7 @@ impl Writer {
             Self::Argo(writer) => writer.recheck(plan).await,
             Self::Pve(_) => Ok(()),
         };
-        checked.map_err(|objection| objection.describe())
+        checked.map_err(DryRunError::Failed)
     }
 
     /// Executes a confirmed plan and reports progress.

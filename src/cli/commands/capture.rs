@@ -20,6 +20,7 @@ use crate::{
         backends,
         context::Ctx,
         exit::Exit,
+        file_error::FileError,
         print::{complain, say},
         runbooks,
         snapshot::{Snapshot, gather},
@@ -77,12 +78,12 @@ pub async fn run(args: &CaptureArgs, ctx: &Ctx) -> Exit {
         let (kinds, missing) = (kinds + other_kinds, missing + other_missing);
         let (argocd, unread) = applications(&snapshot, ctx).await;
         write_extras(dir, &snapshot, &reader, argocd).await?;
-        Ok((kinds, missing + unread, write_logs(dir, &snapshot)?))
+        Ok::<_, FileError>((kinds, missing + unread, write_logs(dir, &snapshot)?))
     };
     let (kinds, missing, logs) = match write_all.await {
         Ok(counts) => counts,
-        Err(WriteError { file, source: err }) => {
-            complain!("redbutton: {}: {err}", file.display());
+        Err(err) => {
+            complain!("redbutton: {err}");
             return Exit::Unreadable;
         }
     };
@@ -109,12 +110,6 @@ fn unreachable_reason(snapshot: &Snapshot, source: &SourceId) -> Option<Text> {
     }
 }
 
-/// A file that could not be written.
-struct WriteError {
-    file: PathBuf,
-    source: io::Error,
-}
-
 async fn read_logs(snapshot: &mut Snapshot, runbooks: &Runbooks, ctx: &Ctx) {
     for _ in 0..ROUNDS {
         let input = DiagnosisInput {
@@ -137,7 +132,7 @@ async fn write_objects(
     dir: &Path,
     snapshot: &Snapshot,
     reader: &KubeReader,
-) -> Result<(usize, usize), WriteError> {
+) -> Result<(usize, usize), FileError> {
     let (mut kinds, mut missing) = (0, 0);
     for kind in Kind::ALL {
         if matches!(
@@ -151,7 +146,7 @@ async fn write_objects(
                 let file = dir
                     .join("objects")
                     .join(format!("{}.json", kind.plural_group()));
-                // typed, so that an empty list says of which kind there is nothing
+                // typed, so that an empty list still names its kind
                 let list = json!({
                     "apiVersion": kind.api_version(),
                     "kind": format!("{}List", kind.as_str()),
@@ -174,7 +169,7 @@ async fn write_other_kinds(
     dir: &Path,
     snapshot: &Snapshot,
     reader: &KubeReader,
-) -> Result<(usize, usize), WriteError> {
+) -> Result<(usize, usize), FileError> {
     let (mut kinds, mut missing) = (0, 0);
     for (kind, state) in snapshot.inventory.discovered_kinds() {
         let is_empty = snapshot
@@ -228,7 +223,8 @@ async fn applications(snapshot: &Snapshot, ctx: &Ctx) -> (BTreeMap<Text, Vec<Cap
             {
                 return Err(reason.to_string());
             }
-            argocd::capture(&backends::argo_settings(ctx, instance).await?, &apps).await
+            let settings = backends::argo_settings(ctx, instance).await;
+            argocd::capture(&settings.map_err(|err| err.to_string())?, &apps).await
         };
         for result in read.await.unwrap_or_else(|err| vec![Err(err)]) {
             match result {
@@ -256,7 +252,7 @@ async fn write_extras(
     snapshot: &Snapshot,
     reader: &KubeReader,
     argocd: BTreeMap<Text, Vec<Captured>>,
-) -> Result<(), WriteError> {
+) -> Result<(), FileError> {
     let nodes: Vec<Text> = snapshot
         .inventory
         .nodes
@@ -271,15 +267,12 @@ async fn write_extras(
     let file = dir.join("redbutton.json");
     match serde_json::to_string(&extras) {
         Ok(text) => write_private(file, &text),
-        Err(err) => Err(WriteError {
-            file,
-            source: err.into(),
-        }),
+        Err(err) => Err(FileError::new(&file, err.into())),
     }
 }
 
 /// Writes the logs that were read and returns their number.
-fn write_logs(dir: &Path, snapshot: &Snapshot) -> Result<usize, WriteError> {
+fn write_logs(dir: &Path, snapshot: &Snapshot) -> Result<usize, FileError> {
     let mut logs = 0;
     for (key, text) in snapshot.logs.iter() {
         let name = if key.previous {
@@ -299,7 +292,7 @@ fn write_logs(dir: &Path, snapshot: &Snapshot) -> Result<usize, WriteError> {
 }
 
 /// Writes a file that only its owner can read, because a capture contains sensitive data.
-fn write_private(file: PathBuf, text: &str) -> Result<(), WriteError> {
+fn write_private(file: PathBuf, text: &str) -> Result<(), FileError> {
     use io::Write;
     let write = || {
         if let Some(folder) = file.parent() {
@@ -311,8 +304,5 @@ fn write_private(file: PathBuf, text: &str) -> Result<(), WriteError> {
         std::os::unix::fs::OpenOptionsExt::mode(&mut options, 0o600);
         options.open(&file)?.write_all(text.as_bytes())
     };
-    write().map_err(|err| WriteError {
-        file: file.clone(),
-        source: err,
-    })
+    write().map_err(|err| FileError::new(&file, err))
 }

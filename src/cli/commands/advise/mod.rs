@@ -117,8 +117,17 @@ pub async fn run(args: &AdviseArgs, ctx: &Ctx) -> Exit {
     advise(args, ctx, &tree, inventory, answers, &target)
 }
 
+/// An invalid `--answer`.
+#[derive(Debug, thiserror::Error)]
+enum AnswerError {
+    #[error("`{0}`: expected QUESTION=ANSWER, such as shared=yes")]
+    Malformed(String),
+    #[error("unknown question `{question}`; expected one of: {expected}")]
+    UnknownQuestion { question: String, expected: String },
+}
+
 /// Parses the answers given on the command line.
-fn parse_answers(tree: &Tree, answers: &[String]) -> Result<BTreeMap<String, String>, String> {
+fn parse_answers(tree: &Tree, answers: &[String]) -> Result<BTreeMap<String, String>, AnswerError> {
     let questions = || {
         let ids = tree.question.iter().map(|question| question.id.as_str());
         ids.collect::<Vec<_>>().join(", ")
@@ -126,13 +135,13 @@ fn parse_answers(tree: &Tree, answers: &[String]) -> Result<BTreeMap<String, Str
     let parsed = answers.iter().map(|text| {
         let (question, answer) = text
             .split_once('=')
-            .ok_or_else(|| format!("`{text}`: expected QUESTION=ANSWER, such as shared=yes"))?;
+            .ok_or_else(|| AnswerError::Malformed(text.clone()))?;
         match tree.question(question) {
             Some(_) => Ok((question.to_owned(), answer.to_owned())),
-            None => Err(format!(
-                "unknown question `{question}`; expected one of: {}",
-                questions()
-            )),
+            None => Err(AnswerError::UnknownQuestion {
+                question: question.into(),
+                expected: questions(),
+            }),
         }
     });
     parsed.collect()

@@ -11,6 +11,7 @@ use crate::{
     runtime::{
         context::Ctx,
         exit::Exit,
+        file_error::FileError,
         journal,
         print::{complain, say},
         runbooks,
@@ -75,14 +76,14 @@ pub(super) fn run(ctx: &Ctx, text: &str) -> Exit {
 }
 
 /// Reads PROGRESS.md. A missing file counts as empty.
-fn progress(ctx: &Ctx) -> Result<String, String> {
+fn progress(ctx: &Ctx) -> Result<String, FileError> {
     let Some(path) = &ctx.config.journal.progress else {
         return Ok(String::new());
     };
     let path = config::expand(path);
     match std::fs::read_to_string(&path) {
         Err(err) if err.kind() == ErrorKind::NotFound => Ok(String::new()),
-        text => text.map_err(|err| format!("{}: {err}", path.display())),
+        text => text.map_err(|err| FileError::new(&path, err)),
     }
 }
 

@@ -15,7 +15,12 @@ use crate::{
             scales_stateful_set, typed_for,
         },
     },
-    runtime::{context::Ctx, print::complain, snapshot::gather, writer::Writer},
+    runtime::{
+        context::Ctx,
+        print::complain,
+        snapshot::gather,
+        writer::{DryRunError, Writer},
+    },
     text::clean,
 };
 
@@ -40,6 +45,26 @@ pub(super) struct Confirmation {
     pub overridden: String,
 }
 
+/// The reason why a command must not be offered for confirmation.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum AssessError {
+    #[error(transparent)]
+    Refused(#[from] Refusal),
+    #[error(transparent)]
+    DryRun(#[from] DryRunError),
+}
+
+/// The reason why a command was not confirmed.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum ConfirmError {
+    #[error("not run")]
+    Cancelled,
+    #[error(
+        "not run: confirmed in less than {min_seconds} s; review the impact before you confirm"
+    )]
+    TooFast { min_seconds: i64 },
+}
+
 /// Computes the impact. The cluster is read only for a command that has a plan.
 ///
 /// # Errors
@@ -48,7 +73,7 @@ pub(super) async fn assess(
     ctx: &Ctx,
     rules: &Rules,
     judgement: &Judgement,
-) -> Result<CommandImpact, String> {
+) -> Result<CommandImpact, AssessError> {
     let unknown = |reason: &str| CommandImpact {
         plan: None,
         no_plan_reason: reason.into(),
@@ -77,14 +102,14 @@ pub(super) async fn assess(
             plan: Some(rules.applied_to(refreshed(ctx, &snapshot.inventory, plan).await?)),
             no_plan_reason: String::new(),
         },
-        Some(Err(refusal @ Refusal::Elsewhere(..))) => return Err(refusal.to_string()),
+        Some(Err(refusal @ Refusal::Elsewhere(..))) => return Err(refusal.into()),
         Some(Err(refusal)) => unknown(&refusal.to_string()),
         None => unknown("the impact of this command is not assessed"),
     })
 }
 
 /// Returns the plan of an Argo CD command for the newest commit, pinned to that commit if possible.
-async fn refreshed(ctx: &Ctx, inventory: &Inventory, mut plan: Plan) -> Result<Plan, String> {
+async fn refreshed(ctx: &Ctx, inventory: &Inventory, mut plan: Plan) -> Result<Plan, DryRunError> {
     if !plan.verb.deploys() {
         return Ok(plan);
     }
@@ -94,7 +119,7 @@ async fn refreshed(ctx: &Ctx, inventory: &Inventory, mut plan: Plan) -> Result<P
         match (checked.revised(inventory, &ctx.profile, ctx.now()), result) {
             (Some(revised), _) => plan = revised,
             (None, result @ (DryRun::Refused(_) | DryRun::Unknown(_))) => {
-                return Err(result.describe());
+                return Err(DryRunError::Failed(result));
             }
             (None, _) => return Ok(checked),
         }
@@ -111,7 +136,7 @@ impl CommandImpact {
     ///
     /// # Errors
     /// The reason why the command must not run.
-    pub(super) async fn recheck(&self, ctx: &Ctx) -> Result<(), String> {
+    pub(super) async fn recheck(&self, ctx: &Ctx) -> Result<(), DryRunError> {
         match &self.plan {
             Some(plan) => Writer::recheck(ctx, plan).await,
             None => Ok(()),
@@ -144,11 +169,10 @@ impl CommandImpact {
 }
 
 /// Prompts on the terminal and returns the typed text. Enter alone cancels.
-///
-/// # Errors
-/// The reason why the command must not run, worded to follow "not run". Empty if the user
-/// cancelled.
-pub(super) fn confirm(judgement: &Judgement, impact: &CommandImpact) -> Result<String, String> {
+pub(super) fn confirm(
+    judgement: &Judgement,
+    impact: &CommandImpact,
+) -> Result<String, ConfirmError> {
     if judgement.verdict == Verdict::Destructive {
         complain!("▲ DESTRUCTIVE OPERATION DETECTED\n");
     }
@@ -161,13 +185,11 @@ pub(super) fn confirm(judgement: &Judgement, impact: &CommandImpact) -> Result<S
     let _ = std::io::stderr().flush();
     let mut answer = String::new();
     if std::io::stdin().lock().read_line(&mut answer).is_err() || answer.trim() != required {
-        return Err(String::new());
+        return Err(ConfirmError::Cancelled);
     }
     let min_seconds = impact.plan.as_ref().map_or(0, Plan::cool_down);
     if shown.elapsed().as_secs() < min_seconds.unsigned_abs() {
-        return Err(format!(
-            ": confirmed in less than {min_seconds} s; review the impact before you confirm"
-        ));
+        return Err(ConfirmError::TooFast { min_seconds });
     }
     Ok(required)
 }

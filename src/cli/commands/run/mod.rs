@@ -22,7 +22,7 @@ use crate::{
         exit::Exit,
         journal,
         print::complain,
-        subprocess,
+        subprocess::{self, Process},
     },
     sources::kube::KubeconfigRef,
 };
@@ -130,8 +130,8 @@ async fn authorize(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Result<C
         complain!("redbutton: not run: {err}");
         Exit::Critical
     })?;
-    let typed = confirm(judgement, &impact).map_err(|suffix| {
-        complain!("redbutton: not run{suffix}");
+    let typed = confirm(judgement, &impact).map_err(|err| {
+        complain!("redbutton: {err}");
         Exit::Warnings
     })?;
     impact.recheck(ctx).await.map_err(|err| {
@@ -201,7 +201,7 @@ async fn execute(
         }
     };
     let started = Instant::now();
-    let status = command.status().await;
+    let status = async { Process::spawn(&mut command)?.wait().await }.await;
     if let Some(in_flight) = in_flight {
         let took = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
         let outcome = Record {
