@@ -5,11 +5,8 @@ use crate::{
     insight::diagnosis::{DiagnosisInput, diagnose},
     inventory::Inventory,
     runtime::{
-        context::Ctx,
-        exit::Exit,
-        print::complain,
-        runbooks,
-        snapshot::{Snapshot, is_kube_unavailable},
+        context::Ctx, exit::Exit, initial_sync::is_kube_unavailable, print::complain, runbooks,
+        snapshot::Snapshot,
     },
     sources::kube::FetchError,
 };

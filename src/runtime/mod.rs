@@ -6,6 +6,7 @@ pub(crate) mod backends;
 pub(crate) mod context;
 pub(crate) mod exit;
 pub(crate) mod file_error;
+pub(crate) mod initial_sync;
 pub(crate) mod journal;
 mod journal_format;
 pub(crate) mod log;

@@ -1,31 +1,23 @@
 //! Takes a snapshot for non-interactive commands: from a dump, or from a live cluster once the
 //! initial lists are complete.
 
-use std::time::Duration;
-
 use futures::StreamExt;
 use tokio::sync::mpsc;
 
-use super::{backends, context::Ctx, exit::Exit, print::complain};
+use super::{backends, context::Ctx, exit::Exit, initial_sync, print::complain};
 use crate::{
     domain::{Freshness, Kind, LogBook, LogKey, ObjectRef, Time},
     insight::{
         diagnosis::{Diagnosis, DiagnosisInput, Runbooks, diagnose},
         incidents::{self, Scan},
     },
-    inventory::{Inventory, SourceId, SourceState, SourceStatus, Update},
+    inventory::{Inventory, SourceId, SourceState},
     sources::{
         dump,
         kube::{self, ConnectError, KubeReader, KubeSettings, KubeSource, LogQuery},
     },
 };
 
-/// Maximum time to wait for the initial lists. After that, whatever has been read is reported.
-const TIMEOUT: Duration = Duration::from_secs(40);
-/// Extra time to wait for the retries of a kind whose list failed.
-const RETRY_TIMEOUT: Duration = Duration::from_secs(6);
-/// Extra time to wait for the lists of other kinds. An aggregated API may never respond.
-const OTHER_KINDS_TIMEOUT: Duration = Duration::from_secs(8);
 /// Number of log lines to fetch, enough to see why a container died.
 const LOG_LINES: u32 = 400;
 /// Maximum number of logs that a command fetches per call.
@@ -97,30 +89,7 @@ async fn live(ctx: &Ctx) -> Result<Snapshot, Exit> {
         }
         Exit::Unreadable
     })?;
-    let mut inventory = Inventory::new();
-    let deadline = tokio::time::Instant::now() + TIMEOUT;
-    receive_until(&mut rx, &mut inventory, deadline, is_initial_sync_done).await;
-    // HTTP 429 asks the client to retry; it is not a refusal
-    let second_try = tokio::time::Instant::now() + RETRY_TIMEOUT;
-    receive_until(&mut rx, &mut inventory, second_try, |inventory| {
-        is_kube_unavailable(inventory)
-            || (is_initial_sync_done(inventory) && !has_pending_retries(inventory))
-    })
-    .await;
-    let last_lists = tokio::time::Instant::now() + OTHER_KINDS_TIMEOUT;
-    receive_until(&mut rx, &mut inventory, last_lists, |inventory| {
-        is_kube_unavailable(inventory) || !inventory.is_loading_other_kinds()
-    })
-    .await;
-    // usage data arrives shortly after the lists
-    let grace = tokio::time::Instant::now() + Duration::from_secs(2);
-    let others = ctx.config.proxmox.len()
-        + ctx.config.argocd.len()
-        + usize::from(!ctx.config.probe.is_empty());
-    receive_until(&mut rx, &mut inventory, grace, |inventory| {
-        usage_known(inventory) && complete_backends(inventory) >= others
-    })
-    .await;
+    let inventory = initial_sync::receive(&mut rx, &ctx.config).await;
     tokio::spawn(async move { while rx.recv().await.is_some() {} });
     Ok(Snapshot {
         inventory,
@@ -128,81 +97,6 @@ async fn live(ctx: &Ctx) -> Result<Snapshot, Exit> {
         now: ctx.now(),
         live: Some(source),
     })
-}
-
-/// Applies updates until `enough` returns true or the deadline passes.
-async fn receive_until(
-    rx: &mut mpsc::Receiver<Update>,
-    inventory: &mut Inventory,
-    until: tokio::time::Instant,
-    enough: impl Fn(&Inventory) -> bool,
-) {
-    while !enough(inventory) {
-        match tokio::time::timeout_at(until, rx.recv()).await {
-            Ok(Some(update)) => inventory.apply(update),
-            Ok(None) | Err(_) => break,
-        }
-    }
-}
-
-/// Whether the API server refuses all requests or cannot be reached.
-pub(crate) fn is_kube_unavailable(inventory: &Inventory) -> bool {
-    inventory
-        .sources
-        .get(&SourceId::Kube)
-        .is_some_and(|status| {
-            matches!(
-                status.state,
-                SourceState::Refused { .. } | SourceState::Unreachable { .. }
-            )
-        })
-}
-
-/// Whether a kind could not be read yet and is about to be tried again.
-fn has_pending_retries(inventory: &Inventory) -> bool {
-    Kind::ALL.iter().any(|kind| {
-        matches!(
-            inventory.freshness(*kind),
-            Freshness::Unreachable { retry: Some(_), .. }
-        )
-    })
-}
-
-/// Whether the cluster identity is known, and every kind was either listed or found to be
-/// unreadable.
-fn is_initial_sync_done(inventory: &Inventory) -> bool {
-    if is_kube_unavailable(inventory) {
-        return true;
-    }
-    let has_identity = !inventory.identity.server.is_empty();
-    has_identity
-        && Kind::ALL.iter().all(|kind| {
-            !matches!(
-                inventory.freshness(*kind),
-                Freshness::Waiting | Freshness::Loading(..)
-            )
-        })
-}
-
-/// Returns the number of other backends that have delivered their data. Argo CD's application
-/// stream has no end marker, so it never counts and is awaited until the deadline.
-fn complete_backends(inventory: &Inventory) -> usize {
-    let is_complete = |(id, status): &(&SourceId, &SourceStatus)| match (id, &status.state) {
-        (_, SourceState::Connecting) => false,
-        // the data arrives after the status that says the source is live
-        (SourceId::Proxmox(name), SourceState::Live(_) | SourceState::Limited { .. }) => {
-            inventory.proxmox.contains_key(name)
-        }
-        (SourceId::Proxmox(_) | SourceId::Probes, _) => true,
-        _ => false,
-    };
-    inventory.sources.iter().filter(is_complete).count()
-}
-
-fn usage_known(inventory: &Inventory) -> bool {
-    [SourceId::Metrics, SourceId::Kubelets]
-        .iter()
-        .all(|id| inventory.sources.contains_key(id))
 }
 
 impl Snapshot {

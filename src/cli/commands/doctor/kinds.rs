@@ -7,7 +7,7 @@ use super::checklist::Checklist;
 use crate::{
     domain::{Freshness, Kind, ReadState, counted},
     inventory::Inventory,
-    runtime::snapshot::is_kube_unavailable,
+    runtime::initial_sync::is_kube_unavailable,
 };
 
 #[derive(Default)]

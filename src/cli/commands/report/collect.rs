@@ -13,11 +13,7 @@ use crate::{
         incidents::{Incident, Scan, Severity},
     },
     inventory::{Inventory, SourceId, SourceState},
-    runtime::{
-        context::Ctx,
-        exit::Exit,
-        snapshot::{Snapshot, is_kube_unavailable},
-    },
+    runtime::{context::Ctx, exit::Exit, initial_sync::is_kube_unavailable, snapshot::Snapshot},
 };
 
 /// The overview at one time.

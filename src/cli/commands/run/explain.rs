@@ -15,8 +15,9 @@ use crate::{
     runtime::{
         context::Ctx,
         exit::Exit,
+        initial_sync::is_kube_unavailable,
         print::{complain, say},
-        snapshot::{gather, is_kube_unavailable},
+        snapshot::gather,
     },
     text::clean,
 };
