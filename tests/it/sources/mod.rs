@@ -4,6 +4,7 @@ mod argocd;
 mod argocd_console;
 mod capture;
 mod kubeconfig;
+mod log_file;
 mod other_kinds;
 mod outages;
 mod proxmox;
