@@ -2,7 +2,7 @@
 
 use std::fmt::Display;
 
-use super::masked::masked;
+use super::masking::masked;
 
 /// Masks secrets, and removes the user info and the query string of every URL. A user name alone
 /// can be a credential, as in `https://TOKEN@github.com`.
