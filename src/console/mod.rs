@@ -106,7 +106,7 @@ fn load_appearance(args: &ConsoleArgs, ctx: &Ctx) -> Result<(Appearance, Keymap)
     let terminal = variable("TERM");
     let background = match terminal.as_deref() {
         Some("linux") => Background::Dark,
-        _ => Background::told(variable("COLORFGBG").as_deref()),
+        _ => Background::from_colorfgbg(variable("COLORFGBG").as_deref()),
     };
     let named = |background: Background| Theme::named(name, &ctx.paths.themes(), background);
     let theme = named(background)?;

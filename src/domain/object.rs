@@ -22,9 +22,9 @@ macro_rules! objects {
             #[must_use]
             pub fn meta(&self) -> &Meta {
                 match self {
-                    $( Self::$kind(one) => &one.meta, )*
-                    Self::Workload(one) => &one.meta,
-                    Self::Custom(one) => &one.meta,
+                    $( Self::$kind(object) => &object.meta, )*
+                    Self::Workload(object) => &object.meta,
+                    Self::Custom(object) => &object.meta,
                 }
             }
 
@@ -33,8 +33,8 @@ macro_rules! objects {
             pub fn kind(&self) -> &str {
                 match self {
                     $( Self::$kind(_) => Kind::$kind.as_str(), )*
-                    Self::Workload(one) => one.kind.kind().as_str(),
-                    Self::Custom(one) => &one.kind,
+                    Self::Workload(object) => object.kind.kind().as_str(),
+                    Self::Custom(object) => &object.kind,
                 }
             }
         }

@@ -43,13 +43,13 @@ macro_rules! tables {
             /// Inserts an object into its table without updating the indexes.
             pub(super) fn put_plain(&mut self, object: Object) {
                 match object {
-                    $( Object::$kind(one) => drop(self.$table.put(one)), )*
-                    Object::Workload(one) => match one.kind {
-                        $( WorkloadKind::$workload => drop(self.$workloads.put(one)), )*
+                    $( Object::$kind(object) => drop(self.$table.put(object)), )*
+                    Object::Workload(object) => match object.kind {
+                        $( WorkloadKind::$workload => drop(self.$workloads.put(object)), )*
                     },
-                    Object::Custom(one) => {
-                        let table = self.customs.entry(one.kind.clone()).or_default();
-                        drop(table.put(one));
+                    Object::Custom(object) => {
+                        let table = self.customs.entry(object.kind.clone()).or_default();
+                        drop(table.put(object));
                     }
                 }
             }

@@ -73,3 +73,21 @@ impl super::Glass {
         Self::locked(reason)
     }
 }
+
+impl super::ArgoWriter {
+    /// Former name of [`Self::with_timeout`].
+    #[deprecated(note = "renamed to `with_timeout`")]
+    #[must_use]
+    pub const fn with_patience(self, timeout: std::time::Duration) -> Self {
+        self.with_timeout(timeout)
+    }
+}
+
+impl super::KubeWriter {
+    /// Former name of [`Self::with_timeout`].
+    #[deprecated(note = "renamed to `with_timeout`")]
+    #[must_use]
+    pub const fn with_patience(self, timeout: std::time::Duration) -> Self {
+        self.with_timeout(timeout)
+    }
+}

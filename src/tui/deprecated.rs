@@ -15,3 +15,12 @@ pub type Fresh = super::ContextSwitch;
 /// Former name of [`ThemePair`](super::ThemePair).
 #[deprecated(note = "renamed to `ThemePair`")]
 pub type Grounds = super::ThemePair;
+
+impl super::Background {
+    /// Former name of [`Self::from_colorfgbg`].
+    #[deprecated(note = "renamed to `from_colorfgbg`")]
+    #[must_use]
+    pub fn told(colorfgbg: Option<&str>) -> Self {
+        Self::from_colorfgbg(colorfgbg)
+    }
+}

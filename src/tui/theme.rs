@@ -281,7 +281,7 @@ pub enum Background {
 impl Background {
     /// Parses the background from a `COLORFGBG` value such as `15;0`.
     #[must_use]
-    pub fn told(colorfgbg: Option<&str>) -> Self {
+    pub fn from_colorfgbg(colorfgbg: Option<&str>) -> Self {
         let background = colorfgbg.and_then(|value| value.rsplit(';').next()?.parse::<u8>().ok());
         match background {
             Some(7 | 9..=15) => Self::Light,
@@ -401,9 +401,9 @@ mod tests {
 
     #[test]
     fn the_background_is_read_from_the_environment() {
-        assert_eq!(Background::told(Some("0;15")), Background::Light);
-        assert_eq!(Background::told(Some("15;0")), Background::Dark);
-        assert_eq!(Background::told(Some("12;8")), Background::Dark);
-        assert_eq!(Background::told(None), Background::Unknown);
+        assert_eq!(Background::from_colorfgbg(Some("0;15")), Background::Light);
+        assert_eq!(Background::from_colorfgbg(Some("15;0")), Background::Dark);
+        assert_eq!(Background::from_colorfgbg(Some("12;8")), Background::Dark);
+        assert_eq!(Background::from_colorfgbg(None), Background::Unknown);
     }
 }

@@ -88,7 +88,7 @@ pub async fn run(args: &CaptureArgs, ctx: &Ctx) -> Exit {
         }
     };
     say!(
-        "{}: {kinds} kinds, {logs} logs of unhealthy objects; only the keys of Secrets and ConfigMaps. Logs are not redacted: review them before you share this capture.",
+        "{}: {kinds} kinds, {logs} logs of unhealthy objects; no values of Secrets or ConfigMaps. Logs are not redacted: review them before you share this capture.",
         dir.display(),
     );
     if missing == 0 {

@@ -291,20 +291,20 @@ fn route_guest(
             format!("Configuration file 'nodes/{LOCAL_NODE}/{folder}/{id}.conf' does not exist"),
         ));
     };
-    let Some(deed) = parse_action(request, rest)? else {
+    let Some(action) = parse_action(request, rest)? else {
         return read_guest(guest, request, rest);
     };
-    deed.check(request)?;
-    if guest.kind == "qemu" && matches!(deed, GuestAction::Rollback { start: true, .. }) {
+    action.check(request)?;
+    if guest.kind == "qemu" && matches!(action, GuestAction::Rollback { start: true, .. }) {
         request.require(&format!("/vms/{id}"), "VM.PowerMgmt")?;
     }
-    if let Some(message) = deed.immediate_error(guest) {
+    if let Some(message) = action.immediate_error(guest) {
         return Err(PveError::new(500, message));
     }
     let id = guest.id;
     Ok(json!(host.start_task(
         id,
-        deed,
+        action,
         &request.login.user,
         request.now
     )))

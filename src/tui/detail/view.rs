@@ -349,7 +349,7 @@ fn pair(
     let half = width.saturating_sub(10) / 2;
     let same = left == right;
     let rows = |text: Option<&Text>| text.map_or_else(Vec::new, |text| manifest_line(text, half));
-    let (lefts, rights) = (rows(left), rows(right));
+    let (left_rows, right_rows) = (rows(left), rows(right));
     let side = |rows: &[String], at: usize, mark: &str, style: Style| {
         let mark = if same || at > 0 || rows.is_empty() {
             " "
@@ -362,13 +362,13 @@ fn pair(
             if same { theme.dim() } else { style },
         )
     };
-    (0..lefts.len().max(rights.len()))
+    (0..left_rows.len().max(right_rows.len()))
         .map(|at| {
             Line::from(vec![
                 Span::raw("   "),
-                side(&lefts, at, "-", theme.removed()),
+                side(&left_rows, at, "-", theme.removed()),
                 Span::styled(" │ ", theme.border(false)),
-                side(&rights, at, "+", theme.added()),
+                side(&right_rows, at, "+", theme.added()),
             ])
         })
         .collect()

@@ -275,9 +275,9 @@ fn backups(app: &App, width: usize) -> Option<PaneLine> {
     let missing = match (gaps.without.len(), gaps.unproven.len()) {
         (0, 0) => None,
         (0, unproven) => Some(format!("? {} unproven", counted(unproven, "PVC"))),
-        (without, 0) => Some(format!("▲ {} without", counted(without, "PVC"))),
+        (without, 0) => Some(format!("▲ {} not backed up", counted(without, "PVC"))),
         (without, unproven) => Some(format!(
-            "▲ {} without, {unproven} unproven",
+            "▲ {} not backed up, {unproven} unproven",
             counted(without, "PVC")
         )),
     };

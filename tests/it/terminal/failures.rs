@@ -94,7 +94,7 @@ fn change_rejected_by_the_dry_run_is_not_sent() {
 #[test]
 fn missing_permission_is_reported_before_the_change_is_sent() {
     let mut session = Session::with("", &["--context", "viewer"]);
-    session.screen.break_glass("no rights");
+    session.screen.break_glass("no permission");
     session.screen.row("deploy", "homer");
     session.screen.choose("restart the rollout");
     session.screen.wait("cannot patch resource");

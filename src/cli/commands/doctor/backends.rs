@@ -154,7 +154,7 @@ const fn advice(id: &SourceId) -> &'static str {
             "without metrics.k8s.io only requests are shown, not usage; install the metrics server to see usage"
         }
         SourceId::Kubelets => {
-            "volume usage comes from the kubelets: grant get on nodes/proxy, or set no_kubelet_stats = true"
+            "volume usage comes from the kubelets: grant get on nodes/proxy, or set no-kubelet-stats = true"
         }
         SourceId::Argo(_) => {
             "check the url in [[argocd]], and that its certificate is trusted or pinned"

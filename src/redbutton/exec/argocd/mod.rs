@@ -70,7 +70,7 @@ impl ArgoWriter {
 
     /// Sets the time after which a response counts as lost.
     #[must_use]
-    pub const fn with_patience(mut self, timeout: Duration) -> Self {
+    pub const fn with_timeout(mut self, timeout: Duration) -> Self {
         self.sender.timeout = timeout;
         self
     }

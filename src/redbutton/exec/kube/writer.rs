@@ -47,7 +47,7 @@ impl KubeWriter {
 
     /// Sets the time after which a response counts as lost.
     #[must_use]
-    pub const fn with_patience(mut self, timeout: Duration) -> Self {
+    pub const fn with_timeout(mut self, timeout: Duration) -> Self {
         self.timeout = timeout;
         self
     }

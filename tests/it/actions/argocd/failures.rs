@@ -174,7 +174,7 @@ async fn requests_to_a_hanging_server_time_out() {
     let writer = ArgoWriter::connect(&settings(&bench.lab, false))
         .await
         .unwrap()
-        .with_patience(timeout);
+        .with_timeout(timeout);
     for action in ALL {
         let plan = bench.plan(action, "nautobot").unwrap();
         let started = Instant::now();

@@ -431,7 +431,7 @@ fn the_overview_the_details_and_the_policy_agree_with_the_gate() {
     for (objects, overview, details, is_finding) in [
         (
             Objects::input("velero-manifest-only-shown-covered"),
-            Some("1 PVC without"),
+            Some("1 PVC not backed up"),
             "none: ",
             true,
         ),
@@ -449,7 +449,7 @@ fn the_overview_the_details_and_the_policy_agree_with_the_gate() {
         let mut app = app_on(dump, theme("dark"));
         update(&mut app, Msg::Tick(NOW.parse().unwrap()));
         let screen = drawn(&mut app, 200, 50);
-        let gap = ["1 PVC without", "1 PVC unproven"]
+        let gap = ["1 PVC not backed up", "1 PVC unproven"]
             .into_iter()
             .find(|gap| screen.contains(gap));
         assert_eq!(gap, overview, "{screen}");

@@ -179,7 +179,7 @@ async fn requests_to_a_hanging_back_end_time_out() {
     world.outage("POST", "/hang?seconds=600").await;
     let timeout = Duration::from_millis(300);
     for (case, _, plan) in &plans {
-        let writer = world.writer("admin").await.with_patience(timeout);
+        let writer = world.writer("admin").await.with_timeout(timeout);
         let dry_run = writer.dry_run(plan).await;
         assert!(
             matches!(&dry_run, DryRun::Unknown(err) if err.contains("no response within")),

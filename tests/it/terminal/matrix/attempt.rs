@@ -52,7 +52,7 @@ impl Attempt {
     }
 
     pub fn open_dialog(&mut self) {
-        self.session.screen.break_glass("the gauntlet");
+        self.session.screen.break_glass("testing");
         let is_dialog_open = |text: &str| is_answerable(text) || text.contains(REFUSED);
         let deadline = Instant::now() + TIMEOUT;
         loop {

@@ -42,7 +42,7 @@ pub fn changed(action: Action) {
     );
 }
 
-pub fn gone(action: Action) {
+pub fn deleted(action: Action) {
     let attempt = Attempt::with_dialog(action);
     action.subject.remove(&attempt.session, attempt.names[0]);
     assert_fails(attempt, &NOT_FOUND);
@@ -58,7 +58,7 @@ fn use_read_only_tokens(world: &World) {
     fs::write(file("config.toml"), config.replace(console, auditor)).unwrap();
 }
 
-pub fn no_rights(action: Action) {
+pub fn forbidden(action: Action) {
     let mut attempt = Attempt::new(
         action,
         Session::with_setup(use_read_only_tokens, "", &["--context", "viewer"]),
@@ -87,7 +87,7 @@ pub fn hung(action: Action) {
     assert_eq!(attempt.state(), before);
 }
 
-pub fn answer_lost(action: Action) {
+pub fn response_lost(action: Action) {
     let mut attempt = Attempt::with_dialog(action);
     let before = attempt.state();
     attempt.outage("POST", "/lost");

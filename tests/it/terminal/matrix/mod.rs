@@ -1,6 +1,6 @@
 //! Tests every action against every obstacle, driven by keys, each in its own lab. The glass
 //! expires and requests time out in real time, so these tests run only on request: `cargo test
-//! --profile gauntlet --test terminal -- --ignored --test-threads 12`.
+//! --profile matrix --test it terminal::matrix -- --ignored --test-threads 12`.
 
 mod attempt;
 mod faults;
@@ -36,12 +36,12 @@ impl Action {
     }
 }
 
-macro_rules! gauntlet {
+macro_rules! matrix {
     ($($name:ident: $subject:ident, $entry:literal;)*) => {$(
         mod $name {
             use super::*;
             const ACTION: Action = Action { subject: Subject::$subject, entry: $entry };
-            gauntlet!(@ changed gone no_rights hung answer_lost dry_run_refused glass resized half_a_batch);
+            matrix!(@ changed deleted forbidden hung response_lost dry_run_refused glass resized half_a_batch);
         }
     )*};
     (@ $($obstacle:ident)*) => {$(
@@ -53,7 +53,7 @@ macro_rules! gauntlet {
     )*};
 }
 
-gauntlet! {
+matrix! {
     restart: Deployment, "restart the rollout";
     scale: Deployment, "scale to 0";
     delete_pod: Pod, "delete the pod";
