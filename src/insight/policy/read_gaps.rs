@@ -130,7 +130,7 @@ fn read_gap(inventory: &Inventory, kind: Kind) -> Option<ReadGap> {
             whole_kind(format!("{}: {reason}", kind.plural_group()))
         }
         Freshness::Waiting | Freshness::Loading(..) => {
-            whole_kind(format!("{} did not load in time", kind.plural_group()))
+            whole_kind(format!("{}: timed out", kind.plural_group()))
         }
         Freshness::Live(_)
         | Freshness::Stale { .. }

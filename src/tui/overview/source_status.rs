@@ -200,12 +200,12 @@ mod tests {
     fn stale_source_shows_data_age_and_next_retry() {
         let state = SourceState::Stale {
             since: Time::from_second(1_000).unwrap(),
-            why: "no answer in time".into(),
+            why: "timed out".into(),
             retry: Time::from_second(1_188).ok(),
         };
         assert_eq!(
             messages(state, None),
-            ["prox (data from 3m ago): no answer in time; retry in 8 s"]
+            ["prox (data from 3m ago): timed out; retry in 8 s"]
         );
         assert!(messages(SourceState::Live(Time::UNIX_EPOCH), None).is_empty());
     }

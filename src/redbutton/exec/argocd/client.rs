@@ -100,7 +100,7 @@ impl ApiApp<'_> {
         let subject = format!("{}/{}", self.place.project, snapshot.named);
         if self.is_denied(action, &subject).await? {
             return Err(DryRun::Refused(format!(
-                "permission denied: {name} may not {action} {subject}"
+                "permission denied: {name} cannot {action} {subject}"
             )));
         }
         let text = format!("you are logged in to Argo CD as {name}, who may {action} {subject}");
