@@ -141,7 +141,7 @@ pub async fn check_overview_for_each_user(cluster: &Cluster, operators: bool) {
     assert_contains_all(
         "nobody",
         &screen,
-        &["✖ ? broken", "May not list pods", "May not list nodes"],
+        &["✖ ? broken", "Forbidden: cannot list pods", "Forbidden: cannot list nodes"],
     );
 
     let bad = load_as(cluster, "bad").await;

@@ -155,7 +155,7 @@ fn each_change_without_a_note_is_offered_with_its_own_reason() {
     let mut session = Session::open("");
     let progress = session.file_path("PROGRESS.md");
     session.screen.break_glass("it hung");
-    session.act("deploy", "homer", "restart the rollout", "W notes it");
+    session.act("deploy", "homer", "restart the rollout", "W adds it");
     session.screen.send("B");
     session.screen.wait("close it now");
     session.screen.send("B");

@@ -167,7 +167,7 @@ fn sigterm_restores_the_terminal() {
         .split_once(LEAVE_ALTERNATE_SCREEN)
         .expect("the program did not leave the alternate screen");
     assert!(
-        after.contains("ended by SIGTERM") && after.contains("redbutton.log"),
+        after.contains("terminated by SIGTERM") && after.contains("redbutton.log"),
         "{after}"
     );
 }
