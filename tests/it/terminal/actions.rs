@@ -373,7 +373,7 @@ fn guests() {
         (
             "running wow-prox1 -",
             "delete snapshot redbutton-",
-            "no longer exists · pct delsnapshot 210",
+            "is absent · pct delsnapshot 210",
         ),
         (
             "running wow-prox1 -",

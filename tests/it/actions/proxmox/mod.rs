@@ -288,7 +288,7 @@ async fn a_snapshot_is_taken_restored_and_deleted() {
     let delete = planned(&taken, Action::DropSnapshot(second), container(212)).unwrap();
     let message = expect_done(confirm_and_execute(&writer, delete.clone()).await);
     assert!(
-        message.contains(" of 212 ") && message.ends_with(" no longer exists"),
+        message.contains(" of 212 ") && message.ends_with(" is absent"),
         "{message}"
     );
     assert_eq!(
