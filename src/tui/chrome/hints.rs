@@ -100,8 +100,8 @@ fn can_change(app: &App, object: &ObjectRef) -> bool {
 
 const OVERVIEW: &[Hint] = &[
     (Act::Open, "open"),
-    (Act::Diagnose, "why"),
-    (Act::Timeline, "when"),
+    (Act::Diagnose, "diagnose"),
+    (Act::Timeline, "timeline"),
     (Act::NextPane, "pane"),
     (Act::Pane(1), "-6 zoom"),
     (Act::Filter, "filter"),
@@ -113,10 +113,10 @@ const OVERVIEW: &[Hint] = &[
 ];
 const TABLE: &[Hint] = &[
     (Act::Open, "open"),
-    (Act::Diagnose, "why"),
+    (Act::Diagnose, "diagnose"),
     (Act::Pane(2), "incidents"),
-    (Act::Change, "change"),
-    (Act::Timeline, "when"),
+    (Act::Change, "actions"),
+    (Act::Timeline, "timeline"),
     (Act::Filter, "filter"),
     (Act::Sort, "sort"),
     (Act::Side, "details"),
@@ -127,10 +127,10 @@ const TABLE: &[Hint] = &[
     (Act::Help, "keys"),
 ];
 const INCIDENTS: &[Hint] = &[
-    (Act::Open, "why"),
+    (Act::Open, "diagnose"),
     (Act::Pane(2), "symptoms"),
-    (Act::Timeline, "when"),
-    (Act::Change, "change"),
+    (Act::Timeline, "timeline"),
+    (Act::Change, "actions"),
     (Act::Filter, "filter"),
     (Act::Sort, "sort"),
     (Act::Side, "details"),
@@ -141,12 +141,12 @@ const INCIDENTS: &[Hint] = &[
 ];
 const OBJECT: &[Hint] = &[
     (Act::Open, "go to"),
-    (Act::Diagnose, "why"),
-    (Act::Timeline, "when"),
+    (Act::Diagnose, "diagnose"),
+    (Act::Timeline, "timeline"),
     (Act::Mark, "fold"),
     (Act::Yaml, "yaml"),
     (Act::Logs, "logs"),
-    (Act::Change, "change"),
+    (Act::Change, "actions"),
     (Act::Copy, "copy"),
     (Act::Back, "back"),
     (Act::Help, "keys"),
@@ -191,7 +191,7 @@ const FINDING: &[Hint] = &[
     (Act::Copy, "copy patch"),
     (Act::Open, "go to"),
     (Act::Yaml, "yaml"),
-    (Act::Change, "change"),
+    (Act::Change, "actions"),
     (Act::Back, "back"),
     (Act::Help, "keys"),
 ];
@@ -217,10 +217,10 @@ fn of_screen(top: Option<&Screen>) -> &'static [Hint] {
 
 const HEALTHY: &[Hint] = &[
     (Act::Open, "object"),
-    (Act::Timeline, "when"),
+    (Act::Timeline, "timeline"),
     (Act::Right, "scroll"),
     (Act::Logs, "logs"),
-    (Act::Change, "change"),
+    (Act::Change, "actions"),
     (Act::Back, "back"),
 ];
 const ONE_CAUSE: &[Hint] = &[
@@ -230,8 +230,8 @@ const ONE_CAUSE: &[Hint] = &[
     (Act::Logs, "log"),
     (Act::Right, "scroll"),
     (Act::Open, "object"),
-    (Act::Change, "change"),
-    (Act::Timeline, "when"),
+    (Act::Change, "actions"),
+    (Act::Timeline, "timeline"),
     (Act::Back, "back"),
 ];
 const SEVERAL_CAUSES: &[Hint] = &[
@@ -242,7 +242,7 @@ const SEVERAL_CAUSES: &[Hint] = &[
     (Act::Logs, "log"),
     (Act::Right, "scroll"),
     (Act::Open, "object"),
-    (Act::Change, "change"),
+    (Act::Change, "actions"),
     (Act::Back, "back"),
 ];
 const CHECKS: &[Hint] = &[
@@ -250,7 +250,7 @@ const CHECKS: &[Hint] = &[
     (Act::Order, "blocked"),
     (Act::Right, "scroll"),
     (Act::Open, "object"),
-    (Act::Change, "change"),
+    (Act::Change, "actions"),
     (Act::Back, "back"),
 ];
 

@@ -105,7 +105,7 @@ impl Menu {
     pub(crate) fn keys(&self) -> Vec<(&'static str, &'static str)> {
         let chosen = self.chosen();
         let enter = chosen.map(|entry| match entry.tier {
-            Some(_) => ("enter", "plan it"),
+            Some(_) => ("enter", "review"),
             None => ("enter", "show instructions"),
         });
         let number = chosen.and_then(|entry| number(entry.verb));

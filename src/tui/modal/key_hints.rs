@@ -53,7 +53,7 @@ fn hints<'a>(app: &'a App, modal: &Modal) -> Vec<Key<'a>> {
     let pairs: &[(&'static str, &str)] = match modal {
         Modal::Menu(menu) => return owned(&menu.keys()),
         Modal::Reason(_) => &[
-            ("enter", "break it"),
+            ("enter", "break the glass"),
             ("alt-enter", "new line"),
             ("esc", "leave it closed"),
         ],
@@ -66,7 +66,7 @@ fn hints<'a>(app: &'a App, modal: &Modal) -> Vec<Key<'a>> {
             ];
         }
         Modal::Sync(_) => &[
-            ("enter", "plan it"),
+            ("enter", "review"),
             ("space", "mark"),
             ("a", "all out of sync"),
             ("↑↓", "choose"),

@@ -276,10 +276,7 @@ fn backups(app: &App, width: usize) -> Option<PaneLine> {
         (0, 0) => None,
         (0, unproven) => Some(format!("? {} unproven", counted(unproven, "PVC"))),
         (without, 0) => Some(format!("▲ {} not backed up", counted(without, "PVC"))),
-        (without, unproven) => Some(format!(
-            "▲ {} not backed up, {unproven} unproven",
-            counted(without, "PVC")
-        )),
+        (without, unproven) => Some(format!("▲ {without} not backed up, {unproven} unproven")),
     };
     let missing = Vec::from_iter(missing.map(|text| Span::styled(text, theme.warning())));
     let Some(newest) = backups

@@ -141,7 +141,11 @@ pub async fn check_overview_for_each_user(cluster: &Cluster, operators: bool) {
     assert_contains_all(
         "nobody",
         &screen,
-        &["✖ ? broken", "Forbidden: cannot list pods", "Forbidden: cannot list nodes"],
+        &[
+            "✖ ? broken",
+            "Forbidden: cannot list pods",
+            "Forbidden: cannot list nodes",
+        ],
     );
 
     let bad = load_as(cluster, "bad").await;

@@ -459,7 +459,7 @@ fn applications() {
     );
     session.screen.row("apps", "homer");
     session.screen.choose("sync …");
-    session.screen.wait("enter plan it   space mark");
+    session.screen.wait("enter review   space mark");
     session.screen.send("\r");
     session.screen.proceed();
     session.screen.wait_tray("· argocd app sync homer");
@@ -490,7 +490,7 @@ fn unblock_stuck_operations(session: &mut Session) {
     session.control("argocd/hook/nautobot");
     session.screen.row("apps", "nautobot");
     session.screen.choose("sync …");
-    session.screen.wait("enter plan it   space mark");
+    session.screen.wait("enter review   space mark");
     session.screen.send("\r");
     session.screen.proceed();
     session.until("the sync to wait for its hook", &nautobot, |now| {

@@ -57,7 +57,7 @@ fn start(argo: &ArgoCd, home: &std::path::Path, arguments: &[&str]) -> Screen {
 fn open_prune_dialog(screen: &mut Screen, app: &TestApp<'_>) {
     screen.row("apps", &app.name);
     screen.choose("sync …");
-    screen.wait("enter plan it");
+    screen.wait("enter review");
     screen.send("p\r");
     screen.wait("Proceed?");
 }

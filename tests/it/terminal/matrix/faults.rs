@@ -216,7 +216,12 @@ fn second_eviction_is_blocked(mut attempt: Attempt, before: &Value) {
     attempt.session.screen.wait_tray("1 of 2 pods evicted");
     attempt.session.screen.send("X");
     let outcome = attempt.wait_for_outcome();
-    let expected = ["stopped: ", "1 of 2 pods evicted", second, "disruption budget"];
+    let expected = [
+        "stopped: ",
+        "1 of 2 pods evicted",
+        second,
+        "disruption budget",
+    ];
     assert!(
         expected.iter().all(|part| outcome.contains(part)),
         "{outcome}"

@@ -363,7 +363,7 @@ fn footer_hints_only_at_keys_that_work() {
         "probes",
         "backups",
     ];
-    let keys = [("x change", "x"), ("y yaml", "y"), ("L logs", "L")];
+    let keys = [("x actions", "x"), ("y yaml", "y"), ("L logs", "L")];
     let mut seen_hints = BTreeSet::new();
     let mut app = app(true);
     for view in views {
