@@ -1,5 +1,6 @@
 //! The clients for Kubernetes, Argo CD and Proxmox VE, and captures.
 
+mod archives;
 mod argocd;
 mod argocd_console;
 mod capture;
