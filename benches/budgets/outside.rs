@@ -301,6 +301,8 @@ impl Console {
     }
 
     fn open_pods(&mut self, count: usize) {
+        // Keys that are typed before the first frame may be lost.
+        self.wait("redbutton");
         self.press(":pods\r");
         self.wait(&format!("pods · {count}"));
     }
