@@ -128,7 +128,7 @@ pub struct ArgoConfig {
 pub struct ProxmoxConfig {
     /// Display name.
     pub name: String,
-    /// Address, such as https://pve.example.com:8006.
+    /// Address, such as `https://pve.example.com:8006`.
     pub url: HttpUrl,
     /// Token ID in the form `user@realm!name`, used with `token`.
     #[serde(default)]
