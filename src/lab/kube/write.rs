@@ -168,6 +168,12 @@ fn validate_resize(before: &Value, after: &Value, can_expand: bool) -> Result<()
     )))
 }
 
+fn content_type(headers: &HeaderMap) -> String {
+    let value = headers.get(header::CONTENT_TYPE);
+    let text = value.and_then(|value| value.to_str().ok());
+    text.unwrap_or_default().to_owned()
+}
+
 fn change(
     lab: &Lab,
     verb: &str,
@@ -176,11 +182,7 @@ fn change(
     sent: &Value,
     dry: bool,
 ) -> Response {
-    let content = headers
-        .get(header::CONTENT_TYPE)
-        .and_then(|value| value.to_str().ok())
-        .unwrap_or_default()
-        .to_owned();
+    let content = content_type(headers);
     // Server-side apply creates a missing object.
     if content == "application/apply-patch+yaml"
         && request.sub.is_empty()
@@ -358,11 +360,7 @@ fn scale(
     sent: &Value,
     dry: bool,
 ) -> Response {
-    let content = headers
-        .get(header::CONTENT_TYPE)
-        .and_then(|value| value.to_str().ok())
-        .unwrap_or_default()
-        .to_owned();
+    let content = content_type(headers);
     let work = |object: &mut Value| -> Result<(), WriteError> {
         preconditions(object, sent)?;
         let mut scale = scale_of(object);
