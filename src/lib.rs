@@ -10,6 +10,7 @@ pub mod cli;
 pub mod config;
 mod console;
 pub mod domain;
+mod gitops;
 pub mod insight;
 pub mod inventory;
 pub mod journal;

@@ -6,6 +6,7 @@
 
 mod argocd;
 mod deprecated;
+pub(crate) mod edit;
 mod format;
 mod freshness;
 mod kubernetes;

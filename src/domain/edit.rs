@@ -1,0 +1,110 @@
+//! Typed edits to a manifest, independent of the file that holds it.
+
+use std::fmt;
+
+use serde_json::Value;
+
+use super::ObjectRef;
+
+/// A step from a value to one of its children.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum PathStep {
+    /// A key of a mapping.
+    Key(String),
+    /// The list item whose field `key` has this value, such as the container named `app`.
+    Item { key: String, value: Value },
+    /// The list item at this position, for lists whose items have no name.
+    Index(usize),
+}
+
+/// The path of a field, written as `spec.containers[name=app].image`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct FieldPath(pub Vec<PathStep>);
+
+impl FieldPath {
+    /// Creates a path from mapping keys.
+    pub(crate) fn of(keys: &[&str]) -> Self {
+        Self::default().keys(keys)
+    }
+
+    /// Appends mapping keys.
+    pub(crate) fn keys(mut self, keys: &[&str]) -> Self {
+        let steps = keys.iter().map(|key| PathStep::Key((*key).into()));
+        self.0.extend(steps);
+        self
+    }
+
+    /// Appends the list item whose field `key` has this value.
+    pub(crate) fn item(mut self, key: &str, value: impl Into<Value>) -> Self {
+        self.0.push(PathStep::Item {
+            key: key.into(),
+            value: value.into(),
+        });
+        self
+    }
+
+    /// Returns the value at this path.
+    pub(crate) fn get<'v>(&self, root: &'v Value) -> Option<&'v Value> {
+        self.0.iter().try_fold(root, |parent, step| match step {
+            PathStep::Key(key) => parent.get(key),
+            PathStep::Item { key, value } => {
+                let mut items = parent.as_array()?.iter();
+                items.find(|item| item.get(key) == Some(value))
+            }
+            PathStep::Index(index) => parent.get(index),
+        })
+    }
+}
+
+impl fmt::Display for FieldPath {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for (position, step) in self.0.iter().enumerate() {
+            match step {
+                PathStep::Key(key) if key.contains(['.', '[']) => write!(out, "[{key:?}]"),
+                PathStep::Key(key) if position == 0 => write!(out, "{key}"),
+                PathStep::Key(key) => write!(out, ".{key}"),
+                PathStep::Item { key, value } => match value.as_str() {
+                    Some(text) => write!(out, "[{key}={text}]"),
+                    None => write!(out, "[{key}={value}]"),
+                },
+                PathStep::Index(index) => write!(out, "[{index}]"),
+            }?;
+        }
+        Ok(())
+    }
+}
+
+/// The change to a field.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum EditOp {
+    /// Sets the value. Missing mappings, lists and named items on the path are created.
+    Set(Value),
+    /// Removes the field or the list item.
+    Remove,
+    /// Adds an item to the end of a list, which is created if it is missing.
+    Append(Value),
+}
+
+/// A change to one field.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct FieldEdit {
+    pub path: FieldPath,
+    pub op: EditOp,
+}
+
+/// A fix, as edits to the rendered manifest of one object.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Proposal {
+    /// The object whose manifest changes, by its name in the cluster.
+    pub object: ObjectRef,
+    /// The change in the imperative, usable as a commit subject.
+    pub summary: String,
+    /// Why this value was chosen, and the evidence for it.
+    pub reason: String,
+    /// The edits, in order. The user can change the value of the first, if it sets a scalar.
+    pub edits: Vec<FieldEdit>,
+    /// A complete manifest to add beside that of `object`, such as a missing NetworkPolicy.
+    pub new_manifest: Option<Value>,
+    /// What the commit alone does not achieve, such as recreating a PVC whose field is immutable.
+    pub notes: Vec<String>,
+}
