@@ -1,0 +1,101 @@
+//! A local Git checkout.
+
+use std::path::{Path, PathBuf};
+
+use super::{
+    git::{self, GitError},
+    remote::{same_repository, without_credentials},
+};
+
+/// The working tree of a Git repository.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Checkout {
+    root: PathBuf,
+}
+
+impl Checkout {
+    /// Opens the checkout that contains `dir`.
+    pub(crate) fn open(dir: &Path) -> Result<Self, GitError> {
+        match git::run(dir, &["rev-parse", "--show-toplevel"]) {
+            Ok(output) => {
+                let root = PathBuf::from(output.trim_end_matches(['\r', '\n']));
+                let root = root.canonicalize().unwrap_or(root);
+                Ok(Self { root })
+            }
+            Err(GitError::Failed { message, .. }) if message.contains("not a git repository") => {
+                Err(GitError::NotACheckout(dir.into()))
+            }
+            Err(err) => Err(err),
+        }
+    }
+
+    /// The top directory, without symbolic links.
+    pub(crate) fn root(&self) -> &Path {
+        &self.root
+    }
+
+    /// Returns the name and the URL, without credentials, of each remote. A remote is listed with
+    /// each of its URLs: as configured, and as rewritten by `insteadOf`.
+    pub(crate) fn remotes(&self) -> Result<Vec<(String, String)>, GitError> {
+        let pattern = r"^remote\..*\.url$";
+        let configured = git::query(&self.root, &["config", "--get-regexp", pattern])?;
+        let configured = configured.unwrap_or_default();
+        let configured = configured.lines().filter_map(|line| {
+            let (key, url) = line.split_once(' ')?;
+            Some((key.strip_prefix("remote.")?.strip_suffix(".url")?, url))
+        });
+        let effective = git::run(&self.root, &["remote", "-v"])?;
+        let effective = effective.lines().filter_map(|line| {
+            let (name, rest) = line.split_once('\t')?;
+            Some((name, rest.split_once(" (fetch)")?.0))
+        });
+        let mut remotes = Vec::new();
+        for (name, url) in configured.chain(effective) {
+            let remote = (name.to_owned(), without_credentials(url));
+            if !remotes.contains(&remote) {
+                remotes.push(remote);
+            }
+        }
+        Ok(remotes)
+    }
+
+    /// Returns the name of the remote that is this repository.
+    pub(crate) fn remote_for(&self, url: &str) -> Result<Option<String>, GitError> {
+        let mut remotes = self.remotes()?.into_iter();
+        let remote = remotes.find(|(_, remote)| same_repository(remote, url));
+        Ok(remote.map(|(name, _)| name))
+    }
+
+    /// Returns the current branch, or `None` if HEAD is detached.
+    pub(crate) fn branch(&self) -> Result<Option<String>, GitError> {
+        let name = git::query(&self.root, &["symbolic-ref", "--quiet", "HEAD"])?;
+        Ok(name.map(|name| name.trim_start_matches("refs/heads/").to_owned()))
+    }
+
+    /// Returns the full ID of the current commit.
+    pub(crate) fn head(&self) -> Result<String, GitError> {
+        let id = git::run(&self.root, &["rev-parse", "--verify", "HEAD"])?;
+        Ok(id.trim_end().to_owned())
+    }
+
+    /// Returns those of `files`, relative to the root, that are changed, staged, untracked or ignored.
+    pub(crate) fn dirty(&self, files: &[impl AsRef<str>]) -> Result<Vec<String>, GitError> {
+        if files.is_empty() {
+            return Ok(Vec::new());
+        }
+        let mut args = vec![
+            "--literal-pathspecs",
+            "status",
+            "--porcelain",
+            "-z",
+            "--no-renames",
+            "--untracked-files=all",
+            "--ignored",
+            "--",
+        ];
+        args.extend(files.iter().map(AsRef::as_ref));
+        let status = git::run(&self.root, &args)?;
+        let entries = status.split('\0').filter_map(|entry| entry.get(3..));
+        Ok(entries.map(str::to_owned).collect())
+    }
+}

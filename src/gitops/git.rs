@@ -1,0 +1,92 @@
+//! Runs `git`.
+
+use std::{
+    ffi::OsStr,
+    io,
+    path::{Path, PathBuf},
+    process::{Command, Stdio},
+};
+
+use super::remote::without_credentials;
+
+/// A failure to run `git`, or an error that it reported.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum GitError {
+    #[error("git is not installed, or is not on PATH")]
+    NotInstalled,
+    #[error("the checkout {} is not a directory", .0.display())]
+    NoDirectory(PathBuf),
+    #[error("{} is not in a Git checkout", .0.display())]
+    NotACheckout(PathBuf),
+    #[error("cannot start git: {0}")]
+    Start(#[source] io::Error),
+    #[error("git {command} failed in {}: {message}", dir.display())]
+    Failed {
+        command: String,
+        dir: PathBuf,
+        /// The exit code; `None` if a signal ended it.
+        code: Option<i32>,
+        /// What it printed, without credentials.
+        message: String,
+    },
+}
+
+/// Runs `git` in `dir` and returns its standard output, untrimmed. It never asks for a password.
+pub(crate) fn run(dir: &Path, args: &[impl AsRef<OsStr>]) -> Result<String, GitError> {
+    run_program("git", dir, args)
+}
+
+pub(super) fn run_program(
+    program: &str,
+    dir: &Path,
+    args: &[impl AsRef<OsStr>],
+) -> Result<String, GitError> {
+    // A missing directory and a missing program give the same error.
+    if !dir.is_dir() {
+        return Err(GitError::NoDirectory(dir.into()));
+    }
+    let output = Command::new(program)
+        .args(args)
+        .current_dir(dir)
+        .stdin(Stdio::null())
+        // A Git hook sets these for its own repository.
+        .env_remove("GIT_DIR")
+        .env_remove("GIT_WORK_TREE")
+        .env_remove("GIT_INDEX_FILE")
+        .env("GIT_TERMINAL_PROMPT", "0")
+        // Keeps `git status` from writing the index.
+        .env("GIT_OPTIONAL_LOCKS", "0")
+        .env("LANGUAGE", "en")
+        .output()
+        .map_err(|err| match err.kind() {
+            io::ErrorKind::NotFound => GitError::NotInstalled,
+            _ => GitError::Start(err),
+        })?;
+    let stdout = String::from_utf8_lossy(&output.stdout);
+    if output.status.success() {
+        return Ok(stdout.into_owned());
+    }
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    let message = if stderr.trim().is_empty() {
+        stdout
+    } else {
+        stderr
+    };
+    let mut words = args.iter().map(|arg| arg.as_ref().to_string_lossy());
+    let command = words.find(|word| !word.starts_with('-') && !word.contains('='));
+    Err(GitError::Failed {
+        command: command.unwrap_or_default().into_owned(),
+        dir: dir.into(),
+        code: output.status.code(),
+        message: without_credentials(message.trim()),
+    })
+}
+
+/// Runs a query whose exit code 1 means "no" or "not found".
+pub(super) fn query(dir: &Path, args: &[&str]) -> Result<Option<String>, GitError> {
+    match run(dir, args) {
+        Ok(output) => Ok(Some(output.trim_end().to_owned())),
+        Err(GitError::Failed { code: Some(1), .. }) => Ok(None),
+        Err(err) => Err(err),
+    }
+}
