@@ -1,9 +1,13 @@
 //! Typed edits to a manifest, independent of the file that holds it.
 
+mod apply;
+mod parse;
+
 use std::fmt;
 
 use serde_json::Value;
 
+pub(crate) use self::{apply::EditError, parse::PathError};
 use super::ObjectRef;
 
 /// A step from a value to one of its children.
@@ -15,6 +19,17 @@ pub(crate) enum PathStep {
     Item { key: String, value: Value },
     /// The list item at this position, for lists whose items have no name.
     Index(usize),
+}
+
+impl PathStep {
+    /// Returns the position of the item that this step selects, if the list has it.
+    pub(crate) fn position(&self, items: &[Value]) -> Option<usize> {
+        match self {
+            Self::Key(_) => None,
+            Self::Item { key, value } => items.iter().position(|item| item.get(key) == Some(value)),
+            Self::Index(index) => (*index < items.len()).then_some(*index),
+        }
+    }
 }
 
 /// The path of a field, written as `spec.containers[name=app].image`.
@@ -47,11 +62,7 @@ impl FieldPath {
     pub(crate) fn get<'v>(&self, root: &'v Value) -> Option<&'v Value> {
         self.0.iter().try_fold(root, |parent, step| match step {
             PathStep::Key(key) => parent.get(key),
-            PathStep::Item { key, value } => {
-                let mut items = parent.as_array()?.iter();
-                items.find(|item| item.get(key) == Some(value))
-            }
-            PathStep::Index(index) => parent.get(index),
+            _ => parent.get(step.position(parent.as_array()?)?),
         })
     }
 }
