@@ -2,7 +2,10 @@
 
 use std::path::{Path, PathBuf};
 
-use super::Config;
+use serde::de::DeserializeOwned;
+use toml::{Spanned, de::DeTable};
+
+use super::{Config, Sections};
 
 /// An error in loading the configuration.
 #[derive(Debug, thiserror::Error)]
@@ -36,9 +39,14 @@ pub enum ConfigError {
 /// # Errors
 /// When the file cannot be read, is missing although it was `named` explicitly, or is invalid.
 pub fn load(path: &Path, named: bool) -> Result<Config, ConfigError> {
+    load_all(path, named).map(|(config, _)| config)
+}
+
+/// Like [`load`], and also returns the sections outside [`Config`].
+pub(crate) fn load_all(path: &Path, named: bool) -> Result<(Config, Sections), ConfigError> {
     match std::fs::read_to_string(path) {
-        Ok(text) => parse(path, &text),
-        Err(err) if err.kind() == std::io::ErrorKind::NotFound && !named => Ok(Config::default()),
+        Ok(text) => parse_all(path, &text),
+        Err(err) if err.kind() == std::io::ErrorKind::NotFound && !named => Ok(Default::default()),
         Err(err) => Err(ConfigError::Read {
             path: path.into(),
             why: err,
@@ -51,15 +59,46 @@ pub fn load(path: &Path, named: bool) -> Result<Config, ConfigError> {
 /// # Errors
 /// When it is not valid TOML, or a field is unknown, has the wrong type, or contradicts another.
 pub fn parse(path: &Path, text: &str) -> Result<Config, ConfigError> {
-    let config: Config = toml::from_str(text).map_err(|error| {
-        let at = error.span().map_or(0, |span| span.start);
-        error_at_offset(path, text, at, in_toml_terms(error.message()))
-    })?;
-    if let Some((needle, message)) = config.first_validation_error() {
-        let at = text.find(&needle).unwrap_or(0);
-        return Err(error_at_offset(path, text, at, message));
+    parse_all(path, text).map(|(config, _)| config)
+}
+
+fn parse_all(path: &Path, text: &str) -> Result<(Config, Sections), ConfigError> {
+    let root = DeTable::parse(text).map_err(|error| toml_error(path, text, &error, ""))?;
+    let config: Config = deserialize(path, text, &root, |key| !Sections::NAMES.contains(&key))?;
+    let sections: Sections = deserialize(path, text, &root, |key| Sections::NAMES.contains(&key))?;
+    let invalid = config.first_validation_error();
+    match invalid.or_else(|| sections.first_validation_error()) {
+        Some((needle, message)) => Err(error_at(path, text, &needle, message)),
+        None => Ok((config, sections)),
     }
-    Ok(config)
+}
+
+/// Deserializes the top-level keys that `is_wanted` selects.
+fn deserialize<T: DeserializeOwned>(
+    path: &Path,
+    text: &str,
+    root: &Spanned<DeTable<'_>>,
+    is_wanted: impl Fn(&str) -> bool,
+) -> Result<T, ConfigError> {
+    let entries = root.get_ref().clone().into_iter();
+    let table: DeTable<'_> = entries
+        .filter(|(key, _)| is_wanted(key.get_ref()))
+        .collect();
+    let deserializer = toml::de::Deserializer::from(Spanned::new(root.span(), table));
+    T::deserialize(deserializer).map_err(|error| {
+        let mut keys = root.get_ref().keys();
+        let is_unknown_section = error.message().starts_with("unknown field")
+            && keys.any(|key| Some(key.span()) == error.span());
+        let further = Sections::NAMES.iter().filter(|_| is_unknown_section);
+        let further: String = further.map(|name| format!(", `{name}`")).collect();
+        toml_error(path, text, &error, &further)
+    })
+}
+
+/// Locates an error of the TOML parser, and appends `suffix` to its message.
+fn toml_error(path: &Path, text: &str, error: &toml::de::Error, suffix: &str) -> ConfigError {
+    let at = error.span().map_or(0, |span| span.start);
+    error_at_offset(path, text, at, in_toml_terms(error.message()) + suffix)
 }
 
 /// Replaces Rust type names in a serde error with TOML terms, which the user knows.
@@ -154,6 +193,33 @@ mod tests {
     }
 
     #[test]
+    fn repositories_are_read_and_their_errors_are_located() {
+        let entry = "[[repository]]\nurl = \"https://git.example.com/a\"\ncheckout = \"~/a\"\n";
+        let (config, sections) =
+            parse_all(Path::new("t"), &format!("mouse = true\n{entry}")).unwrap();
+        assert!(config.mouse);
+        assert_eq!(sections.repository[0].checkout, Path::new("~/a"));
+        for (text, place, expected) in [
+            (
+                format!("{entry}branch = 1\n"),
+                ":4:1: field `branch`",
+                "`url` or `checkout`",
+            ),
+            (
+                "\n[[repository]]\nurl = \"a\"\n".into(),
+                ":2:1:",
+                "missing field `checkout`",
+            ),
+            (entry.repeat(2), ":2:7: field `url`", "listed twice"),
+            (entry.replace("~/a", ""), ":2:7:", "`checkout` is empty"),
+            ("[[repositry]]\n".into(), ":1:3:", "`policy`, `repository`"),
+        ] {
+            let error = parse_error(&text);
+            assert!(error.contains(place) && error.contains(expected), "{error}");
+        }
+    }
+
+    #[test]
     fn inline_secret_is_not_echoed_in_the_error() {
         let error =
             parse_error("[[argocd]]\nname = \"a\"\nurl = \"https://a\"\ntoken = \"hunter2\"\n");
@@ -186,7 +252,7 @@ mod tests {
 
     #[test]
     fn template_mentions_every_option() {
-        let schema = serde_json::to_value(schemars::schema_for!(Config)).unwrap();
+        let schema = crate::config::file_schema().to_value();
         let mut tables = vec![&schema];
         tables.extend(schema["$defs"].as_object().unwrap().values());
         let names: Vec<&String> = tables

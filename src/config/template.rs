@@ -58,6 +58,11 @@ pub const TEMPLATE: &str = r##"# Configuration of redbutton. Every setting is op
 #: interval = "15s"
 #: timeout = "2s"
 
+# Local checkouts of the repositories that Argo CD deploys from, for `redbutton fix`.
+#: [[repository]]
+#: url = "https://git.example.com/lab/gitops.git"
+#: checkout = "~/gitops"
+
 # Break-glass: how long changes stay enabled, and the delay before confirming a batch or data loss.
 #: [glass]
 #: minutes = 15

@@ -197,7 +197,7 @@ impl Default for PolicyFacts {
 pub struct GitFacts {
     /// Repository; may be empty.
     pub repository: String,
-    /// Local checkout, used to show full paths; may be empty.
+    /// Local checkout, in which fixes are made; may be empty.
     pub checkout: String,
     /// One sentence on how to destroy a Proxmox VE guest; may be empty. The console leaves that to
     /// the tool that creates the guests.

@@ -7,7 +7,7 @@ use tokio::sync::watch;
 
 use super::{exit::Exit, once_map::OnceMap, print::complain};
 use crate::{
-    config::{self, Config, Paths, ProfileError},
+    config::{self, Config, ConfigError, Paths, ProfileError, Sections},
     domain::{Profile, Time},
     redbutton::{ReadOnly, Rules},
     sources::{
@@ -127,9 +127,14 @@ impl Ctx {
     /// Returns the reason why all changes are refused, or `None` if changes are allowed.
     #[must_use]
     pub fn read_only(&self, context: &str) -> Option<ReadOnly> {
+        let dump = self.globals.dump.as_ref().map(|_| ReadOnly::Dump);
+        dump.or_else(|| self.read_only_by_choice(context))
+    }
+
+    /// Like [`Self::read_only`], for changes outside the cluster, which a dump does not prevent.
+    pub(crate) fn read_only_by_choice(&self, context: &str) -> Option<ReadOnly> {
         let mut contexts = self.config.context.iter();
         let reasons = [
-            (self.globals.dump.is_some(), ReadOnly::Dump),
             (self.globals.read_only, ReadOnly::Option),
             (self.config.read_only, ReadOnly::Config),
             (
@@ -154,6 +159,15 @@ impl Ctx {
             complain!("redbutton: {file}: field `tiers`: {err}");
             Exit::Config
         })
+    }
+
+    /// Reads the sections of the configuration file that [`Config`] has no field for.
+    pub(crate) fn sections(&self) -> Result<Sections, ConfigError> {
+        // a pipe can be read only once
+        if !self.config_file.is_file() {
+            return Ok(Sections::default());
+        }
+        config::load_all(&self.config_file, false).map(|(_, sections)| sections)
     }
 
     /// Returns the current time: `--now` if given, otherwise the system clock.

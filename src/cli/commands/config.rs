@@ -6,6 +6,7 @@ use clap::Subcommand;
 
 use crate::{
     config::{self, Config, Paths, TEMPLATE},
+    gitops::Checkout,
     redbutton::Rules,
     runtime::{
         context::Globals,
@@ -111,8 +112,8 @@ fn check_file(path: &Path, globals: &Globals) -> Exit {
         );
         return Exit::Healthy;
     }
-    let config = match config::load(path, true) {
-        Ok(config) => config,
+    let (config, sections) = match config::load_all(path, true) {
+        Ok(loaded) => loaded,
         Err(err) => {
             complain!("{err}");
             return Exit::Config;
@@ -129,6 +130,11 @@ fn check_file(path: &Path, globals: &Globals) -> Exit {
     say!("{}: ok{}", path.display(), summary(&config));
     for action in Keymap::new(&config.keys).iter().flat_map(Keymap::keyless) {
         say!("`{action}` has no key: its default key is bound to another action under [keys]");
+    }
+    for repository in &sections.repository {
+        if let Err(err) = Checkout::open(&repository.directory(path)) {
+            say!("`redbutton fix` cannot use a [[repository]]: {err}");
+        }
     }
     Exit::Healthy
 }
@@ -196,7 +202,7 @@ fn summary(config: &Config) -> String {
 }
 
 fn schema() -> Exit {
-    match serde_json::to_string_pretty(&schemars::schema_for!(Config)) {
+    match serde_json::to_string_pretty(&config::file_schema()) {
         Ok(text) => {
             say!("{text}");
             Exit::Healthy

@@ -1,0 +1,94 @@
+//! Top-level sections of the configuration file that are not fields of the released [`Config`].
+//!
+//! To add one, add a field and its name to [`Sections`], and an example to the template.
+
+use std::path::{Path, PathBuf};
+
+use schemars::{JsonSchema, Schema};
+use serde::Deserialize;
+
+use super::{Config, expand};
+
+/// The sections of the configuration file outside [`Config`].
+#[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
+pub(crate) struct Sections {
+    /// Local checkouts of the Git repositories that Argo CD deploys from.
+    pub repository: Vec<RepositoryConfig>,
+}
+
+/// A local checkout of a Git repository.
+#[derive(Clone, Debug, PartialEq, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub(crate) struct RepositoryConfig {
+    /// The repository, as the `repoURL` of its Applications names it.
+    pub url: String,
+    /// Directory of the checkout. A relative path starts at the directory of this file.
+    pub checkout: PathBuf,
+}
+
+impl RepositoryConfig {
+    /// Returns the directory of the checkout, for an entry of this configuration file.
+    pub(crate) fn directory(&self, config_file: &Path) -> PathBuf {
+        let base = config_file.parent().unwrap_or(Path::new(""));
+        base.join(expand(&self.checkout))
+    }
+}
+
+impl Sections {
+    /// The top-level keys that belong to this struct.
+    pub(super) const NAMES: [&str; 1] = ["repository"];
+
+    /// Returns the first validation error, as the text to locate in the file and the message.
+    pub(super) fn first_validation_error(&self) -> Option<(String, String)> {
+        self.repository.iter().enumerate().find_map(|(at, entry)| {
+            let checkout = entry.checkout.to_string_lossy();
+            let mut earlier = self.repository.iter().take(at);
+            let (near, message) = if entry.url.trim().is_empty() {
+                (
+                    &*checkout,
+                    "`url` is empty: expected the `repoURL` of an Application",
+                )
+            } else if checkout.is_empty() {
+                (
+                    &*entry.url,
+                    "`checkout` is empty: expected the directory of a clone",
+                )
+            } else if earlier.any(|other| other.url == entry.url) {
+                (
+                    &*entry.url,
+                    "this repository is listed twice: expected one checkout for each",
+                )
+            } else {
+                return None;
+            };
+            Some((format!("\"{near}\""), message.into()))
+        })
+    }
+}
+
+/// Returns the JSON schema of the whole configuration file.
+pub(crate) fn file_schema() -> Schema {
+    let mut schema = schemars::schema_for!(Config);
+    let sections = schemars::schema_for!(Sections);
+    for part in ["properties", "$defs"] {
+        let added = sections.get(part).and_then(|value| value.as_object());
+        let existing = schema.get_mut(part).and_then(|value| value.as_object_mut());
+        if let Some((existing, added)) = existing.zip(added) {
+            existing.extend(added.clone());
+        }
+    }
+    schema
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_names_are_the_fields() {
+        let schema = schemars::schema_for!(Sections).to_value();
+        let fields: Vec<&String> = schema["properties"].as_object().unwrap().keys().collect();
+        assert_eq!(fields, Sections::NAMES);
+    }
+}
