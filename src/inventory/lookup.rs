@@ -188,7 +188,7 @@ impl Inventory {
             apps.extend(self.apps.iter().filter(|app| {
                 let key = &app.meta.key;
                 *key.name == *tracked
-                    || tracked.split_once('_') == Some((&key.namespace, &key.name))
+                    || tracked.split_once('_') == Some((app.namespace_there(), &key.name))
             }));
         }
         apps
