@@ -4,7 +4,8 @@ use std::{
     ffi::OsStr,
     io,
     path::{Path, PathBuf},
-    process::{Command, Stdio},
+    process::{Command, Output, Stdio},
+    time::Duration,
 };
 
 use super::remote::without_credentials;
@@ -20,6 +21,8 @@ pub(crate) enum GitError {
     NotACheckout(PathBuf),
     #[error("cannot start git: {0}")]
     Start(#[source] io::Error),
+    #[error("git {command} did not finish within {seconds} s")]
+    TimedOut { command: String, seconds: u64 },
     #[error("git {command} failed in {}: {message}", dir.display())]
     Failed {
         command: String,
@@ -41,11 +44,40 @@ pub(super) fn run_program(
     dir: &Path,
     args: &[impl AsRef<OsStr>],
 ) -> Result<String, GitError> {
+    stdout_of(command(program, dir, args)?.output(), dir, args)
+}
+
+/// Like [`run`], for a command that contacts a remote. Where SSH or a credential helper would ask
+/// the user, it fails instead.
+pub(crate) async fn run_remote(
+    dir: &Path,
+    args: &[impl AsRef<OsStr>],
+    timeout: Duration,
+) -> Result<String, GitError> {
+    let mut command = tokio::process::Command::from(command("git", dir, args)?);
+    command
+        .env("GIT_ASKPASS", "")
+        .env("GCM_INTERACTIVE", "never")
+        // Without these, SSH opens the terminal for a passphrase or an unknown host key.
+        .env("SSH_ASKPASS", "false")
+        .env("SSH_ASKPASS_REQUIRE", "force")
+        .kill_on_drop(true);
+    match tokio::time::timeout(timeout, command.output()).await {
+        Ok(output) => stdout_of(output, dir, args),
+        Err(_) => Err(GitError::TimedOut {
+            command: subcommand(args),
+            seconds: timeout.as_secs(),
+        }),
+    }
+}
+
+fn command(program: &str, dir: &Path, args: &[impl AsRef<OsStr>]) -> Result<Command, GitError> {
     // A missing directory and a missing program give the same error.
     if !dir.is_dir() {
         return Err(GitError::NoDirectory(dir.into()));
     }
-    let output = Command::new(program)
+    let mut command = Command::new(program);
+    command
         .args(args)
         .current_dir(dir)
         .stdin(Stdio::null())
@@ -56,12 +88,25 @@ pub(super) fn run_program(
         .env("GIT_TERMINAL_PROMPT", "0")
         // Keeps `git status` from writing the index.
         .env("GIT_OPTIONAL_LOCKS", "0")
-        .env("LANGUAGE", "en")
-        .output()
-        .map_err(|err| match err.kind() {
-            io::ErrorKind::NotFound => GitError::NotInstalled,
-            _ => GitError::Start(err),
-        })?;
+        .env("LANGUAGE", "en");
+    Ok(command)
+}
+
+fn subcommand(args: &[impl AsRef<OsStr>]) -> String {
+    let mut words = args.iter().map(|arg| arg.as_ref().to_string_lossy());
+    let name = words.find(|word| !word.starts_with('-') && !word.contains('='));
+    name.unwrap_or_default().into_owned()
+}
+
+fn stdout_of(
+    output: io::Result<Output>,
+    dir: &Path,
+    args: &[impl AsRef<OsStr>],
+) -> Result<String, GitError> {
+    let output = output.map_err(|err| match err.kind() {
+        io::ErrorKind::NotFound => GitError::NotInstalled,
+        _ => GitError::Start(err),
+    })?;
     let stdout = String::from_utf8_lossy(&output.stdout);
     if output.status.success() {
         return Ok(stdout.into_owned());
@@ -72,10 +117,8 @@ pub(super) fn run_program(
     } else {
         stderr
     };
-    let mut words = args.iter().map(|arg| arg.as_ref().to_string_lossy());
-    let command = words.find(|word| !word.starts_with('-') && !word.contains('='));
     Err(GitError::Failed {
-        command: command.unwrap_or_default().into_owned(),
+        command: subcommand(args),
         dir: dir.into(),
         code: output.status.code(),
         message: without_credentials(message.trim()),

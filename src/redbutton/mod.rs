@@ -45,12 +45,14 @@ pub mod command;
 mod deprecated;
 mod exec;
 mod gate;
+pub(crate) mod git;
 mod model;
 mod planner;
 
 pub use deprecated::*;
 pub use exec::argocd::ArgoWriter;
 pub use exec::kube::KubeWriter;
+pub(crate) use exec::kube::fix_dry_run::{FixDryRun, ManifestChange};
 pub use exec::proxmox::PveWriter;
 pub use exec::recover::{Readers, Settled, recover};
 pub use gate::confirm::{Confirmed, GateError, Preflighted};

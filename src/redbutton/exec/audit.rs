@@ -13,7 +13,7 @@ use crate::{
 /// The intent could not be written to the journal.
 #[derive(Debug, thiserror::Error)]
 #[error("{}: {source}; nothing was done", path.display())]
-pub(super) struct NotRecorded {
+pub(crate) struct NotRecorded {
     path: PathBuf,
     source: io::Error,
 }
@@ -55,42 +55,42 @@ pub(super) async fn with_journal(
 ) -> Result<Outcome, NotRecorded> {
     // At this level the span names the action in every line of the change, whatever the filter.
     let span = tracing::error_span!("change", action = confirmed.plan().verb.name());
-    run_recorded(confirmed, journal, user, change)
+    let intent = intent(confirmed, user, &new_id(confirmed.at()));
+    run_recorded(&intent, journal, change)
         .instrument(span)
         .await
 }
 
-async fn run_recorded(
-    confirmed: &Confirmed,
+/// Returns an ID for a change that was confirmed at this time.
+pub(in crate::redbutton) fn new_id(at: Time) -> String {
+    // the screen's clock ticks once a second, so two changes can have the same time
+    let (at, process) = (at.as_nanosecond(), std::process::id());
+    format!("{at}-{process}-{:08x}", fastrand::u32(..))
+}
+
+/// Runs a change between its intent and its outcome.
+pub(in crate::redbutton) async fn run_recorded(
+    intent: &Record,
     journal: &Journal,
-    user: &str,
     change: impl Future<Output = Outcome>,
 ) -> Result<Outcome, NotRecorded> {
-    let plan = confirmed.plan();
-    // the screen's clock ticks once a second, so two changes can have the same time
-    let id = format!(
-        "{}-{}-{:08x}",
-        confirmed.at().as_nanosecond(),
-        std::process::id(),
-        fastrand::u32(..)
-    );
-    let intent = intent(confirmed, user, &id);
+    let id = &intent.id;
     let not_recorded = |source| NotRecorded {
         path: journal.path().to_owned(),
         source,
     };
-    let in_flight = journal.begin(&intent).map_err(not_recorded)?;
+    let in_flight = journal.begin(intent).map_err(not_recorded)?;
     let started = std::time::Instant::now();
     let outcome = change.await;
     if matches!(outcome, Outcome::Failed(_) | Outcome::Unknown(_)) {
         tracing::warn!(id, targets = ?intent.objects, outcome = ?redacted(outcome.describe()), "change did not succeed");
     }
     let record = Record {
-        context: plan.context.clone(),
+        context: intent.context.clone(),
         command: intent.command.clone(),
         result: outcome.describe(),
         took_ms: u64::try_from(started.elapsed().as_millis()).ok(),
-        ..Record::new(EntryKind::Outcome, &id, &Time::now().to_string())
+        ..Record::new(EntryKind::Outcome, id, &Time::now().to_string())
     };
     match in_flight.end(&record) {
         Ok(()) => Ok(outcome),

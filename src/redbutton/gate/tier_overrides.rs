@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::redbutton::{
     Action, Plan, Tier,
+    git::GitChange,
     model::{plan::COOL_DOWN, spec::CONFIGURABLE},
 };
 
@@ -31,12 +32,10 @@ impl Rules {
     pub fn new(tiers: &BTreeMap<String, String>, cool_down_seconds: u16) -> Result<Self, String> {
         let mut raised = BTreeMap::new();
         for (name, tier_name) in tiers {
-            let action = CONFIGURABLE
-                .iter()
-                .find(|action| action.name() == name)
+            let (action, built_in) = configurable()
+                .find(|(action, _)| action == name)
                 .ok_or_else(|| {
-                    let names: Vec<&str> =
-                        CONFIGURABLE.iter().map(|action| action.name()).collect();
+                    let names: Vec<&str> = configurable().map(|(action, _)| action).collect();
                     format!(
                         "`{name}` is not an action; expected one of: {}",
                         names.join(", ")
@@ -45,13 +44,13 @@ impl Rules {
             let tier = Tier::parse(tier_name).ok_or_else(|| {
                 format!("`{tier_name}` is not a tier; expected observe, nudge, disrupt, destroy or catastrophe")
             })?;
-            if tier < action.tier() {
+            if tier < built_in {
                 return Err(format!(
                     "`{name}` has the built-in tier {}: a tier can only be raised",
-                    action.tier().as_str()
+                    built_in.as_str()
                 ));
             }
-            raised.insert(action.name(), tier);
+            raised.insert(action, tier);
         }
         Ok(Self {
             raised,
@@ -62,10 +61,19 @@ impl Rules {
     /// The tier of an action under this configuration.
     #[must_use]
     pub fn tier(&self, action: Action) -> Tier {
-        let built_in = action.tier();
+        self.tier_of(action.name(), action.tier())
+    }
+
+    /// The tier of the action with this name and built-in tier.
+    pub(in crate::redbutton) fn tier_of(&self, name: &str, built_in: Tier) -> Tier {
         self.raised
-            .get(action.name())
+            .get(name)
             .map_or(built_in, |raised| built_in.max(*raised))
+    }
+
+    /// The seconds to wait before a catastrophe can be confirmed.
+    pub(in crate::redbutton) const fn cool_down(&self) -> i64 {
+        self.cool_down_seconds
     }
 
     /// Applies the tiers and the cool-down to a plan.
@@ -76,6 +84,14 @@ impl Rules {
         plan.cool_down_seconds = self.cool_down_seconds;
         plan
     }
+}
+
+/// Returns the name and the built-in tier of everything whose tier can be raised.
+fn configurable() -> impl Iterator<Item = (&'static str, Tier)> {
+    let actions = CONFIGURABLE
+        .iter()
+        .map(|action| (action.name(), action.tier()));
+    actions.chain(GitChange::CONFIGURABLE.map(|change| (change.name(), change.tier())))
 }
 
 #[cfg(test)]

@@ -55,17 +55,27 @@ pub async fn capture(
         .await)
 }
 
-async fn read(client: &Client, app: &App) -> Result<Captured, ArgoError> {
-    let key = &app.meta.key;
-    let path = format!("/v1/applications/{}", key.name);
+/// Reads the manifest of one application. Its secrets are not masked.
+pub(crate) async fn manifest(settings: &ArgoSettings, app: &App) -> Result<Value, ArgoError> {
+    let client = Client::new(settings)?;
+    client.log_in().await?;
+    get(&client, app).await
+}
+
+async fn get(client: &Client, app: &App) -> Result<Value, ArgoError> {
+    let path = format!("/v1/applications/{}", app.meta.key.name);
     let query = [
         ("appNamespace", app.namespace_there()),
         ("project", &*app.project),
     ];
-    let mut application = client.get(&path, &query).await?;
+    client.get(&path, &query).await
+}
+
+async fn read(client: &Client, app: &App) -> Result<Captured, ArgoError> {
+    let mut application = get(client, app).await?;
     sanitize(&mut application);
     Ok(Captured {
-        namespace: key.namespace.clone(),
+        namespace: app.meta.key.namespace.clone(),
         application,
     })
 }

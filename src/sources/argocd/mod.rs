@@ -23,6 +23,7 @@ use crate::{
         state_log::StateLog,
     },
 };
+pub(crate) use captured::manifest;
 pub use captured::{Captured, capture};
 pub(crate) use client::ArgoError;
 use client::Client;

@@ -6,6 +6,7 @@ pub(super) mod app_patch;
 mod blockers;
 mod create;
 mod drain;
+pub(in crate::redbutton) mod fix_dry_run;
 pub(super) mod readiness;
 mod replacement;
 mod request;

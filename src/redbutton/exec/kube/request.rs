@@ -10,7 +10,7 @@ use crate::{
 /// The base path of KubeVirt's subresources.
 pub(super) const KUBEVIRT_SUBRESOURCES: &str = "/apis/subresources.kubevirt.io/v1";
 
-const JSON: &str = "application/json";
+pub(super) const JSON: &str = "application/json";
 pub(super) const MERGE_PATCH: &str = "application/merge-patch+json";
 /// The content type of a JSON patch (RFC 6902).
 pub(super) const JSON_PATCH: &str = "application/json-patch+json";

@@ -1,0 +1,95 @@
+//! Executes a confirmed change between its two journal entries.
+
+use tokio::task::spawn_blocking;
+
+use super::{ConfirmedGit, GitChangeError, PreparedFix, checkout, plan::Step, push::Push};
+use crate::{
+    domain::{redacted, short_revision},
+    gitops::{GitError, Patch},
+    journal::Journal,
+    redbutton::{
+        Outcome,
+        exec::audit::{NotRecorded, run_recorded},
+    },
+};
+
+/// The result of a change to a checkout.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct GitOutcome {
+    pub outcome: Outcome,
+    /// The full ID of the commit that was made or pushed.
+    pub commit: Option<String>,
+}
+
+/// Journals the intent, makes the change, and journals its outcome.
+///
+/// # Errors
+/// The intent could not be written. Nothing was changed.
+pub(crate) async fn execute(
+    confirmed: ConfirmedGit,
+    journal: &Journal,
+    who: &str,
+) -> Result<GitOutcome, NotRecorded> {
+    let intent = confirmed.intent(who);
+    let (step, fix) = confirmed.into_parts();
+    let mut commit = None;
+    let change = async {
+        match run(step, fix).await {
+            Ok(result) => {
+                commit = result.commit;
+                result.outcome
+            }
+            Err(err) => Outcome::Failed(redacted(err)),
+        }
+    };
+    let outcome = run_recorded(&intent, journal, change).await?;
+    Ok(GitOutcome { outcome, commit })
+}
+
+async fn run(step: Step, fix: PreparedFix) -> Result<GitOutcome, GitChangeError> {
+    let (message, patch) = (fix.commit_message(), fix.patch);
+    let commit = match step {
+        Step::Push(push) => return send(push).await,
+        Step::Write => return spawn_blocking(move || write(&patch)).await?,
+        Step::Commit => checkout::write_and_commit,
+        Step::CommitWritten => checkout::commit_written,
+    };
+    let commit = spawn_blocking(move || commit(&patch, &message)).await??;
+    let mut text = format!(
+        "committed {} on {}",
+        short_revision(&commit.id),
+        commit.branch
+    );
+    if !commit.changed_by_hook.is_empty() {
+        let files = commit.changed_by_hook.join(", ");
+        text.push_str(&format!("; a hook changed {files}, so review the commit"));
+    }
+    Ok(GitOutcome {
+        outcome: Outcome::Done(text),
+        commit: Some(commit.id),
+    })
+}
+
+fn write(patch: &Patch) -> Result<GitOutcome, GitChangeError> {
+    checkout::write(patch)?;
+    Ok(GitOutcome {
+        outcome: Outcome::Done(format!("wrote {}", checkout::names(patch).join(", "))),
+        commit: None,
+    })
+}
+
+async fn send(push: Push) -> Result<GitOutcome, GitChangeError> {
+    push.recheck().await?;
+    let (id, destination) = (short_revision(&push.head), push.destination());
+    match push.send().await {
+        Ok(()) => Ok(GitOutcome {
+            outcome: Outcome::Done(format!("pushed {id} to {destination}")),
+            commit: Some(push.head),
+        }),
+        Err(err @ GitError::TimedOut { .. }) => Ok(GitOutcome {
+            outcome: Outcome::Unknown(format!("{err}; check whether {destination} has {id}")),
+            commit: None,
+        }),
+        Err(err) => Err(err.into()),
+    }
+}

@@ -1,0 +1,18 @@
+//! Writes a fix to a Git checkout, commits it and pushes it.
+//!
+//! [`PreparedFix`] → [`GitPlan`] → [`ConfirmedGit`] → [`GitOutcome`]. Only [`GitGate`] makes a plan,
+//! only a plan makes a confirmation, and [`execute`] consumes it.
+
+mod checkout;
+mod error;
+mod execute;
+mod gate;
+mod plan;
+mod prepared;
+mod push;
+
+pub(crate) use error::GitChangeError;
+pub(crate) use execute::{GitOutcome, execute};
+pub(crate) use gate::{ConfirmedGit, GitGate, GitPlan};
+pub(crate) use plan::GitChange;
+pub(crate) use prepared::PreparedFix;

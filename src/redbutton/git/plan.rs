@@ -1,0 +1,143 @@
+//! The changes to a checkout, and how each is described before it is confirmed.
+
+use super::{PreparedFix, push::Push};
+use crate::redbutton::{ImpactLevel, ImpactLine, Tier};
+
+/// A change to a checkout or its remote.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum GitChange {
+    /// Writes the files of the patch.
+    Write,
+    /// Writes the files of the patch and commits them.
+    Commit,
+    /// Commits files that are already written: see [`PreparedFix::as_written`].
+    CommitWritten,
+    /// Pushes the branch that the Application follows.
+    Push,
+}
+
+impl GitChange {
+    /// One change for each name under `[tiers]`.
+    pub(in crate::redbutton) const CONFIGURABLE: [Self; 3] =
+        [Self::Write, Self::Commit, Self::Push];
+
+    /// Its name under `[tiers]`.
+    pub(in crate::redbutton) const fn name(self) -> &'static str {
+        match self {
+            Self::Write => "git.write",
+            Self::Commit | Self::CommitWritten => "git.commit",
+            Self::Push => "git.push",
+        }
+    }
+
+    /// Its built-in tier. Only a push reaches the cluster.
+    pub(in crate::redbutton) const fn tier(self) -> Tier {
+        match self {
+            Self::Write | Self::Commit | Self::CommitWritten => Tier::Nudge,
+            Self::Push => Tier::Disrupt,
+        }
+    }
+}
+
+/// A change with everything that executing it needs.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Step {
+    Write,
+    Commit,
+    CommitWritten,
+    Push(Push),
+}
+
+impl Step {
+    pub(super) const fn change(&self) -> GitChange {
+        match self {
+            Self::Write => GitChange::Write,
+            Self::Commit => GitChange::Commit,
+            Self::CommitWritten => GitChange::CommitWritten,
+            Self::Push(_) => GitChange::Push,
+        }
+    }
+
+    /// The change in a few words.
+    pub(super) fn title(&self, fix: &PreparedFix) -> String {
+        let object = fix.proposal.object.short();
+        match self {
+            Self::Write => format!("Write the fix for {object}"),
+            Self::Commit | Self::CommitWritten => format!("Commit the fix for {object}"),
+            Self::Push(push) => format!("Push to {}", push.destination()),
+        }
+    }
+
+    /// The equivalent command line.
+    pub(super) fn command(&self, fix: &PreparedFix) -> String {
+        let root = fix.patch.location.checkout.to_string_lossy();
+        let files = fix.patch.files.iter().map(|change| change.file.clone());
+        let arguments: Vec<String> = match self {
+            Self::Write => files.map(|file| format!("--include={file}")).collect(),
+            Self::Commit | Self::CommitWritten => {
+                let options = ["commit", "--only", "-m", &fix.proposal.summary, "--"];
+                options
+                    .map(str::to_owned)
+                    .into_iter()
+                    .chain(files)
+                    .collect()
+            }
+            Self::Push(push) => push.arguments().into(),
+        };
+        let apply = matches!(self, Self::Write).then_some("apply");
+        let words = ["git", "-C", &root].into_iter().chain(apply);
+        shlex::try_join(words.chain(arguments.iter().map(String::as_str))).unwrap_or_default()
+    }
+
+    /// What the change does, for the dialog and the journal.
+    pub(super) fn impact(&self, fix: &PreparedFix) -> Vec<ImpactLine> {
+        let mut lines = match self {
+            Self::Push(push) => push_impact(push, fix),
+            Self::Write => local_impact(fix, "writes", "nothing is committed or pushed"),
+            Self::Commit | Self::CommitWritten => local_impact(fix, "commits", "nothing is pushed"),
+        };
+        let notes = fix.proposal.notes.iter().chain(&fix.patch.notes);
+        lines.extend(notes.map(|note| ImpactLine::new(ImpactLevel::Caution, note)));
+        let skipped = fix.patch.checks.iter().filter(|check| !check.ran);
+        lines.extend(skipped.map(|check| {
+            ImpactLine::new(
+                ImpactLevel::Unknown,
+                format!("{}: {}", check.name, check.detail),
+            )
+        }));
+        lines
+    }
+}
+
+fn plain(text: impl Into<String>) -> ImpactLine {
+    ImpactLine::new(ImpactLevel::Plain, text)
+}
+
+fn local_impact(fix: &PreparedFix, verb: &str, limit: &str) -> Vec<ImpactLine> {
+    let (proposal, root) = (&fix.proposal, fix.patch.location.checkout.display());
+    let mut lines = vec![plain(format!(
+        "{}: {}",
+        proposal.object.short(),
+        proposal.summary
+    ))];
+    let files = fix.patch.files.iter();
+    lines.extend(files.map(|change| plain(format!("{verb} {} in {root}", change.file))));
+    lines.push(plain(limit));
+    lines
+}
+
+fn push_impact(push: &Push, fix: &PreparedFix) -> Vec<ImpactLine> {
+    let (level, count) = match push.commits.len() {
+        1 => (ImpactLevel::Plain, "1 commit".into()),
+        count => (ImpactLevel::Caution, format!("{count} commits")),
+    };
+    let urls = push.urls.join(" and ");
+    let heading = format!("pushes {count} to branch {} of {urls}", push.branch);
+    let mut lines = vec![ImpactLine::new(level, heading)];
+    lines.extend(push.commits.iter().map(plain));
+    lines.extend(fix.app.iter().map(|app| {
+        let text = format!("Argo CD app {} deploys this at its next sync", app.key.name);
+        ImpactLine::new(ImpactLevel::Caution, text)
+    }));
+    lines
+}

@@ -1,0 +1,130 @@
+//! Pushes the branch that an Application follows, and never by force.
+
+use std::{
+    path::{Path, PathBuf},
+    time::Duration,
+};
+
+use super::GitChangeError;
+use crate::gitops::{Checkout, GitError, Location, git, without_credentials};
+
+/// The time in which the remote must list its branches.
+const LIST_TIMEOUT: Duration = Duration::from_secs(20);
+/// The time after which the outcome of a push is unknown.
+const PUSH_TIMEOUT: Duration = Duration::from_secs(120);
+
+/// The commits that a push sends, and where to.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Push {
+    root: PathBuf,
+    remote: String,
+    /// The remote's push URLs, without credentials.
+    pub urls: Vec<String>,
+    pub branch: String,
+    /// The commit that the remote branch is at.
+    base: String,
+    /// The commit that it moves to.
+    pub head: String,
+    /// The short ID and the subject of each commit, newest first.
+    pub commits: Vec<String>,
+}
+
+impl Push {
+    /// Asks the remote for the followed branch, and lists the commits that it lacks.
+    pub(super) async fn read(location: &Location) -> Result<Self, GitChangeError> {
+        let checkout = Checkout::open(&location.checkout)?;
+        let root = checkout.root();
+        let current = checkout.branch()?.ok_or(GitChangeError::Detached)?;
+        let remote = checkout.remote_for(&location.repository)?;
+        let remote = remote.ok_or_else(|| GitChangeError::NoRemote(location.repository.clone()))?;
+        let (branch, base) = remote_branch(root, &remote, &location.revision).await?;
+        if branch != current {
+            return Err(GitChangeError::OtherBranch {
+                current,
+                followed: branch,
+            });
+        }
+        let (head, name) = (checkout.head()?, format!("{remote}/{branch}"));
+        if head == base {
+            return Err(GitChangeError::NothingToPush(name));
+        }
+        // This also fails if the remote's commit has not been fetched.
+        if git::run(root, &["merge-base", "--is-ancestor", &base, &head]).is_err() {
+            return Err(GitChangeError::Behind(name));
+        }
+        let range = format!("{base}..{head}");
+        let log = ["log", "--no-show-signature", "--format=%h %s", &range, "--"];
+        let commits = git::run(root, &log)?;
+        let urls = git::run(
+            root,
+            &["remote", "get-url", "--push", "--all", "--", &remote],
+        )?;
+        Ok(Self {
+            root: root.into(),
+            urls: urls.lines().map(without_credentials).collect(),
+            commits: commits.lines().map(str::to_owned).collect(),
+            remote,
+            branch,
+            base,
+            head,
+        })
+    }
+
+    /// The remote branch, such as `origin/main`.
+    pub(super) fn destination(&self) -> String {
+        format!("{}/{}", self.remote, self.branch)
+    }
+
+    /// The arguments of `git`. They name the commit, so that later commits are not pushed with it.
+    pub(super) fn arguments(&self) -> [String; 6] {
+        let refspec = format!("{}:refs/heads/{}", self.head, self.branch);
+        let (tags, submodules) = ("--no-follow-tags", "--recurse-submodules=no");
+        ["push", tags, submodules, "--", &self.remote, &refspec].map(str::to_owned)
+    }
+
+    /// Checks that the push still sends exactly the listed commits.
+    pub(super) async fn recheck(&self) -> Result<(), GitChangeError> {
+        let (_, base) = remote_branch(&self.root, &self.remote, &self.branch).await?;
+        if base != self.base {
+            return Err(GitChangeError::RemoteMoved(self.destination()));
+        }
+        Ok(())
+    }
+
+    /// Pushes the commits.
+    pub(super) async fn send(&self) -> Result<(), GitError> {
+        let sent = git::run_remote(&self.root, &self.arguments(), PUSH_TIMEOUT).await;
+        sent.map(drop)
+    }
+}
+
+/// Returns the name and the commit of the remote branch that `revision` names.
+async fn remote_branch(
+    root: &Path,
+    remote: &str,
+    revision: &str,
+) -> Result<(String, String), GitChangeError> {
+    let named = revision.strip_prefix("refs/heads/").unwrap_or(revision);
+    let reference = match named {
+        "" | "HEAD" => "HEAD".to_owned(),
+        branch => format!("refs/heads/{branch}"),
+    };
+    let args = ["ls-remote", "--symref", "--", remote, &reference];
+    let listing = git::run_remote(root, &args, LIST_TIMEOUT).await?;
+    let (mut branch, mut commit) = (reference.strip_prefix("refs/heads/"), None);
+    // The pattern also matches longer names that end in it.
+    let entries = listing.lines().filter_map(|line| line.split_once('\t'));
+    for (value, _) in entries.filter(|(_, name)| *name == reference) {
+        match value.strip_prefix("ref: refs/heads/") {
+            Some(target) => branch = Some(target),
+            None => commit = Some(value),
+        }
+    }
+    let (branch, commit) = branch
+        .zip(commit)
+        .ok_or_else(|| GitChangeError::NotABranch {
+            revision: revision.into(),
+            remote: remote.into(),
+        })?;
+    Ok((branch.into(), commit.into()))
+}
