@@ -6,6 +6,7 @@
 mod actions;
 mod compat;
 mod diagnosis;
+mod fix;
 mod insight;
 mod lab;
 mod real;
