@@ -2,6 +2,8 @@
 //!
 //! Parse errors never quote the input, because it may contain secrets.
 
+pub(crate) mod edit;
+
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::Value;
 use serde_saphyr::{
