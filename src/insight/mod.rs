@@ -6,6 +6,7 @@ pub mod capacity;
 pub(crate) mod certainty;
 mod deprecated;
 pub mod diagnosis;
+pub(crate) mod fix;
 pub mod incidents;
 mod level;
 pub mod policy;

@@ -12,7 +12,7 @@ use futures::{
 
 use super::{context::Ctx, exit::Exit, file_error::FileError, print::complain};
 use crate::insight::diagnosis::{
-    Runbook, RunbookError, Runbooks, bundled_runbooks, parse_runbooks,
+    ParsedRunbook, RunbookError, Runbooks, bundled_runbooks, parse_with_edits,
 };
 
 /// An error in loading the user's runbooks.
@@ -31,17 +31,18 @@ pub enum LoadError {
 /// # Errors
 /// [`LoadError`] with file, line and what was expected.
 pub fn load(folder: &Path) -> Result<Runbooks, LoadError> {
-    let mut all = bundled_runbooks()?;
-    all.extend(load_user_runbooks(folder)?);
-    Ok(Runbooks::new(all))
+    Ok(Runbooks::with_own(
+        bundled_runbooks()?,
+        load_user_runbooks(folder)?,
+    ))
 }
 
 /// Loads the user's runbooks.
-fn load_user_runbooks(folder: &Path) -> Result<Vec<Runbook>, LoadError> {
+fn load_user_runbooks(folder: &Path) -> Result<Vec<ParsedRunbook>, LoadError> {
     let mut all = Vec::new();
     for file in files(folder) {
         let text = std::fs::read_to_string(&file).map_err(|err| FileError::new(&file, err))?;
-        all.extend(parse_runbooks(&file.display().to_string(), &text)?);
+        all.extend(parse_with_edits(&file.display().to_string(), &text)?);
     }
     Ok(all)
 }
@@ -61,12 +62,11 @@ pub fn load_lazily(ctx: &Ctx) -> Result<LazyRunbooks, Exit> {
         Exit::Config
     })?;
     let read = move || {
-        let mut all = bundled_runbooks().unwrap_or_else(|err| {
+        let bundled = bundled_runbooks().unwrap_or_else(|err| {
             tracing::error!("{err}");
             Vec::new()
         });
-        all.extend(own);
-        Arc::new(Runbooks::new(all))
+        Arc::new(Runbooks::with_own(bundled, own))
     };
     let reading = async move { tokio::task::spawn_blocking(read).await.unwrap_or_default() };
     Ok(reading.boxed().shared())

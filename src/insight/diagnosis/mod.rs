@@ -13,6 +13,7 @@ mod input;
 mod logs;
 mod lookup;
 mod passes;
+mod review;
 mod rules;
 mod runbook;
 mod spec;
@@ -35,13 +36,20 @@ pub(crate) use engine::{
     memo::Memo,
 };
 pub use input::DiagnosisInput;
+pub(crate) use lookup::similar::is_typo;
+pub(crate) use review::Review;
 pub use rules::scheduling::message::unplaced;
 pub use runbook::load::{RunbookError, bundled_runbooks, parse_runbooks};
 pub use runbook::{
     Hit, LOG_TOPICS, Pattern, Runbook, Runbooks,
     template::{Facts, fill, fill_title},
 };
+pub(crate) use runbook::{
+    edit::DeclaredEdit,
+    load::{ParsedRunbook, parse_with_edits},
+};
 pub use runbook::{lazy_regex::LazyRegex, topics::Topics};
+pub(crate) use spec::ports::{is_auxiliary as is_auxiliary_port, target as target_port};
 pub use types::{Cause, Check, CheckResult, Diagnosis, Evidence, Fix, Origin, Via};
 
 /// Causes that are reported even without a fault, because the state may be intentional.

@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use super::{
-    Extras,
+    Extras, is_local_class, is_shared_class,
     wildcard::glob_matches,
     workload::{PolicyWorkload, workloads},
 };
@@ -14,15 +14,6 @@ use crate::{
 
 /// Patterns that match the platform's own namespaces.
 const SYSTEM_NAMESPACES: [&str; 3] = ["openshift-*", "kube-*", "openshift"];
-/// Keywords in a StorageClass or provisioner name that indicate node-local volumes.
-const LOCAL_STORAGE_KEYWORDS: [&str; 6] = [
-    "lvms",
-    "topolvm",
-    "local-path",
-    "no-provisioner",
-    "openebs.io/local",
-    "hostpath",
-];
 
 /// Everything that a rule can read.
 pub(super) struct PolicyContext<'a> {
@@ -140,32 +131,14 @@ impl<'a> PolicyContext<'a> {
         }
     }
 
-    /// Whether a StorageClass is node-local, according to the profile or else its provisioner.
+    /// Whether a StorageClass is node-local.
     pub fn is_local(&self, class: &str) -> bool {
-        match self.profile.storage.get(class) {
-            Some(facts) => facts.local,
-            None => self.provisioner_matches(class, |name| {
-                LOCAL_STORAGE_KEYWORDS
-                    .iter()
-                    .any(|word| name.contains(word))
-            }),
-        }
+        is_local_class(self.inventory, self.profile, class)
     }
 
-    /// Whether a StorageClass is a shared file system, according to the profile or else its
-    /// provisioner.
+    /// Whether a StorageClass is a shared file system.
     pub fn is_shared(&self, class: &str) -> bool {
-        match self.profile.storage.get(class) {
-            Some(facts) => facts.shared,
-            None => self.provisioner_matches(class, |name| name.contains("nfs")),
-        }
-    }
-
-    fn provisioner_matches(&self, class: &str, predicate: impl Fn(&str) -> bool) -> bool {
-        match self.inventory.classes.find("", class) {
-            Some(storage_class) => predicate(&storage_class.provisioner.to_lowercase()),
-            None => predicate(&class.to_lowercase()),
-        }
+        is_shared_class(self.inventory, self.profile, class)
     }
 
     /// Returns the Application that manages an object, and its path in Git.

@@ -49,7 +49,7 @@ fn is_edition(word: &str) -> bool {
 }
 
 /// Returns an image reference without its tag and digest.
-fn repository(image: &str) -> &str {
+pub(crate) fn repository(image: &str) -> &str {
     let image = image.split('@').next().unwrap_or(image);
     match image.rfind(':') {
         // a colon before the last slash introduces the registry's port

@@ -18,6 +18,7 @@ mod read_gaps;
 mod rules;
 mod score;
 mod secret_patterns;
+mod storage_classes;
 mod suppress;
 mod wildcard;
 mod workload;
@@ -34,6 +35,8 @@ use crate::{
 pub use catalogue::{Catalogue, Rule};
 pub use extras::Extras;
 pub use finding::{Evidence, Finding, Fix, Owner, Place, Severity, Suppressed, Unjudged};
+pub(crate) use image_reference::repository as image_repository;
+pub(crate) use storage_classes::{is_local_class, is_shared_class};
 pub use suppress::Suppression;
 
 /// The input of a policy check.

@@ -278,6 +278,51 @@ fn wrong_port(
     })
 }
 
+/// Returns the ports that a failing probe may be meant for, each with what shows it. Only the
+/// strongest kind of evidence counts: a passing probe, then the log, then the declared ports.
+pub(crate) fn candidate_ports(
+    cx: &Context<'_>,
+    pod: &Pod,
+    container: &Container,
+    name: &'static str,
+) -> Vec<(i32, String)> {
+    let status = pod.status_of(&container.name);
+    let Some((status, failure)) =
+        status.and_then(|status| Some((status, failing(cx, pod, status, name)?)))
+    else {
+        return Vec::new();
+    };
+    let number = |probe| ports::probe_port_number(container, probe);
+    let wrong = failure.probe.and_then(number);
+    let answered = passing_probes(cx, pod, status, &failure).filter_map(number);
+    let logged = log_tail::listening_ports(cx, pod, &[container]);
+    let declared = container
+        .ports
+        .iter()
+        .filter(|port| ports::protocol(&port.protocol) == "TCP");
+    let sources: [(Vec<i32>, &str); 3] = [
+        (answered.collect(), "Another probe passes on port"),
+        (
+            logged.iter().map(|(port, _)| *port).collect(),
+            "The log shows that the container listens on port",
+        ),
+        (
+            declared.map(|port| port.container).collect(),
+            "The container declares only port",
+        ),
+    ];
+    let strongest = sources.into_iter().find_map(|(mut found, evidence)| {
+        found.retain(|port| Some(*port) != wrong);
+        found.sort_unstable();
+        found.dedup();
+        let described = found
+            .iter()
+            .map(|port| (*port, format!("{evidence} {port}")));
+        (!found.is_empty()).then(|| described.collect())
+    });
+    strongest.unwrap_or_default()
+}
+
 /// Detects a liveness probe that killed the container as early as possible, with no startup probe
 /// to delay it.
 fn too_early(

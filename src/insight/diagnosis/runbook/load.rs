@@ -11,6 +11,7 @@ use crate::insight::diagnosis::{
     runbook::{
         LOG_TOPICS,
         confirm::{self, Confirmation},
+        edit::DeclaredEdit,
     },
 };
 
@@ -81,6 +82,8 @@ struct Entry {
     confirm: ConfirmTable,
     #[serde(default)]
     r#match: Vec<Match>,
+    #[serde(default)]
+    edit: Vec<Spanned<DeclaredEdit>>,
 }
 
 #[derive(Clone, Copy, Default, Deserialize)]
@@ -143,7 +146,7 @@ impl RawPattern {
 /// # Errors
 /// Returns an error if the bundled files are invalid, which the tests rule out.
 pub fn bundled_runbooks() -> Result<Vec<Runbook>, RunbookError> {
-    parse(BUNDLED_FILE, BUNDLED, true)
+    parse(BUNDLED_FILE, BUNDLED, true).map(without_edits)
 }
 
 /// Parses one runbook file.
@@ -151,10 +154,25 @@ pub fn bundled_runbooks() -> Result<Vec<Runbook>, RunbookError> {
 /// # Errors
 /// Returns a [`RunbookError`] with the line and what was expected there.
 pub fn parse_runbooks(file: &str, text: &str) -> Result<Vec<Runbook>, RunbookError> {
+    parse_with_edits(file, text).map(without_edits)
+}
+
+/// A runbook and the edits that it declares.
+pub(crate) struct ParsedRunbook {
+    pub runbook: Runbook,
+    pub edits: Vec<DeclaredEdit>,
+}
+
+/// Like [`parse_runbooks`], but keeps the edits.
+pub(crate) fn parse_with_edits(file: &str, text: &str) -> Result<Vec<ParsedRunbook>, RunbookError> {
     parse(file, text, false)
 }
 
-fn parse(file: &str, text: &str, is_bundled: bool) -> Result<Vec<Runbook>, RunbookError> {
+fn without_edits(all: Vec<ParsedRunbook>) -> Vec<Runbook> {
+    all.into_iter().map(|parsed| parsed.runbook).collect()
+}
+
+fn parse(file: &str, text: &str, is_bundled: bool) -> Result<Vec<ParsedRunbook>, RunbookError> {
     let mut reader = Reader {
         file,
         text,
@@ -167,7 +185,7 @@ fn parse(file: &str, text: &str, is_bundled: bool) -> Result<Vec<Runbook>, Runbo
     })?;
     let mut seen_ids: BTreeMap<String, usize> = BTreeMap::new();
     let mut out = Vec::with_capacity(parsed.runbook.len());
-    for entry in parsed.runbook {
+    for mut entry in parsed.runbook {
         let (id, offset) = (entry.id.get_ref(), entry.id.span().start);
         if let Some(before) = seen_ids.insert(id.clone(), offset) {
             let line = reader.line(before);
@@ -175,7 +193,10 @@ fn parse(file: &str, text: &str, is_bundled: bool) -> Result<Vec<Runbook>, Runbo
                 format!("`id`: `{id}` is already defined on line {line}: expected a unique id");
             return Err(reader.error_at(offset, message));
         }
-        out.push(reader.runbook(entry)?);
+        let edits = entry.edit.drain(..).map(|edit| reader.edit(edit));
+        let edits = edits.collect::<Result<_, _>>()?;
+        let runbook = reader.runbook(entry)?;
+        out.push(ParsedRunbook { runbook, edits });
     }
     Ok(out)
 }
@@ -331,6 +352,13 @@ impl Reader<'_> {
         })
     }
 
+    fn edit(&self, edit: Spanned<DeclaredEdit>) -> Result<DeclaredEdit, RunbookError> {
+        match edit.get_ref().check() {
+            Ok(()) => Ok(edit.into_inner()),
+            Err(error) => Err(self.error_at(edit.span().start, error.to_string())),
+        }
+    }
+
     fn runbook(&mut self, entry: Entry) -> Result<Runbook, RunbookError> {
         if entry.title.get_ref().trim().is_empty() {
             let offset = entry.title.span().start;
@@ -413,6 +441,16 @@ mod tests {
                 ),
                 9,
                 "volume_type",
+            ),
+            (
+                format!("{good}[[runbook.edit]]\npath = \"a\"\nreason = \"r\"\n"),
+                6,
+                "exactly one",
+            ),
+            (
+                format!("{good}[[runbook.edit]]\npath = \"a[\"\nset = 1\nreason = \"r\"\n"),
+                6,
+                "`path`",
             ),
             (format!("{good}{good}"), 7, "already defined"),
             (format!("{good}titel = \"x\"\n"), 6, "titel"),

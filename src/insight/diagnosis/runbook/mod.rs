@@ -1,6 +1,7 @@
 //! Runbooks: diagnosis rules defined as data, with patterns to match, an explanation and a fix.
 
 pub(crate) mod confirm;
+pub(crate) mod edit;
 pub(crate) mod lazy_regex;
 pub(crate) mod load;
 pub(crate) mod prefilter;
@@ -14,6 +15,8 @@ use crate::{
     insight::diagnosis::{LazyRegex, Topics, Via},
 };
 use confirm::Confirmation;
+use edit::DeclaredEdit;
+use load::ParsedRunbook;
 use prefilter::Prefilter;
 use template::Facts;
 
@@ -85,6 +88,8 @@ pub struct Runbooks {
     /// Whether each pattern applies to log lines.
     applies_to_logs: Vec<bool>,
     prefilter: Prefilter,
+    /// The edits that runbooks declare, by id.
+    edits: BTreeMap<Text, Vec<DeclaredEdit>>,
 }
 
 /// A pattern that matches a signal.
@@ -124,6 +129,24 @@ impl Runbooks {
         }
         out.prefilter = Prefilter::new(texts);
         out
+    }
+
+    /// Builds the set from the bundled runbooks and the user's own, which may declare edits.
+    pub(crate) fn with_own(mut all: Vec<Runbook>, own: Vec<ParsedRunbook>) -> Self {
+        let mut edits = BTreeMap::new();
+        for parsed in own {
+            edits.insert(parsed.runbook.id.clone(), parsed.edits);
+            all.push(parsed.runbook);
+        }
+        Self {
+            edits,
+            ..Self::new(all)
+        }
+    }
+
+    /// Returns the edits that the runbook with this id declares.
+    pub(crate) fn edits(&self, id: &str) -> &[DeclaredEdit] {
+        self.edits.get(id).map_or(&[], Vec::as_slice)
     }
 
     /// Iterates over all runbooks in file order.

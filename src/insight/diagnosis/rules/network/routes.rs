@@ -239,7 +239,12 @@ fn describe_ports(service: &Service) -> String {
 
 /// A Route names a port of the endpoints: by the Service's name for it, or by the pod's number. Everything else
 /// names a port of the Service.
-fn has_port(cx: &Context<'_>, service: &Service, port: &str, of_endpoints: bool) -> bool {
+pub(crate) fn has_port(
+    cx: &Context<'_>,
+    service: &Service,
+    port: &str,
+    of_endpoints: bool,
+) -> bool {
     if port.is_empty() || service.kind == "ExternalName" {
         return true;
     }

@@ -56,7 +56,7 @@ pub(crate) fn without_pods(cx: &mut Context<'_>, service: &Service) -> bool {
     let usage = usage::of(cx, service);
     let (object, used) = (service.reference(), usage.is_used());
     let mut evidence = vec![field(&object, "spec.selector", selector.clone())];
-    let Some(intended) = intended_workload(cx, service) else {
+    let Some(intended) = intended_workloads(cx, service).pop() else {
         let needed = usage.error_line.is_some() || usage.route.is_some();
         evidence.extend(usage.evidence());
         return cx.report_or_note(
@@ -161,9 +161,9 @@ fn is_for_vm_or_job(cx: &Context<'_>, service: &Service) -> bool {
     names_vm || service.selector.iter().any(|(key, _)| of_kind(key))
 }
 
-/// Returns the workload that a selector was most likely written for: the one with the Service's
-/// name, otherwise the one whose labels differ least.
-fn intended_workload(cx: &Context<'_>, service: &Service) -> Option<Arc<Workload>> {
+/// Returns the workloads that a selector was most likely written for: the one with the Service's
+/// name, otherwise those whose labels differ least.
+pub(crate) fn intended_workloads(cx: &Context<'_>, service: &Service) -> Vec<Arc<Workload>> {
     let index = cx.index(service.meta.namespace());
     let name = service.meta.name();
     let scored = index.all_workloads().iter().filter_map(|workload| {
@@ -191,9 +191,10 @@ fn intended_workload(cx: &Context<'_>, service: &Service) -> Option<Arc<Workload
             || related && equal > 0 && serves(workload, service);
         fits.then_some(((same_name, equal + near, related), workload))
     });
-    scored
-        .max_by_key(|(score, _)| *score)
-        .map(|(_, workload)| workload.clone())
+    let scored: Vec<_> = scored.collect();
+    let best = scored.iter().map(|(score, _)| *score).max();
+    let closest = scored.into_iter().filter(|(score, _)| Some(*score) == best);
+    closest.map(|(_, workload)| workload.clone()).collect()
 }
 
 /// Whether a workload declares a port that a Service forwards to.

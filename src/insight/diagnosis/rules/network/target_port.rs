@@ -10,7 +10,7 @@ use crate::{
     insight::diagnosis::{
         Evidence,
         engine::{context::Context, signal::field},
-        lookup::log_tail,
+        lookup::{log_tail, workloads},
         rules::network::usage,
         spec::ports,
     },
@@ -138,13 +138,7 @@ fn undeclared(
     if target.parse::<i32>().is_err() && slices.any(|slice| slice.has_port(&port.name)) {
         return false;
     }
-    let containers: Vec<&Container> = pod
-        .spec
-        .containers
-        .iter()
-        .map(|container| &**container)
-        .filter(|container| !PROXIES.contains(&&*container.name))
-        .collect();
+    let containers = app_containers(pod);
     let listening = log_tail::listening_ports(cx, pod, &containers);
     let number = target.parse::<i32>().ok();
     if let Some(number) = number {
@@ -157,6 +151,7 @@ fn undeclared(
         }
     }
     let served = served_instead(cx, service, port, pod, &containers, &listening);
+    let served = served.into_iter().max_by_key(|served| served.is_confirmed);
     let title = format!("targetPort {target} of Service {}", service.meta.key);
     if number.is_some() && served.is_none() || ports::is_auxiliary(&port.name) && others_served {
         cx.unknown(
@@ -207,6 +202,31 @@ fn undeclared(
     )
 }
 
+fn app_containers(pod: &Pod) -> Vec<&Container> {
+    let containers = pod.spec.containers.iter().map(|container| &**container);
+    containers
+        .filter(|container| !PROXIES.contains(&&*container.name))
+        .collect()
+}
+
+/// Returns the container ports that a port of a Service may be meant for: the confirmed ones, if
+/// there are any.
+pub(crate) fn candidates(cx: &Context<'_>, service: &Service, port: &ServicePort) -> Vec<i32> {
+    let pods = workloads::pods_behind(cx, &service.meta.key);
+    let Some(pod) = pods.iter().max_by_key(|pod| pod.meta.created.time()) else {
+        return Vec::new();
+    };
+    let containers = app_containers(pod);
+    let listening = log_tail::listening_ports(cx, pod, &containers);
+    let mut served = served_instead(cx, service, port, pod, &containers, &listening);
+    if served.iter().any(|served| served.is_confirmed) {
+        served.retain(|served| served.is_confirmed);
+    }
+    let mut numbers: Vec<i32> = served.iter().map(|served| served.port).collect();
+    numbers.dedup();
+    numbers
+}
+
 /// The port that a pod serves instead of the one that a Service forwards to.
 struct ServedPort {
     port: i32,
@@ -222,7 +242,7 @@ fn served_instead(
     pod: &Pod,
     containers: &[&Container],
     listening: &[(i32, Evidence)],
-) -> Option<ServedPort> {
+) -> Vec<ServedPort> {
     let is_taken = |declared: &Port| {
         let mut targets = service.ports.iter().map(ports::target);
         targets.any(|target| *declared.name == *target || declared.container.to_string() == target)
@@ -276,5 +296,5 @@ fn served_instead(
                 && (same_role || confirmed && !ports::is_auxiliary(&port.name)),
         }
     });
-    candidates.max_by_key(|served| served.is_confirmed)
+    candidates.collect()
 }

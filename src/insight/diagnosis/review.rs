@@ -1,0 +1,124 @@
+//! Repeats the lookups behind a cause, so that a fix can take its values from them.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use super::{
+    Cause, DiagnosisInput, Facts, Runbooks,
+    engine::{context::Context, placeholders},
+    lookup::{probe_failures, workloads},
+    rules::network::{routes, selector, target_port},
+};
+use crate::{
+    domain::{
+        Container, Labels, LogBook, LogKey, Pod, Profile, Service, ServicePort, Time, Workload,
+    },
+    inventory::Inventory,
+};
+
+/// A cause with the objects that it was found in. Of the logs, it has the lines that the cause
+/// quotes.
+pub(crate) struct Review<'a> {
+    inventory: &'a Inventory,
+    profile: &'a Profile,
+    runbooks: &'a Runbooks,
+    now: Time,
+    cause: &'a Cause,
+    logs: LogBook,
+}
+
+impl<'a> Review<'a> {
+    pub fn new(
+        inventory: &'a Inventory,
+        profile: &'a Profile,
+        runbooks: &'a Runbooks,
+        now: Time,
+        cause: &'a Cause,
+    ) -> Self {
+        let mut quoted: BTreeMap<&LogKey, Vec<&str>> = BTreeMap::new();
+        for evidence in &cause.evidence {
+            if let Some(key) = &evidence.log {
+                quoted.entry(key).or_default().push(&evidence.quote);
+            }
+        }
+        let mut logs = LogBook::new();
+        for (key, lines) in quoted {
+            logs.put(key.clone(), Ok(lines.join("\n").into()));
+        }
+        Self {
+            inventory,
+            profile,
+            runbooks,
+            now,
+            cause,
+            logs,
+        }
+    }
+
+    fn context(&self) -> Context<'_> {
+        let input = DiagnosisInput {
+            inventory: self.inventory,
+            logs: &self.logs,
+            runbooks: self.runbooks,
+            profile: self.profile,
+            now: self.now,
+        };
+        Context::new(input, &Arc::default())
+    }
+
+    /// Returns the placeholder values of the cause: those of its objects, of the failing container,
+    /// and the named groups of its runbook's patterns.
+    pub fn facts(&self, container: Option<&Container>) -> Facts {
+        let (cx, cause) = (self.context(), self.cause);
+        let supporting = || cause.evidence.iter().filter(|evidence| evidence.supports);
+        let objects = supporting().take(1).map(|evidence| &evidence.object);
+        let mut facts: Facts = objects
+            .chain([&cause.object])
+            .flat_map(|object| placeholders::for_object(&cx.case, object))
+            .collect();
+        // The defaults for these are a guess in a pod with several containers.
+        facts.retain(|name, _| name != "container" && name != "image");
+        if let Some(container) = container {
+            facts.insert("container".into(), container.name.to_string());
+            facts.insert("image".into(), container.image.to_string());
+        }
+        let runbook = self.runbooks.get(&cause.runbook).into_iter();
+        let patterns: Vec<_> = runbook.flat_map(|runbook| &runbook.patterns).collect();
+        let groups = supporting().find_map(|evidence| {
+            patterns
+                .iter()
+                .find_map(|pattern| pattern.text.find(&evidence.quote))
+        });
+        facts.extend(groups.into_iter().flat_map(|(_, groups)| groups));
+        facts
+    }
+
+    /// Returns the workloads that a Service's selector was most likely written for.
+    pub fn intended_workloads(&self, service: &Service) -> Vec<Arc<Workload>> {
+        selector::intended_workloads(&self.context(), service)
+    }
+
+    /// Returns the workloads that a Service would select with another selector.
+    pub fn selected_by(&self, service: &Service, selector: &Labels) -> Vec<Arc<Workload>> {
+        workloads::selected_by(&self.context(), service.meta.namespace(), selector)
+    }
+
+    /// Returns the container ports that a port of a Service is most likely meant for.
+    pub fn ports_for_service(&self, service: &Service, port: &ServicePort) -> Vec<i32> {
+        target_port::candidates(&self.context(), service, port)
+    }
+
+    /// Returns the ports that a failing probe is most likely meant for, each with what shows it.
+    pub fn ports_for_probe(
+        &self,
+        pod: &Pod,
+        container: &Container,
+        probe: &'static str,
+    ) -> Vec<(i32, String)> {
+        probe_failures::candidate_ports(&self.context(), pod, container, probe)
+    }
+
+    /// Whether a route's port exists. A Route names a port of the endpoints, not of the Service.
+    pub fn has_port(&self, service: &Service, port: &str, of_endpoints: bool) -> bool {
+        routes::has_port(&self.context(), service, port, of_endpoints)
+    }
+}

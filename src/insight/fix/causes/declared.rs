@@ -1,0 +1,39 @@
+//! Edits that a runbook declares.
+
+use super::failing::container_of;
+use crate::{
+    domain::edit::Proposal,
+    insight::{
+        diagnosis::{Cause, DeclaredEdit, Review, fill},
+        fix::{FixInput, NoFix, no_fix::undecided, target::Target},
+    },
+};
+
+pub(super) fn propose(
+    input: &FixInput<'_>,
+    review: &Review<'_>,
+    cause: &Cause,
+    declared: &[DeclaredEdit],
+) -> Result<Proposal, NoFix> {
+    if cause.object.kind == "Secret" || input.inventory.has_of_proxmox(&cause.object) {
+        return Err(super::elsewhere::explain(input, cause));
+    }
+    let target = Target::of(input, &cause.object)?;
+    let failing = container_of(input.inventory, cause);
+    let mut facts = review.facts(failing.map(|(_, container)| container));
+    facts.insert("name".into(), target.name().into());
+    facts.insert("pod_spec".into(), target.pod_field(&[]).to_string());
+    let mut edits = Vec::new();
+    for edit in declared {
+        match edit.fill(&facts) {
+            Ok(edit) => edits.push(edit),
+            Err(error) => return undecided(format!("runbook {}: {error}", cause.runbook)),
+        }
+    }
+    let mut reasons: Vec<String> = declared
+        .iter()
+        .map(|edit| fill(&edit.reason, &facts))
+        .collect();
+    reasons.dedup();
+    target.propose(cause.fix.summary.clone(), reasons.join(" "), edits)
+}

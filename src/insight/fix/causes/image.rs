@@ -1,0 +1,164 @@
+//! Returns a container to the image that it had before the suspect rollout.
+
+use super::failing::{Failing, container_of};
+use crate::{
+    domain::{Container, Meta, ObjectRef, PodSpec, edit::Proposal},
+    insight::{
+        diagnosis::Cause,
+        fix::{
+            FixInput, NoFix,
+            target::{declared_object, set},
+        },
+        policy::image_repository,
+        timeline::{ChangeKind, suspect, timeline},
+    },
+    inventory::Inventory,
+};
+
+/// Causes that lie in the image itself.
+const OF_IMAGE: [&str; 7] = [
+    "cpu-instruction-unsupported",
+    "data-version-incompatible",
+    "exec-format-error",
+    "image-arch-mismatch",
+    "image-never-pull",
+    "image-not-found",
+    "invalid-image-name",
+];
+/// Causes that a wrong registry or repository produces, but not a wrong tag.
+const OF_REPOSITORY: [&str; 4] = [
+    "image-pull-auth",
+    "image-pull-failed",
+    "image-registry-tls",
+    "image-registry-unreachable",
+];
+/// Causes that a new image may produce, among other things.
+const OF_PROGRAM: [&str; 11] = [
+    "app-config-error",
+    "app-error-unknown",
+    "command-not-found",
+    "entrypoint-not-executable",
+    "init-container-failing",
+    "liveness-probe-kill",
+    "missing-env",
+    "permission-denied-image-path",
+    "process-exits-cleanly",
+    "readiness-probe-failing",
+    "run-as-nonroot-violation",
+];
+
+/// An earlier pod template of a workload.
+pub(super) struct Revision<'a> {
+    pub number: i64,
+    pub template: &'a PodSpec,
+    /// Whether it is known to have ready pods.
+    is_serving: bool,
+}
+
+/// Returns the revisions of a workload, newest first.
+pub(super) fn revisions<'a>(
+    inventory: &'a Inventory,
+    workload: &'a ObjectRef,
+) -> Vec<Revision<'a>> {
+    let namespace = &workload.key.namespace;
+    let is_own = |meta: &Meta| {
+        meta.controller()
+            .is_some_and(|owner| owner.kind == workload.kind && owner.name == workload.key.name)
+    };
+    let sets = inventory.replica_sets.in_namespace(namespace);
+    let sets = sets.filter(|set| is_own(&set.meta)).filter_map(|set| {
+        Some(Revision {
+            number: set.revision.parse().ok()?,
+            template: &set.template,
+            is_serving: set.ready > 0,
+        })
+    });
+    let others = inventory.revisions.in_namespace(namespace);
+    let others = others
+        .filter(|other| is_own(&other.meta))
+        .filter_map(|other| {
+            Some(Revision {
+                number: other.revision,
+                template: other.template.as_deref()?,
+                is_serving: false,
+            })
+        });
+    let mut all: Vec<_> = sets.chain(others).collect();
+    all.sort_by_key(|revision| std::cmp::Reverse(revision.number));
+    all
+}
+
+/// Returns `None` if a change of image does not explain the cause.
+pub(super) fn roll_back(input: &FixInput<'_>, cause: &Cause) -> Option<Result<Proposal, NoFix>> {
+    let workload = declared_object(input.inventory, &cause.object);
+    let (_, running) = container_of(input.inventory, cause)?;
+    let all = revisions(input.inventory, &workload);
+    let current = all.first()?.template.container(&running.name)?;
+    let earlier = all.iter().filter_map(|revision| {
+        let container = revision.template.container(&current.name)?;
+        (container.image != current.image).then_some((revision, container))
+    });
+    // A revision that still serves is known to work, which the one in between may never have.
+    let (revision, previous) = earlier.min_by_key(|(revision, _)| !revision.is_serving)?;
+    let id = &*cause.id;
+    let is_other_repository = image_repository(&previous.image) != image_repository(&current.image);
+    let is_explained = OF_IMAGE.contains(&id)
+        || OF_REPOSITORY.contains(&id) && is_other_repository
+        || OF_PROGRAM.contains(&id)
+            && differs_only_in_image(previous, current)
+            && (revision.is_serving || follows_rollout(input.inventory, &workload));
+    if !is_explained {
+        return None;
+    }
+    Some(
+        Failing::of(input, cause)
+            .and_then(|failing| propose(&failing, revision, previous, current)),
+    )
+}
+
+fn propose(
+    failing: &Failing<'_>,
+    revision: &Revision<'_>,
+    previous: &Container,
+    current: &Container,
+) -> Result<Proposal, NoFix> {
+    let (target, image) = (&failing.target, &*previous.image);
+    if failing.container.image != current.image {
+        return Err(NoFix::AlreadyApplied(target.object.clone()));
+    }
+    let state = match revision.is_serving {
+        true => "whose pods are still ready",
+        false => "the last one with another image",
+    };
+    let reason = format!(
+        "The container fails with {}. {image} is the image of revision {}, {state}.",
+        current.image, revision.number
+    );
+    let summary = format!("Roll the image of {} back to {image}", failing.label());
+    let edit = set(failing.declared()?.field(&["image"]), image);
+    let mut proposal = target.propose(summary, reason, vec![edit])?;
+    let status = failing.pod.status_of(&current.name);
+    let has_run = status.is_some_and(|status| status.last_termination().is_some());
+    if has_run && failing.pod.claims().next().is_some() {
+        let note = "The newer image has run with the pod's volumes: check that it did not migrate their data.";
+        proposal.notes.push(note.into());
+    }
+    Ok(proposal)
+}
+
+fn differs_only_in_image(previous: &Container, current: &Container) -> bool {
+    let with_new_image = Container {
+        image: current.image.clone(),
+        pull_policy: current.pull_policy.clone(),
+        ..previous.clone()
+    };
+    with_new_image == *current
+}
+
+/// Whether the first symptom came within an hour of a rollout of the workload.
+fn follows_rollout(inventory: &Inventory, workload: &ObjectRef) -> bool {
+    suspect(&timeline(inventory, Some(workload), &[])).is_some_and(|suspect| {
+        let change = &suspect.change;
+        change.kind == ChangeKind::Rollout && change.object == *workload && suspect.before < 3600
+    })
+}

@@ -1,0 +1,213 @@
+//! Raises the memory limit of a container that ran out of memory.
+
+use serde_json::Value;
+
+use super::{failing::Failing, image::revisions};
+use crate::{
+    domain::{Container, EnvValue, Kind, ObjectRef, Quantity, edit::Proposal},
+    insight::{
+        diagnosis::Cause,
+        fix::{
+            FixInput, NoFix,
+            no_fix::undecided,
+            target::{items, plain, set},
+        },
+    },
+    inventory::Inventory,
+};
+
+const MIB: i64 = 1 << 20;
+/// The smallest limit that is proposed. Doubling a tiny limit does not let a container start.
+const SMALLEST: Quantity = Quantity::whole(128 * MIB);
+/// Options that fix the size of a heap, whatever the container's limit is.
+const HEAP_OPTIONS: [&str; 2] = ["-Xmx", "--max-old-space-size"];
+
+/// Returns the LimitRanges that apply to an object.
+pub(super) fn limit_ranges(inventory: &Inventory, object: &ObjectRef) -> Vec<ObjectRef> {
+    let ranges = inventory.limit_ranges.in_namespace(&object.key.namespace);
+    ranges
+        .map(|range| Kind::LimitRange.at(&range.meta.key))
+        .collect()
+}
+
+pub(super) fn raise_limit(input: &FixInput<'_>, cause: &Cause) -> Result<Proposal, NoFix> {
+    let failing = Failing::of(input, cause)?;
+    let (target, container, label) = (&failing.target, failing.declared()?, failing.label());
+    let Some(limit) = failing.container.limits.get("memory") else {
+        return undecided(format!(
+            "{label} has no memory limit to raise: find out whether its node or its own heap ran out, then set a request and a limit that cover its use"
+        ));
+    };
+    let limit_path = container.field(&["resources", "limits", "memory"]);
+    if quantity(target.at(&limit_path)).is_some_and(|declared| declared > limit) {
+        return Err(NoFix::AlreadyApplied(target.object.clone()));
+    }
+    let status = failing.pod.status_of(container.name);
+    let end = status.and_then(|status| status.last_termination());
+    let was_killed = end.is_some_and(|end| end.reason == "OOMKilled");
+    let heap = heap_option(failing.container);
+    if let Some(option) = heap.filter(|_| !was_killed && cause.runbook == "oom-killed") {
+        return undecided(format!(
+            "{label} ran out of the heap that {option} sets, not out of its memory limit: choose a larger heap, and a limit above it"
+        ));
+    }
+
+    let (mut new, mut basis) = wanted(input, &failing, limit);
+    if let Some((most, source)) = ceiling(input.inventory, &failing).filter(|(most, _)| *most < new)
+    {
+        if most <= limit {
+            return undecided(format!(
+                "{source} allows {label} no more than {}: raise that first, or reduce the container's memory use",
+                most.in_manifest()
+            ));
+        }
+        (new, basis) = (most, format!("the most that {source} allows"));
+    }
+    let amount = new.in_manifest();
+    let mut reason = format!(
+        "{label} ran out of memory at its limit of {}.{} {amount} is {basis}.",
+        limit.in_manifest(),
+        usage(input.inventory, &failing)
+    );
+    let mut edits = vec![set(limit_path, &*amount)];
+    let mut notes = Vec::new();
+    let request_path = container.field(&["resources", "requests", "memory"]);
+    match quantity(target.at(&request_path)) {
+        None => notes.push("The container has no memory request, so it requests its limit.".into()),
+        Some(request) => {
+            if let Some(least) =
+                least_request(input, &failing, new).filter(|least| *least > request)
+            {
+                edits.push(set(request_path, least.in_manifest()));
+                reason
+                    .push_str(" The request rises to meet the LimitRange's maxLimitRequestRatio.");
+            } else if failing.pod.qos == "Guaranteed" {
+                notes.push("The request stays, so the pod's QoS class becomes Burstable.".into());
+            }
+        }
+    }
+    notes.extend(heap.map(|option| format!("Keep the heap that {option} sets below the limit.")));
+    notes.extend(quota_note(input.inventory, &failing, new));
+    let summary = format!("Raise the memory limit of {label} to {amount}");
+    let mut proposal = target.propose(summary, reason, edits)?;
+    proposal.notes.extend(notes);
+    Ok(proposal)
+}
+
+fn quantity(value: &Value) -> Option<Quantity> {
+    plain(value).parse().ok()
+}
+
+/// Returns the new limit and where it comes from. The use at the time of the kill was the limit, so
+/// the real need is unknown.
+fn wanted(input: &FixInput<'_>, failing: &Failing<'_>, limit: Quantity) -> (Quantity, String) {
+    let earlier = revisions(input.inventory, &failing.target.object);
+    let lowered = earlier.iter().take(2).find_map(|revision| {
+        let container = revision.template.container(&failing.container.name)?;
+        let before = container.limits.get("memory")?;
+        (before > limit).then_some((before, revision.number))
+    });
+    if let Some((before, number)) = lowered {
+        let basis = format!("the limit of revision {number}, before it was lowered");
+        return (before, basis);
+    }
+    let doubled = limit.times(2);
+    let sizes = input.profile.sizes.iter();
+    let sizes = sizes.filter_map(|(name, size)| Some((size.memory_limit.parse().ok()?, name)));
+    match sizes
+        .filter(|(size, _): &(Quantity, _)| *size >= doubled)
+        .min()
+    {
+        Some((size, name)) => (
+            size,
+            format!(
+                "the limit of the profile's size {name}, the smallest with at least twice as much"
+            ),
+        ),
+        None if doubled < SMALLEST => (SMALLEST, "enough for a small program to start".into()),
+        None => (doubled, "twice as much".into()),
+    }
+}
+
+/// Describes the measured use of the pod, if there are metrics.
+fn usage(inventory: &Inventory, failing: &Failing<'_>) -> String {
+    let used = inventory.usage_of(&failing.pod.meta.key);
+    let used = used
+        .map(|used| used.memory())
+        .filter(|used| !used.is_zero());
+    used.map_or_else(String::new, |used| {
+        format!(" Its pod was last measured at {}Mi.", used.value() / MIB)
+    })
+}
+
+/// Returns the highest limit that the LimitRanges and the nodes allow, and what sets it.
+fn ceiling(inventory: &Inventory, failing: &Failing<'_>) -> Option<(Quantity, String)> {
+    let containers = failing.pod.spec.containers.iter();
+    let others = containers.filter(|other| other.name != failing.container.name);
+    let others: Quantity = others.map(|other| other.limits.memory()).sum();
+    let ranges = inventory
+        .limit_ranges
+        .in_namespace(failing.pod.meta.namespace());
+    let of_ranges = ranges.flat_map(|range| {
+        range.items.iter().filter_map(move |item| {
+            let most = match &*item.kind {
+                "Container" => item.max.get("memory")?,
+                "Pod" => item.max.get("memory")? - others,
+                _ => return None,
+            };
+            Some((most, format!("LimitRange {}", range.meta.name())))
+        })
+    });
+    let nodes = inventory.nodes.iter();
+    let largest = nodes
+        .filter_map(|node| node.allocatable.get("memory"))
+        .max();
+    let of_nodes = largest.map(|most| (most, "the largest node".to_owned()));
+    of_ranges.chain(of_nodes).min()
+}
+
+/// Returns the smallest request that `maxLimitRequestRatio` allows for a limit.
+fn least_request(input: &FixInput<'_>, failing: &Failing<'_>, limit: Quantity) -> Option<Quantity> {
+    let ranges = limit_ranges(input.inventory, &failing.target.object);
+    let manifests: Vec<Value> = ranges.iter().filter_map(input.manifest).collect();
+    let ratio = manifests
+        .iter()
+        .flat_map(|range| items(&range["spec"]["limits"]))
+        .filter(|item| item["type"] == "Container")
+        .filter_map(|item| quantity(&item["maxLimitRequestRatio"]["memory"]))
+        .min()?;
+    let ratio = ratio.milli().max(1000);
+    let mebibytes = (limit.value() / MIB * 1000 + ratio - 1) / ratio;
+    Some(Quantity::whole(mebibytes * MIB))
+}
+
+fn quota_note(inventory: &Inventory, failing: &Failing<'_>, new: Quantity) -> Option<String> {
+    let added = new - failing.container.limits.memory();
+    let mut quotas = inventory.quotas.in_namespace(failing.pod.meta.namespace());
+    quotas.find_map(|quota| {
+        let left = quota.hard.get("limits.memory")? - quota.used.of("limits.memory");
+        (left < added).then(|| {
+            format!(
+                "ResourceQuota {} has {} of limits.memory left: raise it too, or the new pod is refused.",
+                quota.meta.name(),
+                left.max(Quantity::ZERO).in_manifest()
+            )
+        })
+    })
+}
+
+fn heap_option(container: &Container) -> Option<&'static str> {
+    let variables = container
+        .env
+        .iter()
+        .filter_map(|variable| match &variable.value {
+            EnvValue::Literal(text) => Some(text),
+            _ => None,
+        });
+    let mut texts = variables.chain(&container.command).chain(&container.args);
+    texts.find_map(|text| {
+        HEAP_OPTIONS
+            .into_iter()
+            .find(|option| text.contains(option))
+    })
+}

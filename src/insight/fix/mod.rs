@@ -1,0 +1,38 @@
+//! Turns a cause or a policy finding into typed edits to one manifest, each with a concrete value
+//! and the reason for it.
+//!
+//! Values come from the objects and the evidence. If they do not single out one value, or the fix
+//! is not in Git, the result is a [`NoFix`] that says what to decide or where to go.
+
+mod causes;
+mod findings;
+mod mounts;
+mod no_fix;
+mod probe_handler;
+mod target;
+mod template;
+mod value;
+
+use serde_json::Value;
+
+use crate::{
+    domain::{ObjectRef, Profile, Time},
+    insight::diagnosis::Runbooks,
+    inventory::Inventory,
+};
+
+pub(crate) use causes::{for_cause, objects_of_cause};
+pub(crate) use findings::for_finding;
+pub(crate) use no_fix::NoFix;
+pub(crate) use value::ValueError;
+
+/// Everything that a fix is derived from.
+#[derive(Clone, Copy)]
+pub(crate) struct FixInput<'a> {
+    pub inventory: &'a Inventory,
+    pub profile: &'a Profile,
+    pub runbooks: &'a Runbooks,
+    pub now: Time,
+    /// Returns the live manifest of an object, from memory.
+    pub manifest: &'a dyn Fn(&ObjectRef) -> Option<Value>,
+}

@@ -1,0 +1,182 @@
+//! The object whose manifest a fix changes.
+
+use serde_json::Value;
+
+use super::{FixInput, NoFix};
+use crate::{
+    domain::{
+        ObjectRef,
+        edit::{EditOp, FieldEdit, FieldPath, Proposal},
+    },
+    inventory::Inventory,
+};
+
+/// Kinds that a workload creates from its pod template.
+const GENERATED: [&str; 4] = ["Pod", "ReplicaSet", "ReplicationController", "Job"];
+/// Kinds that have a pod template.
+const WORKLOADS: [&str; 8] = [
+    "ReplicaSet",
+    "ReplicationController",
+    "Job",
+    "Deployment",
+    "DeploymentConfig",
+    "StatefulSet",
+    "DaemonSet",
+    "CronJob",
+];
+
+/// Returns the top workload of a pod, ReplicaSet or Job. Any other object is returned unchanged.
+pub(super) fn declared_object(inventory: &Inventory, object: &ObjectRef) -> ObjectRef {
+    let mut top = object.clone();
+    // The longest chain is pod, Job, CronJob. The limit guards against a cycle of owners.
+    for _ in 0..3 {
+        match parent_workload(inventory, &top) {
+            Some(parent) => top = parent,
+            None => break,
+        }
+    }
+    top
+}
+
+fn parent_workload(inventory: &Inventory, object: &ObjectRef) -> Option<ObjectRef> {
+    if !GENERATED.contains(&&*object.kind) {
+        return None;
+    }
+    let sibling = |kind: &str, name: &str| ObjectRef::new(kind, &object.key.namespace, name);
+    let Some(found) = inventory.object(object) else {
+        // A dump may lack the object in between, which is named after its owner.
+        let kind = match &*object.kind {
+            "ReplicaSet" => "Deployment",
+            "ReplicationController" => "DeploymentConfig",
+            "Job" => "CronJob",
+            _ => return None,
+        };
+        let parent = sibling(kind, object.key.name.rsplit_once('-')?.0);
+        return inventory.object(&parent).map(|_| parent);
+    };
+    let meta = found.meta();
+    if let Some(name) = meta.annotations.get("openshift.io/deployment-config.name") {
+        return Some(sibling("DeploymentConfig", name));
+    }
+    let owner = meta.controller()?;
+    WORKLOADS
+        .contains(&&*owner.kind)
+        .then(|| sibling(&owner.kind, &owner.name))
+}
+
+/// An object that no controller generates, with its live manifest.
+pub(super) struct Target {
+    pub object: ObjectRef,
+    pub manifest: Value,
+}
+
+impl Target {
+    /// Reads the manifest of an object, or of its top workload.
+    pub fn of(input: &FixInput<'_>, object: &ObjectRef) -> Result<Self, NoFix> {
+        let object = declared_object(input.inventory, object);
+        let Some(manifest) = (input.manifest)(&object) else {
+            return Err(NoFix::Unreadable(object));
+        };
+        let owners = items(&manifest["metadata"]["ownerReferences"]);
+        let controller = owners.iter().find(|owner| owner["controller"] == true);
+        let Some(owner) = controller.or(owners.first()) else {
+            return Ok(Self { object, manifest });
+        };
+        let (kind, name) = (text(&owner["kind"]), text(&owner["name"]));
+        Err(match kind {
+            "Node" => NoFix::NotInGit {
+                place: format!("on node {name}"),
+                step: format!(
+                    "{} is a static pod, so change its file in the kubelet's staticPodPath",
+                    object.short()
+                ),
+            },
+            _ => NoFix::Owned {
+                object,
+                owner: format!("{kind} {name}"),
+            },
+        })
+    }
+
+    pub fn name(&self) -> &str {
+        &self.object.key.name
+    }
+
+    /// Returns the live value of a field, or null.
+    pub fn at(&self, path: &FieldPath) -> &Value {
+        path.get(&self.manifest).unwrap_or(&Value::Null)
+    }
+
+    /// Builds a proposal from the edits that change something.
+    pub fn propose(
+        &self,
+        summary: String,
+        reason: String,
+        mut edits: Vec<FieldEdit>,
+    ) -> Result<Proposal, NoFix> {
+        edits.retain(|edit| self.is_changed_by(edit));
+        if edits.is_empty() {
+            return Err(NoFix::AlreadyApplied(self.object.clone()));
+        }
+        let is_immutable = matches!(&*self.object.kind, "Pod" | "Job");
+        let note = is_immutable.then(|| {
+            let (kind, name) = (&self.object.kind, self.name());
+            format!("Most of a {kind}'s spec is immutable: delete {name} so that it is recreated.")
+        });
+        Ok(Proposal {
+            object: self.object.clone(),
+            summary,
+            reason,
+            edits,
+            new_manifest: None,
+            notes: note.into_iter().collect(),
+        })
+    }
+
+    fn is_changed_by(&self, edit: &FieldEdit) -> bool {
+        let live = self.at(&edit.path);
+        match &edit.op {
+            EditOp::Set(value) => live != value,
+            EditOp::Remove => !live.is_null(),
+            EditOp::Append(value) => !items(live).contains(value),
+        }
+    }
+}
+
+pub(super) fn set(path: FieldPath, value: impl Into<Value>) -> FieldEdit {
+    let op = EditOp::Set(value.into());
+    FieldEdit { path, op }
+}
+
+pub(super) fn append(path: FieldPath, value: impl Into<Value>) -> FieldEdit {
+    let op = EditOp::Append(value.into());
+    FieldEdit { path, op }
+}
+
+pub(super) fn remove(path: FieldPath) -> FieldEdit {
+    let op = EditOp::Remove;
+    FieldEdit { path, op }
+}
+
+/// Returns the items of a list, or none for any other value.
+pub(super) fn items(value: &Value) -> &[Value] {
+    value.as_array().map_or(&[], Vec::as_slice)
+}
+
+/// Returns a string, or an empty one for any other value.
+pub(super) fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
+}
+
+/// Formats a scalar without quotes.
+pub(super) fn plain(value: &Value) -> String {
+    value
+        .as_str()
+        .map_or_else(|| value.to_string(), str::to_owned)
+}
+
+/// Returns a port as a number if it is one, and otherwise as a name.
+pub(super) fn port_value(port: &str) -> Value {
+    port.parse::<i32>()
+        .map_or_else(|_| port.into(), Value::from)
+}

@@ -1,0 +1,76 @@
+//! The pod template in a workload's manifest.
+
+use serde_json::Value;
+
+use super::target::{Target, items, text};
+use crate::domain::edit::FieldPath;
+
+/// A container in a manifest.
+pub(super) struct TemplateContainer<'t> {
+    pub name: &'t str,
+    pub spec: &'t Value,
+    path: FieldPath,
+}
+
+impl TemplateContainer<'_> {
+    /// Returns the path of one of its fields.
+    pub fn field(&self, keys: &[&str]) -> FieldPath {
+        self.path.clone().keys(keys)
+    }
+
+    pub fn is_privileged(&self) -> bool {
+        self.spec["securityContext"]["privileged"] == true
+    }
+
+    pub fn mounts(&self) -> &[Value] {
+        items(&self.spec["volumeMounts"])
+    }
+}
+
+impl Target {
+    /// Returns the path of a field of the pod spec.
+    pub fn pod_field(&self, keys: &[&str]) -> FieldPath {
+        let spec: &[&str] = match &*self.object.kind {
+            "Pod" => &["spec"],
+            "CronJob" => &["spec", "jobTemplate", "spec", "template", "spec"],
+            _ => &["spec", "template", "spec"],
+        };
+        FieldPath::of(spec).keys(keys)
+    }
+
+    /// Returns all containers, regular ones first.
+    pub fn containers(&self) -> impl Iterator<Item = TemplateContainer<'_>> {
+        ["containers", "initContainers"]
+            .into_iter()
+            .flat_map(move |list| {
+                let path = self.pod_field(&[list]);
+                items(self.at(&path)).iter().map(move |spec| {
+                    let name = text(&spec["name"]);
+                    let path = path.clone().item("name", name);
+                    TemplateContainer { name, spec, path }
+                })
+            })
+    }
+
+    pub fn container(&self, name: &str) -> Option<TemplateContainer<'_>> {
+        self.containers().find(|container| container.name == name)
+    }
+
+    /// Names a container in a summary: `web`, or `web/proxy` if the pod has several.
+    pub fn label(&self, container: &str) -> String {
+        match container == self.name() || self.containers().count() == 1 {
+            true => self.name().to_owned(),
+            false => format!("{}/{container}", self.name()),
+        }
+    }
+
+    /// Returns `stem`, with a number added if a volume has that name.
+    pub fn unused_volume_name(&self, stem: &str) -> String {
+        let volumes = items(self.at(&self.pod_field(&["volumes"])));
+        let numbered = (2..).map(|number| format!("{stem}-{number}"));
+        std::iter::once(stem.to_owned())
+            .chain(numbered)
+            .find(|name| volumes.iter().all(|volume| volume["name"] != **name))
+            .unwrap_or_default()
+    }
+}
