@@ -12,6 +12,7 @@ mod deprecated;
 mod index;
 mod kinds;
 mod lookup;
+mod source_path;
 mod sources;
 mod store;
 mod table;

@@ -146,7 +146,7 @@ impl<'a> PolicyContext<'a> {
         match self.inventory.app_above(kind, meta) {
             Some(app) => super::Owner {
                 app: Some(app.meta.key.name.clone()),
-                path: Some(app.path().into()).filter(|path: &Text| !path.is_empty()),
+                path: self.inventory.source_path(app, meta).cloned(),
             },
             None => super::Owner::default(),
         }

@@ -64,10 +64,10 @@ pub(crate) fn for_object(case: &DiagnosisInput<'_>, object: &ObjectRef) -> Facts
         && let Some(app) = inventory.app_above(&object.kind, found.meta())
     {
         facts.insert("app".into(), app.meta.key.name.to_string());
-        if !app.path().is_empty() {
-            facts.insert("path".into(), app.path().to_owned());
+        if let Some(path) = inventory.source_path(app, found.meta()) {
+            facts.insert("path".into(), path.to_string());
             // Signals of an application overwrite `path` with its own path, so keep a copy.
-            facts.insert("declared".into(), app.path().to_owned());
+            facts.insert("declared".into(), path.to_string());
         }
     }
     facts
