@@ -10,6 +10,7 @@ mod finding;
 mod finding_builder;
 mod image_reference;
 mod mount_sidecars;
+mod node_affinity;
 mod patch;
 mod platform;
 mod pvc_users;
@@ -36,6 +37,7 @@ pub use catalogue::{Catalogue, Rule};
 pub use extras::Extras;
 pub use finding::{Evidence, Finding, Fix, Owner, Place, Severity, Suppressed, Unjudged};
 pub(crate) use image_reference::repository as image_repository;
+pub(crate) use node_affinity::{PREFERRED, REQUIRED};
 pub(crate) use storage_classes::{is_local_class, is_shared_class};
 pub use suppress::Suppression;
 

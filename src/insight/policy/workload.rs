@@ -38,7 +38,8 @@ pub(super) enum ContainerKind {
 }
 
 impl ContainerKind {
-    const fn field(self) -> &'static str {
+    /// Returns the name of the list in the pod spec.
+    pub const fn field(self) -> &'static str {
         match self {
             Self::Main => "containers",
             Self::Init => "initContainers",

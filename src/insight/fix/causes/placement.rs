@@ -12,13 +12,12 @@ use crate::{
             no_fix::undecided,
             target::{Target, append, items, remove, text},
         },
+        policy::{PREFERRED, REQUIRED},
     },
 };
 
 /// Labels without which a pod cannot run at all.
 const ESSENTIAL: [&str; 2] = ["kubernetes.io/os", "kubernetes.io/arch"];
-const REQUIRED: &str = "requiredDuringSchedulingIgnoredDuringExecution";
-const PREFERRED: &str = "preferredDuringSchedulingIgnoredDuringExecution";
 
 pub(super) fn prefer(input: &FixInput<'_>, cause: &Cause) -> Result<Proposal, NoFix> {
     let target = Target::of(input, &cause.object)?;

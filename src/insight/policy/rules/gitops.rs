@@ -49,7 +49,11 @@ fn patch(app: &App, policy: Value) -> String {
 }
 
 fn manual_sync(cx: &PolicyContext<'_>, app: &App) -> Option<Finding> {
-    let change = json!({"automated": {"prune": true, "selfHeal": true}});
+    let change = match app.auto_sync {
+        None if app.resting_sync.is_some() => json!({"enabled": true, "selfHeal": true}),
+        None => json!({"prune": true, "selfHeal": true}),
+        Some(_) => json!({"selfHeal": true}),
+    };
     let (id, at, quote) = match app.auto_sync {
         None if app.resting_sync.is_some() => (
             "app-not-automated",
@@ -67,7 +71,7 @@ fn manual_sync(cx: &PolicyContext<'_>, app: &App) -> Option<Finding> {
     Some(
         finding(cx, id, Severity::Low, app)
             .with_evidence(at, quote)
-            .with_patch(patch(app, change)),
+            .with_patch(patch(app, json!({"automated": change}))),
     )
 }
 
@@ -106,6 +110,7 @@ fn server_side(cx: &PolicyContext<'_>, app: &App) -> Option<Finding> {
         return None;
     }
     let mut options: Vec<&str> = app.sync_options.iter().map(|option| &**option).collect();
+    options.retain(|option| !option.starts_with("ServerSideApply"));
     options.push("ServerSideApply=true");
     let mut finding = finding(cx, "app-needs-server-side-apply", Severity::High, app);
     for (at, quote) in evidence {

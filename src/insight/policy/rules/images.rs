@@ -45,7 +45,8 @@ fn floating(
     // pin the digest that is running now, which is known to work
     let running = workload.pods.iter().find_map(|pod| {
         let id = &pod.status_of(&container.name)?.image_id;
-        let digest = &id[id.find("sha256:")?..];
+        // an ID without a repository is local to the node, and cannot be pulled
+        let (_, digest) = id.split_once('@')?;
         let name = container.image.trim_end_matches(":latest");
         Some(format!("{name}@{digest}"))
     });

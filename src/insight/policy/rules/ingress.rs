@@ -134,7 +134,11 @@ fn certificate(cx: &PolicyContext<'_>, ingress: &Ingress) -> Option<Finding> {
         .inventory
         .custom(Kind::ClusterIssuer.as_str())
         .and_then(|all| all.keys().next());
-    let issuer = issuer.map_or("letsencrypt", |key| &*key.name);
+    let of_profile = cx.profile.ingress.annotations.get(ISSUERS[0]);
+    let issuer = of_profile.map_or(
+        issuer.map_or("letsencrypt", |key| &*key.name),
+        String::as_str,
+    );
     let change = json!({"metadata": {"annotations": {ISSUERS[0]: issuer}}});
     Some(
         ingress_finding(cx, "ingress-no-cert-manager", ingress)

@@ -9,6 +9,7 @@ use crate::{
         Finding, Severity,
         context::PolicyContext,
         mount_sidecars::is_listed_sidecar,
+        node_affinity::{PREFERRED, one_of, preferences},
         workload::{ContainerKind, PolicyWorkload},
     },
 };
@@ -103,12 +104,25 @@ fn on_slow_node(cx: &PolicyContext<'_>, workload: &PolicyWorkload<'_>) -> Option
     if evidence.is_empty() {
         return None;
     }
-    let names: Vec<&String> = nodes.keys().filter(|name| is_fast(name)).collect();
-    let rule = json!({"key": "kubernetes.io/hostname", "operator": "In", "values": names});
-    let preferences = json!([{"weight": 100, "preference": {"matchExpressions": [rule]}}]);
-    let change = json!({"affinity": {"nodeAffinity": {
-        "preferredDuringSchedulingIgnoredDuringExecution": preferences,
-    }}});
+    let favors = |term: &NodeTerm, of_kind: &dyn Fn(&str) -> bool| {
+        nodes
+            .keys()
+            .any(|name| of_kind(name) && accepts(cx, term, name))
+    };
+    let mut kept = workload.spec.affinity.node_preferred.to_vec();
+    kept.retain(|(_, term)| fast > slow || !favors(term, &is_slow));
+    let names = nodes
+        .keys()
+        .map(String::as_str)
+        .filter(|name| is_fast(name));
+    let fast_nodes = NodeTerm {
+        labels: [one_of("kubernetes.io/hostname", names)].into(),
+        ..NodeTerm::default()
+    };
+    let is_needed = !kept.iter().any(|(_, term)| favors(term, &is_fast));
+    let added = is_needed.then_some(fast_nodes);
+    let change =
+        json!({"affinity": {"nodeAffinity": {PREFERRED: preferences(&kept, added.as_slice())}}});
     let finding = cx.workload_finding("media-app-on-slow-blade", Severity::Low, workload);
     let finding = evidence.into_iter().fold(finding, |finding, (at, quote)| {
         finding.with_evidence(at, quote)
@@ -123,24 +137,26 @@ fn preference_weight(
     workload: &PolicyWorkload<'_>,
     node_name: &str,
 ) -> i32 {
+    let preferences = workload.spec.affinity.node_preferred.iter();
+    preferences
+        .filter(|(_, term)| accepts(cx, term, node_name))
+        .map(|(weight, _)| weight)
+        .sum()
+}
+
+/// Whether a node of the profile, which may not be in the inventory, matches a term.
+fn accepts(cx: &PolicyContext<'_>, term: &NodeTerm, node_name: &str) -> bool {
     let existing = cx.inventory.nodes.get(&Key::new("", node_name));
     let by_name = Labels::new(vec![("kubernetes.io/hostname".into(), node_name.into())]);
     let labels = existing.map_or(&by_name, |node| &node.meta.labels);
-    let accepts = |term: &NodeTerm| {
-        let name = |key: &str| (key == "metadata.name").then_some(node_name);
-        term.labels.iter().all(|requirement| {
-            requirement.accepts(labels.get(&requirement.key).map(|value| &**value))
-        }) && term
+    let name = |key: &str| (key == "metadata.name").then_some(node_name);
+    term.labels
+        .iter()
+        .all(|requirement| requirement.accepts(labels.get(&requirement.key).map(|value| &**value)))
+        && term
             .fields
             .iter()
             .all(|requirement| requirement.accepts(name(&requirement.key)))
-    };
-    let preferences = &workload.spec.affinity.node_preferred;
-    preferences
-        .iter()
-        .filter(|(_, term)| accepts(term))
-        .map(|(weight, _)| weight)
-        .sum()
 }
 
 fn no_sidecars(cx: &PolicyContext<'_>, workload: &PolicyWorkload<'_>) -> Option<Finding> {
@@ -184,7 +200,11 @@ fn below_parent(
             .is_some_and(|rest| rest.starts_with('/'));
         below || (!mount.sub_path.is_empty() && mount.path.trim_end_matches('/') == parent)
     })?;
-    let change = json!({"volumeMounts": [{"name": &*mount.volume, "mountPath": parent}]});
+    let mut entry = json!({"name": &*mount.volume, "mountPath": parent});
+    if *mount.path == *parent {
+        entry["subPath"] = json!(null);
+    }
+    let change = json!({"volumeMounts": [entry]});
     Some(
         cx.workload_finding("media-mount-not-parent", Severity::Medium, workload)
             .in_container(container)
@@ -217,7 +237,8 @@ fn no_propagation(
             .iter()
             .filter(|mount| shared.contains(&&mount.volume))
     };
-    let (severity, wanted) = if is_listed_sidecar(cx, container) {
+    let is_sidecar = is_listed_sidecar(cx, container);
+    let (severity, wanted) = if is_sidecar {
         if mounts().any(|mount| &*mount.propagation == "Bidirectional") {
             return None;
         }
@@ -231,13 +252,18 @@ fn no_propagation(
     let finding = cx
         .workload_finding("media-mount-propagation", severity, workload)
         .in_container(container);
-    let Some(mount) = mounts().next() else {
+    let mut lacking: Vec<&Mount> = mounts().collect();
+    lacking.retain(|mount| is_sidecar || mount.propagation.is_empty());
+    let Some(mount) = lacking.first() else {
         let at = workload.container_path(container_kind, container, "volumeMounts");
         return Some(finding.with_evidence(at, "shares no volume with another container"));
     };
-    let change = json!({"volumeMounts": [{
-        "name": &*mount.volume, "mountPath": &*mount.path, "mountPropagation": wanted,
-    }]});
+    // One Bidirectional mount is enough for a sidecar, but a consumer has to receive on each.
+    let count = if is_sidecar { 1 } else { lacking.len() };
+    let entries = lacking.iter().take(count).map(|mount| {
+        json!({"name": &*mount.volume, "mountPath": &*mount.path, "mountPropagation": wanted})
+    });
+    let change = json!({"volumeMounts": entries.collect::<Vec<_>>()});
     let at = workload.container_path(
         container_kind,
         container,

@@ -2,7 +2,12 @@
 
 use serde_json::json;
 
-use super::super::{Finding, Severity, context::PolicyContext, workload::PolicyWorkload};
+use super::super::{
+    Finding, Severity,
+    context::PolicyContext,
+    node_affinity::{PREFERRED, REQUIRED, one_of, preferences},
+    workload::PolicyWorkload,
+};
 use crate::domain::{Kind, Labels, Node, NodeTerm, Requirement};
 
 const HOSTNAME: &str = "kubernetes.io/hostname";
@@ -19,11 +24,20 @@ fn pinned(cx: &PolicyContext<'_>, workload: &PolicyWorkload<'_>) -> Option<Findi
     let spec = workload.spec;
     let mut evidence = Vec::new();
     let mut change = json!({});
+    let mut preferred = Vec::new();
+    let mut pinned_labels = Vec::new();
     for (key, value) in spec.node_selector.iter() {
         if selects_single_node(cx, key, |found| found == Some(&**value)) {
             evidence.push((format!("nodeSelector[{key}]"), format!("{key}={value}")));
             change["nodeSelector"][&**key] = json!(null);
+            pinned_labels.push(one_of(key, [&**value]));
         }
+    }
+    if !pinned_labels.is_empty() {
+        preferred.push(NodeTerm {
+            labels: pinned_labels.into(),
+            ..NodeTerm::default()
+        });
     }
     // terms are alternatives, so one that pins no node leaves the scheduler a choice
     let terms = &spec.affinity.node_required;
@@ -33,13 +47,18 @@ fn pinned(cx: &PolicyContext<'_>, workload: &PolicyWorkload<'_>) -> Option<Findi
             .flat_map(|term| term.labels.iter().chain(&term.fields))
             .map(describe)
             .collect();
-        let field = "affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution";
-        evidence.push((field.to_owned(), requirements.join("; ")));
-        change["affinity"]["nodeAffinity"] = preferred_instead(terms);
+        evidence.push((
+            format!("affinity.nodeAffinity.{REQUIRED}"),
+            requirements.join("; "),
+        ));
+        change["affinity"]["nodeAffinity"][REQUIRED] = json!(null);
+        preferred.extend(terms.iter().cloned());
     }
     if evidence.is_empty() {
         return None;
     }
+    change["affinity"]["nodeAffinity"][PREFERRED] =
+        preferences(&spec.affinity.node_preferred, &preferred);
     let mut finding = cx.workload_finding("node-selector-hard", Severity::Medium, workload);
     for (field, quote) in evidence {
         finding = finding.with_evidence(workload.path(&field), quote);
@@ -90,32 +109,5 @@ fn is_for_storage(labels: &Labels) -> bool {
         key.strip_prefix("node-role.kubernetes.io/")
             .is_some_and(|role| role.contains("storage"))
             || &**key == "cluster.ocs.openshift.io/openshift-storage"
-    })
-}
-
-/// Converts required terms into preferred ones.
-fn preferred_instead(terms: &[NodeTerm]) -> serde_json::Value {
-    let rule = |requirement: &Requirement| {
-        let values: Vec<&str> = requirement.values.iter().map(|value| &**value).collect();
-        json!({"key": &*requirement.key, "operator": &*requirement.operator, "values": values})
-    };
-    let preferences: Vec<_> = terms
-        .iter()
-        .map(|term| {
-            let labels: Vec<_> = term.labels.iter().map(rule).collect();
-            let fields: Vec<_> = term.fields.iter().map(rule).collect();
-            let mut preference = json!({});
-            if !labels.is_empty() {
-                preference["matchExpressions"] = labels.into();
-            }
-            if !fields.is_empty() {
-                preference["matchFields"] = fields.into();
-            }
-            json!({"weight": 100, "preference": preference})
-        })
-        .collect();
-    json!({
-        "requiredDuringSchedulingIgnoredDuringExecution": null,
-        "preferredDuringSchedulingIgnoredDuringExecution": preferences,
     })
 }

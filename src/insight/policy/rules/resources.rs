@@ -146,7 +146,7 @@ fn no_limits(
     let mut limits = json!({});
     if lacks("memory") {
         limits["memory"] = match container.requests.get("memory") {
-            Some(request) => request.times(ratio(cx)).to_string().into(),
+            Some(request) => request.times(ratio(cx)).in_manifest().into(),
             None => "512Mi".into(),
         };
     }

@@ -151,13 +151,20 @@ impl ContainerCheck<'_, '_> {
                 "neither runAsNonRoot nor a runAsUser: the image decides",
             ),
         };
+        let security = match own.run_as_user {
+            Some(_) => json!({"runAsUser": null, "runAsNonRoot": true}),
+            None => json!({"runAsNonRoot": true}),
+        };
+        let entry = json!({"name": &*self.container.name, "securityContext": security});
+        let mut change = json!({self.container_kind.field(): [entry]});
+        // the container would otherwise inherit root from the pod
+        if pod.run_as_user == Some(0) {
+            change["securityContext"] = json!({"runAsUser": null});
+        }
         Some(
             self.finding("runs-as-root", Severity::High)
                 .with_evidence(self.field(at), quote)
-                .with_patch(self.change(match user {
-                    Some(_) => json!({"runAsUser": null, "runAsNonRoot": true}),
-                    None => json!({"runAsNonRoot": true}),
-                })),
+                .with_patch(self.workload.patch_pod_spec(change)),
         )
     }
 
@@ -199,11 +206,18 @@ impl ContainerCheck<'_, '_> {
         if !drops {
             finding = finding.with_evidence(self.field("capabilities.drop"), "does not drop ALL");
         }
+        let mut change = json!({"drop": ["ALL"]});
         if !added.is_empty() {
+            let harmless = security
+                .cap_add
+                .iter()
+                .filter(|name| !added.contains(&normalize(name)));
+            let harmless: Vec<&str> = harmless.map(|name| &**name).collect();
+            change["add"] = json!((!harmless.is_empty()).then_some(harmless));
             let quote = format!("adds {}", added.join(", "));
             finding = finding.with_evidence(self.field("capabilities.add"), quote);
         }
-        Some(finding.with_patch(self.change(json!({"capabilities": {"drop": ["ALL"]}}))))
+        Some(finding.with_patch(self.change(json!({"capabilities": change}))))
     }
 }
 
@@ -221,7 +235,22 @@ fn no_seccomp(cx: &PolicyContext<'_>, workload: &PolicyWorkload<'_>) -> Option<F
     if unconfined.is_empty() {
         return None;
     }
-    let change = json!({"securityContext": {"seccompProfile": {"type": "RuntimeDefault"}}});
+    let security = json!({"seccompProfile": {"type": "RuntimeDefault"}});
+    let mut change = json!({});
+    if !is_good(pod) {
+        change["securityContext"] = security.clone();
+    }
+    // a container's own profile overrides the pod's
+    for kind in [ContainerKind::Main, ContainerKind::Init] {
+        let entries: Vec<_> = workload
+            .containers()
+            .filter(|(own, container)| *own == kind && container.security.seccomp == "Unconfined")
+            .map(|(_, container)| json!({"name": &*container.name, "securityContext": security}))
+            .collect();
+        if !entries.is_empty() {
+            change[kind.field()] = entries.into();
+        }
+    }
     Some(
         cx.workload_finding("seccomp-missing", Severity::Low, workload)
             .with_evidence(

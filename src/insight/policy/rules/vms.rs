@@ -146,10 +146,14 @@ fn too_small(cx: &PolicyContext<'_>, machine: &CheckedVm<'_>) -> Option<Finding>
             "spec.template.spec.domain",
             format!("{cpus} CPU and {mib} MiB for {system}"),
         );
-    let change = json!({"spec": {"template": {"spec": {"domain": {
-        "cpu": {"cores": cpus.max(WINDOWS_CPUS)},
-        "memory": {"guest": format!("{}Mi", mib.max(WINDOWS_MEMORY.value() >> 20))},
-    }}}}});
+    let mut domain = json!({});
+    if cpus < WINDOWS_CPUS {
+        domain["cpu"] = json!({"cores": WINDOWS_CPUS});
+    }
+    if memory < WINDOWS_MEMORY {
+        domain["memory"] = json!({"guest": WINDOWS_MEMORY.in_manifest()});
+    }
+    let change = json!({"spec": {"template": {"spec": {"domain": domain}}}});
     let has_instance_type = machine.vm.is_some_and(|vm| !vm.instance_type.0.is_empty());
     Some(if has_instance_type || machine.vm.is_none() {
         finding
