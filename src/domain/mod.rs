@@ -18,6 +18,7 @@ mod profile;
 mod proxmox;
 mod quantity;
 mod redacted;
+pub(crate) mod secret_patterns;
 mod subject;
 mod text;
 mod timestamp;

@@ -18,13 +18,14 @@ mod read_failure;
 mod read_gaps;
 mod rules;
 mod score;
-mod secret_patterns;
 mod storage_classes;
 mod suppress;
 mod wildcard;
 mod workload;
 
 use std::collections::BTreeMap;
+
+use crate::domain::secret_patterns;
 
 use serde::Serialize;
 

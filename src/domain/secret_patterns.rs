@@ -21,7 +21,7 @@ const TOKEN_PREFIXES: &str = "ghp_ gho_ ghu_ ghs_ ghr_ github_pat_ glpat- gldt- 
 const SHORTEST_TOKEN: usize = 20;
 
 /// Whether a space-separated list contains a word.
-pub(super) fn has_word(list: &str, word: &str) -> bool {
+pub(crate) fn has_word(list: &str, word: &str) -> bool {
     list.split(' ').any(|entry| entry == word)
 }
 
@@ -46,7 +46,7 @@ fn normalize(name: &str) -> String {
 }
 
 /// Whether a name indicates a secret value, rather than a setting related to a secret.
-pub(super) fn is_secret_name(name: &str) -> bool {
+pub(crate) fn is_secret_name(name: &str) -> bool {
     let name = normalize(name);
     let ends = SECRET_KEYWORDS
         .split(' ')
@@ -66,7 +66,7 @@ pub(super) fn is_secret_name(name: &str) -> bool {
 
 /// Whether a value may be a secret, that is, it is not empty, a reference, a boolean, a number, a
 /// duration, a path, a URL or public key material.
-pub(super) fn may_be_secret(value: &str) -> bool {
+pub(crate) fn may_be_secret(value: &str) -> bool {
     let value = value.trim();
     let lower = value.to_lowercase();
     let is_reference = value.contains("$(") || (value.starts_with("${") && value.ends_with('}'));
@@ -112,7 +112,7 @@ fn has_private_key(value: &str) -> bool {
 }
 
 /// Classifies a value as a private key or a token of a known service, regardless of its name.
-pub(super) fn looks_like(value: &str) -> Option<&'static str> {
+pub(crate) fn looks_like(value: &str) -> Option<&'static str> {
     if has_private_key(value) {
         return Some("a private key");
     }
