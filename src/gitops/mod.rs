@@ -1,12 +1,36 @@
 //! Finds the source of a live object in a local Git checkout, and turns edits into a patch. It never
 //! changes the checkout.
+//!
+//! `origin` finds the [`source::Source`] that renders the object. `build` writes each edit to a
+//! [`draft::Draft`] in memory, and `verify` compares what is rendered before and after.
 
+mod application;
+mod blockers;
+mod build;
 mod checkout;
+mod checkouts;
+mod compare;
+mod diff;
+mod draft;
+mod error;
 pub(crate) mod git;
+mod kustomize;
+mod manifests;
+mod normalize;
+mod origin;
 mod patch;
+mod place;
 mod remote;
+mod secret_lines;
+mod source;
+mod target;
+mod verify;
 
+pub(crate) use build::{locate, patch};
 pub(crate) use checkout::Checkout;
+pub(crate) use checkouts::Checkouts;
+pub(crate) use error::SourceError;
 pub(crate) use git::GitError;
 pub(crate) use patch::{FileChange, Location, Patch, PatchCheck};
 pub(crate) use remote::{same_repository, without_credentials};
+pub(crate) use target::Target;

@@ -1,0 +1,81 @@
+//! The sources of an Argo CD Application.
+
+use serde_json::Value;
+
+use super::{
+    remote::without_credentials,
+    target::{items, text},
+};
+use crate::domain::edit::{FieldPath, PathStep};
+
+/// One source of an Application.
+#[derive(Clone, Debug)]
+pub(super) struct AppSource {
+    /// Its place in the Application: `spec.source` or `spec.sources[1]`.
+    pub field: FieldPath,
+    pub spec: Value,
+    /// The commit that Argo CD last compared the cluster with, or `""`.
+    pub synced: String,
+}
+
+impl AppSource {
+    /// Returns the sources in order. As in Argo CD, `sources` hides `source`.
+    pub(super) fn all(application: &Value) -> Vec<Self> {
+        let (spec, sync) = (&application["spec"], &application["status"]["sync"]);
+        let sources = items(&spec["sources"]).iter().enumerate();
+        let mut sources: Vec<Self> = sources
+            .map(|(index, source)| {
+                let mut field = FieldPath::of(&["spec", "sources"]);
+                field.0.push(PathStep::Index(index));
+                Self {
+                    field,
+                    spec: source.clone(),
+                    synced: text(&sync["revisions"][index]).into(),
+                }
+            })
+            .collect();
+        if sources.is_empty() && spec["source"].is_object() {
+            sources.push(Self {
+                field: FieldPath::of(&["spec", "source"]),
+                spec: spec["source"].clone(),
+                synced: text(&sync["revision"]).into(),
+            });
+        }
+        sources
+    }
+
+    /// The repository's URL, without credentials.
+    pub(super) fn repository(&self) -> String {
+        without_credentials(text(&self.spec["repoURL"]))
+    }
+
+    /// The branch, tag or commit that it follows.
+    pub(super) fn revision(&self) -> &str {
+        match text(&self.spec["targetRevision"]) {
+            "" => "HEAD",
+            revision => revision,
+        }
+    }
+
+    pub(super) fn path(&self) -> &str {
+        text(&self.spec["path"])
+    }
+
+    /// The name of the chart, if the repository is a Helm repository.
+    pub(super) fn chart(&self) -> Option<&str> {
+        self.spec["chart"].as_str().filter(|name| !name.is_empty())
+    }
+
+    /// Whether it renders nothing, and only lends its files to other sources.
+    pub(super) fn is_reference_only(&self) -> bool {
+        !text(&self.spec["ref"]).is_empty() && self.path().is_empty() && self.chart().is_none()
+    }
+
+    pub(super) fn describe(&self) -> String {
+        match (self.chart(), self.path()) {
+            (Some(chart), _) => format!("the chart {chart} of {}", self.repository()),
+            (None, "" | ".") => self.repository(),
+            (None, path) => format!("{path} of {}", self.repository()),
+        }
+    }
+}

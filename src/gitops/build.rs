@@ -1,0 +1,339 @@
+//! Locates a field, and builds the patch for a proposal.
+
+use serde_json::Value;
+
+use super::{
+    blockers,
+    checkouts::Checkouts,
+    compare::covers,
+    diff,
+    draft::Draft,
+    error::SourceError,
+    kustomize::{self, RENDERERS},
+    normalize,
+    origin::Origin,
+    patch::{Location, Patch, PatchCheck},
+    place::Place,
+    source::{Renderer, Rendering},
+    target::{Identity, Target, kind, name, namespace, reference},
+    verify,
+};
+use crate::domain::{
+    ObjectRef,
+    edit::{EditOp, FieldEdit, FieldPath, Proposal},
+};
+
+/// Returns the place that decides a field of a live object, or where the field would be added. The
+/// empty path gives the object's manifest.
+pub(crate) fn locate(
+    checkouts: &Checkouts,
+    target: &Target<'_>,
+    path: &FieldPath,
+) -> Result<Location, SourceError> {
+    let origin = Origin::find(checkouts, target)?;
+    let path = normalize::by_merge_key(path, target.live);
+    let place = origin
+        .source
+        .place(&origin.draft, &Identity::of(target), &path)?;
+    match &place.file {
+        Some(file) => origin.location(file, origin.draft.line(file, &place)),
+        None => in_application(target, &place.path, |application| {
+            locate(checkouts, application, &place.path)
+        }),
+    }
+}
+
+/// Returns the changes to a checkout that give a live object the proposal's edits.
+pub(crate) fn patch(
+    checkouts: &Checkouts,
+    target: &Target<'_>,
+    proposal: &Proposal,
+) -> Result<Patch, SourceError> {
+    patch_with(checkouts, target, proposal, &RENDERERS)
+}
+
+pub(super) fn patch_with(
+    checkouts: &Checkouts,
+    target: &Target<'_>,
+    proposal: &Proposal,
+    renderers: &[Renderer],
+) -> Result<Patch, SourceError> {
+    let new_secret = proposal
+        .new_manifest
+        .as_ref()
+        .filter(|new| kind(new) == "Secret");
+    if let Some(secret) = new_secret {
+        return Err(SourceError::Secret(reference(secret)));
+    }
+    if &*target.object.kind == "Secret" {
+        return Err(SourceError::Secret(target.object.clone()));
+    }
+    let mut origin = Origin::find(checkouts, target)?;
+    let outcome = edit(&mut origin, target, proposal, renderers)?;
+    let application_edits = std::mem::take(&mut origin.draft.application_edits);
+    let in_files = (!origin.draft.changes.is_empty()).then(|| of_files(&origin, &outcome.place));
+    let mut patch = match (in_files, application_edits.first()) {
+        (Some(patch), None) => patch?,
+        (None, None) => {
+            let place = origin.draft.describe(&outcome.place);
+            return Err(SourceError::AlreadyFixed { place });
+        }
+        (in_files, Some(first)) => {
+            let field = first.path.clone();
+            let of_application = in_application(target, &field, |application| {
+                let proposal = Proposal {
+                    object: application.object.clone(),
+                    edits: application_edits,
+                    new_manifest: None,
+                    ..proposal.clone()
+                };
+                patch_with(checkouts, application, &proposal, renderers)
+            })?;
+            match in_files {
+                Some(patch) => combine(patch?, of_application)?,
+                None => of_application,
+            }
+        }
+    };
+    patch.checks.insert(0, outcome.check);
+    patch.blockers.extend(outcome.drift);
+    patch.notes.extend(origin.notes);
+    patch.rendered = Some(outcome.rendered);
+    Ok(patch)
+}
+
+/// Traces the target's Application, which overrides `field`.
+fn in_application<T>(
+    target: &Target<'_>,
+    field: &FieldPath,
+    trace: impl FnOnce(&Target<'_>) -> Result<T, SourceError>,
+) -> Result<T, SourceError> {
+    let live = target.application.unwrap_or(&Value::Null);
+    // The Argo CD API leaves out the kind.
+    let object = ObjectRef::new("Application", namespace(live), name(live));
+    let application = Target {
+        object: &object,
+        live,
+        application: None,
+    };
+    trace(&application).map_err(|source| SourceError::InApplication {
+        field: field.to_string(),
+        source: Box::new(source),
+    })
+}
+
+/// The result of writing a proposal to a draft.
+struct Outcome {
+    /// The place of the first edit.
+    place: Place,
+    check: PatchCheck,
+    drift: Vec<String>,
+    rendered: Value,
+}
+
+/// Writes the proposal to the draft, and checks the result.
+fn edit(
+    origin: &mut Origin,
+    target: &Target<'_>,
+    proposal: &Proposal,
+    renderers: &[Renderer],
+) -> Result<Outcome, SourceError> {
+    let Origin {
+        draft,
+        source,
+        notes,
+        ..
+    } = origin;
+    let id = Identity::of(target);
+    let before = source.render(draft, renderers)?;
+    let object = rendered_object(&before, &id)?;
+    let mut edits = proposal.edits.clone();
+    let (mut places, mut new_object) = (Vec::new(), None);
+    let is_rendered = |new: &Value| {
+        let mut objects = before.objects.iter();
+        objects.any(|old| {
+            (kind(old), name(old)) == (kind(new), name(new))
+                && ["", namespace(new)].contains(&namespace(old))
+        })
+    };
+    if let Some(manifest) = proposal
+        .new_manifest
+        .as_ref()
+        .filter(|new| !is_rendered(new))
+    {
+        places.push(source.add(draft, &id, manifest)?);
+        let with_new = source.render(draft, renderers)?;
+        new_object = verify::added(&before, &with_new).first().copied().cloned();
+        if let Some(new) = &new_object {
+            notes.extend(follow_new_object(manifest, new, &mut edits));
+        }
+    }
+    let (edits, expected) = normalize::needed(&edits, target.live, object)?;
+    if edits.is_empty() && places.is_empty() {
+        let path = proposal.edits.first().map(|edit| &edit.path);
+        let path = normalize::by_merge_key(path.unwrap_or(&FieldPath::default()), target.live);
+        let place = draft.describe(&source.place(draft, &id, &path)?);
+        return Err(SourceError::AlreadyFixed { place });
+    }
+    let new_count = places.len();
+    for edit in &edits {
+        places.push(source.write(draft, &id, edit)?);
+    }
+    let place = places.swap_remove(if edits.is_empty() { 0 } else { new_count });
+    let after = source.render(draft, renderers)?;
+    let expected = without_hashes(expected, &after);
+    if let Some(problem) = verify::problem(&before, &after, &id, &expected, new_count) {
+        return Err(SourceError::CheckFailed {
+            place: draft.describe(&place),
+            check: before.tool,
+            problem,
+        });
+    }
+    let mut rendered = match new_object {
+        Some(new) if edits.is_empty() => new,
+        _ => rendered_object(&after, &id)?.clone(),
+    };
+    set_namespace(&mut rendered, target, proposal)?;
+    let drift = edits
+        .iter()
+        .filter_map(|edit| blockers::of_drift(edit, target.live, object));
+    Ok(Outcome {
+        place,
+        drift: drift.collect(),
+        rendered,
+        check: check(after, &id, !edits.is_empty()),
+    })
+}
+
+fn rendered_object<'a>(rendering: &'a Rendering, id: &Identity) -> Result<&'a Value, SourceError> {
+    let object = rendering.objects.iter().find(|object| id.matches(object));
+    object.ok_or_else(|| SourceError::NotFound {
+        object: id.object.clone(),
+        searched: format!("the output of {}", rendering.tool),
+    })
+}
+
+/// Reading the files gives generated ConfigMaps and Secrets no hash, so references have none.
+fn without_hashes(mut expected: Value, rendering: &Rendering) -> Value {
+    if rendering.skipped.is_some() {
+        kustomize::rename_references("", &mut expected, &|kind_of, reference| {
+            let plain = kustomize::without_hash(reference)?;
+            let mut objects = rendering.objects.iter();
+            let exists = objects.any(|object| (kind(object), name(object)) == (kind_of, plain));
+            exists.then(|| plain.into())
+        });
+    }
+    expected
+}
+
+/// Makes edits refer to a new object by its rendered name, and notes how it differs from the proposal.
+fn follow_new_object(proposed: &Value, new: &Value, edits: &mut [FieldEdit]) -> Vec<String> {
+    let mut notes = Vec::new();
+    if name(new) != name(proposed) {
+        notes.push(format!(
+            "The new {} is named {} when rendered.",
+            kind(new),
+            name(new)
+        ));
+    }
+    if !covers("", &proposed["spec"], &new["spec"]) {
+        notes.push(format!(
+            "The kustomization changes the spec of the new {}, for example by adding labels to its selectors.",
+            kind(new)
+        ));
+    }
+    for FieldEdit { path, op } in edits {
+        if let EditOp::Set(value) | EditOp::Append(value) = op {
+            kustomize::rename_references(
+                &kustomize::context(path),
+                value,
+                &|kind_of, reference| {
+                    ((kind_of, reference) == (kind(proposed), name(proposed)))
+                        .then(|| name(new).into())
+                },
+            );
+        }
+    }
+    notes
+}
+
+/// Fills in the namespace, as Argo CD does from the destination.
+fn set_namespace(
+    rendered: &mut Value,
+    target: &Target<'_>,
+    proposal: &Proposal,
+) -> Result<(), SourceError> {
+    let new = proposal
+        .new_manifest
+        .as_ref()
+        .filter(|new| kind(new) == kind(rendered));
+    let wanted = new.map_or(&*target.object.key.namespace, namespace);
+    if namespace(rendered).is_empty() && !wanted.is_empty() {
+        let path = FieldPath::of(&["metadata", "namespace"]);
+        let op = EditOp::Set(wanted.into());
+        FieldEdit { path, op }.apply(rendered)?;
+    }
+    Ok(())
+}
+
+fn check(after: Rendering, id: &Identity, has_edits: bool) -> PatchCheck {
+    PatchCheck {
+        name: after.tool,
+        ran: after.skipped.is_none(),
+        detail: after.skipped.unwrap_or_else(|| {
+            if has_edits {
+                format!("only the intended fields of {} differ", id.object)
+            } else {
+                "only the new object differs".into()
+            }
+        }),
+    }
+}
+
+/// Returns the patch for the changed files of a draft.
+fn of_files(origin: &Origin, first: &Place) -> Result<Patch, SourceError> {
+    let Draft {
+        checkout, changes, ..
+    } = &origin.draft;
+    let mut files = changes.clone();
+    files.sort_by_key(|change| first.file.as_ref() != Some(&change.file));
+    let mut notes = origin.source.notes(&origin.draft)?;
+    for change in &files {
+        notes.extend(diff::inspect(change)?);
+    }
+    let mut blockers = blockers::of_files(checkout, &files)?;
+    if let Some(source) = &origin.app_source {
+        blockers.extend(blockers::of_revision(checkout, source)?);
+    }
+    Ok(Patch {
+        location: origin.location(&files[0].file, diff::first_changed_line(&files[0]))?,
+        files,
+        checks: Vec::new(),
+        notes,
+        blockers,
+        rendered: None,
+    })
+}
+
+/// Adds the changes to the Application's manifest to those to its source.
+fn combine(mut patch: Patch, other: Patch) -> Result<Patch, SourceError> {
+    let is_changed = |file: &str| patch.files.iter().any(|change| change.file == file);
+    if patch.location.checkout != other.location.checkout
+        || other.files.iter().any(|change| is_changed(&change.file))
+    {
+        let place = |at: &Location| format!("{}:{} of {}", at.file, at.line, at.repository);
+        return Err(SourceError::NotEditable {
+            field: "the Application".into(),
+            place: place(&other.location),
+            reason: format!(
+                "the fix also needs a separate commit for {}",
+                place(&patch.location)
+            ),
+        });
+    }
+    patch.files.extend(other.files);
+    patch.checks.extend(other.checks);
+    patch.notes.extend(other.notes);
+    patch.blockers.extend(other.blockers);
+    Ok(patch)
+}

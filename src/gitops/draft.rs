@@ -1,0 +1,316 @@
+//! The files of a checkout, with changes that are kept in memory.
+
+use std::{
+    cell::RefCell,
+    collections::BTreeMap,
+    fs,
+    path::{Path, PathBuf},
+};
+
+use serde::Serialize;
+use serde_json::{Value, ser::PrettyFormatter};
+
+use super::{
+    checkout::Checkout,
+    error::SourceError,
+    git,
+    patch::FileChange,
+    place::Place,
+    target::{name, text},
+};
+use crate::{
+    domain::edit::{EditOp, FieldEdit, FieldPath},
+    yaml,
+};
+
+/// A checkout and its Application as they would be after a patch. Paths are relative to the root of
+/// the checkout, and come from [`Self::resolve`].
+#[derive(Clone, Debug)]
+pub(super) struct Draft {
+    pub checkout: Checkout,
+    pub changes: Vec<FileChange>,
+    /// `Null` if the object has none.
+    pub application: Value,
+    pub application_edits: Vec<FieldEdit>,
+    /// The symbolic links that were followed, with their targets.
+    links: RefCell<BTreeMap<String, String>>,
+}
+
+impl Draft {
+    pub(super) fn new(checkout: Checkout, application: Option<&Value>) -> Self {
+        Self {
+            checkout,
+            changes: Vec::new(),
+            application: application.cloned().unwrap_or_default(),
+            application_edits: Vec::new(),
+            links: RefCell::default(),
+        }
+    }
+
+    pub(super) fn on_disk(&self, path: &str) -> PathBuf {
+        self.checkout.root().join(path)
+    }
+
+    /// Returns the path of `relative` from `dir`, without `..` and symbolic links. It need not
+    /// exist, but must not leave the working tree.
+    pub(super) fn resolve(&self, dir: &str, relative: &str) -> Result<String, SourceError> {
+        let outside = || SourceError::Outside {
+            path: child(dir, relative),
+        };
+        if relative.starts_with('/') {
+            return Err(outside());
+        }
+        let mut path = dir.to_owned();
+        for part in relative.split('/') {
+            match part {
+                "" | "." => {}
+                ".." if path.is_empty() => return Err(outside()),
+                ".." => path = parent(&path).into(),
+                _ => path = child(&path, part),
+            }
+            if self.on_disk(&path).is_symlink() {
+                let target = self.on_disk(&path).canonicalize();
+                let target = target.map_err(|source| SourceError::Read {
+                    file: path.clone(),
+                    source,
+                })?;
+                let target = target.strip_prefix(self.checkout.root()).ok();
+                let target = target.and_then(Path::to_str).ok_or_else(outside)?;
+                self.links.borrow_mut().insert(path, target.into());
+                path = target.into();
+            }
+        }
+        let in_git_dir = path
+            .split('/')
+            .any(|part| part.eq_ignore_ascii_case(".git"));
+        if in_git_dir { Err(outside()) } else { Ok(path) }
+    }
+
+    pub(super) fn links(&self) -> BTreeMap<String, String> {
+        self.links.borrow().clone()
+    }
+
+    pub(super) fn is_dir(&self, path: &str) -> bool {
+        self.on_disk(path).is_dir()
+    }
+
+    pub(super) fn is_file(&self, path: &str) -> bool {
+        self.change(path).is_some() || self.on_disk(path).is_file()
+    }
+
+    /// Returns the names in a directory, sorted.
+    pub(super) fn entries(&self, dir: &str) -> Result<Vec<String>, SourceError> {
+        let entries = fs::read_dir(self.on_disk(dir)).map_err(|source| SourceError::Read {
+            file: dir.into(),
+            source,
+        })?;
+        let names = entries.filter_map(|entry| entry.ok()?.file_name().into_string().ok());
+        let new = self.new_files().filter(|file| parent(file) == dir);
+        let mut names: Vec<String> = names
+            .chain(new.map(|file| file_name(file).into()))
+            .collect();
+        names.retain(|name| name != ".git");
+        names.sort();
+        Ok(names)
+    }
+
+    /// Returns every file that Git tracks or would track.
+    pub(super) fn all_files(&self) -> Result<Vec<String>, SourceError> {
+        let args = ["ls-files", "-z", "-co", "--exclude-standard"];
+        let listing = git::run(self.checkout.root(), &args)?;
+        let files = listing.split_terminator('\0');
+        let files = files.filter_map(|file| self.resolve("", file).ok());
+        let mut files: Vec<String> = files.filter(|file| self.is_file(file)).collect();
+        files.sort();
+        files.dedup();
+        Ok(files)
+    }
+
+    pub(super) fn new_files(&self) -> impl Iterator<Item = &str> {
+        let new = self.changes.iter().filter(|change| change.before.is_none());
+        new.map(|change| &*change.file)
+    }
+
+    fn change(&self, file: &str) -> Option<&FileChange> {
+        self.changes.iter().find(|change| change.file == file)
+    }
+
+    pub(super) fn read(&self, file: &str) -> Result<String, SourceError> {
+        match self.change(file) {
+            Some(change) => Ok(change.after.clone()),
+            None => fs::read_to_string(self.on_disk(file)).map_err(|source| SourceError::Read {
+                file: file.into(),
+                source,
+            }),
+        }
+    }
+
+    pub(super) fn documents(&self, file: &str) -> Result<Vec<Value>, SourceError> {
+        yaml::edit::documents(&self.read(file)?).map_err(yaml_error(file))
+    }
+
+    /// Sets the contents of a file, which may be new.
+    pub(super) fn store(&mut self, file: &str, after: String) -> Result<(), SourceError> {
+        if let Some(change) = self.changes.iter_mut().find(|change| change.file == file) {
+            change.after = after;
+            return Ok(());
+        }
+        let before = self.is_file(file).then(|| self.read(file)).transpose()?;
+        if before.as_ref() != Some(&after) {
+            let file = file.into();
+            self.changes.push(FileChange {
+                file,
+                before,
+                after,
+            });
+        }
+        Ok(())
+    }
+
+    /// Changes the value at a place.
+    pub(super) fn write(&mut self, place: &Place, mut op: EditOp) -> Result<(), SourceError> {
+        if let Some((document, path)) = &place.inline {
+            let path = path.clone();
+            let edited = edit_text(&self.string_at(place)?, *document, &FieldEdit { path, op });
+            let edited = edited.map_err(yaml_error(&self.describe(place)))?;
+            op = EditOp::Set(edited.into());
+        }
+        let path = place.path.clone();
+        let edit = FieldEdit { path, op };
+        let Some(file) = &place.file else {
+            edit.apply(&mut self.application)?;
+            self.application_edits.push(edit);
+            return Ok(());
+        };
+        let edited = edit_text(&self.read(file)?, place.document, &edit);
+        self.store(file, edited.map_err(yaml_error(file))?)
+    }
+
+    /// Returns the string at the outer path of a place.
+    fn string_at(&self, place: &Place) -> Result<String, SourceError> {
+        let string = |root: &Value| place.path.get(root).map(|value| text(value).to_owned());
+        let found = match &place.file {
+            Some(file) => self.documents(file)?.get(place.document).and_then(string),
+            None => string(&self.application),
+        };
+        Ok(found.unwrap_or_default())
+    }
+
+    /// Returns the line of a place in a file, or of its nearest existing parent.
+    pub(super) fn line(&self, file: &str, place: &Place) -> usize {
+        let contents = self.read(file).unwrap_or_default();
+        let line = yaml::edit::line(&contents, place.document, &place.path);
+        match &place.inline {
+            Some((document, path)) if opens_literal_block(&contents, line) => {
+                let inner = self.string_at(place).unwrap_or_default();
+                line + yaml::edit::line(&inner, *document, path)
+            }
+            _ => line,
+        }
+    }
+
+    /// Formats a place as `file:line`.
+    pub(super) fn describe(&self, place: &Place) -> String {
+        match &place.file {
+            Some(file) => format!("{file}:{}", self.line(file, place)),
+            None => format!("{} of Application {}", place.path, name(&self.application)),
+        }
+    }
+}
+
+pub(super) fn yaml_error(file: &str) -> impl FnOnce(yaml::edit::Error) -> SourceError + use<> {
+    let file = file.to_owned();
+    |source| SourceError::Yaml {
+        file,
+        source: Box::new(source),
+    }
+}
+
+/// Applies an edit to YAML or JSON, which stays JSON.
+fn edit_text(text: &str, document: usize, edit: &FieldEdit) -> Result<String, yaml::edit::Error> {
+    if let Some(edited) = replace_literal_block(text, document, edit) {
+        return Ok(edited);
+    }
+    let edited = yaml::edit::apply(text, document, std::slice::from_ref(edit));
+    let Ok(mut json) = serde_json::from_str::<Value>(text) else {
+        return edited;
+    };
+    let is_json = |edited: &String| serde_json::from_str::<Value>(edited).is_ok();
+    if edited.as_ref().is_ok_and(is_json) || edit.apply(&mut json).is_err() {
+        return edited;
+    }
+    json_like(text, &json).map_or(edited, Ok)
+}
+
+/// Writes JSON with the indentation and line ends of `model`.
+fn json_like(model: &str, json: &Value) -> Option<String> {
+    let indent = indentation(model.lines().nth(1).unwrap_or_default());
+    let formatter = PrettyFormatter::with_indent(indent.as_bytes());
+    let mut out = serde_json::Serializer::with_formatter(Vec::new(), formatter);
+    json.serialize(&mut out).ok()?;
+    let out = String::from_utf8(out.into_inner()).ok()?;
+    Some(out.replace('\n', line_end(model)) + &model[model.trim_end().len()..])
+}
+
+/// Sets a string that is written as a `|` block, keeping the block's header and indentation.
+fn replace_literal_block(text: &str, document: usize, edit: &FieldEdit) -> Option<String> {
+    let EditOp::Set(Value::String(new)) = &edit.op else {
+        return None;
+    };
+    let mut documents = yaml::edit::documents(text).ok()?;
+    let old = edit.path.get(documents.get(document)?)?.as_str()?;
+    let header = yaml::edit::line(text, document, &edit.path);
+    if !opens_literal_block(text, header) {
+        return None;
+    }
+    let lines: Vec<&str> = text.split_inclusive('\n').collect();
+    let end = header + old.lines().count();
+    let block = lines.get(header..end)?;
+    let indent = indentation(block.iter().find(|line| !line.trim().is_empty())?);
+    let indented = new.lines().map(|line| match line {
+        "" => String::new(),
+        line => format!("{indent}{line}"),
+    });
+    let mut body = indented.collect::<Vec<_>>().join(line_end(text));
+    if block.last()?.ends_with('\n') {
+        body.push_str(line_end(text));
+    }
+    let edited = lines[..header].concat() + &body + &lines[end..].concat();
+    edit.apply(documents.get_mut(document)?).ok()?;
+    (yaml::edit::documents(&edited).ok()? == documents).then_some(edited)
+}
+
+fn opens_literal_block(text: &str, line: usize) -> bool {
+    let line = text.lines().nth(line.saturating_sub(1));
+    let code = line.and_then(|line| line.split(" #").next());
+    let last_word = code.and_then(|code| code.split_whitespace().last());
+    last_word.is_some_and(|word| word.starts_with('|'))
+}
+
+pub(super) fn indentation(line: &str) -> &str {
+    &line[..line.len() - line.trim_start_matches([' ', '\t']).len()]
+}
+
+pub(super) fn line_end(text: &str) -> &'static str {
+    if text.contains("\r\n") { "\r\n" } else { "\n" }
+}
+
+pub(super) fn child(dir: &str, name: &str) -> String {
+    match dir {
+        "" => name.into(),
+        dir => format!("{dir}/{name}"),
+    }
+}
+
+pub(super) fn parent(path: &str) -> &str {
+    path.rsplit_once('/').map_or("", |(dir, _)| dir)
+}
+
+pub(super) fn file_name(path: &str) -> &str {
+    path.rsplit_once('/').map_or(path, |(_, name)| name)
+}
+
+/// Returns the first `length` steps of a path.
+pub(super) fn prefix(path: &FieldPath, length: usize) -> FieldPath {
+    FieldPath(path.0[..length].to_vec())
+}

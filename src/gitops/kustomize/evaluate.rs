@@ -1,0 +1,135 @@
+//! Builds a kustomization in the order that kustomize does, and records what changes each object.
+
+use serde_json::json;
+
+use super::{
+    file::{Kustomization, is_remote},
+    image, patches, references, transformers,
+};
+use crate::{
+    domain::edit::FieldPath,
+    gitops::{
+        draft::Draft,
+        error::SourceError,
+        manifests::{Effect, Traced, read_objects},
+        place::Place,
+        target::{kind, text},
+    },
+};
+
+/// Returns the objects of a kustomization, without those of remote bases and plugins.
+pub(in crate::gitops) fn trace(
+    draft: &Draft,
+    dir: &str,
+    overrides: Option<&FieldPath>,
+) -> Result<Vec<Traced>, SourceError> {
+    let mut objects = Vec::new();
+    build(
+        draft,
+        &Kustomization::load(draft, dir, overrides)?,
+        &[],
+        &mut objects,
+    )?;
+    objects.retain(|object| {
+        object.value["metadata"]["annotations"]["config.kubernetes.io/local-config"] != "true"
+    });
+    Ok(objects)
+}
+
+/// Adds a kustomization's objects and transforms all. A component starts with those of its parent.
+fn build(
+    draft: &Draft,
+    kustomization: &Kustomization,
+    parents: &[&str],
+    objects: &mut Vec<Traced>,
+) -> Result<(), SourceError> {
+    let dir = &*kustomization.dir;
+    if parents.contains(&dir) {
+        return Err(SourceError::Invalid {
+            file: kustomization.file.clone(),
+            problem: "the kustomization includes itself".into(),
+        });
+    }
+    let parents = [parents, &[dir]].concat();
+    let local = |entry: &str| {
+        let is_local = !is_remote(entry) || draft.on_disk(dir).join(entry).exists();
+        is_local.then(|| draft.resolve(dir, entry)).transpose()
+    };
+    for (entry, place) in kustomization
+        .get("resources")
+        .chain(kustomization.get("bases"))
+    {
+        let Some(path) = local(text(entry))? else {
+            continue;
+        };
+        let mut added = Vec::new();
+        if draft.is_dir(&path) {
+            build(
+                draft,
+                &Kustomization::load(draft, &path, None)?,
+                &parents,
+                &mut added,
+            )?;
+        } else {
+            added = read_objects(draft, &path)?;
+            let mut list = place.clone();
+            list.path.0.pop();
+            for object in &mut added {
+                object.listed = Some((list.clone(), text(entry).into()));
+            }
+        }
+        objects.extend(added);
+    }
+    generate(kustomization, objects);
+    for (entry, _) in kustomization.get("components") {
+        if let Some(path) = local(text(entry))? {
+            build(
+                draft,
+                &Kustomization::load(draft, &path, None)?,
+                &parents,
+                objects,
+            )?;
+        }
+    }
+    patches::apply(draft, kustomization, "patchesStrategicMerge", objects)?;
+    patches::apply(draft, kustomization, "patches", objects)?;
+    transformers::rename(kustomization, objects);
+    transformers::label(kustomization, objects);
+    patches::apply(draft, kustomization, "patchesJson6902", objects)?;
+    transformers::scale(kustomization, objects);
+    image::apply(kustomization, objects);
+    transformers::replace(draft, kustomization, objects)?;
+    references::follow_renames(objects);
+    Ok(())
+}
+
+/// Adds generated ConfigMaps and Secrets, without their data and their hash.
+fn generate(kustomization: &Kustomization, objects: &mut Vec<Traced>) {
+    let generated = |object: &mut Traced, place: &Place| {
+        let (path, reason) = (FieldPath::default(), "a generator makes this object");
+        object.record(place.clone(), Effect::Fixed { path, reason });
+    };
+    for (key, kind_of) in [
+        ("configMapGenerator", "ConfigMap"),
+        ("secretGenerator", "Secret"),
+    ] {
+        for (entry, place) in kustomization.get(key) {
+            let name = text(&entry["name"]);
+            let extends = matches!(text(&entry["behavior"]), "merge" | "replace");
+            let is_base =
+                |object: &&mut Traced| kind(&object.value) == kind_of && object.is_named(name);
+            if let Some(object) = objects.iter_mut().find(is_base).filter(|_| extends) {
+                generated(object, place);
+                continue;
+            }
+            let mut value =
+                json!({"apiVersion": "v1", "kind": kind_of, "metadata": {"name": name}});
+            if let Some(namespace) = entry.get("namespace") {
+                value["metadata"]["namespace"] = namespace.clone();
+            }
+            let mut object = Traced::new(value, place.clone());
+            generated(&mut object, place);
+            objects.push(object);
+        }
+    }
+}

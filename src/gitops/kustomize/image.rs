@@ -1,0 +1,191 @@
+//! The `images` of a kustomization.
+
+use std::fmt;
+
+use serde_json::{Map, Value};
+
+use super::{
+    fields::{each_item, set},
+    file::Kustomization,
+};
+use crate::{
+    domain::edit::{EditOp, FieldPath},
+    gitops::{
+        compare::last_key,
+        draft::Draft,
+        error::SourceError,
+        manifests::{Effect, Traced},
+        normalize::by_merge_key,
+        place::Place,
+        target::text,
+    },
+};
+
+/// An image reference. A missing part is empty.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::gitops) struct Image<'a> {
+    name: &'a str,
+    tag: &'a str,
+    digest: &'a str,
+}
+
+impl<'a> Image<'a> {
+    pub(in crate::gitops) fn parse(image: &'a str) -> Self {
+        let (rest, digest) = image.split_once('@').unwrap_or((image, ""));
+        let tagged = rest.rsplit_once(':').filter(|(_, tag)| !tag.contains('/'));
+        let (name, tag) = tagged.unwrap_or((rest, ""));
+        Self { name, tag, digest }
+    }
+
+    fn of_entry(entry: &'a Value) -> Self {
+        Self {
+            name: text(&entry["newName"]),
+            tag: text(&entry["newTag"]),
+            digest: text(&entry["digest"]),
+        }
+    }
+
+    fn has_version(self) -> bool {
+        !self.tag.is_empty() || !self.digest.is_empty()
+    }
+
+    /// Returns this image after an entry that sets the parts of `new`.
+    fn changed_by(self, new: Self) -> Self {
+        let name = if new.name.is_empty() {
+            self.name
+        } else {
+            new.name
+        };
+        Self {
+            name,
+            ..if new.has_version() { new } else { self }
+        }
+    }
+
+    fn fields(self) -> [(&'static str, &'a str); 3] {
+        [
+            ("newName", self.name),
+            ("newTag", self.tag),
+            ("digest", self.digest),
+        ]
+    }
+}
+
+impl fmt::Display for Image<'_> {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.write_str(self.name)?;
+        let parts = [(':', self.tag), ('@', self.digest)].into_iter();
+        let mut parts = parts.filter(|(_, part)| !part.is_empty());
+        parts.try_for_each(|(separator, part)| write!(out, "{separator}{part}"))
+    }
+}
+
+/// Converts an Application's `old=new:tag` or `name:tag` to an entry of `images`.
+pub(super) fn entry_of_override(setting: &str) -> Value {
+    let (name, new) = match setting.split_once('=') {
+        Some((name, new)) => (name, Image::parse(new)),
+        None => {
+            let image = Image::parse(setting);
+            (image.name, Image { name: "", ..image })
+        }
+    };
+    let fields = [("name", name)].into_iter().chain(new.fields());
+    let fields = fields.filter(|(_, value)| !value.is_empty());
+    let fields: Map<String, Value> = fields
+        .map(|(key, value)| (key.into(), value.into()))
+        .collect();
+    fields.into()
+}
+
+pub(super) fn apply(kustomization: &Kustomization, objects: &mut [Traced]) {
+    for (entry, place) in kustomization.get("images") {
+        let wanted = text(&entry["name"]);
+        for object in &mut *objects {
+            for path in image_paths(&FieldPath::default(), &object.value) {
+                let before = path
+                    .get(&object.value)
+                    .map(text)
+                    .unwrap_or_default()
+                    .to_owned();
+                let image = Image::parse(&before);
+                if image.name == wanted || before == wanted {
+                    let image = image.changed_by(Image::of_entry(entry)).to_string();
+                    set(&mut object.value, &path, image.into());
+                    let (path, entry) = (by_merge_key(&path, &object.value), entry.clone());
+                    object.record(
+                        place.clone(),
+                        Effect::Image {
+                            path,
+                            entry,
+                            before,
+                        },
+                    );
+                }
+            }
+        }
+    }
+}
+
+/// Returns the images of all containers below `at`, in an object of any kind.
+fn image_paths(at: &FieldPath, root: &Value) -> Vec<FieldPath> {
+    let children = match at.get(root) {
+        Some(Value::Object(fields)) => fields.keys().map(|key| at.clone().keys(&[key])).collect(),
+        _ => each_item(at, root),
+    };
+    if matches!(last_key(&at.0), "containers" | "initContainers") {
+        return children
+            .into_iter()
+            .map(|container| container.keys(&["image"]))
+            .collect();
+    }
+    children
+        .iter()
+        .flat_map(|child| image_paths(child, root))
+        .collect()
+}
+
+/// Changes an entry so that it turns `before` into `new`. If the entry only renames the image and
+/// the name stays, it is left alone, and the result is the image that the layer below must have.
+pub(in crate::gitops) fn write_image(
+    draft: &mut Draft,
+    place: &Place,
+    entry: &Value,
+    before: Image<'_>,
+    new: Image<'_>,
+) -> Result<Option<String>, SourceError> {
+    let old = Image::of_entry(entry);
+    if !old.has_version() && before.changed_by(old).name == new.name {
+        return Ok(Some(
+            Image {
+                name: before.name,
+                ..new
+            }
+            .to_string(),
+        ));
+    }
+    let keeps_name = old.name.is_empty() && new.name == before.name;
+    if place.file.is_none() {
+        let name = text(&entry["name"]);
+        let setting = if keeps_name {
+            new.to_string()
+        } else {
+            format!("{name}={new}")
+        };
+        draft.write(place, EditOp::Set(setting.into()))?;
+        return Ok(None);
+    }
+    let keeps_version = !old.has_version() && (new.tag, new.digest) == (before.tag, before.digest);
+    let version = if keeps_version { old } else { new };
+    let wanted = Image {
+        name: if keeps_name { "" } else { new.name },
+        ..version
+    };
+    for ((key, old), (_, wanted)) in old.fields().into_iter().zip(wanted.fields()) {
+        match wanted {
+            _ if old == wanted => {}
+            "" => draft.write(&place.key(key), EditOp::Remove)?,
+            _ => draft.write(&place.key(key), EditOp::Set(wanted.into()))?,
+        }
+    }
+    Ok(None)
+}

@@ -1,0 +1,160 @@
+//! The files and directories that a kustomization uses.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+
+use super::file::{Kustomization, is_component, is_file, is_remote};
+use crate::{
+    domain::{edit::FieldPath, join_truncated, redacted},
+    gitops::{
+        draft::{Draft, parent},
+        error::SourceError,
+        target::{items, text},
+    },
+};
+
+/// Fields whose entries are plugin configurations, inline or in files.
+const PLUGINS: [&str; 3] = ["generators", "transformers", "validators"];
+/// Other fields whose entries name files or directories.
+const REFERRING: [&str; 12] = [
+    "resources",
+    "bases",
+    "components",
+    "patches",
+    "patchesStrategicMerge",
+    "patchesJson6902",
+    "replacements",
+    "configMapGenerator",
+    "secretGenerator",
+    "configurations",
+    "crds",
+    "openapi",
+];
+
+#[derive(Debug, Default)]
+pub(in crate::gitops) struct Inputs {
+    /// The directories of the kustomization and of all that it includes.
+    pub dirs: BTreeSet<String>,
+    pub files: BTreeSet<String>,
+    /// What only the network could provide, as clauses.
+    pub unread: Vec<String>,
+    /// Whether a kustomization uses a file outside its directory, which kustomize refuses by default.
+    pub reaches_out: bool,
+}
+
+impl Inputs {
+    pub(in crate::gitops) fn of(
+        draft: &Draft,
+        dir: &str,
+        overrides: Option<&FieldPath>,
+    ) -> Result<Self, SourceError> {
+        let mut inputs = Self::default();
+        inputs.add(draft, dir, overrides)?;
+        Ok(inputs)
+    }
+
+    fn add(
+        &mut self,
+        draft: &Draft,
+        dir: &str,
+        overrides: Option<&FieldPath>,
+    ) -> Result<(), SourceError> {
+        if !self.dirs.insert(dir.into()) {
+            return Ok(());
+        }
+        let kustomization = Kustomization::load(draft, dir, overrides)?;
+        let file = &kustomization.file;
+        self.files.insert(file.clone());
+        for key in ["helmCharts", "helmChartInflationGenerator"] {
+            if kustomization.get(key).next().is_some() {
+                self.unread
+                    .push(format!("the Helm charts in {file} are not rendered"));
+            }
+        }
+        for key in REFERRING.into_iter().chain(PLUGINS) {
+            let is_plugin = PLUGINS.contains(&key);
+            for entry in kustomization.get(key).flat_map(|(value, _)| paths(value)) {
+                let mut configuration = entry.to_owned();
+                if entry.contains('\n') || entry.starts_with('{') {
+                    // It is inline.
+                } else if is_remote(entry) && !draft.on_disk(dir).join(entry).exists() {
+                    self.unread
+                        .push(format!("the remote {} is never fetched", redacted(entry)));
+                    continue;
+                } else {
+                    let path = draft.resolve(dir, entry)?;
+                    if draft.is_dir(&path) {
+                        self.add(draft, &path, None)?;
+                        continue;
+                    }
+                    self.reaches_out |= !dir.is_empty() && !path.starts_with(&format!("{dir}/"));
+                    if is_plugin {
+                        configuration = draft.read(&path)?;
+                    }
+                    self.files.insert(path);
+                }
+                if is_plugin && configuration.contains("://") {
+                    self.unread.push(format!(
+                        "a plugin in {file} names a URL, which is never fetched"
+                    ));
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Returns the paths in an entry of a kustomization.
+fn paths(entry: &Value) -> Vec<&str> {
+    let listed = items(&entry["files"]).iter().chain(items(&entry["envs"]));
+    // A generator's file may be given as `key=path`.
+    let listed = listed.filter_map(|file| text(file).splitn(2, '=').last());
+    let single = [entry, &entry["path"], &entry["env"]].into_iter();
+    single.filter_map(Value::as_str).chain(listed).collect()
+}
+
+/// Notes the other kustomizations that use a changed file, and uncommitted files that this one uses.
+pub(in crate::gitops) fn notes(
+    draft: &Draft,
+    dir: &str,
+    overrides: Option<&FieldPath>,
+) -> Result<Vec<String>, SourceError> {
+    let own = Inputs::of(draft, dir, overrides)?;
+    let files = draft.all_files()?;
+    let others = files.iter().filter(|file| {
+        is_file(file) && !own.dirs.contains(parent(file)) && !is_component(draft, file)
+    });
+    let others: Vec<(&str, Inputs)> = others
+        .filter_map(|file| Some((parent(file), Inputs::of(draft, parent(file), None).ok()?)))
+        .collect();
+    let mut notes = Vec::new();
+    for change in draft
+        .changes
+        .iter()
+        .filter(|change| change.before.is_some())
+    {
+        let users = others
+            .iter()
+            .filter(|(_, inputs)| inputs.files.contains(&change.file));
+        let users: Vec<&str> = users
+            .map(|(dir, _)| if dir.is_empty() { "." } else { dir })
+            .collect();
+        if !users.is_empty() {
+            let (file, users) = (&change.file, join_truncated(&users, 5));
+            notes.push(format!(
+                "{file} is shared: the change also reaches {users}."
+            ));
+        }
+    }
+    let is_changed = |file: &&String| draft.changes.iter().any(|change| change.file == **file);
+    let unchanged: Vec<&String> = own.files.iter().filter(|file| !is_changed(file)).collect();
+    let dirty = draft.checkout.dirty(&unchanged)?;
+    if !dirty.is_empty() {
+        notes.push(format!(
+            "The source was read with uncommitted changes in {}, which Argo CD does not see.",
+            join_truncated(&dirty, 5)
+        ));
+    }
+    Ok(notes)
+}

@@ -1,0 +1,22 @@
+//! Kustomizations. `kustomize build` does not say which file decides a field, so `evaluate` follows
+//! the same steps and records each. The real program checks the result.
+
+mod evaluate;
+mod fields;
+mod file;
+mod image;
+mod inputs;
+mod json_patch;
+mod merge;
+mod patches;
+mod references;
+mod render;
+mod select;
+mod transformers;
+
+pub(super) use evaluate::trace;
+pub(super) use file::{file_in, is_component, is_file};
+pub(super) use image::{Image, write_image};
+pub(super) use inputs::{Inputs, notes};
+pub(super) use references::{context, rename_references, without_hash};
+pub(super) use render::{RENDERERS, render};

@@ -1,0 +1,174 @@
+//! Runs kustomize on a temporary copy of a draft.
+
+use std::{
+    fs, io,
+    os::unix::fs::{PermissionsExt, symlink},
+    path::Path,
+    process::{Command, Stdio},
+};
+
+use serde_json::Value;
+
+use super::{file::Kustomization, inputs::Inputs};
+use crate::{
+    domain::edit::FieldPath,
+    gitops::{
+        draft::{Draft, child, parent},
+        error::SourceError,
+        secret_lines::secret_lines,
+        source::{Renderer, Rendering},
+    },
+    text, yaml,
+};
+
+/// The first that is installed is used.
+pub(in crate::gitops) const RENDERERS: [Renderer; 3] = [
+    ("kustomize", "build"),
+    ("oc", "kustomize"),
+    ("kubectl", "kustomize"),
+];
+
+/// Longest error message of a renderer that is shown, in cells.
+const MAX_MESSAGE: usize = 300;
+
+/// Renders a kustomization. If no renderer can, the objects come from `read`.
+pub(in crate::gitops) fn render(
+    draft: &Draft,
+    dir: &str,
+    overrides: Option<&FieldPath>,
+    renderers: &[Renderer],
+    read: impl FnOnce() -> Result<Vec<Value>, SourceError>,
+) -> Result<Rendering, SourceError> {
+    let inputs = Inputs::of(draft, dir, overrides)?;
+    let mut tool = "kustomize build".to_owned();
+    let mut skipped = "none of kustomize, oc and kubectl is installed".to_owned();
+    if let Some(reason) = inputs.unread.first() {
+        skipped.clone_from(reason);
+    } else {
+        // The copy may hold secrets.
+        let private = fs::Permissions::from_mode(0o700);
+        let copy = tempfile::Builder::new().permissions(private).tempdir();
+        let copy = copy.map_err(SourceError::Copy)?;
+        fill(
+            copy.path(),
+            draft,
+            &inputs,
+            &Kustomization::load(draft, dir, overrides)?,
+        )?;
+        for renderer in renderers {
+            let Some(result) = run(*renderer, copy.path(), dir, inputs.reaches_out) else {
+                continue;
+            };
+            tool = format!("{} {}", renderer.0, renderer.1);
+            match result {
+                Ok(objects) => {
+                    return Ok(Rendering {
+                        objects,
+                        tool,
+                        skipped: None,
+                    });
+                }
+                Err(message) => skipped = format!("it fails: {message}"),
+            }
+            break;
+        }
+    }
+    Ok(Rendering {
+        objects: read()?,
+        tool,
+        skipped: Some(skipped),
+    })
+}
+
+/// Returns the objects or the error message, or `None` if the program is not installed.
+fn run(
+    (program, verb): Renderer,
+    root: &Path,
+    dir: &str,
+    reaches_out: bool,
+) -> Option<Result<Vec<Value>, String>> {
+    let mut command = Command::new(program);
+    command.args([verb, "."]).current_dir(root.join(dir));
+    if reaches_out {
+        command.arg("--load-restrictor=LoadRestrictionsNone");
+    }
+    // kustomize clones remote bases with git, which this forbids.
+    command.env("GIT_ALLOW_PROTOCOL", "none");
+    let output = match command.stdin(Stdio::null()).output() {
+        Ok(output) => output,
+        Err(err) if err.kind() == io::ErrorKind::NotFound => return None,
+        Err(err) => return Some(Err(err.to_string())),
+    };
+    if !output.status.success() {
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        let mut lines = stderr.lines().filter(|line| !line.starts_with('#'));
+        let message = lines
+            .next()
+            .unwrap_or_default()
+            .trim_start_matches("Error: ");
+        // An error can quote a manifest.
+        if message.contains("Secret") || secret_lines(message).contains(&true) {
+            return Some(Err(format!("run it in {dir} to see why")));
+        }
+        let message = message.replace(&format!("{}/", root.display()), "");
+        return Some(Err(text::fit_middle(&text::clean(&message), MAX_MESSAGE)));
+    }
+    Some(
+        match yaml::documents(&String::from_utf8_lossy(&output.stdout)) {
+            (objects, None) => Ok(objects),
+            (_, Some(err)) => Err(format!("its output is not YAML: {err}")),
+        },
+    )
+}
+
+/// Copies what a kustomization uses, with the draft's changes and the Application's overrides.
+fn fill(
+    root: &Path,
+    draft: &Draft,
+    inputs: &Inputs,
+    top: &Kustomization,
+) -> Result<(), SourceError> {
+    let mut files = inputs.files.clone();
+    // A plugin's configuration can name any file below its kustomization.
+    let mut dirs = Vec::new();
+    for dir in &inputs.dirs {
+        if Kustomization::load(draft, dir, None)?
+            .get("transformers")
+            .next()
+            .is_some()
+        {
+            dirs.push(dir.clone());
+        }
+    }
+    while let Some(dir) = dirs.pop() {
+        for path in draft.entries(&dir)?.iter().map(|name| child(&dir, name)) {
+            if draft.on_disk(&path).is_symlink() {
+                continue;
+            }
+            if draft.is_dir(&path) {
+                dirs.push(path);
+            } else {
+                files.insert(path);
+            }
+        }
+    }
+    let create = |file: &str, write: &dyn Fn(&Path) -> io::Result<()>| {
+        let created = fs::create_dir_all(root.join(parent(file)));
+        created
+            .and_then(|()| write(&root.join(file)))
+            .map_err(SourceError::Copy)
+    };
+    for file in files.iter().filter(|file| draft.on_disk(file).is_file()) {
+        create(file, &|to| fs::write(to, fs::read(draft.on_disk(file))?))?;
+    }
+    for change in &draft.changes {
+        create(&change.file, &|to| fs::write(to, &change.after))?;
+    }
+    if top.is_overridden {
+        create(&top.file, &|to| fs::write(to, top.to_value().to_string()))?;
+    }
+    for (link, target) in draft.links() {
+        create(&link, &|to| symlink(root.join(&target), to))?;
+    }
+    Ok(())
+}

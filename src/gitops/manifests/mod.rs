@@ -1,0 +1,158 @@
+//! Sources whose manifests are files: a plain directory or a kustomization.
+
+mod directory;
+mod new_file;
+mod traced;
+mod winner;
+
+use serde_json::Value;
+
+pub(super) use self::{
+    directory::{is_manifest_file, read_objects},
+    traced::{Effect, Layer, Traced},
+};
+use super::{
+    draft::Draft,
+    error::SourceError,
+    kustomize::{self, Inputs},
+    place::Place,
+    source::{Renderer, Rendering, Source},
+    target::Identity,
+};
+use crate::domain::edit::{FieldEdit, FieldPath};
+
+#[derive(Clone, Debug)]
+pub(super) enum Manifests {
+    /// One file, and the files that a patch adds.
+    File(String),
+    /// A directory with the Application's `directory` options.
+    Directory { dir: String, options: Value },
+    /// A kustomization, and the field of the Application that overrides parts of it.
+    Kustomization {
+        dir: String,
+        overrides: Option<FieldPath>,
+    },
+}
+
+impl Manifests {
+    /// Reads every object, with the places that make it.
+    pub(super) fn trace(&self, draft: &Draft) -> Result<Vec<Traced>, SourceError> {
+        match self {
+            Self::File(file) => {
+                let mut objects = read_objects(draft, file)?;
+                for file in draft.new_files() {
+                    objects.extend(read_objects(draft, file)?);
+                }
+                Ok(objects)
+            }
+            Self::Directory { dir, options } => directory::trace(draft, dir, options),
+            Self::Kustomization { dir, overrides } => {
+                kustomize::trace(draft, dir, overrides.as_ref())
+            }
+        }
+    }
+
+    /// Returns every object and the position of the wanted one.
+    fn find(&self, draft: &Draft, id: &Identity) -> Result<(Vec<Traced>, usize), SourceError> {
+        let objects = self.trace(draft)?;
+        let index = position(draft, &objects, id)?.ok_or_else(|| SourceError::NotFound {
+            object: id.object.clone(),
+            searched: "the changed files".into(),
+        })?;
+        Ok((objects, index))
+    }
+}
+
+fn position(
+    draft: &Draft,
+    objects: &[Traced],
+    id: &Identity,
+) -> Result<Option<usize>, SourceError> {
+    let found = (0..objects.len()).filter(|index| id.matches(&objects[*index].value));
+    let found: Vec<usize> = found.collect();
+    if found.len() > 1 {
+        let places = found
+            .iter()
+            .map(|index| draft.describe(&objects[*index].manifest));
+        return Err(SourceError::Ambiguous {
+            object: id.object.clone(),
+            candidates: places.collect(),
+        });
+    }
+    Ok(found.first().copied())
+}
+
+impl Source for Manifests {
+    fn contains(&self, draft: &Draft, id: &Identity) -> Result<bool, SourceError> {
+        Ok(position(draft, &self.trace(draft)?, id)?.is_some())
+    }
+
+    fn unread(&self, draft: &Draft) -> Vec<String> {
+        let Self::Kustomization { dir, overrides } = self else {
+            return Vec::new();
+        };
+        Inputs::of(draft, dir, overrides.as_ref())
+            .unwrap_or_default()
+            .unread
+    }
+
+    fn render(&self, draft: &Draft, renderers: &[Renderer]) -> Result<Rendering, SourceError> {
+        let read = || {
+            let objects = self.trace(draft)?.into_iter();
+            Ok(objects.map(|object| object.value).collect())
+        };
+        match self {
+            Self::Kustomization { dir, overrides } => {
+                kustomize::render(draft, dir, overrides.as_ref(), renderers, read)
+            }
+            Self::File(_) | Self::Directory { .. } => Ok(Rendering {
+                objects: read()?,
+                tool: "manifest comparison".into(),
+                skipped: None,
+            }),
+        }
+    }
+
+    fn place(&self, draft: &Draft, id: &Identity, path: &FieldPath) -> Result<Place, SourceError> {
+        let (objects, index) = self.find(draft, id)?;
+        Ok(winner::place(&objects, &objects[index], path))
+    }
+
+    fn write(
+        &self,
+        draft: &mut Draft,
+        id: &Identity,
+        edit: &FieldEdit,
+    ) -> Result<Place, SourceError> {
+        let (objects, index) = self.find(draft, id)?;
+        let place = winner::write(draft, &objects, &objects[index], edit)?;
+        // Removing or renaming something in a patch uncovers what the layer below says.
+        for _ in &objects[index].layers {
+            let (objects, index) = self.find(draft, id)?;
+            if !winner::is_pending(&objects[index], edit) {
+                break;
+            }
+            winner::write(draft, &objects, &objects[index], edit)?;
+        }
+        Ok(place)
+    }
+
+    fn add(
+        &self,
+        draft: &mut Draft,
+        id: &Identity,
+        manifest: &Value,
+    ) -> Result<Place, SourceError> {
+        let (objects, index) = self.find(draft, id)?;
+        new_file::add(draft, &objects[index], manifest)
+    }
+
+    fn notes(&self, draft: &Draft) -> Result<Vec<String>, SourceError> {
+        match self {
+            Self::Kustomization { dir, overrides } => {
+                kustomize::notes(draft, dir, overrides.as_ref())
+            }
+            Self::File(_) | Self::Directory { .. } => Ok(Vec::new()),
+        }
+    }
+}

@@ -1,0 +1,86 @@
+//! Adds a manifest as a new file beside that of an object.
+
+use serde_json::Value;
+
+use super::Traced;
+use crate::{
+    domain::edit::{EditOp, FieldEdit, FieldPath},
+    gitops::{
+        draft::{Draft, child, line_end, parent},
+        error::SourceError,
+        place::Place,
+        target::{kind, name, namespace},
+    },
+    yaml,
+};
+
+pub(super) fn add(
+    draft: &mut Draft,
+    beside: &Traced,
+    manifest: &Value,
+) -> Result<Place, SourceError> {
+    let manifest = as_declared(beside, manifest)?;
+    let sibling = beside.manifest.file.as_deref().unwrap_or_default();
+    let extension = if sibling.ends_with(".yml") {
+        "yml"
+    } else {
+        "yaml"
+    };
+    let stem = format!("{}-{}", kind(&manifest), name(&manifest)).to_lowercase();
+    let stem = stem.replace(|c: char| !c.is_ascii_alphanumeric() && c != '.', "-");
+    let file_name = format!("{stem}.{extension}");
+    // The entry of a kustomization can be a link to a file elsewhere.
+    let entry = beside
+        .listed
+        .as_ref()
+        .map(|(list, entry)| (list, child(parent(entry), &file_name)));
+    let file = match &entry {
+        Some((list, entry)) => {
+            draft.resolve(parent(list.file.as_deref().unwrap_or_default()), entry)?
+        }
+        None => draft.resolve(parent(sibling), &file_name)?,
+    };
+    let invalid = |problem: String| SourceError::Invalid {
+        file: file.clone(),
+        problem,
+    };
+    if draft.on_disk(&file).exists() {
+        return Err(invalid(format!(
+            "the new {} would go here, but the file exists",
+            kind(&manifest)
+        )));
+    }
+    let contents = yaml::to_string(&manifest).map_err(|err| invalid(err.to_string()))?;
+    let line_end = line_end(&draft.read(sibling)?);
+    draft.store(&file, contents.replace('\n', line_end))?;
+    if let Some((list, entry)) = entry {
+        draft.write(list, EditOp::Append(entry.into()))?;
+    }
+    Ok(Place::document(&file, 0))
+}
+
+/// Leaves out the name prefix, suffix and namespace that the sibling gets from elsewhere.
+fn as_declared(beside: &Traced, manifest: &Value) -> Result<Value, SourceError> {
+    let mut declared = manifest.clone();
+    let mut change = |key, op| {
+        let path = FieldPath::of(&["metadata", key]);
+        FieldEdit { path, op }.apply(&mut declared)
+    };
+    if let Some((prefix, suffix)) = name(&beside.value).rsplit_once(name(&beside.declared)) {
+        let plain = name(manifest)
+            .strip_prefix(prefix)
+            .unwrap_or(name(manifest));
+        change(
+            "name",
+            EditOp::Set(plain.strip_suffix(suffix).unwrap_or(plain).into()),
+        )?;
+    }
+    let is_namespaced = !namespace(manifest).is_empty();
+    match (namespace(&beside.declared), namespace(&beside.value)) {
+        _ if !is_namespaced || kind(&beside.value) == "Namespace" => {}
+        (_, rendered) if !rendered.is_empty() && rendered != namespace(manifest) => {}
+        ("", _) => change("namespace", EditOp::Remove)?,
+        (own, _) => change("namespace", EditOp::Set(own.into()))?,
+    }
+    Ok(declared)
+}

@@ -1,0 +1,91 @@
+//! An object with the places that make it.
+
+use serde_json::Value;
+
+use crate::{
+    domain::edit::FieldPath,
+    gitops::{
+        place::Place,
+        target::{name, namespace},
+    },
+};
+
+/// A rendered object and its history.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(in crate::gitops) struct Traced {
+    pub value: Value,
+    /// Where it is declared.
+    pub manifest: Place,
+    /// The object as it is declared.
+    pub declared: Value,
+    /// The list of a kustomization that names its file, and the entry.
+    pub listed: Option<(Place, String)>,
+    /// Its earlier namespaces and names, oldest first.
+    pub former: Vec<(String, String)>,
+    /// The changes to it, in order.
+    pub layers: Vec<Layer>,
+}
+
+/// A change that a kustomization makes to an object.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(in crate::gitops) struct Layer {
+    pub place: Place,
+    pub effect: Effect,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(in crate::gitops) enum Effect {
+    /// A strategic merge patch, and the object before it.
+    Merge { patch: Value, before: Value },
+    /// An operation of a JSON patch: its name, the steps of its path, and the object after it.
+    Operation {
+        op: String,
+        pointer: Vec<String>,
+        after: Value,
+    },
+    /// An entry of `images`, and the image before it.
+    Image {
+        path: FieldPath,
+        entry: Value,
+        before: String,
+    },
+    /// The place holds the value of one field, as an entry of `replicas` does.
+    Field(FieldPath),
+    /// The place decides a field in a way that cannot be edited for this object alone.
+    Fixed {
+        path: FieldPath,
+        reason: &'static str,
+    },
+}
+
+impl Traced {
+    pub(in crate::gitops) fn new(value: Value, manifest: Place) -> Self {
+        Self {
+            declared: value.clone(),
+            value,
+            manifest,
+            listed: None,
+            former: Vec::new(),
+            layers: Vec::new(),
+        }
+    }
+
+    /// Changes the object, and remembers its name if that changes.
+    pub(in crate::gitops) fn update(&mut self, change: impl FnOnce(&mut Value)) {
+        let identity = |value: &Value| (namespace(value).to_owned(), name(value).to_owned());
+        let before = identity(&self.value);
+        change(&mut self.value);
+        if identity(&self.value) != before {
+            self.former.push(before);
+        }
+    }
+
+    pub(in crate::gitops) fn record(&mut self, place: Place, effect: Effect) {
+        self.layers.push(Layer { place, effect });
+    }
+
+    /// Whether it has or had this name.
+    pub(in crate::gitops) fn is_named(&self, wanted: &str) -> bool {
+        name(&self.value) == wanted || self.former.iter().any(|(_, name)| name == wanted)
+    }
+}

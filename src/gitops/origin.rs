@@ -1,0 +1,241 @@
+//! Finds the one source that renders an object.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+
+use super::{
+    application::AppSource,
+    checkouts::Checkouts,
+    draft::{Draft, parent},
+    error::SourceError,
+    git::GitError,
+    kustomize::{self, Inputs},
+    manifests::{Manifests, Traced, is_manifest_file},
+    patch::Location,
+    source::{self, Source},
+    target::{Identity, Target, items, name, namespace, text},
+};
+
+/// The source of an object, in its checkout.
+pub(super) struct Origin {
+    pub draft: Draft,
+    pub source: Box<dyn Source>,
+    /// The Application's source whose repository the checkout is; `None` after a search.
+    pub app_source: Option<AppSource>,
+    pub notes: Vec<String>,
+}
+
+impl Origin {
+    pub(super) fn find(checkouts: &Checkouts, target: &Target<'_>) -> Result<Self, SourceError> {
+        target.require_not_generated()?;
+        let id = Identity::of(target);
+        match target.application {
+            Some(application) => through_application(checkouts, application, &id),
+            None => search(checkouts, &id),
+        }
+    }
+
+    pub(super) fn location(&self, file: &str, line: usize) -> Result<Location, SourceError> {
+        let checkout = &self.draft.checkout;
+        let (repository, revision) = match &self.app_source {
+            Some(source) => (source.repository(), source.revision().into()),
+            None => {
+                let remotes = checkout.remotes()?;
+                let remote = remotes.iter().find(|(name, _)| name == "origin");
+                let url = remote.or(remotes.first()).map(|(_, url)| url.clone());
+                (
+                    url.unwrap_or_else(|| checkout.root().display().to_string()),
+                    checkout.branch()?.unwrap_or_else(|| "HEAD".into()),
+                )
+            }
+        };
+        Ok(Location {
+            repository,
+            revision,
+            checkout: checkout.root().into(),
+            file: file.into(),
+            line,
+        })
+    }
+}
+
+/// Opens one of an Application's sources in its checkout.
+fn open(
+    checkouts: &Checkouts,
+    application: &Value,
+    source: &AppSource,
+) -> Result<Origin, SourceError> {
+    if source.chart().is_some() {
+        return Err(source::untraceable(source, "Helm renders it"));
+    }
+    let (checkout, note) = checkouts.choose(source, &AppSource::all(application))?;
+    let draft = Draft::new(checkout, Some(application));
+    Ok(Origin {
+        source: source::open(&draft, source)?,
+        draft,
+        app_source: Some(source.clone()),
+        notes: note.into_iter().collect(),
+    })
+}
+
+/// As in Argo CD, the last source that renders the object wins.
+fn through_application(
+    checkouts: &Checkouts,
+    application: &Value,
+    id: &Identity,
+) -> Result<Origin, SourceError> {
+    let sources = AppSource::all(application);
+    let (mut searched, mut failures) = (Vec::new(), Vec::new());
+    for source in sources.iter().rev().filter(|s| !s.is_reference_only()) {
+        let opened = open(checkouts, application, source).and_then(|origin| {
+            let found = origin.source.contains(&origin.draft, id)?;
+            Ok((origin, found))
+        });
+        match opened {
+            Ok((mut origin, true)) => {
+                // Argo CD reports an object that two sources render, so silence rules that out.
+                if !failures.is_empty() && is_repeated(application, id) {
+                    break;
+                }
+                origin.notes.extend(
+                    failures.iter().map(|err| {
+                        format!("A later source, which would win, was not read: {err}.")
+                    }),
+                );
+                return Ok(origin);
+            }
+            Ok((origin, false)) => {
+                let root = origin.draft.checkout.root().display();
+                let mut details = vec![format!("checkout {root}")];
+                details.extend(origin.source.unread(&origin.draft));
+                searched.push(format!("{} ({})", source.describe(), details.join("; ")));
+            }
+            Err(
+                err @ (SourceError::Ambiguous { .. } | SourceError::Git(GitError::NotInstalled)),
+            ) => {
+                return Err(err);
+            }
+            Err(err) => failures.push(err),
+        }
+    }
+    if searched.is_empty() {
+        searched.push(format!("any source of Application {}", name(application)));
+    }
+    let not_found = || SourceError::NotFound {
+        object: id.object.clone(),
+        searched: searched.join(" or "),
+    };
+    Err(failures.into_iter().next().unwrap_or_else(not_found))
+}
+
+/// Whether Argo CD reports that the object is rendered more than once.
+fn is_repeated(application: &Value, id: &Identity) -> bool {
+    let key = &id.object.key;
+    let resource = format!("/{}/{}/{} ", id.object.kind, key.namespace, key.name);
+    items(&application["status"]["conditions"])
+        .iter()
+        .filter(|condition| condition["type"] == "RepeatedResourceWarning")
+        .any(|condition| text(&condition["message"]).contains(&resource))
+}
+
+/// A source that renders the object that is searched for.
+struct Candidate {
+    draft: Draft,
+    source: Manifests,
+    object: Traced,
+}
+
+/// Searches every kustomization, and every file that none of them uses.
+fn search(checkouts: &Checkouts, id: &Identity) -> Result<Origin, SourceError> {
+    let checkouts = checkouts.searchable()?;
+    if checkouts.is_empty() {
+        let repository = format!("the repository of {}", id.object);
+        return Err(SourceError::NoCheckout { repository });
+    }
+    let mut candidates: Vec<Candidate> = Vec::new();
+    for checkout in &checkouts {
+        let draft = Draft::new(checkout.clone(), None);
+        for source in sources_in(&draft, id)? {
+            // Templates and other files that are not manifests do not parse.
+            let objects = source.trace(&draft).unwrap_or_default().into_iter();
+            for object in objects.filter(|object| id.matches(&object.value)) {
+                // A kustomization that only includes another is not a second source.
+                let is_same =
+                    |known: &Candidate| known.draft.checkout == *checkout && known.object == object;
+                if !candidates.iter().any(is_same) {
+                    candidates.push(Candidate {
+                        draft: draft.clone(),
+                        source: source.clone(),
+                        object,
+                    });
+                }
+            }
+        }
+    }
+    // A base without a namespace is not a rival of its own overlay that names the namespace.
+    let has_namespace = |candidate: &&Candidate| !namespace(&candidate.object.value).is_empty();
+    let placed = candidates.iter().filter(has_namespace);
+    let placed: Vec<_> = placed.map(|found| found.object.manifest.clone()).collect();
+    candidates.retain(|found| has_namespace(&found) || !placed.contains(&found.object.manifest));
+    if candidates.len() > 1 {
+        let describe = |found: &Candidate| {
+            let place = match &found.source {
+                Manifests::Kustomization { dir, .. } => kustomize::file_in(&found.draft, dir),
+                _ => None,
+            };
+            let place = place.unwrap_or_else(|| found.draft.describe(&found.object.manifest));
+            match checkouts.len() {
+                1 => place,
+                _ => found.draft.on_disk(&place).display().to_string(),
+            }
+        };
+        return Err(SourceError::Ambiguous {
+            object: id.object.clone(),
+            candidates: candidates.iter().map(describe).collect(),
+        });
+    }
+    let roots = checkouts
+        .iter()
+        .map(|checkout| checkout.root().display().to_string());
+    let found = candidates.pop().ok_or_else(|| SourceError::NotFound {
+        object: id.object.clone(),
+        searched: format!(
+            "{}, and no Application is known to manage it",
+            roots.collect::<Vec<_>>().join(" or ")
+        ),
+    })?;
+    Ok(Origin {
+        draft: found.draft,
+        source: Box::new(found.source),
+        app_source: None,
+        notes: vec![format!(
+            "No Application is known to manage {}, so a commit may not reach the cluster until you apply it.",
+            id.object
+        )],
+    })
+}
+
+fn sources_in(draft: &Draft, id: &Identity) -> Result<Vec<Manifests>, SourceError> {
+    let files = draft.all_files()?;
+    let (mut sources, mut used) = (Vec::new(), BTreeSet::new());
+    for file in files.iter().filter(|file| kustomize::is_file(file)) {
+        let dir = parent(file).to_owned();
+        used.extend(Inputs::of(draft, &dir, None).unwrap_or_default().files);
+        if !kustomize::is_component(draft, file) {
+            sources.push(Manifests::Kustomization {
+                dir,
+                overrides: None,
+            });
+        }
+    }
+    let has_name = |file: &String| {
+        let contents = draft.read(file);
+        contents.is_ok_and(|contents| contents.contains(&*id.object.key.name))
+    };
+    let loose = files
+        .into_iter()
+        .filter(|file| is_manifest_file(file) && !used.contains(file));
+    sources.extend(loose.filter(has_name).map(Manifests::File));
+    Ok(sources)
+}

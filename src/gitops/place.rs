@@ -1,0 +1,58 @@
+//! The place where a value is written.
+
+use crate::domain::edit::{FieldPath, PathStep};
+
+/// A value in a file of the checkout, or in the Application.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Place {
+    /// `None` for the Application.
+    pub file: Option<String>,
+    pub document: usize,
+    pub path: FieldPath,
+    /// If `path` is a string that holds YAML, such as an inline patch: the document and the path in it.
+    pub inline: Option<(usize, FieldPath)>,
+}
+
+impl Place {
+    pub(super) fn document(file: &str, document: usize) -> Self {
+        Self {
+            file: Some(file.into()),
+            document,
+            path: FieldPath::default(),
+            inline: None,
+        }
+    }
+
+    pub(super) fn in_application(path: FieldPath) -> Self {
+        Self {
+            file: None,
+            document: 0,
+            path,
+            inline: None,
+        }
+    }
+
+    /// Returns the place of a document in the YAML text at this place.
+    pub(super) fn inside(&self, document: usize) -> Self {
+        Self {
+            inline: Some((document, FieldPath::default())),
+            ..self.clone()
+        }
+    }
+
+    pub(super) fn join(&self, steps: &[PathStep]) -> Self {
+        let mut place = self.clone();
+        let path = place.inline.as_mut();
+        let path = path.map_or(&mut place.path, |(_, path)| path);
+        path.0.extend_from_slice(steps);
+        place
+    }
+
+    pub(super) fn key(&self, key: &str) -> Self {
+        self.join(&[PathStep::Key(key.into())])
+    }
+
+    pub(super) fn index(&self, index: usize) -> Self {
+        self.join(&[PathStep::Index(index)])
+    }
+}

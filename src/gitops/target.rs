@@ -1,0 +1,101 @@
+//! The live object whose source is wanted.
+
+use serde_json::Value;
+
+use super::error::SourceError;
+use crate::domain::ObjectRef;
+
+/// A live object and the Application that manages it.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Target<'a> {
+    pub object: &'a ObjectRef,
+    /// The object's manifest in the cluster.
+    pub live: &'a Value,
+    /// The Application that manages the object; for an Application, its parent. Without one, the
+    /// checkouts are searched.
+    pub application: Option<&'a Value>,
+}
+
+impl Target<'_> {
+    /// Fails if an ApplicationSet generates the object, which then has no manifest.
+    pub(super) fn require_not_generated(&self) -> Result<(), SourceError> {
+        let mut owners = items(&self.live["metadata"]["ownerReferences"]).iter();
+        match owners.find(|owner| owner["kind"] == "ApplicationSet") {
+            Some(owner) => Err(SourceError::ApplicationSet {
+                object: self.object.clone(),
+                set: text(&owner["name"]).into(),
+            }),
+            None => Ok(()),
+        }
+    }
+}
+
+/// Recognises an object among rendered manifests.
+#[derive(Clone, Debug)]
+pub(super) struct Identity {
+    pub object: ObjectRef,
+    /// The API group, if the live manifest gives it.
+    group: Option<String>,
+    /// Whether a manifest without a namespace can end up in the object's namespace.
+    in_default_namespace: bool,
+}
+
+impl Identity {
+    pub(super) fn of(target: &Target<'_>) -> Self {
+        let namespace = &*target.object.key.namespace;
+        let destination = target.application;
+        let destination = destination.map(|app| text(&app["spec"]["destination"]["namespace"]));
+        Self {
+            object: target.object.clone(),
+            group: target
+                .live
+                .get("apiVersion")
+                .map(|_| group(target.live).into()),
+            in_default_namespace: destination
+                .is_none_or(|destination| destination.is_empty() || destination == namespace),
+        }
+    }
+
+    pub(super) fn matches(&self, manifest: &Value) -> bool {
+        let wanted = &*self.object.key.namespace;
+        let in_namespace = match namespace(manifest) {
+            "" => self.in_default_namespace,
+            namespace => namespace == wanted,
+        };
+        kind(manifest) == &*self.object.kind
+            && name(manifest) == &*self.object.key.name
+            && self.group.as_ref().is_none_or(|own| own == group(manifest))
+            && (wanted.is_empty() || in_namespace)
+    }
+}
+
+/// Returns a string, or `""` for any other value.
+pub(super) fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
+}
+
+/// Returns the items of a list, or none for any other value.
+pub(super) fn items(value: &Value) -> &[Value] {
+    value.as_array().map_or(&[], Vec::as_slice)
+}
+
+pub(super) fn kind(manifest: &Value) -> &str {
+    text(&manifest["kind"])
+}
+
+pub(super) fn name(manifest: &Value) -> &str {
+    text(&manifest["metadata"]["name"])
+}
+
+pub(super) fn namespace(manifest: &Value) -> &str {
+    text(&manifest["metadata"]["namespace"])
+}
+
+pub(super) fn group(manifest: &Value) -> &str {
+    let parts = text(&manifest["apiVersion"]).split_once('/');
+    parts.map_or("", |(group, _)| group)
+}
+
+pub(super) fn reference(manifest: &Value) -> ObjectRef {
+    ObjectRef::new(kind(manifest), namespace(manifest), name(manifest))
+}
