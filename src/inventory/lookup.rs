@@ -313,4 +313,22 @@ mod tests {
         app.meta.key = Key::new("argocd@second", "web");
         assert_eq!(inventory.self_heals(&app), 4);
     }
+
+    #[test]
+    fn an_app_of_an_additional_instance_is_tracked_by_namespace_and_name() {
+        let mut app = App::default();
+        app.meta.key = Key::new("team@second", "web");
+        let mut inventory = Inventory::new();
+        inventory.put(Object::App(app.into()));
+        let (key, id) = (
+            "argocd.argoproj.io/tracking-id",
+            "team_web:/Service:shop/web",
+        );
+        let meta = Meta {
+            key: Key::new("shop", "web"),
+            annotations: Labels::new(vec![(key.into(), id.into())]),
+            ..Meta::default()
+        };
+        assert_eq!(inventory.apps_managing("Service", &meta).len(), 1);
+    }
 }
