@@ -2,7 +2,7 @@
 
 use std::{io, path::PathBuf};
 
-use crate::{gitops::GitError, redbutton::ReadOnly};
+use crate::{gitops::GitError, redbutton::ReadOnly, yaml};
 
 /// The reason why a fix is not written, committed or pushed.
 #[derive(Debug, thiserror::Error)]
@@ -20,6 +20,11 @@ pub(crate) enum GitChangeError {
     Link(String),
     #[error("the files are as they were before the fix, so there is nothing to commit")]
     NothingToCommit,
+    #[error("{file}: {source}")]
+    Yaml {
+        file: String,
+        source: Box<yaml::edit::Error>,
+    },
     #[error("the checkout is on no branch (detached HEAD): switch to a branch first")]
     Detached,
     #[error("no remote of the checkout is {0}")]

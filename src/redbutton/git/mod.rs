@@ -10,6 +10,8 @@ mod gate;
 mod plan;
 mod prepared;
 mod push;
+#[cfg(test)]
+mod tests;
 
 pub(crate) use error::GitChangeError;
 pub(crate) use execute::{GitOutcome, execute};

@@ -5,6 +5,7 @@ use crate::{
     domain::{ObjectRef, edit::Proposal, redacted},
     gitops::{Patch, PatchCheck},
     text::{clean, wrap},
+    yaml,
 };
 
 /// The width to which the body of a commit message is wrapped.
@@ -21,7 +22,7 @@ pub(crate) struct PreparedFix {
 
 impl PreparedFix {
     /// Returns the fix with its files as they are in the checkout, after it was written and the
-    /// user could edit it. Checks of other contents no longer count as run.
+    /// user could edit it. Checks of other contents do not count as run.
     pub(crate) fn as_written(&self) -> Result<Self, GitChangeError> {
         let mut fix = self.clone();
         for change in &mut fix.patch.files {
@@ -35,6 +36,12 @@ impl PreparedFix {
         files.retain(|change| change.before.as_ref() != Some(&change.after));
         if files.is_empty() {
             return Err(GitChangeError::NothingToCommit);
+        }
+        for change in files.iter() {
+            yaml::edit::documents(&change.after).map_err(|source| GitChangeError::Yaml {
+                file: change.file.clone(),
+                source: source.into(),
+            })?;
         }
         for PatchCheck { ran, detail, .. } in &mut fix.patch.checks {
             (*ran, *detail) = (false, "the files were edited by hand".into());
