@@ -51,6 +51,7 @@ mod planner;
 
 pub use deprecated::*;
 pub use exec::argocd::ArgoWriter;
+pub(crate) use exec::audit::NotRecorded;
 pub use exec::kube::KubeWriter;
 pub(crate) use exec::kube::fix_dry_run::{FixDryRun, ManifestChange};
 pub use exec::proxmox::PveWriter;

@@ -3,10 +3,7 @@
 mod confirmation;
 mod explain;
 
-use std::{
-    io::{self, IsTerminal},
-    time::Instant,
-};
+use std::time::Instant;
 
 use clap::{Args, ValueEnum};
 
@@ -23,6 +20,7 @@ use crate::{
         journal,
         print::complain,
         subprocess::{self, Process},
+        terminal::{at_terminal, user},
     },
     sources::kube::KubeconfigRef,
 };
@@ -227,14 +225,6 @@ async fn execute(
             Exit::Unreadable
         }
     }
-}
-
-fn at_terminal() -> bool {
-    io::stdin().is_terminal() && io::stderr().is_terminal()
-}
-
-fn user() -> String {
-    std::env::var("USER").unwrap_or_default()
 }
 
 #[cfg(test)]

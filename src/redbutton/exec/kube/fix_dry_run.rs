@@ -32,16 +32,16 @@ pub(crate) struct ManifestChange {
     pub after: Value,
 }
 
-/// The API server's response to a fix.
-#[derive(Debug, PartialEq, Eq)]
+/// The API server's response to a fix, best first.
+#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum FixDryRun {
     Accepted,
+    /// The server gave no verdict on the manifest.
+    NotRun(String),
     /// The object must be recreated. The server's message is dropped, because it quotes the spec.
     Immutable,
     /// The manifest is invalid, or admission denies it.
     Rejected(String),
-    /// The server gave no verdict on the manifest.
-    NotRun(String),
 }
 
 impl KubeWriter {

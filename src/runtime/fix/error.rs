@@ -1,0 +1,57 @@
+//! The reasons why there is no patch.
+
+use crate::{
+    domain::ObjectRef,
+    gitops::SourceError,
+    insight::fix::NoFix,
+    runtime::backends::CredentialsError,
+    sources::{argocd::ArgoError, dump::DumpError, kube::ReaderError},
+};
+
+/// The reason why a problem has no patch.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum FixError {
+    #[error("no cause was found, so there is nothing to change")]
+    NoCause,
+    #[error(transparent)]
+    NoFix(#[from] NoFix),
+    #[error("a Secret is never written to Git: change it in your secret store")]
+    Secret,
+    #[error("the manifest of {} was not found", .0.short())]
+    NoManifest(ObjectRef),
+    #[error("cannot read {}: {source}", object.short())]
+    Unreadable {
+        object: ObjectRef,
+        source: Box<ReadFailure>,
+    },
+    #[error(transparent)]
+    Dump(#[from] DumpError),
+    #[error("{} is managed by several Applications ({}), so its source is ambiguous: remove it from all but one", object.short(), apps.join(", "))]
+    SeveralApplications {
+        object: ObjectRef,
+        apps: Vec<String>,
+    },
+    #[error(transparent)]
+    Source(Box<SourceError>),
+    #[error("the API server would reject the fix: {0}")]
+    Rejected(String),
+    #[error("interrupted: {0}")]
+    Task(#[from] tokio::task::JoinError),
+}
+
+impl From<SourceError> for FixError {
+    fn from(err: SourceError) -> Self {
+        Self::Source(err.into())
+    }
+}
+
+/// The reason why a manifest cannot be read from a server.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum ReadFailure {
+    #[error(transparent)]
+    Kube(#[from] ReaderError),
+    #[error(transparent)]
+    Argo(#[from] ArgoError),
+    #[error(transparent)]
+    Credentials(#[from] CredentialsError),
+}

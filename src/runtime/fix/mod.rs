@@ -1,0 +1,211 @@
+//! Turns a cause or a policy finding into a checked patch, for `redbutton fix` and the console.
+
+mod application;
+mod dry_run;
+mod error;
+mod manifests;
+
+use std::{path::PathBuf, sync::Arc};
+
+use serde_json::Value;
+use tokio::task::spawn_blocking;
+
+use super::context::Ctx;
+use crate::{
+    config::{ConfigError, expand},
+    domain::{
+        ObjectRef, Time,
+        edit::{FieldPath, Proposal},
+    },
+    gitops::{self, Checkouts, Location, SourceError, Target},
+    insight::{
+        diagnosis::{Diagnosis, Runbooks},
+        fix::{self, FixInput},
+        policy::Finding,
+    },
+    inventory::Inventory,
+    redbutton::{
+        Rules,
+        git::{GitGate, PreparedFix},
+    },
+    sources::kube::KubeReader,
+};
+pub(crate) use error::FixError;
+
+/// The problem to fix.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) enum FixSubject {
+    /// A cause, by its index in the diagnosis.
+    Cause(Box<Diagnosis>, usize),
+    Finding(Box<Finding>),
+}
+
+/// Prepares fixes for one cluster or dump. It changes nothing.
+#[derive(Clone)]
+pub(crate) struct Fixer {
+    ctx: Arc<Ctx>,
+    checkouts: Arc<Checkouts>,
+    /// `None` for a dump.
+    reader: Option<KubeReader>,
+}
+
+/// The manifests from which the source of an object is found.
+struct LiveObject {
+    object: ObjectRef,
+    manifest: Value,
+    /// The Application that manages it, with its manifest.
+    application: Option<(ObjectRef, Value)>,
+}
+
+impl Fixer {
+    /// Creates a fixer that uses the checkout `repo`, or else the configured ones.
+    pub(crate) fn new(
+        ctx: &Ctx,
+        reader: Option<KubeReader>,
+        repo: Option<PathBuf>,
+    ) -> Result<Self, ConfigError> {
+        let repositories = ctx.sections()?.repository.into_iter();
+        let mut configured: Vec<(String, PathBuf)> = repositories
+            .map(|entry| (entry.url.clone(), entry.directory(&ctx.config_file)))
+            .collect();
+        let git = &ctx.profile.git;
+        if !git.checkout.is_empty() {
+            configured.push((git.repository.clone(), expand(git.checkout.as_ref())));
+        }
+        let explicit = repo.map(|repo| expand(&repo));
+        Ok(Self {
+            ctx: ctx.clone().into(),
+            checkouts: Checkouts {
+                explicit,
+                configured,
+            }
+            .into(),
+            reader,
+        })
+    }
+
+    /// Proposes the edits that fix a problem.
+    pub(crate) async fn propose(
+        &self,
+        inventory: &Inventory,
+        runbooks: &Runbooks,
+        subject: &FixSubject,
+        now: Time,
+    ) -> Result<Proposal, FixError> {
+        let objects = match subject {
+            FixSubject::Cause(diagnosis, index) => {
+                let cause = diagnosis.causes.get(*index).ok_or(FixError::NoCause)?;
+                fix::objects_of_cause(inventory, diagnosis, cause)
+            }
+            FixSubject::Finding(finding) => vec![finding.object.object()],
+        };
+        let manifests = self.manifests(inventory, &objects).await?;
+        let input = FixInput {
+            inventory,
+            profile: &self.ctx.profile,
+            runbooks,
+            now,
+            manifest: &|object| manifests.get(object).cloned(),
+        };
+        Ok(match subject {
+            FixSubject::Cause(diagnosis, index) => {
+                let cause = diagnosis.causes.get(*index).ok_or(FixError::NoCause)?;
+                fix::for_cause(&input, diagnosis, cause)
+            }
+            FixSubject::Finding(finding) => fix::for_finding(&input, finding),
+        }?)
+    }
+
+    /// Turns a proposal into a patch for its checkout, and checks it.
+    pub(crate) async fn prepare(
+        &self,
+        inventory: &Inventory,
+        proposal: Proposal,
+    ) -> Result<PreparedFix, FixError> {
+        let adds_secret = proposal
+            .new_manifest
+            .as_ref()
+            .is_some_and(|new| new["kind"] == "Secret");
+        if adds_secret || &*proposal.object.kind == "Secret" {
+            return Err(FixError::Secret);
+        }
+        let live = self.live_object(inventory, &proposal.object).await?;
+        let (manifest, app) = (live.manifest.clone(), live.application.as_ref());
+        let app = app.map(|(app, _)| app.clone());
+        let edits = proposal.clone();
+        let patch = self.in_checkouts(live, move |checkouts, target| {
+            gitops::patch(checkouts, target, &edits)
+        });
+        let mut fix = PreparedFix {
+            patch: patch.await?,
+            proposal,
+            app,
+        };
+        self.dry_run(inventory, manifest, &mut fix).await?;
+        Ok(fix)
+    }
+
+    /// Finds the file and the line that set a field of an object.
+    pub(crate) async fn locate(
+        &self,
+        inventory: &Inventory,
+        object: &ObjectRef,
+        field: &FieldPath,
+    ) -> Result<Location, FixError> {
+        let (live, field) = (self.live_object(inventory, object).await?, field.clone());
+        self.in_checkouts(live, move |checkouts, target| {
+            gitops::locate(checkouts, target, &field)
+        })
+        .await
+    }
+
+    /// Returns the gate for changes to a checkout.
+    pub(crate) fn gate(&self, inventory: &Inventory, rules: Rules) -> GitGate {
+        let context = inventory.identity.context.to_string();
+        GitGate {
+            read_only: self.ctx.read_only_by_choice(&context),
+            context,
+            rules,
+        }
+    }
+
+    async fn live_object(
+        &self,
+        inventory: &Inventory,
+        object: &ObjectRef,
+    ) -> Result<LiveObject, FixError> {
+        let app = application::managing(inventory, object)?;
+        let wanted: Vec<ObjectRef> = app.iter().chain([object]).cloned().collect();
+        let manifests = self.manifests(inventory, &wanted).await?;
+        let manifest_of = |object: &ObjectRef| {
+            let manifest = manifests.get(object).cloned();
+            manifest.ok_or_else(|| FixError::NoManifest(object.clone()))
+        };
+        Ok(LiveObject {
+            object: object.clone(),
+            manifest: manifest_of(object)?,
+            application: match app {
+                Some(app) => Some((app.clone(), manifest_of(&app)?)),
+                None => None,
+            },
+        })
+    }
+
+    /// Runs a search of the checkouts, which blocks on Git and on rendering.
+    async fn in_checkouts<T: Send + 'static>(
+        &self,
+        live: LiveObject,
+        search: impl FnOnce(&Checkouts, &Target<'_>) -> Result<T, SourceError> + Send + 'static,
+    ) -> Result<T, FixError> {
+        let checkouts = self.checkouts.clone();
+        let task = spawn_blocking(move || {
+            let target = Target {
+                object: &live.object,
+                live: &live.manifest,
+                application: live.application.as_ref().map(|(_, manifest)| manifest),
+            };
+            search(&checkouts, &target).map_err(FixError::from)
+        });
+        task.await?
+    }
+}
