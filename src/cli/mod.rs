@@ -19,8 +19,8 @@ use crate::{
     runtime::{log, print::complain},
 };
 use commands::{
-    advise, capacity, capture, completions, config, diagnose, doctor, journal, lab, policy, report,
-    run, runbooks, timeline,
+    advise, capacity, capture, completions, config, diagnose, doctor, fix, journal, lab, policy,
+    report, run, runbooks, timeline,
 };
 
 /// A terminal console for SREs who run OpenShift, Argo CD, KubeVirt and Proxmox.
@@ -51,6 +51,8 @@ enum Command {
     Policy(policy::PolicyArgs),
     /// Find the cause of a problem, with evidence and a fix
     Diagnose(diagnose::DiagnoseArgs),
+    /// Print the fix for a problem as a patch for your Git repository, or commit it
+    Fix(fix::FixArgs),
     /// Run a command through the gate, or only classify it; approved commands run without the glass
     ///
     /// A command on the approved list runs at once, even if it changes something, and a change is
@@ -169,6 +171,7 @@ async fn run_command(cli: Cli) -> Result<Exit, Exit> {
         Some(Command::Report(args)) => report::run(args, &ctx()?).await,
         Some(Command::Policy(args)) => policy::run(args, &ctx()?).await,
         Some(Command::Diagnose(args)) => diagnose::run(args, &ctx()?).await,
+        Some(Command::Fix(args)) => fix::run(args, &ctx()?).await,
         Some(Command::Capacity(args)) => capacity::run(args, &ctx()?).await,
         Some(Command::Advise(args)) => advise::run(args, &ctx()?).await,
         Some(Command::Capture(args)) => capture::run(args, &ctx()?).await,

@@ -19,6 +19,7 @@ use crate::{
     runtime::{
         context::Ctx,
         exit::Exit,
+        fix::{FixSubject, Fixer},
         journal,
         print::{complain, say},
         runbooks,
@@ -81,7 +82,10 @@ async fn diagnose_subject(
     journal::add_history(&journal::history(ctx), &mut diagnosis, None, ctx.now());
     match args.output {
         OutputFormat::Json => print_json(&diagnosis_json(&diagnosis)),
-        OutputFormat::Text => say!("{}", text(&diagnosis).trim_end()),
+        OutputFormat::Text => {
+            let hint = fix_hint(ctx, snapshot, runbooks, &diagnosis).await;
+            say!("{}", text(&diagnosis, hint.as_deref()).trim_end());
+        }
         OutputFormat::Markdown => say!("{}", markdown(&diagnosis).trim_end()),
     }
     if diagnosis.fault {
@@ -89,6 +93,24 @@ async fn diagnose_subject(
     } else {
         Exit::Healthy
     }
+}
+
+/// Returns the line that points to `redbutton fix`, if it has an edit for the first cause.
+async fn fix_hint(
+    ctx: &Ctx,
+    snapshot: &Snapshot,
+    runbooks: &Runbooks,
+    diagnosis: &Diagnosis,
+) -> Option<String> {
+    if !diagnosis.fault {
+        return None;
+    }
+    let fixer = Fixer::new(ctx, snapshot.reader(), None).ok()?;
+    let cause = FixSubject::Cause(diagnosis.clone().into(), 0);
+    let proposal = fixer.propose(&snapshot.inventory, runbooks, &cause, snapshot.now);
+    let summary = proposal.await.ok()?.summary;
+    let command = shlex::try_join(["redbutton", "fix", &diagnosis.subject.short()]).ok()?;
+    Some(format!("`{command}` prints the patch: {summary}"))
 }
 
 fn print_json(value: &impl serde::Serialize) {
@@ -251,7 +273,7 @@ fn prefix(diagnosis: &Diagnosis, index: usize) -> String {
 }
 
 /// Formats a diagnosis as plain text.
-fn text(diagnosis: &Diagnosis) -> String {
+fn text(diagnosis: &Diagnosis, fix_hint: Option<&str>) -> String {
     let clean = crate::text::clean;
     let mut out = format!(
         "{}  {}\n",
@@ -281,6 +303,9 @@ fn text(diagnosis: &Diagnosis) -> String {
             out.push_str(&format!("   why: {}\n", clean(&cause.why)));
             for step in &cause.fix.steps {
                 out.push_str(&format!("   → {}\n", clean(step)));
+            }
+            if let Some(hint) = fix_hint {
+                out.push_str(&format!("   → {}\n", clean(hint)));
             }
             for line in &cause.fix.verify {
                 out.push_str(&format!("   $ {}\n", clean(line)));

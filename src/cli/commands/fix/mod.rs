@@ -1,0 +1,141 @@
+//! `redbutton fix`: prints, writes or commits the patch that fixes an object's problem.
+
+mod change;
+mod print;
+mod problem;
+
+use std::path::PathBuf;
+
+use clap::{Args, ValueEnum};
+
+use crate::{
+    cli::subject,
+    domain::{ObjectRef, Subject},
+    insight::{diagnosis::Runbooks, fix::ValueError},
+    redbutton::{
+        Outcome,
+        git::{GitChange, PreparedFix},
+    },
+    runtime::{
+        context::Ctx,
+        exit::Exit,
+        fix::{FixError, Fixer},
+        print::complain,
+        runbooks,
+        snapshot::{Snapshot, gather},
+    },
+};
+use print::Report;
+use problem::ProblemError;
+
+/// Options of `fix`.
+#[derive(Debug, Args)]
+pub struct FixArgs {
+    /// Object to fix: deploy/NAME, svc/NAME, pod/NAME, app/NAME or kind/namespace/name
+    subject: String,
+    /// Checkout of the repository (default: the one configured for the Application's repository)
+    #[arg(long, value_name = "DIR")]
+    repo: Option<PathBuf>,
+    /// Output format
+    #[arg(short, long, value_enum, default_value_t = Format::Diff)]
+    output: Format,
+    /// Change the files in the checkout
+    #[arg(long, conflicts_with = "commit")]
+    write: bool,
+    /// Change the files and commit them; nothing is pushed
+    #[arg(long)]
+    commit: bool,
+    /// Use this value in place of the proposed one, such as 2Gi
+    #[arg(long, value_name = "V")]
+    value: Option<String>,
+    /// Fix the finding of this policy rule; ID:CONTAINER picks one container
+    #[arg(long, value_name = "ID")]
+    rule: Option<String>,
+}
+
+/// Output format of the patch.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+enum Format {
+    /// A unified diff that `git apply` accepts
+    Diff,
+    /// Machine-readable JSON
+    Json,
+}
+
+/// The reason why the subject has no patch.
+#[derive(Debug, thiserror::Error)]
+enum NoPatch {
+    #[error(transparent)]
+    Problem(#[from] ProblemError),
+    #[error(transparent)]
+    Fix(#[from] FixError),
+    #[error("--value: {0}")]
+    Value(#[from] ValueError),
+}
+
+/// Runs the command.
+pub async fn run(args: &FixArgs, ctx: &Ctx) -> Exit {
+    fix(args, ctx).await.unwrap_or_else(|exit| exit)
+}
+
+async fn fix(args: &FixArgs, ctx: &Ctx) -> Result<Exit, Exit> {
+    let typed = Subject::as_typed(&args.subject).map_err(|err| {
+        complain!("redbutton: {err}");
+        Exit::Usage
+    })?;
+    let (runbooks, rules) = (runbooks::of(ctx)?, ctx.rules()?);
+    let mut snapshot = gather(ctx).await?;
+    let fixer = Fixer::new(ctx, snapshot.reader(), args.repo.clone()).map_err(|err| {
+        complain!("redbutton: {err}");
+        Exit::Config
+    })?;
+    let object = subject::find(ctx, &mut snapshot, &typed).await?;
+    let mut report = Report::new(object.clone());
+    match prepare(args, ctx, &fixer, &mut snapshot, &runbooks, &object).await {
+        Ok(fix) => report.fix = Some(fix),
+        Err(err) => report.no_patch(err),
+    }
+    if args.output == Format::Diff {
+        report.print_patch();
+    }
+    let change = [
+        (args.write, GitChange::Write),
+        (args.commit, GitChange::Commit),
+    ];
+    let change = change.into_iter().find(|(is_asked, _)| *is_asked);
+    if let Some((fix, (_, change))) = report.fix.as_ref().zip(change) {
+        let gate = fixer.gate(&snapshot.inventory, rules);
+        match change::make(ctx, &gate, change, fix).await {
+            Ok(result) => report.result = Some(result),
+            Err(err) => report.error = Some(format!("nothing was changed: {err}")),
+        }
+    }
+    match args.output {
+        Format::Diff => report.print_result(),
+        Format::Json => report.print_json(),
+    }
+    let outcome = report.result.as_ref().map(|result| &result.outcome);
+    Ok(match (&report.error, outcome) {
+        (None, None | Some(Outcome::Done(_))) => Exit::Healthy,
+        _ => Exit::Warnings,
+    })
+}
+
+async fn prepare(
+    args: &FixArgs,
+    ctx: &Ctx,
+    fixer: &Fixer,
+    snapshot: &mut Snapshot,
+    runbooks: &Runbooks,
+    object: &ObjectRef,
+) -> Result<PreparedFix, NoPatch> {
+    let problem = problem::choose(ctx, snapshot, runbooks, object, args.rule.as_deref()).await?;
+    let inventory = &snapshot.inventory;
+    let mut proposal = fixer
+        .propose(inventory, runbooks, &problem, snapshot.now)
+        .await?;
+    if let Some(value) = &args.value {
+        proposal = proposal.with_value(value)?;
+    }
+    Ok(fixer.prepare(inventory, proposal).await?)
+}

@@ -1,0 +1,196 @@
+//! Prints a fix. Standard output gets only the diff or the JSON, so that it can be piped.
+
+use std::io::{self, IsTerminal, Write};
+
+use serde_json::{Value, json};
+
+use super::NoPatch;
+use crate::{
+    cli::output::scope::reference_json,
+    domain::{
+        ObjectRef,
+        edit::{EditOp, FieldEdit},
+    },
+    redbutton::{
+        Outcome,
+        git::{GitOutcome, PreparedFix},
+    },
+    runtime::print::{complain, say},
+    text::clean,
+};
+
+/// Everything that one run of the command has to say.
+pub(super) struct Report {
+    subject: ObjectRef,
+    pub fix: Option<PreparedFix>,
+    /// The result of `--write` or `--commit`.
+    pub result: Option<GitOutcome>,
+    /// Why there is no patch, or why it was refused.
+    pub error: Option<String>,
+    /// The values that `--rule` can take, each with its title.
+    choices: Vec<(String, String)>,
+}
+
+impl Report {
+    pub(super) const fn new(subject: ObjectRef) -> Self {
+        Self {
+            subject,
+            fix: None,
+            result: None,
+            error: None,
+            choices: Vec::new(),
+        }
+    }
+
+    pub(super) fn no_patch(&mut self, err: NoPatch) {
+        if let NoPatch::Problem(problem) = &err {
+            self.choices = problem.choices();
+        }
+        self.error = Some(err.to_string());
+    }
+
+    /// Prints the diff and its explanation, if there is a patch.
+    pub(super) fn print_patch(&self) {
+        let Some(PreparedFix {
+            proposal,
+            patch,
+            app,
+        }) = &self.fix
+        else {
+            return;
+        };
+        let line = |label: &str, text: &str| complain!("{label:<9}{}", clean(text));
+        let place = &patch.location;
+        line("Fix:", &proposal.summary);
+        line("Why:", &proposal.reason);
+        line(
+            "File:",
+            &format!(
+                "{}:{} in {}",
+                place.file,
+                place.line,
+                place.checkout.display()
+            ),
+        );
+        if let Some(app) = app {
+            line(
+                "Source:",
+                &format!(
+                    "{} at {}, deployed by {}",
+                    place.repository,
+                    place.revision,
+                    app.short()
+                ),
+            );
+        }
+        for check in &patch.checks {
+            let label = if check.ran { "Passed:" } else { "Not run:" };
+            line(label, &format!("{}: {}", check.name, check.detail));
+        }
+        for note in proposal.notes.iter().chain(&patch.notes) {
+            line("Note:", note);
+        }
+        for blocker in &patch.blockers {
+            line("Blocked:", blocker);
+        }
+        print_diff(&patch.diff());
+    }
+
+    /// Prints what was changed, or why nothing was.
+    pub(super) fn print_result(&self) {
+        if let Some(error) = &self.error {
+            print_message(error);
+        }
+        let width = self
+            .choices
+            .iter()
+            .map(|(rule, _)| rule.len())
+            .max()
+            .unwrap_or_default();
+        for (rule, title) in &self.choices {
+            complain!("  --rule {:<width$}  {}", clean(rule), clean(title));
+        }
+        let Some(GitOutcome { outcome, commit }) = &self.result else {
+            return;
+        };
+        match (outcome, commit) {
+            (Outcome::Done(text), Some(_)) => {
+                print_message(&format!("{text}; push it to deploy the fix"))
+            }
+            (Outcome::Done(text), None) => print_message(&format!("{text}; nothing was committed")),
+            (outcome, _) => print_message(&outcome.describe()),
+        }
+    }
+
+    pub(super) fn print_json(&self) {
+        let choices = self
+            .choices
+            .iter()
+            .map(|(rule, title)| json!({"rule": rule, "title": title}));
+        let result = self.result.as_ref();
+        let report = json!({
+            "subject": reference_json(&self.subject),
+            "fix": self.fix.as_ref().map(fix_json),
+            "result": result.map(|result| result.outcome.describe()),
+            "commit": result.and_then(|result| result.commit.as_ref()),
+            "error": self.error,
+            "choices": choices.collect::<Vec<_>>(),
+        });
+        say!("{report:#}");
+        if let Some(error) = &self.error {
+            print_message(error);
+        }
+    }
+}
+
+/// Prints a message that may have several lines, such as the output of a hook.
+fn print_message(message: &str) {
+    let lines: Vec<_> = message.lines().map(clean).collect();
+    complain!("redbutton: {}", lines.join("\n  "));
+}
+
+/// Prints a diff: byte for byte to a pipe or a file, and without control characters to a terminal.
+fn print_diff(diff: &str) {
+    let mut out = io::stdout().lock();
+    if out.is_terminal() {
+        for line in diff.lines() {
+            say!("{}", clean(line));
+        }
+    } else if let Err(err) = out.write_all(diff.as_bytes())
+        && err.kind() != io::ErrorKind::BrokenPipe
+    {
+        complain!("redbutton: cannot write the diff: {err}");
+    }
+}
+
+fn fix_json(
+    PreparedFix {
+        proposal,
+        patch,
+        app,
+    }: &PreparedFix,
+) -> Value {
+    json!({
+        "object": reference_json(&proposal.object),
+        "application": app.as_ref().map(reference_json),
+        "summary": proposal.summary,
+        "reason": proposal.reason,
+        "value": proposal.value(),
+        "edits": proposal.edits.iter().map(edit_json).collect::<Vec<_>>(),
+        "location": serde_json::to_value(&patch.location).ok(),
+        "files": patch.files.iter().map(|change| &change.file).collect::<Vec<_>>(),
+        "diff": patch.diff(),
+        "checks": patch.checks,
+        "notes": proposal.notes.iter().chain(&patch.notes).collect::<Vec<_>>(),
+        "blockers": patch.blockers,
+    })
+}
+
+fn edit_json(edit: &FieldEdit) -> Value {
+    let (op, value) = match &edit.op {
+        EditOp::Set(value) => ("set", Some(value)),
+        EditOp::Remove => ("remove", None),
+        EditOp::Append(value) => ("append", Some(value)),
+    };
+    json!({"path": edit.path.to_string(), "op": op, "value": value})
+}

@@ -1,0 +1,127 @@
+//! Chooses the problem to fix: the subject's fault, or else one of its policy findings.
+
+use crate::{
+    domain::{Kind, ObjectRef},
+    insight::{diagnosis::Runbooks, policy::Finding},
+    runtime::{
+        context::Ctx,
+        fix::FixSubject,
+        policy::evaluate,
+        snapshot::{Snapshot, diagnose_with_logs},
+    },
+};
+
+/// The reason why no single problem was chosen.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum ProblemError {
+    #[error("no fault and no policy finding was found for {object}{gaps}")]
+    Nothing { object: String, gaps: String },
+    #[error("{object} has no finding of the rule `{rule}`{gaps}")]
+    NoSuchFinding {
+        object: String,
+        rule: String,
+        gaps: String,
+        findings: Vec<Finding>,
+    },
+    #[error("{object} has {} policy findings: choose one with --rule", findings.len())]
+    Several {
+        object: String,
+        findings: Vec<Finding>,
+    },
+}
+
+impl ProblemError {
+    /// Returns the value for `--rule` and the title of each finding that can be chosen.
+    pub(super) fn choices(&self) -> Vec<(String, String)> {
+        let (Self::NoSuchFinding { findings, .. } | Self::Several { findings, .. }) = self else {
+            return Vec::new();
+        };
+        let choice = |finding: &Finding| {
+            let same_rule = findings.iter().filter(|other| other.id == finding.id);
+            let name = match same_rule.count() {
+                1 => finding.id.to_string(),
+                _ => with_container(finding),
+            };
+            (name, finding.title.to_string())
+        };
+        findings.iter().map(choice).collect()
+    }
+}
+
+/// Returns `ID:CONTAINER`, or the ID of a finding that is not about a container.
+fn with_container(finding: &Finding) -> String {
+    match &finding.object.container {
+        Some(container) => format!("{}:{container}", finding.id),
+        None => finding.id.to_string(),
+    }
+}
+
+/// Chooses the finding of `rule`, or else the first cause, or else the only finding.
+pub(super) async fn choose(
+    ctx: &Ctx,
+    snapshot: &mut Snapshot,
+    runbooks: &Runbooks,
+    object: &ObjectRef,
+    rule: Option<&str>,
+) -> Result<FixSubject, ProblemError> {
+    if rule.is_none()
+        && let Some(diagnosis) = diagnose_with_logs(ctx, snapshot, runbooks, object).await
+        && diagnosis.fault
+    {
+        return Ok(FixSubject::Cause(diagnosis.into(), 0));
+    }
+    let (findings, gaps) = findings(ctx, snapshot, object).await;
+    let is_chosen = |finding: &&Finding| match rule {
+        Some(rule) => *finding.id == *rule || with_container(finding) == rule,
+        None => finding.suppressed.is_none(),
+    };
+    let chosen: Vec<Finding> = findings.iter().filter(is_chosen).cloned().collect();
+    let object = object.short();
+    match (chosen.first(), rule) {
+        // Findings that `--rule` cannot tell apart are fixed one after the other.
+        (Some(first), _)
+            if chosen
+                .iter()
+                .all(|other| with_container(other) == with_container(first)) =>
+        {
+            Ok(FixSubject::Finding(first.clone().into()))
+        }
+        (Some(_), _) => Err(ProblemError::Several {
+            object,
+            findings: chosen,
+        }),
+        (None, Some(rule)) => Err(ProblemError::NoSuchFinding {
+            object,
+            rule: rule.into(),
+            gaps,
+            findings,
+        }),
+        (None, None) => Err(ProblemError::Nothing { object, gaps }),
+    }
+}
+
+/// Returns the findings of an object or of its workload, and a remark if rules were not checked.
+async fn findings(ctx: &Ctx, snapshot: &Snapshot, object: &ObjectRef) -> (Vec<Finding>, String) {
+    let inventory = &snapshot.inventory;
+    let workload = inventory.workload_of(object);
+    // The rules for an Application read the objects that it deploys to other namespaces.
+    let namespace = Some(object.key.namespace.to_string());
+    let namespace =
+        namespace.filter(|name| !name.is_empty() && *object.kind != *Kind::App.as_str());
+    let mut judgement = evaluate(
+        ctx,
+        inventory.clone(),
+        snapshot.reader(),
+        namespace,
+        snapshot.now,
+    )
+    .await;
+    judgement
+        .findings
+        .retain(|finding| [object, &workload].contains(&&finding.object.object()));
+    let gaps = match judgement.not_judged.is_empty() {
+        true => "",
+        false => "; some rules were not checked, and `redbutton policy` says why",
+    };
+    (judgement.findings, gaps.into())
+}
