@@ -1,3 +1,4 @@
 //! `redbutton fix`, run against a dump and a temporary Git repository.
 
-mod repository;
+mod command;
+pub mod repository;

@@ -6,6 +6,7 @@ use crate::support::actions;
 mod argocd;
 mod cascade;
 mod cluster;
+mod fix_dry_run;
 mod other_kinds;
 mod panes;
 mod random_cluster;
