@@ -45,7 +45,12 @@ impl Checkouts {
         }
         let mut configured = self.configured.iter();
         if let Some((_, dir)) = configured.find(|(url, _)| same_repository(url, &repository)) {
-            return Ok((Checkout::open(dir)?, None));
+            return match Checkout::open(dir) {
+                Err(err @ (GitError::NoDirectory(_) | GitError::NotACheckout(_))) => {
+                    Err(SourceError::ConfiguredCheckout(err))
+                }
+                opened => Ok((opened?, None)),
+            };
         }
         let mut failure = None;
         for (_, dir) in self.configured.iter().filter(|(url, _)| url.is_empty()) {

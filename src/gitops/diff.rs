@@ -31,7 +31,7 @@ impl Patch {
 
 /// Fails if a changed line may hold a secret. Returns a note if a hunk cannot have the line of
 /// context after it that `git apply` requires by default.
-pub(super) fn inspect(change: &FileChange) -> Result<Option<String>, SourceError> {
+pub(crate) fn inspect(change: &FileChange) -> Result<Option<String>, SourceError> {
     let lines = lines(change);
     let mut changed = lines.iter().filter(|line| line.tag != ChangeTag::Equal);
     if let Some(line) = changed.find(|line| line.is_secret) {

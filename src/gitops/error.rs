@@ -11,9 +11,13 @@ pub(crate) enum SourceError {
     #[error(transparent)]
     Git(#[from] GitError),
     #[error(
-        "no local checkout of {repository} is known: pass --repo DIR, or add a [[repository]] table to the configuration"
+        "no local checkout of {repository} is known: add a [[repository]] table with `url` and `checkout` to the configuration, or pass --repo DIR to `redbutton fix`"
     )]
     NoCheckout { repository: String },
+    #[error(
+        "{0}: clone the repository there, or name its checkout in a [[repository]] table of the configuration"
+    )]
+    ConfiguredCheckout(#[source] GitError),
     #[error("{object} is not in {searched}")]
     NotFound { object: ObjectRef, searched: String },
     #[error("{object} has more than one source: {}", .candidates.join(" and "))]

@@ -29,6 +29,7 @@ mod verify;
 pub(crate) use build::{locate, patch};
 pub(crate) use checkout::Checkout;
 pub(crate) use checkouts::Checkouts;
+pub(crate) use diff::inspect;
 pub(crate) use error::SourceError;
 pub(crate) use git::GitError;
 pub(crate) use patch::{FileChange, Location, Patch, PatchCheck};

@@ -37,7 +37,11 @@ pub(super) fn read(root: &Path, file: &str) -> Result<Option<String>, GitChangeE
 pub(super) fn write(patch: &Patch) -> Result<(), GitChangeError> {
     let checkout = Checkout::open(&patch.location.checkout)?;
     let root = checkout.root();
-    expect_contents(root, patch, |change| change.before.as_deref())?;
+    for change in &patch.files {
+        if read(root, &change.file)? != change.before {
+            return Err(GitChangeError::Changed(change.file.clone()));
+        }
+    }
     let dirty = checkout.dirty(&names(patch))?;
     if !dirty.is_empty() {
         return Err(GitChangeError::Dirty(dirty));
@@ -60,30 +64,8 @@ pub(super) fn write_and_commit(patch: &Patch, message: &str) -> Result<Commit, G
     last_commit(&checkout, patch, branch)
 }
 
-/// Commits a patch whose files are already written. If the commit fails, they stay as they are.
-pub(super) fn commit_written(patch: &Patch, message: &str) -> Result<Commit, GitChangeError> {
-    let checkout = Checkout::open(&patch.location.checkout)?;
-    let branch = checkout.branch()?.ok_or(GitChangeError::Detached)?;
-    expect_contents(checkout.root(), patch, |change| Some(&change.after))?;
-    commit(checkout.root(), patch, message)?;
-    last_commit(&checkout, patch, branch)
-}
-
 pub(super) fn names(patch: &Patch) -> Vec<&str> {
     patch.files.iter().map(|change| &*change.file).collect()
-}
-
-fn expect_contents(
-    root: &Path,
-    patch: &Patch,
-    expected: impl Fn(&FileChange) -> Option<&str>,
-) -> Result<(), GitChangeError> {
-    for change in &patch.files {
-        if read(root, &change.file)?.as_deref() != expected(change) {
-            return Err(GitChangeError::Changed(change.file.clone()));
-        }
-    }
-    Ok(())
 }
 
 /// Replaces a file atomically and keeps its mode, or removes it if `contents` is `None`.

@@ -2,7 +2,10 @@
 
 use std::{io, path::PathBuf};
 
-use crate::{gitops::GitError, redbutton::ReadOnly, yaml};
+use crate::{
+    gitops::{GitError, SourceError},
+    redbutton::ReadOnly,
+};
 
 /// The reason why a fix is not written, committed or pushed.
 #[derive(Debug, thiserror::Error)]
@@ -20,11 +23,8 @@ pub(crate) enum GitChangeError {
     Link(String),
     #[error("the files are as they were before the fix, so there is nothing to commit")]
     NothingToCommit,
-    #[error("{file}: {source}")]
-    Yaml {
-        file: String,
-        source: Box<yaml::edit::Error>,
-    },
+    #[error("the edit was discarded: {0}")]
+    Edit(#[from] SourceError),
     #[error("the checkout is on no branch (detached HEAD): switch to a branch first")]
     Detached,
     #[error("no remote of the checkout is {0}")]

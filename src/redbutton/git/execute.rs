@@ -51,10 +51,10 @@ async fn run(step: Step, fix: PreparedFix) -> Result<GitOutcome, GitChangeError>
     let commit = match step {
         Step::Push(push) => return send(push).await,
         Step::Write => return spawn_blocking(move || write(&patch)).await?,
-        Step::Commit => checkout::write_and_commit,
-        Step::CommitWritten => checkout::commit_written,
+        Step::Commit => {
+            spawn_blocking(move || checkout::write_and_commit(&patch, &message)).await??
+        }
     };
-    let commit = spawn_blocking(move || commit(&patch, &message)).await??;
     let mut text = format!(
         "committed {} on {}",
         short_revision(&commit.id),

@@ -51,7 +51,6 @@ impl GitGate {
         let step = match change {
             GitChange::Write => Step::Write,
             GitChange::Commit => Step::Commit,
-            GitChange::CommitWritten => Step::CommitWritten,
             GitChange::Push => Step::Push(Push::read(&fix.patch.location).await?),
         };
         let tier = self.rules.tier_of(change.name(), change.tier());

@@ -10,8 +10,6 @@ pub(crate) enum GitChange {
     Write,
     /// Writes the files of the patch and commits them.
     Commit,
-    /// Commits files that are already written: see [`PreparedFix::as_written`].
-    CommitWritten,
     /// Pushes the branch that the Application follows.
     Push,
 }
@@ -25,7 +23,7 @@ impl GitChange {
     pub(in crate::redbutton) const fn name(self) -> &'static str {
         match self {
             Self::Write => "git.write",
-            Self::Commit | Self::CommitWritten => "git.commit",
+            Self::Commit => "git.commit",
             Self::Push => "git.push",
         }
     }
@@ -33,7 +31,7 @@ impl GitChange {
     /// Its built-in tier. Only a push reaches the cluster.
     pub(in crate::redbutton) const fn tier(self) -> Tier {
         match self {
-            Self::Write | Self::Commit | Self::CommitWritten => Tier::Nudge,
+            Self::Write | Self::Commit => Tier::Nudge,
             Self::Push => Tier::Disrupt,
         }
     }
@@ -44,7 +42,6 @@ impl GitChange {
 pub(super) enum Step {
     Write,
     Commit,
-    CommitWritten,
     Push(Push),
 }
 
@@ -53,7 +50,6 @@ impl Step {
         match self {
             Self::Write => GitChange::Write,
             Self::Commit => GitChange::Commit,
-            Self::CommitWritten => GitChange::CommitWritten,
             Self::Push(_) => GitChange::Push,
         }
     }
@@ -63,7 +59,7 @@ impl Step {
         let object = fix.proposal.object.short();
         match self {
             Self::Write => format!("Write the fix for {object}"),
-            Self::Commit | Self::CommitWritten => format!("Commit the fix for {object}"),
+            Self::Commit => format!("Commit the fix for {object}"),
             Self::Push(push) => format!("Push to {}", push.destination()),
         }
     }
@@ -74,7 +70,7 @@ impl Step {
         let files = fix.patch.files.iter().map(|change| change.file.clone());
         let arguments: Vec<String> = match self {
             Self::Write => files.map(|file| format!("--include={file}")).collect(),
-            Self::Commit | Self::CommitWritten => {
+            Self::Commit => {
                 let options = ["commit", "--only", "-m", &fix.proposal.summary, "--"];
                 options
                     .map(str::to_owned)
@@ -94,7 +90,7 @@ impl Step {
         let mut lines = match self {
             Self::Push(push) => push_impact(push, fix),
             Self::Write => local_impact(fix, "writes", "nothing is committed or pushed"),
-            Self::Commit | Self::CommitWritten => local_impact(fix, "commits", "nothing is pushed"),
+            Self::Commit => local_impact(fix, "commits", "nothing is pushed"),
         };
         let notes = fix.proposal.notes.iter().chain(&fix.patch.notes);
         lines.extend(notes.map(|note| ImpactLine::new(ImpactLevel::Caution, note)));

@@ -1,15 +1,19 @@
 //! A fix that is ready to be shown, written and committed.
 
-use super::{GitChangeError, checkout};
+use super::GitChangeError;
 use crate::{
     domain::{ObjectRef, edit::Proposal, redacted},
-    gitops::{Patch, PatchCheck},
+    gitops::{self, Patch, PatchCheck},
     text::{clean, wrap},
     yaml,
 };
 
 /// The width to which the body of a commit message is wrapped.
 const MESSAGE_WIDTH: usize = 72;
+/// The start of the reason of a fix that was changed in an editor.
+const EDITED: &str = "Edited by hand from the proposal";
+/// The start of the blocker for an edited file that does not parse.
+const INVALID: &str = "the edited file is not valid YAML";
 
 /// A proposal with its checked patch.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -21,13 +25,13 @@ pub(crate) struct PreparedFix {
 }
 
 impl PreparedFix {
-    /// Returns the fix with its files as they are in the checkout, after it was written and the
-    /// user could edit it. Checks of other contents do not count as run.
-    pub(crate) fn as_written(&self) -> Result<Self, GitChangeError> {
+    /// Returns the fix with the contents that the user gave one of its files in an editor. Checks of
+    /// other contents do not count as run.
+    pub(crate) fn edited(&self, file: &str, contents: &str) -> Result<Self, GitChangeError> {
         let mut fix = self.clone();
-        for change in &mut fix.patch.files {
-            let contents = checkout::read(&self.patch.location.checkout, &change.file)?;
-            change.after = contents.ok_or_else(|| GitChangeError::Changed(change.file.clone()))?;
+        let changes = fix.patch.files.iter_mut();
+        for change in changes.filter(|change| change.file == file) {
+            contents.clone_into(&mut change.after);
         }
         if fix.patch.files == self.patch.files {
             return Ok(fix);
@@ -37,21 +41,24 @@ impl PreparedFix {
         if files.is_empty() {
             return Err(GitChangeError::NothingToCommit);
         }
+        // invalid YAML only blocks the commit, so that the user's changes are not lost
+        let blockers = &mut fix.patch.blockers;
+        blockers.retain(|blocker| !blocker.starts_with(INVALID));
         for change in files.iter() {
-            yaml::edit::documents(&change.after).map_err(|source| GitChangeError::Yaml {
-                file: change.file.clone(),
-                source: source.into(),
-            })?;
+            gitops::inspect(change)?;
+            if let Err(err) = yaml::edit::documents(&change.after) {
+                blockers.push(format!("{INVALID}: {}: {err}", change.file));
+            }
         }
         for PatchCheck { ran, detail, .. } in &mut fix.patch.checks {
             (*ran, *detail) = (false, "the files were edited by hand".into());
         }
         fix.patch.rendered = None;
-        fix.proposal.summary = format!("Fix {}", fix.proposal.object.short());
-        fix.proposal.reason = format!(
-            "Edited by hand from the proposal \"{}\".",
-            self.proposal.summary
-        );
+        let proposal = &mut fix.proposal;
+        if !proposal.reason.starts_with(EDITED) {
+            proposal.reason = format!("{EDITED} \"{}\".", proposal.summary);
+            proposal.summary = format!("Fix {}", proposal.object.short());
+        }
         Ok(fix)
     }
 

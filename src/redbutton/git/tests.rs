@@ -275,20 +275,12 @@ async fn files_edited_by_hand_are_committed_as_they_are_if_they_parse() {
     let Some(mut fixture) = Fixture::new() else {
         return;
     };
-    fixture.make(GitChange::Write).await;
-    fs::write(fixture.file("a.yaml"), "a: [\n").unwrap();
-    assert!(matches!(
-        fixture.fix.as_written(),
-        Err(GitChangeError::Yaml { .. })
-    ));
-    fs::write(fixture.file("a.yaml"), "a: 3\n").unwrap();
-    fixture.fix = fixture.fix.as_written().unwrap();
-    assert!(
-        fixture
-            .make(GitChange::CommitWritten)
-            .await
-            .starts_with("done")
-    );
+    let secret = fixture.fix.edited("a.yaml", "password: Xk29-fq81-Lm40\n");
+    assert!(matches!(secret, Err(GitChangeError::Edit(_))));
+    let invalid = fixture.fix.edited("a.yaml", "a: [\n").unwrap();
+    assert!(invalid.patch.blockers[0].contains("not valid YAML"));
+    fixture.fix = invalid.edited("a.yaml", "a: 3\n").unwrap();
+    assert!(fixture.make(GitChange::Commit).await.starts_with("done"));
     assert_eq!(fixture.git(&["show", "HEAD:a.yaml"]), "a: 3");
     assert_eq!(fixture.git(&["status", "--porcelain"]), "");
 }
@@ -304,7 +296,7 @@ async fn a_raised_tier_needs_the_glass_the_cool_down_and_the_name() {
     let fix = prepared("checkout".into());
     let write = gate.plan(GitChange::Write, &fix).await.unwrap();
     assert_eq!(write.objection(&Glass::default(), "", at(0), at(0)), None);
-    let commit = gate.plan(GitChange::CommitWritten, &fix).await.unwrap();
+    let commit = gate.plan(GitChange::Commit, &fix).await.unwrap();
     for (glass, typed, now, expected) in [
         (Glass::default(), "web", 9, Some(GateError::Glass)),
         (open_glass(), "web", 3, Some(GateError::CoolDown(2))),
