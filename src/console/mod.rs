@@ -1,5 +1,7 @@
 //! The console runtime: connects the sources to the UI and runs the UI's effects.
 
+mod editor;
+mod fix;
 mod reads;
 mod save;
 mod scan;
@@ -21,7 +23,8 @@ use crate::{
         kube::{self, ConnectError},
     },
     tui::{
-        App, Background, KeyError, Keymap, Msg, RunOptions, StartMode, Theme, ThemeError, ThemePair,
+        App, Background, KeyError, Keymap, Link, Msg, Outlet, RunOptions, StartMode, Theme,
+        ThemeError, ThemePair, run_linked,
     },
 };
 use session::{Session, glass, interrupted_changes};
@@ -48,6 +51,7 @@ pub async fn run(args: &ConsoleArgs, ctx: &Ctx) -> Exit {
     };
     let (tx, rx) = mpsc::channel(QUEUE);
     let (effects_tx, effects_rx) = mpsc::unbounded_channel();
+    let (replies, incoming) = mpsc::channel(QUEUE);
     let runbooks = match runbooks::load_lazily(ctx) {
         Ok(runbooks) => runbooks,
         Err(exit) => return exit,
@@ -56,7 +60,7 @@ pub async fn run(args: &ConsoleArgs, ctx: &Ctx) -> Exit {
         Ok(opened) => opened,
         Err(exit) => return exit,
     };
-    let worker = worker::Worker::new(ctx.clone(), tx, session, runbooks);
+    let worker = worker::Worker::new(ctx.clone(), tx, replies, session, runbooks);
     let worker = tokio::spawn(worker.work(effects_rx));
     let options = RunOptions {
         mouse: ctx.config.mouse,
@@ -64,7 +68,12 @@ pub async fn run(args: &ConsoleArgs, ctx: &Ctx) -> Exit {
         log_file: ctx.paths.log_file().display().to_string(),
         clock,
     };
-    let result = crate::tui::run(app, rx, effects_tx, options).await;
+    let link = Link {
+        messages: rx,
+        incoming,
+        outgoing: Outlet::Console(effects_tx),
+    };
+    let result = run_linked(app, link, options).await;
     worker.abort();
     match result {
         Ok(None) => Exit::Healthy,

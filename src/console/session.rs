@@ -167,11 +167,11 @@ mod tests {
         domain::{ObjectRef, Text, Time},
         journal::Registry,
         redbutton::{
-            Glass,
+            GitWay, Glass,
             command::{clear, judge_line},
         },
         runtime::context::{Globals, tests::two_contexts},
-        tui::Effect,
+        tui::{Effect, Incoming, Outgoing, Reply, Request},
     };
 
     const PROXMOX: &str = "[[proxmox]]
@@ -243,8 +243,10 @@ password = { env = 'PATH' }
         let (screen, mut rx) = mpsc::channel(100);
         let (session, _updates) = Session::open(&ctx).unwrap();
         let runbooks = async { Arc::default() }.boxed().shared();
-        let (effects, effects_rx) = mpsc::unbounded_channel();
-        tokio::spawn(Worker::new(ctx, screen, session, runbooks).work(effects_rx));
+        let (queue, queue_rx) = mpsc::unbounded_channel();
+        let (replies, mut incoming) = mpsc::channel(1);
+        tokio::spawn(Worker::new(ctx, screen, replies, session, runbooks).work(queue_rx));
+        let send = |effect| queue.send(Outgoing::Effect(effect)).unwrap();
         let command = clear(
             &judge_line("oc get pods", &Registry::default()),
             &Glass::default(),
@@ -257,15 +259,21 @@ password = { env = 'PATH' }
             instance: "none".into(),
             project: "default".into(),
         };
-        effects.send(Effect::SwitchContext("work".into())).unwrap();
+        send(Effect::SwitchContext("work".into()));
         // the UI has not seen the context switch yet
-        effects.send(details_of("before")).unwrap();
+        send(details_of("before"));
         let run = Effect::Run {
             id: 7,
             cleared: Box::new(command.unwrap()),
             who: String::new(),
         };
-        effects.send(run).unwrap();
+        send(run);
+        let way = GitWay {
+            instructions: "change {}".into(),
+            fields: Vec::new(),
+        };
+        let request = Request::GitWays(8, Box::default(), vec![way]);
+        queue.send(Outgoing::Request(request)).unwrap();
         assert_eq!(next_context(&mut rx).await, ("work".into(), true));
         // the command's pane gets an end message, or it would keep waiting
         let ended = loop {
@@ -276,8 +284,12 @@ password = { env = 'PATH' }
             }
         };
         assert!(ended.unwrap().contains("nothing was done"));
-        effects.send(Effect::Arrived).unwrap();
-        effects.send(details_of("after")).unwrap();
+        let reply = incoming.recv().await;
+        assert!(
+            matches!(reply, Some(Incoming::Reply(Reply::GitWays(8, texts))) if texts.is_empty())
+        );
+        send(Effect::Arrived);
+        send(details_of("after"));
         let answered = loop {
             if let Msg::AppDetails(object, _) = rx.recv().await.unwrap() {
                 break object;

@@ -5,6 +5,7 @@ use std::collections::HashMap;
 use tokio::{sync::mpsc, task::JoinHandle};
 
 use super::{
+    fix::FixWorker,
     reads,
     save::save,
     scan::{HistoryCache, ScanRequest, run_scan},
@@ -17,16 +18,19 @@ use crate::{
     redbutton::Stop,
     runtime::{approvals, context::Ctx, journal, policy, runbooks::LazyRunbooks, subprocess},
     sources::kube::LogQuery,
-    tui::{Effect, Msg},
+    tui::{Effect, Incoming, Msg, Outgoing, Request},
 };
 
 /// Number of past lines fetched when a log is opened.
 const TAIL: u32 = 1000;
+/// The response to work that was requested before a context switch.
+const SWITCHED: &str = "nothing was done: the console switched to another context";
 
 /// Runs effects and holds the state that they need.
 pub(super) struct Worker {
     ctx: Ctx,
     tx: mpsc::Sender<Msg>,
+    replies: mpsc::Sender<Incoming>,
     session: Session,
     /// Number of context switches sent to the UI that it has not acknowledged yet.
     pending_switches: usize,
@@ -43,6 +47,7 @@ impl Worker {
     pub(super) fn new(
         ctx: Ctx,
         tx: mpsc::Sender<Msg>,
+        replies: mpsc::Sender<Incoming>,
         session: Session,
         runbooks: LazyRunbooks,
     ) -> Self {
@@ -50,6 +55,7 @@ impl Worker {
             progress_log: writes::open_progress_log(&ctx),
             ctx,
             tx,
+            replies,
             session,
             pending_switches: 0,
             runbooks,
@@ -59,23 +65,48 @@ impl Worker {
         }
     }
 
-    /// Runs effects until the channel is closed.
-    pub(super) async fn work(mut self, mut effects: mpsc::UnboundedReceiver<Effect>) {
-        while let Some(effect) = effects.recv().await {
-            match effect {
-                Effect::Arrived => self.pending_switches = self.pending_switches.saturating_sub(1),
-                effect if self.pending_switches > 0 => self.handle_stale(effect).await,
-                effect => self.handle(effect).await,
+    /// Runs effects and requests until the channel is closed.
+    pub(super) async fn work(mut self, mut queue: mpsc::UnboundedReceiver<Outgoing>) {
+        while let Some(item) = queue.recv().await {
+            let is_stale = self.pending_switches > 0;
+            match item {
+                Outgoing::Effect(Effect::Arrived) => {
+                    self.pending_switches = self.pending_switches.saturating_sub(1);
+                }
+                Outgoing::Effect(effect) if is_stale => self.handle_stale(effect).await,
+                Outgoing::Effect(effect) => self.handle(effect).await,
+                Outgoing::Request(request) if is_stale => {
+                    let refusal = Incoming::Reply(request.refuse(SWITCHED));
+                    self.replies.send(refusal).await.ok();
+                }
+                Outgoing::Request(request) => self.serve(request),
+            }
+        }
+    }
+
+    /// Starts the task that serves a request.
+    fn serve(&mut self, request: Request) {
+        let fixes = FixWorker {
+            ctx: self.ctx.clone(),
+            reader: self.session.reader(),
+            runbooks: self.runbooks.clone(),
+            ui: self.replies.clone(),
+        };
+        match request {
+            // a context switch must not interrupt a write
+            Request::Fix(request) if request.is_write() => drop(tokio::spawn(fixes.serve(request))),
+            Request::Fix(request) => self.session.read(fixes.serve(request)),
+            Request::GitWays(id, inventory, ways) => {
+                self.session.read(fixes.locate(id, inventory, ways))
             }
         }
     }
 
     /// Handles an effect from before a context switch. It must not run against the new context.
     async fn handle_stale(&mut self, effect: Effect) {
-        const REASON: &str = "nothing was done: the console switched to another context";
         let msg = match effect {
-            Effect::Execute { id, .. } => Msg::Outcome(id, Err(REASON.into())),
-            Effect::Run { id, .. } => Msg::LogEnd(id, Some(REASON.into())),
+            Effect::Execute { id, .. } => Msg::Outcome(id, Err(SWITCHED.into())),
+            Effect::Run { id, .. } => Msg::LogEnd(id, Some(SWITCHED.into())),
             // the view that waited for the result no longer exists
             Effect::Preflight(_)
             | Effect::FindTool(_)

@@ -63,6 +63,7 @@ pub use model::action::Action;
 pub use model::app_snapshot::{AppPart, Shown, Standing};
 pub use model::cancel::Stop;
 pub use model::impact_line::{AffectedObject, GIT_WAY, ImpactLevel, ImpactLine, UNKNOWN};
+pub(crate) use model::impact_line::{GitField, GitWay};
 pub use model::outcome::Outcome;
 pub use model::target::Target;
 pub use model::tier::Tier;

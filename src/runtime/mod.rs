@@ -7,6 +7,7 @@ pub(crate) mod context;
 pub(crate) mod exit;
 pub(crate) mod file_error;
 pub(crate) mod fix;
+pub(crate) mod git_way;
 pub(crate) mod initial_sync;
 pub(crate) mod journal;
 mod journal_format;

@@ -3,12 +3,14 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use super::{
+    channel::Request,
     chrome::{
         state::{Input, Picker},
         tray::Tray,
     },
     detail::Detail,
     diagnosis::{scan_state::ScanState, state::Guide},
+    fix::state::Fix,
     keymap::Keymap,
     modal::{
         note_queue::NoteQueue,
@@ -83,6 +85,8 @@ pub struct App {
     /// The scroll offset of the help overlay, if it is open.
     pub(super) help: Option<usize>,
     last_id: u64,
+    /// Requests that the event loop has not sent yet.
+    pub(super) outbox: Vec<Request>,
     pub(super) derived: Derived,
     /// Changes recorded in the journal, for the timeline.
     pub(super) actions: Vec<TimedChange>,
@@ -102,6 +106,8 @@ pub struct App {
     /// Minutes that a broken glass stays open.
     pub(super) glass_minutes: u16,
     pub(super) scans: ScanState,
+    /// The fixes that are shown, and those that are committed and still followed, by ID.
+    pub(super) fixes: BTreeMap<u64, Fix>,
     /// The policy findings, while they are shown.
     pub(super) policy_results: Option<PolicyResult>,
     /// The scope of the policy check that is running.
@@ -120,6 +126,8 @@ pub(super) enum Screen {
     Detail(Box<Detail>),
     Text(Box<TextView>),
     Guide(Box<Guide>),
+    /// The fix with this ID.
+    Fix(u64),
 }
 
 /// Data that is periodically computed from the inventory.
@@ -171,6 +179,7 @@ impl App {
             notice: None,
             help: None,
             last_id: 0,
+            outbox: Vec::new(),
             derived: Derived::default(),
             actions: Vec::new(),
             modal: None,
@@ -182,6 +191,7 @@ impl App {
             has_progress_log: false,
             glass_minutes: 15,
             scans: ScanState::default(),
+            fixes: BTreeMap::new(),
             policy_results: None,
             running_policy_check: None,
             sort_orders: BTreeMap::new(),

@@ -1,10 +1,12 @@
 //! The terminal UI: a pure view of the state, an update function, and effects.
 
 mod app;
+mod channel;
 mod chrome;
 mod deprecated;
 mod detail;
 mod diagnosis;
+mod fix;
 mod keymap;
 mod modal;
 mod msg;
@@ -22,11 +24,18 @@ mod widgets;
 
 pub use crate::text::{bytes, clean, seconds, wrap};
 pub use app::{App, StartMode};
+pub(crate) use channel::{Incoming, Outgoing, Reply, Request};
 pub use deprecated::*;
+pub(crate) use fix::protocol::{FixJob, FixReply, FixRequest, FixResult, Problem};
 pub use keymap::{KeyError, Keymap};
 pub(crate) use modal::note_queue::NOTED;
 pub use msg::{ContextSwitch, Effect, Msg};
 pub use terminal::event_loop::{RunOptions, TerminalError, ThemePair, run};
+pub(crate) use terminal::{
+    event_loop::run_linked,
+    handover::Handover,
+    link::{Link, Outlet},
+};
 pub use theme::{Background, Theme, ThemeError};
 pub use update::update;
 pub use view::view;

@@ -67,6 +67,11 @@ pub(super) fn move_cursor(app: &mut App, by: isize) {
             guide.offset = guide.offset.saturating_add_signed(by / 2);
         }
         Some(Screen::Guide(guide)) => guide.move_selection(by),
+        Some(Screen::Fix(id)) => {
+            if let Some(fix) = app.fixes.get_mut(id) {
+                fix.offset = fix.offset.saturating_add_signed(by);
+            }
+        }
     }
 }
 
@@ -232,13 +237,15 @@ pub(super) fn key_scope(app: &App) -> KeyScope {
     match app.stack.last() {
         Some(Screen::Text(_)) => KeyScope::Texts,
         Some(Screen::Guide(_)) => KeyScope::Guide,
+        Some(Screen::Fix(_)) => KeyScope::Fix,
         _ => KeyScope::Lists,
     }
 }
 
 /// Quits, unless work is in progress whose outcome would be missed. Only ctrl-c quits then.
 pub(super) fn quit(app: &mut App) -> Vec<Effect> {
-    match app.tray.running_count() {
+    let writes = app.fixes.values().filter(|fix| fix.is_writing()).count();
+    match app.tray.running_count() + writes {
         0 if app.stack.iter().any(command::is_running) => {
             app.notify("a command is still running: press esc on its screen to stop it");
         }

@@ -4,15 +4,19 @@ use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use super::{
     app::{App, Derived, PANES, Screen},
+    channel::Reply,
     chrome::{command_bar, help, picker, state::InputKind},
     detail::{argocd::status_key, line::DetailLine},
     diagnosis::{
         scan::{self, apply_scan, diagnose, scan_if_due},
         scan_state::ScanState,
     },
+    fix,
     keymap::action::Act,
     modal::{
-        self, action_menu, break_glass, confirm::command, interrupted, progress_note, what_if,
+        self, action_menu, break_glass,
+        confirm::{command, plan_dialog},
+        interrupted, progress_note, what_if,
     },
     msg::{ContextSwitch, Effect, Msg},
     navigation::{self, key_scope, quit},
@@ -44,6 +48,14 @@ pub fn update(app: &mut App, msg: Msg) -> Vec<Effect> {
     effects.extend(request_app_details(app, tick));
     effects.extend(policy::check_if_due(app, tick));
     effects
+}
+
+/// Applies a reply to the state.
+pub(super) fn on_reply(app: &mut App, reply: Reply) {
+    match reply {
+        Reply::Fix(reply) => fix::update::on_reply(app, reply),
+        Reply::GitWays(id, texts) => plan_dialog::on_git_ways(app, id, texts),
+    }
 }
 
 /// Requests the details that only the Argo CD API has, when an application is opened or has
@@ -97,7 +109,9 @@ fn step(app: &mut App, msg: Msg) -> Vec<Effect> {
             app.now = now;
             app.tray.sweep(now);
             what_if::refresh(app);
-            return scan_if_due(app);
+            let effects = scan_if_due(app);
+            fix::update::observe(app);
+            return effects;
         }
         Msg::Surveyed(scan, took) => apply_scan(app, *scan, took),
         Msg::Judged(judgement, namespace) => {
@@ -166,6 +180,7 @@ fn switch_context(app: &mut App, next: ContextSwitch) -> Vec<Effect> {
     app.derived = Derived::default();
     app.scans = ScanState::default();
     app.actions.clear();
+    app.fixes.clear();
     app.modal = None;
     app.close_overlays();
     app.notify(format!("context {}", next.context));
@@ -227,6 +242,13 @@ fn perform(app: &mut App, act: Act) -> Vec<Effect> {
         Act::Left | Act::Right => navigation::sideways(app, act == Act::Right),
         Act::Open => return navigation::open(app),
         Act::Diagnose => return diagnose(app),
+        Act::Fix => fix::update::open(app),
+        Act::FixValue
+        | Act::FixEdit
+        | Act::FixCommit
+        | Act::FixPush
+        | Act::FixRefresh
+        | Act::FixSync => return fix::keys::perform(app, act),
         Act::Timeline => return scan::open_timeline(app),
         Act::WhatIf => what_if::open(app),
         Act::Policy => navigation::open_view(app, TableId::Findings),

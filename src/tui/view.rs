@@ -10,7 +10,7 @@ use ratatui::{
 use super::{
     app::{App, Screen, StartMode},
     chrome::{command_bar, empty_state, footer, header, help, picker, tray_view},
-    detail, diagnosis, modal, overview, pager, table,
+    detail, diagnosis, fix, modal, overview, pager, table,
 };
 use crate::text::fit;
 
@@ -54,6 +54,7 @@ pub fn view(app: &mut App, frame: &mut Frame<'_>) {
                 Screen::Detail(detail) => detail::view::draw(frame, body, app, detail),
                 Screen::Text(text) => pager::view::draw(frame, body, app, text),
                 Screen::Guide(guide) => diagnosis::view::draw(frame, body, app, guide),
+                Screen::Fix(id) => fix::view::draw(frame, body, app, *id),
             }
             app.stack.push(screen);
         }

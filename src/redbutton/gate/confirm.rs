@@ -51,6 +51,11 @@ impl Preflighted {
         }
     }
 
+    /// See [`Plan::reword_git_ways`].
+    pub(crate) fn reword_git_ways(&mut self, texts: Vec<String>) {
+        self.plan.reword_git_ways(texts);
+    }
+
     /// The plan.
     #[must_use]
     pub const fn plan(&self) -> &Plan {

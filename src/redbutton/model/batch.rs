@@ -55,6 +55,11 @@ pub(in crate::redbutton) fn merge(impacts: &[ObjectImpact]) -> Vec<ImpactLine> {
             merged.volumes.extend(volumes.cloned());
             let healers = members.iter().flat_map(|(_, fact)| &fact.self_heal_apps);
             merged.self_heal_apps.extend(healers.cloned());
+            merged.git_way = first.git_way.clone();
+            if let Some(way) = &mut merged.git_way {
+                let ways = members.iter().flat_map(|(_, fact)| &fact.git_way);
+                way.fields = ways.flat_map(|way| way.fields.clone()).collect();
+            }
             merged
         })
         .collect()

@@ -1,7 +1,7 @@
 //! The lines that describe the impact of a change.
 
 use crate::{
-    domain::{Key, ObjectRef},
+    domain::{Key, ObjectRef, edit::FieldPath},
     insight::backup::Coverage,
 };
 
@@ -38,10 +38,29 @@ pub struct ImpactLine {
     pub(in crate::redbutton) is_whole: bool,
     /// The path of the manifests, for a line about Git.
     pub(in crate::redbutton) git_path: String,
+    /// The fields that a line about Git tells the user to change.
+    pub(in crate::redbutton) git_way: Option<GitWay>,
     /// The PVCs whose backup this line reports.
     pub(super) volumes: Vec<DeletedPvc>,
     /// The objects that this line is about, each with the Application that self-heals it.
     pub(super) self_heal_apps: Vec<(ObjectRef, ObjectRef)>,
+}
+
+/// How to make a change in Git, before the files are known.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct GitWay {
+    /// The instructions, with `{}` for the places.
+    pub instructions: String,
+    pub fields: Vec<GitField>,
+}
+
+/// A field of an object that Argo CD manages.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct GitField {
+    pub object: ObjectRef,
+    pub path: FieldPath,
+    /// The repositories and paths of its Application.
+    pub sources: String,
 }
 
 /// A PVC that a change deletes, and whether its data is in a backup.
@@ -61,6 +80,7 @@ impl ImpactLine {
             plural: String::new(),
             is_whole: false,
             git_path: String::new(),
+            git_way: None,
             volumes: Vec::new(),
             self_heal_apps: Vec::new(),
         }

@@ -4,7 +4,7 @@ use std::collections::HashSet;
 
 use super::{
     batch::{self, ObjectImpact},
-    impact_line::DeletedPvc,
+    impact_line::{DeletedPvc, GitWay},
 };
 use crate::{
     domain::ObjectRef,
@@ -79,6 +79,20 @@ impl Plan {
             apps: AppPart::default(),
             cool_down_seconds: COOL_DOWN,
             runs_as_typed: false,
+        }
+    }
+
+    /// The lines about Git whose files can be looked up.
+    pub(crate) fn git_ways(&self) -> Vec<GitWay> {
+        let lines = self.impact.iter();
+        lines.filter_map(|line| line.git_way.clone()).collect()
+    }
+
+    /// Replaces the text of each of [`Self::git_ways`].
+    pub(crate) fn reword_git_ways(&mut self, texts: Vec<String>) {
+        let lines = self.impact.iter_mut().filter(|line| line.git_way.is_some());
+        for (line, text) in lines.zip(texts) {
+            line.text = text;
         }
     }
 

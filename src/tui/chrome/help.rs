@@ -105,7 +105,8 @@ const GROUPS: [(&[&str], &str); 9] = [
 ];
 
 /// Descriptions of the keys in the guided view.
-const GUIDE: [(Act, &str); 10] = [
+const GUIDE: [(Act, &str); 11] = [
+    (Act::Fix, "fix in Git"),
     (Act::NextPane, "evidence and fix, or the checks"),
     (Act::Down, "next cause"),
     (Act::Up, "previous cause"),
@@ -140,6 +141,10 @@ fn keys(app: &App, cells: usize) -> Vec<Line<'static>> {
         KeyScope::Guide => vec![
             ("In the guided view", in_guide(app)),
             ("Everywhere", everywhere(&GUIDE)),
+        ],
+        KeyScope::Fix => vec![
+            ("On the fix screen", entries_for(KeyScope::Fix)),
+            ("Everywhere", everywhere(&[])),
         ],
         KeyScope::Texts => vec![texts, ("Everywhere", everywhere(&[])), lists],
         KeyScope::Lists | KeyScope::Everywhere => {

@@ -6,6 +6,7 @@ use crate::{
     tui::{
         app::{App, Screen},
         diagnosis::{affected, state::Guide},
+        fix,
         keymap::action::Act,
         modal::confirm::command,
         overview,
@@ -55,6 +56,9 @@ pub(crate) fn hints(app: &App) -> Vec<Hint> {
                 _ => true,
             })
             .collect(),
+        Some(Screen::Fix(_)) => all
+            .filter(|(act, _)| fix::keys::applies(app, *act))
+            .collect(),
         Some(Screen::Text(view)) => {
             let log = view.log.as_ref();
             let several = log.is_some_and(|log| log.containers.len() > 1);
@@ -69,6 +73,7 @@ const fn needs_object(act: Act) -> bool {
         act,
         Act::Open
             | Act::Diagnose
+            | Act::Fix
             | Act::Change
             | Act::Timeline
             | Act::Yaml
@@ -128,6 +133,7 @@ const TABLE: &[Hint] = &[
 ];
 const INCIDENTS: &[Hint] = &[
     (Act::Open, "diagnose"),
+    (Act::Fix, "fix"),
     (Act::Pane(2), "symptoms"),
     (Act::Timeline, "timeline"),
     (Act::Change, "actions"),
@@ -178,6 +184,7 @@ const TEXT: &[Hint] = &[
 ];
 const FINDINGS: &[Hint] = &[
     (Act::Open, "details and patch"),
+    (Act::Fix, "fix"),
     (Act::Copy, "copy patch"),
     (Act::Filter, "filter"),
     (Act::Sort, "sort"),
@@ -188,10 +195,24 @@ const FINDINGS: &[Hint] = &[
     (Act::Help, "keys"),
 ];
 const FINDING: &[Hint] = &[
+    (Act::Fix, "fix"),
     (Act::Copy, "copy patch"),
     (Act::Open, "go to"),
     (Act::Yaml, "yaml"),
     (Act::Change, "actions"),
+    (Act::Back, "back"),
+    (Act::Help, "keys"),
+];
+const FIX: &[Hint] = &[
+    (Act::FixCommit, "commit"),
+    (Act::FixValue, "value"),
+    (Act::FixEdit, "editor"),
+    (Act::FixPush, "push"),
+    (Act::FixRefresh, "refresh"),
+    (Act::FixSync, "sync"),
+    (Act::Note, "PROGRESS.md"),
+    (Act::Copy, "copy patch"),
+    (Act::Open, "object"),
     (Act::Back, "back"),
     (Act::Help, "keys"),
 ];
@@ -212,6 +233,7 @@ fn of_screen(top: Option<&Screen>) -> &'static [Hint] {
         Some(Screen::Text(view)) if view.log.is_some() => LOG,
         Some(Screen::Text(_)) => TEXT,
         Some(Screen::Guide(guide)) => of_guide(guide),
+        Some(Screen::Fix(_)) => FIX,
     }
 }
 
@@ -224,6 +246,7 @@ const HEALTHY: &[Hint] = &[
     (Act::Back, "back"),
 ];
 const ONE_CAUSE: &[Hint] = &[
+    (Act::Fix, "fix"),
     (Act::Container, "copy command"),
     (Act::NextPane, "checks"),
     (Act::Order, "blocked"),
@@ -235,6 +258,7 @@ const ONE_CAUSE: &[Hint] = &[
     (Act::Back, "back"),
 ];
 const SEVERAL_CAUSES: &[Hint] = &[
+    (Act::Fix, "fix"),
     (Act::Container, "copy command"),
     (Act::NextPane, "checks"),
     (Act::Order, "blocked"),

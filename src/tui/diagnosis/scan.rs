@@ -253,14 +253,14 @@ fn continues_as_other_incident(scan: &Scan, old: &Incident) -> bool {
             .get(object)
             .is_some_and(|diagnosis| diagnosis.fault)
     };
+    has_fault(&old.subject) || scan.incidents.iter().any(|new| is_same_problem(old, new))
+}
+
+/// Whether two incidents, from different scans, report the same problem.
+pub(crate) fn is_same_problem(old: &Incident, new: &Incident) -> bool {
     let title_pattern =
         |incident: &Incident| incident.title.replace(|c: char| c.is_ascii_digit(), "");
-    let matches_old = |new: &Incident| {
-        new.root == old.root
-            || new.subject == old.subject
-            || title_pattern(new) == title_pattern(old)
-    };
-    has_fault(&old.subject) || scan.incidents.iter().any(matches_old)
+    new.root == old.root || new.subject == old.subject || title_pattern(new) == title_pattern(old)
 }
 
 /// Opens the guided view of an object.

@@ -36,6 +36,13 @@ pub(crate) enum Act {
     Save,
     Copy,
     Diagnose,
+    Fix,
+    FixValue,
+    FixEdit,
+    FixCommit,
+    FixPush,
+    FixRefresh,
+    FixSync,
     Timeline,
     WhatIf,
     Policy,
@@ -57,6 +64,8 @@ pub(crate) enum KeyScope {
     Texts,
     /// The guided view: the list bindings, plus the text bindings for keys that lists do not use.
     Guide,
+    /// The fix screen.
+    Fix,
 }
 
 impl KeyScope {

@@ -4,7 +4,7 @@ use crossterm::event::{KeyCode, KeyEvent};
 use ratatui::text::Line;
 
 use super::{
-    confirm::command,
+    confirm::{command, git},
     start::{ask_reason, is_glass_key, request_action, start_dry_run},
     state::{Modal, PendingAction, ReasonDialog},
 };
@@ -101,6 +101,7 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut reason: Box<ReasonDialog>) -
         // the plan may have gone stale while the glass was closed
         Some(PendingAction::Plan(plan)) => effects.extend(start_dry_run(app, *plan)),
         Some(PendingAction::Command(line)) => effects.extend(command::ask(app, &line)),
+        Some(PendingAction::Git(fix, plan)) => git::open(app, fix, plan),
         None => {}
     }
     effects

@@ -11,6 +11,9 @@ const CONFIRM: [(&str, &str); 4] = [
     ("esc", "cancel"),
 ];
 
+/// Hints for a confirmation dialog that needs only one key.
+const LOW_RISK: [(&str, &str); 3] = [("y", "run"), ("↑↓", "scroll"), ("esc", "cancel")];
+
 /// Hints for the help screen.
 const HELP: [(&str, &str); 2] = [("↑↓", "scroll"), ("esc", "close")];
 /// Hints for a picker.
@@ -82,12 +85,13 @@ fn hints<'a>(app: &'a App, modal: &Modal) -> Vec<Key<'a>> {
         Modal::Confirm(ask) if ask.behind_glass(app).is_some() => return behind_glass(app),
         Modal::Command(ask) if ask.is_behind_glass(app) => return behind_glass(app),
         Modal::Confirm(ask) if ask.is_refused() => &[("↑↓", "scroll"), ("esc", "back")],
-        Modal::Confirm(ask) if ask.is_low_risk() => {
-            &[("y", "run"), ("↑↓", "scroll"), ("esc", "cancel")]
-        }
+        Modal::Git(ask) if ask.is_behind_glass(app) => return behind_glass(app),
+        Modal::Confirm(ask) if ask.is_low_risk() => &LOW_RISK,
+        Modal::Git(ask) if ask.requirements().low_risk => &LOW_RISK,
+        Modal::Git(ask) if !ask.requirements().typed_text => &CONFIRM,
         Modal::Confirm(ask) if !ask.needs_typed_text() => &CONFIRM,
         Modal::Command(ask) if !ask.needs_typed_text() => &CONFIRM,
-        Modal::Confirm(_) | Modal::Command(_) => &[
+        Modal::Confirm(_) | Modal::Command(_) | Modal::Git(_) => &[
             ("tab", "Cancel or Proceed"),
             ("y", "run"),
             ("↑↓", "scroll"),
@@ -105,6 +109,11 @@ fn hints<'a>(app: &'a App, modal: &Modal) -> Vec<Key<'a>> {
             ("esc", "later"),
         ],
         Modal::Note(_) => &[("enter", "append it"), ("esc", "later")],
+        Modal::Value(_) => &[
+            ("enter", "show the diff"),
+            ("ctrl-u", "clear"),
+            ("esc", "back"),
+        ],
         Modal::WhatIf(_) => &[
             ("↑↓", "number"),
             ("tab", "size"),

@@ -1,14 +1,14 @@
 //! Modal dialogs, most of which are consecutive steps towards a change.
 
 pub(super) mod action_menu;
-mod argocd_forms;
+pub(super) mod argocd_forms;
 pub(super) mod break_glass;
 pub(super) mod confirm;
 pub(super) mod interrupted;
 pub(super) mod key_hints;
 pub(super) mod note_queue;
 pub(super) mod progress_note;
-mod start;
+pub(super) mod start;
 pub(super) mod state;
 pub(super) mod view;
 pub(super) mod what_if;
@@ -17,9 +17,9 @@ use std::time::Duration;
 
 use crossterm::event::{KeyCode, KeyEvent};
 
-use super::{app::App, msg::Effect, widgets::debounce::Debounce};
+use super::{app::App, fix, msg::Effect, widgets::debounce::Debounce};
 use crate::redbutton::{DryRun, Plan};
-use confirm::{command, plan_dialog};
+use confirm::{command, git, plan_dialog};
 use start::start_dry_run;
 use state::Modal;
 
@@ -52,6 +52,14 @@ pub(super) fn key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
         }
         Modal::Confirm(ask) => plan_dialog::key(app, key, ask),
         Modal::Command(ask) => command::key(app, key, ask),
+        Modal::Git(ask) => {
+            git::key(app, key, ask);
+            Vec::new()
+        }
+        Modal::Value(dialog) => {
+            fix::value::key(app, key, dialog);
+            Vec::new()
+        }
         Modal::Interrupted(list) => interrupted::key(app, key, list),
         Modal::Note(note) => progress_note::key(app, key, note),
         Modal::WhatIf(form) => what_if::key(app, key, form),
@@ -81,6 +89,7 @@ impl Modal {
         match self {
             Self::Confirm(ask) => Some((&mut ask.answer.debounce, QUIET)),
             Self::Command(ask) => Some((&mut ask.answer.debounce, QUIET)),
+            Self::Git(ask) => Some((&mut ask.answer.debounce, QUIET)),
             Self::Reason(reason) => Some((&mut reason.draft.debounce, TEXT_QUIET)),
             Self::Note(note) => Some((&mut note.draft.debounce, TEXT_QUIET)),
             _ => None,
@@ -103,6 +112,7 @@ pub(super) fn paste(app: &mut App, text: &str) {
     match &mut app.modal {
         Some(Modal::Reason(reason)) => reason.draft.paste(text),
         Some(Modal::Note(note)) => note.draft.paste(text),
+        Some(Modal::Value(dialog)) => dialog.draft.paste(text),
         Some(Modal::WhatIf(_)) => what_if::paste(app, text),
         _ => app.notify("cannot paste here"),
     }

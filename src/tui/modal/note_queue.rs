@@ -69,6 +69,31 @@ impl NoteQueue {
         }
     }
 
+    /// Adds a pushed fix.
+    pub(crate) fn begin_fix(&mut self, id: u64, task: &str, reason: &str) {
+        self.changes.push(Change {
+            id,
+            // the first ` - ` of an entry ends its task
+            task: task.replace(" - ", ": "),
+            reason: reason.into(),
+            is_batch: false,
+            result: None,
+        });
+    }
+
+    /// Records what a fix has achieved so far, unless its entry has been written. A new result makes
+    /// it the newest change, so that it is offered before the sync that it led to.
+    pub(crate) fn update_fix(&mut self, id: u64, result: String) {
+        let is_news = |change: &Change| change.id == id && change.result.as_ref() != Some(&result);
+        if let Some(at) = self.changes.iter().position(is_news) {
+            let change = self.changes.remove(at);
+            self.changes.push(Change {
+                result: Some(result),
+                ..change
+            });
+        }
+    }
+
     /// Records how a change ended. One that was not sent, or was refused, is dropped.
     pub(crate) fn finish(&mut self, id: u64, outcome: &Result<Outcome, String>) {
         let Some(change) = self.changes.iter_mut().find(|change| change.id == id) else {

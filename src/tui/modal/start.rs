@@ -15,7 +15,7 @@ use crate::{
 
 /// Starts a requested action: plans it, asks to break the glass, then starts the dry run. Planning
 /// comes first, so that nobody breaks the glass for an impossible action.
-pub(super) fn request_action(app: &mut App, request: ActionRequest) -> Vec<Effect> {
+pub(crate) fn request_action(app: &mut App, request: ActionRequest) -> Vec<Effect> {
     let context = app.inventory.identity.context.to_string();
     if let Some(reason) = app.glass.seal() {
         app.notify(reason.to_string());

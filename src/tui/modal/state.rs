@@ -4,10 +4,12 @@ use std::collections::BTreeSet;
 
 use super::{confirm::input::ConfirmInput, note_queue::Proposal};
 use crate::{
-    domain::{AppResource, Deployed, ObjectRef},
+    domain::{AppResource, Deployed, ObjectRef, Time, edit},
     insight::capacity::Answer,
     journal::Record,
-    redbutton::{Action, Plan, Preflighted, Settled, SyncOptions, Tier, command::Judgement},
+    redbutton::{
+        Action, Plan, Preflighted, Settled, SyncOptions, Tier, command::Judgement, git::GitPlan,
+    },
     tui::widgets::text_area::Draft,
 };
 
@@ -29,6 +31,10 @@ pub(crate) enum Modal {
     Confirm(Box<PlanDialog>),
     /// The confirmation of a typed command.
     Command(Box<CommandDialog>),
+    /// The confirmation of a commit or a push.
+    Git(Box<GitDialog>),
+    /// The value of a fix.
+    Value(Box<ValueDialog>),
     /// Changes whose outcome was never recorded.
     Interrupted(Box<InterruptedChanges>),
     /// An entry for PROGRESS.md.
@@ -45,6 +51,8 @@ pub(crate) enum PendingAction {
     Plan(Box<Plan>),
     /// A typed command.
     Command(String),
+    /// A commit or a push for the fix with this ID.
+    Git(u64, Box<GitPlan>),
 }
 
 /// An action that the user requested, and its targets.
@@ -56,7 +64,7 @@ pub(crate) struct ActionRequest {
 }
 
 impl ActionRequest {
-    pub(super) const fn new(action: Action, objects: Vec<ObjectRef>) -> Self {
+    pub(crate) const fn new(action: Action, objects: Vec<ObjectRef>) -> Self {
         Self {
             verb: action,
             objects,
@@ -116,6 +124,8 @@ pub(crate) struct RollbackList {
 
 /// State of the confirmation dialog for a plan.
 pub(crate) struct PlanDialog {
+    /// The ID of the lookup for its "Git way" lines.
+    pub id: u64,
     /// The plan and the result of its dry run.
     pub preflighted: Preflighted,
     /// The user's input so far.
@@ -135,6 +145,24 @@ pub(crate) struct CommandDialog {
     pub pattern: Option<String>,
     /// Whether the user chose to allow the pattern.
     pub learn: bool,
+}
+
+/// The confirmation dialog for a commit or a push.
+pub(crate) struct GitDialog {
+    /// The ID of the fix.
+    pub fix: u64,
+    pub plan: Box<GitPlan>,
+    /// When the dialog opened.
+    pub shown: Time,
+    pub answer: ConfirmInput,
+}
+
+/// The dialog that changes the value of a fix.
+pub(crate) struct ValueDialog {
+    /// The ID of the fix.
+    pub fix: u64,
+    pub proposal: edit::Proposal,
+    pub draft: Draft,
 }
 
 /// The interrupted changes and the result of rechecking each.

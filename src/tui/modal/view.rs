@@ -9,7 +9,7 @@ use ratatui::{
 
 use super::{
     action_menu, argocd_forms, break_glass,
-    confirm::{command_view, dialog::dialog_width, plan_view},
+    confirm::{command_view, dialog::dialog_width, git, plan_view},
     interrupted, progress_note,
     state::Modal,
     what_if,
@@ -19,6 +19,7 @@ use crate::{
     text::fit,
     tui::{
         app::App,
+        fix,
         widgets::{centred, panel},
     },
 };
@@ -31,6 +32,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, modal: &mut Mod
     match modal {
         Modal::Confirm(ask) => return plan_view::draw(frame, area, app, ask),
         Modal::Command(ask) => return command_view::draw(frame, area, app, ask),
+        Modal::Git(ask) => return git::draw(frame, area, app, ask),
         _ => {}
     }
     let width = dialog_width(area, MAX_WIDTH);
@@ -49,7 +51,11 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, modal: &mut Mod
         Modal::Sync(form) => argocd_forms::sync_lines(app, form, room, height),
         Modal::Rollback(list) => argocd_forms::rollback_lines(app, list, room, height),
         Modal::Waiting(plan) => ("waiting for server".into(), waiting_lines(app, plan, room)),
-        Modal::Confirm(_) | Modal::Command(_) => return,
+        Modal::Confirm(_) | Modal::Command(_) | Modal::Git(_) => return,
+        Modal::Value(dialog) => (
+            "change the value".into(),
+            fix::value::lines(app, dialog, room),
+        ),
         Modal::Interrupted(list) => (
             "outcome unknown".into(),
             interrupted::lines(app, list, room, height),

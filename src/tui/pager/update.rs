@@ -12,6 +12,7 @@ use crate::{
         app::{App, Screen},
         chrome::picker,
         detail::line::DetailLine,
+        fix,
         keymap::action::Act,
         modal::confirm::command::is_output,
         msg::Effect,
@@ -123,7 +124,7 @@ fn log_act(app: &mut App, act: Act) -> Vec<Effect> {
 }
 
 pub(crate) fn copy(app: &mut App) -> Vec<Effect> {
-    if let Some(patch) = policy::patch(app) {
+    if let Some(patch) = fix::update::shown_diff(app).or_else(|| policy::patch(app)) {
         app.notify("copied the patch");
         return vec![Effect::Copy(patch)];
     }

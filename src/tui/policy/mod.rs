@@ -12,7 +12,7 @@ use super::{
     table::id::TableId,
 };
 use crate::{
-    insight::policy::{Judgement, Severity},
+    insight::policy::{Finding, Judgement, Severity},
     text::fit,
 };
 use state::{PolicyInput, PolicyResult};
@@ -26,8 +26,7 @@ pub(super) fn check_if_due(app: &mut App, tick: bool) -> Option<Effect> {
     let is_table =
         |screen: &Screen| matches!(screen, Screen::Table(table) if table.view == TableId::Findings);
     if !app.stack.iter().any(is_table) {
-        app.policy_results = None;
-        app.running_policy_check = None;
+        recheck(app);
         return None;
     }
     let current = PolicyInput {
@@ -52,6 +51,12 @@ pub(super) fn check_if_due(app: &mut App, tick: bool) -> Option<Effect> {
         namespace: current.namespace,
         now: current.at,
     })
+}
+
+/// Discards the findings, so that the checks run again if their table is open.
+pub(super) fn recheck(app: &mut App) {
+    app.policy_results = None;
+    app.running_policy_check = None;
 }
 
 /// Stores the findings if they match the pending request.
@@ -105,12 +110,16 @@ pub(super) fn empty_message(app: &App) -> String {
     }
 }
 
-/// Returns the patch of the selected finding.
-pub(super) fn patch(app: &App) -> Option<String> {
-    let finding = match app.stack.last()? {
+/// Returns the selected finding.
+pub(super) fn selected(app: &App) -> Option<Arc<Finding>> {
+    match app.stack.last()? {
         Screen::Table(table) => table.finding(),
         Screen::Detail(detail) => detail.finding.clone(),
         _ => None,
-    };
-    finding?.fix.patch.clone()
+    }
+}
+
+/// Returns the patch of the selected finding.
+pub(super) fn patch(app: &App) -> Option<String> {
+    selected(app)?.fix.patch.clone()
 }

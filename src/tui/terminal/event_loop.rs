@@ -3,29 +3,32 @@
 
 use std::{
     io::{self, Write},
+    ops::ControlFlow,
     time::Duration,
 };
 
 use base64::Engine;
 use crossterm::{
-    event::{
-        self, DisableBracketedPaste, DisableMouseCapture, EnableBracketedPaste, EnableMouseCapture,
-        Event, KeyEventKind, MouseEventKind,
-    },
+    event::{self, Event, KeyEventKind, MouseEventKind},
     execute,
-    terminal::{EnterAlternateScreen, LeaveAlternateScreen, disable_raw_mode, enable_raw_mode},
+    terminal::{Clear, ClearType},
 };
 use ratatui::{Terminal, backend::CrosstermBackend};
 use tokio::{sync::mpsc, time::Instant};
 
 use super::{
     background::{Filtered, QUERY, ResponseFilter},
+    handover::{Handover, Loan, terminate},
     input,
+    link::{Link, Outlet},
+    modes,
+    signals::Signals,
 };
 use crate::{
     domain::Time,
     tui::{
         app::App,
+        channel::Incoming,
         modal::state::Modal,
         msg::{Effect, Msg},
         theme::Theme,
@@ -49,72 +52,39 @@ const IDLE_AFTER: Duration = Duration::from_secs(30);
 /// of a paste or a held key share a frame. Elsewhere each key gets its own frame, because the next
 /// key acts on what it shows.
 const KEY_FRAME: Duration = Duration::from_millis(8);
-/// Maximum number of messages to handle before checking the keyboard again.
-const BURST: usize = 256;
 
 /// An error that makes the terminal unusable.
 #[derive(Debug, thiserror::Error)]
 #[error("cannot use the terminal: {0}")]
 pub struct TerminalError(#[from] io::Error);
 
-/// Restores the terminal when dropped.
-struct Guard;
-
-impl Guard {
-    fn set_up(mouse: bool) -> io::Result<Self> {
-        enable_raw_mode()?;
-        let guard = Self;
-        execute!(io::stdout(), EnterAlternateScreen, EnableBracketedPaste)?;
-        if mouse {
-            execute!(io::stdout(), EnableMouseCapture)?;
-        }
-        Ok(guard)
-    }
-}
-
-impl Drop for Guard {
-    fn drop(&mut self) {
-        restore();
-    }
-}
-
-/// Restores the terminal. Calling it more than once is harmless.
-fn restore() {
-    let mut out = io::stdout();
-    execute!(
-        out,
-        DisableMouseCapture,
-        DisableBracketedPaste,
-        LeaveAlternateScreen,
-        crossterm::cursor::Show
-    )
-    .ok();
-    disable_raw_mode().ok();
-    out.flush().ok();
-}
-
-/// Installs a panic hook that restores the terminal, then prints the panic and the path of the log.
-fn guard_panics(log_file: String) {
-    let previous_hook = std::panic::take_hook();
-    std::panic::set_hook(Box::new(move |info| {
-        restore();
-        previous_hook(info);
-        eprintln!("redbutton stopped because of an internal error. The log is in {log_file}");
-    }));
-}
-
 /// Runs the UI until it exits. Returns the name of the signal that ended it, if any.
 ///
 /// # Errors
 /// Fails if the terminal cannot be set up or drawn to.
 pub async fn run(
-    mut app: App,
-    mut messages: mpsc::Receiver<Msg>,
+    app: App,
+    messages: mpsc::Receiver<Msg>,
     effects: mpsc::UnboundedSender<Effect>,
     options: RunOptions,
 ) -> Result<Option<&'static str>, TerminalError> {
-    guard_panics(options.log_file);
-    let _guard = Guard::set_up(options.mouse)?;
+    let link = Link {
+        messages,
+        incoming: mpsc::channel(1).1,
+        outgoing: Outlet::Effects(effects),
+    };
+    run_linked(app, link, options).await
+}
+
+/// Like [`run`], with requests and replies.
+pub(crate) async fn run_linked(
+    mut app: App,
+    mut link: Link,
+    mut options: RunOptions,
+) -> Result<Option<&'static str>, TerminalError> {
+    modes::guard_panics(std::mem::take(&mut options.log_file));
+    let _guard = modes::Guard;
+    modes::set_up(options.mouse)?;
     let mut terminal = Terminal::new(CrosstermBackend::new(io::stdout()))?;
     let mut input = input::Terminal::listen()?;
     let mut listener = ResponseFilter::new(options.grounds.is_some());
@@ -154,9 +124,28 @@ pub async fn run(
                 }
                 Some(Msg::Tick((options.clock)()))
             }
-            msg = messages.recv() => match msg {
+            Some(incoming) = link.incoming.recv() => {
+                match incoming {
+                    Incoming::Reply(reply) => link.reply(&mut app, reply),
+                    Incoming::Handover(handover) => {
+                        input.stop().await;
+                        let lent = lend(*handover, &mut app, &mut link, &mut signals, &mut options);
+                        if let ControlFlow::Break(signal) = lent.await? {
+                            return Ok(signal);
+                        }
+                        modes::set_up(options.mouse)?;
+                        // the window may have another size, and nothing of the last frame is left
+                        execute!(io::stdout(), Clear(ClearType::All))?;
+                        terminal = Terminal::new(CrosstermBackend::new(io::stdout()))?;
+                        input = input::Terminal::listen()?;
+                    }
+                }
+                (dirty, at_once) = (true, true);
+                None
+            }
+            msg = link.messages.recv() => match msg {
                 Some(msg) => {
-                    dirty |= burst(&mut app, msg, &mut messages, &effects);
+                    dirty |= link.burst(&mut app, msg);
                     None
                 }
                 None => return Ok(None),
@@ -166,12 +155,70 @@ pub async fn run(
         };
         let Some(msg) = msg else { continue };
         dirty = true;
+        let mut effects = Vec::new();
         for effect in update(&mut app, msg) {
             match effect {
                 Effect::Quit => return Ok(None),
                 Effect::Copy(text) => copy(&text)?,
-                other => effects.send(other).unwrap_or_default(),
+                other => effects.push(other),
             }
+        }
+        link.send(&mut app, effects);
+    }
+}
+
+/// Runs a child process in the terminal. The state keeps following the sources meanwhile, but
+/// nothing is drawn. Breaks if the program must end, with the name of the signal if there was one.
+async fn lend(
+    Handover { mut command, done }: Handover,
+    app: &mut App,
+    link: &mut Link,
+    signals: &mut Signals,
+    options: &mut RunOptions,
+) -> io::Result<ControlFlow<Option<&'static str>>> {
+    let loan = Loan::begin()?;
+    let mut child = match command.spawn() {
+        Ok(child) => child,
+        Err(err) => {
+            done.send(Err(err)).ok();
+            return Ok(ControlFlow::Continue(()));
+        }
+    };
+    let mut tick = tokio::time::interval(TICK);
+    let ended = loop {
+        tokio::select! {
+            biased;
+            signal = signals.wait_beside_child() => break Err(Some(signal)),
+            status = child.wait() => break Ok(status),
+            _ = tick.tick() => {
+                if input::is_closed() {
+                    break Err(None);
+                }
+                link.burst(app, Msg::Tick((options.clock)()));
+            }
+            Some(incoming) = link.incoming.recv() => match incoming {
+                Incoming::Reply(reply) => link.reply(app, reply),
+                Incoming::Handover(second) => {
+                    second.done.send(Err(io::Error::other("the terminal is in use"))).ok();
+                }
+            },
+            Some(msg) = link.messages.recv() => {
+                link.burst(app, msg);
+            }
+        }
+    };
+    match ended {
+        Ok(status) => {
+            loan.end()?;
+            signals.child_ended();
+            done.send(status).ok();
+            Ok(ControlFlow::Continue(()))
+        }
+        Err(signal) => {
+            terminate(&mut child).await;
+            // fails if the terminal is closed
+            loan.end().ok();
+            Ok(ControlFlow::Break(signal))
         }
     }
 }
@@ -261,29 +308,6 @@ pub struct RunOptions {
     pub clock: Box<dyn Fn() -> Time + Send>,
 }
 
-/// Handles a message and those queued behind it, in order, so that a flood of updates costs one
-/// frame. Returns whether the screen needs a redraw.
-fn burst(
-    app: &mut App,
-    first: Msg,
-    messages: &mut mpsc::Receiver<Msg>,
-    effects: &mpsc::UnboundedSender<Effect>,
-) -> bool {
-    let before = app.version();
-    let mut shown = false;
-    let mut next = Some(first);
-    for left in (0..=BURST).rev() {
-        let Some(msg) = next else { break };
-        shown |= !matches!(msg, Msg::Update(_));
-        for effect in update(app, msg) {
-            effects.send(effect).unwrap_or_default();
-        }
-        // every received message must be handled, so the last iteration receives none
-        next = (left > 0).then(|| messages.try_recv().ok()).flatten();
-    }
-    shown || app.version() != before
-}
-
 fn to_msg(event: Event) -> Option<Msg> {
     Some(match event {
         Event::Key(key) if key.kind != KeyEventKind::Release => Msg::Key(key),
@@ -313,34 +337,4 @@ fn copy(text: &str) -> io::Result<()> {
     let mut out = io::stdout();
     write!(out, "\x1b]52;c;{encoded}\x07")?;
     out.flush()
-}
-
-/// The signals that end the program.
-struct Signals {
-    term: tokio::signal::unix::Signal,
-    hup: tokio::signal::unix::Signal,
-    int: tokio::signal::unix::Signal,
-    quit: tokio::signal::unix::Signal,
-}
-
-impl Signals {
-    fn new() -> io::Result<Self> {
-        use tokio::signal::unix::{SignalKind, signal};
-        Ok(Self {
-            term: signal(SignalKind::terminate())?,
-            hup: signal(SignalKind::hangup())?,
-            int: signal(SignalKind::interrupt())?,
-            quit: signal(SignalKind::quit())?,
-        })
-    }
-
-    /// Waits for the next signal and returns its name.
-    async fn wait(&mut self) -> &'static str {
-        tokio::select! {
-            _ = self.term.recv() => "SIGTERM",
-            _ = self.hup.recv() => "SIGHUP",
-            _ = self.int.recv() => "SIGINT",
-            _ = self.quit.recv() => "SIGQUIT",
-        }
-    }
 }

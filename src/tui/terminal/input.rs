@@ -7,33 +7,50 @@
 use std::{io, time::Duration};
 
 use crossterm::event::{self, Event};
-use rustix::event::{PollFd, PollFlags, Timespec, poll};
-use tokio::sync::mpsc;
+use rustix::{
+    event::{PollFd, PollFlags, Timespec, poll},
+    process::{Signal, getpid, kill_process},
+};
+use tokio::sync::{mpsc, oneshot};
 
 use super::escape_sequence::EscapeDecoder;
 
 /// Capacity of the event queue. The reader blocks when it is full.
 const QUEUE: usize = 64;
+/// Maximum time to wait for the reader to stop. It blocks in an incomplete escape sequence.
+const STOP_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The stream of terminal events.
 pub(super) struct Terminal {
     events: mpsc::Receiver<Event>,
+    /// Closed when the reader thread ends.
+    ended: oneshot::Receiver<()>,
 }
 
 impl Terminal {
     /// Starts the reader thread. It ends with the program, or when the receiver is dropped.
     pub(super) fn listen() -> io::Result<Self> {
         let (tx, events) = mpsc::channel(QUEUE);
+        let (running, ended) = oneshot::channel();
         std::thread::Builder::new()
             .name("input".into())
             .spawn(move || {
+                let _running = running;
                 for event in EscapeDecoder::new(read) {
                     if tx.blocking_send(event).is_err() {
                         return;
                     }
                 }
             })?;
-        Ok(Self { events })
+        Ok(Self { events, ended })
+    }
+
+    /// Stops the reader thread, so that another process gets all input.
+    pub(super) async fn stop(self) {
+        drop(self.events);
+        // crossterm returns from a blocking read only with an event, and reports this as a resize
+        kill_process(getpid(), Signal::WINCH).ok();
+        tokio::time::timeout(STOP_TIMEOUT, self.ended).await.ok();
     }
 
     /// Returns the next event, or `None` at the end of input.

@@ -3,4 +3,8 @@
 mod background;
 mod escape_sequence;
 pub(super) mod event_loop;
+pub(super) mod handover;
 mod input;
+pub(super) mod link;
+mod modes;
+mod signals;

@@ -17,6 +17,7 @@ use crate::{
     },
     runtime::{
         context::Ctx,
+        git_way,
         print::complain,
         snapshot::gather,
         writer::{DryRunError, Writer},
@@ -98,10 +99,16 @@ pub(super) async fn assess(
         });
     };
     Ok(match plan_for(&snapshot.inventory) {
-        Some(Ok(plan)) => CommandImpact {
-            plan: Some(rules.applied_to(refreshed(ctx, &snapshot.inventory, plan).await?)),
-            no_plan_reason: String::new(),
-        },
+        Some(Ok(plan)) => {
+            let inventory = &snapshot.inventory;
+            let mut plan = rules.applied_to(refreshed(ctx, inventory, plan).await?);
+            let ways = git_way::describe(ctx, snapshot.reader(), inventory, &plan.git_ways()).await;
+            plan.reword_git_ways(ways);
+            CommandImpact {
+                plan: Some(plan),
+                no_plan_reason: String::new(),
+            }
+        }
         Some(Err(refusal @ Refusal::Elsewhere(..))) => return Err(refusal.into()),
         Some(Err(refusal)) => unknown(&refusal.to_string()),
         None => unknown("the impact of this command is not assessed"),

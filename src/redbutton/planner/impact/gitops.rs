@@ -2,8 +2,8 @@
 
 use super::context::ImpactContext;
 use crate::{
-    domain::{App, Meta, ObjectRef, SyncStatus},
-    redbutton::{Action, ImpactLevel, ImpactLine, Plan},
+    domain::{App, AppSource, Meta, ObjectRef, SyncStatus, edit::FieldPath, redacted},
+    redbutton::{Action, GitField, GitWay, ImpactLevel, ImpactLine, Plan},
 };
 
 /// Argo CD's default reconciliation interval in minutes.
@@ -67,7 +67,15 @@ pub(super) fn of_git(plan: &mut Plan, cx: &ImpactContext<'_>, kind: &str, meta: 
     if let Some(instructions) =
         git_instructions(plan.verb).filter(|_| manages_directly && !path.is_empty())
     {
-        let fact = ImpactLine::new(ImpactLevel::Git, instructions.replace("{}", &path));
+        let mut fact = ImpactLine::new(ImpactLevel::Git, instructions.replace("{}", &path));
+        fact.git_way = Some(GitWay {
+            instructions: instructions.clone(),
+            fields: vec![GitField {
+                object: ObjectRef::new(kind, &meta.key.namespace, &meta.key.name),
+                path: changed_field(plan.verb),
+                sources: sources(app),
+            }],
+        });
         plan.impact.push(fact.with_git_path(instructions, &path));
     }
 }
@@ -141,6 +149,34 @@ fn manifest_location(cx: &ImpactContext<'_>, app: &App) -> String {
         })
         .collect();
     locations.join(" or ")
+}
+
+/// The repository and the path or chart of each source of the Application.
+fn sources(app: &App) -> String {
+    let describe = |source: &AppSource| {
+        let repository = redacted(&source.repo);
+        match (&*source.path, &*source.chart) {
+            ("", "") => None,
+            ("", chart) => Some(format!("the values of chart {chart} of {repository}")),
+            (path, _) => Some(format!("{path} of {repository}")),
+        }
+    };
+    let sources: Vec<String> = app.sources.iter().filter_map(describe).collect();
+    sources.join(" or ")
+}
+
+/// The field that the action changes. `kind` stands for the whole object.
+fn changed_field(action: Action) -> FieldPath {
+    FieldPath::of(match action {
+        Action::Scale(_) => &["spec", "replicas"],
+        Action::AutoSync(_) => &["spec", "syncPolicy", "automated"],
+        Action::Expand(_) => &["spec", "resources", "requests", "storage"],
+        Action::Suspend | Action::Resume => &["spec", "suspend"],
+        Action::Start | Action::Stop => &["spec", "runStrategy"],
+        Action::Cordon | Action::Uncordon | Action::Drain => &["spec", "unschedulable"],
+        Action::Restart => &["spec", "template", "metadata", "annotations"],
+        _ => &["kind"],
+    })
 }
 
 /// The same change in Git, with `{}` for the path. `None` if Git cannot express it.

@@ -164,7 +164,7 @@ fn body(mut groups: Vec<Vec<Line<'static>>>, max_rows: usize) -> Vec<Line<'stati
 }
 
 /// Wraps the lines of a section, so that nothing is truncated.
-fn wrapped(app: &App, part: DialogSection, room: usize) -> Vec<Line<'static>> {
+pub(crate) fn wrapped(app: &App, part: DialogSection, room: usize) -> Vec<Line<'static>> {
     let mut out = Vec::new();
     for (mark, text, style) in part.lines {
         let inset = if mark.is_some() { 2 } else { 0 };

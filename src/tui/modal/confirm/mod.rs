@@ -2,7 +2,8 @@
 
 pub(crate) mod command;
 pub(super) mod command_view;
-pub(super) mod dialog;
+pub(crate) mod dialog;
+pub(crate) mod git;
 pub(super) mod input;
-pub(super) mod plan_dialog;
+pub(crate) mod plan_dialog;
 pub(super) mod plan_view;

@@ -10,6 +10,7 @@ use crate::{
     redbutton::{Confirmed, DryRun, GateError, Plan, Preflighted, Tier},
     tui::{
         app::App,
+        channel::Request,
         modal::{
             start::{ask_reason, is_glass_key},
             state::{Modal, PendingAction, PlanDialog},
@@ -44,10 +45,25 @@ impl PlanDialog {
 
 /// Opens the dialog after the dry run has finished.
 pub(crate) fn open(app: &mut App, plan: Plan, dry_run: DryRun) {
+    let (id, ways) = (app.next_id(), plan.git_ways());
+    if !ways.is_empty() {
+        let inventory = Box::new(app.inventory.clone());
+        app.outbox.push(Request::GitWays(id, inventory, ways));
+    }
     app.modal = Some(Modal::Confirm(Box::new(PlanDialog {
+        id,
         preflighted: Preflighted::new(plan, dry_run, app.now),
         answer: ConfirmInput::default(),
     })));
+}
+
+/// Shows the files that were looked up for the dialog with this ID, if it is still open.
+pub(crate) fn on_git_ways(app: &mut App, id: u64, texts: Vec<String>) {
+    if let Some(Modal::Confirm(dialog)) = &mut app.modal
+        && dialog.id == id
+    {
+        dialog.preflighted.reword_git_ways(texts);
+    }
 }
 
 /// Handles a key in the dialog.
@@ -79,6 +95,7 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<PlanDialog>) -> 
 
 fn confirm(app: &mut App, dialog: PlanDialog) -> Vec<Effect> {
     let PlanDialog {
+        id,
         preflighted,
         mut answer,
     } = dialog;
@@ -88,6 +105,7 @@ fn confirm(app: &mut App, dialog: PlanDialog) -> Vec<Effect> {
         Err(rejected) => {
             answer.refused();
             app.modal = Some(Modal::Confirm(Box::new(PlanDialog {
+                id,
                 preflighted: rejected.0,
                 answer,
             })));

@@ -4,7 +4,7 @@ use ratatui::{Frame, layout::Rect, style::Modifier, text::Line};
 
 use super::dialog::{self, DialogSection, HEADING_WIDTH, MarkedLine};
 use crate::{
-    redbutton::{AffectedObject, DryRun, ImpactLevel, Plan, Target},
+    redbutton::{AffectedObject, DryRun, ImpactLevel, ImpactLine, Plan, Target},
     text::{fit, pad, width},
     tui::{app::App, modal::state::PlanDialog},
 };
@@ -14,19 +14,15 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, ask: &mut PlanD
     let preflighted = &ask.preflighted;
     let plan = preflighted.plan();
     let room = dialog::text_width(area);
+    let [impact, unknown] = impact_sections(app, &plan.impact);
     let parts = vec![
         commands(app, plan),
-        impact_section(app, plan, "Impact", |weight| {
-            matches!(
-                weight,
-                ImpactLevel::Loss | ImpactLevel::Caution | ImpactLevel::Plain
-            )
-        }),
-        impact_section(app, plan, "Unknown", |weight| {
-            weight == ImpactLevel::Unknown
-        }),
+        impact,
+        unknown,
         dry_run(app, plan, preflighted.dry_run()),
-        impact_section(app, plan, "Git way", |weight| weight == ImpactLevel::Git),
+        impact_section(app, &plan.impact, "Git way", |weight| {
+            weight == ImpactLevel::Git
+        }),
         scope(app, plan),
         objects(app, plan),
         affected_section(app, plan, room),
@@ -64,15 +60,30 @@ fn commands(app: &App, plan: &Plan) -> DialogSection {
     }
 }
 
+/// Returns the sections for what a change does, and for what could not be checked.
+pub(super) fn impact_sections(app: &App, impact: &[ImpactLine]) -> [DialogSection; 2] {
+    let is_known = |weight| {
+        matches!(
+            weight,
+            ImpactLevel::Loss | ImpactLevel::Caution | ImpactLevel::Plain
+        )
+    };
+    [
+        impact_section(app, impact, "Impact", is_known),
+        impact_section(app, impact, "Unknown", |weight| {
+            weight == ImpactLevel::Unknown
+        }),
+    ]
+}
+
 fn impact_section(
     app: &App,
-    plan: &Plan,
+    impact: &[ImpactLine],
     head: &'static str,
     include: impl Fn(ImpactLevel) -> bool,
 ) -> DialogSection {
     let theme = &app.theme;
-    let lines = plan
-        .impact
+    let lines = impact
         .iter()
         .filter(|fact| include(fact.weight))
         .map(|fact| {

@@ -1,0 +1,102 @@
+//! Runs the jobs of the fix screen, and looks up the files for "Git way" lines.
+
+use tokio::sync::mpsc;
+
+use super::editor::{self, EditorError};
+use crate::{
+    config::ConfigError,
+    inventory::Inventory,
+    redbutton::{
+        GitWay,
+        git::{self, GitChangeError, PreparedFix},
+    },
+    runtime::{
+        context::Ctx,
+        fix::{FixError, FixSubject, Fixer},
+        git_way, journal,
+        runbooks::LazyRunbooks,
+    },
+    sources::kube::KubeReader,
+    tui::{FixJob, FixReply, FixRequest, FixResult, Incoming, Problem, Reply},
+};
+
+/// The reason why a job failed.
+#[derive(Debug, thiserror::Error)]
+enum JobError {
+    #[error(transparent)]
+    Config(#[from] ConfigError),
+    #[error(transparent)]
+    Fix(#[from] FixError),
+    #[error(transparent)]
+    Editor(#[from] EditorError),
+    #[error(transparent)]
+    Git(#[from] GitChangeError),
+}
+
+/// What the jobs need of the current context.
+pub(super) struct FixWorker {
+    pub ctx: Ctx,
+    pub reader: Option<KubeReader>,
+    pub runbooks: LazyRunbooks,
+    pub ui: mpsc::Sender<Incoming>,
+}
+
+impl FixWorker {
+    /// Runs a job and replies with its result.
+    pub(super) async fn serve(self, FixRequest { id, job }: FixRequest) {
+        let result = self.run(job).await.map_err(|err| err.to_string());
+        self.reply(Reply::Fix(FixReply { id, result })).await;
+    }
+
+    /// Replies with the "Git way" lines for the dialog with this ID.
+    pub(super) async fn locate(self, id: u64, inventory: Box<Inventory>, ways: Vec<GitWay>) {
+        let texts = git_way::describe(&self.ctx, self.reader.clone(), &inventory, &ways).await;
+        self.reply(Reply::GitWays(id, texts)).await;
+    }
+
+    async fn reply(&self, reply: Reply) {
+        self.ui.send(Incoming::Reply(reply)).await.ok();
+    }
+
+    fn fixer(&self) -> Result<Fixer, ConfigError> {
+        Fixer::new(&self.ctx, self.reader.clone(), None)
+    }
+
+    async fn run(&self, job: FixJob) -> Result<FixResult, JobError> {
+        let prepared = match job {
+            FixJob::Propose(inventory, problem, now) => {
+                let subject = match problem {
+                    Problem::Cause(diagnosis, index) => FixSubject::Cause(diagnosis, index),
+                    Problem::Finding(finding) => FixSubject::Finding(Box::new((*finding).clone())),
+                };
+                let (fixer, runbooks) = (self.fixer()?, self.runbooks.clone().await);
+                let proposal = fixer.propose(&inventory, &runbooks, &subject, now).await?;
+                fixer.prepare(&inventory, proposal).await?
+            }
+            FixJob::Prepare(inventory, proposal) => {
+                self.fixer()?.prepare(&inventory, *proposal).await?
+            }
+            FixJob::Edit(fix) => self.edit(*fix).await?,
+            FixJob::Plan(gate, change, fix) => {
+                let plan = gate.plan(change, &fix).await?;
+                return Ok(FixResult::Planned(Box::new(plan)));
+            }
+            FixJob::Execute(confirmed, who) => {
+                let outcome = git::execute(*confirmed, &journal::of(&self.ctx), &who).await;
+                return Ok(FixResult::Executed(outcome.map_err(|err| err.to_string())));
+            }
+        };
+        Ok(FixResult::Prepared(Box::new(prepared)))
+    }
+
+    /// Lets the user edit a copy of the patched file. The checkout stays as it is.
+    async fn edit(&self, fix: PreparedFix) -> Result<PreparedFix, JobError> {
+        let (file, line) = (fix.patch.location.file.clone(), fix.patch.location.line);
+        let mut changes = fix.patch.files.iter();
+        let Some(change) = changes.find(|change| change.file == file) else {
+            return Ok(fix);
+        };
+        let text = editor::edit(&self.ui, &file, &change.after, line).await?;
+        Ok(fix.edited(&file, &text)?)
+    }
+}

@@ -1,0 +1,49 @@
+//! The channel between the UI and the console for features that the public [`Effect`] and
+//! [`Msg`](super::Msg) do not cover. A feature adds one variant to [`Request`] and to [`Reply`].
+//!
+//! A reply carries the ID of its request. A context switch discards the state that waits for that
+//! ID, so a late reply about the previous context finds no receiver.
+
+use super::{
+    fix::protocol::{FixReply, FixRequest},
+    msg::Effect,
+    terminal::handover::Handover,
+};
+use crate::{inventory::Inventory, redbutton::GitWay};
+
+/// Work that the UI asks the console to do.
+pub(crate) enum Request {
+    Fix(FixRequest),
+    /// Look up the files for the "Git way" lines of the dialog with this ID.
+    GitWays(u64, Box<Inventory>, Vec<GitWay>),
+}
+
+impl Request {
+    /// Returns the reply that ends the request without running it.
+    pub(crate) fn refuse(self, reason: &str) -> Reply {
+        match self {
+            Self::Fix(request) => Reply::Fix(request.refuse(reason)),
+            Self::GitWays(id, ..) => Reply::GitWays(id, Vec::new()),
+        }
+    }
+}
+
+/// A result of a [`Request`].
+pub(crate) enum Reply {
+    Fix(FixReply),
+    /// The texts of the "Git way" lines.
+    GitWays(u64, Vec<String>),
+}
+
+/// What the UI sends to the console. One queue carries both, so they keep their order.
+pub(crate) enum Outgoing {
+    Effect(Effect),
+    Request(Request),
+}
+
+/// What the console sends to the UI, apart from messages.
+pub(crate) enum Incoming {
+    Reply(Reply),
+    /// A process that needs the terminal.
+    Handover(Box<Handover>),
+}

@@ -1,0 +1,104 @@
+//! The keys of the fix screen.
+
+use super::{
+    protocol::FixJob,
+    state::{Fix, Rollout, Work},
+    update::{shown, start},
+    value,
+};
+use crate::{
+    redbutton::{
+        Action,
+        git::{GitChange, GitGate, PreparedFix},
+    },
+    tui::{
+        app::App,
+        keymap::action::Act,
+        modal::{argocd_forms::open_sync, start::request_action, state::ActionRequest},
+        msg::Effect,
+    },
+};
+
+/// Returns why a key has no effect on a fix, if it has none.
+fn obstacle(fix: &Fix, act: Act) -> Option<&'static str> {
+    if matches!(act, Act::Open | Act::Back | Act::Help) {
+        return None;
+    }
+    let Some(prepared) = &fix.prepared else {
+        return Some("there is no patch");
+    };
+    let changes_patch = matches!(act, Act::FixValue | Act::FixEdit | Act::FixCommit);
+    let is_for_app = matches!(act, Act::FixRefresh | Act::FixSync);
+    Some(match act {
+        Act::Copy => return None,
+        _ if fix.busy.is_some() => "wait for the step in progress",
+        _ if changes_patch && fix.commit.is_some() => "the fix is already committed",
+        Act::FixValue if prepared.proposal.value().is_none() => "this fix has no single value",
+        Act::FixCommit if fix.is_blocked() => "the patch is blocked",
+        Act::FixPush if fix.commit.is_none() => "commit the fix first",
+        Act::FixPush if fix.push.is_some() => "the fix is already pushed",
+        _ if is_for_app && prepared.app.is_none() => "no Argo CD app manages it",
+        Act::FixRefresh | Act::FixSync if fix.push.is_none() => "push the fix first",
+        _ if is_for_app && fix.rollout == Rollout::Synced => "the fix is already synced",
+        _ => return None,
+    })
+}
+
+/// Whether the hint for a key is shown.
+pub(crate) fn applies(app: &App, act: Act) -> bool {
+    let Some((id, fix)) = shown(app) else {
+        return false;
+    };
+    match act {
+        Act::Note => app.has_progress_log && app.notes.offers(id),
+        Act::FixCommit if app.glass.seal().is_some() => false,
+        act => obstacle(fix, act).is_none(),
+    }
+}
+
+/// Performs the action of a key.
+pub(crate) fn perform(app: &mut App, act: Act) -> Vec<Effect> {
+    let Some((id, fix)) = shown(app) else {
+        return Vec::new();
+    };
+    if let Some(reason) = obstacle(fix, act) {
+        app.notify(reason);
+        return Vec::new();
+    }
+    let (Some(prepared), Some(proposal)) =
+        (fix.prepared.clone().map(Box::new), fix.proposal.clone())
+    else {
+        return Vec::new();
+    };
+    let applications = Vec::from_iter(prepared.app.clone());
+    match act {
+        Act::FixValue => value::open(app, id, proposal),
+        Act::FixEdit => start(app, id, Work::Editing, FixJob::Edit(prepared)),
+        Act::FixCommit => plan(app, id, GitChange::Commit, prepared),
+        Act::FixPush => plan(app, id, GitChange::Push, prepared),
+        Act::FixSync => open_sync(app, applications),
+        Act::FixRefresh => {
+            return request_action(app, ActionRequest::new(Action::Refresh, applications));
+        }
+        _ => {}
+    }
+    Vec::new()
+}
+
+/// Requests the plan of a commit or a push.
+fn plan(app: &mut App, id: u64, change: GitChange, prepared: Box<PreparedFix>) {
+    if let Some(reason) = app.glass.seal() {
+        return app.notify(reason.to_string());
+    }
+    let gate = GitGate {
+        context: app.inventory.identity.context.to_string(),
+        read_only: None,
+        rules: app.rules.clone(),
+    };
+    start(
+        app,
+        id,
+        Work::Planning,
+        FixJob::Plan(gate, change, prepared),
+    );
+}

@@ -1,0 +1,95 @@
+//! The requests of the fix screen, and their replies.
+
+use std::sync::Arc;
+
+use crate::{
+    domain::{ObjectRef, Time, edit::Proposal},
+    insight::{diagnosis::Diagnosis, policy::Finding},
+    inventory::Inventory,
+    redbutton::git::{ConfirmedGit, GitChange, GitGate, GitOutcome, GitPlan, PreparedFix},
+};
+
+/// What is to be fixed.
+#[derive(Clone)]
+pub(crate) enum Problem {
+    /// A diagnosis, and the index of one of its causes.
+    Cause(Box<Diagnosis>, usize),
+    Finding(Arc<Finding>),
+}
+
+impl Problem {
+    /// Returns the object that has the problem.
+    pub(super) fn object(&self) -> ObjectRef {
+        match self {
+            Self::Cause(diagnosis, index) => {
+                let cause = diagnosis.causes.get(*index);
+                cause
+                    .map_or(&diagnosis.subject, |cause| &cause.object)
+                    .clone()
+            }
+            Self::Finding(finding) => finding.object.object(),
+        }
+    }
+
+    /// Whether both are the same rule or cause on the same object.
+    pub(super) fn is_same(&self, other: &Self) -> bool {
+        match (self, other) {
+            (Self::Cause(first, at), Self::Cause(second, other_at)) => {
+                let causes = first.causes.get(*at).zip(second.causes.get(*other_at));
+                causes.is_some_and(|(a, b)| (&a.id, &a.object) == (&b.id, &b.object))
+            }
+            (Self::Finding(a), Self::Finding(b)) => (&a.id, &a.object) == (&b.id, &b.object),
+            _ => false,
+        }
+    }
+}
+
+/// A job for the fix with this ID.
+pub(crate) struct FixRequest {
+    pub id: u64,
+    pub job: FixJob,
+}
+
+pub(crate) enum FixJob {
+    /// Find the edits for a problem, and their patch.
+    Propose(Box<Inventory>, Problem, Time),
+    /// Find the patch for edits whose value the user has changed.
+    Prepare(Box<Inventory>, Box<Proposal>),
+    /// Open the patched file in the user's editor.
+    Edit(Box<PreparedFix>),
+    Plan(GitGate, GitChange, Box<PreparedFix>),
+    /// Make a confirmed change in the name of a user.
+    Execute(Box<ConfirmedGit>, String),
+}
+
+/// The result of the job of the fix with this ID.
+pub(crate) struct FixReply {
+    pub id: u64,
+    pub result: Result<FixResult, String>,
+}
+
+pub(crate) enum FixResult {
+    Prepared(Box<PreparedFix>),
+    Planned(Box<GitPlan>),
+    /// The outcome of a confirmed change, or why it was not started.
+    Executed(Result<GitOutcome, String>),
+}
+
+impl FixRequest {
+    /// Whether it changes a checkout or its remote.
+    pub(crate) const fn is_write(&self) -> bool {
+        matches!(self.job, FixJob::Execute(..))
+    }
+
+    pub(in crate::tui) fn refuse(self, reason: &str) -> FixReply {
+        let result = if self.is_write() {
+            Ok(FixResult::Executed(Err(reason.into())))
+        } else {
+            Err(reason.into())
+        };
+        FixReply {
+            id: self.id,
+            result,
+        }
+    }
+}

@@ -1,0 +1,133 @@
+//! The state of a fix.
+
+use super::protocol::Problem;
+use crate::{
+    domain::{ObjectRef, edit::Proposal},
+    insight::incidents::Incident,
+    redbutton::git::PreparedFix,
+};
+
+/// A fix, from its proposal to the end of the problem.
+pub(crate) struct Fix {
+    pub(super) title: String,
+    pub(super) problem: Problem,
+    /// The incident that the cause belongs to, as it was last seen.
+    pub(super) incident: Option<Incident>,
+    /// The job in progress.
+    pub(super) busy: Option<Work>,
+    pub(super) prepared: Option<PreparedFix>,
+    /// The proposal of `prepared`, before any change in the editor.
+    pub(super) proposal: Option<Proposal>,
+    /// The unified diff of `prepared`.
+    pub(super) diff: String,
+    /// Why there is no patch, or why the last job failed.
+    pub(super) error: Option<String>,
+    pub(super) commit: Option<Commit>,
+    pub(super) push: Option<Commit>,
+    /// Why the glass was broken for the push.
+    pub(super) reason: String,
+    pub(super) rollout: Rollout,
+    pub(super) is_resolved: bool,
+    /// Scroll offset, in lines.
+    pub offset: usize,
+}
+
+/// A commit that was made or pushed.
+pub(super) struct Commit {
+    pub id: String,
+    /// The outcome, as the journal has it.
+    pub outcome: String,
+}
+
+/// A job in progress.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Work {
+    Preparing,
+    Editing,
+    Planning,
+    Committing,
+    Pushing,
+}
+
+impl Work {
+    pub(super) const fn describe(self) -> &'static str {
+        match self {
+            Self::Preparing => "finding and checking the patch",
+            Self::Editing => "waiting for the editor",
+            Self::Planning => "reading the repository",
+            Self::Committing => "committing",
+            Self::Pushing => "pushing",
+        }
+    }
+}
+
+/// How far Argo CD has got with a pushed commit.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Rollout {
+    /// The Application is not in the inventory.
+    Unknown,
+    /// It was last compared with this other revision.
+    Unseen(String),
+    OutOfSync {
+        automated: bool,
+    },
+    Syncing,
+    Synced,
+    /// The sync or the comparison failed with this message.
+    Failed(String),
+}
+
+impl Fix {
+    pub(super) const fn new(title: String, problem: Problem, incident: Option<Incident>) -> Self {
+        Self {
+            title,
+            problem,
+            incident,
+            busy: None,
+            prepared: None,
+            proposal: None,
+            diff: String::new(),
+            error: None,
+            commit: None,
+            push: None,
+            reason: String::new(),
+            rollout: Rollout::Unknown,
+            is_resolved: false,
+            offset: 0,
+        }
+    }
+
+    /// Returns the object whose manifest changes or, without a patch, that has the problem.
+    pub(crate) fn object(&self) -> ObjectRef {
+        match &self.prepared {
+            Some(prepared) => prepared.proposal.object.clone(),
+            None => self.problem.object(),
+        }
+    }
+
+    /// Returns the Application that deploys the changed files.
+    pub(super) fn application(&self) -> Option<&ObjectRef> {
+        self.prepared.as_ref()?.app.as_ref()
+    }
+
+    /// Returns the ID of the pushed commit.
+    pub(super) fn pushed(&self) -> Option<&str> {
+        self.push.as_ref().map(|push| &*push.id)
+    }
+
+    pub(super) fn is_blocked(&self) -> bool {
+        let prepared = self.prepared.as_ref();
+        prepared.is_some_and(|prepared| !prepared.patch.blockers.is_empty())
+    }
+
+    /// Whether a commit or a push is in progress.
+    pub(crate) const fn is_writing(&self) -> bool {
+        matches!(self.busy, Some(Work::Committing | Work::Pushing))
+    }
+
+    /// Whether it has changed the checkout, and the change has not reached the cluster yet.
+    pub(super) fn is_under_way(&self) -> bool {
+        let is_deployed = self.is_resolved || self.rollout == Rollout::Synced;
+        self.is_writing() || self.commit.is_some() && !is_deployed
+    }
+}

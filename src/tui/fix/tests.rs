@@ -1,0 +1,343 @@
+//! The fix screen, driven by keys and by replies.
+
+use std::{collections::BTreeMap, path::Path, time::Duration};
+
+use crossterm::event::KeyCode;
+use ratatui::{Terminal, backend::TestBackend};
+
+use super::{
+    protocol::{FixJob, FixReply, FixRequest, FixResult},
+    state::Rollout,
+    watch::rollout,
+};
+use crate::{
+    domain::{
+        App as Application, ObjectRef, Operation, Phase, Profile, SyncStatus, Time,
+        edit::{EditOp, FieldEdit, FieldPath, Proposal},
+    },
+    gitops::{FileChange, Location, Patch, PatchCheck},
+    insight::{
+        diagnosis::{Cause, Diagnosis},
+        incidents::{Incident, Scan, Severity},
+    },
+    redbutton::{
+        Glass, Outcome, Rules,
+        git::{GitOutcome, PreparedFix},
+    },
+    tui::{
+        App, Background, Keymap, Msg, Reply, Request, StartMode, Theme,
+        app::Screen,
+        diagnosis::state::Guide,
+        update::{on_reply, update},
+        view::view,
+    },
+};
+
+const COMMIT: &str = "3f2c1abd90e1f4a6b8d0c2e4f6a8b0d2c4e6f8a0";
+const TITLE: &str = "sonarr is killed at its memory limit of 512Mi";
+const MANIFEST: &str = "kind: Deployment
+spec:
+  template:
+    spec:
+      containers:
+        - name: app
+          resources:
+            limits:
+              memory: 512Mi # measured in May
+";
+
+fn deployment() -> ObjectRef {
+    ObjectRef::new("Deployment", "media", "sonarr")
+}
+
+fn diagnosis() -> Diagnosis {
+    Diagnosis {
+        subject: deployment(),
+        state: "0/1 ready".into(),
+        fault: true,
+        on_its_way: false,
+        causes: vec![Cause {
+            id: "oom-killed".into(),
+            title: TITLE.into(),
+            confidence: 0.9,
+            object: deployment(),
+            evidence: Vec::new(),
+            fix: Default::default(),
+            why: String::new(),
+            runbook: "oom-killed".into(),
+            seen: Vec::new(),
+        }],
+        checks: Vec::new(),
+        wanted: Vec::new(),
+    }
+}
+
+fn prepared() -> PreparedFix {
+    let file = "apps/sonarr/base/deployment.yaml";
+    let check = |name: &str, ran, detail: &str| PatchCheck {
+        name: name.into(),
+        ran,
+        detail: detail.into(),
+    };
+    let container = FieldPath::of(&["spec", "template", "spec", "containers"]).item("name", "app");
+    PreparedFix {
+        proposal: Proposal {
+            object: deployment(),
+            summary: "Raise the memory limit of sonarr to 1Gi".into(),
+            reason: "It was killed 12 times at 512Mi, and 1Gi is the next size of the profile."
+                .into(),
+            edits: vec![FieldEdit {
+                path: container.keys(&["resources", "limits", "memory"]),
+                op: EditOp::Set("1Gi".into()),
+            }],
+            new_manifest: None,
+            notes: Vec::new(),
+        },
+        patch: Patch {
+            location: Location {
+                repository: "https://git.example/lab.git".into(),
+                revision: "main".into(),
+                checkout: "/home/me/lab".into(),
+                file: file.into(),
+                line: 9,
+            },
+            files: vec![FileChange {
+                file: file.into(),
+                before: Some(MANIFEST.into()),
+                after: MANIFEST.replace("512Mi", "1Gi"),
+            }],
+            checks: vec![
+                check("kustomize build", true, "only the limit differs"),
+                check("server-side dry run", false, "no permission"),
+            ],
+            notes: vec!["apps/sonarr/overlays/test uses this base too".into()],
+            blockers: Vec::new(),
+            rendered: None,
+        },
+        app: Some(ObjectRef::new("Application", "argocd", "media")),
+    }
+}
+
+fn scanned(app: &mut App, is_broken: bool) {
+    let incident = Incident {
+        id: "oom".into(),
+        severity: Severity::Critical,
+        title: TITLE.into(),
+        root: deployment(),
+        cause: "oom-killed".into(),
+        confidence: 0.9,
+        since: None,
+        evidence: String::new(),
+        holds_up: Vec::new(),
+        subject: deployment(),
+    };
+    let scan = Scan {
+        incidents: Vec::from_iter(is_broken.then_some(incident)),
+        ..Scan::default()
+    };
+    update(app, Msg::Surveyed(Box::new(scan), Duration::ZERO));
+}
+
+fn press(app: &mut App, code: KeyCode) {
+    update(app, Msg::Key(code.into()));
+}
+
+fn type_in(app: &mut App, text: &str) {
+    text.chars().for_each(|c| press(app, KeyCode::Char(c)));
+}
+
+fn tick(app: &mut App, second: i64) {
+    update(app, Msg::Tick(Time::from_second(second).unwrap()));
+}
+
+/// Takes the only request.
+fn request(app: &mut App) -> FixRequest {
+    match (app.outbox.pop(), app.outbox.is_empty()) {
+        (Some(Request::Fix(request)), true) => request,
+        _ => panic!("expected one request"),
+    }
+}
+
+fn reply(app: &mut App, id: u64, result: Result<FixResult, String>) {
+    on_reply(app, Reply::Fix(FixReply { id, result }));
+}
+
+/// Opens the fix for a cause, and answers with `result`.
+fn opened(result: Result<PreparedFix, &str>) -> (App, u64) {
+    let theme = Theme::named("dark", Path::new("none"), Background::Dark).unwrap();
+    let keys = Keymap::new(&BTreeMap::new()).unwrap();
+    let mut app = App::new(
+        Profile::default(),
+        theme,
+        keys,
+        StartMode::Live,
+        Time::UNIX_EPOCH,
+    )
+    .with_glass(Glass::default(), 15)
+    .with_rules(Rules::default(), true);
+    scanned(&mut app, true);
+    let mut guide = Guide::new(deployment());
+    guide.set_diagnosis(diagnosis(), app.now);
+    app.stack.push(Screen::Guide(Box::new(guide)));
+    type_in(&mut app, "f");
+    let id = request(&mut app).id;
+    let result = result.map(|fix| FixResult::Prepared(Box::new(fix)));
+    reply(&mut app, id, result.map_err(String::from));
+    (app, id)
+}
+
+/// Returns the screen below the header.
+fn screen(app: &mut App, width: u16, height: u16) -> String {
+    let mut terminal = Terminal::new(TestBackend::new(width, height)).unwrap();
+    terminal.draw(|frame| view(app, frame)).unwrap();
+    let rows = terminal.backend().buffer().content.chunks(width.into());
+    let rows = rows.map(|row| row.iter().map(|cell| cell.symbol()).collect::<String>());
+    let rows: Vec<String> = rows.skip(2).map(|row| row.trim_end().into()).collect();
+    rows.join("\n")
+}
+
+#[track_caller]
+fn assert_shows(app: &mut App, text: &str) {
+    let screen = screen(app, 140, 40);
+    assert!(screen.contains(text), "no `{text}` in\n{screen}");
+}
+
+fn done(text: &str) -> Result<FixResult, String> {
+    Ok(FixResult::Executed(Ok(GitOutcome {
+        outcome: Outcome::Done(text.into()),
+        commit: Some(COMMIT.into()),
+    })))
+}
+
+/// Opens the dialog for the commit.
+async fn ask_to_commit(app: &mut App) {
+    type_in(app, "c");
+    let FixRequest {
+        id,
+        job: FixJob::Plan(gate, change, fix),
+    } = request(app)
+    else {
+        panic!("no commit was planned");
+    };
+    let plan = gate.plan(change, &fix).await.unwrap();
+    reply(app, id, Ok(FixResult::Planned(Box::new(plan))));
+}
+
+async fn commit(app: &mut App) {
+    ask_to_commit(app).await;
+    update(app, Msg::Quiet);
+    type_in(app, "y");
+    let id = request(app).id;
+    reply(app, id, done("committed 3f2c1ab on main"));
+}
+
+#[test]
+fn patch_at_three_sizes() {
+    let (mut app, _) = opened(Ok(prepared()));
+    for (width, height) in [(80, 24), (120, 40), (200, 50)] {
+        let name = format!("patch-{width}x{height}");
+        insta::assert_snapshot!(name, screen(&mut app, width, height));
+    }
+}
+
+#[test]
+fn without_a_patch_the_reason_is_shown_and_no_key_acts() {
+    let (mut app, _) = opened(Err("the fix is on the NAS, not in Git"));
+    assert_shows(&mut app, "No patch   the fix is on the NAS, not in Git");
+    type_in(&mut app, "vecprs");
+    assert!(app.outbox.is_empty() && app.modal.is_none());
+}
+
+#[test]
+fn blocked_patch_is_not_committed() {
+    let mut fix = prepared();
+    fix.patch.blockers.push("uncommitted changes".into());
+    let (mut app, _) = opened(Ok(fix));
+    type_in(&mut app, "cp");
+    assert!(app.outbox.is_empty());
+    assert_shows(&mut app, "Blocked    ✖ uncommitted changes");
+}
+
+#[test]
+fn only_a_valid_value_is_prepared() {
+    let (mut app, _) = opened(Ok(prepared()));
+    type_in(&mut app, "vx");
+    press(&mut app, KeyCode::Enter);
+    assert!(app.outbox.is_empty() && app.notice.is_some());
+    (0..4).for_each(|_| press(&mut app, KeyCode::Backspace));
+    type_in(&mut app, "2Gi");
+    press(&mut app, KeyCode::Enter);
+    let FixJob::Prepare(_, proposal) = request(&mut app).job else {
+        panic!("nothing was prepared");
+    };
+    assert_eq!(proposal.value().as_deref(), Some("2Gi"));
+}
+
+#[tokio::test]
+async fn neither_enter_nor_a_key_typed_ahead_confirms() {
+    let (mut app, _) = opened(Ok(prepared()));
+    ask_to_commit(&mut app).await;
+    type_in(&mut app, "y");
+    update(&mut app, Msg::Quiet);
+    press(&mut app, KeyCode::Tab);
+    update(&mut app, Msg::Quiet);
+    press(&mut app, KeyCode::Enter);
+    assert!(app.outbox.is_empty());
+    insta::assert_snapshot!("commit-80x24", screen(&mut app, 80, 24));
+}
+
+#[tokio::test]
+async fn committed_fix_is_resumed_and_nothing_is_claimed_before_it_is_seen() {
+    let (mut app, id) = opened(Ok(prepared()));
+    commit(&mut app).await;
+    press(&mut app, KeyCode::Esc);
+    tick(&mut app, 1);
+    type_in(&mut app, "f");
+    assert!(app.outbox.is_empty());
+    assert_shows(&mut app, "the commit is only in the checkout");
+    reply(&mut app, id, done("pushed 3f2c1ab to origin/main"));
+    assert_shows(&mut app, "Argo CD app media cannot be read");
+    scanned(&mut app, false);
+    tick(&mut app, 2);
+    assert_shows(&mut app, "not resolved yet");
+    tick(&mut app, 20);
+    assert_shows(&mut app, "Incident   ● resolved");
+    type_in(&mut app, "W");
+    assert_shows(&mut app, "sync not seen");
+}
+
+#[test]
+fn sync_counts_only_at_the_pushed_commit() {
+    let state = |revision: &str, sync, phase: Option<Phase>| {
+        let operation = phase.map(|phase| Operation {
+            phase,
+            revision: COMMIT.into(),
+            message: "denied".into(),
+            ..Operation::default()
+        });
+        let application = Application {
+            revision: revision.into(),
+            sync,
+            operation,
+            ..Application::default()
+        };
+        rollout(&application, COMMIT)
+    };
+    let (synced, differs) = (SyncStatus::Synced, SyncStatus::OutOfSync);
+    let manual = Rollout::OutOfSync { automated: false };
+    assert_eq!(state("abc", synced, None), Rollout::Unseen("abc".into()));
+    assert_eq!(state(COMMIT, differs, None), manual);
+    assert_eq!(state(COMMIT, differs, Some(Phase::Succeeded)), manual);
+    assert_eq!(
+        state(COMMIT, synced, Some(Phase::Running)),
+        Rollout::Syncing
+    );
+    assert_eq!(
+        state(COMMIT, differs, Some(Phase::Failed)),
+        Rollout::Failed("denied".into())
+    );
+    assert_eq!(
+        state(&format!("1.2.3,{COMMIT}"), synced, None),
+        Rollout::Synced
+    );
+}

@@ -1,0 +1,181 @@
+//! Opens a fix, and applies the replies to its jobs.
+
+use super::{
+    protocol::{FixJob, FixReply, FixRequest, FixResult, Problem},
+    state::{Commit, Fix, Rollout, Work},
+    steps, watch,
+};
+use crate::{
+    insight::incidents::Incident,
+    redbutton::{
+        Outcome,
+        git::{ConfirmedGit, GitChange, GitOutcome},
+    },
+    tui::{
+        app::{App, Screen},
+        channel::Request,
+        keymap::action::Act,
+        modal::confirm::git,
+        policy,
+        selection::current,
+    },
+};
+
+/// Opens the fix for the selected finding, cause or incident. One that is under way is resumed.
+pub(crate) fn open(app: &mut App) {
+    let Some(fix) = selected(app) else {
+        let key = app.keys.key(Act::Diagnose);
+        return app.notify(format!("no cause or finding to fix here: {key} diagnoses"));
+    };
+    let mut known = app.fixes.iter();
+    let known =
+        known.find(|(_, known)| known.is_under_way() && known.problem.is_same(&fix.problem));
+    if let Some((id, _)) = known {
+        return app.stack.push(Screen::Fix(*id));
+    }
+    let id = app.next_id();
+    let job = FixJob::Propose(
+        Box::new(app.inventory.clone()),
+        fix.problem.clone(),
+        app.now,
+    );
+    app.fixes.insert(id, fix);
+    app.stack.push(Screen::Fix(id));
+    start(app, id, Work::Preparing, job);
+}
+
+fn selected(app: &App) -> Option<Fix> {
+    if let Some(finding) = policy::selected(app) {
+        let title = format!("{}: {}", finding.object.object().short(), finding.title);
+        return Some(Fix::new(title, Problem::Finding(finding), None));
+    }
+    let scan = app.scans.found.as_ref()?;
+    let (diagnosis, index) = match app.stack.last() {
+        Some(Screen::Guide(guide)) => (guide.diagnosis.as_ref()?, guide.cause),
+        _ => (scan.diagnoses.get(&current(app)?)?, 0),
+    };
+    let cause = diagnosis.causes.get(index)?;
+    let find = |test: &dyn Fn(&Incident) -> bool| scan.incidents.iter().find(|one| test(one));
+    let incident = find(&|one| one.root == cause.object && *one.cause == *cause.id)
+        .or_else(|| find(&|one| one.subject == diagnosis.subject))
+        .or_else(|| find(&|one| one.held_up().any(|object| *object == diagnosis.subject)));
+    let problem = Problem::Cause(Box::new(diagnosis.clone()), index);
+    Some(Fix::new(
+        cause.title.to_string(),
+        problem,
+        incident.cloned(),
+    ))
+}
+
+/// Returns the fix on the screen, with its ID.
+pub(super) fn shown(app: &App) -> Option<(u64, &Fix)> {
+    match app.stack.last()? {
+        Screen::Fix(id) => Some((*id, app.fixes.get(id)?)),
+        _ => None,
+    }
+}
+
+/// Returns the diff on the screen.
+pub(crate) fn shown_diff(app: &App) -> Option<String> {
+    let (_, fix) = shown(app)?;
+    fix.prepared.as_ref().map(|_| fix.diff.clone())
+}
+
+/// Requests a job for a fix.
+pub(super) fn start(app: &mut App, id: u64, work: Work, job: FixJob) {
+    if let Some(fix) = app.fixes.get_mut(&id) {
+        (fix.busy, fix.error) = (Some(work), None);
+        app.outbox.push(Request::Fix(FixRequest { id, job }));
+    }
+}
+
+/// Requests a confirmed commit or push.
+pub(crate) fn execute(app: &mut App, id: u64, change: GitChange, confirmed: ConfirmedGit) {
+    let identity = &app.inventory.identity;
+    let job = FixJob::Execute(Box::new(confirmed), identity.user.to_string());
+    if let Some(fix) = app.fixes.get_mut(&id) {
+        fix.reason = app.glass.reason_for(&identity.context, app.now).into();
+    }
+    let work = match change {
+        GitChange::Push => Work::Pushing,
+        _ => Work::Committing,
+    };
+    start(app, id, work, job);
+}
+
+/// Applies the result of a job.
+pub(crate) fn on_reply(app: &mut App, FixReply { id, result }: FixReply) {
+    let is_shown = shown(app).is_some_and(|(shown, _)| shown == id);
+    // the user learns the outcome of a change even on another screen or context
+    if let Ok(FixResult::Executed(outcome)) = &result
+        && !is_shown
+    {
+        app.notify(match outcome {
+            Ok(executed) => executed.outcome.describe(),
+            Err(reason) => reason.clone(),
+        });
+    }
+    let Some(fix) = app.fixes.get_mut(&id) else {
+        return;
+    };
+    let work = fix.busy.take();
+    match result {
+        Err(reason) | Ok(FixResult::Executed(Err(reason))) => fix.error = Some(reason),
+        Ok(FixResult::Prepared(prepared)) => {
+            if work == Some(Work::Preparing) {
+                fix.proposal = Some(prepared.proposal.clone());
+            }
+            fix.diff = prepared.patch.diff();
+            fix.prepared = Some(*prepared);
+        }
+        Ok(FixResult::Planned(plan)) if is_shown && app.modal.is_none() => git::open(app, id, plan),
+        Ok(FixResult::Planned(_)) => {}
+        Ok(FixResult::Executed(Ok(GitOutcome {
+            outcome: Outcome::Done(outcome),
+            commit: Some(commit),
+        }))) => {
+            let commit = Some(Commit {
+                id: commit,
+                outcome,
+            });
+            if work == Some(Work::Committing) {
+                fix.commit = commit;
+            } else if let Some(prepared) = &fix.prepared {
+                fix.push = commit;
+                app.notes
+                    .begin_fix(id, &prepared.proposal.summary, &fix.reason);
+                observe(app);
+            }
+        }
+        Ok(FixResult::Executed(Ok(other))) => fix.error = Some(other.outcome.describe()),
+    }
+}
+
+/// Follows the fixes, and discards those that are neither open nor have anything left to observe.
+pub(crate) fn observe(app: &mut App) {
+    for (id, mut fix) in std::mem::take(&mut app.fixes) {
+        let (was_synced, was_resolved) = (fix.rollout == Rollout::Synced, fix.is_resolved);
+        watch::observe(&mut fix, app);
+        if fix.rollout == Rollout::Synced
+            && !was_synced
+            && matches!(fix.problem, Problem::Finding(_))
+        {
+            policy::recheck(app);
+        }
+        if let Some(result) = steps::result(&fix) {
+            app.notes.update_fix(id, result);
+        }
+        if fix.is_resolved && !was_resolved && app.has_progress_log && app.notes.offers(id) {
+            let key = app.keys.key(Act::Note);
+            app.notify(format!(
+                "● resolved: {} · {key} adds the fix to PROGRESS.md",
+                fix.title
+            ));
+        }
+        let mut screens = app.stack.iter();
+        let is_open = screens.any(|screen| matches!(screen, Screen::Fix(open) if *open == id));
+        if is_open || fix.is_writing() || fix.commit.is_some() && !fix.is_resolved {
+            app.fixes.insert(id, fix);
+        }
+    }
+}

@@ -1,0 +1,194 @@
+//! Draws the fix screen: the place, the reason, the diff and the checks, above the steps.
+
+use ratatui::{
+    Frame,
+    layout::{Constraint, Layout, Rect},
+    style::{Modifier, Style},
+    text::Line,
+    widgets::Paragraph,
+};
+
+use super::{
+    diff,
+    state::Fix,
+    steps::{Mark, steps},
+};
+use crate::{
+    redbutton::git::PreparedFix,
+    text::clean,
+    tui::{
+        app::App,
+        keymap::action::Act,
+        modal::confirm::dialog::{DialogSection, MarkedLine, wrapped},
+        widgets::{on_border, panel, rule},
+    },
+};
+
+/// Width from which the diff is beside the explanation.
+const SIDE_BY_SIDE: u16 = 150;
+
+/// Draws the screen, and clamps its scroll offset.
+pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &mut App, id: u64) {
+    let Some(fix) = app.fixes.get(&id) else {
+        return;
+    };
+    let progress = progress(app, fix, usize::from(area.width).saturating_sub(2));
+    let height = match progress.len() {
+        0 => 0,
+        lines => u16::try_from(lines + 2).unwrap_or(u16::MAX),
+    };
+    let heights = [
+        Constraint::Min(3),
+        Constraint::Length(height.min(area.height / 2)),
+    ];
+    let [above, below] = Layout::vertical(heights).areas(area);
+    if !progress.is_empty() {
+        let inner = panel(frame, below, &app.theme, "Steps", "", false);
+        frame.render_widget(Paragraph::new(progress), inner);
+    }
+    let offset = draw_patch(frame, above, app, fix);
+    app.fixes.entry(id).and_modify(|fix| fix.offset = offset);
+}
+
+/// Draws the patch, or why there is none. Returns the clamped scroll offset.
+fn draw_patch(frame: &mut Frame<'_>, area: Rect, app: &App, fix: &Fix) -> usize {
+    let theme = &app.theme;
+    let title = format!("Fix · {}", clean(&fix.title));
+    let state = fix.busy.map(|work| format!("◌ {}", work.describe()));
+    let inner = panel(frame, area, theme, &title, &state.unwrap_or_default(), true);
+    let room = usize::from(inner.width);
+    let columns = match &fix.prepared {
+        None => vec![(inner, without_patch(app, fix, room))],
+        Some(prepared) if area.width >= SIDE_BY_SIDE => {
+            let halves = Layout::horizontal([Constraint::Fill(1); 2]).spacing(1);
+            let [left, right] = halves.areas(inner);
+            let room = usize::from(left.width);
+            let text = [place(app, prepared, room), explanation(app, prepared, room)];
+            let diff = diff::lines(theme, &fix.diff, usize::from(right.width));
+            vec![(left, text.concat()), (right, diff)]
+        }
+        Some(prepared) => {
+            let parts = [
+                place(app, prepared, room),
+                vec![rule(theme, "Diff", room)],
+                diff::lines(theme, &fix.diff, room),
+                vec![rule(theme, "Reason and checks", room)],
+                explanation(app, prepared, room),
+            ];
+            vec![(inner, parts.concat())]
+        }
+    };
+    let longest = columns.iter().map(|(_, lines)| lines.len()).max();
+    let overflow = longest.unwrap_or(0).saturating_sub(inner.height.into());
+    let offset = fix.offset.min(overflow);
+    for (area, mut lines) in columns {
+        let hidden = offset.min(lines.len().saturating_sub(area.height.into()));
+        frame.render_widget(Paragraph::new(lines.split_off(hidden)), area);
+    }
+    if overflow > offset {
+        let hint = format!(" {} more, {} ", overflow - offset, app.keys.key(Act::Down));
+        on_border(frame, inner, &hint, theme.dim());
+    }
+    offset
+}
+
+/// Renders lines under a heading, one cell from the border.
+fn section(
+    app: &App,
+    head: &'static str,
+    lines: Vec<MarkedLine>,
+    room: usize,
+) -> Vec<Line<'static>> {
+    let mut lines = wrapped(app, DialogSection { head, lines }, room.saturating_sub(2));
+    for line in &mut lines {
+        line.spans.insert(0, " ".into());
+    }
+    lines
+}
+
+fn plain(text: impl Into<String>, style: Style) -> Vec<MarkedLine> {
+    vec![(None, text.into(), style)]
+}
+
+fn without_patch(app: &App, fix: &Fix, room: usize) -> Vec<Line<'static>> {
+    let theme = &app.theme;
+    let object = plain(fix.problem.object().short(), theme.text());
+    let reasons = fix.error.iter().flat_map(|error| error.lines());
+    let reasons = reasons.map(|line| (None, line.to_owned(), theme.warning()));
+    [
+        section(app, "Object", object, room),
+        section(app, "No patch", reasons.collect(), room),
+    ]
+    .concat()
+}
+
+/// Renders the change, its place in Git, and what prevents a commit.
+fn place(app: &App, prepared: &PreparedFix, room: usize) -> Vec<Line<'static>> {
+    let (theme, at) = (&app.theme, &prepared.patch.location);
+    let bold = theme.text().add_modifier(Modifier::BOLD);
+    let repository = match at.revision.as_str() {
+        "" => at.repository.clone(),
+        revision => format!("{} at {revision}", at.repository),
+    };
+    let blockers = prepared.patch.blockers.iter();
+    let blockers = blockers.map(|text| (Some(("✖", theme.broken())), text.clone(), theme.text()));
+    [
+        ("Change", plain(&prepared.proposal.summary, bold)),
+        ("Repository", plain(repository, theme.text())),
+        (
+            "File",
+            plain(format!("{}:{}", at.file, at.line), theme.text()),
+        ),
+        ("Blocked", blockers.collect()),
+    ]
+    .map(|(head, lines)| section(app, head, lines, room))
+    .concat()
+}
+
+/// Renders the reason for the value, the side effects and the checks.
+fn explanation(app: &App, prepared: &PreparedFix, room: usize) -> Vec<Line<'static>> {
+    let (theme, patch) = (&app.theme, &prepared.patch);
+    let notes = prepared.proposal.notes.iter().chain(&patch.notes);
+    let notes = notes.map(|text| (Some(("▲", theme.warning())), text.clone(), theme.text()));
+    let checks = patch.checks.iter().map(|check| {
+        let (name, detail) = (&check.name, &check.detail);
+        let (mark, text) = if check.ran {
+            (("●", theme.good()), format!("{name}: {detail}"))
+        } else {
+            (("?", theme.warning()), format!("{name} not run: {detail}"))
+        };
+        (Some(mark), text, theme.dim())
+    });
+    let checkout = patch.location.checkout.display().to_string();
+    [
+        ("Why", plain(&prepared.proposal.reason, theme.text())),
+        ("Notes", notes.collect()),
+        ("Checks", checks.collect()),
+        ("Checkout", plain(checkout, theme.dim())),
+    ]
+    .map(|(head, lines)| section(app, head, lines, room))
+    .concat()
+}
+
+/// Renders the last error and the steps. Without a patch there are none.
+fn progress(app: &App, fix: &Fix, room: usize) -> Vec<Line<'static>> {
+    if fix.prepared.is_none() {
+        return Vec::new();
+    }
+    let theme = &app.theme;
+    let error = fix.error.iter();
+    let error = error.map(|text| (Some(("✖", theme.broken())), text.clone(), theme.broken()));
+    let mut lines = section(app, "Error", error.collect(), room);
+    for step in steps(app, fix) {
+        let (mark, style) = match step.mark {
+            Mark::Later => (("·", theme.dim()), theme.dim()),
+            Mark::Waiting => (("◌", theme.accent()), theme.text()),
+            Mark::Done => (("●", theme.good()), theme.text()),
+            Mark::Failed => (("✖", theme.broken()), theme.text()),
+            Mark::Unknown => (("?", theme.warning()), theme.text()),
+        };
+        let line = (Some(mark), step.text, style);
+        lines.extend(section(app, step.name, vec![line], room));
+    }
+    lines
+}

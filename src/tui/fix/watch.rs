@@ -1,0 +1,72 @@
+//! Observes what a pushed commit achieves: the sync by Argo CD, and the end of the problem.
+
+use super::{
+    protocol::Problem,
+    state::{Fix, Rollout},
+};
+use crate::{
+    domain::{App as Application, Phase, SyncStatus, short_revision},
+    insight::{incidents::Incident, policy::Finding},
+    tui::{app::App, diagnosis::scan::is_same_problem},
+};
+
+/// Returns how far Argo CD has got with a commit.
+pub(super) fn rollout(application: &Application, commit: &str) -> Rollout {
+    // an application with several sources has a revision for each
+    let is_commit = |revisions: &str| revisions.split(',').any(|one| one.trim() == commit);
+    let operation = application.operation.as_ref();
+    let operation = operation.filter(|sync| !sync.dry_run && is_commit(&sync.revision));
+    let is_compared = is_commit(&application.revision);
+    match operation.map(|sync| (sync.phase, &sync.message)) {
+        Some((Phase::Running | Phase::Terminating, _)) => Rollout::Syncing,
+        _ if is_compared && application.sync == SyncStatus::Synced => Rollout::Synced,
+        Some((Phase::Failed | Phase::Error, message)) => Rollout::Failed(message.to_string()),
+        _ => match application.error() {
+            Some(error) => Rollout::Failed(error.message.to_string()),
+            None if is_compared => Rollout::OutOfSync {
+                automated: application.auto_sync.is_some(),
+            },
+            None => Rollout::Unseen(short_revision(&application.revision)),
+        },
+    }
+}
+
+/// Updates a fix from the inventory and the latest scan or policy run.
+pub(super) fn observe(fix: &mut Fix, app: &App) {
+    let application = fix.application().map(|object| &object.key);
+    let application = application.and_then(|key| app.inventory.apps.get(key));
+    // a later commit does not undo that this one was synced
+    if let Some(commit) = fix.pushed()
+        && fix.rollout != Rollout::Synced
+    {
+        fix.rollout = application.map_or(Rollout::Unknown, |found| rollout(found, commit));
+    }
+    let is_resolved = match &fix.problem {
+        Problem::Cause(..) => follow_incident(&mut fix.incident, app),
+        Problem::Finding(finding) => is_finding_gone(finding, app),
+    };
+    fix.is_resolved = is_resolved.unwrap_or(fix.is_resolved);
+}
+
+/// Returns whether the incident is resolved, if that is known. An incident can continue under
+/// another ID, which then replaces it.
+fn follow_incident(incident: &mut Option<Incident>, app: &App) -> Option<bool> {
+    let (old, scan) = incident.as_ref().zip(app.scans.found.as_ref())?;
+    let same = scan.incidents.iter().find(|new| new.id == old.id);
+    let same = same.or_else(|| scan.incidents.iter().find(|new| is_same_problem(old, new)));
+    if let Some(open) = same {
+        *incident = Some(open.clone());
+        return Some(false);
+    }
+    let mut resolved = app.scans.closed.iter();
+    resolved.any(|closed| closed.id == old.id).then_some(true)
+}
+
+/// Returns whether the latest policy run lacks the finding, if a run has covered its object.
+fn is_finding_gone(finding: &Finding, app: &App) -> Option<bool> {
+    let mut findings = app.policy_results.as_ref()?.findings.iter();
+    let is_gone =
+        !findings.any(|other| (&other.id, &other.object) == (&finding.id, &finding.object));
+    let is_covered = app.shows_namespace(&finding.object.namespace);
+    is_covered.then_some(is_gone)
+}
