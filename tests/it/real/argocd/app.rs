@@ -1,6 +1,11 @@
 //! An Application with its own Git repository and namespace.
 
-use std::{path::PathBuf, process::Command, time::Duration};
+use std::{
+    fmt::Display,
+    path::{Path, PathBuf},
+    process::Command,
+    time::Duration,
+};
 
 use serde_json::{Value, json};
 
@@ -56,22 +61,62 @@ impl<'a> TestApp<'a> {
         }});
         let cluster = &argo.cluster;
         cluster.create("/api/v1/persistentvolumes", volume).await;
-        let namespace = json!({"metadata": {"name": name}});
-        cluster.create("/api/v1/namespaces", namespace).await;
-        let mut spec = json!({
-            "project": "default",
-            "destination": {"server": "https://kubernetes.default.svc", "namespace": name},
-        });
         let url = format!("file://{}", app.repository.display());
         let source = |path: &&str| json!({"repoURL": url, "path": path, "targetRevision": "main", "directory": {"recurse": true}});
-        match paths {
-            [path] => spec["source"] = source(path),
-            _ => spec["sources"] = paths.iter().map(source).collect(),
+        let spec = match paths {
+            [path] => json!({"source": source(path)}),
+            _ => json!({"sources": paths.iter().map(source).collect::<Value>()}),
+        };
+        app.register(spec).await;
+        app
+    }
+
+    /// A synced application built from `path`. Its source is a bare repository with these files, and
+    /// [`Self::checkout`] is a clone of it.
+    pub async fn with_files(
+        argo: &'a ArgoCd,
+        name: &str,
+        path: &str,
+        files: &[(&str, &str)],
+    ) -> Self {
+        let folder = argo.cluster.folder.path().join("git");
+        let app = Self {
+            argo,
+            name: name.into(),
+            repository: folder.join(name),
+        };
+        for (file, text) in files {
+            app.write(file, text);
         }
+        app.git(&["init", "--quiet", "--initial-branch=main"]);
+        app.git(&["config", "user.name", "test"]);
+        app.git(&["config", "user.email", "test@example.com"]);
+        app.commit();
+        let origin = format!("{}.git", app.repository.display());
+        let url = format!("file://{origin}");
+        app.git(&["clone", "--quiet", "--bare", ".", &origin]);
+        app.git(&["remote", "add", "origin", &url]);
+        app.git(&["fetch", "--quiet", "origin"]);
+        let source = json!({"repoURL": url, "path": path, "targetRevision": "main"});
+        app.register(json!({"source": source})).await;
+        app
+    }
+
+    /// Creates the namespace and an Application with the sources in `spec`, and syncs it.
+    async fn register(&self, mut spec: Value) {
+        let (cluster, name) = (&self.argo.cluster, &self.name);
+        let namespace = json!({"metadata": {"name": name}});
+        cluster.create("/api/v1/namespaces", namespace).await;
+        spec["project"] = "default".into();
+        spec["destination"] =
+            json!({"server": "https://kubernetes.default.svc", "namespace": name});
         let object = json!({"apiVersion": "argoproj.io/v1alpha1", "kind": "Application", "metadata": {"name": name}, "spec": spec});
         cluster.create(APPS, object).await;
-        app.deploy().await;
-        app
+        self.deploy().await;
+    }
+
+    pub fn checkout(&self) -> &Path {
+        &self.repository
     }
 
     pub fn pvc_manifest(&self) -> Value {
@@ -83,7 +128,7 @@ impl<'a> TestApp<'a> {
         }})
     }
 
-    fn git(&self, arguments: &[&str]) -> String {
+    pub fn git(&self, arguments: &[&str]) -> String {
         let output = Command::new("git")
             .args(["-c", "user.name=test", "-c", "user.email=test@example.com"])
             .args(arguments)
@@ -95,7 +140,7 @@ impl<'a> TestApp<'a> {
         String::from_utf8(output.stdout).unwrap().trim().to_owned()
     }
 
-    fn write(&self, file: &str, manifest: &Value) {
+    fn write(&self, file: &str, manifest: &impl Display) {
         let path = self.repository.join(file);
         std::fs::create_dir_all(path.parent().unwrap()).unwrap();
         std::fs::write(path, manifest.to_string()).unwrap();

@@ -25,7 +25,7 @@ async fn dialogs_in_a_terminal() {
 }
 
 /// A home folder with the configuration, and an `argocd` that is logged in.
-fn home(argo: &ArgoCd, with_api: bool) -> tempfile::TempDir {
+pub(super) fn home(argo: &ArgoCd, with_api: bool) -> tempfile::TempDir {
     let home = tempfile::tempdir().unwrap();
     let (token, ca) = (argo.token_file(), argo.ca_file());
     let mut config = String::new();
@@ -49,7 +49,7 @@ fn home(argo: &ArgoCd, with_api: bool) -> tempfile::TempDir {
     home
 }
 
-fn start(argo: &ArgoCd, home: &std::path::Path, arguments: &[&str]) -> Screen {
+pub(super) fn start(argo: &ArgoCd, home: &std::path::Path, arguments: &[&str]) -> Screen {
     let kubeconfig = argo.cluster.folder.path().join("kubeconfig");
     Screen::with_kubeconfig(arguments, home, Some(&kubeconfig))
 }

@@ -3,5 +3,6 @@
 mod actions;
 mod app;
 mod console;
+mod fix;
 mod server;
 mod user;
