@@ -146,7 +146,7 @@ fn edit(
     } = origin;
     let id = Identity::of(target);
     let before = source.render(draft, renderers)?;
-    let object = rendered_object(&before, &id)?;
+    let object = before.object(&id)?;
     let mut edits = proposal.edits.clone();
     let (mut places, mut new_object) = (Vec::new(), None);
     let is_rendered = |new: &Value| {
@@ -191,7 +191,7 @@ fn edit(
     }
     let mut rendered = match new_object {
         Some(new) if edits.is_empty() => new,
-        _ => rendered_object(&after, &id)?.clone(),
+        _ => after.object(&id)?.clone(),
     };
     set_namespace(&mut rendered, target, proposal)?;
     let drift = edits
@@ -202,14 +202,6 @@ fn edit(
         drift: drift.collect(),
         rendered,
         check: check(after, &id, !edits.is_empty()),
-    })
-}
-
-fn rendered_object<'a>(rendering: &'a Rendering, id: &Identity) -> Result<&'a Value, SourceError> {
-    let object = rendering.objects.iter().find(|object| id.matches(object));
-    object.ok_or_else(|| SourceError::NotFound {
-        object: id.object.clone(),
-        searched: format!("the output of {}", rendering.tool),
     })
 }
 

@@ -14,6 +14,7 @@ mod diff;
 mod draft;
 mod error;
 pub(crate) mod git;
+mod helm;
 mod kustomize;
 mod manifests;
 mod normalize;
@@ -24,6 +25,7 @@ mod remote;
 mod secret_lines;
 mod source;
 mod target;
+mod tool;
 mod verify;
 
 pub(crate) use build::{locate, patch};

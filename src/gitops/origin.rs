@@ -17,6 +17,8 @@ use super::{
     target::{Identity, Target, items, name, namespace, text},
 };
 
+const REMOTE_CHART: &str = "only rendering shows which key sets a field, and a chart outside Git is never downloaded; change the Application's Helm values by hand";
+
 /// The source of an object, in its checkout.
 pub(super) struct Origin {
     pub draft: Draft,
@@ -67,16 +69,13 @@ fn open(
     source: &AppSource,
 ) -> Result<Origin, SourceError> {
     if source.chart().is_some() {
-        return Err(source::untraceable(source, "Helm renders it"));
+        return Err(source::untraceable(source, REMOTE_CHART));
     }
     let (checkout, note) = checkouts.choose(source, &AppSource::all(application))?;
     let draft = Draft::new(checkout, Some(application));
-    Ok(Origin {
-        source: source::open(&draft, source)?,
-        draft,
-        app_source: Some(source.clone()),
-        notes: note.into_iter().collect(),
-    })
+    let mut origin = source::open(checkouts, draft, source)?;
+    origin.notes.extend(note);
+    Ok(origin)
 }
 
 /// As in Argo CD, the last source that renders the object wins.

@@ -4,10 +4,13 @@ use serde_json::Value;
 
 use super::{
     application::AppSource,
+    checkouts::Checkouts,
     draft::{Draft, child},
     error::SourceError,
+    helm::Chart,
     kustomize,
     manifests::Manifests,
+    origin::Origin,
     place::Place,
     target::{Identity, text},
 };
@@ -24,6 +27,16 @@ pub(super) struct Rendering {
     pub tool: String,
     /// Why the tool did not run. The objects then come from reading the files.
     pub skipped: Option<String>,
+}
+
+impl Rendering {
+    pub(super) fn object(&self, id: &Identity) -> Result<&Value, SourceError> {
+        let object = self.objects.iter().find(|object| id.matches(object));
+        object.ok_or_else(|| SourceError::NotFound {
+            object: id.object.clone(),
+            searched: format!("the output of {}", self.tool),
+        })
+    }
 }
 
 /// Files that render to manifests.
@@ -58,7 +71,11 @@ pub(super) trait Source {
 
 /// Opens a source with the tool that Argo CD chooses: the one that the source configures, or else
 /// the one whose files are in its directory.
-pub(super) fn open(draft: &Draft, source: &AppSource) -> Result<Box<dyn Source>, SourceError> {
+pub(super) fn open(
+    checkouts: &Checkouts,
+    draft: Draft,
+    source: &AppSource,
+) -> Result<Origin, SourceError> {
     let spec = &source.spec;
     if spec["plugin"].is_object() {
         return Err(untraceable(source, "a config management plugin renders it"));
@@ -77,18 +94,24 @@ pub(super) fn open(draft: &Draft, source: &AppSource) -> Result<Box<dyn Source>,
     let is_directory = options["recurse"] == true
         || !text(&options["include"]).is_empty()
         || !text(&options["exclude"]).is_empty();
-    let is_kustomization = kustomize::file_in(draft, &dir).is_some();
+    let is_kustomization = kustomize::file_in(&draft, &dir).is_some();
     let is_chart = !is_kustomization && draft.is_file(&child(&dir, "Chart.yaml"));
     if spec["helm"].is_object() || (is_chart && !is_directory) {
-        return Err(untraceable(source, "Helm renders it"));
+        return Chart::open(checkouts, draft, source);
     }
-    Ok(Box::new(if is_kustomization && !is_directory {
+    let manifests = if is_kustomization && !is_directory {
         let overrides = Some(source.field.clone().keys(&["kustomize"]));
         Manifests::Kustomization { dir, overrides }
     } else {
         let options = options.clone();
         Manifests::Directory { dir, options }
-    }))
+    };
+    Ok(Origin {
+        draft,
+        source: Box::new(manifests),
+        app_source: Some(source.clone()),
+        notes: Vec::new(),
+    })
 }
 
 pub(super) fn untraceable(source: &AppSource, reason: &str) -> SourceError {

@@ -24,9 +24,9 @@ use crate::{
 /// An image reference. A missing part is empty.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::gitops) struct Image<'a> {
-    name: &'a str,
-    tag: &'a str,
-    digest: &'a str,
+    pub name: &'a str,
+    pub tag: &'a str,
+    pub digest: &'a str,
 }
 
 impl<'a> Image<'a> {

@@ -1,11 +1,6 @@
 //! Runs kustomize on a temporary copy of a draft.
 
-use std::{
-    fs, io,
-    os::unix::fs::{PermissionsExt, symlink},
-    path::Path,
-    process::{Command, Stdio},
-};
+use std::{fs, io, os::unix::fs::symlink, path::Path, process::Command};
 
 use serde_json::Value;
 
@@ -15,10 +10,9 @@ use crate::{
     gitops::{
         draft::{Draft, child, parent},
         error::SourceError,
-        secret_lines::secret_lines,
         source::{Renderer, Rendering},
+        tool,
     },
-    text, yaml,
 };
 
 /// The first that is installed is used.
@@ -27,9 +21,6 @@ pub(in crate::gitops) const RENDERERS: [Renderer; 3] = [
     ("oc", "kustomize"),
     ("kubectl", "kustomize"),
 ];
-
-/// Longest error message of a renderer that is shown, in cells.
-const MAX_MESSAGE: usize = 300;
 
 /// Renders a kustomization. If no renderer can, the objects come from `read`.
 pub(in crate::gitops) fn render(
@@ -45,10 +36,7 @@ pub(in crate::gitops) fn render(
     if let Some(reason) = inputs.unread.first() {
         skipped.clone_from(reason);
     } else {
-        // The copy may hold secrets.
-        let private = fs::Permissions::from_mode(0o700);
-        let copy = tempfile::Builder::new().permissions(private).tempdir();
-        let copy = copy.map_err(SourceError::Copy)?;
+        let copy = tool::private_dir()?;
         fill(
             copy.path(),
             draft,
@@ -94,31 +82,8 @@ fn run(
     }
     // kustomize clones remote bases with git, which this forbids.
     command.env("GIT_ALLOW_PROTOCOL", "none");
-    let output = match command.stdin(Stdio::null()).output() {
-        Ok(output) => output,
-        Err(err) if err.kind() == io::ErrorKind::NotFound => return None,
-        Err(err) => return Some(Err(err.to_string())),
-    };
-    if !output.status.success() {
-        let stderr = String::from_utf8_lossy(&output.stderr);
-        let mut lines = stderr.lines().filter(|line| !line.starts_with('#'));
-        let message = lines
-            .next()
-            .unwrap_or_default()
-            .trim_start_matches("Error: ");
-        // An error can quote a manifest.
-        if message.contains("Secret") || secret_lines(message).contains(&true) {
-            return Some(Err(format!("run it in {dir} to see why")));
-        }
-        let message = message.replace(&format!("{}/", root.display()), "");
-        return Some(Err(text::fit_middle(&text::clean(&message), MAX_MESSAGE)));
-    }
-    Some(
-        match yaml::documents(&String::from_utf8_lossy(&output.stdout)) {
-            (objects, None) => Ok(objects),
-            (_, Some(err)) => Err(format!("its output is not YAML: {err}")),
-        },
-    )
+    let output = tool::run(&mut command, root, dir)?;
+    Some(output.and_then(|output| tool::objects(&output)))
 }
 
 /// Copies what a kustomization uses, with the draft's changes and the Application's overrides.

@@ -1,0 +1,209 @@
+//! The keys of a chart's values that might set a field. Only rendering can tell which one does.
+
+use std::cmp::Reverse;
+
+use serde_json::Value;
+
+use super::chart::Chart;
+use crate::{
+    domain::edit::{EditOp, FieldEdit, FieldPath, PathStep},
+    gitops::{
+        compare::last_key,
+        draft::{Draft, prefix},
+        error::SourceError,
+        kustomize::Image,
+        target::{kind, name, text},
+    },
+};
+
+/// How well a key fits a field.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Fit {
+    Name,
+    PartOfValue,
+    Value,
+    NameAndValue,
+}
+
+impl Chart {
+    /// Returns the keys that the templates read, which need not have a default.
+    pub(super) fn keys_in_templates(&self, draft: &Draft) -> Result<Vec<FieldPath>, SourceError> {
+        let home = self.checkout.as_ref().unwrap_or(draft);
+        let mut keys = Vec::new();
+        for (inside, file) in self.contents(draft)? {
+            if !inside.starts_with("templates/") {
+                continue;
+            }
+            for rest in home
+                .read(&file)
+                .unwrap_or_default()
+                .split(".Values.")
+                .skip(1)
+            {
+                let mut words =
+                    rest.split(|c: char| !c.is_alphanumeric() && !matches!(c, '.' | '_'));
+                let key = words.next().and_then(|key| key.parse::<FieldPath>().ok());
+                keys.extend(key.filter(|key| !keys.contains(key)));
+            }
+        }
+        Ok(keys)
+    }
+}
+
+/// Returns versions of `values` that might give the rendered `object` an edit, the likeliest first.
+pub(super) fn candidates<'v>(
+    values: &'v Value,
+    in_templates: &[FieldPath],
+    object: &Value,
+    edit: &FieldEdit,
+) -> impl Iterator<Item = Value> + use<'v> {
+    let mut keys = Vec::new();
+    collect_keys(&FieldPath::default(), values, &mut keys);
+    let undeclared = in_templates.iter().filter(|key| key.get(values).is_none());
+    keys.extend(undeclared.map(|key| (key.clone(), &Value::Null)));
+
+    let context = format!("{} {} {}", kind(object), name(object), edit.path).to_lowercase();
+    let mut ranked = Vec::new();
+    for (key, value) in &keys {
+        let in_context = |step: &&PathStep| matches!(step, PathStep::Key(word) if context.contains(&word.to_lowercase()));
+        let shared = key.0.iter().filter(in_context).count();
+        let whole =
+            (1..=edit.path.0.len()).flat_map(|depth| as_subtree(key, value, object, edit, depth));
+        for (fit, edits) in whole.chain(as_part(key, value, object, edit)) {
+            ranked.push(((Reverse(fit), key.0.len() - shared, Reverse(shared)), edits));
+        }
+    }
+    ranked.sort_by_key(|(rank, _)| *rank);
+
+    let mut seen = vec![values.clone()];
+    ranked.into_iter().filter_map(move |(_, edits)| {
+        let mut new = values.clone();
+        edits
+            .iter()
+            .try_for_each(|edit| edit.apply(&mut new))
+            .ok()?;
+        (!seen.contains(&new)).then(|| seen.push(new.clone()))?;
+        Some(new)
+    })
+}
+
+fn collect_keys<'v>(path: &FieldPath, value: &'v Value, keys: &mut Vec<(FieldPath, &'v Value)>) {
+    let fields = value.as_object().into_iter().flatten();
+    let fields = fields.map(|(key, field)| (PathStep::Key(key.clone()), field));
+    let items = value.as_array().into_iter().flatten().enumerate();
+    for (step, child) in fields.chain(items.map(|(at, item)| (PathStep::Index(at), item))) {
+        let mut path = path.clone();
+        path.0.push(step);
+        collect_keys(&path, child, keys);
+        keys.push((path, child));
+    }
+}
+
+/// Supposes that a template inserts `key` at the first `depth` steps of the edit's path.
+fn as_subtree(
+    key: &FieldPath,
+    value: &Value,
+    object: &Value,
+    edit: &FieldEdit,
+    depth: usize,
+) -> Vec<(Fit, Vec<FieldEdit>)> {
+    let (field, rest) = (prefix(&edit.path, depth), &edit.path.0[depth..]);
+    let same_value = field.get(object).is_some_and(|rendered| {
+        rendered == value
+            || scalar_text(value).is_some_and(|own| scalar_text(rendered) == Some(own))
+    });
+    let fit = match (similar_names(key, &field), same_value && !value.is_null()) {
+        (true, true) => Fit::NameAndValue,
+        (false, true) => Fit::Value,
+        (true, false) => Fit::Name,
+        (false, false) => return Vec::new(),
+    };
+    let path = FieldPath([&key.0[..], rest].concat());
+    let op = match &edit.op {
+        EditOp::Set(Value::String(new)) if rest.is_empty() => set_like(value, new),
+        op => op.clone(),
+    };
+    let mut found = vec![(fit, vec![FieldEdit { path, op }])];
+    // Many charts take the environment as a mapping from name to value.
+    let variable = match (rest, &edit.op) {
+        ([PathStep::Item { value: name, .. }, _], EditOp::Set(value)) => Some((name, value)),
+        ([], EditOp::Append(item)) | ([PathStep::Item { .. }], EditOp::Set(item)) => {
+            item.get("name").zip(item.get("value"))
+        }
+        _ => None,
+    };
+    if let Some((name, value)) = variable.filter(|_| last_key(&field.0) == "env") {
+        let (path, op) = (key.clone().keys(&[text(name)]), EditOp::Set(value.clone()));
+        found.push((fit, vec![FieldEdit { path, op }]));
+    }
+    found
+}
+
+/// Supposes that a template builds a string, such as an image or a flag, from `key`.
+fn as_part(
+    key: &FieldPath,
+    value: &Value,
+    object: &Value,
+    edit: &FieldEdit,
+) -> Option<(Fit, Vec<FieldEdit>)> {
+    let EditOp::Set(Value::String(new)) = &edit.op else {
+        return None;
+    };
+    let old = edit.path.get(object)?.as_str()?;
+    let replace_part = |path: FieldPath, value: &Value, old: &str, new: &str| {
+        let (before, after) =
+            old.rsplit_once(&scalar_text(value).filter(|part| !part.is_empty())?)?;
+        let op = set_like(value, new.strip_prefix(before)?.strip_suffix(after)?);
+        Some(FieldEdit { path, op })
+    };
+    let edits = match value.get("repository") {
+        // The tag is often empty, and defaults to the chart's appVersion.
+        Some(repository) if last_key(&edit.path.0) == "image" => {
+            let (old, new) = (Image::parse(old), Image::parse(new));
+            let field = |name| key.clone().keys(&[name]);
+            let mut edits = vec![replace_part(
+                field("repository"),
+                repository,
+                old.name,
+                new.name,
+            )?];
+            for (name, old, new) in [
+                ("tag", old.tag, new.tag),
+                ("digest", old.digest, new.digest),
+            ] {
+                let (path, op) = (field(name), EditOp::Set(new.into()));
+                edits.extend((old != new).then_some(FieldEdit { path, op }));
+            }
+            edits
+        }
+        _ => vec![replace_part(key.clone(), value, old, new)?],
+    };
+    Some((Fit::PartOfValue, edits))
+}
+
+/// Whether the last key of one path contains that of the other, as `extraEnv` contains `env`.
+fn similar_names(left: &FieldPath, right: &FieldPath) -> bool {
+    let (Some(PathStep::Key(left)), Some(PathStep::Key(right))) = (left.0.last(), right.0.last())
+    else {
+        return false;
+    };
+    let (left, right) = (left.to_lowercase(), right.to_lowercase());
+    left.contains(right.trim_end_matches('s')) || right.contains(&left)
+}
+
+/// Sets a key to a text. A number or a Boolean stays one, if the text allows it.
+fn set_like(old: &Value, new: &str) -> EditOp {
+    let typed = serde_json::from_str::<Value>(new).ok();
+    let typed = typed
+        .filter(|new| (old.is_i64() && new.is_i64()) || (old.is_boolean() && new.is_boolean()));
+    EditOp::Set(typed.unwrap_or_else(|| new.into()))
+}
+
+/// Returns a scalar as a template prints it.
+pub(super) fn scalar_text(value: &Value) -> Option<String> {
+    match value {
+        Value::String(text) => Some(text.clone()),
+        Value::Bool(_) | Value::Number(_) => Some(value.to_string()),
+        _ => None,
+    }
+}

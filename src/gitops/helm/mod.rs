@@ -1,0 +1,180 @@
+//! Sources that Helm renders from a chart in Git.
+//!
+//! A template can do anything with a value, so no key is taken on trust. `keys` lists the keys that
+//! might set a field, `values` writes one where it wins, and `helm template` shows whether it does.
+
+mod chart;
+mod keys;
+mod render;
+#[cfg(test)]
+mod tests;
+mod values;
+
+use serde_json::Value;
+
+pub(super) use self::chart::Chart;
+use self::render::TOOL;
+use super::{
+    compare::same,
+    draft::Draft,
+    error::SourceError,
+    place::Place,
+    source::{Renderer, Rendering, Source},
+    target::{Identity, reference},
+    verify,
+};
+use crate::domain::edit::{EditOp, FieldEdit, FieldPath};
+
+/// The most keys that are tried for one field. Each costs a run of Helm.
+const MAX_TRIALS: usize = 30;
+
+impl Chart {
+    /// Finds the key that gives the rendered object an edit, and returns the draft with that key
+    /// changed. A key with other effects is the last resort, because they may be the next edits;
+    /// otherwise the final check names them.
+    fn find_key(
+        &self,
+        draft: &Draft,
+        id: &Identity,
+        edit: &FieldEdit,
+    ) -> Result<Option<(Draft, Place)>, SourceError> {
+        let before = self.template(draft)?;
+        let object = before.rendering.object(id)?;
+        let mut expected = object.clone();
+        edit.apply(&mut expected)?;
+        let field = |object: &Value| edit.path.get(object).cloned().unwrap_or_default();
+        let used = self.keys_in_templates(draft)?;
+        let (mut inexact, mut failure) = (None, None);
+        let candidates = keys::candidates(&before.values, &used, object, edit);
+        for new in candidates.take(MAX_TRIALS) {
+            let mut trial = draft.clone();
+            let place = match self.write_values(&mut trial, &before.values, &new) {
+                Ok(Some(place)) => place,
+                Ok(None) => continue,
+                Err(err) => {
+                    failure.get_or_insert(err);
+                    continue;
+                }
+            };
+            // A chart may reject a value that was meant for another key.
+            let Ok(after) = self.template(&trial).map(|after| after.rendering) else {
+                continue;
+            };
+            if verify::problem(&before.rendering, &after, id, &expected, 0).is_none() {
+                return Ok(Some((trial, place)));
+            }
+            let has_edit = |object| same("", &field(object), &field(&expected));
+            if inexact.is_none() && after.object(id).is_ok_and(has_edit) {
+                inexact = Some((trial, place));
+            }
+        }
+        match failure {
+            Some(err) if inexact.is_none() => Err(err),
+            _ => Ok(inexact),
+        }
+    }
+}
+
+impl Source for Chart {
+    fn contains(&self, draft: &Draft, id: &Identity) -> Result<bool, SourceError> {
+        let output = self.template(draft)?;
+        let objects = output.rendering.objects.iter().zip(&output.templates);
+        let found = objects.filter(|(object, _)| id.matches(object));
+        let candidates: Vec<String> = found.map(|(_, template)| template.clone()).collect();
+        if candidates.len() > 1 {
+            let object = id.object.clone();
+            return Err(SourceError::Ambiguous { object, candidates });
+        }
+        Ok(!candidates.is_empty())
+    }
+
+    fn unread(&self, _: &Draft) -> Vec<String> {
+        vec![format!("{TOOL} runs without the cluster")]
+    }
+
+    fn render(&self, draft: &Draft, _: &[Renderer]) -> Result<Rendering, SourceError> {
+        Ok(self.template(draft)?.rendering)
+    }
+
+    /// Returns the key that changes the field, or else the object's template.
+    fn place(&self, draft: &Draft, id: &Identity, path: &FieldPath) -> Result<Place, SourceError> {
+        let output = self.template(draft)?;
+        if !path.0.is_empty() {
+            let probe = probe(path, output.rendering.object(id)?);
+            if let Ok(Some((_, place))) = self.find_key(draft, id, &probe) {
+                return Ok(place);
+            }
+        }
+        let template = output.template_of(id);
+        match &self.checkout {
+            None if draft.is_file(template) => Ok(Place::document(template, 0)),
+            _ => Err(self.untraceable(format!("{template} is in another checkout or an archive"))),
+        }
+    }
+
+    fn write(
+        &self,
+        draft: &mut Draft,
+        id: &Identity,
+        edit: &FieldEdit,
+    ) -> Result<Place, SourceError> {
+        let output = self.template(draft)?;
+        let object = output.rendering.object(id)?;
+        let mut expected = object.clone();
+        edit.apply(&mut expected)?;
+        if same("", object, &expected) {
+            // The key of an earlier edit sets this field too.
+            return self.place(draft, id, &edit.path);
+        }
+        let (changed, place) =
+            self.find_key(draft, id, edit)?
+                .ok_or_else(|| SourceError::NotEditable {
+                    field: edit.path.to_string(),
+                    place: format!("the values of {}", self.source.describe()),
+                    reason: format!(
+                        "{TOOL} shows no key that sets it; the object comes from {}",
+                        output.template_of(id)
+                    ),
+                })?;
+        *draft = changed;
+        Ok(place)
+    }
+
+    fn add(&self, _: &mut Draft, _: &Identity, manifest: &Value) -> Result<Place, SourceError> {
+        Err(SourceError::NotEditable {
+            field: reference(manifest).to_string(),
+            place: self.source.describe(),
+            reason: "it is a Helm chart, where a new object needs a template".into(),
+        })
+    }
+
+    fn notes(&self, draft: &Draft) -> Result<Vec<String>, SourceError> {
+        let own = self.files.last().map(|last| &last.file);
+        let shared = draft.changes.iter().map(|change| &change.file);
+        let shared = shared.filter(|file| Some(*file) != own);
+        let mut notes: Vec<String> = shared
+            .map(|file| format!("Every other release that reads {file} gets this change too."))
+            .collect();
+        if self.random.get().is_some_and(|fields| !fields.is_empty()) {
+            notes.push("Fields that the chart fills at random were not compared.".into());
+        }
+        Ok(notes)
+    }
+}
+
+/// Returns an arbitrary change to a field, to see which key can make it.
+fn probe(path: &FieldPath, object: &Value) -> FieldEdit {
+    let mut path = path.clone();
+    let op = match path.get(object).unwrap_or(&Value::Null) {
+        Value::Bool(value) => EditOp::Set((!value).into()),
+        Value::Number(number) => EditOp::Set(number.as_i64().unwrap_or(0).saturating_add(1).into()),
+        Value::String(text) => EditOp::Set(format!("{text}x").into()),
+        Value::Array(items) => EditOp::Append(items.last().cloned().unwrap_or_else(|| "x".into())),
+        Value::Object(_) => {
+            path = path.keys(&["probe"]);
+            EditOp::Set("x".into())
+        }
+        Value::Null => EditOp::Set("x".into()),
+    };
+    FieldEdit { path, op }
+}

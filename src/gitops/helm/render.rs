@@ -1,0 +1,222 @@
+//! Runs `helm template` as Argo CD does, on a temporary copy of a chart.
+
+use std::{fs, path::Path, process::Command};
+
+use serde_json::Value;
+
+use super::chart::Chart;
+use crate::gitops::{
+    draft::{Draft, child, parent},
+    error::SourceError,
+    source::Rendering,
+    target::{Identity, items, kind, name, text},
+    tool,
+};
+
+pub(super) const TOOL: &str = "helm template";
+
+/// A template added to the copy, so that Helm itself reports the merged values.
+const VALUES_FILE: &str = "chart/templates/redbutton-values.yaml";
+const VALUES_KIND: &str = "RedbuttonValues";
+
+/// The result of `helm template`.
+pub(super) struct Output {
+    pub rendering: Rendering,
+    /// The template of each object, as a path in the chart's checkout.
+    pub templates: Vec<String>,
+    /// The values after every override.
+    pub values: Value,
+}
+
+impl Output {
+    pub(super) fn template_of(&self, id: &Identity) -> &str {
+        let mut objects = self.rendering.objects.iter().zip(&self.templates);
+        let found = objects.find(|(object, _)| id.matches(object));
+        found.map_or("", |(_, template)| template)
+    }
+}
+
+impl Chart {
+    /// Renders the chart. Random fields, such as generated passwords, keep their first value.
+    pub(super) fn template(&self, draft: &Draft) -> Result<Output, SourceError> {
+        let mut output = self.run(draft)?;
+        let mut objects = Value::Array(output.rendering.objects);
+        if self.random.get().is_none() {
+            let again = Value::Array(self.run(draft)?.rendering.objects);
+            self.random.get_or_init(|| differing("", &objects, &again));
+        }
+        for (pointer, first) in self.random.get().into_iter().flatten() {
+            if let Some(field) = objects.pointer_mut(pointer) {
+                field.clone_from(first);
+            }
+        }
+        output.rendering.objects = items(&objects).to_vec();
+        Ok(output)
+    }
+
+    fn run(&self, draft: &Draft) -> Result<Output, SourceError> {
+        let copy = tool::private_dir()?;
+        let root = copy.path();
+        let home = self.checkout.as_ref().unwrap_or(draft);
+        let contents = self.contents(draft)?;
+        for (inside, file) in &contents {
+            let bytes = match home.read(file) {
+                Ok(text) => text.into_bytes(),
+                Err(_) => fs::read(home.on_disk(file)).map_err(SourceError::Copy)?,
+            };
+            if !(inside.ends_with("values.schema.json") && has_remote_reference(&bytes)) {
+                write(root, &child("chart", inside), bytes)?;
+            }
+        }
+        let report = format!("kind: {VALUES_KIND}\nvalues: {{{{ toJson .Values }}}}\n");
+        write(root, VALUES_FILE, report)?;
+
+        let mut command = Command::new("helm");
+        command.args(["template", "./chart", "--include-crds"]);
+        command.args(self.release_arguments(draft)?);
+        command.args(self.values_arguments(draft, root)?);
+        command
+            .current_dir(root)
+            .env("KUBECONFIG", root.join("none"));
+        let fails = |message| self.untraceable(format!("{TOOL} fails: {message}"));
+        let stdout = tool::run(&mut command, root, &self.dir)
+            .ok_or_else(|| self.untraceable("it is a Helm chart, and helm is not installed"))?
+            .map_err(fails)?;
+
+        let (mut objects, mut templates, mut values) = (Vec::new(), Vec::new(), Value::Null);
+        for part in format!("\n{stdout}").split("\n---\n# Source: ") {
+            let (source, body) = part.split_once('\n').unwrap_or((part, ""));
+            let inside = source.split_once('/').map_or(source, |(_, inside)| inside);
+            let template = contents.get(inside).cloned();
+            let template = template.unwrap_or_else(|| child(&self.dir, inside));
+            for object in tool::objects(&format!("{body}\n")).map_err(fails)? {
+                if kind(&object) == VALUES_KIND {
+                    values = object["values"].clone();
+                } else {
+                    objects.push(object);
+                    templates.push(template.clone());
+                }
+            }
+        }
+        let rendering = Rendering {
+            objects,
+            tool: TOOL.into(),
+            skipped: None,
+        };
+        Ok(Output {
+            rendering,
+            templates,
+            values,
+        })
+    }
+
+    fn release_arguments(&self, draft: &Draft) -> Result<Vec<String>, SourceError> {
+        let application = &draft.application;
+        let mut arguments = Vec::new();
+        for (flag, key, default) in [
+            ("name-template", "releaseName", name(application)),
+            (
+                "namespace",
+                "namespace",
+                text(&application["spec"]["destination"]["namespace"]),
+            ),
+            ("kube-version", "kubeVersion", ""),
+        ] {
+            let (_, option) = self.option(draft, key)?;
+            let value = [text(&option), default]
+                .into_iter()
+                .find(|value| !value.is_empty());
+            arguments.extend(value.map(|value| format!("--{flag}={value}")));
+        }
+        let (_, versions) = self.option(draft, "apiVersions")?;
+        let mut versions: Vec<String> = items(&versions).iter().map(|v| text(v).into()).collect();
+        if versions.is_empty() {
+            // Argo CD passes every API of the cluster. Those of the Application's own resources
+            // are known to be among them.
+            for resource in items(&application["status"]["resources"]) {
+                let version = child(text(&resource["group"]), text(&resource["version"]));
+                versions.extend([child(&version, kind(resource)), version]);
+            }
+            versions.sort();
+            versions.dedup();
+        }
+        arguments.extend(
+            versions
+                .iter()
+                .map(|version| format!("--api-versions={version}")),
+        );
+        if self.option(draft, "skipSchemaValidation")?.1 == true {
+            arguments.push("--skip-schema-validation".into());
+        }
+        Ok(arguments)
+    }
+
+    /// Writes the values files below `root`, and returns the arguments for them and the parameters.
+    fn values_arguments(&self, draft: &Draft, root: &Path) -> Result<Vec<String>, SourceError> {
+        let mut inputs = Vec::new();
+        for file in &self.files {
+            inputs.push(("--values=".to_owned(), file.read(draft)?));
+        }
+        if let Some((_, text)) = self.inline_values(draft)? {
+            inputs.push(("--values=".into(), text));
+        }
+        for (key, file) in &self.file_parameters {
+            inputs.push((format!("--set-file={key}="), file.read(draft)?));
+        }
+        let mut arguments = Vec::new();
+        for (index, (flag, contents)) in inputs.into_iter().enumerate() {
+            let file = format!("values-{index}.yaml");
+            write(root, &file, contents)?;
+            arguments.push(flag + &file);
+        }
+        for parameter in items(&self.option(draft, "parameters")?.1) {
+            let is_string = parameter["forceString"] == true;
+            let flag = if is_string { "set-string" } else { "set" };
+            let mut value = self.substitute(draft, text(&parameter["value"]));
+            // A comma separates parameters, except in a list.
+            if !(value.starts_with('{') && value.ends_with('}')) {
+                value = value.replace("\\,", ",").replace(',', "\\,");
+            }
+            arguments.push(format!("--{flag}={}={value}", text(&parameter["name"])));
+        }
+        Ok(arguments)
+    }
+}
+
+fn write(root: &Path, file: &str, contents: impl AsRef<[u8]>) -> Result<(), SourceError> {
+    let created = fs::create_dir_all(root.join(parent(file)));
+    let written = created.and_then(|()| fs::write(root.join(file), contents));
+    written.map_err(SourceError::Copy)
+}
+
+/// Whether a JSON schema refers to another by URL, which Helm would download.
+fn has_remote_reference(schema: &[u8]) -> bool {
+    let schema = String::from_utf8_lossy(schema);
+    let mut targets = schema.split("\"$ref\"").skip(1);
+    targets.any(|rest| {
+        rest.split('"')
+            .nth(1)
+            .is_some_and(|url| url.contains("://"))
+    })
+}
+
+/// Returns the scalars of `first` that are different in `second`, with their JSON pointers.
+fn differing(pointer: &str, first: &Value, second: &Value) -> Vec<(String, Value)> {
+    match first {
+        _ if first == second => Vec::new(),
+        Value::Object(fields) => {
+            let fields = fields.iter().flat_map(|(key, field)| {
+                let escaped = key.replace('~', "~0").replace('/', "~1");
+                differing(&format!("{pointer}/{escaped}"), field, &second[key])
+            });
+            fields.collect()
+        }
+        Value::Array(items) => {
+            let items = items.iter().enumerate();
+            let items = items
+                .flat_map(|(at, item)| differing(&format!("{pointer}/{at}"), item, &second[at]));
+            items.collect()
+        }
+        _ => vec![(pointer.into(), first.clone())],
+    }
+}

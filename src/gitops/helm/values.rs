@@ -1,0 +1,177 @@
+//! Writes a change of the merged values to the place that wins.
+//!
+//! From the weakest: the chart's `values.yaml`, each of `valueFiles`, `values` or `valuesObject`,
+//! and `parameters`.
+
+use serde_json::Value;
+
+use super::{chart::Chart, keys::scalar_text};
+use crate::{
+    domain::edit::{EditOp, FieldEdit, FieldPath, PathStep},
+    gitops::{
+        draft::Draft,
+        error::SourceError,
+        place::Place,
+        target::{items, text},
+    },
+    yaml,
+};
+
+/// A document of values that can be edited.
+struct Layer {
+    root: Place,
+    values: Value,
+}
+
+impl Layer {
+    fn of_file(draft: &Draft, file: &str) -> Result<Self, SourceError> {
+        Ok(Self {
+            root: Place::document(file, 0),
+            values: draft
+                .documents(file)?
+                .into_iter()
+                .next()
+                .unwrap_or_default(),
+        })
+    }
+
+    fn has(&self, key: &FieldPath) -> bool {
+        key.get(&self.values).is_some()
+    }
+}
+
+impl Chart {
+    /// Returns the place and the text of the values in the Application. `valuesObject` hides `values`.
+    pub(super) fn inline_values(
+        &self,
+        draft: &Draft,
+    ) -> Result<Option<(Place, String)>, SourceError> {
+        let (place, object) = self.option(draft, "valuesObject")?;
+        if object.is_object() {
+            return Ok(Some((place, object.to_string())));
+        }
+        let (place, values) = self.option(draft, "values")?;
+        Ok(values.as_str().map(|text| (place.inside(0), text.into())))
+    }
+
+    /// Changes the draft so that the merged values go from `old` to `new`, and returns the first
+    /// place that changed.
+    pub(super) fn write_values(
+        &self,
+        draft: &mut Draft,
+        old: &Value,
+        new: &Value,
+    ) -> Result<Option<Place>, SourceError> {
+        let mut old = old.clone();
+        let mut writes = self.parameter_writes(draft, &mut old, new)?;
+
+        let defaults = draft.resolve(&self.dir, "values.yaml").ok();
+        let defaults = defaults.filter(|file| self.checkout.is_none() && draft.is_file(file));
+        let defaults = defaults
+            .map(|file| Layer::of_file(draft, &file))
+            .transpose()?;
+        let mut layers = Vec::new();
+        for file in self.files.iter().filter(|file| file.checkout.is_none()) {
+            layers.push(Layer::of_file(draft, &file.file)?);
+        }
+        let last_file = layers.len().checked_sub(1);
+        if let Some((root, text)) = self.inline_values(draft)? {
+            let values = yaml::documents(&text).0.pop().unwrap_or_default();
+            layers.push(Layer { root, values });
+        }
+        // The chart is shared, so a key that only its defaults have is overridden if possible.
+        let overrides = layers.get(last_file.unwrap_or(0));
+
+        for (key, value) in changed_keys(&FieldPath::default(), &old, new) {
+            let holders = layers.iter().filter(|layer| layer.has(&key));
+            let at = |layer: &Layer| layer.root.join(&key.0);
+            if let Some(value) = value {
+                let winner = holders.last().or(overrides).or(defaults.as_ref());
+                writes.extend(winner.map(|layer| (at(layer), EditOp::Set(value.clone()))));
+                continue;
+            }
+            writes.extend(holders.map(|layer| (at(layer), EditOp::Remove)));
+            let in_defaults = defaults.as_ref().filter(|layer| layer.has(&key));
+            match (overrides, in_defaults) {
+                (None, Some(defaults)) => writes.push((at(defaults), EditOp::Remove)),
+                // A null deletes a default. In `valuesObject` it would not survive `kubectl apply`.
+                (Some(layer), _)
+                    if (in_defaults.is_some() || writes.is_empty())
+                        && (layer.root.file.is_some() || layer.root.inline.is_some())
+                        && defaults.as_ref().is_none_or(|own| own.root != layer.root) =>
+                {
+                    writes.retain(|(place, _)| *place != at(layer));
+                    writes.push((at(layer), EditOp::Set(Value::Null)));
+                }
+                _ => {}
+            }
+        }
+        let first = writes.first().map(|(place, _)| place.clone());
+        for (place, op) in writes {
+            draft.write(&place, op)?;
+        }
+        Ok(first)
+    }
+
+    /// Returns the changes to the parameters, and applies their new values to `old`.
+    fn parameter_writes(
+        &self,
+        draft: &Draft,
+        old: &mut Value,
+        new: &Value,
+    ) -> Result<Vec<(Place, EditOp)>, SourceError> {
+        let (list, parameters) = self.option(draft, "parameters")?;
+        let mut writes = Vec::new();
+        for parameter in items(&parameters) {
+            let path = parameter_path(text(&parameter["name"]));
+            if path.get(old) == path.get(new) {
+                continue;
+            }
+            let item = list.join(
+                &FieldPath::default()
+                    .item("name", parameter["name"].clone())
+                    .0,
+            );
+            let Some(value) = path.get(new) else {
+                writes.push((item, EditOp::Remove));
+                continue;
+            };
+            if let Some(text) = scalar_text(value) {
+                writes.push((item.key("value"), EditOp::Set(text.into())));
+                let op = EditOp::Set(value.clone());
+                FieldEdit { path, op }.apply(old)?;
+            }
+        }
+        Ok(writes)
+    }
+}
+
+/// Returns the keys that differ, with their new value. Helm merges mappings and replaces lists.
+fn changed_keys<'v>(
+    path: &FieldPath,
+    old: &Value,
+    new: &'v Value,
+) -> Vec<(FieldPath, Option<&'v Value>)> {
+    match (old, new) {
+        _ if old == new => Vec::new(),
+        (Value::Object(before), Value::Object(after)) => {
+            let below = |key: &str| path.clone().keys(&[key]);
+            let set = after
+                .iter()
+                .flat_map(|(key, new)| changed_keys(&below(key), &old[key], new));
+            let removed = before.keys().filter(|key| !after.contains_key(*key));
+            set.chain(removed.map(|key| (below(key), None))).collect()
+        }
+        _ => vec![(path.clone(), Some(new))],
+    }
+}
+
+/// Parses the name of a parameter, such as `hosts[0].labels.example\.com/tier`.
+fn parameter_path(name: &str) -> FieldPath {
+    let name = name.replace("\\.", "\0");
+    let steps = name.split(['.', '[']).map(|part| {
+        let index = part.strip_suffix(']').and_then(|index| index.parse().ok());
+        index.map_or_else(|| PathStep::Key(part.replace('\0', ".")), PathStep::Index)
+    });
+    FieldPath(steps.collect())
+}
