@@ -19,8 +19,8 @@ use crate::{
     runtime::{log, print::complain},
 };
 use commands::{
-    advise, capacity, capture, completions, config, diagnose, doctor, fix, journal, lab, policy,
-    report, run, runbooks, timeline,
+    advise, capacity, capture, completions, config, diagnose, doctor, fix, journal, lab, new,
+    policy, report, run, runbooks, timeline,
 };
 
 /// A terminal console for SREs who run OpenShift, Argo CD, KubeVirt and Proxmox.
@@ -69,6 +69,9 @@ enum Command {
     Capacity(capacity::CapacityArgs),
     /// Recommend storage, scheduling or ingress, from your answers or for an existing object
     Advise(advise::AdviseArgs),
+    /// Write the manifests of a new application or VM to your repository; applies nothing
+    #[command(subcommand)]
+    New(new::NewCommand),
     /// Save a dump of the live cluster, to inspect later or to share
     Capture(capture::CaptureArgs),
     /// Show what changed, and which change came just before a problem
@@ -174,6 +177,7 @@ async fn run_command(cli: Cli) -> Result<Exit, Exit> {
         Some(Command::Fix(args)) => fix::run(args, &ctx()?).await,
         Some(Command::Capacity(args)) => capacity::run(args, &ctx()?).await,
         Some(Command::Advise(args)) => advise::run(args, &ctx()?).await,
+        Some(Command::New(command)) => new::run(command, &ctx()?).await,
         Some(Command::Capture(args)) => capture::run(args, &ctx()?).await,
         Some(Command::Timeline(args)) => timeline::run(args, &ctx()?).await,
         Some(Command::Run(args)) => run::run(args, &ctx()?).await,

@@ -81,6 +81,11 @@ pub(crate) fn may_be_secret(value: &str) -> bool {
         || is_public(value))
 }
 
+/// Whether a variable appears to hold a secret, by its name or by its value.
+pub(crate) fn is_secret(name: &str, value: &str) -> bool {
+    looks_like(value).is_some() || (is_secret_name(name) && may_be_secret(value))
+}
+
 fn is_path(value: &str) -> bool {
     ["/", "./", "../", "~/"]
         .iter()

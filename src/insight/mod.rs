@@ -11,6 +11,7 @@ pub mod incidents;
 mod level;
 pub mod policy;
 mod renewal;
+pub(crate) mod scaffold;
 mod status;
 mod storage_path;
 mod superseded;

@@ -47,6 +47,7 @@ mod exec;
 mod gate;
 pub(crate) mod git;
 mod model;
+pub(crate) mod new_files;
 mod planner;
 
 pub use deprecated::*;

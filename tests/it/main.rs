@@ -9,6 +9,7 @@ mod diagnosis;
 mod fix;
 mod insight;
 mod lab;
+mod new;
 mod real;
 mod sources;
 mod support;

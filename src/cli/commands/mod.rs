@@ -10,6 +10,7 @@ pub(super) mod doctor;
 pub(super) mod fix;
 pub(super) mod journal;
 pub(super) mod lab;
+pub(super) mod new;
 pub(super) mod policy;
 pub(super) mod report;
 pub(super) mod run;

@@ -5,7 +5,10 @@ use std::collections::BTreeMap;
 
 use super::{Outcome, Tree};
 use crate::{
-    domain::{Backend, Claim, Kind, Object, ObjectRef, PodSpec, Profile, Service, Workload},
+    domain::{
+        Backend, Claim, Kind, Object, ObjectRef, PodSpec, Profile, Service, ServicePort, Workload,
+    },
+    insight::policy::is_shared_class,
     inventory::Inventory,
 };
 
@@ -128,7 +131,7 @@ fn existing(inventory: &Inventory, profile: &Profile, claim: &Claim) -> Known {
 }
 
 /// Whether the last part of an image name contains one of the keywords.
-fn image_matches(image: &str, keywords: &[String]) -> bool {
+pub(crate) fn image_matches(image: &str, keywords: &[String]) -> bool {
     let name = image.rsplit('/').next().unwrap_or(image);
     let name = name.split([':', '@']).next().unwrap_or(name);
     keywords.iter().any(|word| name.contains(word.as_str()))
@@ -166,13 +169,16 @@ fn bandwidth(profile: &Profile, workload: &Workload, keywords: &[String]) -> Kno
     }
 }
 
+/// Whether a port's name or number is one of those that indicate HTTP.
+pub(super) fn is_web_port(port: &ServicePort, web: &[String]) -> bool {
+    let number = port.port.to_string();
+    let named = |word: &String| *word == number || *word == *port.name;
+    !matches!(&*port.protocol, "UDP" | "SCTP") && web.iter().any(named)
+}
+
 fn protocol(service: &Service, web: &[String]) -> Known {
-    let is_web = |port: &&crate::domain::ServicePort| {
-        let number = port.port.to_string();
-        let named = |word: &String| *word == number || *word == *port.name;
-        !matches!(&*port.protocol, "UDP" | "SCTP") && web.iter().any(named)
-    };
-    let describe = |port: &crate::domain::ServicePort| {
+    let is_web = |port: &&ServicePort| is_web_port(port, web);
+    let describe = |port: &ServicePort| {
         let protocol = if port.protocol.is_empty() {
             "TCP"
         } else {
@@ -195,7 +201,7 @@ fn protocol(service: &Service, web: &[String]) -> Known {
 
 /// Classifies the volumes of a StorageClass: `shared`, `local`, or `single` for disks that follow
 /// one pod.
-pub(super) fn class_trait(
+pub(crate) fn class_trait(
     tree: &Tree,
     inventory: &Inventory,
     profile: &Profile,
@@ -218,11 +224,13 @@ pub(super) fn class_trait(
     let is_bound_rwx = |claim: &std::sync::Arc<Claim>| {
         &*claim.phase == "Bound" && claim.modes.iter().any(|mode| &**mode == "ReadWriteMany")
     };
-    Some(if claims.any(is_bound_rwx) {
-        "shared"
-    } else {
-        "single"
-    })
+    Some(
+        if is_shared_class(inventory, profile, class) || claims.any(is_bound_rwx) {
+            "shared"
+        } else {
+            "single"
+        },
+    )
 }
 
 /// Checks whether an object follows the advice.
@@ -271,12 +279,18 @@ fn claim_verdict(
     })
 }
 
-fn workload_verdict(workload: &Workload, advice: &Outcome) -> Verdict {
-    let spec = &workload.template;
-    let selector: Vec<String> = spec
+/// Returns the entries of a node selector, except those for the operating system and architecture.
+pub(super) fn node_constraints(spec: &PodSpec) -> impl Iterator<Item = (&str, &str)> {
+    let entries = spec
         .node_selector
         .iter()
-        .filter(|(key, _)| !matches!(&***key, "kubernetes.io/os" | "kubernetes.io/arch"))
+        .map(|(key, value)| (&**key, &**value));
+    entries.filter(|(key, _)| !matches!(*key, "kubernetes.io/os" | "kubernetes.io/arch"))
+}
+
+fn workload_verdict(workload: &Workload, advice: &Outcome) -> Verdict {
+    let spec = &workload.template;
+    let selector: Vec<String> = node_constraints(spec)
         .map(|(key, value)| format!("{key}={value}"))
         .collect();
     let prefers = !spec.affinity.node_preferred.is_empty();

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use crate::yaml;
+
 /// Placeholder values by name. A placeholder with several values repeats its line for each of them,
 /// and one with no value removes its line.
 pub type Place = BTreeMap<&'static str, Vec<String>>;
@@ -36,6 +38,29 @@ pub fn fill(template: &str, places: &Place) -> String {
     text
 }
 
+/// Formats a text as a YAML string on one line, in quotes unless it is safe without them.
+pub(crate) fn scalar(text: &str) -> String {
+    let is_safe = |c: char| c.is_ascii_alphanumeric() || "._/:@-".contains(c);
+    // YAML 1.1, which Kubernetes reads, also has dates, base 60 numbers and the booleans `y` and `n`
+    let is_ambiguous = text.len() == 1
+        || text.starts_with(['-', '.'])
+        || (text.starts_with(|c: char| c.is_ascii_digit()) && text.contains(['-', ':', '_']));
+    let is_plain = text.chars().all(is_safe)
+        && !is_ambiguous
+        && yaml::to_string(&text).is_ok_and(|written| written.trim_end() == text);
+    if is_plain || text == "/" {
+        return text.to_owned();
+    }
+    let escaped = text.chars().map(|c| match c {
+        '"' | '\\' => format!("\\{c}"),
+        _ if c.is_control() || matches!(c, '\u{2028}' | '\u{2029}' | '\u{feff}') => {
+            format!("\\u{:04x}", u32::from(c))
+        }
+        _ => c.to_string(),
+    });
+    format!("\"{}\"", escaped.collect::<String>())
+}
+
 fn braced(name: &str) -> String {
     format!("{{{name}}}")
 }
@@ -43,6 +68,36 @@ fn braced(name: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn text_that_yaml_would_read_differently_is_quoted() {
+        for text in ["web", "500m", "1Gi", "/data", "registry.example/app:1.2"] {
+            assert_eq!(scalar(text), text);
+        }
+        let other_types = [
+            "",
+            "y",
+            "no",
+            "on",
+            "null",
+            "123",
+            "0x1f",
+            "1e3",
+            "2026-01-01",
+            "1:30",
+        ];
+        let syntax = [
+            "a: b", "a:", "#", "*a", "a,b", "\"\\", "a\nb", "a\u{85}b", "@a",
+        ];
+        for text in other_types.into_iter().chain(syntax) {
+            let quoted = scalar(text);
+            assert!(
+                quoted.starts_with('"') && !quoted.contains('\n'),
+                "{quoted}"
+            );
+            assert_eq!(yaml::from_str::<String>(&quoted).unwrap(), text);
+        }
+    }
 
     #[test]
     fn line_is_repeated_per_value_and_removed_without_values() {

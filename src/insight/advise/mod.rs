@@ -5,18 +5,23 @@ mod facts;
 mod manifest;
 mod placeholders;
 mod tree;
+mod workload;
 
 pub use facts::{Known, Verdict, judged, known, verdict};
+pub(crate) use facts::{class_trait, image_matches};
+pub(crate) use manifest::scalar;
 pub use manifest::{Place, fill};
+pub(crate) use placeholders::{CLUSTER_ISSUER, class_with, domain, fast_nodes, names_issuer};
 pub use placeholders::{Target, places};
 pub use tree::{Outcome, Question, Step, Tree, TreeError, walk};
+pub(crate) use workload::{EXAMPLE_IMAGE, new_workload};
+
+/// The decision tree for storage.
+pub(crate) const STORAGE: &str = include_str!("../../../assets/decisions/storage.toml");
 
 /// The bundled decision trees, by topic.
 pub const BUNDLED: [(&str, &str); 3] = [
-    (
-        "storage",
-        include_str!("../../../assets/decisions/storage.toml"),
-    ),
+    ("storage", STORAGE),
     (
         "scheduling",
         include_str!("../../../assets/decisions/scheduling.toml"),

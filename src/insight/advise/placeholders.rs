@@ -1,11 +1,15 @@
 //! Values for template placeholders, taken from the object if possible and otherwise from the
 //! profile.
 
-use super::{Outcome, Place, Tree, facts};
+use super::{Outcome, Place, Tree, facts, scalar, workload};
 use crate::{
-    domain::{Claim, Object, Profile, Quantity, Service, Size, Workload},
+    domain::{Claim, Kind, Object, Profile, Service, ServicePort},
+    insight::scaffold::Site,
     inventory::Inventory,
 };
+
+/// The annotation that names the cert-manager ClusterIssuer of an Ingress.
+pub(crate) const CLUSTER_ISSUER: &str = "cert-manager.io/cluster-issuer";
 
 /// The object that a manifest is generated for.
 #[derive(Clone, Debug, Default)]
@@ -18,7 +22,8 @@ pub struct Target {
     pub object: Option<Object>,
 }
 
-/// Returns the placeholder values, and a note for each one that must be filled in manually.
+/// Returns the placeholder values, and a note for each one that must be filled in manually. Such a
+/// value is a valid example.
 #[must_use]
 pub fn places(
     tree: &Tree,
@@ -27,75 +32,104 @@ pub fn places(
     target: &Target,
     advice: &Outcome,
 ) -> (Place, Vec<String>) {
-    let mut places = Place::from([
-        ("name", vec![target.name.clone()]),
-        ("namespace", vec![target.namespace.clone()]),
-    ]);
-    let mut notes = Vec::new();
-    let mut put = |name: &'static str, found: Option<String>, default: &str, description: &str| {
-        let used = advice.manifest.contains(&format!("{{{name}}}"));
-        if found.is_none() && used {
-            notes.push(format!("{default}: {description}"));
-        }
-        places.insert(name, vec![found.unwrap_or_else(|| default.to_owned())]);
-    };
+    let Target {
+        namespace, name, ..
+    } = target;
     let (claim, workload, service) = match &target.object {
         Some(Object::Claim(claim)) => (Some(&**claim), None, None),
         Some(Object::Workload(workload)) => (None, Some(&**workload), None),
         Some(Object::Service(service)) => (None, None, Some(&**service)),
         _ => (None, None, None),
     };
-    let class = class_with(tree, inventory, profile, &advice.wants);
-    let description = format!(
+    // most of a PVC's spec is immutable, so the manifest of an existing one repeats it
+    let same_claim = claim.filter(|claim| **claim.meta.name() == **name);
+    let mut places = Place::from([
+        ("name", vec![scalar(name)]),
+        ("namespace", vec![scalar(namespace)]),
+        ("tls-secret", vec![scalar(&format!("{name}-tls"))]),
+    ]);
+    places.extend(of_claim(same_claim, target, advice));
+    places.extend(workload::places(profile, workload, name));
+    places.extend(of_service(service, name));
+
+    let mut notes = Vec::new();
+    // `key` is the placeholder that the value appears in
+    let mut or_example = |key: &str, found: Option<String>, example: &str, description: &str| {
+        if found.is_none() && advice.manifest.contains(&format!("{{{key}}}")) {
+            notes.push(format!("{example}: {description}"));
+        }
+        found.unwrap_or_else(|| example.to_owned())
+    };
+    let class = same_claim
+        .and_then(Claim::class_name)
+        .map(ToString::to_string);
+    let class = class.or_else(|| class_with(tree, inventory, profile, &advice.wants));
+    let class_description = format!(
         "a StorageClass with {} volumes; the profile names none",
         advice.wants
     );
-    put("class", class, "CLASS", &description);
-    let share = nfs_export(inventory, profile, claim);
-    let (server, path) = share.unzip();
-    put("server", server, "SERVER", "the file server");
-    put("path", path, "/PATH", "the exported directory");
+    let (server, path) = nfs_export(inventory, profile, claim).unzip();
     let size = claim.map(|claim| claim.requested.max(claim.capacity));
-    let size = size.filter(|size| !size.is_zero()).map(amount);
-    put("size", size, "10Gi", "the required size");
-    let domain = domain(inventory, profile);
-    let host = domain.map(|domain| format!("{}.{domain}", target.name));
-    put("host", host, "HOST", "the DNS name");
-    let port = service.and_then(|service| service.ports.first());
-    let port = port.map(|port| port.port.to_string());
-    put("port", port, "8080", "the port of the Service");
+    let size = size.filter(|size| !size.is_zero()).map(workload::exact);
+    let host = domain(inventory, profile).map(|domain| format!("{name}.{domain}"));
     let device = workload.and_then(|workload| facts::device_of(&workload.template));
-    let description = "the resource that the device plugin offers";
-    put("device", device.map(str::to_owned), "DEVICE", description);
-    places.extend(of_workload(profile, workload));
-    let nodes = fast_nodes(profile);
-    if nodes.is_empty() && advice.manifest.contains("{fast-blade}") {
-        notes.push("NODE: the nodes with the fastest link; the profile names none".into());
+    for (key, found, example, description) in [
+        ("class", class, "example-class", class_description.as_str()),
+        ("server", server, "nfs.example.com", "the file server"),
+        ("path", path, "/example", "the exported directory"),
+        ("size", size, "10Gi", "the required size"),
+        ("host", host, "app.example.com", "the DNS name"),
+        (
+            "device",
+            device.map(str::to_owned),
+            "example.com/device",
+            "the resource that the device plugin offers",
+        ),
+    ] {
+        places.insert(
+            key,
+            vec![scalar(&or_example(key, found, example, description))],
+        );
     }
-    let nodes = if nodes.is_empty() {
-        vec!["NODE".into()]
-    } else {
-        nodes
-    };
-    places.insert("fast-blade", nodes);
-    places.extend(of_service(profile, service, &target.name));
+    let port = service.and_then(|service| web_port(tree, service));
+    let port = or_example("port", port, "8080", "the port of the Service");
+    places.insert("port", vec![port]);
+    let mut nodes = fast_nodes(profile);
+    if nodes.is_empty() {
+        let description = "the nodes with the fastest link; the profile names none";
+        nodes.push(or_example("fast-blade", None, "example-node", description));
+    }
+    places.insert(
+        "fast-blade",
+        nodes.iter().map(|node| scalar(node)).collect(),
+    );
+    let mut annotations = profile.ingress.annotations.clone();
+    if !names_issuer(profile) {
+        let issuer = Site { profile, inventory }.only(Kind::ClusterIssuer.as_str());
+        let description = "the cert-manager ClusterIssuer";
+        let issuer = or_example(
+            "annotation",
+            issuer.map(str::to_owned),
+            "example-issuer",
+            description,
+        );
+        annotations.insert(CLUSTER_ISSUER.into(), issuer);
+    }
+    let annotations = annotations.iter().map(|(key, value)| entry(key, value));
+    places.insert("annotation", annotations.collect());
     (places, notes)
 }
 
-/// Formats a quantity with the largest binary suffix that divides it.
-fn amount(size: Quantity) -> String {
-    let bytes = size.value();
-    let units = [(1_i64 << 40, "Ti"), (1 << 30, "Gi"), (1 << 20, "Mi")];
-    let unit = units.into_iter().find(|(unit, _)| bytes % unit == 0);
-    unit.map_or_else(
-        || size.to_string(),
-        |(unit, suffix)| format!("{}{suffix}", bytes / unit),
-    )
+/// Whether the profile's Ingress annotations name a cert-manager issuer.
+pub(crate) fn names_issuer(profile: &Profile) -> bool {
+    let keys = [CLUSTER_ISSUER, "cert-manager.io/issuer"];
+    keys.into_iter()
+        .any(|key| profile.ingress.annotations.contains_key(key))
 }
 
 /// Returns a StorageClass with this type of volume: one from the profile, otherwise the default,
 /// otherwise any.
-fn class_with(
+pub(crate) fn class_with(
     tree: &Tree,
     inventory: &Inventory,
     profile: &Profile,
@@ -123,7 +157,7 @@ fn nfs_export(
 }
 
 /// Returns the profile's domain, otherwise that of the first Ingress.
-fn domain(inventory: &Inventory, profile: &Profile) -> Option<String> {
+pub(crate) fn domain(inventory: &Inventory, profile: &Profile) -> Option<String> {
     let own = Some(&profile.ingress.domain).filter(|domain| !domain.is_empty());
     own.cloned().or_else(|| {
         let mut hosts = inventory
@@ -135,7 +169,7 @@ fn domain(inventory: &Inventory, profile: &Profile) -> Option<String> {
 }
 
 /// Returns the nodes that have the fastest link in the profile.
-fn fast_nodes(profile: &Profile) -> Vec<String> {
+pub(crate) fn fast_nodes(profile: &Profile) -> Vec<String> {
     let links = profile.blades.values().map(|node| node.link_gbit);
     let fastest = links.max().filter(|gbit| *gbit > 0);
     let fast = profile
@@ -145,92 +179,88 @@ fn fast_nodes(profile: &Profile) -> Vec<String> {
     fast.map(|(name, _)| name.clone()).collect()
 }
 
-/// Returns the kind, container name and resources of a workload. Resources default to the profile's
-/// `small` size.
-fn of_workload(profile: &Profile, workload: Option<&Workload>) -> Place {
-    let container = workload.and_then(|workload| workload.template.containers.first());
-    let size = profile.sizes.get("small").cloned().unwrap_or_default();
-    let Size {
-        cpu,
-        memory,
-        cpu_limit,
-        memory_limit,
-    } = size;
-    let resource = |limits: bool, name: &str, default: String| {
-        let list = container.map(|container| {
-            if limits {
-                &container.limits
-            } else {
-                &container.requests
-            }
-        });
-        let found = list.and_then(|list| list.get(name));
-        found.map_or(default, |found| {
-            if name == "cpu" {
-                found.to_string()
-            } else {
-                amount(found)
-            }
-        })
+/// Returns the access modes and the PV name of an existing PVC, otherwise those for a new one.
+fn of_claim(claim: Option<&Claim>, target: &Target, advice: &Outcome) -> Place {
+    let modes = match claim.filter(|claim| !claim.modes.is_empty()) {
+        Some(claim) => claim
+            .modes
+            .iter()
+            .map(|mode| scalar(mode))
+            .collect::<Vec<_>>()
+            .join(", "),
+        None if advice.wants == "local" => "ReadWriteOnce".to_owned(),
+        None => "ReadWriteMany".to_owned(),
     };
-    let kind = workload.map_or("Deployment", |workload| workload.kind.kind().as_str());
-    let name = container.map_or("app", |container| &container.name);
+    let volume = match claim.filter(|claim| !claim.volume.is_empty()) {
+        Some(claim) => claim.volume.to_string(),
+        None => format!("{}-{}", target.namespace, target.name),
+    };
     Place::from([
-        ("kind", vec![kind.to_owned()]),
-        ("container", vec![name.to_owned()]),
-        ("cpu", vec![resource(false, "cpu", cpu)]),
-        ("memory", vec![resource(false, "memory", memory)]),
-        ("cpu-limit", vec![resource(true, "cpu", cpu_limit)]),
-        ("memory-limit", vec![resource(true, "memory", memory_limit)]),
+        ("access-modes", vec![modes]),
+        ("volume", vec![scalar(&volume)]),
     ])
 }
 
-/// Quotes a value so that YAML reads it as a string.
-fn quoted(text: &str) -> String {
-    serde_json::Value::from(text).to_string()
+/// Returns the first HTTP port of a Service, otherwise its first port.
+fn web_port(tree: &Tree, service: &Service) -> Option<String> {
+    let web = tree.known.get("http").map_or(&[] as &[_], Vec::as_slice);
+    let port = service
+        .ports
+        .iter()
+        .find(|port| facts::is_web_port(port, web));
+    port.or(service.ports.first())
+        .map(|port| port.port.to_string())
 }
 
-/// Returns the annotations for an Ingress, and the selector and ports of a Service.
-fn of_service(profile: &Profile, service: Option<&Service>, name: &str) -> Place {
-    let annotations = profile.ingress.annotations.iter();
-    let annotations = annotations.map(|(key, value)| format!("{key}: {}", quoted(value)));
-    let selector = service.map_or_else(Vec::new, |service| {
-        let pairs = service.selector.iter();
-        pairs
-            .map(|(key, value)| format!("{key}: {}", quoted(value)))
-            .collect()
-    });
-    let ports = service.map_or_else(Vec::new, |service| {
-        let ports = service.ports.iter();
-        let entry = |port: &crate::domain::ServicePort| {
-            let protocol = if port.protocol.is_empty() {
-                "TCP"
-            } else {
-                &port.protocol
-            };
-            let name = if port.name.is_empty() {
-                format!("{}-{}", protocol.to_lowercase(), port.port)
-            } else {
-                port.name.to_string()
-            };
-            format!(
-                "{{name: {name}, port: {}, protocol: {protocol}}}",
-                port.port
-            )
-        };
-        ports.map(entry).collect()
-    });
-    let or_default =
-        |list: Vec<String>, default: String| if list.is_empty() { vec![default] } else { list };
+/// Formats an entry of a YAML map.
+fn entry(key: &str, value: &str) -> String {
+    format!("{}: {}", scalar(key), scalar(value))
+}
+
+/// Returns the name, selector and ports of a Service of type LoadBalancer.
+fn of_service(service: Option<&Service>, name: &str) -> Place {
+    let selector = match service {
+        Some(service) => service
+            .selector
+            .iter()
+            .map(|(key, value)| entry(key, value))
+            .collect(),
+        None => vec![entry("app", name)],
+    };
+    let ports = service.into_iter().flat_map(|service| service.ports.iter());
+    let mut ports: Vec<String> = ports.map(port_entry).collect();
+    if ports.is_empty() {
+        ports.push("{name: udp, port: 53, protocol: UDP}".into());
+    }
+    // a headless Service cannot change its type, so it gets a second Service
+    let balancer = match service {
+        Some(service) if &*service.cluster_ip == "None" => format!("{name}-lb"),
+        _ => name.to_owned(),
+    };
     Place::from([
-        ("annotation", annotations.collect()),
-        (
-            "selector",
-            or_default(selector, format!("app: {}", quoted(name))),
-        ),
-        (
-            "port-entry",
-            or_default(ports, "{name: udp, port: 53, protocol: UDP}".into()),
-        ),
+        ("balancer", vec![scalar(&balancer)]),
+        ("selector", selector),
+        ("port-entry", ports),
     ])
+}
+
+fn port_entry(port: &ServicePort) -> String {
+    let protocol = if port.protocol.is_empty() {
+        "TCP"
+    } else {
+        &port.protocol
+    };
+    let name = match &*port.name {
+        "" => format!("{}-{}", protocol.to_lowercase(), port.port),
+        name => scalar(name),
+    };
+    let target = match &*port.target {
+        "" => port.port.to_string(),
+        number if number.parse::<u16>().is_ok() => number.to_owned(),
+        name => scalar(name),
+    };
+    format!(
+        "{{name: {name}, port: {}, protocol: {protocol}, targetPort: {target}}}",
+        port.port
+    )
 }

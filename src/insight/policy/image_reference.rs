@@ -25,7 +25,7 @@ pub(super) fn is_database_port(port: i32) -> bool {
 }
 
 /// Whether an image is a database itself, rather than a related tool such as an exporter.
-pub(super) fn is_database_image(image: &str) -> bool {
+pub(crate) fn is_database_image(image: &str) -> bool {
     let name = repository(image)
         .rsplit('/')
         .next()
@@ -36,6 +36,30 @@ pub(super) fn is_database_image(image: &str) -> bool {
         return false;
     };
     has_word(DATABASES, first) && words.all(is_edition)
+}
+
+/// Returns the default port of the database that an image is named after, if it is a common one.
+pub(crate) fn database_port(image: &str) -> Option<i32> {
+    let name = repository(image).rsplit('/').next()?;
+    let ports = [
+        ("redis valkey", 6379),
+        ("mysql mariadb", 3306),
+        ("mongo", 27017),
+        ("postgres postgis timescaledb", 5432),
+    ];
+    let mut ports = ports.into_iter();
+    let found = ports.find(|(names, _)| names.split(' ').any(|known| name.contains(known)));
+    found.map(|(_, port)| port)
+}
+
+/// Returns a command that checks whether a database responds.
+pub(crate) fn health_command(image: &str, port: i32) -> Vec<&'static str> {
+    match database_port(image).unwrap_or(port) {
+        6379 => vec!["redis-cli", "ping"],
+        3306 => vec!["sh", "-c", "mysqladmin ping || mariadb-admin ping"],
+        27017 => vec!["mongosh", "--quiet", "--eval", "db.adminCommand('ping')"],
+        _ => vec!["pg_isready"],
+    }
 }
 
 /// Whether a word is a version, a distribution build or an edition.
@@ -59,7 +83,7 @@ pub(crate) fn repository(image: &str) -> &str {
 }
 
 /// Whether an image has neither a digest nor a version tag.
-pub(super) fn is_floating(image: &str) -> bool {
+pub(crate) fn is_floating(image: &str) -> bool {
     !image.contains('@') && matches!(&image[repository(image).len()..], "" | ":" | ":latest")
 }
 

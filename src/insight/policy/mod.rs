@@ -37,7 +37,9 @@ use crate::{
 pub use catalogue::{Catalogue, Rule};
 pub use extras::Extras;
 pub use finding::{Evidence, Finding, Fix, Owner, Place, Severity, Suppressed, Unjudged};
-pub(crate) use image_reference::repository as image_repository;
+pub(crate) use image_reference::{
+    database_port, health_command, is_database_image, is_floating, repository as image_repository,
+};
 pub(crate) use node_affinity::{PREFERRED, REQUIRED};
 pub(crate) use storage_classes::{is_local_class, is_shared_class};
 pub use suppress::Suppression;

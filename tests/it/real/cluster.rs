@@ -171,6 +171,7 @@ impl Cluster {
                 format!("--service-account-signing-key-file={}", path_of("sa.key")),
                 "--service-account-issuer=https://127.0.0.1".into(),
                 "--service-cluster-ip-range=10.0.0.0/24".into(),
+                "--allow-privileged=true".into(),
                 "--disable-admission-plugins=ServiceAccount".into(),
             ],
             &dir,

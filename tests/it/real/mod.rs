@@ -7,6 +7,7 @@ mod argocd;
 mod cascade;
 mod cluster;
 mod fix_dry_run;
+mod generated;
 mod other_kinds;
 mod panes;
 mod random_cluster;

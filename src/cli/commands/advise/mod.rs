@@ -11,8 +11,12 @@ use clap::{Args, ValueEnum};
 use crate::{
     cli::subject,
     domain::{Object, ObjectRef, Subject},
-    insight::advise::{
-        BUNDLED, Step, Target, Tree, Verdict, fill, judged, known, places, verdict, walk,
+    insight::{
+        advise::{
+            BUNDLED, EXAMPLE_IMAGE, Step, Target, Tree, Verdict, fill, judged, known, new_workload,
+            places, verdict, walk,
+        },
+        scaffold::{Site, Syntax},
     },
     inventory::Inventory,
     runtime::{
@@ -89,6 +93,11 @@ pub async fn run(args: &AdviseArgs, ctx: &Ctx) -> Exit {
             name: args.name.clone(),
             object: None,
         };
+        let checked = Syntax::Name.check("--name", &target.name);
+        if let Err(err) = checked.and(Syntax::Label.check("--namespace", &target.namespace)) {
+            complain!("redbutton: {err}");
+            return Exit::Usage;
+        }
         return advise(args, ctx, &tree, &Inventory::new(), answers, &target);
     };
     let mut snapshot = match gather(ctx).await {
@@ -196,14 +205,28 @@ fn advise(
     if matches!(target.object, Some(Object::Claim(_))) && !follows(verdict.as_ref()) {
         target.name.push_str("-new");
     }
-    let (placeholders, to_fill_in) = places(tree, inventory, &ctx.profile, &target, outcome);
+    let (placeholders, mut to_fill_in) = places(tree, inventory, &ctx.profile, &target, outcome);
+    let mut manifest = fill(&outcome.manifest, &placeholders);
+    if args.decision == "scheduling" && target.object.is_none() {
+        let profile = &ctx.profile;
+        manifest = match new_workload(Site { profile, inventory }, &target, &manifest) {
+            Ok(manifest) => manifest,
+            Err(err) => {
+                complain!("redbutton: {err}");
+                return Exit::Config;
+            }
+        };
+        to_fill_in.push(format!(
+            "{EXAMPLE_IMAGE}: the image, with its port and probes"
+        ));
+    }
     let advice = Advice {
         tree,
         path: walk(tree, &answers).0,
         known: facts,
         outcome,
         title: fill(&outcome.title, &placeholders),
-        manifest: fill(&outcome.manifest, &placeholders),
+        manifest,
         to_fill_in,
         object: target
             .object
@@ -214,7 +237,12 @@ fn advise(
     match args.output {
         Form::Text => say!("{}", print::text(&advice).trim_end()),
         Form::Json => say!("{:#}", print::json(&advice)),
-        Form::Yaml => say!("{}", advice.manifest),
+        Form::Yaml => {
+            for line in &advice.to_fill_in {
+                say!("# Before you commit it, check {line}");
+            }
+            say!("{}", advice.manifest);
+        }
     }
     if follows(advice.verdict.as_ref()) {
         Exit::Healthy

@@ -7,7 +7,7 @@ use crate::{
     insight::policy::{
         Finding, Severity,
         context::PolicyContext,
-        image_reference::{is_database_image, is_database_port},
+        image_reference::{health_command, is_database_image, is_database_port},
         workload::{ContainerKind, PolicyWorkload, tcp_port},
     },
 };
@@ -111,21 +111,7 @@ fn tcp_on_database(
             quote,
         );
         change[field] =
-            json!({"tcpSocket": null, "exec": {"command": health_command(container, port)}});
+            json!({"tcpSocket": null, "exec": {"command": health_command(&container.image, port)}});
     }
     Some(finding.with_patch(workload.patch_container(container_kind, container, change)))
-}
-
-/// Returns a command that checks whether a database responds.
-fn health_command(container: &Container, port: i32) -> Vec<&'static str> {
-    let image = &*container.image;
-    if port == 6379 || image.contains("redis") || image.contains("valkey") {
-        vec!["redis-cli", "ping"]
-    } else if port == 3306 || image.contains("mysql") || image.contains("mariadb") {
-        vec!["sh", "-c", "mysqladmin ping || mariadb-admin ping"]
-    } else if port == 27017 || image.contains("mongo") {
-        vec!["mongosh", "--quiet", "--eval", "db.adminCommand('ping')"]
-    } else {
-        vec!["pg_isready"]
-    }
 }

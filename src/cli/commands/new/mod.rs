@@ -1,0 +1,173 @@
+//! `redbutton new`: writes the manifests of a new application or VM. It applies nothing.
+
+mod args;
+mod repository;
+
+pub use args::NewCommand;
+
+use std::{fmt::Write, path::Path};
+
+use crate::{
+    cli::output,
+    domain::Kind,
+    insight::{
+        Level, capacity,
+        scaffold::{self, Scaffold, ScaffoldError, Site},
+    },
+    inventory::Inventory,
+    redbutton::{
+        ReadOnly,
+        new_files::{self, CreateError},
+    },
+    runtime::{
+        context::Ctx,
+        exit::Exit,
+        file_error::FileError,
+        print::{complain, say},
+        snapshot::{Snapshot, gather, kube_settings},
+    },
+    sources::kube::context_name,
+    text::{clean, wrap},
+};
+
+/// The width that notes are wrapped to.
+const NOTE_WIDTH: usize = 96;
+
+/// The reason why no file was written.
+#[derive(Debug, thiserror::Error)]
+enum NewError {
+    #[error(transparent)]
+    Scaffold(#[from] ScaffoldError),
+    #[error("--ssh-key {0}")]
+    SshKey(#[source] FileError),
+    #[error("{0}; choose the directory to write to with --repo")]
+    Directory(#[source] FileError),
+    #[error("nothing was written: {0}")]
+    Create(#[from] CreateError),
+}
+
+/// Runs the command.
+pub async fn run(command: &NewCommand, ctx: &Ctx) -> Exit {
+    let is_named = ctx.globals.dump.is_some()
+        || ctx.globals.kubeconfig.is_some()
+        || ctx.globals.context.is_some();
+    let context = context_name(&kube_settings(ctx));
+    // a cluster is optional, but one that was asked for must open
+    let snapshot = match is_named || context.is_ok() {
+        true => match gather(ctx).await {
+            Ok(snapshot) => Some(snapshot),
+            Err(exit) if is_named => return exit,
+            Err(_) => None,
+        },
+        false => None,
+    };
+    let read_only = read_only(ctx, &context.unwrap_or_default());
+    generate(command, ctx, snapshot.as_ref(), read_only).unwrap_or_else(|err| {
+        complain!("redbutton: {}", clean(&err.to_string()));
+        match err {
+            NewError::Scaffold(_) | NewError::SshKey(_) | NewError::Directory(_) => Exit::Usage,
+            NewError::Create(CreateError::Io { .. }) => Exit::Unreadable,
+            NewError::Create(_) => Exit::Warnings,
+        }
+    })
+}
+
+/// Returns the reason why files may not be written. A dump is no reason: it is only read.
+fn read_only(ctx: &Ctx, context: &str) -> Option<ReadOnly> {
+    let mut ctx = ctx.clone();
+    let dump = ctx.globals.dump.take();
+    ctx.read_only(if dump.is_some() { "" } else { context })
+}
+
+fn generate(
+    command: &NewCommand,
+    ctx: &Ctx,
+    snapshot: Option<&Snapshot>,
+    read_only: Option<ReadOnly>,
+) -> Result<Exit, NewError> {
+    let common = match command {
+        NewCommand::App(args) => &args.common,
+        NewCommand::Vm(args) => &args.common,
+    };
+    let directory = repository::directory(common, ctx);
+    let destination = repository::destination(common, ctx, &directory)?;
+    let no_cluster = Inventory::new();
+    let site = Site {
+        profile: &ctx.profile,
+        inventory: snapshot.map_or(&no_cluster, |snapshot| &snapshot.inventory),
+    };
+    let mut scaffold = match command {
+        NewCommand::App(args) => scaffold::app(site, &destination, &args.options())?,
+        NewCommand::Vm(args) => {
+            let keys = std::fs::read_to_string(&args.ssh_key)
+                .map_err(|err| NewError::SshKey(FileError::new(&args.ssh_key, err)))?;
+            scaffold::vm(site, &destination, &args.options(keys))?
+        }
+    };
+    if directory.join("argocd-apps/kustomization.yaml").exists() {
+        scaffold.notes.push(format!(
+            "Add {}.yaml to the resources in argocd-apps/kustomization.yaml.",
+            common.name
+        ));
+    }
+    let (verdict, exit) = capacity_verdict(ctx, snapshot, &scaffold);
+    if common.print {
+        for file in &scaffold.files {
+            say!("---\n# {}\n{}", file.path, file.text.trim_end());
+        }
+        complain!("{}", report(&verdict, &scaffold, &directory));
+        return Ok(exit);
+    }
+    std::fs::read_dir(&directory)
+        .map_err(|err| NewError::Directory(FileError::new(&directory, err)))?;
+    new_files::create(&directory, &scaffold.files, read_only)?;
+    let place = directory.display().to_string();
+    say!(
+        "Wrote {} files in {}. Nothing was applied.",
+        scaffold.files.len(),
+        clean(&place)
+    );
+    for file in &scaffold.files {
+        say!("  {}", file.path);
+    }
+    say!("\n{}", report(&verdict, &scaffold, &directory));
+    Ok(exit)
+}
+
+/// Returns the capacity verdict, and the exit code, which is critical if the workload does not fit.
+fn capacity_verdict(ctx: &Ctx, snapshot: Option<&Snapshot>, scaffold: &Scaffold) -> (String, Exit) {
+    let not_checked = |reason: &str| (format!("not checked: {}", clean(reason)), Exit::Healthy);
+    let Some(snapshot) = snapshot else {
+        return not_checked("there is no cluster or dump");
+    };
+    if let Some(reason) = snapshot.unread(&[Kind::Node, Kind::Pod]) {
+        return not_checked(&reason);
+    }
+    let answer = capacity::with_reserve(&snapshot.inventory, &ctx.profile, &scaffold.request);
+    let text = output::capacity::answer(&scaffold.request, &answer, &ctx.profile, false);
+    let exit = match answer.level {
+        Level::Critical => Exit::Critical,
+        _ => Exit::Healthy,
+    };
+    (text, exit)
+}
+
+/// Formats the capacity verdict, the notes and the next steps.
+fn report(verdict: &str, scaffold: &Scaffold, directory: &Path) -> String {
+    let mut out = format!("Capacity: {}\n", verdict.trim_end());
+    if !scaffold.notes.is_empty() {
+        out.push_str("\nNotes:\n");
+    }
+    for note in &scaffold.notes {
+        let _ = writeln!(out, "  · {}", wrap(&clean(note), NOTE_WIDTH).join("\n    "));
+    }
+    let _ = write!(
+        out,
+        "\nNext steps, in {}:",
+        clean(&directory.display().to_string())
+    );
+    for step in &scaffold.steps {
+        let _ = write!(out, "\n  {step}");
+    }
+    out
+}

@@ -1,0 +1,48 @@
+//! Generates the files of a new application or VM from the templates in `assets/templates`.
+//!
+//! A value comes from an option, otherwise from the profile, otherwise from the cluster.
+
+mod app;
+mod error;
+mod ingress;
+mod layout;
+mod media;
+mod resources;
+mod secrets;
+mod site;
+mod storage;
+mod syntax;
+mod template;
+mod vm;
+
+pub(crate) use app::{AppOptions, app, app_objects};
+pub(crate) use error::ScaffoldError;
+pub(crate) use ingress::IngressOptions;
+pub(crate) use layout::Destination;
+pub(crate) use media::MediaOptions;
+pub(crate) use secrets::SecretOptions;
+pub(crate) use site::Site;
+pub(crate) use syntax::Syntax;
+pub(crate) use vm::{VmOptions, vm};
+
+use super::capacity::WorkloadRequest;
+
+/// A file to create.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct NewFile {
+    /// Relative to the directory that is written to.
+    pub path: String,
+    pub text: String,
+}
+
+/// The files of a new application or VM, and what the user needs to know about them.
+#[derive(Debug)]
+pub(crate) struct Scaffold {
+    pub files: Vec<NewFile>,
+    /// Choices that were made and values to check.
+    pub notes: Vec<String>,
+    /// Shell commands that deploy the files, to be run in their directory.
+    pub steps: Vec<String>,
+    /// The resources that it will request.
+    pub request: WorkloadRequest,
+}

@@ -1,0 +1,123 @@
+//! Chooses a volume's StorageClass and access mode with the decision tree of `advise storage`.
+
+use serde::Serialize;
+
+use super::{ScaffoldError, Site, Syntax};
+use crate::{
+    domain::{Quantity, Text},
+    insight::{
+        advise::{self, Step, Tree},
+        policy::is_local_class,
+    },
+};
+
+/// How a volume is used.
+#[derive(Clone, Copy)]
+pub(super) enum Usage<'a> {
+    /// One pod mounts it.
+    OnePod {
+        image: &'a str,
+        write_heavy: bool,
+    },
+    /// Several replicas mount it.
+    Replicas,
+    VmDisk,
+}
+
+/// The storage of a PVC or a DataVolume.
+#[derive(Debug, Serialize)]
+pub(super) struct Disk {
+    size: String,
+    /// `None` for the default StorageClass.
+    class: Option<String>,
+    access_mode: &'static str,
+}
+
+impl Disk {
+    /// Chooses the storage, and adds a note with the reason. `size` must have been validated.
+    pub(super) fn choose(
+        site: Site<'_>,
+        usage: Usage<'_>,
+        size: &str,
+        class: Option<&str>,
+        notes: &mut Vec<String>,
+    ) -> Result<Self, ScaffoldError> {
+        let given = Syntax::Subdomain.check_optional("--storage-class", class)?;
+        let tree = Tree::parse(advise::STORAGE)?;
+        let wants = decide(&tree, usage);
+        let class = given
+            .map(str::to_owned)
+            .or_else(|| advise::class_with(&tree, site.inventory, site.profile, &wants));
+        let default = site
+            .inventory
+            .default_class()
+            .map(|class| &**class.meta.name());
+        let effective = class.as_deref().or(default);
+        let found = effective
+            .and_then(|class| advise::class_trait(&tree, site.inventory, site.profile, class));
+        let needs_sharing = match usage {
+            Usage::OnePod { .. } => None,
+            Usage::Replicas => Some("several replicas share the volume"),
+            Usage::VmDisk => Some("a VM needs shared storage for live migration"),
+        };
+        if let (Some(reason), Some(class)) = (needs_sharing, effective)
+            && (found == Some("local") || is_local_class(site.inventory, site.profile, class))
+        {
+            return Err(ScaffoldError::LocalStorage(reason, class.to_owned()));
+        }
+        let is_shared = found == Some("shared");
+        match (given, &class) {
+            (Some(_), _) => {}
+            (None, Some(class)) => notes.push(format!(
+                "The storage decision asks for {wants} storage, which {class} provides."
+            )),
+            (None, None) => notes.push(format!(
+                "The storage decision asks for {wants} storage, but no such StorageClass is known. The default one is used; --storage-class chooses another."
+            )),
+        }
+        if let Some(reason) = needs_sharing.filter(|_| !is_shared) {
+            notes.push(format!(
+                "Check that the StorageClass supports ReadWriteMany: {reason}."
+            ));
+        }
+        Ok(Self {
+            size: size.to_owned(),
+            class,
+            access_mode: match needs_sharing.is_some() || is_shared {
+                true => "ReadWriteMany",
+                false => "ReadWriteOnce",
+            },
+        })
+    }
+
+    /// Returns the StorageClass and each replica's share of the volume, for the capacity check.
+    pub(super) fn per_replica(&self, site: Site<'_>, replicas: u32) -> Option<(Text, Quantity)> {
+        let default = || Some(site.inventory.default_class()?.meta.name().clone());
+        let class = self.class.as_deref().map(Text::from).or_else(default)?;
+        let size: Quantity = self.size.parse().ok()?;
+        Some((class, Quantity::whole(size.value() / i64::from(replicas))))
+    }
+}
+
+/// Walks the tree, and returns the kind of storage that it recommends: `shared` or `local`.
+fn decide(tree: &Tree, usage: Usage<'_>) -> String {
+    let writes = match usage {
+        Usage::OnePod { image, write_heavy } => {
+            let known = tree.known.get("writes");
+            write_heavy || known.is_some_and(|known| advise::image_matches(image, known))
+        }
+        Usage::Replicas | Usage::VmDisk => false,
+    };
+    let answers = [
+        ("existing", false),
+        ("shared", matches!(usage, Usage::Replicas)),
+        ("migrates", matches!(usage, Usage::VmDisk)),
+        ("writes", writes),
+    ];
+    let answers =
+        answers.map(|(id, yes)| (id.to_owned(), if yes { "yes" } else { "no" }.to_owned()));
+    match advise::walk(tree, &answers.into()).1 {
+        Some(Step::End(outcome)) => outcome.wants.clone(),
+        _ => "shared".to_owned(),
+    }
+}
