@@ -121,9 +121,6 @@ pub(crate) fn new_workload(
     target: &Target,
     patch: &str,
 ) -> Result<String, ManifestError> {
-    // the manifests are an example, so they get no sidecars even under a media application's name
-    let mut profile = site.profile.clone();
-    profile.media.apps.clear();
     let options = AppOptions {
         image: EXAMPLE_IMAGE.into(),
         size: "small".into(),
@@ -133,10 +130,6 @@ pub(crate) fn new_workload(
             ..IngressOptions::default()
         },
         ..AppOptions::default()
-    };
-    let site = Site {
-        profile: &profile,
-        ..site
     };
     let mut objects = scaffold::app_objects(site, &target.name, &target.namespace, &options)?;
     if let Some(deployment) = objects.first_mut() {
