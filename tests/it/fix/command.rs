@@ -132,6 +132,14 @@ fn json_has_the_patch_or_the_reason() {
             serde_json::from_str::<Value>(&run.stdout).unwrap(),
         )
     };
+    let (code, committed) = report(&["svc/web", "--commit"]);
+    assert_eq!(
+        (code, &committed["fix"]["location"]["line"]),
+        (0, &json!(9))
+    );
+    assert_eq!(committed["commit"], repository.git(&["rev-parse", "HEAD"]));
+    // Without the Service, the Deployment has findings but no fault.
+    repository.dump(&objects().iter().skip(1).collect::<Vec<_>>());
     let (code, listed) = report(&["deploy/web"]);
     assert_eq!((code, &listed["fix"]), (1, &Value::Null));
     assert!(
@@ -141,12 +149,6 @@ fn json_has_the_patch_or_the_reason() {
             .contains("choose one with --rule")
     );
     assert!(listed["choices"].as_array().unwrap().len() > 1);
-    let (code, committed) = report(&["svc/web", "--commit"]);
-    assert_eq!(
-        (code, &committed["fix"]["location"]["line"]),
-        (0, &json!(9))
-    );
-    assert_eq!(committed["commit"], repository.git(&["rev-parse", "HEAD"]));
 }
 
 #[test]
@@ -323,12 +325,9 @@ fn nothing_is_changed_if_the_journal_cannot_be_written() {
 #[test]
 fn a_missing_git_is_reported() {
     let Some(repository) = broken() else { return };
-    let mut command = repository.fix_command(&["svc/web", "--write", "--repo"]);
-    let run = Run::of(
-        command
-            .arg(repository.checkout())
-            .env("PATH", repository.path("dump")),
-    );
+    let mut command = repository.fix_command(&["svc/web", "--write"]);
+    command.arg("--repo").arg(repository.checkout());
+    let run = Run::of(command.env("PATH", repository.path("dump")));
     assert!(
         run.code == 1 && run.stderr.contains("git is not installed"),
         "{run:#?}"

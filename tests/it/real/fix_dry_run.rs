@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::{
     cluster::{Cluster, assets, until},
-    populate, redbutton, report, text,
+    container, populate, redbutton, report, text,
 };
 use crate::fix::repository::Repository;
 
@@ -14,7 +14,7 @@ kind: Service
 metadata: {name: web, namespace: media}
 spec:
   selector:
-    app: media-ap
+    app: wbe
   ports: [{port: 80}]
 ";
 const PVC: &str = "\
@@ -55,6 +55,12 @@ async fn a_fix_is_dry_run_and_changes_nothing() {
     let class = json!({"metadata": {"name": "nfs-fast1"}, "provisioner": "nfs.example.com"});
     cluster
         .create("/apis/storage.k8s.io/v1/storageclasses", class)
+        .await;
+    let labels = json!({"app": "web"});
+    let template = json!({"metadata": {"labels": labels}, "spec": {"containers": [container()]}});
+    let web = json!({"metadata": {"name": "web"}, "spec": {"selector": {"matchLabels": labels}, "template": template}});
+    cluster
+        .create("/apis/apps/v1/namespaces/media/deployments", web)
         .await;
     let services = "/api/v1/namespaces/media/services";
     let service = cluster
