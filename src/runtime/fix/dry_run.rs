@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::{FixError, Fixer};
 use crate::{
-    domain::{ApiKind, AppVia, edit::Proposal},
+    domain::{ApiKind, AppVia, Kind, edit::Proposal},
     gitops::PatchCheck,
     inventory::Inventory,
     redbutton::{FixDryRun, KubeWriter, ManifestChange, git::PreparedFix},
@@ -28,10 +28,7 @@ impl Fixer {
             FixDryRun::Accepted => (true, "the API server accepts the change".into()),
             FixDryRun::NotRun(reason) => (false, reason),
             FixDryRun::Immutable => {
-                fix.patch.notes.push(format!(
-                    "The API server refuses to change an immutable field, so the sync fails until {} is deleted and recreated.",
-                    fix.proposal.object.short()
-                ));
+                fix.patch.notes.extend(recreation_note(&fix.proposal));
                 (
                     false,
                     "an immutable field cannot be changed in place".into(),
@@ -114,6 +111,21 @@ impl Fixer {
         let uid = reader.uid(&proposal.object).await.ok().flatten();
         uid.as_deref() != live["metadata"]["uid"].as_str()
     }
+}
+
+/// Explains what an immutable field means for the sync, unless the proposal does.
+fn recreation_note(proposal: &Proposal) -> Option<String> {
+    if proposal.notes.iter().any(|note| note.contains("immutable")) {
+        return None;
+    }
+    let warning = match Kind::parse(&proposal.object.kind) {
+        Some(Kind::Claim) => " Deleting a bound PVC can delete its data: back it up first.",
+        _ => "",
+    };
+    Some(format!(
+        "The field is immutable, so the sync fails until {} is deleted and recreated.{warning}",
+        proposal.object.short()
+    ))
 }
 
 /// Describes a change, with the API path of the manifest's own `apiVersion`.
