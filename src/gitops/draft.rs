@@ -7,8 +7,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use serde::Serialize;
-use serde_json::{Value, ser::PrettyFormatter};
+use serde_json::Value;
 
 use super::{
     checkout::Checkout,
@@ -171,7 +170,11 @@ impl Draft {
     pub(super) fn write(&mut self, place: &Place, mut op: EditOp) -> Result<(), SourceError> {
         if let Some((document, path)) = &place.inline {
             let path = path.clone();
-            let edited = edit_text(&self.string_at(place)?, *document, &FieldEdit { path, op });
+            let edited = yaml::edit::apply(
+                &self.string_at(place)?,
+                *document,
+                &[FieldEdit { path, op }],
+            );
             let edited = edited.map_err(yaml_error(&self.describe(place)))?;
             op = EditOp::Set(edited.into());
         }
@@ -182,7 +185,7 @@ impl Draft {
             self.application_edits.push(edit);
             return Ok(());
         };
-        let edited = edit_text(&self.read(file)?, place.document, &edit);
+        let edited = yaml::edit::apply(&self.read(file)?, place.document, &[edit]);
         self.store(file, edited.map_err(yaml_error(file))?)
     }
 
@@ -224,60 +227,6 @@ pub(super) fn yaml_error(file: &str) -> impl FnOnce(yaml::edit::Error) -> Source
         file,
         source: Box::new(source),
     }
-}
-
-/// Applies an edit to YAML or JSON, which stays JSON.
-fn edit_text(text: &str, document: usize, edit: &FieldEdit) -> Result<String, yaml::edit::Error> {
-    if let Some(edited) = replace_literal_block(text, document, edit) {
-        return Ok(edited);
-    }
-    let edited = yaml::edit::apply(text, document, std::slice::from_ref(edit));
-    let Ok(mut json) = serde_json::from_str::<Value>(text) else {
-        return edited;
-    };
-    let is_json = |edited: &String| serde_json::from_str::<Value>(edited).is_ok();
-    if edited.as_ref().is_ok_and(is_json) || edit.apply(&mut json).is_err() {
-        return edited;
-    }
-    json_like(text, &json).map_or(edited, Ok)
-}
-
-/// Writes JSON with the indentation and line ends of `model`.
-fn json_like(model: &str, json: &Value) -> Option<String> {
-    let indent = indentation(model.lines().nth(1).unwrap_or_default());
-    let formatter = PrettyFormatter::with_indent(indent.as_bytes());
-    let mut out = serde_json::Serializer::with_formatter(Vec::new(), formatter);
-    json.serialize(&mut out).ok()?;
-    let out = String::from_utf8(out.into_inner()).ok()?;
-    Some(out.replace('\n', line_end(model)) + &model[model.trim_end().len()..])
-}
-
-/// Sets a string that is written as a `|` block, keeping the block's header and indentation.
-fn replace_literal_block(text: &str, document: usize, edit: &FieldEdit) -> Option<String> {
-    let EditOp::Set(Value::String(new)) = &edit.op else {
-        return None;
-    };
-    let mut documents = yaml::edit::documents(text).ok()?;
-    let old = edit.path.get(documents.get(document)?)?.as_str()?;
-    let header = yaml::edit::line(text, document, &edit.path);
-    if !opens_literal_block(text, header) {
-        return None;
-    }
-    let lines: Vec<&str> = text.split_inclusive('\n').collect();
-    let end = header + old.lines().count();
-    let block = lines.get(header..end)?;
-    let indent = indentation(block.iter().find(|line| !line.trim().is_empty())?);
-    let indented = new.lines().map(|line| match line {
-        "" => String::new(),
-        line => format!("{indent}{line}"),
-    });
-    let mut body = indented.collect::<Vec<_>>().join(line_end(text));
-    if block.last()?.ends_with('\n') {
-        body.push_str(line_end(text));
-    }
-    let edited = lines[..header].concat() + &body + &lines[end..].concat();
-    edit.apply(documents.get_mut(document)?).ok()?;
-    (yaml::edit::documents(&edited).ok()? == documents).then_some(edited)
 }
 
 fn opens_literal_block(text: &str, line: usize) -> bool {

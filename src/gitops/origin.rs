@@ -73,8 +73,9 @@ fn open(
     }
     let (checkout, note) = checkouts.choose(source, &AppSource::all(application))?;
     let draft = Draft::new(checkout, Some(application));
+    let parameters = source::parameter_file(&draft, source);
     let mut origin = source::open(checkouts, draft, source)?;
-    origin.notes.extend(note);
+    origin.notes.extend(note.into_iter().chain(parameters));
     Ok(origin)
 }
 

@@ -1,9 +1,5 @@
 //! Finds the lines of a file that may hold a secret.
 
-use std::sync::LazyLock;
-
-use regex::Regex;
-
 use super::draft::indentation;
 use crate::domain::{
     masked,
@@ -11,99 +7,140 @@ use crate::domain::{
     takes_secret,
 };
 
-/// A key and its separator, in YAML, JSON or `KEY=value` form.
-static PAIR: LazyLock<Option<Regex>> =
-    LazyLock::new(|| Regex::new(r#"([\w.-]+)\\?["']?[ \t]*[:=][ \t]*"#).ok());
+const QUOTES: [char; 3] = ['"', '\'', '\\'];
 
-/// Returns each key of a line with the start of its value.
-fn pairs(line: &str) -> Vec<(&str, &str)> {
-    let found = PAIR.iter().flat_map(|pair| pair.captures_iter(line));
-    let pairs = found.filter_map(|found| {
-        let rest = line[found.get(0)?.end()..].trim_start_matches(['"', '\'', '\\']);
-        let end = rest.find([',', '"', '\'', '\\', '#', '\r', '\n']);
-        let value = rest[..end.unwrap_or(rest.len())].trim_end();
-        let value = if value.starts_with("${") {
-            value
+/// A key and the start of its value.
+type Pair<'a> = (&'a str, &'a str);
+
+/// Returns the pairs of a line of YAML, JSON or `KEY=value`. A nested collection has no value.
+fn pairs(line: &str) -> Vec<Pair<'_>> {
+    let pairs = line.match_indices([':', '=']).filter_map(|(at, _)| {
+        let before = line[..at].trim_end().trim_end_matches(QUOTES);
+        let key = before
+            .rsplit(|c: char| !c.is_alphanumeric() && !"_.-".contains(c))
+            .next()?;
+        let rest = line[at + 1..].trim();
+        let value = if rest.starts_with(QUOTES) {
+            rest.trim_start_matches(QUOTES).split(QUOTES).next()?
+        } else if rest.starts_with(['{', '[', '#']) {
+            ""
+        } else if rest.starts_with("${") {
+            rest
         } else {
-            value.trim_end_matches(['}', ' '])
+            rest.split(" #")
+                .next()?
+                .split([',', '}'])
+                .next()?
+                .trim_end()
         };
-        Some((found.get(1)?.as_str(), value))
+        Some((key, value))
     });
     pairs.collect()
 }
 
 fn is_secret(name: &str, value: &str) -> bool {
     let is_pin = value.parse::<u64>().is_ok() && name.to_lowercase().contains("pass");
-    is_secret_name(name) && !value.starts_with(['{', '[']) && (may_be_secret(value) || is_pin)
+    is_secret_name(name) && (may_be_secret(value) || is_pin)
 }
 
 /// Returns for each line whether it may hold a secret value.
 pub(super) fn secret_lines(text: &str) -> Vec<bool> {
     let lines: Vec<&str> = text.split_inclusive('\n').collect();
     let documents = lines.split_inclusive(|line| line.starts_with("---"));
-    documents.flat_map(in_document).collect()
+    documents
+        .flat_map(|lines| Document::new(lines).secret_lines())
+        .collect()
 }
 
-fn in_document(lines: &[&str]) -> Vec<bool> {
-    let pairs: Vec<_> = lines.iter().map(|line| pairs(line)).collect();
-    let has_secret = pairs
-        .iter()
-        .flatten()
-        .any(|pair| *pair == ("kind", "Secret"));
-    let has_generator = pairs
-        .iter()
-        .flatten()
-        .any(|(key, _)| *key == "secretGenerator");
-    let is_env_secret = |index: usize, value: &str| {
-        let nearby = pairs[index.saturating_sub(1)..lines.len().min(index + 2)].iter();
-        let mut nearby = nearby.enumerate().filter(|(offset, _)| {
-            // The next line belongs to this variable only if it starts no list item.
-            let is_next = index.saturating_sub(1) + offset > index;
-            !(is_next && lines[index + 1].trim_start().starts_with('-'))
-        });
-        nearby.any(|(_, pairs)| {
-            pairs
-                .iter()
-                .any(|(key, name)| *key == "name" && is_secret(name, value))
-        })
-    };
-    // The column of the key whose value is a secret that may continue on the next lines.
-    let mut block: Option<usize> = None;
-    let mut in_private_key = false;
-    let mut flags = Vec::with_capacity(lines.len());
-    for (index, line) in lines.iter().enumerate() {
-        let (depth, content) = (indentation(line).len(), line.trim());
-        block = block.filter(|column| {
-            content.is_empty()
-                || depth > *column
-                || (depth == *column && content.starts_with(['-', '#']))
-        });
-        let is_container = |key: &str| {
-            (has_secret && matches!(key, "data" | "stringData"))
-                || (has_generator && key == "literals")
-        };
-        let opens = pairs[index].iter().any(|(key, _)| is_container(key));
-        let has_value = pairs[index].iter().any(|(key, value)| {
-            is_secret(key, value)
-                || (*key == "value" && is_env_secret(index, value))
-                || (is_container(key) && !value.is_empty())
-        });
-        let follows_flag = index > 0 && takes_secret(list_item(lines[index - 1]));
-        in_private_key |= looks_like(line).is_some() && line.contains("-----BEGIN");
-        flags.push(
-            has_value
-                || in_private_key
-                || (block.is_some() && !content.is_empty())
-                || (follows_flag && !list_item(line).starts_with('-'))
-                || looks_like(line).is_some()
-                || masked(line) != *line,
-        );
-        in_private_key &= !line.contains("-----END");
-        if block.is_none() && (opens || has_value) {
-            block = Some(line.len() - line.trim_start_matches([' ', '\t', '-']).len());
-        }
+struct Document<'a> {
+    lines: &'a [&'a str],
+    pairs: Vec<Vec<Pair<'a>>>,
+}
+
+impl<'a> Document<'a> {
+    fn new(lines: &'a [&'a str]) -> Self {
+        let pairs = lines.iter().map(|line| pairs(line)).collect();
+        Self { lines, pairs }
     }
-    flags
+
+    fn secret_lines(&self) -> Vec<bool> {
+        let all = || self.pairs.iter().flatten();
+        let has_secret = all().any(|pair| *pair == ("kind", "Secret"));
+        let has_generator = all().any(|(key, _)| *key == "secretGenerator");
+        let holds_secrets = |(key, _): &Pair<'_>| match *key {
+            "data" | "stringData" => has_secret,
+            "literals" => has_generator,
+            _ => false,
+        };
+        // The column of the key whose value is secret and may continue on the next lines.
+        let mut block: Option<usize> = None;
+        let mut in_private_key = false;
+        let mut flags = Vec::with_capacity(self.lines.len());
+        for (index, line) in self.lines.iter().enumerate() {
+            let (depth, content) = (indentation(line).len(), line.trim());
+            block = block.filter(|column| {
+                content.is_empty()
+                    || content.starts_with('#')
+                    || depth > *column
+                    || (depth == *column && content.starts_with("- "))
+            });
+            let opens = self.pairs[index].iter().any(holds_secrets);
+            let has_value = self.has_value(index) || (opens && !content.ends_with(':'));
+            in_private_key |= line.contains("-----BEGIN") && looks_like(line).is_some();
+            flags.push(has_value || in_private_key || (block.is_some() && !content.is_empty()));
+            in_private_key &= !line.contains("-----END");
+            if block.is_none() && (opens || has_value) {
+                block = Some(key_column(line));
+            }
+        }
+        flags
+    }
+
+    /// Whether a line has a secret, judging by its text, its key or the name of its variable.
+    fn has_value(&self, index: usize) -> bool {
+        let (line, pairs) = (self.lines[index], &self.pairs[index]);
+        let is_named_secret = |(key, value): &Pair<'_>| {
+            is_secret(key, value)
+                || (*key == "value" && self.names_of_item(index).any(|name| is_secret(name, value)))
+        };
+        let previous = index.checked_sub(1).map_or("", |index| self.lines[index]);
+        let follows_flag = takes_secret(list_item(previous)) && !list_item(line).starts_with('-');
+        let follows_key = previous.trim().strip_suffix(':').is_some_and(|key| {
+            pairs.is_empty() && !line.trim().starts_with(['-', '#']) && is_secret(key, line)
+        });
+        pairs.iter().any(is_named_secret)
+            || follows_flag
+            || follows_key
+            || looks_like(line).is_some()
+            || masked(line) != line
+    }
+
+    /// Returns the `name` of the list item that a line belongs to.
+    fn names_of_item(&self, index: usize) -> impl Iterator<Item = &str> {
+        let column = key_column(self.lines[index]);
+        let is_boundary = |other: &usize| {
+            let (line, content) = (self.lines[*other], self.lines[*other].trim());
+            indentation(line).len() < column && !content.is_empty() && !content.starts_with('#')
+        };
+        let start = (0..=index).rev().find(is_boundary).unwrap_or(0);
+        let end = (index + 1..self.lines.len()).find(is_boundary);
+        let pairs = self.pairs[start..end.unwrap_or(self.lines.len())]
+            .iter()
+            .flatten();
+        pairs
+            .filter(|(key, _)| *key == "name")
+            .map(|(_, name)| *name)
+    }
+}
+
+/// Returns the column of a line's first key, after the dash of a list item.
+fn key_column(line: &str) -> usize {
+    line.len()
+        - line
+            .trim_start()
+            .trim_start_matches("- ")
+            .trim_start()
+            .len()
 }
 
 /// Returns the text of a list item, without the dash and quotes.

@@ -12,7 +12,7 @@ use super::{
     manifests::Manifests,
     origin::Origin,
     place::Place,
-    target::{Identity, text},
+    target::{Identity, name, text},
 };
 use crate::domain::edit::{FieldEdit, FieldPath};
 
@@ -112,6 +112,17 @@ pub(super) fn open(
         app_source: Some(source.clone()),
         notes: Vec::new(),
     })
+}
+
+/// Notes a file with which Argo CD overrides the source's parameters, as its Image Updater writes.
+pub(super) fn parameter_file(draft: &Draft, source: &AppSource) -> Option<String> {
+    let own = format!(".argocd-source-{}.yaml", name(&draft.application));
+    let files = [&own, ".argocd-source.yaml"].map(|file| child(source.path(), file));
+    let mut files = files.iter().filter_map(|file| draft.resolve("", file).ok());
+    let file = files.find(|file| draft.is_file(file))?;
+    Some(format!(
+        "{file} overrides parameters of this source and was not read."
+    ))
 }
 
 pub(super) fn untraceable(source: &AppSource, reason: &str) -> SourceError {

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::error::SourceError;
+use super::{error::SourceError, kustomize::without_hash};
 use crate::domain::ObjectRef;
 
 /// A live object and the Application that manages it.
@@ -62,8 +62,12 @@ impl Identity {
             "" => self.in_default_namespace,
             namespace => namespace == wanted,
         };
+        let own_name = &*self.object.key.name;
+        // Reading the files gives a generated object no hash.
+        let plain_name =
+            without_hash(own_name).filter(|_| matches!(kind(manifest), "ConfigMap" | "Secret"));
         kind(manifest) == &*self.object.kind
-            && name(manifest) == &*self.object.key.name
+            && [Some(own_name), plain_name].contains(&Some(name(manifest)))
             && self.group.as_ref().is_none_or(|own| own == group(manifest))
             && (wanted.is_empty() || in_namespace)
     }

@@ -117,9 +117,18 @@ fn apply_operations(
                     text(&operation["path"])
                 ),
             })?;
+        let replaced = object.value.pointer(text(&operation["path"])).cloned();
         object.update(|value| value.clone_from(&after));
         let op = op.into();
-        object.record(place.index(index), Effect::Operation { op, pointer, after });
+        object.record(
+            place.index(index),
+            Effect::Operation {
+                op,
+                pointer,
+                replaced,
+                after,
+            },
+        );
     }
     Ok(())
 }

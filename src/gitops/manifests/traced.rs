@@ -37,10 +37,12 @@ pub(in crate::gitops) struct Layer {
 pub(in crate::gitops) enum Effect {
     /// A strategic merge patch, and the object before it.
     Merge { patch: Value, before: Value },
-    /// An operation of a JSON patch: its name, the steps of its path, and the object after it.
+    /// An operation of a JSON patch: its name, the steps of its path, the value that it replaced, and
+    /// the object after it.
     Operation {
         op: String,
         pointer: Vec<String>,
+        replaced: Option<Value>,
         after: Value,
     },
     /// An entry of `images`, and the image before it.

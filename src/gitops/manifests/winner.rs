@@ -140,17 +140,26 @@ fn find<'a>(
     layers: &'a [Layer],
     path: &FieldPath,
 ) -> (Winner<'a>, &'a [Layer]) {
+    let (rendered_path, path) = (pointer(path, &object.value), &mut path.clone());
     for (index, Layer { place, effect }) in layers.iter().enumerate().rev() {
-        let is_at =
-            |field: &FieldPath| pointer(field, &object.value) == pointer(path, &object.value);
+        let is_at = |field: &FieldPath| pointer(field, &object.value) == rendered_path;
         let winner = match effect {
             Effect::Merge { patch, before } => {
                 let users = objects.iter().flat_map(|object| &object.layers);
                 let is_shared = users.filter(|layer| layer.place == *place).count() > 1;
                 decides(patch, before, path, is_shared).then(|| Winner::Value(place.join(&path.0)))
             }
-            Effect::Operation { op, pointer, after } => {
-                of_operation(place, op, pointer, after, path)
+            Effect::Operation {
+                op,
+                pointer,
+                replaced,
+                after,
+            } => {
+                let winner = of_operation(place, op, pointer, after, path);
+                if let Some(replaced) = replaced {
+                    restore_key(path, pointer, replaced, after);
+                }
+                winner
             }
             Effect::Image {
                 path,
@@ -166,8 +175,7 @@ fn find<'a>(
                 path: field,
                 reason,
             } => {
-                let within =
-                    pointer(path, &object.value).starts_with(&pointer(field, &object.value));
+                let within = rendered_path.starts_with(&pointer(field, &object.value));
                 within.then(|| Winner::Fixed(place.clone(), reason))
             }
         };
@@ -230,6 +238,18 @@ fn of_operation<'a>(
             place.clone(),
             "this patch takes it from another field",
         )),
+    }
+}
+
+/// If an operation changed the field that identifies an item on the path, such as a port's number,
+/// makes the path name the item as the layers below do.
+fn restore_key(path: &mut FieldPath, changed: &[String], replaced: &Value, after: &Value) {
+    if let Some((field, item)) = changed.split_last()
+        && pointer(path, after).starts_with(item)
+        && let Some(PathStep::Item { key, value }) = path.0[..item.len()].last_mut()
+        && key == field
+    {
+        value.clone_from(replaced);
     }
 }
 
