@@ -25,6 +25,8 @@ mod remote;
 mod secret_lines;
 mod source;
 mod target;
+#[cfg(test)]
+mod tests;
 mod tool;
 mod verify;
 
