@@ -37,5 +37,5 @@ pub(crate) use diff::inspect;
 pub(crate) use error::SourceError;
 pub(crate) use git::GitError;
 pub(crate) use patch::{FileChange, Location, Patch, PatchCheck};
-pub(crate) use remote::{same_repository, without_credentials};
+pub(crate) use remote::without_credentials;
 pub(crate) use target::Target;

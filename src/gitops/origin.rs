@@ -229,6 +229,13 @@ fn sources_in(draft: &Draft, id: &Identity) -> Result<Vec<Manifests>, SourceErro
             });
         }
     }
+    // Of kustomizations that render the same object, the innermost is the source.
+    sources.sort_by_cached_key(|source| match source {
+        Manifests::Kustomization { dir, .. } => {
+            Inputs::of(draft, dir, None).unwrap_or_default().dirs.len()
+        }
+        _ => 0,
+    });
     let has_name = |file: &String| {
         let contents = draft.read(file);
         contents.is_ok_and(|contents| contents.contains(&*id.object.key.name))

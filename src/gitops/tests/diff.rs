@@ -89,7 +89,7 @@ fn a_secret_is_located_but_never_patched() {
 #[test]
 fn exactly_the_lines_with_secrets_are_found() {
     for text in [
-        "kind: Secret\ndata:\n  a: HIDE\n  b: |\n    HIDE\ntype: Opaque\n",
+        "kind: Secret\ndata:\n  a: HIDE\n  b: | # HIDE\n    HIDE\ntype: Opaque\n",
         "secretGenerator:\n- name: a\n  literals:\n  - a=HIDE\n- name: b\n",
         "- value: HIDE\n  name: API_TOKEN\n- name: HOME\n  value: /tmp\n",
         "- name: A\n  value: b\n- name: DB_PASSWORD\n  valueFrom:\n    secretKeyRef: {name: db, key: password}\n",

@@ -75,7 +75,7 @@ fn a_renamed_object_is_edited_in_its_base_and_other_overlays_are_named() {
 #[test]
 fn labels_reach_selectors_only_if_asked() {
     let repo = overlay!(
-        "labels:\n  - pairs: {app: x}\n    includeTemplates: true\n  - pairs: {tier: y}\n    includeSelectors: true\ncommonAnnotations: {a: b}\n"
+        "labels:\n  - pairs: {app: x}\n    includeTemplates: true\n  - pairs: {tier: front}\n    includeSelectors: true\ncommonAnnotations: {a: b}\n"
     );
     let live = Live::new(SERVICE, "prod");
     assert_eq!(
