@@ -1,6 +1,6 @@
 //! Diagnosis rules and runbooks.
 
-mod faults;
+pub mod faults;
 mod golden;
 mod incidents;
 mod real_controllers;

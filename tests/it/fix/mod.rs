@@ -2,3 +2,6 @@
 
 mod command;
 pub mod repository;
+mod deployed;
+mod edits;
+mod findings;

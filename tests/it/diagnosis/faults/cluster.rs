@@ -1,6 +1,6 @@
 //! A healthy namespace, `shop`, in which `web` calls `api`, and ways to break it.
 
-use std::sync::LazyLock;
+use std::{path::Path, sync::LazyLock};
 
 use redbutton::{
     config::profile,
@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 static RUNBOOKS: LazyLock<Runbooks> = LazyLock::new(crate::support::runbooks::runbooks);
 
 fn now() -> Time {
-    "2026-03-01T12:00:00Z".parse().unwrap()
+    Cluster::NOW.parse().unwrap()
 }
 
 /// Returns the time `seconds` before the scan.
@@ -32,6 +32,9 @@ pub struct Cluster {
 }
 
 impl Cluster {
+    /// The time of the scan.
+    pub const NOW: &str = "2026-03-01T12:00:00Z";
+
     pub fn healthy() -> Self {
         let node = json!({"status": {
             "allocatable": {"cpu": "8", "memory": "32Gi", "pods": "110"},
@@ -98,13 +101,28 @@ impl Cluster {
         }});
         if !matches!(
             kind,
-            "Node" | "PersistentVolume" | "APIService" | "ClusterSecretStore"
+            "Node" | "PersistentVolume" | "StorageClass" | "APIService" | "ClusterSecretStore"
         ) {
             object["metadata"]["namespace"] = "shop".into();
         }
         merge(&mut object, &body);
         self.objects.push(object);
         self
+    }
+
+    pub fn object(&self, kind: &str, name: &str) -> &Value {
+        let mut objects = self.objects.iter();
+        objects.find(|object| object["kind"] == kind && object["metadata"]["name"] == name).unwrap()
+    }
+
+    /// Adds a manifest, or replaces the spec of its object and merges the rest.
+    pub fn apply(self, manifest: Value) -> Self {
+        let text = |value: &Value| value.as_str().unwrap().to_owned();
+        let (kind, name) = (text(&manifest["kind"]), text(&manifest["metadata"]["name"]));
+        if !self.objects.iter().any(|object| object["kind"] == kind && object["metadata"]["name"] == name) {
+            return self.add(&text(&manifest["apiVersion"]), &kind, &name, manifest);
+        }
+        self.patch(&kind, &name, json!({"spec": null})).patch(&kind, &name, manifest)
     }
 
     /// Changes an object as a JSON merge patch does.
@@ -191,15 +209,20 @@ impl Cluster {
         self
     }
 
-    fn with_case<T>(&self, work: impl FnOnce(&DiagnosisInput<'_>) -> T) -> T {
-        let folder = tempfile::tempdir().unwrap();
+    /// Writes the objects and the logs as a dump.
+    pub fn write(&self, folder: &Path) {
         let list = json!({"apiVersion": "v1", "kind": "List", "items": self.objects});
-        std::fs::write(folder.path().join("objects.json"), list.to_string()).unwrap();
+        std::fs::write(folder.join("objects.json"), list.to_string()).unwrap();
         for (path, text) in &self.logs {
-            let file = folder.path().join("logs/shop").join(path);
+            let file = folder.join("logs/shop").join(path);
             std::fs::create_dir_all(file.parent().unwrap()).unwrap();
             std::fs::write(file, text).unwrap();
         }
+    }
+
+    fn with_case<T>(&self, work: impl FnOnce(&DiagnosisInput<'_>) -> T) -> T {
+        let folder = tempfile::tempdir().unwrap();
+        self.write(folder.path());
         let read = dump::read(folder.path()).unwrap();
         assert_eq!(read.skipped.len(), 0, "{:?}", read.skipped);
         work(&DiagnosisInput {

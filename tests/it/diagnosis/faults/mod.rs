@@ -1,6 +1,6 @@
 //! Scans of small synthetic clusters: one fault at a time, and healthy clusters that look similar.
 
-mod cluster;
+pub mod cluster;
 mod logs;
 mod network;
 mod status;
