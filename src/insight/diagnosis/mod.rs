@@ -5,7 +5,7 @@
 //! the object graph. Diagnosis is a pure function of the inventory, the logs and the time.
 //!
 //! Each layer imports only those before it: `runbook`, `logs` and `spec`; `engine`; `lookup`; `rules`;
-//! `passes`. Rules call each other recursively, as from a pod to its PVC to the provisioner's pod.
+//! `passes`; `review`. Rules call each other recursively, as from a pod to its PVC to the provisioner's pod.
 
 mod deprecated;
 mod engine;

@@ -9,6 +9,7 @@ mod findings;
 mod mounts;
 mod no_fix;
 mod probe_handler;
+mod resources;
 mod target;
 mod template;
 mod value;
@@ -24,6 +25,7 @@ use crate::{
 pub(crate) use causes::{for_cause, objects_of_cause};
 pub(crate) use findings::for_finding;
 pub(crate) use no_fix::NoFix;
+pub(crate) use resources::check_resources;
 pub(crate) use value::ValueError;
 
 /// Everything that a fix is derived from.

@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::{FixInput, NoFix};
 use crate::{
     domain::{
-        ObjectRef,
+        ObjectRef, Quantity,
         edit::{EditOp, FieldEdit, FieldPath, Proposal},
     },
     inventory::Inventory,
@@ -173,6 +173,10 @@ pub(super) fn plain(value: &Value) -> String {
     value
         .as_str()
         .map_or_else(|| value.to_string(), str::to_owned)
+}
+
+pub(super) fn quantity(value: &Value) -> Option<Quantity> {
+    plain(value).parse().ok()
 }
 
 /// Returns a port as a number if it is one, and otherwise as a name.

@@ -130,6 +130,7 @@ impl Fixer {
             return Err(FixError::Secret);
         }
         let live = self.live_object(inventory, &proposal.object).await?;
+        fix::check_resources(&proposal, &live.manifest)?;
         let (manifest, app) = (live.manifest.clone(), live.application.as_ref());
         let app = app.map(|(app, _)| app.clone());
         let edits = proposal.clone();

@@ -34,14 +34,23 @@ impl Deployed {
         let mut manifest = cluster.object(kind, name).clone();
         manifest.as_object_mut().unwrap().remove("status");
         let metadata = manifest["metadata"].as_object_mut().unwrap();
-        metadata.retain(|key, _| !["uid", "creationTimestamp", "ownerReferences"].contains(&&**key));
+        metadata
+            .retain(|key, _| !["uid", "creationTimestamp", "ownerReferences"].contains(&&**key));
         // The comments make every line unique, and have to survive the edit.
         let lines = serde_saphyr::to_string(&manifest).unwrap();
         let lines = lines.lines().enumerate();
-        let text: String = lines.map(|(at, line)| format!("{line}  # {at}\n")).collect();
+        let text: String = lines
+            .map(|(at, line)| format!("{line}  # {at}\n"))
+            .collect();
         let repository = Repository::with_files(&[(FILE, &text)])?;
         let (kind, name) = (kind.to_owned(), name.to_owned());
-        let deployed = Self { repository, cluster, kind, name, text };
+        let deployed = Self {
+            repository,
+            cluster,
+            kind,
+            name,
+            text,
+        };
         deployed.dump(&deployed.cluster);
         Some(deployed)
     }
@@ -49,7 +58,9 @@ impl Deployed {
     fn dump(&self, cluster: &Cluster) {
         let object = cluster.object(&self.kind, &self.name);
         let app = self.repository.application("root", "apps/shop", &[object]);
-        let cluster = cluster.clone().add("argoproj.io/v1alpha1", "Application", "root", app);
+        let cluster = cluster
+            .clone()
+            .add("argoproj.io/v1alpha1", "Application", "root", app);
         cluster.write(&self.repository.path("dump"));
     }
 
@@ -66,7 +77,9 @@ impl Deployed {
     }
 
     fn run(&self, args: &[&str]) -> Run {
-        let run = self.repository.fix(&[args, &["--now", Cluster::NOW]].concat());
+        let run = self
+            .repository
+            .fix(&[args, &["--now", Cluster::NOW]].concat());
         assert_eq!(self.repository.git(&["status", "--porcelain"]), "");
         run
     }
@@ -93,7 +106,12 @@ impl Deployed {
     #[track_caller]
     pub fn assert_no_fix(&self, args: &[&str], words: &str) {
         let run = self.run(args);
-        assert_eq!((run.code, &*run.stdout), (1, ""), "{args:?}: {}", run.stderr);
+        assert_eq!(
+            (run.code, &*run.stdout),
+            (1, ""),
+            "{args:?}: {}",
+            run.stderr
+        );
         assert!(run.stderr.contains(words), "{args:?}: {}", run.stderr);
     }
 
@@ -106,7 +124,8 @@ impl Deployed {
         let report: Value = serde_json::from_str(&run.stdout).unwrap();
         let findings = report["findings"].as_array().unwrap().iter();
         let own = findings.filter(|finding| finding["object"]["name"] == name);
-        own.map(|finding| finding["id"].as_str().unwrap().to_owned()).collect()
+        own.map(|finding| finding["id"].as_str().unwrap().to_owned())
+            .collect()
     }
 }
 
@@ -118,7 +137,11 @@ impl Fixed {
         let mut expected = parse(&self.before);
         for (pointer, value) in changes {
             let (parent, key) = pointer.rsplit_once('/').unwrap();
-            let parent = expected.pointer_mut(parent).unwrap().as_object_mut().unwrap();
+            let parent = expected
+                .pointer_mut(parent)
+                .unwrap()
+                .as_object_mut()
+                .unwrap();
             match value {
                 Value::Null => parent.remove(key),
                 _ => parent.insert(key.into(), value.clone()),

@@ -36,7 +36,12 @@ fn oom_killed(limit: &str) -> Cluster {
 
 fn limit_range(cluster: Cluster, mut item: Value) -> Cluster {
     item["type"] = "Container".into();
-    cluster.add("v1", "LimitRange", "sizes", json!({"spec": {"limits": [item]}}))
+    cluster.add(
+        "v1",
+        "LimitRange",
+        "sizes",
+        json!({"spec": {"limits": [item]}}),
+    )
 }
 
 #[test]
@@ -44,16 +49,25 @@ fn memory_limit_doubles_or_takes_the_next_size() {
     let limit = container("resources/limits/memory");
     let doubled = deploy!(oom_killed("384Mi"), "Deployment/api").fix(&["pod/shop/api-1-a"]);
     doubled.assert_changes(&[(&limit, json!("768Mi"))], 1);
-    let sized = deploy!(oom_killed("384Mi"), "Deployment/api").with_lab_profile();
-    let sized = sized.fix(&API);
+    let deployed = deploy!(oom_killed("512Mi"), "Deployment/api");
+    deployed.assert_no_fix(&[API[0], "--value", "64Mi"], "would be above its limit");
+    let sized = deployed.fix(&API);
     sized.assert_changes(&[(&limit, json!("2Gi"))], 1);
-    assert!(sized.explanation.contains("size medium"), "{}", sized.explanation);
+    assert!(
+        sized.explanation.contains("size medium"),
+        "{}",
+        sized.explanation
+    );
 }
 
 #[test]
 fn memory_limit_respects_the_limit_range() {
     let item = json!({"max": {"memory": "600Mi"}, "maxLimitRequestRatio": {"memory": "3"}});
-    let fixed = deploy!(limit_range(oom_killed("384Mi"), item.clone()), "Deployment/api").fix(&API);
+    let fixed = deploy!(
+        limit_range(oom_killed("384Mi"), item.clone()),
+        "Deployment/api"
+    )
+    .fix(&API);
     let resources = json!({"requests": {"memory": "200Mi"}, "limits": {"memory": "600Mi"}});
     fixed.assert_changes(&[(&container("resources"), resources)], 2);
     deploy!(limit_range(oom_killed("600Mi"), item), "Deployment/api")
@@ -68,8 +82,17 @@ fn a_pod_stands_for_its_cron_job() {
     let cron_job = json!({"spec": {"schedule": "@daily", "jobTemplate": {"spec": job}}});
     let cluster = cluster
         .add("batch/v1", "CronJob", "report", cron_job)
-        .add("batch/v1", "Job", "report-1", json!({"metadata": owner("CronJob", "report"), "spec": job}))
-        .patch("Pod", "api-1-a", json!({"metadata": owner("Job", "report-1")}));
+        .add(
+            "batch/v1",
+            "Job",
+            "report-1",
+            json!({"metadata": owner("CronJob", "report"), "spec": job}),
+        )
+        .patch(
+            "Pod",
+            "api-1-a",
+            json!({"metadata": owner("Job", "report-1")}),
+        );
     let limit = format!("/spec/jobTemplate{}", container("resources/limits/memory"));
     let fixed = deploy!(cluster, "CronJob/report").fix(&["pod/shop/api-1-a"]);
     fixed.assert_changes(&[(&limit, json!("512Mi"))], 1);
@@ -94,30 +117,64 @@ fn killed_by_probe(field: &str, port: i32, message: &str) -> Cluster {
     Cluster::healthy()
         .container("api", json!({field: probe, "readinessProbe": null}))
         .status("api", status)
-        .warning("Pod", "api-1-a", "Unhealthy", &format!("{name} probe failed: {message}"))
-        .warning("Pod", "api-1-a", "Killing", &format!("Container app failed {name} probe, will be restarted"))
+        .warning(
+            "Pod",
+            "api-1-a",
+            "Unhealthy",
+            &format!("{name} probe failed: {message}"),
+        )
+        .warning(
+            "Pod",
+            "api-1-a",
+            "Killing",
+            &format!("Container app failed {name} probe, will be restarted"),
+        )
 }
 
 #[test]
 fn probe_port_becomes_the_one_that_is_served() {
     let cluster = killed_by_probe("livenessProbe", 9999, "connection refused");
     let fixed = deploy!(cluster.clone(), "Deployment/api").fix(&API);
-    fixed.assert_changes(&[(&container("livenessProbe/httpGet/port"), json!(8080))], 1);
+    fixed.assert_changes(
+        &[(&container("livenessProbe/httpGet/port"), json!(8080))],
+        1,
+    );
 
     let ports = json!({"ports": [{"containerPort": 8080}, {"containerPort": 8443}]});
     let cluster = cluster.container("api", ports);
     deploy!(cluster.clone(), "Deployment/api").assert_no_fix(&API, "8080, 8443");
     let fixed = deploy!(cluster.log("api", "listening on :8443\n"), "Deployment/api").fix(&API);
-    fixed.assert_changes(&[(&container("livenessProbe/httpGet/port"), json!(8443))], 1);
+    fixed.assert_changes(
+        &[(&container("livenessProbe/httpGet/port"), json!(8443))],
+        1,
+    );
 }
 
 #[test]
 fn probe_timing_allows_a_slow_start_or_answer() {
     let startup = json!({"httpGet": {"path": "/live", "port": 8080}, "periodSeconds": 10, "failureThreshold": 30});
     for (probe, message, field, value, lines) in [
-        ("livenessProbe", "connection refused", "startupProbe", startup, 0),
-        ("livenessProbe", "Client.Timeout exceeded", "livenessProbe/timeoutSeconds", json!(5), 1),
-        ("startupProbe", "connection refused", "startupProbe/failureThreshold", json!(30), 1),
+        (
+            "livenessProbe",
+            "connection refused",
+            "startupProbe",
+            startup,
+            0,
+        ),
+        (
+            "livenessProbe",
+            "Client.Timeout exceeded",
+            "livenessProbe/timeoutSeconds",
+            json!(5),
+            1,
+        ),
+        (
+            "startupProbe",
+            "connection refused",
+            "startupProbe/failureThreshold",
+            json!(30),
+            1,
+        ),
     ] {
         let fixed = deploy!(killed_by_probe(probe, 8080, message), "Deployment/api").fix(&API);
         fixed.assert_changes(&[(&container(field), value)], lines);
@@ -127,7 +184,8 @@ fn probe_timing_allows_a_slow_start_or_answer() {
 #[test]
 fn selector_gets_the_value_or_the_key_of_the_pods() {
     for selector in [json!({"app": "apii"}), json!({"app": null, "name": "api"})] {
-        let cluster = Cluster::healthy().patch("Service", "api", json!({"spec": {"selector": selector}}));
+        let cluster =
+            Cluster::healthy().patch("Service", "api", json!({"spec": {"selector": selector}}));
         let fixed = deploy!(cluster, "Service/api").fix(&["svc/shop/api"]);
         fixed.assert_changes(&[("/spec/selector", json!({"app": "api"}))], 1);
         fixed.cluster.assert_no_incidents();
@@ -137,7 +195,8 @@ fn selector_gets_the_value_or_the_key_of_the_pods() {
 #[test]
 fn target_port_becomes_the_containers() {
     let ports = |target: i32| json!([{"name": "http", "port": 80, "targetPort": target}]);
-    let cluster = Cluster::healthy().patch("Service", "api", json!({"spec": {"ports": ports(8081)}}));
+    let cluster =
+        Cluster::healthy().patch("Service", "api", json!({"spec": {"ports": ports(8081)}}));
     let fixed = deploy!(cluster, "Service/api").fix(&["svc/shop/api"]);
     fixed.assert_changes(&[("/spec/ports", ports(8080))], 1);
     fixed.cluster.assert_no_incidents();
@@ -145,17 +204,25 @@ fn target_port_becomes_the_containers() {
 
 #[test]
 fn route_and_ingress_name_a_port_of_their_service() {
-    let route = json!({"spec": {"to": {"kind": "Service", "name": "api"}, "port": {"targetPort": 80}}});
+    let route =
+        json!({"spec": {"to": {"kind": "Service", "name": "api"}, "port": {"targetPort": 80}}});
     let cluster = Cluster::healthy().add("route.openshift.io/v1", "Route", "api", route);
     let fixed = deploy!(cluster, "Route/api").fix(&["route/shop/api"]);
     fixed.assert_changes(&[("/spec/port/targetPort", json!("http"))], 1);
     fixed.cluster.assert_no_incidents();
 
-    let path = json!({"path": "/", "backend": {"service": {"name": "api", "port": {"number": 8080}}}});
+    let path =
+        json!({"path": "/", "backend": {"service": {"name": "api", "port": {"number": 8080}}}});
     let ingress = json!({"spec": {"rules": [{"host": "api.example", "http": {"paths": [path]}}]}});
     let cluster = Cluster::healthy().add("networking.k8s.io/v1", "Ingress", "api", ingress);
     let fixed = deploy!(cluster, "Ingress/api").fix(&["ingress/shop/api"]);
-    fixed.assert_changes(&[("/spec/rules/0/http/paths/0/backend/service/port/number", json!(80))], 1);
+    fixed.assert_changes(
+        &[(
+            "/spec/rules/0/http/paths/0/backend/service/port/number",
+            json!(80),
+        )],
+        1,
+    );
     fixed.cluster.assert_no_incidents();
 }
 
@@ -168,14 +235,22 @@ fn home_is_set_to_a_writable_directory() {
             .crashing("api")
             .log("api", "Error: mkdir /.config: permission denied\n")
     };
-    let (env, mounts, volumes) = (container("env"), container("volumeMounts"), format!("{POD}/volumes"));
+    let (env, mounts, volumes) = (
+        container("env"),
+        container("volumeMounts"),
+        format!("{POD}/volumes"),
+    );
     let changes = [
         (&*env, json!([{"name": "HOME", "value": "/tmp"}])),
         (&*mounts, json!([{"name": "tmp", "mountPath": "/tmp"}])),
         (&*volumes, json!([{"name": "tmp", "emptyDir": {}}])),
     ];
-    deploy!(denied(false), "Deployment/api").fix(&API).assert_changes(&changes[..1], 0);
-    deploy!(denied(true), "Deployment/api").fix(&API).assert_changes(&changes, 0);
+    deploy!(denied(false), "Deployment/api")
+        .fix(&API)
+        .assert_changes(&changes[..1], 0);
+    deploy!(denied(true), "Deployment/api")
+        .fix(&API)
+        .assert_changes(&changes, 0);
 }
 
 fn unschedulable(selector: Value) -> Cluster {
@@ -184,9 +259,17 @@ fn unschedulable(selector: Value) -> Cluster {
     let spec = json!({"nodeName": null, "nodeSelector": selector});
     let status = json!({"phase": "Pending", "conditions": [refused], "containerStatuses": null});
     Cluster::healthy()
-        .patch("Node", "n1", json!({"metadata": {"labels": {"kubernetes.io/os": "linux"}}}))
+        .patch(
+            "Node",
+            "n1",
+            json!({"metadata": {"labels": {"kubernetes.io/os": "linux"}}}),
+        )
         .patch("Pod", "api-1-a", json!({"spec": spec, "status": status}))
-        .patch("Deployment", "api", json!({"spec": {"template": {"spec": spec}}, "status": {"readyReplicas": 0}}))
+        .patch(
+            "Deployment",
+            "api",
+            json!({"spec": {"template": {"spec": spec}}, "status": {"readyReplicas": 0}}),
+        )
 }
 
 #[test]
@@ -194,14 +277,23 @@ fn an_unmet_node_selector_becomes_a_preference() {
     let selector = json!({"kubernetes.io/os": "linux", "kubernetes.io/hostname": "n4"});
     let rule = json!({"key": "kubernetes.io/hostname", "operator": "In", "values": ["n4"]});
     let preferred = json!([{"weight": 100, "preference": {"matchExpressions": [rule]}}]);
-    let affinity = json!({"nodeAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": preferred}});
+    let affinity =
+        json!({"nodeAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": preferred}});
     let changes = [
-        (&*format!("{POD}/nodeSelector"), json!({"kubernetes.io/os": "linux"})),
+        (
+            &*format!("{POD}/nodeSelector"),
+            json!({"kubernetes.io/os": "linux"}),
+        ),
         (&*format!("{POD}/affinity"), affinity),
     ];
-    deploy!(unschedulable(selector), "Deployment/api").fix(&API).assert_changes(&changes, 1);
-    deploy!(unschedulable(json!({"kubernetes.io/os": "windows"})), "Deployment/api")
-        .assert_no_fix(&API, "a preference cannot replace");
+    deploy!(unschedulable(selector), "Deployment/api")
+        .fix(&API)
+        .assert_changes(&changes, 1);
+    deploy!(
+        unschedulable(json!({"kubernetes.io/os": "windows"})),
+        "Deployment/api"
+    )
+    .assert_no_fix(&API, "a preference cannot replace");
 }
 
 fn with_class(cluster: Cluster, name: &str, expandable: bool) -> Cluster {
@@ -221,21 +313,36 @@ fn a_full_pvc_grows_if_its_class_allows() {
     let volumes = json!([{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]);
     let full = |expandable| {
         with_class(Cluster::healthy(), "block", expandable)
-            .add("v1", "PersistentVolumeClaim", "data", claim("block", "Bound"))
+            .add(
+                "v1",
+                "PersistentVolumeClaim",
+                "data",
+                claim("block", "Bound"),
+            )
             .patch("Pod", "api-1-a", json!({"spec": {"volumes": volumes}}))
             .crashing("api")
             .log("api", "FATAL: write /data/wal: no space left on device\n")
     };
     let fixed = deploy!(full(true), "PersistentVolumeClaim/data").fix(&API);
     fixed.assert_changes(&[("/spec/resources/requests/storage", json!("15Gi"))], 1);
-    deploy!(full(false), "PersistentVolumeClaim/data").assert_no_fix(&API, "does not allow volume expansion");
+    deploy!(full(false), "PersistentVolumeClaim/data")
+        .assert_no_fix(&API, "does not allow volume expansion");
 }
 
 #[test]
 fn a_missing_storage_class_is_replaced_where_one_stands_out() {
     let pending = |class| {
-        let cluster = with_class(with_class(Cluster::healthy(), "block", true), "archive", true);
-        cluster.add("v1", "PersistentVolumeClaim", "data-db-0", claim(class, "Pending"))
+        let cluster = with_class(
+            with_class(Cluster::healthy(), "block", true),
+            "archive",
+            true,
+        );
+        cluster.add(
+            "v1",
+            "PersistentVolumeClaim",
+            "data-db-0",
+            claim(class, "Pending"),
+        )
     };
     let (object, subject) = ("PersistentVolumeClaim/data-db-0", ["pvc/shop/data-db-0"]);
     let fixed = deploy!(pending("archiv"), object).fix(&subject);
@@ -247,7 +354,13 @@ fn a_missing_storage_class_is_replaced_where_one_stands_out() {
     let set = json!({"spec": {"replicas": 1, "volumeClaimTemplates": [template]}});
     let cluster = pending("archiv").add("apps/v1", "StatefulSet", "db", set);
     let fixed = deploy!(cluster, "StatefulSet/db").fix(&subject);
-    fixed.assert_changes(&[("/spec/volumeClaimTemplates/0/spec/storageClassName", json!("archive"))], 1);
+    fixed.assert_changes(
+        &[(
+            "/spec/volumeClaimTemplates/0/spec/storageClassName",
+            json!("archive"),
+        )],
+        1,
+    );
     assert!(fixed.explanation.contains("--cascade=orphan"));
 }
 
@@ -265,8 +378,12 @@ fn image_returns_to_that_of_the_previous_revision() {
             .patch("ReplicaSet", "api-1", revision("2"))
     };
     let image = json!({"image": "registry.example/app:2"});
-    let waiting = json!({"state": {"waiting": {"reason": "ErrImagePull", "message": "manifest unknown"}}});
-    for cluster in [rolled_out(image.clone()).status("api", waiting), rolled_out(image).crashing("api")] {
+    let waiting =
+        json!({"state": {"waiting": {"reason": "ErrImagePull", "message": "manifest unknown"}}});
+    for cluster in [
+        rolled_out(image.clone()).status("api", waiting),
+        rolled_out(image).crashing("api"),
+    ] {
         let fixed = deploy!(cluster, "Deployment/api").fix(&API);
         fixed.assert_changes(&[(&container("image"), json!("registry.example/app:1"))], 1);
     }
@@ -283,7 +400,10 @@ fn server_side_apply_is_added_to_the_sync_options() {
     });
     let cluster = Cluster::healthy().add("argoproj.io/v1alpha1", "Application", "crds", app);
     let options = json!(["CreateNamespace=true", "ServerSideApply=true"]);
-    for args in [&["app/shop/crds"][..], &["app/shop/crds", "--rule", "app-needs-server-side-apply"]] {
+    for args in [
+        &["app/shop/crds"][..],
+        &["app/shop/crds", "--rule", "app-needs-server-side-apply"],
+    ] {
         let fixed = deploy!(cluster.clone(), "Application/crds").fix(args);
         fixed.assert_changes(&[("/spec/syncPolicy/syncOptions", options.clone())], 0);
     }
@@ -295,19 +415,34 @@ fn a_fix_outside_git_names_its_place() {
     deploy!(Cluster::healthy().status("api", waiting), "Deployment/api")
         .assert_no_fix(&API, "not in Git but in Secret shop/token");
     let down = json!({"status": {"conditions": [{"type": "Ready", "status": "Unknown"}]}});
-    deploy!(Cluster::healthy().patch("Node", "n1", down), "Deployment/api")
-        .assert_no_fix(&["node/n1"], "not in Git but on node n1");
+    deploy!(
+        Cluster::healthy().patch("Node", "n1", down),
+        "Deployment/api"
+    )
+    .assert_no_fix(&["node/n1"], "not in Git but on node n1");
 }
 
 #[test]
 fn a_runbook_declares_its_own_edit() {
     let readme = include_str!("../../../assets/runbooks/README.md");
-    let mut examples = readme.split("```toml\n").filter_map(|rest| rest.split("```").next());
-    let runbook = examples.find(|text| text.contains("[[runbook.edit]]\n")).unwrap();
-    let cluster = Cluster::healthy().container("api", json!({"env": null})).crashing("api");
+    let mut examples = readme
+        .split("```toml\n")
+        .filter_map(|rest| rest.split("```").next());
+    let runbook = examples
+        .find(|text| text.contains("[[runbook.edit]]\n"))
+        .unwrap();
+    let cluster = Cluster::healthy()
+        .container("api", json!({"env": null}))
+        .crashing("api");
     let cluster = cluster.log("api", "ERROR need at least 8 workers\n");
     let deployed = deploy!(cluster, "Deployment/api").configured("runbooks/own.toml", runbook);
     let fixed = deployed.fix(&API);
-    fixed.assert_changes(&[(&container("env"), json!([{"name": "WORKERS", "value": "8"}]))], 0);
+    fixed.assert_changes(
+        &[(
+            &container("env"),
+            json!([{"name": "WORKERS", "value": "8"}]),
+        )],
+        0,
+    );
     assert!(fixed.explanation.contains("The log asks for 8 workers."));
 }

@@ -22,7 +22,11 @@ fn fix(deployed: &Deployed, subject: &str, rule: &str) -> Fixed {
 }
 
 fn with_pod_spec(cluster: Cluster, spec: Value) -> Cluster {
-    cluster.patch("Deployment", "api", json!({"spec": {"template": {"spec": spec}}}))
+    cluster.patch(
+        "Deployment",
+        "api",
+        json!({"spec": {"template": {"spec": spec}}}),
+    )
 }
 
 #[test]
@@ -43,8 +47,12 @@ fn container_findings_are_removed() {
         ("probe-liveness-missing", json!({}), "livenessProbe", json!({"httpGet": {"path": "/ready", "port": 8080}, "periodSeconds": 10, "failureThreshold": 6}), 0),
     ];
     for (rule, broken, field, value, lines) in cases {
-        let deployed = deploy!(Cluster::healthy().container("api", broken), "Deployment/api");
-        fix(&deployed, "deploy/shop/api", rule).assert_changes(&[(&container(field), value)], lines);
+        let deployed = deploy!(
+            Cluster::healthy().container("api", broken),
+            "Deployment/api"
+        );
+        fix(&deployed, "deploy/shop/api", rule)
+            .assert_changes(&[(&container(field), value)], lines);
     }
 }
 
@@ -55,7 +63,8 @@ fn pod_findings_are_removed() {
     let own = json!({"weight": 5, "preference": {"matchExpressions": [{"key": "gpu", "operator": "Exists"}]}});
     let affinity = |terms: Value| json!({"nodeAffinity": {PREFERRED: terms}});
     let seccomp = |kind: &str| json!({"seccompProfile": {"type": kind}});
-    let unconfined = json!([{"name": "app", "image": "app:1", "securityContext": seccomp("Unconfined")}]);
+    let unconfined =
+        json!([{"name": "app", "image": "app:1", "securityContext": seccomp("Unconfined")}]);
     #[rustfmt::skip]
     let cases = [
         ("host-namespace", json!({"hostPID": true}), vec![("hostPID", json!(false))], 1),
@@ -67,13 +76,19 @@ fn pod_findings_are_removed() {
     ];
     for (rule, broken, changes, lines) in cases {
         let deployed = deploy!(with_pod_spec(Cluster::healthy(), broken), "Deployment/api");
-        let pointers: Vec<String> = changes.iter().map(|(field, _)| format!("{POD}/{field}")).collect();
+        let pointers: Vec<String> = changes
+            .iter()
+            .map(|(field, _)| format!("{POD}/{field}"))
+            .collect();
         let values = changes.into_iter().map(|(_, value)| value);
         let changes: Vec<_> = pointers.iter().map(String::as_str).zip(values).collect();
         let fixed = fix(&deployed, "deploy/shop/api", rule);
         fixed.assert_changes(&changes, lines);
         if rule == "default-service-account" {
-            assert_eq!(fixed.cluster.object("ServiceAccount", "api")["apiVersion"], "v1");
+            assert_eq!(
+                fixed.cluster.object("ServiceAccount", "api")["apiVersion"],
+                "v1"
+            );
         }
     }
 }
@@ -81,23 +96,33 @@ fn pod_findings_are_removed() {
 #[test]
 fn a_floating_tag_is_pinned_to_the_running_digest() {
     let status = json!({"ready": true, "imageID": "registry.example/app@sha256:abc", "state": {"running": {}}});
-    let cluster = Cluster::healthy().container("api", json!({"image": "registry.example/app:latest"}));
+    let cluster =
+        Cluster::healthy().container("api", json!({"image": "registry.example/app:latest"}));
     let deployed = deploy!(cluster.status("api", status), "Deployment/api");
-    fix(&deployed, "deploy/shop/api", "image-latest-tag")
-        .assert_changes(&[(&container("image"), json!("registry.example/app@sha256:abc"))], 1);
+    fix(&deployed, "deploy/shop/api", "image-latest-tag").assert_changes(
+        &[(
+            &container("image"),
+            json!("registry.example/app@sha256:abc"),
+        )],
+        1,
+    );
 }
 
 #[test]
 fn findings_of_other_kinds_are_removed() {
-    let (app, ingress) = (("argoproj.io/v1alpha1", "Application"), ("networking.k8s.io/v1", "Ingress"));
+    let (app, ingress) = (
+        ("argoproj.io/v1alpha1", "Application"),
+        ("networking.k8s.io/v1", "Ingress"),
+    );
     let sync = |automated: Value| json!({"spec": {"project": "default", "syncPolicy": {"automated": automated}}});
-    let rules = json!([{"host": "x.example"}]);
+    let rules = json!([{"host": "x.example", "http": {"paths": [{"backend": {"service": {"name": "api"}}}]}}]);
     let tls = json!([{"hosts": ["x.example"], "secretName": "x-tls"}]);
     let insecure = |policy: &str| json!({"route.openshift.io/insecure-policy": policy});
     let domain = json!({"cpu": {"sockets": 2, "cores": 1}, "memory": {"guest": "2Gi"}});
     let windows = json!({"spec": {"preference": {"name": "windows.11"}, "template": {"spec": {"domain": domain}}}});
     let library = json!({"spec": {"persistentVolumeReclaimPolicy": "Delete", "nfs": {"server": "172.16.160.100", "path": "/mnt/tank/media"}}});
-    let balancer = json!({"spec": {"type": "LoadBalancer", "ports": [{"port": 80, "protocol": "TCP"}]}});
+    let balancer =
+        json!({"spec": {"type": "LoadBalancer", "ports": [{"port": 80, "protocol": "TCP"}]}});
     #[rustfmt::skip]
     let cases = [
         ("app-not-automated", app, sync(json!({"enabled": false})), "/spec/syncPolicy/automated", json!({"enabled": true, "selfHeal": true}), 1),
@@ -111,7 +136,8 @@ fn findings_of_other_kinds_are_removed() {
     ];
     for (rule, (api, kind), body, pointer, value, lines) in cases {
         let object = format!("{kind}/x");
-        let deployed = deploy!(Cluster::healthy().add(api, kind, "x", body), &object).with_lab_profile();
+        let deployed =
+            deploy!(Cluster::healthy().add(api, kind, "x", body), &object).with_lab_profile();
         fix(&deployed, &object, rule).assert_changes(&[(pointer, value)], lines);
     }
 }
@@ -120,19 +146,38 @@ fn findings_of_other_kinds_are_removed() {
 fn a_databases_pvc_gets_the_backup_label() {
     let volumes = json!([{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]);
     let database = json!({"image": "postgres:17", "volumeMounts": [{"name": "data", "mountPath": "/var/lib/postgresql"}]});
-    let cluster = with_pod_spec(Cluster::healthy().container("api", database), json!({"volumes": volumes}))
-        .add("v1", "PersistentVolumeClaim", "data", claim("block", "Bound"));
+    let cluster = with_pod_spec(
+        Cluster::healthy().container("api", database),
+        json!({"volumes": volumes}),
+    )
+    .add(
+        "v1",
+        "PersistentVolumeClaim",
+        "data",
+        claim("block", "Bound"),
+    );
     let deployed = deploy!(cluster, "PersistentVolumeClaim/data");
-    fix(&deployed, "pvc/shop/data", "storage-backup-label-missing")
-        .assert_changes(&[("/metadata/labels", json!({"velero.io/backup": "true"}))], 0);
+    fix(&deployed, "pvc/shop/data", "storage-backup-label-missing").assert_changes(
+        &[("/metadata/labels", json!({"velero.io/backup": "true"}))],
+        0,
+    );
 }
 
 #[test]
 fn missing_objects_are_added_beside_a_workload() {
     let selector = json!({"matchLabels": {"app": "api"}});
     let cluster = Cluster::healthy()
-        .add("v1", "Namespace", "shop", json!({"metadata": {"namespace": null}}))
-        .patch("Deployment", "api", json!({"spec": {"replicas": 2, "selector": selector}}));
+        .add(
+            "v1",
+            "Namespace",
+            "shop",
+            json!({"metadata": {"namespace": null}}),
+        )
+        .patch(
+            "Deployment",
+            "api",
+            json!({"spec": {"replicas": 2, "selector": selector}}),
+        );
     for (subject, rule) in [
         ("namespace/shop", "networkpolicy-missing"),
         ("namespace/shop", "namespace-no-limitrange"),
@@ -150,30 +195,55 @@ fn media_app(own: Value, of_sidecar: Value) -> Cluster {
     ]);
     let volumes = json!([{"name": "media", "emptyDir": {}}, {"name": "films", "nfs": {"server": "nas", "path": "/films"}}]);
     let labels = json!({"metadata": {"labels": {"app.kubernetes.io/name": "sonarr"}}});
-    let cluster = Cluster::healthy().patch("Deployment", "api", labels).without("Pod", "api-1-a");
-    with_pod_spec(cluster, json!({"containers": containers, "volumes": volumes}))
+    let cluster = Cluster::healthy()
+        .patch("Deployment", "api", labels)
+        .without("Pod", "api-1-a");
+    with_pod_spec(
+        cluster,
+        json!({"containers": containers, "volumes": volumes}),
+    )
 }
 
 #[test]
 fn media_findings_are_removed() {
     let mount = |path: &str, mode: &str| json!({"name": "media", "mountPath": path, "mountPropagation": mode});
-    let (consumer, sidecar) = (mount("/mnt/media", "HostToContainer"), mount("/mnt/media", "Bidirectional"));
+    let (consumer, sidecar) = (
+        mount("/mnt/media", "HostToContainer"),
+        mount("/mnt/media", "Bidirectional"),
+    );
     let below = json!({"name": "media", "mountPath": "/mnt/media/__all__", "subPath": "__all__"});
     let films = json!({"name": "films", "mountPath": "/mnt/media/films"});
     let unpropagated = json!({"name": "media", "mountPath": "/mnt/media"});
     for (rule, own, expected, lines) in [
         ("media-mount-not-parent", below, json!([consumer]), 2),
-        ("media-mount-not-parent", films.clone(), json!([films, consumer]), 0),
-        ("media-mount-propagation", unpropagated, json!([consumer]), 0),
+        (
+            "media-mount-not-parent",
+            films.clone(),
+            json!([films, consumer]),
+            0,
+        ),
+        (
+            "media-mount-propagation",
+            unpropagated,
+            json!([consumer]),
+            0,
+        ),
     ] {
-        let deployed = deploy!(media_app(json!([own]), json!([sidecar])), "Deployment/api").with_lab_profile();
-        fix(&deployed, "deploy/shop/api", rule).assert_changes(&[(&container("volumeMounts"), expected)], lines);
+        let deployed =
+            deploy!(media_app(json!([own]), json!([sidecar])), "Deployment/api").with_lab_profile();
+        fix(&deployed, "deploy/shop/api", rule)
+            .assert_changes(&[(&container("volumeMounts"), expected)], lines);
     }
 
-    let deployed = deploy!(media_app(json!([consumer]), json!([sidecar])), "Deployment/api").with_lab_profile();
+    let deployed = deploy!(
+        media_app(json!([consumer]), json!([sidecar])),
+        "Deployment/api"
+    )
+    .with_lab_profile();
     let rule = json!({"key": "kubernetes.io/hostname", "operator": "In", "values": ["wow-ocp-node2", "wow-ocp-node3"]});
     let affinity = json!({"nodeAffinity": {PREFERRED: [{"weight": 100, "preference": {"matchExpressions": [rule]}}]}});
-    fix(&deployed, "deploy/shop/api", "media-app-on-slow-blade").assert_changes(&[(&format!("{POD}/affinity"), affinity)], 0);
+    fix(&deployed, "deploy/shop/api", "media-app-on-slow-blade")
+        .assert_changes(&[(&format!("{POD}/affinity"), affinity)], 0);
 }
 
 #[test]
@@ -186,7 +256,10 @@ fn a_guess_or_an_invalid_patch_is_not_offered() {
         ("privilege-escalation-allowed", json!({"securityContext": {"privileged": true}}), "remove that first"),
     ];
     for (rule, broken, words) in cases {
-        deploy!(Cluster::healthy().container("api", broken), "Deployment/api")
-            .assert_no_fix(&["deploy/shop/api", "--rule", rule], words);
+        deploy!(
+            Cluster::healthy().container("api", broken),
+            "Deployment/api"
+        )
+        .assert_no_fix(&["deploy/shop/api", "--rule", rule], words);
     }
 }

@@ -47,6 +47,12 @@ const SECRET_SOURCE: &str = "(set it in the secret store, or seal it again with 
 
 /// Explains why a cause has no edit.
 pub(super) fn explain(input: &FixInput<'_>, cause: &Cause) -> NoFix {
+    if is_private_host_mount(cause) {
+        return NoFix::NotInGit {
+            place: node(input.inventory, cause),
+            step: "make the directory a shared mount with mount --make-rshared, or use an emptyDir in place of the hostPath".into(),
+        };
+    }
     let step = cause.fix.summary.clone();
     match place(input, cause) {
         Some(place) => NoFix::NotInGit { place, step },
@@ -55,6 +61,12 @@ pub(super) fn explain(input: &FixInput<'_>, cause: &Cause) -> NoFix {
             step,
         },
     }
+}
+
+/// Whether the container runtime refuses to propagate mounts through a directory of the node.
+pub(super) fn is_private_host_mount(cause: &Cause) -> bool {
+    let mut quotes = cause.evidence.iter().map(|evidence| &evidence.quote);
+    cause.id == "mount-propagation" && quotes.any(|quote| quote.contains("is not a shared"))
 }
 
 fn place(input: &FixInput<'_>, cause: &Cause) -> Option<String> {

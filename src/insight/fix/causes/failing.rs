@@ -91,9 +91,14 @@ fn is_about(inventory: &Inventory, pod: &Pod, evidence: &Evidence, container: &s
     if let Some(log) = &evidence.log {
         return log.container == container;
     }
-    let in_field = ["ontainers", "ontainerStatuses"]
-        .iter()
-        .any(|list| evidence.reference.contains(&format!("{list}[{container}]")));
+    let in_field = [
+        "containers",
+        "initContainers",
+        "containerStatuses",
+        "initContainerStatuses",
+    ]
+    .iter()
+    .any(|list| evidence.reference.contains(&format!("{list}[{container}]")));
     in_field
         || inventory
             .events_about("Pod", &pod.meta)

@@ -7,6 +7,7 @@ use crate::{
         diagnosis::Cause,
         fix::{
             FixInput, NoFix,
+            no_fix::undecided,
             target::{declared_object, set},
         },
         policy::image_repository,
@@ -88,8 +89,20 @@ pub(super) fn revisions<'a>(
     all
 }
 
-/// Returns `None` if a change of image does not explain the cause.
+/// Returns `None` if the image does not explain the cause.
 pub(super) fn roll_back(input: &FixInput<'_>, cause: &Cause) -> Option<Result<Proposal, NoFix>> {
+    to_earlier_revision(input, cause).or_else(|| {
+        OF_IMAGE.contains(&&*cause.id).then(|| {
+            undecided(format!(
+                "no earlier revision of {} with another image is known: {}",
+                cause.object.short(),
+                cause.fix.summary
+            ))
+        })
+    })
+}
+
+fn to_earlier_revision(input: &FixInput<'_>, cause: &Cause) -> Option<Result<Proposal, NoFix>> {
     let workload = declared_object(input.inventory, &cause.object);
     let (_, running) = container_of(input.inventory, cause)?;
     let all = revisions(input.inventory, &workload);

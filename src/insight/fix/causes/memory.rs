@@ -10,7 +10,7 @@ use crate::{
         fix::{
             FixInput, NoFix,
             no_fix::undecided,
-            target::{items, plain, set},
+            target::{items, quantity, set},
         },
     },
     inventory::Inventory,
@@ -94,10 +94,6 @@ pub(super) fn raise_limit(input: &FixInput<'_>, cause: &Cause) -> Result<Proposa
     Ok(proposal)
 }
 
-fn quantity(value: &Value) -> Option<Quantity> {
-    plain(value).parse().ok()
-}
-
 /// Returns the new limit and where it comes from. The use at the time of the kill was the limit, so
 /// the real need is unknown.
 fn wanted(input: &FixInput<'_>, failing: &Failing<'_>, limit: Quantity) -> (Quantity, String) {
@@ -114,9 +110,16 @@ fn wanted(input: &FixInput<'_>, failing: &Failing<'_>, limit: Quantity) -> (Quan
     let doubled = limit.times(2);
     let sizes = input.profile.sizes.iter();
     let sizes = sizes.filter_map(|(name, size)| Some((size.memory_limit.parse().ok()?, name)));
+    let sizes: Vec<(Quantity, &String)> = sizes.collect();
+    // Sizes can be far apart. Only the smallest may be more than four times the limit.
+    let is_near =
+        |size: &&(Quantity, &String)| size.0 <= limit.times(4) || sizes.iter().min() == Some(*size);
     match sizes
-        .filter(|(size, _): &(Quantity, _)| *size >= doubled)
+        .iter()
+        .filter(|(size, _)| *size >= doubled)
         .min()
+        .filter(is_near)
+        .copied()
     {
         Some((size, name)) => (
             size,

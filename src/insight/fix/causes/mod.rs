@@ -50,6 +50,15 @@ pub(crate) fn for_cause(
     diagnosis: &Diagnosis,
     cause: &Cause,
 ) -> Result<Proposal, NoFix> {
+    let mut proposal = propose(input, diagnosis, cause)?;
+    if proposal.object.kind == "StatefulSet" && cause.object.kind != "PersistentVolumeClaim" {
+        let note = "A StatefulSet may wait for its failing pod to become ready: if the rollout does not start, delete that pod.";
+        proposal.notes.push(note.into());
+    }
+    Ok(proposal)
+}
+
+fn propose(input: &FixInput<'_>, diagnosis: &Diagnosis, cause: &Cause) -> Result<Proposal, NoFix> {
     let review = Review::new(
         input.inventory,
         input.profile,
@@ -80,6 +89,9 @@ pub(crate) fn for_cause(
             storage::class(input, cause)
         }
         "crd-annotation-too-long" => sync_options::server_side_apply(input, diagnosis, cause),
+        "mount-propagation" if elsewhere::is_private_host_mount(cause) => {
+            Err(elsewhere::explain(input, cause))
+        }
         "mount-propagation" => {
             let target = Target::of(input, &cause.object)?;
             match mounts::parent(input, &target) {

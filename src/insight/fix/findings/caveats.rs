@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use crate::{
     domain::{
-        ObjectRef, Quantity,
+        ObjectRef,
         edit::{EditOp, FieldEdit, PathStep},
     },
     insight::{
@@ -12,7 +12,7 @@ use crate::{
             FixInput, NoFix,
             causes::storage::stateful_set_of,
             no_fix::{only, undecided},
-            target::{Target, declared_object, items, plain, text},
+            target::{Target, declared_object, items, quantity, text},
         },
         policy::Finding,
     },
@@ -128,7 +128,7 @@ fn refuse_low_limit(input: &FixInput<'_>, target: &Target, limit: &Value) -> Res
         .filter(|pod| declared_object(inventory, &pod.reference()) == target.object)
         .filter_map(|pod| Some(inventory.usage_of(&pod.meta.key)?.memory()))
         .max();
-    match used.zip(plain(limit).parse::<Quantity>().ok()) {
+    match used.zip(quantity(limit)) {
         Some((used, limit)) if used >= limit => undecided(format!(
             "a pod of {} uses {}, more than the usual limit of {}: choose a request and a limit that cover its use",
             target.object.short(),

@@ -112,17 +112,24 @@ impl Cluster {
 
     pub fn object(&self, kind: &str, name: &str) -> &Value {
         let mut objects = self.objects.iter();
-        objects.find(|object| object["kind"] == kind && object["metadata"]["name"] == name).unwrap()
+        objects
+            .find(|object| object["kind"] == kind && object["metadata"]["name"] == name)
+            .unwrap()
     }
 
     /// Adds a manifest, or replaces the spec of its object and merges the rest.
     pub fn apply(self, manifest: Value) -> Self {
         let text = |value: &Value| value.as_str().unwrap().to_owned();
         let (kind, name) = (text(&manifest["kind"]), text(&manifest["metadata"]["name"]));
-        if !self.objects.iter().any(|object| object["kind"] == kind && object["metadata"]["name"] == name) {
+        if !self
+            .objects
+            .iter()
+            .any(|object| object["kind"] == kind && object["metadata"]["name"] == name)
+        {
             return self.add(&text(&manifest["apiVersion"]), &kind, &name, manifest);
         }
-        self.patch(&kind, &name, json!({"spec": null})).patch(&kind, &name, manifest)
+        self.patch(&kind, &name, json!({"spec": null}))
+            .patch(&kind, &name, manifest)
     }
 
     /// Changes an object as a JSON merge patch does.
