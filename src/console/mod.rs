@@ -16,12 +16,10 @@ use tokio::sync::mpsc;
 use crate::{
     domain::{LogBook, Time},
     runtime::{
-        approvals, context::Ctx, exit::Exit, print::complain, runbooks, snapshot::kube_settings,
+        approvals, context::Ctx, exit::Exit, manifests, print::complain, runbooks,
+        snapshot::kube_settings,
     },
-    sources::{
-        dump,
-        kube::{self, ConnectError},
-    },
+    sources::kube::{self, ConnectError},
     tui::{
         App, Background, KeyError, Keymap, Link, Msg, Outlet, RunOptions, StartMode, Theme,
         ThemeError, ThemePair, run_linked,
@@ -143,7 +141,7 @@ type Opened = (App, Box<dyn Fn() -> Time + Send>, Session);
 fn open(ctx: &Ctx, theme: Theme, keys: Keymap, tx: mpsc::Sender<Msg>) -> Result<Opened, Exit> {
     let now = ctx.now();
     if let Some(path) = &ctx.globals.dump {
-        let dump = dump::read(path).map_err(|err| {
+        let (dump, _) = manifests::read_dump(path).map_err(|err| {
             complain!("redbutton: {err}");
             Exit::Unreadable
         })?;

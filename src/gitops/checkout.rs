@@ -29,6 +29,11 @@ impl Checkout {
         }
     }
 
+    /// Takes a directory as the root, for reading files without git.
+    pub(super) fn at(root: &Path) -> Self {
+        Self { root: root.into() }
+    }
+
     /// The top directory, without symbolic links.
     pub(crate) fn root(&self) -> &Path {
         &self.root

@@ -22,6 +22,9 @@ const GRACE_SECONDS: i64 = 120;
 /// Returns all symptoms, worst first, then newest first.
 #[must_use]
 pub fn symptoms(inventory: &Inventory, profile: &Profile, now: Time) -> Vec<Symptom> {
+    if inventory.is_unapplied() {
+        return Vec::new();
+    }
     let mut found = Vec::new();
     nodes(inventory, profile, &mut found);
     let unhealthy = inventory.indexes.unwell_pods.iter();

@@ -121,6 +121,16 @@ impl Inventory {
         self.sources.contains_key(&SourceId::Dump)
     }
 
+    /// Whether the objects are manifests that were never applied, and so have no state to diagnose.
+    pub(crate) const fn is_unapplied(&self) -> bool {
+        self.unapplied
+    }
+
+    /// Records that the objects are manifests that were never applied.
+    pub(crate) const fn mark_unapplied(&mut self) {
+        self.unapplied = true;
+    }
+
     fn incomplete_reason(&self, kind: Kind) -> Option<String> {
         Some(match self.freshness(kind) {
             Freshness::Live(_) | Freshness::NotInstalled => return None,

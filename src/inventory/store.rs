@@ -71,6 +71,7 @@ pub struct Inventory {
     pub(super) changes: Changes,
     pub(super) facts: u64,
     pub(super) repeats: u64,
+    pub(super) unapplied: bool,
 }
 
 impl Inventory {

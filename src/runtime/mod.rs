@@ -12,6 +12,7 @@ pub(crate) mod initial_sync;
 pub(crate) mod journal;
 mod journal_format;
 pub(crate) mod log;
+pub(crate) mod manifests;
 mod once_map;
 pub(crate) mod policy;
 mod policy_inputs;

@@ -2,11 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use super::{context::Ctx, policy_inputs};
+use super::{
+    context::Ctx,
+    manifests::{Located, Manifests},
+    policy_inputs,
+};
 use crate::{
     config::Config,
     domain::Time,
-    insight::policy::{Judgement, Question, Suppression, judge},
+    insight::policy::{Extras, Judgement, Question, Suppression, judge},
     inventory::Inventory,
     sources::kube::KubeReader,
 };
@@ -19,6 +23,14 @@ pub(crate) async fn evaluate(
     namespace: Option<String>,
     now: Time,
 ) -> Judgement {
+    let checkout = ctx
+        .globals
+        .dump
+        .as_deref()
+        .filter(|_| inventory.is_unapplied());
+    if let Some(manifests) = checkout.and_then(Manifests::read) {
+        return evaluate_manifests(ctx, &manifests, namespace.as_deref(), now).judgement;
+    }
     let inputs = policy_inputs::read(
         inventory,
         reader,
@@ -26,12 +38,38 @@ pub(crate) async fn evaluate(
         namespace.clone(),
     )
     .await;
+    judge_with(
+        ctx,
+        &inputs.inventory,
+        &inputs.extras,
+        namespace.as_deref(),
+        now,
+    )
+}
+
+/// Evaluates the rules on manifests that were never applied.
+pub(crate) fn evaluate_manifests(
+    ctx: &Ctx,
+    manifests: &Manifests,
+    namespace: Option<&str>,
+    now: Time,
+) -> Located {
+    manifests.check(|inventory, extras| judge_with(ctx, inventory, extras, namespace, now))
+}
+
+fn judge_with(
+    ctx: &Ctx,
+    inventory: &Inventory,
+    extras: &Extras,
+    namespace: Option<&str>,
+    now: Time,
+) -> Judgement {
     judge(&Question {
-        inventory: &inputs.inventory,
-        extras: &inputs.extras,
+        inventory,
+        extras,
         profile: &ctx.profile,
         suppressions: &suppressions(&ctx.config),
-        namespace: namespace.as_deref(),
+        namespace,
         now,
     })
 }

@@ -4,7 +4,14 @@
 use futures::StreamExt;
 use tokio::sync::mpsc;
 
-use super::{backends, context::Ctx, exit::Exit, initial_sync, print::complain};
+use super::{
+    backends,
+    context::Ctx,
+    exit::Exit,
+    initial_sync,
+    manifests::{self, Manifests},
+    print::complain,
+};
 use crate::{
     domain::{Freshness, Kind, LogBook, LogKey, ObjectRef, Time},
     insight::{
@@ -12,10 +19,7 @@ use crate::{
         incidents::{self, Scan},
     },
     inventory::{Inventory, SourceId, SourceState},
-    sources::{
-        dump,
-        kube::{self, ConnectError, KubeReader, KubeSettings, KubeSource, LogQuery},
-    },
+    sources::kube::{self, ConnectError, KubeReader, KubeSettings, KubeSource, LogQuery},
 };
 
 /// Number of log lines to fetch, enough to see why a container died.
@@ -35,6 +39,8 @@ pub struct Snapshot {
     pub logs: LogBook,
     /// The time to treat as the current time.
     pub now: Time,
+    /// The files of a checkout, if the dump is one.
+    pub(crate) manifests: Option<Manifests>,
     live: Option<KubeSource>,
 }
 
@@ -63,7 +69,7 @@ pub async fn gather(ctx: &Ctx) -> Result<Snapshot, Exit> {
 }
 
 fn from_dump(ctx: &Ctx, path: &std::path::Path) -> Result<Snapshot, Exit> {
-    let dump = dump::read(path).map_err(|err| {
+    let (dump, manifests) = manifests::read_dump(path).map_err(|err| {
         complain!("redbutton: {err}");
         Exit::Unreadable
     })?;
@@ -74,6 +80,7 @@ fn from_dump(ctx: &Ctx, path: &std::path::Path) -> Result<Snapshot, Exit> {
         inventory: dump.inventory,
         logs: dump.logs,
         now: ctx.globals.now.unwrap_or(dump.now),
+        manifests,
         live: None,
     })
 }
@@ -95,6 +102,7 @@ async fn live(ctx: &Ctx) -> Result<Snapshot, Exit> {
         inventory,
         logs: LogBook::new(),
         now: ctx.now(),
+        manifests: None,
         live: Some(source),
     })
 }

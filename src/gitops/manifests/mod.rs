@@ -10,6 +10,7 @@ use serde_json::Value;
 pub(super) use self::{
     directory::{is_manifest_file, read_objects},
     traced::{Effect, Layer, Traced},
+    winner::place as place_of,
 };
 use super::{
     draft::Draft,

@@ -31,7 +31,7 @@ enum Winner<'a> {
     Fixed(Place, &'static str),
 }
 
-pub(super) fn place(objects: &[Traced], object: &Traced, path: &FieldPath) -> Place {
+pub(in crate::gitops) fn place(objects: &[Traced], object: &Traced, path: &FieldPath) -> Place {
     if path.0.is_empty() {
         return object.manifest.clone();
     }

@@ -119,6 +119,7 @@ pub(crate) fn diagnose_sharing(
     let mut cx = Context::new(*case, memo);
     cx.depends_on(&subject.key.namespace);
     let diagnosis = match find(case.inventory, subject) {
+        Some(object) if case.inventory.is_unapplied() => Some(unapplied(object.reference())),
         Some(object) => Some(diagnose_object(&mut cx, &object)),
         None if subject.is_guest() || case.inventory.has_of_proxmox(subject) => {
             cx.depends_on_cluster();
@@ -127,6 +128,20 @@ pub(crate) fn diagnose_sharing(
         None => None,
     };
     (diagnosis, cx.inputs.into_inner())
+}
+
+/// Returns the diagnosis of a manifest, which has no state.
+fn unapplied(subject: ObjectRef) -> Diagnosis {
+    let reason = "it needs a cluster; `redbutton policy` checks manifests";
+    Diagnosis {
+        subject,
+        state: "a manifest that was never applied".into(),
+        fault: false,
+        on_its_way: false,
+        causes: Vec::new(),
+        checks: vec![Check::new("state", CheckResult::Unknown, reason)],
+        wanted: Vec::new(),
+    }
 }
 
 fn diagnose_object(cx: &mut Context<'_>, object: &Object) -> Diagnosis {

@@ -107,6 +107,13 @@ impl Diagnosis {
 
 /// Returns the coverage of a scan of this inventory.
 pub(crate) fn coverage(inventory: &Inventory, now: Time) -> Coverage {
+    if inventory.is_unapplied() {
+        let reason = "they were never applied and have no state; `redbutton policy` checks them";
+        return Coverage {
+            checked: 0,
+            unchecked: vec![("manifests".into(), reason.into())],
+        };
+    }
     let state = inventory
         .sources
         .get(&SourceId::Kube)

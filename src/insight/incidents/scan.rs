@@ -160,6 +160,9 @@ fn warning(object: ObjectRef, summary: String, since: Option<Time>) -> Symptom {
 /// Objects whose own state shows that something is wrong.
 fn symptom_subjects(case: &DiagnosisInput<'_>) -> Vec<Symptom> {
     let inventory = case.inventory;
+    if inventory.is_unapplied() {
+        return Vec::new();
+    }
     let mut all = symptoms(inventory, case.profile, case.now);
     for kind in [
         WorkloadKind::Deployment,

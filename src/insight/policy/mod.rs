@@ -10,6 +10,7 @@ mod finding;
 mod finding_builder;
 mod image_reference;
 mod mount_sidecars;
+mod needs_cluster;
 mod node_affinity;
 mod patch;
 mod platform;
@@ -128,6 +129,9 @@ pub fn judge(input: &Question<'_>) -> Judgement {
     // these do not depend on what can be read in the cluster
     findings.extend(rules::guests::find(&cx));
     findings.retain(|finding| !profile.policy.off.iter().any(|id| **id == *finding.id));
+    if inventory.is_unapplied() {
+        findings.retain(|finding| !needs_cluster::applies_to(&finding.id));
+    }
     for finding in &mut findings {
         if let Some((id, rule)) = catalogue.get(&finding.id) {
             finding.id = id.clone();
@@ -143,6 +147,9 @@ pub fn judge(input: &Question<'_>) -> Judgement {
     let findings = merged(findings);
     let mut not_judged = read_gaps.not_checked(&profile.policy.off);
     not_judged.extend(rules::guests::not_checked(&cx));
+    if inventory.is_unapplied() {
+        not_judged.push(needs_cluster::not_checked(&profile.policy.off));
+    }
     Judgement {
         score: score::scores(&cx, &findings),
         findings,

@@ -23,40 +23,37 @@ pub fn manifests(
             visit(kind, text);
         }
     };
-    files::read_all(
-        path,
-        &mut ManifestVisitor {
-            kinds,
-            visit: &mut visit_matching,
-        },
-    )
-}
-
-struct ManifestVisitor<'a> {
-    kinds: &'a [&'a str],
-    visit: &'a mut dyn FnMut(&str, &str),
-}
-
-impl files::FileSink for ManifestVisitor<'_> {
-    fn file(&mut self, name: &str, body: Vec<u8>) {
-        let body = text::normalize(&body);
-        let Ok(text) = str::from_utf8(&body) else {
-            return;
-        };
+    texts(path, &mut |name, text| {
         // Most files of a large dump contain other kinds.
-        if !self.kinds.iter().any(|kind| text.contains(kind)) {
+        if !kinds.iter().any(|kind| text.contains(kind)) {
             return;
         }
-        match extension(name) {
-            "json" => {
-                each_manifest(text, self.visit).ok();
-            }
-            "yaml" | "yml" => {
-                for document in yaml::documents(text).unwrap_or_default() {
-                    each_manifest(&document, self.visit).ok();
-                }
-            }
-            _ => {}
+        if extension(name) == "json" {
+            each_manifest(text, &mut visit_matching).ok();
+            return;
+        }
+        for document in yaml::documents(text).unwrap_or_default() {
+            each_manifest(&document, &mut visit_matching).ok();
+        }
+    })
+}
+
+/// Calls `visit` with the name and the text of every JSON and YAML file in a dump.
+///
+/// # Errors
+/// When the path itself cannot be opened.
+pub(crate) fn texts(path: &Path, visit: &mut dyn FnMut(&str, &str)) -> Result<(), DumpError> {
+    files::read_all(path, &mut TextVisitor(visit))
+}
+
+struct TextVisitor<'a>(&'a mut dyn FnMut(&str, &str));
+
+impl files::FileSink for TextVisitor<'_> {
+    fn file(&mut self, name: &str, body: Vec<u8>) {
+        if matches!(extension(name), "json" | "yaml" | "yml")
+            && let Ok(text) = str::from_utf8(&text::normalize(&body))
+        {
+            (self.0)(name, text);
         }
     }
 

@@ -28,6 +28,7 @@ pub use deprecated::*;
 pub use files::{DumpError, Skipped};
 use files::{FileSink, extension};
 pub use manifests::manifests;
+pub(crate) use manifests::texts;
 
 /// Number of bytes of files to collect before parsing them in parallel.
 const BATCH_BYTES: usize = 128 << 20;
@@ -58,6 +59,20 @@ pub fn read(path: &Path) -> Result<Dump, DumpError> {
         return Err(DumpError::no_objects(path, builder.skipped.first()));
     }
     Ok(builder.finish(path))
+}
+
+/// Builds a dump from manifests that were never applied, each with the file that it comes from.
+pub(crate) fn of_manifests<'a>(
+    path: &Path,
+    manifests: impl Iterator<Item = (&'a str, &'a serde_json::Value)>,
+) -> Dump {
+    let mut builder = Builder::default();
+    for (file, manifest) in manifests {
+        let contents = builder.reader.json(&manifest.to_string());
+        builder.add_file(file, contents);
+    }
+    builder.inventory.mark_unapplied();
+    builder.finish(path)
 }
 
 /// Collects the contents of the files.

@@ -83,7 +83,7 @@ impl Reader {
         Ok(all)
     }
 
-    fn json(&mut self, text: &str) -> Result<FileContents, FileError> {
+    pub(super) fn json(&mut self, text: &str) -> Result<FileContents, FileError> {
         // Kubernetes objects are maps. A top-level array comes from another program, such as etcd
         // in a must-gather.
         if text.trim().is_empty() || text.trim_start().starts_with('[') {

@@ -5,3 +5,4 @@ pub mod repository;
 mod deployed;
 mod edits;
 mod findings;
+mod unapplied;

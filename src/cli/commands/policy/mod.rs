@@ -6,8 +6,15 @@ use clap::Args;
 
 use crate::{
     cli::output::format::OutputFormat,
-    insight::policy::{Judgement, Severity},
-    runtime::{context::Ctx, exit::Exit, policy::evaluate, print::say, snapshot::gather},
+    insight::policy::{Judgement, Severity, Unjudged},
+    runtime::{
+        context::Ctx,
+        exit::Exit,
+        manifests::Located,
+        policy::{evaluate, evaluate_manifests},
+        print::say,
+        snapshot::gather,
+    },
 };
 
 /// Options of `policy`.
@@ -25,24 +32,31 @@ pub async fn run(args: &PolicyArgs, ctx: &Ctx) -> Exit {
         Err(exit) => return exit,
     };
     let namespace = ctx.globals.namespace.clone();
-    let reader = snapshot.reader();
-    let judgement = evaluate(ctx, snapshot.inventory, reader, namespace, snapshot.now).await;
+    let (reader, now) = (snapshot.reader(), snapshot.now);
+    let located = match &snapshot.manifests {
+        Some(manifests) => evaluate_manifests(ctx, manifests, namespace.as_deref(), now),
+        None => Located {
+            judgement: evaluate(ctx, snapshot.inventory, reader, namespace, now).await,
+            sources: Vec::new(),
+        },
+    };
     let text = match args.output {
-        OutputFormat::Text => print::text(&judgement),
-        OutputFormat::Markdown => print::markdown(&judgement),
-        OutputFormat::Json => serde_json::to_string_pretty(&judgement)
-            .unwrap_or_else(|err| format!("{{\"error\":\"{err}\"}}")),
+        OutputFormat::Text => print::text(&located),
+        OutputFormat::Markdown => print::markdown(&located),
+        OutputFormat::Json => {
+            print::json(&located).unwrap_or_else(|err| format!("{{\"error\":\"{err}\"}}"))
+        }
     };
     say!("{}", text.trim_end());
-    exit(&judgement)
+    exit(&located.judgement)
 }
 
 /// Returns the exit code. Low-severity findings count as healthy; a rule that could not be checked
-/// outranks any finding below critical.
+/// outranks any finding below critical, unless it needs a cluster and the input is a checkout.
 fn exit(judgement: &Judgement) -> Exit {
     match judgement.worst() {
         Some(Severity::Critical) => Exit::Critical,
-        _ if !judgement.not_judged.is_empty() => Exit::Unreadable,
+        _ if !judgement.not_judged.iter().all(Unjudged::needs_cluster) => Exit::Unreadable,
         Some(Severity::High | Severity::Medium) => Exit::Warnings,
         Some(Severity::Low) | None => Exit::Healthy,
     }

@@ -1,9 +1,10 @@
-//! Findings as text and as Markdown.
+//! Findings as text, Markdown and JSON.
 
 use std::fmt::Write;
 
 use crate::{
     insight::policy::{Finding, Judgement, Severity},
+    runtime::manifests::{Located, Source},
     text::clean,
 };
 
@@ -44,16 +45,21 @@ fn counts(judgement: &Judgement) -> String {
     parts.join(", ")
 }
 
+/// A finding and its place in a checkout.
+type Row<'a> = (&'a Finding, Option<&'a Source>);
+
 /// Groups the open findings by rule, severity and fix, worst first.
-fn groups(judgement: &Judgement) -> Vec<Vec<&Finding>> {
+fn groups(located: &Located) -> Vec<Vec<Row<'_>>> {
     fn key(finding: &Finding) -> (&str, Severity, &str) {
         (&finding.id, finding.severity, &finding.fix.summary)
     }
-    let mut groups: Vec<Vec<&Finding>> = Vec::new();
-    for finding in judgement.open() {
+    let mut groups: Vec<Vec<Row<'_>>> = Vec::new();
+    let findings = located.judgement.findings.iter().enumerate();
+    for (nth, finding) in findings.filter(|(_, finding)| finding.suppressed.is_none()) {
+        let row = (finding, located.sources.get(nth).and_then(Option::as_ref));
         match groups.last_mut() {
-            Some(group) if key(group[0]) == key(finding) => group.push(finding),
-            _ => groups.push(vec![finding]),
+            Some(group) if key(group[0].0) == key(finding) => group.push(row),
+            _ => groups.push(vec![row]),
         }
     }
     groups
@@ -79,10 +85,11 @@ fn scores(judgement: &Judgement) -> Vec<(&str, u8)> {
     scores
 }
 
-pub(super) fn text(judgement: &Judgement) -> String {
+pub(super) fn text(located: &Located) -> String {
+    let judgement = &located.judgement;
     let mut out = format!("{}\n", counts(judgement));
-    for group in groups(judgement) {
-        let first = group[0];
+    for group in groups(located) {
+        let (first, _) = group[0];
         let _ = write!(
             out,
             "\n{} {:8}  {}  {}\n",
@@ -93,12 +100,15 @@ pub(super) fn text(judgement: &Judgement) -> String {
         );
         let width = group
             .iter()
-            .map(|finding| finding.object.short().len())
+            .map(|(finding, _)| finding.object.short().len())
             .max()
             .unwrap_or_default();
-        for finding in &group {
+        for (finding, source) in &group {
             let object = finding.object.short();
             let _ = writeln!(out, "    {:width$}  {}", clean(&object), quote(finding));
+            if let Some(source) = source {
+                let _ = writeln!(out, "      {}", clean(&source.to_string()));
+            }
         }
         let _ = writeln!(out, "  → {}", first.fix.summary);
     }
@@ -115,15 +125,26 @@ pub(super) fn text(judgement: &Judgement) -> String {
     out
 }
 
+pub(super) fn json(located: &Located) -> serde_json::Result<String> {
+    let mut report = serde_json::to_value(&located.judgement)?;
+    for (nth, source) in located.sources.iter().enumerate() {
+        if let Some(source) = source {
+            report["findings"][nth]["source"] = serde_json::to_value(source)?;
+        }
+    }
+    serde_json::to_string_pretty(&report)
+}
+
 /// Escapes text for a Markdown table cell.
 fn cell(text: &str) -> String {
     clean(text).replace('\n', " ").replace('|', "\\|")
 }
 
-pub(super) fn markdown(judgement: &Judgement) -> String {
+pub(super) fn markdown(located: &Located) -> String {
+    let judgement = &located.judgement;
     let mut out = format!("# Policy: {}\n", counts(judgement));
-    for group in groups(judgement) {
-        let first = group[0];
+    for group in groups(located) {
+        let (first, _) = group[0];
         let _ = write!(
             out,
             "\n## {}: {} (`{}`)\n\n{} {}\n\n| object | evidence | application |\n|---|---|---|\n",
@@ -133,9 +154,12 @@ pub(super) fn markdown(judgement: &Judgement) -> String {
             first.why,
             first.fix.summary
         );
-        for finding in &group {
+        for (finding, source) in &group {
             let app = finding.owner.app.as_deref().unwrap_or_default();
-            let (object, evidence) = (finding.object.short(), quote(finding));
+            let (mut object, evidence) = (finding.object.short(), quote(finding));
+            if let Some(source) = source {
+                let _ = write!(object, " ({source})");
+            }
             let _ = writeln!(
                 out,
                 "| {} | {} | {} |",
@@ -144,7 +168,10 @@ pub(super) fn markdown(judgement: &Judgement) -> String {
                 cell(app)
             );
         }
-        if let Some(patch) = group.iter().find_map(|finding| finding.fix.patch.as_ref()) {
+        if let Some(patch) = group
+            .iter()
+            .find_map(|(finding, _)| finding.fix.patch.as_ref())
+        {
             let _ = write!(out, "\n```yaml\n{patch}```\n");
         }
     }

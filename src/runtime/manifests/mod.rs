@@ -1,0 +1,220 @@
+//! Reads a `--dump` path that holds manifests that were never applied, such as a Git checkout.
+
+mod manifest;
+mod policy;
+
+use std::{
+    collections::BTreeMap,
+    path::{Path, PathBuf},
+};
+
+use serde_json::Value;
+
+use crate::{
+    domain::edit::FieldPath,
+    gitops::Overlays,
+    inventory::Inventory,
+    sources::dump::{self, Dump, DumpError, Skipped},
+    yaml,
+};
+use manifest::Manifest;
+
+pub(crate) use policy::{Located, Source};
+
+/// The manifests of a checkout.
+pub(crate) struct Manifests {
+    root: PathBuf,
+    /// The JSON and YAML files, by their path from the root.
+    texts: BTreeMap<String, String>,
+    overlays: Option<Overlays>,
+    all: Vec<Manifest>,
+    /// What could not be read or rendered.
+    skipped: Vec<Skipped>,
+}
+
+/// Reads a dump. If it is a checkout, its objects are the rendered manifests.
+pub(crate) fn read_dump(path: &Path) -> Result<(Dump, Option<Manifests>), DumpError> {
+    let read = dump::read(path);
+    let is_cluster = read.as_ref().is_ok_and(|dump| has_state(&dump.inventory));
+    let Some(manifests) = (!is_cluster).then(|| Manifests::read(path)).flatten() else {
+        return Ok((read?, None));
+    };
+    let mut dump = dump::of_manifests(path, manifests.all.iter().map(Manifest::with_file));
+    dump.skipped.extend(manifests.skipped.iter().cloned());
+    Ok((dump, Some(manifests)))
+}
+
+/// Whether a dump clearly comes from running systems, which saves reading a large one twice.
+fn has_state(inventory: &Inventory) -> bool {
+    inventory.pods.iter().any(|pod| !pod.meta.uid.is_empty())
+        || inventory
+            .nodes
+            .iter()
+            .any(|node| !node.conditions.is_empty())
+        || !inventory.events.is_empty()
+        || !inventory.proxmox.is_empty()
+}
+
+impl Manifests {
+    /// Returns `None` if the path cannot be read, or its objects come from a cluster.
+    pub(crate) fn read(path: &Path) -> Option<Self> {
+        let mut texts = BTreeMap::new();
+        dump::texts(path, &mut |name, text| {
+            drop(texts.insert(name.to_owned(), text.to_owned()))
+        })
+        .ok()?;
+        let mut checkout = Self {
+            root: path.into(),
+            texts,
+            overlays: None,
+            all: Vec::new(),
+            skipped: Vec::new(),
+        };
+        let has_charts = checkout.skip_charts();
+        let is_kustomized = checkout
+            .texts
+            .keys()
+            .any(|file| Overlays::is_kustomization(file));
+        checkout.parse_files();
+        // A repository often has a few manifests that were exported from a cluster.
+        let applied = checkout
+            .all
+            .iter()
+            .filter(|manifest| manifest.was_applied())
+            .count();
+        let is_checkout = match (applied, checkout.all.len()) {
+            (0, all) => all > 0 || has_charts || is_kustomized,
+            (applied, all) => {
+                applied * 2 < all && (has_charts || is_kustomized || path.join(".git").exists())
+            }
+        };
+        if !is_checkout {
+            return None;
+        }
+        checkout.render(is_kustomized);
+        checkout.default_namespaces();
+        Some(checkout)
+    }
+
+    fn skip(&mut self, file: &str, reason: String) {
+        let file = if file.is_empty() { "." } else { file }.into();
+        self.skipped.push(Skipped { file, why: reason });
+    }
+
+    /// Leaves out the files of Helm charts. Returns whether there are any.
+    fn skip_charts(&mut self) -> bool {
+        let files = self.texts.keys().map(Path::new);
+        let charts = files.filter(|file| file.ends_with("Chart.yaml"));
+        let mut charts: Vec<PathBuf> = charts
+            .filter_map(|file| Some(file.parent()?.into()))
+            .collect();
+        // A subchart belongs to its parent.
+        charts.sort();
+        charts.dedup_by(|chart, parent| chart.starts_with(parent));
+        for chart in &charts {
+            let own = ["templates", "charts", "crds"].map(|dir| chart.join(dir));
+            self.texts
+                .retain(|file, _| !own.iter().any(|dir| Path::new(file).starts_with(dir)));
+            let reason = "a Helm chart, which is not rendered; check the output of helm template";
+            self.skip(&chart.to_string_lossy(), reason.into());
+        }
+        !charts.is_empty()
+    }
+
+    fn parse_files(&mut self) {
+        for (file, text) in &self.texts {
+            // Other programs' files need not be valid YAML.
+            if !text.contains("apiVersion") || Overlays::is_kustomization(file) {
+                continue;
+            }
+            match yaml::edit::documents(text) {
+                Ok(documents) => self.all.extend(Manifest::all_in(file, &documents)),
+                Err(err) => self.skipped.push(Skipped {
+                    file: file.clone(),
+                    why: match text.contains("{{") {
+                        true => "a template, which is not rendered".into(),
+                        false => err.to_string(),
+                    },
+                }),
+            }
+        }
+    }
+
+    /// Replaces the files that kustomizations use with what they render.
+    fn render(&mut self, is_kustomized: bool) {
+        let Some(dir) = self.root.canonicalize().ok().filter(|dir| dir.is_dir()) else {
+            if is_kustomized {
+                self.all.clear();
+                self.skip("", "kustomizations are rendered only in a directory".into());
+            }
+            return;
+        };
+        let overlays = Overlays::render(&dir, self.texts.keys().map(String::as_str));
+        self.all.retain(|manifest| !overlays.uses(&manifest.file));
+        for overlay in &overlays.rendered {
+            let objects = Manifest::all_in(&overlay.dir, &overlay.objects).into_iter();
+            self.all.extend(objects.map(|manifest| Manifest {
+                is_rendered: true,
+                ..manifest
+            }));
+        }
+        for (dir, reason) in &overlays.incomplete {
+            self.skip(dir, reason.clone());
+        }
+        self.overlays = Some(overlays);
+    }
+
+    /// Gives manifests without a namespace that of the Application with the closest path.
+    fn default_namespaces(&mut self) {
+        let mut destinations = Vec::new();
+        for app in self
+            .all
+            .iter()
+            .filter(|manifest| manifest.text("/kind") == "Application")
+        {
+            let spec = &app.value["spec"];
+            let sources = spec["sources"].as_array().into_iter().flatten();
+            let paths = sources
+                .chain([&spec["source"]])
+                .map(|source| &source["path"]);
+            let namespace = app.text("/spec/destination/namespace");
+            for path in paths
+                .filter_map(Value::as_str)
+                .filter(|_| !namespace.is_empty())
+            {
+                let path = Path::new(path);
+                destinations.push((
+                    path.strip_prefix(".").unwrap_or(path).to_owned(),
+                    namespace.to_owned(),
+                ));
+            }
+        }
+        for manifest in &mut self.all {
+            let above = destinations
+                .iter()
+                .filter(|(path, _)| Path::new(&manifest.file).starts_with(path));
+            let closest = above.max_by_key(|(path, _)| path.components().count());
+            manifest.default_namespace(closest.map_or("default", |(_, namespace)| namespace));
+        }
+    }
+
+    /// Returns the place that decides a field of a manifest.
+    fn locate(&self, manifest: &Manifest, path: FieldPath) -> Option<Source> {
+        let (file, line) = if manifest.is_rendered {
+            self.overlays
+                .as_ref()?
+                .locate(&manifest.file, manifest.document, &path)?
+        } else {
+            let (text, path) = (self.texts.get(&manifest.file)?, manifest.in_document(path));
+            (
+                manifest.file.clone(),
+                yaml::edit::line(text, manifest.document, &path),
+            )
+        };
+        Some(Source {
+            file,
+            line,
+            kustomization: manifest.is_rendered.then(|| manifest.file.clone()),
+        })
+    }
+}

@@ -1,0 +1,121 @@
+//! Evaluates the policy rules on a checkout, and finds the file and line of each finding.
+
+use std::{collections::BTreeMap, fmt, path::Path};
+
+use serde::Serialize;
+
+use super::{Manifests, manifest::Manifest};
+use crate::{
+    domain::{Kind, ObjectRef, edit::FieldPath},
+    insight::policy::{Extras, Finding, Judgement, Unjudged},
+    inventory::Inventory,
+    sources::dump,
+};
+
+/// The place of a finding in a checkout.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct Source {
+    pub file: String,
+    /// The line, from 1.
+    pub line: usize,
+    /// The directory of the kustomization that renders the object.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub kustomization: Option<String>,
+}
+
+impl fmt::Display for Source {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(out, "{}:{}", self.file, self.line)
+    }
+}
+
+/// The result of a policy check, with the place of each finding.
+pub(crate) struct Located {
+    pub judgement: Judgement,
+    /// One entry for each finding, in the same order; empty unless a checkout was checked.
+    pub sources: Vec<Option<Source>>,
+}
+
+impl Manifests {
+    /// Checks the manifests with `judge`. An inventory holds one object of a name, so where overlays
+    /// define several versions of it, each further version takes another round.
+    pub(crate) fn check(&self, judge: impl Fn(&Inventory, &Extras) -> Judgement) -> Located {
+        let mut versions: BTreeMap<ObjectRef, Vec<&Manifest>> = BTreeMap::new();
+        for manifest in &self.all {
+            let known = versions.entry(manifest.reference()).or_default();
+            if known.iter().all(|other| other.value != manifest.value) {
+                known.push(manifest);
+            }
+        }
+        let rounds = versions.values().map(Vec::len).max().unwrap_or(1);
+        let mut found: Vec<(Finding, Option<Source>)> = Vec::new();
+        let mut judgement = Judgement::default();
+        for round in 0..rounds {
+            let chosen: BTreeMap<&ObjectRef, &Manifest> = versions
+                .iter()
+                .filter_map(|(object, all)| Some((object, *all.get(round).or(all.last())?)))
+                .collect();
+            let mut result = judge_all(&self.root, chosen.values().copied(), &judge);
+            for finding in std::mem::take(&mut result.findings) {
+                let source = self.source(&chosen, &finding);
+                let place = |source: &Option<Source>| source.as_ref().map(Source::to_string);
+                let is_known = round > 0
+                    && found
+                        .iter()
+                        .any(|(other, at)| *other == finding && place(at) == place(&source));
+                if !is_known {
+                    found.push((finding, source));
+                }
+            }
+            for (namespace, score) in judgement.score {
+                let lowest = result.score.entry(namespace).or_insert(score);
+                *lowest = score.min(*lowest);
+            }
+            judgement = result;
+        }
+        found.sort_by(|(a, _), (b, _)| {
+            (a.severity, &a.id, &a.object).cmp(&(b.severity, &b.id, &b.object))
+        });
+        let unread = self.skipped.iter().map(|skipped| Unjudged {
+            why: format!("{}: {}", skipped.file, skipped.why),
+            rules: Vec::new(),
+        });
+        judgement.not_judged.extend(unread);
+        let sources;
+        (judgement.findings, sources) = found.into_iter().unzip();
+        Located { judgement, sources }
+    }
+
+    fn source(&self, all: &BTreeMap<&ObjectRef, &Manifest>, finding: &Finding) -> Option<Source> {
+        let object = finding.object.object();
+        if let Some(manifest) = all.get(&object) {
+            let evidence = finding.evidence.first().map_or("", |evidence| &evidence.at);
+            return self.locate(manifest, manifest.path_of(evidence));
+        }
+        // A namespace without a manifest is reported at its first workload.
+        let is_namespace = *object.kind == *Kind::Namespace.as_str();
+        let members = all
+            .iter()
+            .filter(|(member, _)| is_namespace && member.key.namespace == object.key.name);
+        let (_, first) =
+            members.min_by_key(|(_, manifest)| manifest.value["spec"]["template"].is_null())?;
+        self.locate(first, FieldPath::default())
+    }
+}
+
+fn judge_all<'a>(
+    root: &Path,
+    manifests: impl Iterator<Item = &'a Manifest> + Clone,
+    judge: impl Fn(&Inventory, &Extras) -> Judgement,
+) -> Judgement {
+    let inventory = dump::of_manifests(root, manifests.clone().map(Manifest::with_file)).inventory;
+    let mut extras = Extras::default();
+    for manifest in manifests.filter(|manifest| Extras::KINDS.contains(&manifest.text("/kind"))) {
+        extras.take(
+            manifest.text("/kind"),
+            &manifest.value.to_string(),
+            &inventory,
+        );
+    }
+    judge(&inventory, &extras)
+}
