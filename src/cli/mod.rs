@@ -139,8 +139,8 @@ async fn dispatch(mut cli: Cli) -> Exit {
         Ok((running, folder)) => {
             let exit = command(cli).await;
             running.stop();
-            if let Err(err) = std::fs::remove_dir_all(&folder) {
-                complain!("redbutton: {}: {err}", folder.display());
+            if let Err(err) = folder.close() {
+                complain!("redbutton: {err}");
             }
             exit
         }
@@ -152,12 +152,20 @@ async fn dispatch(mut cli: Cli) -> Exit {
 }
 
 /// Starts the lab in this process and points the options at it, like at any other cluster.
-async fn demo(globals: &mut Globals) -> std::io::Result<(crate::lab::Running, std::path::PathBuf)> {
-    let running = crate::lab::start(&crate::lab::Options::default()).await?;
-    let folder = std::env::temp_dir().join(format!("redbutton-demo-{}", std::process::id()));
-    running.write_files(&folder)?;
-    globals.kubeconfig = Some(folder.join("kubeconfig"));
-    globals.config = Some(folder.join("config.toml"));
+async fn demo(globals: &mut Globals) -> std::io::Result<(crate::lab::Running, tempfile::TempDir)> {
+    use crate::lab::{Options, RepositoryError, start_with};
+    let folder = tempfile::Builder::new()
+        .prefix("redbutton-demo-")
+        .permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700))
+        .tempdir()?;
+    let running = start_with(&Options::default(), Some(folder.path())).await?;
+    match running.repository() {
+        None | Some(Ok(_) | Err(RepositoryError::NoGit(_))) => {}
+        Some(Err(err)) => complain!("redbutton: the demo has no Git repository: {err}"),
+    }
+    running.write_files(folder.path())?;
+    globals.kubeconfig = Some(folder.path().join("kubeconfig"));
+    globals.config = Some(folder.path().join("config.toml"));
     Ok((running, folder))
 }
 

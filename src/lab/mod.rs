@@ -7,6 +7,7 @@ mod kube;
 mod objects;
 mod outage;
 mod pve;
+mod repository;
 mod running;
 mod scenario;
 mod sim;
@@ -17,6 +18,7 @@ mod world;
 use std::{
     io,
     net::{Ipv4Addr, SocketAddr},
+    path::Path,
     sync::{Arc, Mutex},
     time::Duration,
 };
@@ -25,12 +27,14 @@ use axum::{Router, extract::State};
 use tokio::sync::watch;
 
 use kube::api;
+use repository::Repository;
 use scenario::scale;
 use sim::controllers;
 use world::World;
 
 pub use argocd::{Account as ArgoAccount, Wear as ArgoWear};
 pub use pve::{Account as PveAccount, Release as PveRelease, Setup as PveSetup};
+pub(crate) use repository::RepositoryError;
 pub use running::Running;
 pub use scenario::faults::FAULTS;
 pub use scenario::scale::Scale;
@@ -61,6 +65,15 @@ pub struct Options {
 /// # Errors
 /// Fails if the port cannot be bound or a fault name is unknown.
 pub async fn start(options: &Options) -> io::Result<Running> {
+    start_with(options, None).await
+}
+
+/// Starts a lab whose applications follow a Git repository that is created in `repository`. If that
+/// fails, the lab runs without one, and [`Running::repository`] has the reason.
+pub(crate) async fn start_with(
+    options: &Options,
+    repository: Option<&Path>,
+) -> io::Result<Running> {
     let listener = tokio::net::TcpListener::bind((Ipv4Addr::LOCALHOST, options.port)).await?;
     let address = listener.local_addr()?;
     let lab = Arc::new(Lab {
@@ -76,6 +89,14 @@ pub async fn start(options: &Options) -> io::Result<Running> {
         .git
         .heal_after(options.heal_after.map_or(HEAL_AFTER, i64::from));
     build(&lab.world, options)?;
+    let (mut repository, remote) = match repository.map(|dir| Repository::create(&lab.world, dir)) {
+        Some(Ok(created)) => {
+            let remote = created.remote.clone();
+            (Some(created), Some(Ok(remote)))
+        }
+        Some(Err(err)) => (None, Some(Err(err))),
+        None => (None, None),
+    };
     let identity = tls::identity(&["h2", "http/1.1"])?;
     let authority = identity.authority.clone();
     let service = Router::new().fallback(handle_kube).with_state(lab.clone());
@@ -101,9 +122,14 @@ pub async fn start(options: &Options) -> io::Result<Running> {
         let mut ticker = tokio::time::interval(Duration::from_millis(500));
         loop {
             tokio::select! {
-                _ = ticker.tick() => controllers::tick(&simulated.world, jiff::Timestamp::now()),
+                _ = ticker.tick() => {}
                 () = simulated.stopped() => return,
             }
+            let now = jiff::Timestamp::now();
+            if let Some(repository) = &mut repository {
+                repository.tick(&simulated.world, now);
+            }
+            controllers::tick(&simulated.world, now);
         }
     });
     Ok(Running {
@@ -112,6 +138,7 @@ pub async fn start(options: &Options) -> io::Result<Running> {
         authority,
         pve,
         argo,
+        remote,
     })
 }
 

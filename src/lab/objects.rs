@@ -198,8 +198,14 @@ pub fn event(
 
 /// Parses a size into MiB.
 pub fn mebi(text: &str) -> i64 {
-    text.strip_suffix("Gi").map_or_else(
-        || text.trim_end_matches("Mi").parse().unwrap_or(0),
-        |gibi| gibi.parse::<i64>().unwrap_or(0) * 1024,
-    )
+    let number = text.trim_end_matches(char::is_alphabetic);
+    let factor = match &text[number.len()..] {
+        "Ti" => 1_048_576.0,
+        "Gi" => 1024.0,
+        "G" => 1e9 / 1_048_576.0,
+        "M" => 1e6 / 1_048_576.0,
+        "Mi" | "" => 1.0,
+        _ => 0.0,
+    };
+    (number.parse::<f64>().unwrap_or(0.0) * factor) as i64
 }

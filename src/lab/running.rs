@@ -7,6 +7,7 @@ use super::{
     argocd::{self, Account as ArgoAccount, Wear as ArgoWear},
     kube::role,
     objects, outage, pve,
+    repository::{Remote, RepositoryError},
     scenario::faults,
     state::Lab,
 };
@@ -21,6 +22,8 @@ pub struct Running {
     pub(super) pve: (SocketAddr, String),
     /// Address and fingerprint of Argo CD's API server.
     pub(super) argo: (SocketAddr, String),
+    /// The Git repository, if one was requested.
+    pub(super) remote: Option<Result<Remote, RepositoryError>>,
 }
 
 impl Drop for Running {
@@ -34,6 +37,11 @@ impl Running {
     #[must_use]
     pub const fn address(&self) -> SocketAddr {
         self.address
+    }
+
+    /// Returns the Git repository or the reason why it could not be created, if one was requested.
+    pub(crate) fn repository(&self) -> Option<Result<&Remote, &RepositoryError>> {
+        self.remote.as_ref().map(Result::as_ref)
     }
 
     /// Returns a kubeconfig with a context for each role.
@@ -90,7 +98,7 @@ impl Running {
         // Actions in the lab are only practice, so they get their own journal and logs.
         let [journal, approved, progress] =
             ["journal", "approved.txt", "PROGRESS.md"].map(|name| folder.join(name));
-        let config = format!(
+        let mut config = format!(
             "profile = \"seed-lab\"\n\
              \n\
              [journal]\n\
@@ -112,6 +120,9 @@ impl Running {
              fingerprint = \"{fingerprint}\"\n",
             pve::Account::Console.token_id()
         );
+        if let Some(Ok(Remote { url, checkout })) = self.repository() {
+            config += &format!("\n[[repository]]\nurl = {url:?}\ncheckout = {checkout:?}\n");
+        }
         write_private(&folder.join("config.toml"), &config)
     }
 

@@ -27,6 +27,9 @@ pub struct ServeArgs {
     /// Write kubeconfig and config.toml to this directory
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
+    /// Also create a Git repository in that directory, which the lab's Argo CD follows
+    #[arg(long, requires = "dir", conflicts_with = "scale")]
+    git: bool,
     /// Port to listen on; 0 picks a free port
     #[arg(long, default_value_t = 0)]
     port: u16,
@@ -88,10 +91,18 @@ async fn serve(args: &ServeArgs) -> Exit {
             cluster: args.pve_cluster,
         },
     };
-    let running = match lab::start(&options).await {
+    let repository = args.dir.as_deref().filter(|_| args.git);
+    let running = match lab::start_with(&options, repository).await {
         Ok(running) => running,
         Err(err) => {
             complain!("redbutton: the lab cannot start: {err}");
+            return Exit::Usage;
+        }
+    };
+    let remote = match running.repository().transpose() {
+        Ok(remote) => remote,
+        Err(err) => {
+            complain!("redbutton: the lab's repository cannot be created: {err}");
             return Exit::Usage;
         }
     };
@@ -107,6 +118,9 @@ async fn serve(args: &ServeArgs) -> Exit {
             dir.join("config.toml").display()
         );
         say!("contexts: admin, viewer, nsviewer, norights, badtoken");
+    }
+    if let Some(remote) = remote {
+        say!("checkout: {}", remote.checkout.display());
     }
     stop_signal().await;
     running.stop();

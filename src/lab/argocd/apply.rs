@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-use super::git::{app_key, has_option, matches_manifest, qualified_name};
+use super::git::{app_key, differs_from, has_option, qualified_name, remove_dropped_fields};
 use crate::lab::{
     kube::{kinds::of_kind, patch},
     objects::put,
@@ -91,18 +91,6 @@ pub fn sync(world: &World, app: &Value, operation: &Value, now: Timestamp) -> Sy
         only: sync["resources"].as_array(),
         now,
     };
-    let fault = world.fault(app);
-    let fault = fault.as_deref();
-    if fault == Some("crd-too-long") && !has_sync_option("ServerSideApply=true") {
-        let script = apps::too_long(world.began, app);
-        let state = &script["operationState"];
-        let mut end = SyncOutcome::failed(state["message"].as_str().unwrap_or_default());
-        end.results = state["syncResult"]["resources"]
-            .as_array()
-            .cloned()
-            .unwrap_or_default();
-        return end;
-    }
     let place = app_key(app);
     let revision = sync["revision"].as_str();
     let pinned = revision.and_then(|revision| world.git.commit(&place, Some(revision)));
@@ -115,7 +103,24 @@ pub fn sync(world: &World, app: &Value, operation: &Value, now: Timestamp) -> Sy
         .iter()
         .filter(|item| options.includes(&item.entry))
     {
-        results.push(apply_item(world, item, &options));
+        let result = apply_item(world, item, &options);
+        if !options.dry && result["status"] == "Synced" {
+            world.git.record_applied(item);
+        }
+        results.push(result);
+    }
+    // The CRD that fails does not keep the other resources from being applied.
+    let fault = world.fault(app);
+    let fault = fault.as_deref();
+    if fault == Some("crd-too-long") && !has_sync_option("ServerSideApply=true") {
+        let script = apps::too_long(world, app);
+        let state = &script["operationState"];
+        let mut end = SyncOutcome::failed(state["message"].as_str().unwrap_or_default());
+        end.results = state["syncResult"]["resources"]
+            .as_array()
+            .cloned()
+            .unwrap_or_default();
+        return end;
     }
     let named: Vec<_> = commit.items.iter().map(Item::key).collect();
     for entry in app["status"]["resources"].as_array().into_iter().flatten() {
@@ -175,7 +180,7 @@ fn apply_item(world: &World, item: &Item, options: &SyncOptions<'_>) -> Value {
     };
     let force = options.force || has_option(&item.manifest, "Force=true");
     let replace = options.replace || has_option(&item.manifest, "Replace=true");
-    if matches_manifest(&item.manifest, &live) && !replace {
+    if !differs_from(world, item) && !replace {
         return synced("unchanged");
     }
     let recreated = force && immutable_field_error(&item.manifest, &live).is_some();
@@ -193,7 +198,9 @@ fn apply_item(world: &World, item: &Item, options: &SyncOptions<'_>) -> Value {
         put(world, item.manifest.clone(), options.now);
         return synced("replaced");
     }
+    let applied = world.git.applied(item);
     world.edit(kind, namespace, name, |object| {
+        remove_dropped_fields(applied.as_ref(), &item.manifest, object);
         if replace {
             object["spec"] = item.manifest["spec"].clone();
         }

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::{
     application::kind,
     apply, deletion, events,
-    git::{REVISION, app_key, differs_from, is_scripted},
+    git::{app_key, differs_from, is_scripted},
 };
 use crate::lab::{
     kube::kinds::of_kind,
@@ -108,11 +108,21 @@ fn edit(world: &World, place: &ObjectKey, change: impl FnOnce(&mut Value)) {
 /// Updates the application's status.
 fn compare(world: &World, app: &Value, now: Timestamp) {
     let place = app_key(app);
-    let status = match world.fault(app).as_deref() {
-        Some("crd-too-long") => apps::too_long(world.began, app),
-        Some("self-heal-fight") => apps::fight(world.began, app),
+    let mut status = match world.fault(app).as_deref() {
+        Some("crd-too-long") => apps::too_long(world, app),
+        Some("self-heal-fight") => apps::fight(world, app),
         _ => comparison_status(world, app, &place),
     };
+    if let Some(commit) = world.git.commit(&place, None) {
+        status["sync"]["revision"] = json!(commit.revision);
+    }
+    if let Some(error) = world.git.render_error(&place) {
+        let message = format!(
+            "Failed to load target state: failed to generate manifest for source 1 of 1: {error}"
+        );
+        status["sync"]["status"] = json!("Unknown");
+        status["conditions"] = json!([{"type": "ComparisonError", "message": message}]);
+    }
     let changed = status["health"]["status"] != app["status"]["health"]["status"];
     edit(world, &place, |stored| {
         let before = stored["status"].clone();
@@ -173,8 +183,8 @@ fn comparison_status(world: &World, app: &Value, place: &ObjectKey) -> Value {
         apps::health(world, &resources)
     };
     let sync_status = if synced { "Synced" } else { "OutOfSync" };
-    let mut out = json!({"resources": resources, "health": {"status": health}, "sync": {"status": sync_status, "revision": commit.revision, "comparedTo": {"source": app["spec"]["source"], "destination": app["spec"]["destination"]}}});
-    out["operationState"] = apps::past_operation(world.began);
+    let mut out = json!({"resources": resources, "health": {"status": health}, "sync": {"status": sync_status, "comparedTo": {"source": app["spec"]["source"], "destination": app["spec"]["destination"]}}});
+    out["operationState"] = apps::past_operation(world);
     out
 }
 
@@ -210,7 +220,7 @@ fn auto_sync(world: &World, place: &ObjectKey, now: Timestamp) {
         return;
     };
     let auto = &app["spec"]["syncPolicy"]["automated"];
-    let on = auto.is_object() && auto["enabled"] != false && !is_scripted(world, &app);
+    let on = has_auto_sync(&app) && !is_scripted(world, &app);
     let differs = app["status"]["sync"]["status"] == "OutOfSync";
     // A closed sync window blocks auto-sync silently.
     let denied = world.git.window(text(&app, "/spec/project")).is_some();
@@ -256,6 +266,19 @@ fn auto_sync(world: &World, place: &ObjectKey, now: Timestamp) {
     let sync =
         json!({"revision": revision, "resources": differing, "autoHealAttemptsCount": before + 1});
     start_automated_sync(world, &app, sync, now);
+}
+
+/// Starts an automated sync to the head of the branch, if the application has auto-sync.
+pub fn sync_head(world: &World, app: &Value, now: Timestamp) {
+    let head = world.git.head(&app_key(app));
+    if let Some(head) = head.filter(|_| has_auto_sync(app)) {
+        start_automated_sync(world, app, json!({"revision": head.revision}), now);
+    }
+}
+
+fn has_auto_sync(app: &Value) -> bool {
+    let auto = &app["spec"]["syncPolicy"]["automated"];
+    auto.is_object() && auto["enabled"] != false
 }
 
 fn start_automated_sync(world: &World, app: &Value, sync: Value, now: Timestamp) {
@@ -323,11 +346,12 @@ fn finish(
     if operation["initiatedBy"]["automated"] != true && sync["dryRun"] != true {
         world.git.fetch(place);
     }
+    let revision = sync["revision"].as_str().map(str::to_owned);
+    let revision = revision.or_else(|| Some(world.git.head(place)?.revision));
     edit(world, place, |stored| {
         if let Some(fields) = stored.as_object_mut() {
             fields.shift_remove("operation");
         }
-        let revision = sync["revision"].as_str().unwrap_or(REVISION).to_owned();
         let started = stored["status"]["operationState"]["startedAt"].clone();
         let state = &mut stored["status"]["operationState"];
         state["phase"] = json!(outcome.phase);

@@ -14,9 +14,9 @@ use crate::lab::{
     },
 };
 
-/// The head of the branch at startup.
-pub const REVISION: &str = "3f2c1abd90e1f7a2b6c4d5e8f9012345678abcde";
-/// The commit before that.
+pub use crate::lab::world::git_store::REVISION;
+
+/// The commit before [`REVISION`].
 pub const OLDER: &str = "81d0c9e2f4a6b8d0c2e4f6a8b0d2c4e6f8a0b2c4";
 
 /// Returns the namespace and name of an application.
@@ -134,22 +134,58 @@ pub fn with_git(world: &World, work: impl FnOnce()) {
             else {
                 return;
             };
-            for nth in new {
+            for &nth in &new {
                 let (kind, namespace, name) = items[nth].key();
                 if let Some(object) = world.find(kind, namespace, name) {
                     items[nth].manifest = manifest(&object);
                 }
             }
         });
+        let head = world.git.head(&app_key(app));
+        for item in new.iter().filter_map(|nth| head.as_ref()?.items.get(*nth)) {
+            world.git.record_applied(item);
+        }
     }
 }
 
 /// Returns whether a resource is missing or differs from its manifest in Git.
 pub fn differs_from(world: &World, item: &Item) -> bool {
     let (kind, namespace, name) = item.key();
-    world
-        .find(kind, namespace, name)
-        .is_none_or(|live| !matches_manifest(&item.manifest, &live))
+    world.find(kind, namespace, name).is_none_or(|live| {
+        let mut pruned = live.clone();
+        remove_dropped_fields(
+            world.git.applied(item).as_ref(),
+            &item.manifest,
+            &mut pruned,
+        );
+        pruned != live || !matches_manifest(&item.manifest, &live)
+    })
+}
+
+/// Removes from an object what the manifest had when it was last applied and has lost since, as a
+/// three-way merge does.
+pub fn remove_dropped_fields(applied: Option<&Value>, wanted: &Value, live: &mut Value) {
+    match (applied, wanted, live) {
+        (Some(Value::Object(applied)), Value::Object(wanted), Value::Object(live)) => {
+            live.retain(|key, _| wanted.contains_key(key) || !applied.contains_key(key));
+            for (key, live) in live {
+                if let Some(wanted) = wanted.get(key) {
+                    remove_dropped_fields(applied.get(key), wanted, live);
+                }
+            }
+        }
+        (Some(Value::Array(applied)), Value::Array(wanted), Value::Array(live)) => {
+            let same_name = |(old, new): (&Value, &Value)| old["name"] == new["name"];
+            if applied.len() == wanted.len() && applied.iter().zip(wanted).all(same_name) {
+                for ((applied, wanted), live) in applied.iter().zip(wanted).zip(live) {
+                    remove_dropped_fields(Some(applied), wanted, live);
+                }
+            } else {
+                live.clone_from(wanted);
+            }
+        }
+        _ => {}
+    }
 }
 
 /// Returns whether an object contains everything in a manifest. Fields added by others are ignored.
@@ -201,6 +237,18 @@ pub fn qualified_name(kind: &str, name: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_fields_that_left_the_manifest_are_removed() {
+        let applied =
+            json!({"pods": [{"name": "a", "pin": "x"}], "env": [{"name": "A"}, {"name": "B"}]});
+        let wanted = json!({"pods": [{"name": "a"}], "env": [{"name": "B"}]});
+        let mut live = applied.clone();
+        live["pods"][0]["default"] = json!(1);
+        remove_dropped_fields(Some(&applied), &wanted, &mut live);
+        let expected = json!({"pods": [{"name": "a", "default": 1}], "env": [{"name": "B"}]});
+        assert_eq!(live, expected);
+    }
 
     #[test]
     fn added_fields_are_not_a_difference() {

@@ -1,6 +1,7 @@
 //! The faults of the scenario. They can be turned on and off while the lab runs.
 
 mod catalog;
+mod cures;
 mod effects;
 
 use jiff::Timestamp;
@@ -9,6 +10,7 @@ use crate::lab::{argocd::git::with_git, world::World};
 use catalog::Fault;
 
 pub use catalog::{Crash, FAULTS, crash_of};
+pub use cures::Cures;
 
 /// Turns a fault on or off. Returns whether the fault exists.
 pub fn set(world: &World, name: &str, on: bool, at: Timestamp) -> bool {

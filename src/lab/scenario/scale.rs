@@ -220,7 +220,7 @@ fn applications(world: &World, count: usize, now: jiff::Timestamp) {
                 past
             })
             .collect();
-        app["status"]["operationState"] = crate::lab::sim::apps::past_operation(world.began);
+        app["status"]["operationState"] = crate::lab::sim::apps::past_operation(world);
         put(world, app, now);
     }
     crate::lab::argocd::git::seed_commits(world);

@@ -15,7 +15,9 @@ fn before(began: Timestamp, minutes: i64) -> String {
 }
 
 /// Minutes between the last successful sync and the start of the lab: twelve days.
-const LAST_SYNC_MINUTES: i64 = 12 * 24 * 60;
+pub const LAST_SYNC_MINUTES: i64 = 12 * 24 * 60;
+/// The `repoURL` of the applications in a lab without a repository of its own.
+pub const REPOSITORY_URL: &str = "https://github.com/sigtom/wow-ocp.git";
 
 /// Builds an Application for a list of resources.
 pub fn application(
@@ -29,7 +31,7 @@ pub fn application(
         .iter()
         .map(|(group, kind, object)| json!({"group": group, "kind": kind, "namespace": namespace, "name": object, "version": "v1", "status": "Synced"}))
         .collect();
-    json!({"kind": "Application", "metadata": {"namespace": "openshift-gitops", "name": name, "annotations": {}}, "spec": {"project": "default", "source": {"repoURL": "https://github.com/sigtom/wow-ocp.git", "path": path, "targetRevision": "main"}, "destination": {"server": "https://kubernetes.default.svc", "namespace": namespace}, "syncPolicy": {"automated": {"prune": true, "selfHeal": true}, "syncOptions": ["CreateNamespace=true"]}}, "status": {"resources": managed, "sync": {"status": "Synced", "revision": REVISION}, "health": {"status": "Healthy"}, "summary": {}, "controllerNamespace": "openshift-gitops", "history": [{"id": 6, "revision": OLDER, "deployedAt": before(began, LAST_SYNC_MINUTES + 9000), "source": {"repoURL": "https://github.com/sigtom/wow-ocp.git", "path": path}}, {"id": 7, "revision": REVISION, "deployedAt": before(began, LAST_SYNC_MINUTES), "source": {"repoURL": "https://github.com/sigtom/wow-ocp.git", "path": path}}]}})
+    json!({"kind": "Application", "metadata": {"namespace": "openshift-gitops", "name": name, "annotations": {}}, "spec": {"project": "default", "source": {"repoURL": REPOSITORY_URL, "path": path, "targetRevision": "main"}, "destination": {"server": "https://kubernetes.default.svc", "namespace": namespace}, "syncPolicy": {"automated": {"prune": true, "selfHeal": true}, "syncOptions": ["CreateNamespace=true"]}}, "status": {"resources": managed, "sync": {"status": "Synced", "revision": REVISION}, "health": {"status": "Healthy"}, "summary": {}, "controllerNamespace": "openshift-gitops", "history": [{"id": 6, "revision": OLDER, "deployedAt": before(began, LAST_SYNC_MINUTES + 9000), "source": {"repoURL": REPOSITORY_URL, "path": path}}, {"id": 7, "revision": REVISION, "deployedAt": before(began, LAST_SYNC_MINUTES), "source": {"repoURL": REPOSITORY_URL, "path": path}}]}})
 }
 
 /// Computes the health of an application from its resources.
@@ -56,8 +58,9 @@ pub fn health(world: &World, resources: &[Value]) -> &'static str {
 }
 
 /// Returns the last operation that an application has at startup.
-pub fn past_operation(began: Timestamp) -> Value {
-    json!({"phase": "Succeeded", "message": "successfully synced (all tasks run)", "startedAt": before(began, LAST_SYNC_MINUTES + 1), "finishedAt": before(began, LAST_SYNC_MINUTES), "operation": {"initiatedBy": {"automated": true}, "sync": {"revision": REVISION}}, "syncResult": {"revision": REVISION, "resources": []}})
+pub fn past_operation(world: &World) -> Value {
+    let (began, revision) = (world.began, world.git.first_synced());
+    json!({"phase": "Succeeded", "message": "successfully synced (all tasks run)", "startedAt": before(began, LAST_SYNC_MINUTES + 1), "finishedAt": before(began, LAST_SYNC_MINUTES), "operation": {"initiatedBy": {"automated": true}, "sync": {"revision": revision}}, "syncResult": {"revision": revision, "resources": []}})
 }
 
 /// The kind name of CRDs. The lab stores no CRD objects.
@@ -75,7 +78,8 @@ pub fn too_long_manifest() -> Value {
 }
 
 /// Returns the status of an application whose CRD is too long for an annotation.
-pub fn too_long(began: Timestamp, app: &Value) -> Value {
+pub fn too_long(world: &World, app: &Value) -> Value {
+    let (began, revision) = (world.began, world.git.first_synced());
     let cause = format!(
         "{CRD}.apiextensions.k8s.io \"{TOO_LONG}\" is invalid: metadata.annotations: Too long: may not be more than 262144 bytes"
     );
@@ -90,11 +94,12 @@ pub fn too_long(began: Timestamp, app: &Value) -> Value {
         .cloned()
         .collect();
     resources.push(json!({"group": "apiextensions.k8s.io", "version": "v1", "kind": CRD, "name": TOO_LONG, "status": "OutOfSync"}));
-    json!({"resources": resources, "health": {"status": "Healthy"}, "sync": {"status": "OutOfSync", "revision": REVISION}, "conditions": [{"type": "SyncError", "message": format!("Failed last sync attempt to [{REVISION}]: {message}"), "lastTransitionTime": app["status"]["health"]["lastTransitionTime"]}], "operationState": {"phase": "Failed", "message": message, "startedAt": before(began, 188), "finishedAt": before(began, 180), "operation": {"initiatedBy": {"automated": true}, "sync": {"revision": REVISION}, "retry": {"limit": 5}}, "retryCount": 5, "syncResult": {"revision": REVISION, "resources": [failed]}}})
+    json!({"resources": resources, "health": {"status": "Healthy"}, "sync": {"status": "OutOfSync", "revision": revision}, "conditions": [{"type": "SyncError", "message": format!("Failed last sync attempt to [{revision}]: {message}"), "lastTransitionTime": app["status"]["health"]["lastTransitionTime"]}], "operationState": {"phase": "Failed", "message": message, "startedAt": before(began, 188), "finishedAt": before(began, 180), "operation": {"initiatedBy": {"automated": true}, "sync": {"revision": revision}, "retry": {"limit": 5}}, "retryCount": 5, "syncResult": {"revision": revision, "resources": [failed]}}})
 }
 
 /// Returns the status of an application whose self-heal conflicts with an autoscaler.
-pub fn fight(began: Timestamp, app: &Value) -> Value {
+pub fn fight(world: &World, app: &Value) -> Value {
+    let (began, revision) = (world.began, world.git.first_synced());
     let resources: Vec<Value> = app["status"]["resources"]
         .as_array()
         .into_iter()
@@ -107,5 +112,5 @@ pub fn fight(began: Timestamp, app: &Value) -> Value {
             resource
         })
         .collect();
-    json!({"resources": resources, "health": {"status": "Healthy"}, "sync": {"status": "OutOfSync", "revision": REVISION}, "operationState": {"phase": "Succeeded", "message": "successfully synced (all tasks run)", "startedAt": before(began, 3), "finishedAt": before(began, 2), "operation": {"initiatedBy": {"automated": true}, "sync": {"revision": REVISION, "autoHealAttemptsCount": 14}}, "syncResult": {"revision": REVISION, "resources": []}}})
+    json!({"resources": resources, "health": {"status": "Healthy"}, "sync": {"status": "OutOfSync", "revision": revision}, "operationState": {"phase": "Succeeded", "message": "successfully synced (all tasks run)", "startedAt": before(began, 3), "finishedAt": before(began, 2), "operation": {"initiatedBy": {"automated": true}, "sync": {"revision": revision, "autoHealAttemptsCount": 14}}, "syncResult": {"revision": revision, "resources": []}}})
 }

@@ -10,6 +10,9 @@ use serde_json::Value;
 
 use super::ObjectKey;
 
+/// The head of the branch at startup, in a lab without a repository of its own.
+pub const REVISION: &str = "3f2c1abd90e1f7a2b6c4d5e8f9012345678abcde";
+
 /// One resource in Git.
 #[derive(Clone, Debug)]
 pub struct Item {
@@ -23,6 +26,10 @@ impl Item {
     /// Returns the kind, namespace and name.
     pub fn key(&self) -> (&str, &str, &str) {
         at(&self.entry)
+    }
+
+    fn owned_key(&self) -> [String; 3] {
+        <[&str; 3]>::from(self.key()).map(str::to_owned)
     }
 }
 
@@ -45,6 +52,12 @@ pub struct Commit {
 pub struct State {
     /// Commits by application, newest last.
     pub commits: BTreeMap<ObjectKey, Vec<Commit>>,
+    /// The hash that the repository gave to [`REVISION`].
+    first_synced: Option<String>,
+    /// The manifests from the repository as they were last applied, by kind, namespace and name.
+    applied: BTreeMap<[String; 3], Value>,
+    /// The reason why the head of the branch yields no manifests, by application.
+    render_errors: BTreeMap<ObjectKey, String>,
     /// Applications without a webhook, and how many of their commits the controller has fetched.
     fetched: BTreeMap<ObjectKey, usize>,
     /// Projects with an active deny window, and whether that window allows manual syncs.
@@ -143,6 +156,66 @@ impl Git {
             state.seen = 0;
             true
         })
+    }
+
+    /// Adds a commit that was pushed to the repository.
+    pub fn append(&self, app: &ObjectKey, commit: Commit) {
+        self.with(|state| {
+            state.commits.entry(app.clone()).or_default().push(commit);
+            state.seen = 0;
+        });
+    }
+
+    /// Replaces the simulated history with the repository's. Its newest commit counts as applied.
+    pub fn adopt(&self, app: &ObjectKey, commits: Vec<Commit>) {
+        self.with(|state| {
+            if let Some(newest) = commits.last() {
+                state.first_synced = Some(newest.revision.clone());
+                let items = newest.items.iter();
+                let applied = items.map(|item| (item.owned_key(), item.manifest.clone()));
+                state.applied.extend(applied);
+            }
+            state.commits.insert(app.clone(), commits);
+            state.seen = 0;
+        });
+    }
+
+    /// Returns the commit that the applications are synced to at startup.
+    pub fn first_synced(&self) -> String {
+        let hash = self.with(|state| state.first_synced.clone());
+        hash.unwrap_or_else(|| REVISION.into())
+    }
+
+    /// Returns a resource's manifest as it was last applied from the repository.
+    pub fn applied(&self, item: &Item) -> Option<Value> {
+        self.with(|state| state.applied.get(&item.owned_key()).cloned())
+    }
+
+    /// Records that a manifest was applied, if the lab has a repository.
+    pub fn record_applied(&self, item: &Item) {
+        self.with(|state| {
+            if state.first_synced.is_some() {
+                state
+                    .applied
+                    .insert(item.owned_key(), item.manifest.clone());
+            }
+        });
+    }
+
+    /// Returns the reason why an application's manifests cannot be generated.
+    pub fn render_error(&self, app: &ObjectKey) -> Option<String> {
+        self.with(|state| state.render_errors.get(app).cloned())
+    }
+
+    /// Sets or clears that reason.
+    pub fn set_render_error(&self, app: &ObjectKey, error: Option<String>) {
+        self.with(|state| {
+            match error {
+                Some(error) => state.render_errors.insert(app.clone(), error),
+                None => state.render_errors.remove(app),
+            };
+            state.seen = 0;
+        });
     }
 
     /// Denies all syncs in a project. Manual syncs are still allowed if `manual` is set.

@@ -1,8 +1,9 @@
 //! `redbutton fix`, run against a dump and a temporary Git repository.
 
 mod command;
-pub mod repository;
 mod deployed;
 mod edits;
 mod findings;
+mod lab;
+pub mod repository;
 mod unapplied;

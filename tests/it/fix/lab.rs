@@ -1,0 +1,173 @@
+//! The whole loop in the simulated lab: fix, commit, push, sync, and the incident closes.
+
+use std::{
+    fs,
+    io::{BufRead, BufReader},
+    os::unix::fs::PermissionsExt,
+    path::PathBuf,
+    process::{Child, Command, Stdio},
+    time::Instant,
+};
+
+use serde_json::Value;
+
+use super::repository::{Run, is_installed};
+use crate::support::pty::TIMEOUT;
+
+const PROGRAM: &str = env!("CARGO_BIN_EXE_redbutton");
+const WORKER: &str = "apps/nautobot/base/nautobot-worker-deployment.yaml";
+
+/// `lab serve --git`, for a user whose Git settings would fail every commit and divert every push.
+struct Lab {
+    home: tempfile::TempDir,
+    server: Child,
+}
+
+impl Drop for Lab {
+    fn drop(&mut self) {
+        self.server.kill().ok();
+        self.server.wait().ok();
+    }
+}
+
+impl Lab {
+    fn start(faults: &str) -> Option<Self> {
+        if !is_installed("git") {
+            return None;
+        }
+        let home = tempfile::tempdir().unwrap();
+        for hook in ["pre-commit", "pre-push", "pre-receive"] {
+            let file = home.path().join(hook);
+            fs::write(&file, "#!/bin/sh\nexit 1\n").unwrap();
+            fs::set_permissions(&file, fs::Permissions::from_mode(0o755)).unwrap();
+        }
+        let dir = home.path().display();
+        let settings = format!(
+            "[core]\nhooksPath = {dir}\n[commit]\ngpgSign = true\n[gpg]\nprogram = false\n\
+             [url \"{dir}/elsewhere\"]\npushInsteadOf = file://\n"
+        );
+        fs::write(home.path().join(".gitconfig"), settings).unwrap();
+        let mut server = Command::new(PROGRAM)
+            .args(["lab", "serve", "--git", "--fault", faults, "--dir"])
+            .arg(home.path())
+            .env("HOME", home.path())
+            .stdout(Stdio::piped())
+            .spawn()
+            .unwrap();
+        let mut lines = BufReader::new(server.stdout.take().unwrap()).lines();
+        let lab = Self { home, server };
+        assert!(lines.any(|line| line.unwrap().starts_with("checkout: ")));
+        Some(lab)
+    }
+
+    fn checkout(&self) -> PathBuf {
+        self.home.path().join("checkout")
+    }
+
+    fn run(&self, program: &str, args: &[&str]) -> Run {
+        let home = self.home.path();
+        Run::of(
+            Command::new(program)
+                .args(args)
+                .current_dir(self.checkout())
+                .env_clear()
+                .envs(std::env::var_os("PATH").map(|path| ("PATH", path)))
+                .env("HOME", home)
+                .env("KUBECONFIG", home.join("kubeconfig"))
+                .env("REDBUTTON_CONFIG", home.join("config.toml")),
+        )
+    }
+
+    #[track_caller]
+    fn succeed(&self, program: &str, args: &[&str]) -> Run {
+        let run = self.run(program, args);
+        assert_eq!(run.code, 0, "{args:?}: {run:?}");
+        run
+    }
+
+    fn edit_and_push(&self, file: &str, from: &str, to: &str) {
+        let path = self.checkout().join(file);
+        let text = fs::read_to_string(&path).unwrap();
+        assert!(text.contains(from), "{text}");
+        fs::write(path, text.replace(from, to)).unwrap();
+        self.succeed("git", &["commit", "--all", "-m", "Edit"]);
+        self.succeed("git", &["push"]);
+    }
+
+    /// Diagnoses the cluster until its incidents, as JSON text, meet the condition.
+    #[track_caller]
+    fn wait_for_incidents(&self, condition: impl Fn(&str) -> bool) {
+        let deadline = Instant::now() + TIMEOUT;
+        loop {
+            let run = self.run(PROGRAM, &["diagnose", "-o", "json"]);
+            let incidents = serde_json::from_str::<Value>(&run.stdout).unwrap()["incidents"].take();
+            if condition(&incidents.to_string()) {
+                return;
+            }
+            assert!(Instant::now() < deadline, "{incidents:#}");
+        }
+    }
+}
+
+#[test]
+fn each_pushed_fix_closes_its_own_incident() {
+    let Some(lab) = Lab::start("oom,node-selector,home-denied,crd-too-long") else {
+        return;
+    };
+    let mut open = vec![
+        ("deploy/nautobot/nautobot-worker", "nautobot-worker"),
+        ("app/external-secrets", "crd-annotation-too-long"),
+        ("deploy/external-secrets/bitwarden-cli", "bitwarden-cli"),
+        ("deploy/media/tdarr", "tdarr"),
+    ];
+    lab.wait_for_incidents(|all| open.iter().all(|(_, sign)| all.contains(sign)));
+    while let Some((subject, sign)) = open.pop() {
+        let run = lab.succeed(PROGRAM, &["fix", subject, "--commit", "-o", "json"]);
+        let report: Value = serde_json::from_str(&run.stdout).unwrap();
+        let mut checks = report["fix"]["checks"].as_array().unwrap().iter();
+        let dry_run = checks.find(|check| check["name"].to_string().contains("dry run"));
+        assert_eq!(dry_run.unwrap()["ran"], true, "{report:#}");
+        lab.succeed("git", &["push"]);
+        lab.wait_for_incidents(|all| {
+            !all.contains(sign) && open.iter().all(|(_, sign)| all.contains(sign))
+        });
+    }
+}
+
+#[test]
+fn the_fault_follows_the_manifest() {
+    let Some(lab) = Lab::start("oom") else {
+        return;
+    };
+    lab.wait_for_incidents(|all| all.contains("300Mi") && !all.contains("OutOfSync"));
+    lab.edit_and_push(WORKER, "memory: 300Mi", "memory: 320Mi");
+    lab.wait_for_incidents(|all| all.contains("320Mi"));
+    lab.edit_and_push(WORKER, "memory: 320Mi", "memory: 1Gi");
+    lab.wait_for_incidents(|all| !all.contains("nautobot"));
+    lab.edit_and_push(WORKER, "memory: 1Gi", "memory: 200Mi");
+    lab.wait_for_incidents(|all| all.contains("200Mi"));
+    lab.edit_and_push(WORKER, "kind: Deployment", "kind: [");
+    lab.wait_for_incidents(|all| all.contains(WORKER));
+}
+
+#[test]
+fn the_demo_has_a_repository_if_git_is_installed_and_leaves_nothing_behind() {
+    let (home, temporary) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let demo = |args: &[&str]| {
+        let mut command = Command::new(PROGRAM);
+        command.arg("--demo").args(args).env_clear();
+        command
+            .env("HOME", home.path())
+            .env("TMPDIR", temporary.path());
+        command
+    };
+    let run = Run::of(demo(&["diagnose"]).env("PATH", home.path()));
+    assert!(run.stdout.contains("nautobot-worker"), "{run:?}");
+    assert_eq!(run.stderr, "");
+    if is_installed("git") {
+        let mut fix = demo(&["fix", "deploy/nautobot/nautobot-worker"]);
+        let run = Run::of(fix.env("PATH", std::env::var_os("PATH").unwrap()));
+        assert!(run.stdout.contains(&format!("+++ b/{WORKER}")), "{run:?}");
+    }
+    assert_eq!(fs::read_dir(temporary.path()).unwrap().count(), 0);
+}
