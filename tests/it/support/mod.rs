@@ -5,6 +5,7 @@ pub mod argocd;
 pub mod console;
 pub mod dump;
 pub mod lines;
+pub mod picture;
 pub mod proxmox;
 pub mod pty;
 pub mod render;

@@ -8,6 +8,11 @@ use std::{
 };
 
 use portable_pty::{Child, CommandBuilder, MasterPty, PtyPair, PtySize, native_pty_system};
+use ratatui::{
+    buffer::Buffer,
+    layout::Rect,
+    style::{Color, Modifier},
+};
 
 pub const TIMEOUT: Duration = Duration::from_secs(180);
 pub const DOWN: &str = "\u{1b}[B";
@@ -90,8 +95,12 @@ impl Screen {
 
     /// Starts the program with an optional kubeconfig.
     pub fn with_kubeconfig(arguments: &[&str], state: &Path, kubeconfig: Option<&Path>) -> Self {
+        Self::spawn(program(arguments, state, kubeconfig))
+    }
+
+    /// Starts a command from [`program`].
+    pub fn spawn(command: CommandBuilder) -> Self {
         let pair = pair();
-        let command = program(arguments, state, kubeconfig);
         let child = pair.slave.spawn_command(command).unwrap();
         drop(pair.slave);
         let mut reader = pair.master.try_clone_reader().unwrap();
@@ -117,6 +126,34 @@ impl Screen {
 
     pub fn text(&self) -> String {
         self.parser.screen().contents()
+    }
+
+    /// Returns the screen with its colours.
+    pub fn buffer(&self) -> Buffer {
+        let screen = self.parser.screen();
+        let (rows, columns) = screen.size();
+        let colour = |colour| match colour {
+            vt100::Color::Default => Color::Reset,
+            vt100::Color::Idx(index) => Color::Indexed(index),
+            vt100::Color::Rgb(r, g, b) => Color::Rgb(r, g, b),
+        };
+        let mut buffer = Buffer::empty(Rect::new(0, 0, columns, rows));
+        for at in buffer.area.positions() {
+            let (from, to) = (screen.cell(at.y, at.x).unwrap(), &mut buffer[at]);
+            if from.has_contents() {
+                to.set_symbol(from.contents());
+            }
+            (to.fg, to.bg) = (colour(from.fgcolor()), colour(from.bgcolor()));
+            to.modifier.set(Modifier::BOLD, from.bold());
+            to.modifier.set(Modifier::REVERSED, from.inverse());
+        }
+        buffer
+    }
+
+    /// Whether the terminal echoes input and reads it by line, as it does for a shell.
+    pub fn is_cooked(&self) -> bool {
+        let flags = format!("{:?}", self.master.get_termios().unwrap().local_flags);
+        flags.contains("ICANON")
     }
 
     /// Reads until the screen contains `expected`.

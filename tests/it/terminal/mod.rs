@@ -4,6 +4,7 @@
 use crate::support::pty;
 mod actions;
 mod failures;
+mod fix;
 mod journal;
 mod matrix;
 mod session;
