@@ -194,8 +194,14 @@ fn edit(
         _ => after.object(&id)?.clone(),
     };
     set_namespace(&mut rendered, target, proposal)?;
+    // A commit cannot remove a field that only the cluster has.
+    let undeclared = proposal.edits.iter().filter(|edit| {
+        let path = normalize::by_merge_key(&edit.path, target.live);
+        edit.op == EditOp::Remove && path.get(object).is_none()
+    });
     let drift = edits
         .iter()
+        .chain(undeclared)
         .filter_map(|edit| blockers::of_drift(edit, target.live, object));
     Ok(Outcome {
         place,

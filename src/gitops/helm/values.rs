@@ -83,10 +83,10 @@ impl Chart {
         let overrides = layers.get(last_file.unwrap_or(0));
 
         for (key, value) in changed_keys(&FieldPath::default(), &old, new) {
-            let holders = layers.iter().filter(|layer| layer.has(&key));
+            let mut holders = layers.iter().filter(|layer| layer.has(&key));
             let at = |layer: &Layer| layer.root.join(&key.0);
             if let Some(value) = value {
-                let winner = holders.last().or(overrides).or(defaults.as_ref());
+                let winner = holders.next_back().or(overrides).or(defaults.as_ref());
                 writes.extend(winner.map(|layer| (at(layer), EditOp::Set(value.clone()))));
                 continue;
             }

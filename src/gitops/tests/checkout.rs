@@ -1,7 +1,10 @@
 //! The state of a checkout, and what keeps a patch from being written.
 
 use super::repo::*;
-use crate::gitops::{Checkout, GitError, git};
+use crate::{
+    domain::edit::{EditOp, FieldEdit},
+    gitops::{Checkout, GitError, git},
+};
 
 fn blockers(repo: &Repo, live: &Live) -> String {
     let patch = live.try_fix(repo, &[set(MEMORY, "2Gi")]);
@@ -83,6 +86,22 @@ fn a_checkout_without_the_synced_commit_blocks() {
     assert_has(
         &blockers(&repo, &synced(&"a".repeat(40))),
         "lacks the commit aaaaaaa",
+    );
+}
+
+#[test]
+fn removing_a_field_that_only_the_cluster_has_blocks() {
+    let repo = repo!["web/web.yaml" => DEPLOYMENT];
+    let selector = "spec.template.spec.nodeSelector.disk";
+    let live = Live::new(DEPLOYMENT, "web").with(selector, "ssd");
+    let removal = FieldEdit {
+        path: selector.parse().unwrap(),
+        op: EditOp::Remove,
+    };
+    let patch = live.try_fix(&repo, &[set(MEMORY, "2Gi"), removal]);
+    assert_has(
+        &patch.unwrap().blockers.join("; "),
+        "(not set in the checkout, ssd in the cluster)",
     );
 }
 
