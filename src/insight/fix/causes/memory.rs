@@ -124,11 +124,11 @@ fn wanted(input: &FixInput<'_>, failing: &Failing<'_>, limit: Quantity) -> (Quan
         Some((size, name)) => (
             size,
             format!(
-                "the limit of the profile's size {name}, the smallest with at least twice as much"
+                "the limit of the profile's size {name}, the smallest with at least twice the old limit"
             ),
         ),
         None if doubled < SMALLEST => (SMALLEST, "enough for a small program to start".into()),
-        None => (doubled, "twice as much".into()),
+        None => (doubled, "twice the old limit".into()),
     }
 }
 
