@@ -42,7 +42,7 @@ const HELPERS: [&str; 2] = ["text", "yaml"];
 /// Maximum number of files directly in one folder.
 const MAX_FILES_PER_FOLDER: usize = 25;
 
-/// A Rust file under `src`.
+/// A Rust file under `src`, outside any `tests` module.
 struct SourceFile {
     /// Path relative to `src`.
     path: String,
@@ -57,6 +57,7 @@ static SOURCES: LazyLock<Vec<SourceFile>> = LazyLock::new(|| {
     let files: Vec<SourceFile> = paths
         .filter(|path| path.extension().is_some_and(|ext| ext == "rs"))
         .map(|path| SourceFile::read(&path))
+        .filter(|file| !file.module.iter().any(|name| name == "tests"))
         .collect();
     assert!(files.len() > LAYERS.len(), "the sources were not found");
     files
