@@ -2,7 +2,7 @@
 
 use super::repo::*;
 use crate::{
-    domain::edit::{EditOp, FieldEdit},
+    domain::edit::EditOp,
     gitops::{Checkout, GitError, git},
 };
 
@@ -94,10 +94,7 @@ fn removing_a_field_that_only_the_cluster_has_blocks() {
     let repo = repo!["web/web.yaml" => DEPLOYMENT];
     let selector = "spec.template.spec.nodeSelector.disk";
     let live = Live::new(DEPLOYMENT, "web").with(selector, "ssd");
-    let removal = FieldEdit {
-        path: selector.parse().unwrap(),
-        op: EditOp::Remove,
-    };
+    let removal = edit(selector, EditOp::Remove);
     let patch = live.try_fix(&repo, &[set(MEMORY, "2Gi"), removal]);
     assert_has(
         &patch.unwrap().blockers.join("; "),

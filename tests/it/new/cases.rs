@@ -51,7 +51,7 @@ pub struct Case {
 impl Case {
     /// Whether it has rclone sidecars, which must be privileged.
     pub fn is_media(&self) -> bool {
-        self.manifests.contains("rclone mount")
+        self.manifests.contains("mountPropagation: Bidirectional")
     }
 }
 
