@@ -16,7 +16,7 @@ use clap::{CommandFactory, Parser, Subcommand};
 
 use crate::{
     console,
-    runtime::{log, print::complain},
+    runtime::{dump_input, log, print::complain},
 };
 use commands::{
     advise, capacity, capture, completions, config, diagnose, doctor, fix, journal, lab, new,
@@ -174,7 +174,20 @@ async fn command(cli: Cli) -> Exit {
 }
 
 /// Runs the subcommand or the console. Fails if its context cannot be loaded.
-async fn run_command(cli: Cli) -> Result<Exit, Exit> {
+async fn run_command(mut cli: Cli) -> Result<Exit, Exit> {
+    let _spool = match &cli.command {
+        // these read no dump, so they must not wait for one
+        Some(
+            Command::Config(_)
+            | Command::Capture(_)
+            | Command::Journal(_)
+            | Command::Runbooks(_)
+            | Command::Lab(_)
+            | Command::Completions(_)
+            | Command::Man,
+        ) => None,
+        _ => dump_input::spool(&mut cli.globals)?,
+    };
     // only commands with a context connect to a server or write to the journal
     let ctx = || Ctx::load(&cli.globals).inspect(|ctx| log::start(ctx.paths.log_file()));
     Ok(match &cli.command {

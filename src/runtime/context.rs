@@ -33,7 +33,8 @@ pub struct Globals {
     /// Namespace for the initial tables, for reports and for looking up names
     #[arg(short, long, global = true, value_name = "NAME")]
     pub namespace: Option<String>,
-    /// Read a dump instead of a live cluster: a directory, or a .tar, .tar.gz, .tar.xz or .tar.zst
+    /// Read a dump instead of a live cluster: a file, a directory, an archive, or - for
+    /// standard input
     #[arg(long, global = true, value_name = "PATH")]
     pub dump: Option<PathBuf>,
     /// Use this as the current time (RFC 3339); for a dump, the default is its newest timestamp

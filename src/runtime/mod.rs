@@ -4,6 +4,7 @@
 pub(crate) mod approvals;
 pub(crate) mod backends;
 pub(crate) mod context;
+pub(crate) mod dump_input;
 pub(crate) mod exit;
 pub(crate) mod file_error;
 pub(crate) mod fix;

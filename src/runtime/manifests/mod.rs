@@ -10,11 +10,12 @@ use std::{
 
 use serde_json::Value;
 
+use super::dump_input::with_progress;
 use crate::{
     domain::edit::FieldPath,
     gitops::Overlays,
     inventory::Inventory,
-    sources::dump::{self, Dump, DumpError, Skipped},
+    sources::dump::{self, Dump, DumpError, Progress, Skipped},
     yaml,
 };
 use manifest::Manifest;
@@ -34,7 +35,11 @@ pub(crate) struct Manifests {
 
 /// Reads a dump. If it is a checkout, its objects are the rendered manifests.
 pub(crate) fn read_dump(path: &Path) -> Result<(Dump, Option<Manifests>), DumpError> {
-    let read = dump::read(path);
+    with_progress(path, |progress| read_watched(path, progress))
+}
+
+fn read_watched(path: &Path, progress: &Progress) -> Result<(Dump, Option<Manifests>), DumpError> {
+    let read = dump::read_watched(path, progress);
     let is_cluster = read.as_ref().is_ok_and(|dump| has_state(&dump.inventory));
     let Some(manifests) = (!is_cluster).then(|| Manifests::read(path)).flatten() else {
         return Ok((read?, None));
@@ -59,7 +64,7 @@ impl Manifests {
     /// Returns `None` if the path cannot be read, or its objects come from a cluster.
     pub(crate) fn read(path: &Path) -> Option<Self> {
         let mut texts = BTreeMap::new();
-        dump::texts(path, &mut |name, text| {
+        let skipped = dump::texts(path, &mut |name, text| {
             drop(texts.insert(name.to_owned(), text.to_owned()))
         })
         .ok()?;
@@ -68,7 +73,7 @@ impl Manifests {
             texts,
             overlays: None,
             all: Vec::new(),
-            skipped: Vec::new(),
+            skipped,
         };
         let has_charts = checkout.skip_charts();
         let is_kustomized = checkout

@@ -2,48 +2,95 @@
 
 use std::{borrow::Cow, sync::Arc};
 
-use crate::domain::LogKey;
+use crate::domain::{LogKey, Text};
 
 /// Maximum number of bytes kept of a log. The tail is kept, because it shows why a container died.
-const MAX_LOG_BYTES: usize = 512 * 1024;
+pub(super) const MAX_LOG_BYTES: usize = 512 * 1024;
 
-/// Returns the container that a log path belongs to. Two layouts are supported:
-/// `…/logs/NS/POD/CONTAINER[.previous].log` and
-/// `…/namespaces/NS/pods/POD/CONTAINER/CONTAINER/logs/{current,previous}.log`.
+/// Returns the container that a log path belongs to.
 pub(super) fn key_of(path: &str) -> Option<LogKey> {
-    let parts: Vec<&str> = path.split('/').collect();
-    let file = parts.last()?.strip_suffix(".log")?;
-    let key = |namespace: &str, pod: &str, container: &str, previous| LogKey {
+    let parts: Vec<&str> = path.strip_suffix(".log")?.split('/').collect();
+    let (namespace, pod, (container, previous)) = match parts[..] {
+        // OpenShift Insights, for a firing alert
+        [
+            ..,
+            "namespaces",
+            namespace,
+            "pods",
+            pod,
+            "containers",
+            container,
+            logs @ ("logs" | "logs-previous"),
+            file,
+        ] if file.starts_with("last-") => (namespace, pod, (container, logs != "logs")),
+        // must-gather and `oc adm inspect`
+        [
+            ..,
+            "namespaces",
+            namespace,
+            "pods",
+            pod,
+            _,
+            container,
+            "logs",
+            file,
+        ] => {
+            let previous = match file.trim_end_matches(".insecure") {
+                "current" => false,
+                "previous" => true,
+                _ => return None,
+            };
+            (namespace, pod, (container, previous))
+        }
+        // OpenShift Insights. Its other logs are filtered lines of no one container.
+        [.., "config", "pod", namespace, "logs", pod, file] => match file.rsplit_once('_')? {
+            (container, "current") => (namespace, pod, (container, false)),
+            (container, "previous") => (namespace, pod, (container, true)),
+            _ => return None,
+        },
+        // troubleshoot.sh
+        [.., "pods", "logs", _, _, file] if file.ends_with("-logs-errors") => return None,
+        [.., "pods", "logs", namespace, pod, file] if !file.contains('.') => {
+            (namespace, pod, without(file, "-previous"))
+        }
+        // a capture
+        [.., "logs", namespace, pod, file] => (namespace, pod, without(file, ".previous")),
+        _ => return None,
+    };
+    Some(LogKey {
         namespace: namespace.into(),
         pod: pod.into(),
         container: container.into(),
         previous,
-    };
-    if let [
-        ..,
-        "namespaces",
-        namespace,
-        "pods",
-        pod,
-        _,
-        container,
-        "logs",
-        _,
-    ] = parts[..]
-    {
-        return match file {
-            "current" | "current.insecure" => Some(key(namespace, pod, container, false)),
-            "previous" | "previous.insecure" => Some(key(namespace, pod, container, true)),
-            _ => None,
-        };
-    }
-    let [.., "logs", namespace, pod, _] = parts[..] else {
-        return None;
-    };
-    Some(match file.strip_suffix(".previous") {
-        Some(container) => key(namespace, pod, container, true),
-        None => key(namespace, pod, file, false),
     })
+}
+
+/// Returns a name without a suffix, and whether it had it.
+fn without<'a>(name: &'a str, suffix: &str) -> (&'a str, bool) {
+    name.strip_suffix(suffix)
+        .map_or((name, false), |name| (name, true))
+}
+
+/// Parses the line that `kubectl cluster-info dump` prints above a log.
+pub(super) fn key_of_heading(line: &str) -> Option<LogKey> {
+    let names = line.strip_prefix("==== START logs for container ")?;
+    let (container, pod) = names.strip_suffix(" ====")?.split_once(" of pod ")?;
+    let (namespace, pod) = pod.split_once('/')?;
+    Some(LogKey {
+        namespace: namespace.into(),
+        pod: pod.into(),
+        container: container.into(),
+        previous: false,
+    })
+}
+
+/// Returns a log of `kubectl cluster-info dump`, or the error that it printed in place of the log.
+pub(super) fn printed(text: &str) -> Result<Arc<str>, Text> {
+    let mut errors = ["Request log error: ", "Create log request error: "].iter();
+    match errors.find_map(|prefix| text.strip_prefix(prefix)) {
+        Some(error) => Err(error.trim_end().into()),
+        None => Ok(log_tail(text.as_bytes())),
+    }
 }
 
 /// Returns a log as text without the kubelet's line timestamps, truncated to its tail if it is
@@ -98,7 +145,7 @@ mod tests {
     }
 
     #[test]
-    fn recognizes_both_path_layouts() {
+    fn recognizes_path_layouts() {
         for (path, expected) in [
             (
                 "logs/media/sonarr-1/sonarr.log",

@@ -3,10 +3,13 @@
 use std::path::Path;
 
 use super::{
-    files::{self, DumpError, extension},
-    text, yaml,
+    contents,
+    files::{self, DumpError, Progress, Skipped},
+    origin::{Naming, Origin},
+    parts::{self, Form, Part},
+    text,
 };
-use crate::sources::kube::each_manifest;
+use crate::{domain::LogKey, sources::kube::each_manifest};
 
 /// Calls `visit` with the kind and JSON text of every object of the given kinds in a dump.
 /// Unreadable files are skipped silently; [`super::read`] reports them.
@@ -23,39 +26,96 @@ pub fn manifests(
             visit(kind, text);
         }
     };
-    texts(path, &mut |name, text| {
-        // Most files of a large dump contain other kinds.
-        if !kinds.iter().any(|kind| text.contains(kind)) {
-            return;
+    // Most of the YAML of a large dump contains other kinds, and converting it takes time.
+    let may_match = |part: &Part<'_>| {
+        part.form != Form::Yaml || kinds.iter().any(|kind| part.text.contains(kind))
+    };
+    each_text(path, &mut |origin, text| {
+        for part in parts::split(text).filter(may_match) {
+            for document in contents::documents(origin, &part).unwrap_or_default().json {
+                each_manifest(&document, &mut visit_matching).ok();
+            }
         }
-        if extension(name) == "json" {
-            each_manifest(text, &mut visit_matching).ok();
-            return;
-        }
-        for document in yaml::documents(text).unwrap_or_default() {
-            each_manifest(&document, &mut visit_matching).ok();
-        }
+        Vec::new()
     })
+    .map(drop)
 }
 
-/// Calls `visit` with the name and the text of every JSON and YAML file in a dump.
+/// Calls `visit` with the name and the text of every file of a dump that may hold objects. The text
+/// is as written if the file is plain JSON or YAML, and otherwise has only the file's documents.
+/// Returns what could not be read.
 ///
 /// # Errors
 /// When the path itself cannot be opened.
-pub(crate) fn texts(path: &Path, visit: &mut dyn FnMut(&str, &str)) -> Result<(), DumpError> {
-    files::read_all(path, &mut TextVisitor(visit))
+pub(crate) fn texts(
+    path: &Path,
+    visit: &mut dyn FnMut(&str, &str),
+) -> Result<Vec<Skipped>, DumpError> {
+    each_text(path, &mut |origin, text| {
+        let (mut json, mut problems) = (Vec::new(), Vec::new());
+        if is_plain(origin, text) {
+            visit(&origin.name, text);
+            return problems;
+        }
+        for part in parts::split(text) {
+            match contents::documents(origin, &part) {
+                Ok(read) => {
+                    let mut objects = read.json;
+                    objects.retain(|document| document.contains("\"metadata\""));
+                    json.extend(objects);
+                    problems.extend(read.problems);
+                }
+                Err(err) if contents::mentions_objects(part.text) => problems.push(err.to_string()),
+                Err(_) => {}
+            }
+        }
+        match json.is_empty() && problems.is_empty() {
+            true => visit(&origin.name, text),
+            false => visit(&origin.name, &json.join("\n---\n")),
+        }
+        problems
+    })
 }
 
-struct TextVisitor<'a>(&'a mut dyn FnMut(&str, &str));
+/// Whether a file is a template, or manifests with nothing but comments around them.
+fn is_plain(origin: &Origin, text: &str) -> bool {
+    let is_comment = |line: &str| line.trim().is_empty() || line.trim_start().starts_with('#');
+    let is_code = |part: &Part<'_>| part.form != Form::Text || !part.text.lines().all(is_comment);
+    let mut parts = parts::split(text).filter(is_code);
+    let is_manifests = parts.next().is_some_and(|part| {
+        let is_array = part.text.starts_with('[') || part.text.starts_with("- ");
+        part.form != Form::Text && !is_array && part.text.contains("apiVersion")
+    });
+    let is_template = origin.naming() == Naming::Data && text.contains("{{");
+    is_template || (is_manifests && parts.next().is_none())
+}
+
+/// Receives a file and returns the reasons why parts of it cannot be read.
+type Visit<'a> = &'a mut dyn FnMut(&Origin, &str) -> Vec<String>;
+
+fn each_text(path: &Path, visit: Visit<'_>) -> Result<Vec<Skipped>, DumpError> {
+    let skipped = Vec::new();
+    let mut visitor = TextVisitor { visit, skipped };
+    files::read_all(path, &Progress::default(), &mut visitor)?;
+    Ok(visitor.skipped)
+}
+
+struct TextVisitor<'a> {
+    visit: Visit<'a>,
+    skipped: Vec<Skipped>,
+}
 
 impl files::FileSink for TextVisitor<'_> {
-    fn file(&mut self, name: &str, body: Vec<u8>) {
-        if matches!(extension(name), "json" | "yaml" | "yml")
-            && let Ok(text) = str::from_utf8(&text::normalize(&body))
-        {
-            (self.0)(name, text);
+    fn file(&mut self, origin: Origin, body: Vec<u8>) {
+        for reason in (self.visit)(&origin, &text::decode(&body)) {
+            self.skip(&origin.name, reason);
         }
     }
 
-    fn skip(&mut self, _: &str, _: String) {}
+    fn log(&mut self, _: LogKey, _: &[u8]) {}
+
+    fn skip(&mut self, file: &str, why: String) {
+        let file = file.into();
+        self.skipped.push(Skipped { file, why });
+    }
 }

@@ -5,30 +5,36 @@
 
 mod capture_extras;
 mod clock;
+mod contents;
 mod deprecated;
 mod files;
 mod logs;
 mod manifests;
 mod objects;
+mod origin;
 mod other_kinds;
+mod parts;
 mod printed;
 mod text;
+mod untyped;
 mod yaml;
 
 use std::{collections::BTreeSet, path::Path, sync::Arc};
 
 use crate::{
-    domain::{Freshness, Kind, LogBook, Object, Text, Time},
+    domain::{Freshness, Kind, LogBook, LogKey, Object, Text, Time},
     inventory::{Inventory, SourceId, SourceState, SourceStatus, Update},
     sources::par_map::par_map,
 };
 
 pub use capture_extras::CaptureExtras;
 pub use deprecated::*;
+use files::FileSink;
 pub use files::{DumpError, Skipped};
-use files::{FileSink, extension};
+pub(crate) use files::{Progress, Spool, is_stdin, shown};
 pub use manifests::manifests;
 pub(crate) use manifests::texts;
+use origin::Origin;
 
 /// Number of bytes of files to collect before parsing them in parallel.
 const BATCH_BYTES: usize = 128 << 20;
@@ -46,19 +52,24 @@ pub struct Dump {
     pub skipped: Vec<Skipped>,
 }
 
-/// Reads a directory, a file, or an archive of either.
+/// Reads a directory, a file, an archive of either, or standard input if the path is `-`.
 ///
 /// # Errors
 /// When the path itself cannot be opened or contains no objects. Errors in individual files are
 /// listed in [`Dump::skipped`].
 pub fn read(path: &Path) -> Result<Dump, DumpError> {
+    read_watched(path, &Progress::default())
+}
+
+/// Like [`read`], and counts what it has read in `progress`.
+pub(crate) fn read_watched(path: &Path, progress: &Progress) -> Result<Dump, DumpError> {
     let mut builder = Builder::default();
-    files::read_all(path, &mut builder)?;
+    files::read_all(path, progress, &mut builder)?;
     builder.parse_batch();
     if !builder.found {
-        return Err(DumpError::no_objects(path, builder.skipped.first()));
+        return Err(DumpError::no_objects(path, &builder.skipped));
     }
-    Ok(builder.finish(path))
+    Ok(builder.finish(shown(path)))
 }
 
 /// Builds a dump from manifests that were never applied, each with the file that it comes from.
@@ -72,7 +83,7 @@ pub(crate) fn of_manifests<'a>(
         builder.add_file(file, contents);
     }
     builder.inventory.mark_unapplied();
-    builder.finish(path)
+    builder.finish(shown(path))
 }
 
 /// Collects the contents of the files.
@@ -86,7 +97,7 @@ struct Builder {
     skipped: Vec<Skipped>,
     reader: objects::Reader,
     /// Name and contents of the object files that have not been parsed yet.
-    batch: Vec<(String, Vec<u8>)>,
+    batch: Vec<(Origin, Vec<u8>)>,
     /// Their total size in bytes.
     batch_bytes: usize,
     /// Whether any file contained cluster data.
@@ -94,21 +105,19 @@ struct Builder {
 }
 
 impl FileSink for Builder {
-    fn file(&mut self, name: &str, body: Vec<u8>) {
-        if let Some(key) = logs::key_of(name) {
-            // must-gather leaves an empty file if it had to fetch the log another way.
-            if self.logs.at(&key).is_none() || !body.is_empty() {
-                self.logs.put(key, Ok(logs::log_tail(&body)));
-            }
-            return;
-        }
-        if !matches!(extension(name), "json" | "yaml" | "yml") {
-            return;
-        }
+    fn file(&mut self, origin: Origin, body: Vec<u8>) {
         self.batch_bytes += body.len();
-        self.batch.push((name.to_owned(), body));
+        self.batch.push((origin, body));
         if self.batch_bytes >= BATCH_BYTES {
             self.parse_batch();
+        }
+    }
+
+    fn log(&mut self, key: LogKey, tail: &[u8]) {
+        // must-gather leaves an empty file if it had to fetch the log another way.
+        if self.logs.at(&key).is_none() || !tail.is_empty() {
+            let text = text::decode(tail);
+            self.logs.put(key, Ok(logs::log_tail(text.as_bytes())));
         }
     }
 
@@ -124,11 +133,11 @@ impl Builder {
     fn parse_batch(&mut self) {
         let batch = std::mem::take(&mut self.batch);
         self.batch_bytes = 0;
-        let results = par_map(&mut self.reader, batch, |reader, (name, body)| {
-            (reader.file(&name, &body), name)
+        let results = par_map(&mut self.reader, batch, |reader, (origin, body)| {
+            (reader.file(&origin, &body), origin.name)
         });
-        for (result, name) in results {
-            self.add_file(&name, result);
+        for (contents, name) in results {
+            self.add_file(&name, Ok(contents));
         }
     }
 
@@ -137,12 +146,13 @@ impl Builder {
             self.skip(name, err.to_string());
             objects::FileContents::default()
         });
+        self.found |= !contents.is_empty();
         for reason in contents.skipped {
             self.skip(name, reason);
         }
-        self.found |= !(contents.kinds.is_empty()
-            && contents.objects.is_empty()
-            && contents.updates.is_empty());
+        for (key, log) in contents.logs {
+            self.logs.put(key, log);
+        }
         self.kinds.extend(contents.kinds);
         for (kind, group) in contents.other_kinds {
             self.others.list(kind, group);

@@ -1,21 +1,28 @@
 //! Parses the objects and statistics in the files of a dump.
 
+use std::sync::Arc;
+
 use super::{
     capture_extras::{CaptureError, CaptureExtras},
-    files::extension,
-    printed, text, yaml,
+    contents, logs,
+    origin::Origin,
+    parts::{self, Form, Part},
+    printed, text,
 };
 use crate::{
-    domain::{Kind, Object, Time},
+    domain::{Kind, LogKey, Object, Text, Time},
     inventory::Update,
-    sources::kube::{Manifest, ManifestReader, MetricsListError, summary_update, usage_updates},
+    sources::kube::{
+        Manifest, ManifestReader, MetricsListError, SplitList, summary_update, usage_updates,
+    },
 };
+
+/// Maximum number of malformed documents in a file. The rest of the file is not read.
+const MAX_MALFORMED: usize = 20;
 
 /// The reason why a file cannot be read. Syntax errors include the line and column.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum FileError {
-    #[error("not valid UTF-8: {0}")]
-    Encoding(#[from] std::str::Utf8Error),
     #[error(transparent)]
     Json(#[from] serde_json::Error),
     #[error(transparent)]
@@ -38,10 +45,36 @@ pub(super) struct FileContents {
     pub updates: Vec<Update>,
     /// The time of the capture, if the file records it.
     pub at: Option<Time>,
+    pub logs: Vec<(LogKey, Result<Arc<str>, Text>)>,
     pub skipped: Vec<String>,
     /// Whether it is a list with an `apiVersion` but no `kind`. Truncated YAML is still valid, so
     /// this is the only sign of truncation.
     unfinished: bool,
+}
+
+impl FileContents {
+    fn append(&mut self, other: Self) {
+        self.objects.extend(other.objects);
+        self.kinds.extend(other.kinds);
+        self.other_kinds.extend(other.other_kinds);
+        self.updates.extend(other.updates);
+        self.at = self.at.max(other.at);
+        self.logs.extend(other.logs);
+        self.skipped.extend(other.skipped);
+    }
+
+    /// Whether it has no data of a cluster.
+    pub(super) fn is_empty(&self) -> bool {
+        self.kinds.is_empty() && self.objects.is_empty() && self.updates.is_empty()
+    }
+}
+
+/// Whether a malformed document should have held objects.
+fn is_loss(origin: &Origin, part: &Part<'_>, err: &FileError) -> bool {
+    let is_cut = matches!(err, FileError::Json(err) if err.is_eof());
+    matches!(err, FileError::Capture(_))
+        || contents::mentions_objects(part.text)
+        || (is_cut && origin.promises_data())
 }
 
 /// Reads files of objects.
@@ -51,42 +84,99 @@ pub(super) struct Reader {
 }
 
 impl Reader {
-    /// Parses a file of objects, lists or statistics, in JSON or in single- or multi-document YAML.
-    pub(super) fn file(&mut self, name: &str, body: &[u8]) -> Result<FileContents, FileError> {
-        let body = text::normalize(body);
-        let is_json = extension(name) == "json";
-        let split = if is_json {
-            printed::json
-        } else {
-            printed::yaml
-        };
-        if let Some(list) = split(&body).and_then(|pieces| self.manifests.read_split(&pieces)) {
-            return Ok(list.into());
-        }
-        let text = str::from_utf8(&body)?;
-        if is_json {
-            return self.json(text);
+    /// Parses the objects, lists, statistics and logs in a text file.
+    pub(super) fn file(&mut self, origin: &Origin, body: &[u8]) -> FileContents {
+        let text = text::decode(body);
+        // Finding the end of a JSON document takes a pass on one core, and most files have only one.
+        if text.starts_with('{')
+            && let Some(list) = self.list(printed::json(text.as_bytes()))
+        {
+            return list;
         }
         let mut all = FileContents::default();
-        for document in yaml::documents(text)? {
-            let read = self.json(&document)?;
-            if read.unfinished {
-                return Err(FileError::Truncated);
+        let (mut has_documents, mut malformed, mut other_error) = (false, 0, None);
+        for part in parts::split(&text) {
+            has_documents |= part.form != Form::Text;
+            let Err(err) = self.part(origin, &part, &mut all) else {
+                continue;
+            };
+            let reason = match text[..part.offset].matches('\n').count() {
+                0 => err.to_string(),
+                above => format!("in the document that starts at line {}: {err}", above + 1),
+            };
+            match is_loss(origin, &part, &err) {
+                true => all.skipped.push(reason),
+                false => other_error = other_error.or(Some(reason)),
             }
-            all.objects.extend(read.objects);
-            all.kinds.extend(read.kinds);
-            all.other_kinds.extend(read.other_kinds);
-            all.updates.extend(read.updates);
-            all.at = all.at.max(read.at);
-            all.skipped.extend(read.skipped);
+            malformed += 1;
+            if malformed == MAX_MALFORMED {
+                if contents::mentions_objects(&text) {
+                    let reason = format!("{malformed} malformed documents; the rest is not read");
+                    all.skipped.push(reason);
+                }
+                break;
+            }
         }
-        Ok(all)
+        if all.is_empty() && all.skipped.is_empty() {
+            all.skipped
+                .extend(other_error.filter(|_| origin.promises_objects()));
+            if !has_documents && origin.promises_data() {
+                all.skipped
+                    .extend(why_no_documents(&text).map(String::from));
+            }
+        }
+        all
+    }
+
+    fn part(
+        &mut self,
+        origin: &Origin,
+        part: &Part<'_>,
+        into: &mut FileContents,
+    ) -> Result<(), FileError> {
+        let split = match &part.form {
+            Form::Json => printed::json(part.text.as_bytes()),
+            Form::Yaml => printed::yaml(part.text.as_bytes()),
+            Form::Log(key) | Form::CutLog(key) => {
+                into.logs.push((key.clone(), logs::printed(part.text)));
+                if matches!(part.form, Form::CutLog(_)) {
+                    let LogKey { namespace, pod, .. } = key;
+                    let reason = format!("the file is truncated in a log of {namespace}/{pod}");
+                    into.skipped.push(reason);
+                }
+                None
+            }
+            Form::Text => None,
+        };
+        if let Some(list) = self.list(split) {
+            into.append(list);
+            return Ok(());
+        }
+        let documents = contents::documents(origin, part)?;
+        into.skipped.extend(documents.problems);
+        let mut result = Ok(());
+        for document in documents.json {
+            match self.json(&document) {
+                Ok(read) if read.unfinished && part.form == Form::Yaml => {
+                    result = result.and(Err(FileError::Truncated));
+                }
+                Ok(read) => into.append(read),
+                Err(err) => result = result.and(Err(err)),
+            }
+        }
+        result
+    }
+
+    /// Decodes a list that was split, if every item is an object with its `kind`.
+    fn list(&mut self, split: Option<SplitList<'_>>) -> Option<FileContents> {
+        let split = split?;
+        let list = self.manifests.read_split(&split)?;
+        (list.objects.len() >= split.items.len()).then(|| list.into())
     }
 
     pub(super) fn json(&mut self, text: &str) -> Result<FileContents, FileError> {
-        // Kubernetes objects are maps. A top-level array comes from another program, such as etcd
-        // in a must-gather.
-        if text.trim().is_empty() || text.trim_start().starts_with('[') {
+        // A YAML document may be a scalar.
+        if !text.trim_start().starts_with(['{', '[']) {
             return Ok(FileContents::default());
         }
         let manifest = self.manifests.read(text)?;
@@ -104,6 +194,23 @@ impl Reader {
             read.updates.extend(usage_updates(text.as_bytes())?);
         }
         Ok(read)
+    }
+}
+
+/// Says what is wrong with a text without documents, unless it only says that there are none.
+fn why_no_documents(text: &str) -> Option<&'static str> {
+    let says_none = |line: &str| {
+        line.is_empty()
+            || line.starts_with('#')
+            || line == "null"
+            || line.starts_with("No resources found")
+    };
+    if text.trim().is_empty() {
+        Some("the file is empty")
+    } else if text.lines().map(str::trim).all(says_none) {
+        None
+    } else {
+        Some("expected JSON, YAML or the output of `oc describe`")
     }
 }
 

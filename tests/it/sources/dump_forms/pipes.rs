@@ -1,0 +1,64 @@
+//! Dumps on standard input.
+
+use std::process::{Command, Stdio};
+
+use super::*;
+use crate::support::pty::{Screen, program};
+
+/// Returns what a command prints for this input, and asserts that it leaves no temporary file.
+fn piped(arguments: &[&str], input: &[u8]) -> String {
+    let (home, temporary) = (folder(&[]), folder(&[]));
+    let mut child = Command::new(env!("CARGO_BIN_EXE_redbutton"))
+        .args(arguments)
+        .env_clear()
+        .env("HOME", home.path())
+        .env("TMPDIR", temporary.path())
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped())
+        .spawn()
+        .unwrap();
+    child.stdin.take().unwrap().write_all(input).unwrap();
+    let output = child.wait_with_output().unwrap();
+    assert_eq!(std::fs::read_dir(temporary.path()).unwrap().count(), 0);
+    String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
+}
+
+#[test]
+fn text_and_archives_are_read_from_a_pipe() {
+    let text = pod_yaml("web-0");
+    for path in ["-", "/dev/stdin"] {
+        for input in [text.as_bytes(), &zip(&[("a", text.as_bytes())])[..]] {
+            let printed = piped(&["diagnose", "--dump", path], input);
+            assert!(printed.contains("web-0"), "{printed}");
+        }
+    }
+    let printed = piped(&["diagnose", "--dump", "-"], b"");
+    assert!(
+        printed.contains("standard input") && printed.contains("empty"),
+        "{printed}"
+    );
+}
+
+#[test]
+fn piped_manifests_can_be_read_twice() {
+    let manifest = "apiVersion: v1\nkind: Pod\nmetadata:\n  name: web-0\nspec:\n  containers:\n  - name: app\n    image: app:latest\n";
+    let printed = piped(&["policy", "--dump", "-"], manifest.as_bytes());
+    assert!(
+        printed.contains("web-0") && printed.contains("standard input:"),
+        "{printed}"
+    );
+}
+
+#[test]
+fn the_console_gets_keys_after_a_piped_dump() {
+    let state = folder(&[("pod", pod_yaml("web-0").as_bytes())]);
+    let mut command = program(&[], state.path(), None);
+    let shell = ["sh", "-c", "cat \"$HOME/pod\" | \"$0\" --dump -"];
+    command.get_argv_mut().splice(..0, shell.map(Into::into));
+    let mut screen = Screen::spawn(command);
+    screen.wait("read-only");
+    screen.send(":pods\r");
+    screen.wait("RESTARTS");
+    screen.wait("web-0");
+}
