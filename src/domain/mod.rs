@@ -5,6 +5,7 @@
 //! `managedFields`, only the last writers of a workload's replicas and pod template are kept.
 
 mod argocd;
+pub(crate) mod cidr;
 mod deprecated;
 pub(crate) mod edit;
 mod format;

@@ -1,9 +1,9 @@
 //! Ranks findings and turns them into causes with titles and steps.
 
-use std::{collections::BTreeSet, net::Ipv4Addr};
+use std::collections::BTreeSet;
 
 use crate::{
-    domain::ObjectRef,
+    domain::{ObjectRef, cidr::cidr_contains},
     insight::diagnosis::{
         Cause, DiagnosisInput, Evidence, Facts, Fix, Runbook, Via,
         engine::{placeholders, signal::Finding},
@@ -230,7 +230,7 @@ fn title_facts(case: &DiagnosisInput<'_>, finding: &Finding) -> Facts {
             .profile
             .networks
             .iter()
-            .find(|(_, block)| cidr_contains(block, address));
+            .find(|(_, block)| cidr_contains(block, address.into()));
         if let Some((name, _)) = network {
             facts.insert("network".into(), name.clone());
         }
@@ -249,16 +249,6 @@ fn qualify_container(mut facts: Facts) -> Facts {
         facts.insert("container".into(), qualified);
     }
     facts
-}
-
-/// Whether a CIDR block such as `10.0.0.0/8` contains an address.
-fn cidr_contains(block: &str, address: Ipv4Addr) -> bool {
-    let parsed = block.split_once('/').and_then(|(network, bits)| {
-        let (network, bits): (Ipv4Addr, u32) = (network.parse().ok()?, bits.parse().ok()?);
-        let mask = u32::MAX.checked_shl(32_u32.checked_sub(bits)?).unwrap_or(0);
-        Some((u32::from(network) & mask, u32::from(address) & mask))
-    });
-    parsed.is_some_and(|(network, address)| network == address)
 }
 
 /// Builds the fix. Its steps name the workload, as the title does, and its commands name the object
@@ -387,15 +377,5 @@ mod tests {
             line("12:02 gone"),
         ];
         assert_eq!(distinct(again).len(), 2);
-    }
-
-    #[test]
-    fn address_matches_only_its_own_network() {
-        let address = Ipv4Addr::new(172, 16, 160, 100);
-        assert!(cidr_contains("172.16.160.0/24", address));
-        assert!(!cidr_contains("172.16.100.0/24", address));
-        assert!(cidr_contains("0.0.0.0/0", address));
-        assert!(!cidr_contains("172.16.160.0/33", address));
-        assert!(!cidr_contains("storage", address));
     }
 }

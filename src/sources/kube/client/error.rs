@@ -22,6 +22,20 @@ pub(super) enum EntryError {
     },
 }
 
+/// A cluster's certificate authority that cannot be loaded.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum CaError {
+    #[error("certificate-authority-data is not valid base64: {0}")]
+    Base64(#[source] base64::DecodeError),
+    #[error("certificate-authority {path}: {source}")]
+    File {
+        path: String,
+        source: std::io::Error,
+    },
+    #[error("the certificate authority of the cluster is not valid PEM")]
+    Pem(#[source] rustls::pki_types::pem::Error),
+}
+
 /// An error while obtaining credentials or building a client with them.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum LoginError {
@@ -36,6 +50,14 @@ pub(super) enum LoginError {
     Config(#[from] Box<KubeconfigError>),
     #[error("{}", error_chain(.0))]
     Client(#[from] Box<kube::Error>),
+    #[error(transparent)]
+    Ca(#[from] CaError),
+    /// The address is left out, because it may contain a password.
+    #[error("{setting} is not a valid URL: {source}")]
+    Proxy {
+        setting: &'static str,
+        source: http::uri::InvalidUri,
+    },
 }
 
 impl LoginError {

@@ -2,12 +2,10 @@
 
 use std::{path::PathBuf, time::Duration};
 
-use kube::config::{
-    AuthInfo, Cluster, KubeConfigOptions, Kubeconfig, KubeconfigError, NamedAuthInfo, NamedCluster,
-    NamedContext,
-};
+use kube::config::{AuthInfo, Cluster, Kubeconfig, KubeconfigError, NamedContext};
 
 use super::{
+    config,
     error::{EntryError, LoginError},
     error_chain::error_chain,
     exec_plugin,
@@ -279,44 +277,13 @@ impl Context {
                         command: self.plugin().unwrap_or_default().to_owned(),
                         source,
                     })?;
-                (self.config(cluster, &user).await?, expires)
+                (config::from_entries(cluster, *user)?, expires)
             }
         };
         Ok(Login {
             client: client(config)?,
             expires,
         })
-    }
-
-    async fn config(&self, cluster: &Cluster, user: &AuthInfo) -> Result<kube::Config, LoginError> {
-        let some = |name: &str| Some(name.to_owned());
-        let file = Kubeconfig {
-            clusters: vec![NamedCluster {
-                name: "cluster".into(),
-                cluster: Some(cluster.clone()),
-                ..NamedCluster::default()
-            }],
-            auth_infos: vec![NamedAuthInfo {
-                name: "user".into(),
-                auth_info: Some(user.clone()),
-                ..NamedAuthInfo::default()
-            }],
-            contexts: vec![NamedContext {
-                name: "context".into(),
-                context: Some(kube::config::Context {
-                    cluster: "cluster".into(),
-                    user: some("user"),
-                    namespace: some(&self.namespace),
-                    ..kube::config::Context::default()
-                }),
-                ..NamedContext::default()
-            }],
-            current_context: some("context"),
-            ..Kubeconfig::default()
-        };
-        kube::Config::from_custom_kubeconfig(file, &KubeConfigOptions::default())
-            .await
-            .map_err(|err| LoginError::Config(err.into()))
     }
 }
 
@@ -465,14 +432,16 @@ fn server_url(cluster: &Cluster) -> Result<String, EntryError> {
 }
 
 /// Loads the token from `tokenFile` and trims the trailing newline, which is not allowed in a
-/// header.
+/// header. As in kubectl, `token` is used only if the file is unreadable or empty.
 fn load_token_file(mut user: AuthInfo) -> Result<AuthInfo, EntryError> {
-    if user.token.is_none()
-        && let Some(path) = user.token_file.take()
-    {
-        let text = std::fs::read_to_string(&path)
-            .map_err(|source| EntryError::TokenFile { path, source })?;
-        user.token = Some(text.trim().to_owned().into());
+    let Some(path) = user.token_file.take().filter(|path| !path.is_empty()) else {
+        return Ok(user);
+    };
+    match std::fs::read_to_string(&path) {
+        Ok(text) if text.trim().is_empty() => {}
+        Ok(text) => user.token = Some(text.trim().to_owned().into()),
+        Err(source) if user.token.is_none() => return Err(EntryError::TokenFile { path, source }),
+        Err(err) => tracing::warn!(path, %err, "tokenFile cannot be read; using token"),
     }
     Ok(user)
 }

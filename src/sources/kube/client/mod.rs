@@ -1,6 +1,7 @@
 //! Connecting and authenticating to an API server.
 
 pub(super) mod access_review;
+mod config;
 pub(super) mod discovery;
 mod error;
 pub(super) mod error_chain;
@@ -8,4 +9,5 @@ mod exec_plugin;
 pub(super) mod health;
 pub(super) mod http;
 pub(super) mod kubeconfig;
+mod proxy;
 pub(super) mod refresh;

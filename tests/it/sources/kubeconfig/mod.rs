@@ -154,6 +154,18 @@ async fn token_file_may_be_relative_and_end_in_a_newline() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn token_file_wins_over_token_if_it_can_be_read() {
+    let fixture = KubeconfigFixture::start().await;
+    std::fs::write(fixture.path("token"), &fixture.token).unwrap();
+    let kubeconfig = fixture.kubeconfig("token: expired, tokenFile: token", "");
+    fixture.assert_accepted(&kubeconfig).await;
+    let user = format!("token: {}, tokenFile: elsewhere", fixture.token);
+    fixture
+        .assert_accepted(&fixture.kubeconfig(&user, ""))
+        .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn kubeconfigs_are_merged_and_the_first_sets_the_context() {
     let fixture = KubeconfigFixture::start().await;
     let complete = fixture.kubeconfig(&format!("token: {}", fixture.token), "");
@@ -285,6 +297,24 @@ async fn cluster_proxy_url_is_used() {
     );
     fixture.assert_accepted(&kubeconfig).await;
     assert!(used.recv().await.unwrap().starts_with("CONNECT 127.0.0.1:"));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn no_proxy_overrides_the_environment_but_not_proxy_url() {
+    let fixture = KubeconfigFixture::start().await;
+    let (address, mut used) = proxy().await;
+    for (cluster, is_proxied) in [
+        (String::new(), false),
+        (format!(", proxy-url: {address}"), true),
+    ] {
+        let kubeconfig = fixture.kubeconfig(&format!("token: {}", fixture.token), &cluster);
+        let mut command = fixture.command(&kubeconfig.display().to_string());
+        command.env("HTTPS_PROXY", address.replace("127.0.0.1", "localhost"));
+        command.env("NO_PROXY", "127.0.0.1,");
+        let text = output_text(&command.output().await.unwrap());
+        assert!(text.contains("as lab-admin"), "{text}");
+        assert_eq!(used.try_recv().is_ok(), is_proxied, "{cluster}");
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
