@@ -3,6 +3,7 @@
 //! Parse errors never quote the input, because it may contain secrets.
 
 pub(crate) mod edit;
+mod limits;
 
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::Value;
@@ -10,11 +11,16 @@ use serde_saphyr::{
     Budget, DuplicateKeyPolicy, NonFiniteFloatPolicy, Options, SerializeError, SerializerOptions,
 };
 
+pub(crate) use limits::has_aliases;
 pub(crate) use serde_saphyr::Error;
 
-fn options() -> Options {
-    // A dump can be of any size, so only nesting (64 levels) and alias expansion are limited.
+fn options(max_depth: usize) -> Options {
+    // A dump can be of any size, so only nesting and alias expansion are limited: see `limits`.
     let mut budget = Budget::default();
+    budget.max_depth = max_depth;
+    budget.max_aliases = usize::MAX;
+    budget.max_anchors = usize::MAX;
+    budget.max_merge_keys = usize::MAX;
     budget.max_reader_input_bytes = None;
     budget.max_documents = usize::MAX;
     budget.max_events = usize::MAX;
@@ -35,22 +41,25 @@ fn options() -> Options {
 }
 
 /// Parses a text that holds one document.
-pub(crate) fn from_str<T: DeserializeOwned>(text: &str) -> Result<T, Error> {
-    serde_saphyr::from_str_with_options(text, options())
+pub(crate) fn from_str<T: DeserializeOwned + Send>(text: &str) -> Result<T, Error> {
+    limits::check_aliases(text)?;
+    limits::within_depth(|depth| serde_saphyr::from_str_with_options(text, options(depth)))
 }
 
 /// Parses the documents of a stream up to the first error, which is returned with them. Empty
 /// documents are left out.
 pub(crate) fn documents(text: &str) -> (Vec<Value>, Option<Error>) {
-    let mut bytes = text.as_bytes();
     let mut documents = Vec::new();
-    for document in serde_saphyr::read_with_options(&mut bytes, options()) {
-        match document {
-            Ok(document) => documents.push(document),
-            Err(err) => return (documents, Some(err)),
+    let read = |depth| {
+        let mut bytes = text.as_bytes();
+        documents.clear();
+        for document in serde_saphyr::read_with_options(&mut bytes, options(depth)) {
+            documents.push(document?);
         }
-    }
-    (documents, None)
+        Ok(())
+    };
+    let result = limits::check_aliases(text).and_then(|()| limits::within_depth(read));
+    (documents, result.err())
 }
 
 /// Writes a value as `kubectl` does: list entries are not indented and long lines are not folded.

@@ -4,7 +4,7 @@ use std::{borrow::Cow, fmt, sync::Arc};
 
 use serde::{
     Deserialize, Deserializer,
-    de::{IgnoredAny, MapAccess, Visitor},
+    de::{Error as _, IgnoredAny, MapAccess, Visitor},
 };
 use serde_json::value::RawValue;
 
@@ -19,6 +19,10 @@ use crate::{
 
 /// Number of list items per parallel chunk. Fewer items are not worth a thread.
 const CHUNK_SIZE: usize = 256;
+
+/// Maximum number of lists around an object; a must-gather has two. The text is scanned once for
+/// each.
+const MAX_LIST_DEPTH: usize = 8;
 
 /// The decoded contents of a JSON document.
 #[derive(Debug, Default)]
@@ -48,9 +52,23 @@ struct Head<'a> {
     kind: Cow<'a, str>,
     #[serde(default, borrow)]
     items: Option<Vec<&'a RawValue>>,
+    /// The number of lists around this document.
+    #[serde(skip)]
+    depth: usize,
 }
 
-impl Head<'_> {
+impl<'a> Head<'a> {
+    /// Parses a document that is inside `depth` lists.
+    fn parse(text: &'a str, depth: usize) -> serde_json::Result<Self> {
+        let head: Self = serde_json::from_str(text)?;
+        if head.items.is_some() && depth >= MAX_LIST_DEPTH {
+            return Err(serde_json::Error::custom(format!(
+                "lists are nested deeper than the limit of {MAX_LIST_DEPTH} levels"
+            )));
+        }
+        Ok(Self { depth, ..head })
+    }
+
     /// Returns the kind of the items if this is a list of a single kind.
     fn item_kind(&self) -> Option<&str> {
         self.kind
@@ -125,7 +143,15 @@ pub(crate) fn each_manifest(
     text: &str,
     visit: &mut dyn FnMut(&str, &str),
 ) -> Result<(), serde_json::Error> {
-    let head: Head<'_> = serde_json::from_str(text)?;
+    each_nested_manifest(text, 0, visit)
+}
+
+fn each_nested_manifest(
+    text: &str,
+    depth: usize,
+    visit: &mut dyn FnMut(&str, &str),
+) -> Result<(), serde_json::Error> {
+    let head = Head::parse(text, depth)?;
     let Some(items) = &head.items else {
         if !head.kind.is_empty() {
             visit(&head.kind, text);
@@ -135,7 +161,7 @@ pub(crate) fn each_manifest(
     for item in items {
         match head.item_kind() {
             Some(kind) => visit(kind, item.get()),
-            None => each_manifest(item.get(), visit)?,
+            None => each_nested_manifest(item.get(), depth + 1, visit)?,
         }
     }
     Ok(())
@@ -163,7 +189,11 @@ impl ManifestReader {
     /// # Errors
     /// Fails if the text is not valid JSON. The message includes the line and column.
     pub(crate) fn read(&mut self, text: &str) -> serde_json::Result<Manifest> {
-        let head: Head<'_> = serde_json::from_str(text)?;
+        self.read_nested(text, 0)
+    }
+
+    fn read_nested(&mut self, text: &str, depth: usize) -> serde_json::Result<Manifest> {
+        let head = Head::parse(text, depth)?;
         let mut manifest = Manifest::default();
         match &head.items {
             Some(_) if head.is_usage() => manifest.usage = true,
@@ -233,7 +263,7 @@ impl ManifestReader {
                 self.push_object(kind, version, text, index, into);
             }
             // must-gather nests lists in lists.
-            _ => match self.read(text) {
+            _ => match self.read_nested(text, list.depth + 1) {
                 Ok(inner) => into.append(inner),
                 Err(err) => into.errors.push(format!("item {index}: {err}")),
             },
@@ -293,6 +323,20 @@ impl ManifestReader {
 mod tests {
     use super::*;
     use serde_json::json;
+
+    #[test]
+    fn lists_are_nested_up_to_the_limit() {
+        let nested = |depth| {
+            let list = r#"{"apiVersion":"v1","kind":"List","items":["#;
+            let node = r#"{"kind":"Node","metadata":{"name":"a"}}"#;
+            format!("{}{node}{}", list.repeat(depth), "]}".repeat(depth))
+        };
+        let read = |text: &str| ManifestReader::default().read(text).unwrap();
+        assert_eq!(read(&nested(MAX_LIST_DEPTH)).objects.len(), 1);
+        let too_deep = nested(20_000);
+        assert!(read(&too_deep).errors[0].ends_with("the limit of 8 levels"));
+        assert!(each_manifest(&too_deep, &mut |_, _| {}).is_err());
+    }
 
     #[test]
     fn long_list_keeps_order_and_indexes_of_invalid_items() {
