@@ -96,3 +96,6 @@ fn split<'a>(list: &'a [u8], end: &[u8], start: &[u8]) -> Vec<&'a [u8]> {
     let piece = |to| &list[std::mem::replace(&mut from, to)..to];
     ends.chain([list.len()]).map(piece).collect()
 }
+
+#[cfg(test)]
+mod tests;

@@ -47,9 +47,12 @@ pub(super) fn document(text: &str) -> Option<String> {
     Some(only)
 }
 
-/// Converts one list entry, including its dash, to JSON.
+/// Converts one list entry, including its dash, to JSON. Returns `None` if the entry must be read
+/// as part of its file: it ends a document, or has aliases, which are limited for each file.
 pub(super) fn entry(text: &str) -> Option<String> {
-    let mut list = convert_subset(text).or_else(|| document(text))?;
+    let stands_alone =
+        || !text.contains("\n---") && !text.contains("\n...") && !crate::yaml::has_aliases(text);
+    let mut list = convert_subset(text).or_else(|| stands_alone().then(|| document(text))?)?;
     (list.pop()? == ']' && list.remove(0) == '[').then_some(list)
 }
 

@@ -50,7 +50,8 @@ pub(super) fn key(line: &str) -> Option<Key<'_>> {
                 name.as_bytes(),
                 [b'-', b'-', b'-', ..] | [b'.', b'.', b'.', ..]
             );
-            (!is_marker && is_plain(name)).then_some((name.into(), is_bare, after))?
+            let is_merge = name == "<<";
+            (!is_marker && !is_merge && is_plain(name)).then_some((name.into(), is_bare, after))?
         }
     };
     let value = after.strip_prefix(':')?;

@@ -62,6 +62,11 @@ fn the_rest_of_the_language_is_left_to_the_full_parser() {
 }
 
 #[test]
+fn a_merge_key_is_left_to_the_full_parser() {
+    assert_eq!(documents("<<:\n  a: 1\n").unwrap(), [r#"{"a":1}"#]);
+}
+
+#[test]
 fn documents_are_split_and_managed_fields_dropped() {
     let text = "---\nmetadata:\n  managedFields:\n  - ? long\n    : {}\n  name: a\n---\ndata:\n  managedFields: kept\n";
     assert_eq!(
