@@ -3,6 +3,10 @@
 use super::Lexer;
 use crate::redbutton::command::catalog::find_tool;
 
+/// Maximum depth of parentheses in an expression. Without it, each of many opening parentheses would
+/// start a search to the end of the line.
+const MAX_DEPTH: usize = 32;
+
 impl Lexer {
     /// Skips `((…))` if it starts here and is certainly arithmetic. Anything that may be a nested
     /// subshell is left to be parsed as one.
@@ -14,6 +18,7 @@ impl Lexer {
         let mut depth = 0_usize;
         for (length, c) in rest.iter().enumerate() {
             match c {
+                '(' if depth == MAX_DEPTH => return false,
                 '(' => depth += 1,
                 ')' if depth > 0 => depth -= 1,
                 ')' => {

@@ -1,6 +1,6 @@
 //! Standard input that the line itself contains: here-documents and `echo … |`.
 
-use super::{Lexer, Line, Simple, lex};
+use super::{Lexer, Line, Simple};
 
 /// A here-document whose body follows at the next line.
 pub(super) struct HereDocument {
@@ -41,7 +41,18 @@ fn literal_output(before: &Simple) -> Option<String> {
 
 /// Parses a text in which only substitutions are run, such as the body of a here-document.
 fn lex_quoted(body: &str) -> Line {
-    lex(&format!("\"{}\"", body.replace('"', "\\\"")))
+    let mut lexer = Lexer::new(body);
+    // As between double quotes, `$'` has no special meaning.
+    (lexer.in_word, lexer.word.quoted) = (true, true);
+    while let Some(c) = lexer.peek(0) {
+        match c {
+            '\\' => lexer.pos += 2,
+            '$' => lexer.dollar(),
+            '`' => lexer.backquote(),
+            _ => lexer.pos += 1,
+        }
+    }
+    lexer.line
 }
 
 impl Lexer {

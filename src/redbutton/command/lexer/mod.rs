@@ -2,6 +2,8 @@
 
 mod arithmetic;
 mod case;
+#[cfg(test)]
+mod fuzz;
 mod heredoc;
 mod quotes;
 
@@ -73,23 +75,7 @@ pub struct Line {
 /// Parses a shell line. Never fails: a syntax error clears [`Line::whole`].
 #[must_use]
 pub fn lex(text: &str) -> Line {
-    let mut lexer = Lexer {
-        chars: text.chars().collect(),
-        pos: 0,
-        line: Line {
-            whole: true,
-            ..Line::default()
-        },
-        simple: Simple::default(),
-        word: Word::default(),
-        in_word: false,
-        redirect: None,
-        here_string: false,
-        here_documents: Vec::new(),
-        brackets: 0,
-        open_cases: 0,
-        in_pattern: false,
-    };
+    let mut lexer = Lexer::new(text);
     lexer.run();
     heredoc::connect_pipes(&mut lexer.line.commands);
     lexer.line
@@ -118,6 +104,26 @@ struct Lexer {
 }
 
 impl Lexer {
+    fn new(text: &str) -> Self {
+        Self {
+            chars: text.chars().collect(),
+            pos: 0,
+            line: Line {
+                whole: true,
+                ..Line::default()
+            },
+            simple: Simple::default(),
+            word: Word::default(),
+            in_word: false,
+            redirect: None,
+            here_string: false,
+            here_documents: Vec::new(),
+            brackets: 0,
+            open_cases: 0,
+            in_pattern: false,
+        }
+    }
+
     fn peek(&self, ahead: usize) -> Option<char> {
         self.chars.get(self.pos + ahead).copied()
     }
