@@ -2,6 +2,8 @@
 
 mod commands;
 mod deprecated;
+mod home;
+mod namespace;
 mod output;
 mod subject;
 
@@ -12,7 +14,7 @@ pub use crate::runtime::{
 };
 pub use deprecated::*;
 
-use clap::{CommandFactory, Parser, Subcommand};
+use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 
 use crate::{
     console,
@@ -96,7 +98,8 @@ const LAB_THREADS: usize = 2;
 /// Runs the program and returns its exit code.
 #[must_use]
 pub fn main() -> std::process::ExitCode {
-    let cli = match Cli::try_parse() {
+    let matches = home::expand_paths(Cli::command()).try_get_matches();
+    let cli = match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
         Ok(cli) => cli,
         Err(error) => {
             // help and version are not errors; everything else is a usage error

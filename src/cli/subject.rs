@@ -1,7 +1,8 @@
 //! Resolves an object named on the command line, possibly without its namespace.
 
+use super::namespace::belongs_to;
 use crate::{
-    domain::{ApiKind, ObjectRef, ReadState, Subject},
+    domain::{ApiKind, Key, ObjectRef, ReadState, Subject, Text, known_kind, namespace_there},
     insight::diagnosis::{DiagnosisInput, diagnose},
     inventory::Inventory,
     runtime::{
@@ -9,7 +10,53 @@ use crate::{
         snapshot::Snapshot,
     },
     sources::kube::FetchError,
+    text::clean,
 };
+
+/// Parses a subject that is given as one argument, or as a kind and a name.
+///
+/// # Errors
+/// [`Exit::Usage`] after the reason was printed, also if `--namespace` contradicts the subject.
+pub fn parse(ctx: &Ctx, first: &str, name: Option<&str>) -> Result<Subject, Exit> {
+    let text = name.map_or_else(|| first.to_owned(), |name| format!("{first} {name}"));
+    if name.is_some() && first.contains('/') {
+        complain!("redbutton: `{text}`: expected one object, as kind/name or as kind name");
+        return Err(Exit::Usage);
+    }
+    let subject = Subject::as_typed(&text).map_err(|err| {
+        complain!("redbutton: {err}");
+        Exit::Usage
+    })?;
+    if let Some((typed, option)) = subject
+        .namespace
+        .as_deref()
+        .zip(namespace_option(ctx, &subject))
+        && !is_namespace(typed, option)
+    {
+        complain!(
+            "redbutton: `{text}` is in namespace {typed}, but --namespace is {option}: expected only one of them"
+        );
+        return Err(Exit::Usage);
+    }
+    Ok(subject)
+}
+
+/// Returns `--namespace`, unless the subject is in Proxmox VE, which has no namespaces.
+fn namespace_option<'c>(ctx: &'c Ctx, subject: &Subject) -> Option<&'c str> {
+    let kind = known_kind(&subject.kind);
+    let is_proxmox = matches!(
+        kind.as_deref(),
+        Some("lxc" | "qemu" | "storage" | "pve-node")
+    );
+    let namespace = ctx.globals.namespace.as_deref();
+    namespace.filter(|namespace| !is_proxmox && !namespace.is_empty())
+}
+
+/// Whether the namespace of a key, which may include an Argo CD instance, is the one `typed`.
+fn is_namespace(of_key: &str, typed: &str) -> bool {
+    let key = Key::new(of_key, "");
+    of_key.eq_ignore_ascii_case(typed) || namespace_there(&key).eq_ignore_ascii_case(typed)
+}
 
 /// Finds the object that the user named. If several have that name, returns the first unhealthy
 /// one.
@@ -19,17 +66,13 @@ use crate::{
 /// there is no such object, [`Exit::Config`] if the runbooks needed to find the unhealthy one
 /// cannot be read.
 pub async fn find(ctx: &Ctx, snapshot: &mut Snapshot, typed: &Subject) -> Result<ObjectRef, Exit> {
-    let namespace = ctx.globals.namespace.as_deref();
+    let namespace = namespace_option(ctx, typed);
     let kinds = snapshot.inventory.kinds_matching(&typed.kind);
     let Some(likeliest) = kinds.first().cloned() else {
         return Err(unknown_kind(ctx, snapshot, &typed.kind));
     };
     let mut found = Vec::new();
-    for kind in kinds {
-        let subject = Subject {
-            kind,
-            ..typed.clone()
-        };
+    for subject in spellings(typed, &kinds) {
         found = candidates(&snapshot.inventory, &subject, namespace);
         if found.is_empty() {
             if let Err(err) = fetch(snapshot, &subject, namespace).await {
@@ -55,9 +98,44 @@ pub async fn find(ctx: &Ctx, snapshot: &mut Snapshot, typed: &Subject) -> Result
         0
     };
     found.into_iter().nth(index).ok_or_else(|| {
-        complain!("redbutton: no {} named {} was found", likeliest, typed.name);
+        let anywhere = Subject {
+            namespace: None,
+            ..typed.clone()
+        };
+        let elsewhere = spellings(&anywhere, &kinds)
+            .iter()
+            .find_map(|subject| candidates(inventory, subject, None).into_iter().next());
+        let place = typed.namespace.as_deref().or(namespace);
+        let place = place
+            .map(|place| format!(" in {place}"))
+            .unwrap_or_default();
+        let hint = elsewhere.map(|object| format!("; there is {}", clean(&object.short())));
+        complain!(
+            "redbutton: no {likeliest} named {} was found{place}{}",
+            typed.name,
+            hint.unwrap_or_default()
+        );
         Exit::Unreadable
     })
+}
+
+/// Returns the subject with each of the kinds: as typed, then in lower case as most names are.
+fn spellings(typed: &Subject, kinds: &[Text]) -> Vec<Subject> {
+    let lower = |text: &Text| Text::from(text.to_lowercase().as_str());
+    let mut all = Vec::new();
+    for kind in kinds {
+        all.push(Subject {
+            kind: kind.clone(),
+            ..typed.clone()
+        });
+        all.push(Subject {
+            kind: kind.clone(),
+            namespace: typed.namespace.as_ref().map(lower),
+            name: lower(&typed.name),
+        });
+    }
+    all.dedup();
+    all
 }
 
 /// Reports an unknown kind, or that the kinds could not be read.
@@ -107,7 +185,7 @@ async fn fetch(
     };
     let namespaces = match subject.namespace.as_deref().or(namespace) {
         _ if !kind.namespaced => vec![String::new()],
-        Some(namespace) => vec![namespace.to_owned()],
+        Some(namespace) => vec![namespace.to_lowercase()],
         // a user who cannot list it in all namespaces may still get it in the context's namespace
         None => reader
             .namespaces_with(&kind, &subject.name)
@@ -136,9 +214,6 @@ fn candidates(inventory: &Inventory, subject: &Subject, namespace: Option<&str>)
     {
         return vec![found];
     }
-    if subject.namespace.is_some() {
-        return Vec::new();
-    }
     // for Proxmox VE guests, storages and hosts, the installation takes the place of the namespace
     let scopes = inventory.proxmox.keys().cloned();
     let mut namespaces = inventory.namespaces_in_use();
@@ -147,8 +222,16 @@ fn candidates(inventory: &Inventory, subject: &Subject, namespace: Option<&str>)
         .into_iter()
         .flat_map(|table| table.keys());
     namespaces.extend(others.map(|key| key.namespace.clone()));
-    let scopes = scopes.chain(namespaces);
-    scopes.filter_map(|scope| in_namespace(&scope)).collect()
+    let is_selected = |object: &ObjectRef| {
+        namespace.is_none_or(|typed| {
+            is_namespace(&object.key.namespace, typed)
+                || subject.namespace.is_none() && belongs_to(inventory, object, typed)
+        })
+    };
+    let found = scopes
+        .chain(namespaces)
+        .filter_map(|scope| in_namespace(&scope));
+    found.filter(is_selected).collect()
 }
 
 fn is_known(inventory: &Inventory, object: &ObjectRef) -> bool {
@@ -206,7 +289,8 @@ mod tests {
         }
         assert_eq!(resolve(&inventory, "pvc/data", None), "pvc/b/data");
         assert_eq!(resolve(&inventory, "pvc/data", Some("c")), "pvc/c/data");
-        assert_eq!(resolve(&inventory, "pvc/a/data", Some("c")), "pvc/a/data");
+        assert_eq!(resolve(&inventory, "pvc/data", Some("C")), "pvc/c/data");
+        assert_eq!(resolve(&inventory, "pvc/data", Some("d")), "");
         assert_eq!(resolve(&inventory, "pvc/d/data", None), "");
         inventory.put(claim("b", "Bound"));
         assert_eq!(resolve(&inventory, "pvc/data", None), "pvc/a/data");

@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 use serde::de::DeserializeOwned;
 use toml::{Spanned, de::DeTable};
 
-use super::{Config, Sections};
+use super::{Config, Sections, locate::toml_error};
+use crate::text::{file, toml_tree};
 
 /// An error in loading the configuration.
 #[derive(Debug, thiserror::Error)]
@@ -44,14 +45,22 @@ pub fn load(path: &Path, named: bool) -> Result<Config, ConfigError> {
 
 /// Like [`load`], and also returns the sections outside [`Config`].
 pub(crate) fn load_all(path: &Path, named: bool) -> Result<(Config, Sections), ConfigError> {
-    match std::fs::read_to_string(path) {
-        Ok(text) => parse_all(path, &text),
-        Err(err) if err.kind() == std::io::ErrorKind::NotFound && !named => Ok(Default::default()),
-        Err(err) => Err(ConfigError::Read {
-            path: path.into(),
-            why: err,
-        }),
+    match read_text(path) {
+        Err(ConfigError::Read { why, .. })
+            if why.kind() == std::io::ErrorKind::NotFound && !named =>
+        {
+            Ok(Default::default())
+        }
+        text => parse_all(path, &text?),
     }
+}
+
+/// Reads the text of a configuration file.
+pub(crate) fn read_text(path: &Path) -> Result<String, ConfigError> {
+    file::read(path).map_err(|why| ConfigError::Read {
+        path: path.into(),
+        why,
+    })
 }
 
 /// Parses the text of a configuration file.
@@ -62,15 +71,14 @@ pub fn parse(path: &Path, text: &str) -> Result<Config, ConfigError> {
     parse_all(path, text).map(|(config, _)| config)
 }
 
-fn parse_all(path: &Path, text: &str) -> Result<(Config, Sections), ConfigError> {
-    let root = DeTable::parse(text).map_err(|error| toml_error(path, text, &error, ""))?;
+/// Like [`parse`], and also returns the sections outside [`Config`].
+pub(crate) fn parse_all(path: &Path, text: &str) -> Result<(Config, Sections), ConfigError> {
+    let root = toml_tree::parse(text).map_err(|error| toml_error(path, text, &error, ""))?;
     let config: Config = deserialize(path, text, &root, |key| !Sections::NAMES.contains(&key))?;
     let sections: Sections = deserialize(path, text, &root, |key| Sections::NAMES.contains(&key))?;
-    let invalid = config.first_validation_error();
-    match invalid.or_else(|| sections.first_validation_error()) {
-        Some((needle, message)) => Err(error_at(path, text, &needle, message)),
-        None => Ok((config, sections)),
-    }
+    let checked = config.validate().and_then(|()| sections.validate());
+    checked.map_err(|invalid| invalid.in_file(path, text))?;
+    Ok((config, sections))
 }
 
 /// Deserializes the top-level keys that `is_wanted` selects.
@@ -92,59 +100,6 @@ fn deserialize<T: DeserializeOwned>(
         let further = Sections::NAMES.iter().filter(|_| is_unknown_section);
         let further: String = further.map(|name| format!(", `{name}`")).collect();
         toml_error(path, text, &error, &further)
-    })
-}
-
-/// Locates an error of the TOML parser, and appends `suffix` to its message.
-fn toml_error(path: &Path, text: &str, error: &toml::de::Error, suffix: &str) -> ConfigError {
-    let at = error.span().map_or(0, |span| span.start);
-    error_at_offset(path, text, at, in_toml_terms(error.message()) + suffix)
-}
-
-/// Replaces Rust type names in a serde error with TOML terms, which the user knows.
-fn in_toml_terms(message: &str) -> String {
-    if let Some((before, _)) = message.split_once("expected struct ") {
-        return format!("{before}expected a table");
-    }
-    message
-        .replace("expected u16", "expected a whole number up to 65535")
-        .replace(
-            "expected a sequence",
-            "expected a list, such as [\"a\", \"b\"]",
-        )
-}
-
-/// Returns an error located at the first occurrence of `needle` in `text`.
-#[must_use]
-pub fn error_at(path: &Path, text: &str, needle: &str, message: String) -> ConfigError {
-    error_at_offset(path, text, text.find(needle).unwrap_or(0), message)
-}
-
-fn error_at_offset(path: &Path, text: &str, at: usize, message: String) -> ConfigError {
-    let mut at = at.min(text.len());
-    while !text.is_char_boundary(at) {
-        at -= 1;
-    }
-    let before = &text[..at];
-    let start = before.rfind('\n').map_or(0, |newline| newline + 1);
-    let line_text = text[start..].lines().next().unwrap_or_default();
-    ConfigError::Value {
-        path: path.into(),
-        line: before.matches('\n').count() + 1,
-        column: before[start..].chars().count() + 1,
-        field: field_of(line_text),
-        why: message.trim_end().replace('\n', "; "),
-    }
-}
-
-/// Returns the key of a line, or the name of the table that it opens.
-fn field_of(line: &str) -> String {
-    let line = line.trim();
-    if line.starts_with('[') {
-        return line.trim_matches(['[', ']']).trim().to_owned();
-    }
-    line.split_once('=').map_or(String::new(), |(name, _)| {
-        name.trim().trim_matches('"').to_owned()
     })
 }
 
@@ -210,8 +165,8 @@ mod tests {
                 ":2:1:",
                 "missing field `checkout`",
             ),
-            (entry.repeat(2), ":2:7: field `url`", "listed twice"),
-            (entry.replace("~/a", ""), ":2:7:", "`checkout` is empty"),
+            (entry.repeat(2), ":5:7: field `url`", "listed twice"),
+            (entry.replace("~/a", ""), ":3:12:", "`checkout` is empty"),
             ("[[repositry]]\n".into(), ":1:3:", "`policy`, `repository`"),
         ] {
             let error = parse_error(&text);
@@ -276,5 +231,40 @@ mod tests {
                 "{name}"
             );
         }
+    }
+
+    #[test]
+    fn an_error_is_located_at_its_value_and_not_at_similar_text() {
+        let probe = "[[probe]]\nname = 'a'\nhost = 'a'\nport = 1\n";
+        for (text, place) in [
+            (
+                "# minutes = 15\n[glass]\nminutes = 0\n".to_owned(),
+                ":3:11: field `minutes`",
+            ),
+            ("glass = { minutes = 0 }\n".into(), ":1:21: field `minutes`"),
+            (
+                "[kube]\nnamespaces = [\n  1,\n]\n".into(),
+                ":3:3: field `namespaces`",
+            ),
+            (probe.repeat(2), ":6:8: field `name`"),
+            (
+                format!("{probe}[[argocd]]\nname = 'a'\nurl = 'https://a'\n"),
+                ":6:8: field `name`",
+            ),
+        ] {
+            let error = parse_error(&text);
+            assert!(error.contains(place), "{error}");
+        }
+    }
+
+    #[test]
+    fn a_date_needs_no_quotes() {
+        let parsed = |date: &str| {
+            let text = format!(
+                "[[policy.suppress]]\nid = 'a'\nobject = '*'\nreason = 'b'\nuntil = {date}\n"
+            );
+            parse(Path::new("t"), &text).unwrap()
+        };
+        assert_eq!(parsed("2026-12-31"), parsed("'2026-12-31'"));
     }
 }

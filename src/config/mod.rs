@@ -1,16 +1,21 @@
 //! File schema, defaults, profiles, validation with line numbers, secret references.
 
 mod load;
+mod locate;
 mod paths;
+mod profile_values;
 mod profiles;
 mod schema;
 mod secret;
 mod sections;
 mod template;
+mod validate;
 mod values;
 
-pub(crate) use load::load_all;
-pub use load::{ConfigError, error_at, load, parse};
+pub use load::{ConfigError, load, parse};
+pub(crate) use load::{load_all, parse_all, read_text};
+pub use locate::error_at;
+pub(crate) use locate::{Field, Invalid};
 pub use paths::{Paths, expand};
 pub use profiles::{ProfileError, bundled_profiles, profile};
 pub use schema::*;

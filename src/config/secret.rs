@@ -129,6 +129,20 @@ impl SecretRef {
             Self::File(path) => read_private(&super::expand(path))?,
             Self::Command(argv) => run(argv).await?,
         };
+        self.first_line(&text)
+    }
+
+    /// Reads the secret if it is in a file, to find out whether it can be used.
+    pub(crate) fn check_file(&self) -> Result<(), SecretError> {
+        match self {
+            Self::File(path) => self
+                .first_line(&read_private(&super::expand(path))?)
+                .map(drop),
+            Self::Env(_) | Self::Command(_) => Ok(()),
+        }
+    }
+
+    fn first_line(&self, text: &str) -> Result<SecretString, SecretError> {
         let line = text.lines().next().unwrap_or_default().trim();
         if line.is_empty() {
             return Err(SecretError::Empty(self.place()));
@@ -162,7 +176,7 @@ fn read_private(path: &std::path::Path) -> Result<String, SecretError> {
             mode,
         });
     }
-    std::fs::read_to_string(path).map_err(fail)
+    crate::text::file::read(path).map_err(fail)
 }
 
 async fn run(argv: &[String]) -> Result<String, SecretError> {
@@ -171,7 +185,7 @@ async fn run(argv: &[String]) -> Result<String, SecretError> {
         program: program.clone(),
         why: message,
     };
-    let child = tokio::process::Command::new(&program)
+    let child = tokio::process::Command::new(super::expand(program.as_ref()))
         .args(argv.iter().skip(1))
         .stdin(std::process::Stdio::null())
         .stderr(std::process::Stdio::null())

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use schemars::{JsonSchema, Schema};
 use serde::Deserialize;
 
-use super::{Config, expand};
+use super::{Config, Field, Invalid, expand};
 
 /// The sections of the configuration file outside [`Config`].
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
@@ -39,31 +39,31 @@ impl Sections {
     /// The top-level keys that belong to this struct.
     pub(super) const NAMES: [&str; 1] = ["repository"];
 
-    /// Returns the first validation error, as the text to locate in the file and the message.
-    pub(super) fn first_validation_error(&self) -> Option<(String, String)> {
-        self.repository.iter().enumerate().find_map(|(at, entry)| {
-            let checkout = entry.checkout.to_string_lossy();
+    /// Returns the first invalid value as an error.
+    pub(super) fn validate(&self) -> Result<(), Invalid> {
+        for (at, entry) in self.repository.iter().enumerate() {
             let mut earlier = self.repository.iter().take(at);
-            let (near, message) = if entry.url.trim().is_empty() {
+            let (key, why) = if entry.url.trim().is_empty() {
                 (
-                    &*checkout,
+                    "url",
                     "`url` is empty: expected the `repoURL` of an Application",
                 )
-            } else if checkout.is_empty() {
+            } else if entry.checkout.as_os_str().is_empty() {
                 (
-                    &*entry.url,
+                    "checkout",
                     "`checkout` is empty: expected the directory of a clone",
                 )
             } else if earlier.any(|other| other.url == entry.url) {
                 (
-                    &*entry.url,
+                    "url",
                     "this repository is listed twice: expected one checkout for each",
                 )
             } else {
-                return None;
+                continue;
             };
-            Some((format!("\"{near}\""), message.into()))
-        })
+            return Err(Field::top("repository").at(at).at(key).invalid(why));
+        }
+        Ok(())
     }
 }
 

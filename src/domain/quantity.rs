@@ -39,6 +39,12 @@ impl Quantity {
         Self(nano)
     }
 
+    /// Parses an amount of CPU. A multiple such as `500M` or `4Gi` is a mistake and gives `None`.
+    pub(crate) fn cores_from(text: &str) -> Option<Self> {
+        let is_multiple = text.ends_with(['k', 'M', 'G', 'T', 'P', 'E', 'i']);
+        text.parse().ok().filter(|_| !is_multiple)
+    }
+
     /// Returns the amount in units of 10⁻⁹.
     #[must_use]
     pub const fn nano(self) -> i128 {

@@ -2,7 +2,7 @@
 
 use std::{fmt, str::FromStr};
 
-use super::{Key, Kind, Text};
+use super::{ApiKind, Key, Kind, Text};
 
 /// A reference to an object of any kind. Proxmox guests have the kind `lxc` or `qemu`, their
 /// installation as namespace and their VMID as name.
@@ -78,7 +78,7 @@ pub struct Subject {
 pub enum SubjectError {
     /// The string has the wrong form.
     #[error(
-        "`{0}` is not an object reference: expected kind/name or kind/namespace/name, such as pvc/media/plex-config"
+        "`{0}` is not an object reference: expected kind/name, kind name or kind/namespace/name, such as pvc/media/plex-config"
     )]
     Form(String),
     /// The kind is not known.
@@ -100,9 +100,15 @@ impl FromStr for Subject {
 }
 
 impl Subject {
-    /// Parses a subject and keeps the kind as typed, to be resolved against a cluster later.
+    /// Parses a subject and keeps the kind as typed, to be resolved against a cluster later. A space
+    /// may follow the kind in place of the slash.
     pub(crate) fn as_typed(text: &str) -> Result<Self, SubjectError> {
-        let parts: Vec<&str> = text.split('/').collect();
+        let parts: Vec<&str> = match text.split_whitespace().collect::<Vec<_>>()[..] {
+            [kind, rest] if !kind.contains('/') && !rest.starts_with('/') => {
+                std::iter::once(kind).chain(rest.split('/')).collect()
+            }
+            _ => text.split('/').map(str::trim).collect(),
+        };
         let (kind, namespace, name) = match parts[..] {
             [kind, name] => (kind, None, name),
             [kind, namespace, name] => (
@@ -123,10 +129,16 @@ impl Subject {
     }
 }
 
-/// Resolves a typed kind (short name, plural, any case) to the kind name.
+/// Resolves a typed kind (short name, plural, with its group, any case) to the kind name.
 fn resolve_kind(typed: &str) -> Option<Text> {
     let verbatim = || typed.starts_with(char::is_uppercase).then(|| typed.into());
-    known_kind(typed).or_else(verbatim)
+    let with_group = || {
+        let mut kinds = Kind::ALL.iter().map(|kind| ApiKind::of(*kind));
+        kinds
+            .find(|kind| kind.matches_name(typed))
+            .map(|kind| kind.name)
+    };
+    known_kind(typed).or_else(with_group).or_else(verbatim)
 }
 
 /// Like `resolve_kind`, but only for the kinds that are known without discovery.
@@ -164,6 +176,9 @@ mod tests {
                 Some("openshift-gitops"),
             ),
             ("node//wow-ocp-node2", "Node", None),
+            ("deployment.apps/x", "Deployment", None),
+            (" PVC  x ", "PersistentVolumeClaim", None),
+            ("pvc media/x", "PersistentVolumeClaim", Some("media")),
             ("lxc/211", "lxc", None),
             ("LokiStack/logging/loki", "LokiStack", Some("logging")),
         ] {
@@ -178,7 +193,7 @@ mod tests {
 
     #[test]
     fn rejects_invalid_references() {
-        for text in ["", "pvc", "pvc/", "/x", "a/b/c/d", "thing/x"] {
+        for text in ["", "pvc", "pvc/", "/x", "a/b/c/d", "thing/x", "pod a b"] {
             assert!(text.parse::<Subject>().is_err(), "{text}");
         }
     }

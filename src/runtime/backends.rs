@@ -138,7 +138,7 @@ async fn resolve_proxmox(config: &ProxmoxConfig) -> Result<ProxmoxSettings, Cred
         name: config.name.clone(),
         url: config.url.as_str().to_owned(),
         credentials,
-        ca_file: config.ca_file.clone(),
+        ca_file: config.ca_file.as_deref().map(crate::config::expand),
         fingerprint: config.fingerprint.clone(),
         every: ProxmoxSettings::EVERY,
     })
@@ -170,7 +170,7 @@ async fn resolve_argo(config: &ArgoConfig) -> Result<ArgoSettings, CredentialsEr
             password: password.resolve().await?,
         },
         (.., Some(file)) => Credentials::Cli {
-            file: file.clone(),
+            file: crate::config::expand(file),
             context: config.cli_context.clone(),
         },
         _ => return Err(CredentialsError::Missing),
@@ -180,7 +180,7 @@ async fn resolve_argo(config: &ArgoConfig) -> Result<ArgoSettings, CredentialsEr
         url: config.url.as_str().to_owned(),
         credentials,
         session: Session::default(),
-        ca_file: config.ca_file.clone(),
+        ca_file: config.ca_file.as_deref().map(crate::config::expand),
         fingerprint: config.fingerprint.clone(),
         relist: ArgoSettings::RELIST,
     })

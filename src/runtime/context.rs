@@ -57,7 +57,7 @@ impl Globals {
     pub(crate) fn apply_env(&mut self) {
         let named = std::env::var_os("REDBUTTON_CONFIG").filter(|file| !file.is_empty());
         if self.config.is_none() && !self.demo {
-            self.config = named.map(PathBuf::from);
+            self.config = named.map(|file| config::expand(file.as_ref()));
         }
     }
 }

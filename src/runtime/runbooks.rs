@@ -41,7 +41,7 @@ pub fn load(folder: &Path) -> Result<Runbooks, LoadError> {
 fn load_user_runbooks(folder: &Path) -> Result<Vec<ParsedRunbook>, LoadError> {
     let mut all = Vec::new();
     for file in files(folder) {
-        let text = std::fs::read_to_string(&file).map_err(|err| FileError::new(&file, err))?;
+        let text = crate::text::file::read(&file).map_err(|err| FileError::new(&file, err))?;
         all.extend(parse_with_edits(&file.display().to_string(), &text)?);
     }
     Ok(all)
@@ -80,7 +80,12 @@ fn files(folder: &Path) -> Vec<PathBuf> {
         .filter_map(|entry| Some(entry.ok()?.path()))
         .filter(|path| {
             path.extension()
-                .is_some_and(|extension| extension == "toml")
+                .is_some_and(|extension| extension.eq_ignore_ascii_case("toml"))
+        })
+        // macOS keeps a file's attributes in `._NAME`, and Emacs its lock in `.#NAME`
+        .filter(|path| {
+            let name = path.file_name().unwrap_or_default().as_encoded_bytes();
+            !name.starts_with(b"._") && !name.starts_with(b".#")
         })
         .collect();
     files.sort();

@@ -15,3 +15,4 @@ mod sources;
 mod support;
 mod terminal;
 mod tui;
+mod typed;

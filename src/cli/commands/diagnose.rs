@@ -5,6 +5,7 @@ use serde_json::json;
 
 use crate::{
     cli::{
+        namespace,
         output::{
             format::OutputFormat,
             scope::{Scope, reference_json},
@@ -33,6 +34,9 @@ pub struct DiagnoseArgs {
     /// Object to diagnose: pvc/NAME, pod/NAME, deploy/NAME, app/NAME, vmi/NAME, node/NAME or
     /// kind/namespace/name; if omitted, list all incidents
     subject: Option<String>,
+    /// Name of the object, if the subject is only a kind, as in `pvc data`
+    #[arg(value_name = "NAME")]
+    object_name: Option<String>,
     /// Output format
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Text)]
     output: OutputFormat,
@@ -47,12 +51,10 @@ pub async fn run(args: &DiagnoseArgs, ctx: &Ctx) -> Exit {
         Ok(books) => books,
         Err(exit) => return exit,
     };
-    let subject = match args.subject.as_deref().map(Subject::as_typed).transpose() {
+    let parse = |first| subject::parse(ctx, first, args.object_name.as_deref());
+    let subject = match args.subject.as_deref().map(parse).transpose() {
         Ok(subject) => subject,
-        Err(err) => {
-            complain!("redbutton: {err}");
-            return Exit::Usage;
-        }
+        Err(exit) => return exit,
     };
     let mut snapshot = match gather(ctx).await {
         Ok(snapshot) => snapshot,
@@ -126,7 +128,14 @@ async fn diagnose_all(
     snapshot: &mut Snapshot,
     runbooks: &Runbooks,
 ) -> Exit {
-    let scan = scan_with_logs(ctx, snapshot, runbooks).await;
+    let only = match namespace::selected(ctx, snapshot) {
+        Ok(only) => only,
+        Err(exit) => return exit,
+    };
+    let mut scan = scan_with_logs(ctx, snapshot, runbooks).await;
+    if let Some(only) = &only {
+        namespace::limit(&mut scan, &snapshot.inventory, only);
+    }
     let found = &scan.incidents;
     let unread = snapshot.unread(&[Kind::Pod]);
     if let Some(reason) = &unread {

@@ -3,6 +3,7 @@
 use clap::{Args, ValueEnum};
 use serde_json::json;
 
+use crate::cli::namespace;
 use crate::{
     cli::subject,
     domain::{Kind, Subject},
@@ -23,6 +24,9 @@ pub struct TimelineArgs {
     /// Object to show changes for: pod/NAME, deploy/NAME, app/NAME, … or kind/namespace/name; if
     /// omitted, show all changes
     subject: Option<String>,
+    /// Name of the object, if the subject is only a kind, as in `pvc data`
+    #[arg(value_name = "NAME")]
+    object_name: Option<String>,
     /// Output format
     #[arg(short, long, value_enum, default_value_t = Form::Text)]
     output: Form,
@@ -38,12 +42,10 @@ enum Form {
 
 /// Runs the command.
 pub async fn run(args: &TimelineArgs, ctx: &Ctx) -> Exit {
-    let subject = match args.subject.as_deref().map(Subject::as_typed).transpose() {
+    let parse = |first| subject::parse(ctx, first, args.object_name.as_deref());
+    let subject: Option<Subject> = match args.subject.as_deref().map(parse).transpose() {
         Ok(subject) => subject,
-        Err(err) => {
-            complain!("redbutton: {err}");
-            return Exit::Usage;
-        }
+        Err(exit) => return exit,
     };
     let mut snapshot = match gather(ctx).await {
         Ok(snapshot) => snapshot,
@@ -67,7 +69,15 @@ pub async fn run(args: &TimelineArgs, ctx: &Ctx) -> Exit {
         None => &snapshot.inventory.identity.context,
     };
     let actions = journal::actions(ctx, context);
-    let changes = timeline(&snapshot.inventory, object.as_ref(), &actions);
+    let mut changes = timeline(&snapshot.inventory, object.as_ref(), &actions);
+    if object.is_none() {
+        match namespace::selected(ctx, &snapshot) {
+            Ok(Some(only)) => changes
+                .retain(|change| namespace::concerns(&snapshot.inventory, &change.object, &only)),
+            Ok(None) => {}
+            Err(exit) => return exit,
+        }
+    }
     let found = object.as_ref().and_then(|_| suspect(&changes));
     match args.output {
         Form::Json => print_json(&changes, found.as_ref()),

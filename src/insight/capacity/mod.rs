@@ -1,5 +1,6 @@
 //! Capacity per node and for the cluster: allocatable resources, requests, limits and usage.
 
+mod amount;
 mod answer;
 mod deprecated;
 mod disks;

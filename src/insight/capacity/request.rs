@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use super::amount::{self, AmountError};
 use crate::domain::{Labels, Profile, Quantity, Size, Text, Toleration};
 
 /// Maximum number of replicas in a request.
@@ -76,10 +77,16 @@ impl fmt::Display for Footprint {
     }
 }
 
-/// Formats a byte count as in a manifest, with the largest binary unit that divides it.
+/// Formats a byte count as in a manifest, with the largest unit that divides it.
 pub(super) fn format_bytes(amount: Quantity) -> String {
     let bytes = amount.value();
-    for (unit, suffix) in [(1_i64 << 30, "Gi"), (1 << 20, "Mi"), (1 << 10, "Ki")] {
+    for (unit, suffix) in [
+        (1_i64 << 30, "Gi"),
+        (1_000_000_000, "G"),
+        (1 << 20, "Mi"),
+        (1_000_000, "M"),
+        (1 << 10, "Ki"),
+    ] {
         if bytes % unit == 0 {
             return format!("{}{suffix}", bytes / unit);
         }
@@ -125,12 +132,8 @@ enum ParseError {
     Replicas(String),
     #[error("`{word}` is not a size: expected {known}, or CPU/MEMORY such as 500m/1Gi")]
     UnknownSize { word: String, known: String },
-    #[error("`{word}`: `{text}` is not a quantity such as 2, 500m or 4Gi")]
-    NotAQuantity { word: String, text: String },
-    #[error("`{word}`: `{text}` must be greater than zero")]
-    NotPositive { word: String, text: String },
-    #[error("`{0}` requests less than 1Mi of memory: is a unit missing?")]
-    TooLittleMemory(String),
+    #[error("`{word}`: {source}")]
+    Amount { word: String, source: AmountError },
     #[error("cannot parse `{0}`: expected {GRAMMAR}")]
     UnknownWord(String),
 }
@@ -138,7 +141,13 @@ enum ParseError {
 impl Footprint {
     fn parse(word: &str, profile: &Profile) -> Result<Self, ParseError> {
         let named_sizes = sizes(profile);
-        if let Some(size) = named_sizes.iter().find(|size| size.name == word) {
+        let exact = named_sizes.iter().find(|size| size.name == word);
+        let in_any_case = || {
+            named_sizes
+                .iter()
+                .find(|size| size.name.eq_ignore_ascii_case(word))
+        };
+        if let Some(size) = exact.or_else(in_any_case) {
             return Ok(size.clone());
         }
         let Some((cpu, memory)) = word.split_once('/') else {
@@ -148,29 +157,19 @@ impl Footprint {
                 known: names.join(", "),
             });
         };
-        let amount = |text: &str| amount(text, word);
         Ok(Self {
-            cpu: amount(cpu)?,
-            memory: amount(memory)?,
+            cpu: amount::cores(cpu).map_err(in_word(word))?,
+            memory: amount::bytes(memory).map_err(in_word(word))?,
             ..Self::default()
         })
     }
 }
 
-/// Parses a positive quantity. Memory without a unit (`2/4`) is a common mistake, which the caller
-/// checks.
-fn amount(text: &str, word: &str) -> Result<Quantity, ParseError> {
-    let quantity: Quantity = text.parse().map_err(|_| ParseError::NotAQuantity {
+/// Returns a function that adds the word to the error of an amount in it.
+fn in_word(word: &str) -> impl Fn(AmountError) -> ParseError {
+    move |source| ParseError::Amount {
         word: word.into(),
-        text: text.into(),
-    })?;
-    if quantity > Quantity::ZERO {
-        Ok(quantity)
-    } else {
-        Err(ParseError::NotPositive {
-            word: word.into(),
-            text: text.into(),
-        })
+        source,
     }
 }
 
@@ -184,7 +183,8 @@ impl WorkloadRequest {
     }
 
     fn parse_words(text: &str, profile: &Profile) -> Result<Self, ParseError> {
-        let (count, words) = split_count(text)?;
+        let text = join_sizes(text);
+        let (count, words) = split_count(&text)?;
         let mut words = words.into_iter();
         let Some(size) = words.next() else {
             return Err(ParseError::NoSize);
@@ -194,17 +194,17 @@ impl WorkloadRequest {
             size: Footprint::parse(size, profile)?,
             ..Self::default()
         };
-        if request.size.memory < Quantity::whole(1 << 20) {
-            return Err(ParseError::TooLittleMemory(size.into()));
-        }
         let mut labels = Vec::new();
         for word in words {
-            if let Some(taint) = word.strip_prefix("tolerate:") {
+            if let Some((keyword, taint)) = word.split_once(':')
+                && keyword.eq_ignore_ascii_case("tolerate")
+            {
                 request.tolerations.push(toleration(taint));
             } else if let Some((key, value)) = word.split_once('=') {
                 labels.push((key.into(), value.into()));
             } else if let Some((class, size)) = word.split_once('/') {
-                request.storage = Some((class.into(), amount(size, word)?));
+                let size = amount::bytes(size).map_err(in_word(word))?;
+                request.storage = Some((class.to_lowercase().as_str().into(), size));
             } else {
                 return Err(ParseError::UnknownWord(word.into()));
             }
@@ -214,12 +214,28 @@ impl WorkloadRequest {
     }
 }
 
+/// Removes the spaces inside a size: `2 / 4 GB` becomes `2/4GB`.
+fn join_sizes(text: &str) -> String {
+    let mut joined = String::new();
+    for word in text.split_whitespace() {
+        let last = joined.rsplit(' ').next().unwrap_or_default();
+        let is_unit = amount::unit(word).is_some()
+            && last.contains('/')
+            && last.ends_with(|c: char| c.is_ascii_digit());
+        if !(is_unit || last.is_empty() || last.ends_with('/') || word.starts_with('/')) {
+            joined.push(' ');
+        }
+        joined.push_str(word);
+    }
+    joined
+}
+
 /// Splits off the leading replica count: `3 x medium`, `3x medium`, `3xmedium` or `3 medium`.
 fn split_count(text: &str) -> Result<(u32, Vec<&str>), ParseError> {
     let mut words: Vec<&str> = text.split_whitespace().collect();
     let first = words.first().copied().unwrap_or_default();
     let (number, rest) = first.split_at(first.chars().take_while(char::is_ascii_digit).count());
-    let times = rest.strip_prefix(['x', '×']);
+    let times = rest.strip_prefix(['x', 'X', '×', '*']);
     if number.is_empty() || (times.is_none() && !rest.is_empty()) {
         return Ok((1, words));
     }
@@ -227,7 +243,9 @@ fn split_count(text: &str) -> Result<(u32, Vec<&str>), ParseError> {
         Some(attached) if !attached.is_empty() => words[0] = attached,
         Some(_) => drop(words.remove(0)),
         None => {
-            let alone = words.get(1).is_some_and(|word| matches!(*word, "x" | "×"));
+            let alone = words
+                .get(1)
+                .is_some_and(|word| matches!(*word, "x" | "X" | "×" | "*"));
             words.drain(..if alone { 2 } else { 1 });
         }
     }
@@ -281,6 +299,13 @@ mod tests {
             ("2/4Gi", 1, "2/4Gi"),
             ("500m/1Gi", 1, "500m/1Gi"),
             ("12 x 2/4Gi", 12, "2/4Gi"),
+            ("3 X Medium", 3, "medium"),
+            ("3*MEDIUM", 3, "medium"),
+            ("2/4gi", 1, "2/4Gi"),
+            ("2/4GiB", 1, "2/4Gi"),
+            ("2/4GB", 1, "2/4G"),
+            ("2/512mb", 1, "2/512M"),
+            (" 3 x 2 / 1.5 GiB ", 3, "2/1536Mi"),
         ] {
             let request = WorkloadRequest::parse(text, &profile()).unwrap();
             assert_eq!(
@@ -320,6 +345,11 @@ mod tests {
             ("0 x medium", "1 to 1000"),
             ("99999999999 x medium", "1 to 1000"),
             ("2/4", "is a unit missing?"),
+            ("medium nfs/10", "is a unit missing?"),
+            ("2/512m", "thousandths of a byte"),
+            ("2/1,5Gi", "expected a decimal point"),
+            ("0,5/1Gi", "expected a decimal point"),
+            ("4Gi/2", "not an amount of CPU"),
             ("2/four", "`four` is not a quantity"),
             ("-1/4Gi", "must be greater than zero"),
             ("medium quickly", "cannot parse `quickly`"),

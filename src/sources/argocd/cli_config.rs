@@ -75,7 +75,7 @@ struct User {
 ///
 /// # Errors
 /// [`CliConfigError`].
-pub(super) fn cli_token(
+pub(crate) fn cli_token(
     path: &Path,
     context: Option<&str>,
     url: &str,
@@ -90,7 +90,7 @@ pub(super) fn cli_token(
             return Err(CliConfigError::Mode(name, mode));
         }
     }
-    let text = std::fs::read_to_string(path).map_err(fail)?;
+    let text = crate::text::file::read(path).map_err(fail)?;
     token_of(&name, &text, context, url)
 }
 

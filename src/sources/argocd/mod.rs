@@ -25,6 +25,7 @@ use crate::{
 };
 pub(crate) use captured::manifest;
 pub use captured::{Captured, capture};
+pub(crate) use cli_config::cli_token;
 pub(crate) use client::ArgoError;
 use client::Client;
 pub use details::details;

@@ -37,6 +37,9 @@ pub struct AdviseArgs {
     /// Existing object to assess: pvc/NS/NAME for storage, deploy/NS/NAME or sts/NS/NAME for
     /// scheduling, svc/NS/NAME for ingress; if omitted, you are asked questions
     subject: Option<String>,
+    /// Name of the object, if the subject is only a kind, as in `pvc data`
+    #[arg(value_name = "NAME")]
+    object_name: Option<String>,
     /// Answer a question in advance, for example `shared=yes`
     #[arg(long, value_name = "QUESTION=ANSWER")]
     answer: Vec<String>,
@@ -75,13 +78,10 @@ pub async fn run(args: &AdviseArgs, ctx: &Ctx) -> Exit {
             return Exit::Usage;
         }
     };
-    let subject = args.subject.as_deref().map(Subject::as_typed).transpose();
-    let subject = match subject {
+    let parse = |first| subject::parse(ctx, first, args.object_name.as_deref());
+    let subject: Option<Subject> = match args.subject.as_deref().map(parse).transpose() {
         Ok(subject) => subject,
-        Err(err) => {
-            complain!("redbutton: {err}");
-            return Exit::Usage;
-        }
+        Err(exit) => return exit,
     };
     let Some(subject) = subject else {
         let target = Target {

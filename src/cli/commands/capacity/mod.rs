@@ -113,7 +113,13 @@ fn simulate_workload(
 
 fn simulate_node_loss(format: OutputFormat, ctx: &Ctx, snapshot: &Snapshot, name: &str) -> Exit {
     let nodes = capacity::nodes(&snapshot.inventory, &ctx.profile);
-    let is_match = |node: &&NodeCapacity| *node.node == *name || node.label == name;
+    let name = match name.split_once('/') {
+        Some((kind, name)) if Kind::typed(kind) == Some(Kind::Node) => name,
+        _ => name,
+    };
+    let is_match = |node: &&NodeCapacity| {
+        node.node.eq_ignore_ascii_case(name) || node.label.eq_ignore_ascii_case(name)
+    };
     let Some(lost_node) = nodes.iter().find(is_match) else {
         let known: Vec<&str> = nodes.iter().map(|node| node.label.as_str()).collect();
         complain!(

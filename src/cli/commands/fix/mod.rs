@@ -10,7 +10,7 @@ use clap::{Args, ValueEnum};
 
 use crate::{
     cli::subject,
-    domain::{ObjectRef, Subject},
+    domain::ObjectRef,
     insight::{diagnosis::Runbooks, fix::ValueError},
     redbutton::{
         Outcome,
@@ -33,6 +33,9 @@ use problem::ProblemError;
 pub struct FixArgs {
     /// Object to fix: deploy/NAME, svc/NAME, pod/NAME, app/NAME or kind/namespace/name
     subject: String,
+    /// Name of the object, if the subject is only a kind, as in `pvc data`
+    #[arg(value_name = "NAME")]
+    object_name: Option<String>,
     /// Checkout of the repository (default: the one configured for the Application's repository)
     #[arg(long, value_name = "DIR")]
     repo: Option<PathBuf>,
@@ -79,10 +82,7 @@ pub async fn run(args: &FixArgs, ctx: &Ctx) -> Exit {
 }
 
 async fn fix(args: &FixArgs, ctx: &Ctx) -> Result<Exit, Exit> {
-    let typed = Subject::as_typed(&args.subject).map_err(|err| {
-        complain!("redbutton: {err}");
-        Exit::Usage
-    })?;
+    let typed = subject::parse(ctx, &args.subject, args.object_name.as_deref())?;
     let (runbooks, rules) = (runbooks::of(ctx)?, ctx.rules()?);
     let mut snapshot = gather(ctx).await?;
     let fixer = Fixer::new(ctx, snapshot.reader(), args.repo.clone()).map_err(|err| {

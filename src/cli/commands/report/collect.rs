@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 
+use crate::cli::namespace::{belongs_to, involved};
 use crate::{
     cli::output::scope::Scope,
     domain::{
@@ -283,23 +284,11 @@ fn counts(inventory: &Inventory, nodes: &[capacity::NodeCapacity], only: Option<
     }
 }
 
-/// Whether an object belongs to a namespace. An application belongs to the namespace that it
-/// deploys to.
-fn belongs_to(inventory: &Inventory, object: &ObjectRef, namespace: &str) -> bool {
-    let app = (&*object.kind == "Application").then(|| inventory.apps.get(&object.key));
-    match app.flatten() {
-        Some(app) => &*app.namespace == namespace,
-        None => &*object.key.namespace == namespace,
-    }
-}
-
 /// Returns the incidents in the console's order, limited to those that involve the selected
 /// namespace, if any.
 fn incident_lines(inventory: &Inventory, scan: &Scan, only: Option<&str>) -> Vec<IncidentLine> {
     let is_selected = |incident: &&Incident| {
-        let mut about = incident
-            .held_up()
-            .chain([&incident.root, &incident.subject]);
+        let mut about = involved(incident);
         only.is_none_or(|only| about.any(|object| belongs_to(inventory, object, only)))
     };
     let incidents = scan.incidents.iter().filter(is_selected);

@@ -179,7 +179,8 @@ fn parse(file: &str, text: &str, is_bundled: bool) -> Result<Vec<ParsedRunbook>,
         is_bundled,
         topics: BTreeMap::new(),
     };
-    let parsed: File = toml::from_str(text).map_err(|error| {
+    let tree = crate::text::toml_tree::parse(text).map(toml::de::Deserializer::from);
+    let parsed = tree.and_then(File::deserialize).map_err(|error| {
         let offset = error.span().map_or(0, |span| span.start);
         reader.error_at(offset, error.message().trim_end().replace('\n', "; "))
     })?;

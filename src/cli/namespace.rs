@@ -1,0 +1,75 @@
+//! Limits what a command lists to the namespace of `--namespace`.
+
+use crate::{
+    domain::{Kind, ObjectRef, counted},
+    insight::incidents::{Incident, Scan},
+    inventory::Inventory,
+    runtime::{context::Ctx, exit::Exit, print::complain, snapshot::Snapshot},
+};
+
+/// Returns the namespace to which a list is limited, if there is one.
+///
+/// # Errors
+/// [`Exit::Unreadable`] after the reason was printed, if nothing was read from that namespace: an
+/// empty list would pass for a healthy one.
+pub(super) fn selected(ctx: &Ctx, snapshot: &Snapshot) -> Result<Option<String>, Exit> {
+    let typed = ctx.globals.namespace.as_deref();
+    let Some(namespace) = typed
+        .filter(|typed| !typed.is_empty())
+        .map(str::to_lowercase)
+    else {
+        return Ok(None);
+    };
+    let inventory = &snapshot.inventory;
+    let is_known = inventory.namespaces_in_use().contains(namespace.as_str())
+        || inventory
+            .apps
+            .iter()
+            .any(|app| *app.namespace == *namespace);
+    if is_known {
+        return Ok(Some(namespace));
+    }
+    let reason = snapshot.unread(&[Kind::Pod]);
+    let reason = reason
+        .map(|reason| format!(": {reason}"))
+        .unwrap_or_default();
+    complain!("redbutton: no namespace named {namespace} was found{reason}");
+    Err(Exit::Unreadable)
+}
+
+/// Whether an object is in a namespace. An Application counts for the namespace that it deploys to.
+pub(super) fn belongs_to(inventory: &Inventory, object: &ObjectRef, namespace: &str) -> bool {
+    let app = (&*object.kind == "Application").then(|| inventory.apps.get(&object.key));
+    match app.flatten() {
+        Some(app) => &*app.namespace == namespace,
+        None => &*object.key.namespace == namespace,
+    }
+}
+
+/// Whether an object is in a namespace, or is an Application that deploys to it.
+pub(super) fn concerns(inventory: &Inventory, object: &ObjectRef, namespace: &str) -> bool {
+    &*object.key.namespace == namespace || belongs_to(inventory, object, namespace)
+}
+
+/// Returns the objects that an incident is about, and those that it blocks.
+pub(super) fn involved(incident: &Incident) -> impl Iterator<Item = &ObjectRef> {
+    incident
+        .held_up()
+        .chain([&incident.root, &incident.subject])
+}
+
+/// Removes from a scan what does not concern the namespace, and says how many incidents that were.
+pub(super) fn limit(scan: &mut Scan, inventory: &Inventory, namespace: &str) {
+    let is_selected = |object: &ObjectRef| concerns(inventory, object, namespace);
+    let total = scan.incidents.len();
+    scan.incidents
+        .retain(|incident| involved(incident).any(is_selected));
+    scan.diagnoses.retain(|object, _| is_selected(object));
+    let hidden = total - scan.incidents.len();
+    if hidden > 0 {
+        complain!(
+            "redbutton: not shown: {} outside namespace {namespace}",
+            counted(hidden, "incident")
+        );
+    }
+}

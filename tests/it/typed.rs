@@ -1,0 +1,166 @@
+//! Subjects, paths and files as people type and save them.
+
+use std::{
+    fs,
+    os::unix::fs::PermissionsExt,
+    process::{Command, Stdio},
+};
+
+use serde_json::json;
+use tempfile::TempDir;
+
+const CONFIG: &str = ".config/redbutton/config.toml";
+
+/// A home directory with a dump, in which the PVC `data` is bound in `a` and lost in `b`.
+struct Home(TempDir);
+
+impl Home {
+    fn new() -> Self {
+        let home = Self(tempfile::tempdir().unwrap());
+        let claim = |namespace: &str, phase: &str| json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "data", "namespace": namespace, "creationTimestamp": "2026-01-01T00:00:00Z"}, "status": {"phase": phase}});
+        let deployment = json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web", "namespace": "a"}, "spec": {"replicas": 0}});
+        let pod = json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "done", "namespace": "a"}, "status": {"phase": "Succeeded"}});
+        let items = [claim("a", "Bound"), claim("b", "Lost"), deployment, pod];
+        home.write(
+            "dump.json",
+            json!({"apiVersion": "v1", "kind": "List", "items": items}).to_string(),
+        );
+        home
+    }
+
+    fn write(&self, name: &str, content: impl AsRef<[u8]>) {
+        let path = self.0.path().join(name);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(&path, content).unwrap();
+        fs::set_permissions(path, fs::Permissions::from_mode(0o600)).unwrap();
+    }
+
+    /// Returns the exit code, and standard output followed by standard error.
+    fn run(&self, line: &str) -> (i32, String) {
+        let output = Command::new(env!("CARGO_BIN_EXE_redbutton"))
+            .args(["--dump=~/dump.json", "--now=2026-01-02T00:00:00Z"])
+            .args(shlex::split(line).unwrap())
+            .env_clear()
+            .env("HOME", self.0.path())
+            .stdin(Stdio::null())
+            .output()
+            .unwrap();
+        let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+        (output.status.code().unwrap(), text)
+    }
+
+    fn expect(&self, line: &str, code: i32, part: &str) {
+        let (actual, text) = self.run(line);
+        assert!(
+            actual == code && text.contains(part),
+            "{line}: {actual}: {text}"
+        );
+    }
+}
+
+#[test]
+fn every_spelling_of_a_subject_names_the_same_object() {
+    let home = Home::new();
+    for command in ["diagnose", "fix", "timeline", "advise scheduling"] {
+        let expected = home.run(&format!("{command} deploy/a/web"));
+        assert!(!expected.1.contains("was found"), "{expected:?}");
+        for subject in [
+            "deployment.apps/web",
+            "deploy web",
+            "'deploy web'",
+            "Deployments a/web",
+            "DEPLOY/A/Web",
+            "deploy web -n A",
+            "deploy/a/web -n a",
+        ] {
+            assert_eq!(
+                home.run(&format!("{command} {subject}")),
+                expected,
+                "{command} {subject}"
+            );
+        }
+    }
+}
+
+#[test]
+fn the_namespace_option_is_never_ignored() {
+    let home = Home::new();
+    for command in ["diagnose", "fix", "timeline", "advise storage"] {
+        home.expect(
+            &format!("{command} pvc/a/data -n b"),
+            64,
+            "--namespace is b",
+        );
+        home.expect(
+            &format!("{command} deploy web -n b"),
+            3,
+            "in b; there is deploy/a/web",
+        );
+        home.expect(&format!("{command} pvc/a pvc/b"), 64, "one object");
+    }
+    home.expect("diagnose -n b", 2, "pvc/b/data");
+    let (_, text) = home.run("diagnose -n a");
+    assert!(
+        !text.contains("pvc/b/data") && text.contains("outside namespace a"),
+        "{text}"
+    );
+    home.expect("diagnose -n c", 3, "no namespace named c");
+    home.expect("timeline -n c", 3, "no namespace named c");
+}
+
+#[test]
+fn files_saved_as_utf16_with_crlf_and_bare_dates_are_read() {
+    let home = Home::new();
+    let save = |name: &str, text: &str| {
+        let text = format!("\u{feff}{}", text.replace('\n', "\r\n"));
+        let bytes: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        home.write(name, bytes);
+    };
+    save(
+        CONFIG,
+        "profile = '~/p.toml'\ntheme = 'mine'\n[[policy.suppress]]\nid = '*'\nobject = '*'\nreason = 'r'\nuntil = 2026-12-31\n",
+    );
+    save("p.toml", "[sizes.huge]\ncpu = '8'\nmemory = '64Gi'\n");
+    save(
+        ".config/redbutton/themes/mine.toml",
+        include_str!("../../themes/dark.toml"),
+    );
+    let runbook = ".config/redbutton/runbooks/mine.TOML";
+    save(
+        runbook,
+        "[[runbook]]\nid = 'mine'\ntitle = 't'\nwhy = 'w'\nfix = ['f']\nverify = ['v']\nseen = [2025-12-23]\n[[runbook.match]]\non = 'log:app'\ntext = 'x'\n",
+    );
+    home.expect("config check", 0, ": ok");
+    home.expect("capacity --what-if nothing", 64, "large, huge");
+    home.expect("runbooks show mine", 0, "2025-12-23");
+    home.expect(&format!("runbooks test ~/{runbook}"), 0, "no errors");
+}
+
+#[test]
+fn config_check_opens_the_files_that_the_configuration_names() {
+    let home = Home::new();
+    let argocd = "[[argocd]]\nname = 'a'\nurl = 'https://a.example'\ncli-config = '~/argocd'\n";
+    let proxmox = "[[proxmox]]\nname = 'p'\nurl = 'https://p.example'\ntoken-id = 'u@pve!t'\ntoken = { file = '~/token' }\n";
+    home.write(
+        CONFIG,
+        format!("{argocd}{proxmox}ca-file = '~/dump.json'\n"),
+    );
+    for part in [
+        "3 paths cannot be used",
+        ":4:14: field `cli-config`",
+        ":9:9: field `token`",
+        "no PEM",
+    ] {
+        home.expect("config check", 0, part);
+    }
+    home.write(CONFIG, format!("{argocd}{proxmox}"));
+    home.write("token", "t\n");
+    home.write("argocd", "current-context: a\ncontexts: [{name: a, server: a.example, user: a}]\nusers: [{name: a, auth-token: t}]\n");
+    home.expect("config check", 0, ": ok");
+    home.write("p.toml", "[thresholds]\ncluster-warning = 85\n");
+    home.expect(
+        "config check --profile ~/p.toml",
+        78,
+        "p.toml:2:19: field `cluster-warning`",
+    );
+}
