@@ -9,6 +9,7 @@ mod apps;
 mod change_detection;
 mod changes;
 mod deprecated;
+mod described;
 mod index;
 mod kinds;
 mod lookup;

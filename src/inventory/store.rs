@@ -67,6 +67,7 @@ pub struct Inventory {
     /// State of each source.
     pub sources: Arc<BTreeMap<SourceId, SourceStatus>>,
     pub(super) freshness: Arc<BTreeMap<Kind, Freshness>>,
+    pub(super) described: Arc<std::collections::BTreeSet<ObjectRef>>,
     pub(super) version: u64,
     pub(super) changes: Changes,
     pub(super) facts: u64,

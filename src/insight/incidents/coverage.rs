@@ -142,7 +142,15 @@ pub(crate) fn coverage(inventory: &Inventory, now: Time) -> Coverage {
             && inventory.is_dump()
             && *inventory.freshness(**kind) == Freshness::NotConfigured
     });
-    unchecked.extend(left_out.map(|kind| (kind.plural_group(), "not collected".to_owned())));
+    unchecked.extend(
+        left_out.map(|kind| match inventory.is_only_described(*kind) {
+            true => (
+                format!("other {}", kind.plural_group()),
+                "not collected".to_owned(),
+            ),
+            false => (kind.plural_group(), "not collected".to_owned()),
+        }),
+    );
     let mut checked = checked_by_rules(inventory);
     let mut uncovered_kinds = BTreeSet::new();
     for object in inventory.custom_objects() {

@@ -5,6 +5,7 @@
 
 mod catalogue;
 mod context;
+mod described;
 mod extras;
 mod finding;
 mod finding_builder;
@@ -126,6 +127,8 @@ pub fn judge(input: &Question<'_>) -> Judgement {
     let mut findings = rules::all(&cx);
     findings.extend(suppress::expired(suppressions, now));
     findings.retain(|finding| read_gaps.is_reliable(&finding.id, &finding.object));
+    let undescribed =
+        described::withhold(inventory, &catalogue, &profile.policy.off, &mut findings);
     // these do not depend on what can be read in the cluster
     findings.extend(rules::guests::find(&cx));
     findings.retain(|finding| !profile.policy.off.iter().any(|id| **id == *finding.id));
@@ -146,6 +149,7 @@ pub fn judge(input: &Question<'_>) -> Judgement {
     }
     let findings = merged(findings);
     let mut not_judged = read_gaps.not_checked(&profile.policy.off);
+    not_judged.extend(undescribed);
     not_judged.extend(rules::guests::not_checked(&cx));
     if inventory.is_unapplied() {
         not_judged.push(needs_cluster::not_checked(&profile.policy.off));

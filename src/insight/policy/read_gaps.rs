@@ -49,7 +49,8 @@ impl ReadGaps {
             for name in &rule.reads {
                 let kind = Kind::parse(name);
                 let freshness = kind.map(|kind| inventory.freshness(kind));
-                if is_dump && freshness == Some(&Freshness::NotConfigured) {
+                let is_paste = inventory.described().next().is_some();
+                if is_dump && !is_paste && freshness == Some(&Freshness::NotConfigured) {
                     absent.push(name.clone());
                 }
                 let gap = extras.gaps.get(name).cloned();

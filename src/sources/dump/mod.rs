@@ -7,6 +7,8 @@ mod capture_extras;
 mod clock;
 mod contents;
 mod deprecated;
+mod describe;
+mod described;
 mod files;
 mod logs;
 mod manifests;
@@ -96,6 +98,8 @@ struct Builder {
     newest: Option<Time>,
     skipped: Vec<Skipped>,
     reader: objects::Reader,
+    /// The described objects, each with its file.
+    descriptions: Vec<(String, describe::Description)>,
     /// Name and contents of the object files that have not been parsed yet.
     batch: Vec<(Origin, Vec<u8>)>,
     /// Their total size in bytes.
@@ -153,6 +157,9 @@ impl Builder {
         for (key, log) in contents.logs {
             self.logs.put(key, log);
         }
+        for description in contents.descriptions {
+            self.descriptions.push((name.to_owned(), description));
+        }
         self.kinds.extend(contents.kinds);
         for (kind, group) in contents.other_kinds {
             self.others.list(kind, group);
@@ -194,6 +201,7 @@ impl Builder {
     }
 
     fn finish(mut self, path: &Path) -> Dump {
+        self.add_described();
         let now = self.newest.unwrap_or(Time::UNIX_EPOCH);
         std::mem::take(&mut self.others).finish(&mut self.inventory);
         for kind in Kind::ALL.iter().copied() {

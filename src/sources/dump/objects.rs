@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use super::{
     capture_extras::{CaptureError, CaptureExtras},
-    contents, logs,
+    contents,
+    describe::{self, Description},
+    logs,
     origin::Origin,
     parts::{self, Form, Part},
     printed, text,
@@ -46,6 +48,7 @@ pub(super) struct FileContents {
     /// The time of the capture, if the file records it.
     pub at: Option<Time>,
     pub logs: Vec<(LogKey, Result<Arc<str>, Text>)>,
+    pub descriptions: Vec<Description>,
     pub skipped: Vec<String>,
     /// Whether it is a list with an `apiVersion` but no `kind`. Truncated YAML is still valid, so
     /// this is the only sign of truncation.
@@ -65,7 +68,10 @@ impl FileContents {
 
     /// Whether it has no data of a cluster.
     pub(super) fn is_empty(&self) -> bool {
-        self.kinds.is_empty() && self.objects.is_empty() && self.updates.is_empty()
+        self.kinds.is_empty()
+            && self.objects.is_empty()
+            && self.updates.is_empty()
+            && self.descriptions.is_empty()
     }
 }
 
@@ -146,7 +152,14 @@ impl Reader {
                 }
                 None
             }
-            Form::Text => None,
+            // Collectors describe objects that they also save.
+            Form::Text if origin.is_collected() => None,
+            Form::Text => {
+                let parsed = describe::parse(part.text);
+                into.descriptions.extend(parsed.descriptions);
+                into.skipped.extend(parsed.skipped);
+                None
+            }
         };
         if let Some(list) = self.list(split) {
             into.append(list);

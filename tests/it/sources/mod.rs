@@ -4,6 +4,7 @@ mod archives;
 mod argocd;
 mod argocd_console;
 mod capture;
+mod describe;
 mod dump_forms;
 mod kubeconfig;
 mod log_file;

@@ -386,6 +386,13 @@ impl<'a> Context<'a> {
                 );
                 false
             }
+            _ if self.inventory().is_only_described(kind) => {
+                self.unknown(
+                    format!("other {} were not checked", kind.plural_group()),
+                    "describe output is not a complete list".to_owned(),
+                );
+                false
+            }
             _ => {
                 self.unknown(
                     format!("{} were not checked", kind.plural_group()),

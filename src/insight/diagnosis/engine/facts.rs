@@ -15,6 +15,9 @@ use crate::{
     inventory::Inventory,
 };
 
+/// The facts about a pod that `describe` does not print.
+const UNPRINTED: [&str; 2] = ["host_network", "read_only_root"];
+
 /// Checks whether the objects confirm a match. If there are several volumes, uses the one that
 /// agrees best and adds its names to the facts.
 pub(crate) fn agreement(
@@ -28,7 +31,11 @@ pub(crate) fn agreement(
         .map_or_else(Vec::new, |object| volumes_of(inventory, object, signal));
     let check_volume = |volume: &Facts| {
         let value = |fact: &str| {
-            let from_object = || value_at(object.as_ref()?, signal, fact);
+            let is_unprinted = |object: &&Object| {
+                UNPRINTED.contains(&fact) && inventory.is_described(&object.reference())
+            };
+            let known = object.as_ref().filter(|object| !is_unprinted(object));
+            let from_object = || value_at(known?, signal, fact);
             volume.get(fact).cloned().or_else(from_object)
         };
         let agreement = wanted.check(value);

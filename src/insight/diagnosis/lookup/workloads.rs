@@ -86,6 +86,14 @@ pub(crate) fn replica_sets(cx: &Context<'_>, workload: &Workload) -> Vec<Arc<Wor
 
 /// Returns the pods of a workload, including those of its ReplicaSets.
 pub(crate) fn pods_of(cx: &Context<'_>, workload: &Workload) -> Vec<Arc<Pod>> {
+    if cx.inventory().is_described(&workload.reference()) {
+        // The ReplicaSets that link it to its pods need not have been described.
+        let pods = cx.inventory().pods.in_namespace(workload.meta.namespace());
+        let is_own = |pod: &&Arc<Pod>| {
+            workload.selector.present && workload.selector.matches(&pod.meta.labels)
+        };
+        return pods.filter(is_own).cloned().collect();
+    }
     let sets = replica_sets(cx, workload);
     let owners = std::iter::once(workload).chain(sets.iter().map(|set| &**set));
     let mut pods: Vec<Arc<Pod>> = owners

@@ -3,7 +3,10 @@
 use std::sync::Arc;
 
 use crate::{
-    domain::{ConditionStatus, Conditions, CronJob, Job, Meta, Object, ObjectRef, Pod, Workload},
+    domain::{
+        ConditionStatus, Conditions, CronJob, Job, Kind, Meta, Object, ObjectRef, Pod, Workload,
+        WorkloadKind,
+    },
     insight::{
         diagnosis::{
             engine::{context::Context, signal::Signal},
@@ -24,12 +27,24 @@ const MAX_PODS: usize = 4;
 pub(crate) fn examine(cx: &mut Context<'_>, workload: &Arc<Workload>) -> bool {
     let lacks_ready = workload.ready < workload.desired;
     let name = workload.reference().short();
-    cx.expect(
-        !lacks_ready,
-        format!("{name} has all its pods"),
-        format!("{name} lacks ready pods"),
-        workload.ready_words(),
+    let is_described = cx.inventory().is_described(&workload.reference());
+    let counts_running = matches!(
+        workload.kind,
+        WorkloadKind::StatefulSet | WorkloadKind::ReplicaSet
     );
+    if is_described && counts_running && !lacks_ready && workload.desired > 0 {
+        cx.unknown(
+            format!("the readiness of {name} was not checked"),
+            "describe output counts running pods, not ready ones",
+        );
+    } else {
+        cx.expect(
+            !lacks_ready,
+            format!("{name} has all its pods"),
+            format!("{name} lacks ready pods"),
+            workload.ready_words(),
+        );
+    }
     let mut failing = !lacks_ready && write_conflict::examine(cx, workload);
     if workload.desired == 0 {
         return failing;
@@ -53,6 +68,10 @@ pub(crate) fn examine(cx: &mut Context<'_>, workload: &Arc<Workload>) -> bool {
     // During a rollout the old pods can all be ready while the new ones are rejected.
     if lacks_ready || workload.is_refused() {
         failing |= creation(cx, workload);
+    }
+    if is_described && lacks_ready && !failing && !cx.readable(Kind::Pod) {
+        // The pods that would tell a fault from a slow start are not known.
+        failing = !is_starting(cx, workload);
     }
     let before = cx.findings.len();
     let stalled = rollout::examine(cx, workload);

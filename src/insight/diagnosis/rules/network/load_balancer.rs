@@ -32,7 +32,9 @@ pub(crate) fn examine(cx: &mut Context<'_>, service: &Service) -> bool {
         .events("Service", service)
         .into_iter()
         .rfind(|event| event.warning);
+    // `describe` does not print when a Service was created.
     if warning.is_none()
+        && !cx.inventory().is_described(&service.reference())
         && service
             .meta
             .created

@@ -29,6 +29,12 @@ const RUNTIME_LABELS: [&str; 7] = [
 /// Values of such labels that one pod should always have.
 const PRIMARY: [&str; 4] = ["primary", "leader", "master", "true"];
 
+/// Whether a workload is known that a Service selects or is meant to select.
+pub(crate) fn knows_backend(cx: &Context<'_>, service: &Service) -> bool {
+    !workloads::selected_by(cx, service.meta.namespace(), &service.selector).is_empty()
+        || !intended_workloads(cx, service).is_empty()
+}
+
 /// Finds out why a Service selects no pod. Returns whether that is a fault of its own.
 pub(crate) fn without_pods(cx: &mut Context<'_>, service: &Service) -> bool {
     let selected = workloads::selected_by(cx, service.meta.namespace(), &service.selector);

@@ -66,7 +66,7 @@ pub(crate) fn configuration(cx: &mut Context<'_>, service: &Service) -> bool {
         return false;
     }
     if !cx.readable(Kind::Pod) {
-        return false;
+        return cx.inventory().is_described(&service.reference()) && described(cx, service);
     }
     let pods = live_pods(cx, service);
     if pods.is_empty() {
@@ -78,6 +78,27 @@ pub(crate) fn configuration(cx: &mut Context<'_>, service: &Service) -> bool {
         "",
     );
     target_port::examine(cx, service, &pods) || stale_slices(cx, service, &pods)
+}
+
+/// Checks a described Service, of whose pods some or none are known. Returns whether traffic is lost.
+fn described(cx: &mut Context<'_>, service: &Service) -> bool {
+    let name = &service.meta.key;
+    let pods = live_pods(cx, service);
+    let has_endpoints = !endpoints(cx, service).is_empty();
+    cx.expect(
+        has_endpoints,
+        format!("Service {name} has endpoints"),
+        format!("Service {name} has no endpoints"),
+        "",
+    );
+    if !pods.is_empty() {
+        return target_port::examine(cx, service, &pods)
+            || !has_endpoints && pods.iter().any(|pod| pod.is_ready());
+    }
+    if has_endpoints {
+        return false;
+    }
+    !selector::knows_backend(cx, service) || selector::without_pods(cx, service)
 }
 
 /// Returns the pods that a Service selects and that have not finished.

@@ -29,8 +29,23 @@ pub(crate) fn examine(cx: &mut Context<'_>, service: &Service, pods: &[Arc<Pod>]
             .any(|pod| declared(pod, &ports::target(port)).next().is_some())
     };
     let others_served = service.ports.iter().any(is_served);
+    // Only recent versions of `describe` print the names of container ports.
+    let mut known = pod
+        .spec
+        .all_containers()
+        .flat_map(|container| &container.ports);
+    let lacks_names =
+        cx.inventory().is_described(&pod.reference()) && known.all(|port| port.name.is_empty());
     let mut failing = false;
     for port in &service.ports {
+        let target = ports::target(port);
+        if lacks_names && target.parse::<i32>().is_err() {
+            cx.unknown(
+                format!("target port {target} was not checked"),
+                "the describe output has no port names",
+            );
+            continue;
+        }
         failing |= if is_served(port) {
             wrong_protocol(cx, service, port, pod)
         } else {

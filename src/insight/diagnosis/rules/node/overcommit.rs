@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::{
-    domain::{Node, ObjectRef, Pod, Quantity, bytes},
+    domain::{Kind, Node, ObjectRef, Pod, Quantity, bytes},
     insight::{
         Level,
         capacity::{self, NodeCapacity},
@@ -20,6 +20,13 @@ const MAX_NAMED: usize = 4;
 
 /// Checks a node's requests. Returns whether they exceed the threshold.
 pub(crate) fn examine(cx: &mut Context<'_>, node: &Node, object: &ObjectRef) -> bool {
+    if cx.inventory().is_unlisted_in_paste(Kind::Pod) {
+        cx.unknown(
+            "requests were not checked",
+            "describe output is not a complete list of pods",
+        );
+        return false;
+    }
     let profile = cx.case.profile;
     let load = capacity::blade(cx.inventory(), profile, node);
     let threshold = profile.thresholds.blade_warning;

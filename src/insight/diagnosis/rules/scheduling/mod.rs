@@ -5,7 +5,7 @@ pub(crate) mod fit;
 pub(crate) mod message;
 
 use crate::{
-    domain::{ConditionStatus, Conditions, ObjectRef, Pod, join_truncated},
+    domain::{ConditionStatus, Conditions, Kind, ObjectRef, Pod, join_truncated},
     insight::diagnosis::{
         Evidence,
         engine::{
@@ -74,7 +74,14 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) {
     let before = cx.findings.len();
     match scheduler_message(cx, pod) {
         Some(signal) => read_message(cx, pod, &signal),
+        None if cx.inventory().is_described(&object) => cx.unknown(
+            "the scheduler's reason was not checked",
+            "the describe output has no FailedScheduling event",
+        ),
         None => no_scheduler(cx, pod, &object),
+    }
+    if cx.inventory().is_only_described(Kind::Node) {
+        cx.readable(Kind::Node);
     }
     if cx.inventory().nodes.is_empty() {
         // The nodes' status might show a deeper cause.
@@ -215,7 +222,7 @@ fn quoted(signal: &Signal, part: &Clause) -> Evidence {
 fn chosen_nodes(cx: &Context<'_>, pod: &Pod) -> u32 {
     let nodes = &cx.inventory().nodes;
     let fit = nodes.iter().filter(|node| pod.spec.selects(node)).count();
-    if fit == nodes.iter().count() {
+    if fit == nodes.iter().count() || cx.inventory().is_only_described(Kind::Node) {
         return 0;
     }
     u32::try_from(fit).unwrap_or(u32::MAX)

@@ -1,7 +1,7 @@
 //! Rules for `WaitForFirstConsumer` PVCs: whether a pod uses the PVC, and why it is not scheduled.
 
 use crate::{
-    domain::{Claim, Conditions, ObjectRef, Pod, Workload, counted},
+    domain::{Claim, Conditions, Kind, ObjectRef, Pod, Workload, counted},
     insight::diagnosis::{
         engine::{
             context::Context,
@@ -27,6 +27,13 @@ pub(crate) fn consumers(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef)
         .filter(|pod| !pod.is_finished())
         .cloned()
         .collect();
+    if pods.is_empty() && cx.inventory().is_unlisted_in_paste(Kind::Pod) {
+        cx.unknown(
+            "the pods that use the PVC were not checked",
+            "describe output is not a complete list of pods",
+        );
+        return false;
+    }
     cx.expect(
         !pods.is_empty(),
         "a pod uses the PVC",

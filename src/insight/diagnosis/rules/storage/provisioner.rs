@@ -123,6 +123,16 @@ fn no_provisioner(
     if failed {
         return;
     }
+    if cx
+        .inventory()
+        .is_unlisted_in_paste(crate::domain::Kind::Deployment)
+    {
+        cx.unknown(
+            "the provisioner was not checked",
+            "describe output is not a complete list of workloads",
+        );
+        return;
+    }
     let driver = class.provisioner.to_string();
     let nodes = cx
         .inventory()

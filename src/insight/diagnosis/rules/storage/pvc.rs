@@ -117,12 +117,14 @@ fn lost(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef) {
     evidence.push(field(object, "status.phase", "Lost"));
     evidence.push(field(object, "spec.volumeName", &*claim.volume));
     let missing = cx.inventory().volumes.find("", &claim.volume).is_none();
-    cx.expect(
-        !missing,
-        format!("PV {} exists", claim.volume),
-        format!("PV {} does not exist", claim.volume),
-        "",
-    );
+    if !missing || !cx.inventory().is_described(object) || cx.readable(Kind::Volume) {
+        cx.expect(
+            !missing,
+            format!("PV {} exists", claim.volume),
+            format!("PV {} does not exist", claim.volume),
+            "",
+        );
+    }
     cx.report(
         "pv-lost",
         object,
@@ -315,6 +317,7 @@ fn bound(cx: &mut Context<'_>, claim: &Claim) -> bool {
     resize::resize(cx, claim, &object);
     if cx.inventory().volumes.find("", &claim.volume).is_none()
         && !cx.inventory().volumes.is_empty()
+        && !cx.inventory().is_only_described(Kind::Volume)
         && !claim.volume.is_empty()
     {
         cx.fail(format!("PV {} does not exist", claim.volume), "");

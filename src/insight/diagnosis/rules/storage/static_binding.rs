@@ -30,6 +30,17 @@ struct Candidate {
 /// Compares every PV with the PVC.
 pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, class: Option<&StorageClass>) {
     let object = claim.reference();
+    if cx.inventory().is_described(&object) {
+        cx.unknown(
+            "PVs were not compared with the PVC",
+            "describe output lacks its size and access modes",
+        );
+        let evidence = binding_events(cx, claim);
+        if !evidence.is_empty() {
+            cx.report("no-matching-static-pv", &object, 0.6, evidence, &[]);
+        }
+        return;
+    }
     if !cx.readable(Kind::Volume) && cx.inventory().volumes.is_empty() {
         // Without permission to list PVs, the event is the only evidence.
         no_match(cx, claim, &object, 0.6, Vec::new());

@@ -1,0 +1,254 @@
+//! One described object: its kind, what it tells about the time, and its manifests.
+
+use jiff::SignedDuration;
+use serde_json::{Value, json};
+
+use super::{
+    events::Row,
+    meta, node,
+    outline::{Entry, Line},
+    paste::Section,
+    pod, service, storage,
+    times::{ago, date},
+    workload,
+};
+use crate::domain::{Kind, ObjectRef, Time};
+
+/// How long the API server keeps events by default.
+const EVENT_LIFETIME: SignedDuration = SignedDuration::from_hours(1);
+/// The reasons of the events with which a Job fails for good.
+const JOB_FAILURES: [&str; 3] = [
+    "BackoffLimitExceeded",
+    "DeadlineExceeded",
+    "PodFailurePolicy",
+];
+/// Kinds that are not read, each with a field that only it has.
+const OTHER_KINDS: [(&str, &str); 5] = [
+    ("Latest Version", "DeploymentConfig"),
+    ("Requested Host", "Route"),
+    ("Default backend", "Ingress"),
+    ("Min replicas", "HorizontalPodAutoscaler"),
+    ("Subsets", "Endpoints"),
+];
+
+/// The reason why a description was not read, or only in part.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum Problem {
+    #[error("describe output of kind {0} is not read; use `-o yaml`")]
+    OtherKind(String),
+    #[error("the data of a {0} is never read")]
+    Confidential(&'static str),
+    #[error(
+        "expected the describe output of a pod, PVC, PV, StorageClass, node, Service or workload"
+    )]
+    UnknownKind,
+    #[error(
+        "expected indented containers below `Containers:`; the text is cut off or has lost its indentation"
+    )]
+    NoContainers,
+    #[error("the text ends before `Events:`, so it was read only in part")]
+    NoEvents,
+}
+
+/// An object as `describe` prints it.
+#[derive(Debug)]
+pub(crate) struct Description {
+    kind: Kind,
+    fields: Vec<Line>,
+    /// `None` if the text ends before them.
+    events: Option<Vec<Row>>,
+}
+
+/// Tells the kind, which is not printed, from the fields.
+fn kind_of(object: Entry<'_>) -> Result<Kind, Problem> {
+    let has = |key: &str| object.has(key);
+    let replicas = object.child("Replicas").value;
+    let other = |kind: &str| Err(Problem::OtherKind(kind.into()));
+    if let Some(data) = object.children().position(|child| child.text == "Data") {
+        let is_typed = object
+            .children()
+            .take(data)
+            .any(|child| child.key == "Type");
+        return Err(Problem::Confidential(if is_typed {
+            "Secret"
+        } else {
+            "ConfigMap"
+        }));
+    }
+    if has("API Version") {
+        return other(object.child("Kind").value);
+    }
+    if object
+        .child("Controlled By")
+        .value
+        .starts_with("DeploymentConfig/")
+    {
+        return other("ReplicationController");
+    }
+    if let Some((_, kind)) = OTHER_KINDS.into_iter().find(|(key, _)| has(key)) {
+        return other(kind);
+    }
+    let signs = [
+        (has("Containers") || has("Node"), Kind::Pod),
+        (has("Taints") && has("Conditions"), Kind::Node),
+        (has("IsDefaultClass"), Kind::StorageClass),
+        (has("Reclaim Policy"), Kind::Volume),
+        (has("Volume") && has("Status"), Kind::Claim),
+        (has("StrategyType"), Kind::Deployment),
+        (has("Schedule"), Kind::CronJob),
+        (has("Pods Statuses"), Kind::Job),
+        (has("Desired Number of Nodes Scheduled"), Kind::DaemonSet),
+        (
+            replicas.contains("desired |") && has("Pods Status"),
+            Kind::StatefulSet,
+        ),
+        (replicas.contains("current /"), Kind::ReplicaSet),
+        (has("Selector") && has("Type"), Kind::Service),
+    ];
+    let found = signs
+        .into_iter()
+        .find_map(|(matches, kind)| matches.then_some(kind));
+    found.ok_or(Problem::UnknownKind)
+}
+
+impl Description {
+    pub(super) fn new(section: Section) -> Result<Self, Problem> {
+        let object = Entry::root(&section.fields);
+        let kind = kind_of(object)?;
+        if kind == Kind::Pod && pod::containers(object, "Containers").next().is_none() {
+            return Err(Problem::NoContainers);
+        }
+        let parse = |rows: Vec<String>| rows.iter().filter_map(|row| Row::parse(row)).collect();
+        Ok(Self {
+            kind,
+            fields: section.fields,
+            events: section.events.map(parse),
+        })
+    }
+
+    fn root(&self) -> Entry<'_> {
+        Entry::root(&self.fields)
+    }
+
+    fn rows(&self) -> impl DoubleEndedIterator<Item = &Row> {
+        self.events.iter().flatten()
+    }
+
+    /// The object that it describes.
+    pub(crate) fn reference(&self) -> ObjectRef {
+        let text = |key| self.root().get(key).unwrap_or_default();
+        ObjectRef::new(self.kind.as_str(), text("Namespace"), text("Name"))
+    }
+
+    /// The earliest time at which it can have been printed, if it has a date: no date lies ahead,
+    /// and no event is older than its object.
+    pub(crate) fn printed_after(&self) -> Option<Time> {
+        let object = self.root();
+        let began = object.get("CreationTimestamp").or(object.get("Start Time"));
+        // A pod starts after it is scheduled, and a kubelet reports before it registers its node.
+        let later = self
+            .rows()
+            .filter(|row| row.reason != "FailedScheduling" && self.kind != Kind::Node);
+        // Every start of a pod causes events, so if there are none, they have expired.
+        let has_expired = self.kind == Kind::Pod && self.events.as_ref().is_some_and(Vec::is_empty);
+        let age = later.filter_map(|row| row.first).max();
+        let age = age.or(has_expired.then_some(EVENT_LIFETIME));
+        let by_events = began.and_then(date).zip(age);
+        let by_events = by_events.and_then(|(began, age)| began.checked_add(age).ok());
+        let is_date = |line: &&Line| {
+            matches!(
+                line.key(),
+                "CreationTimestamp"
+                    | "Start Time"
+                    | "Started"
+                    | "Finished"
+                    | "RenewTime"
+                    | "Completed At"
+                    | "Last Schedule Time"
+            )
+        };
+        let dates = self
+            .fields
+            .iter()
+            .filter(is_date)
+            .filter_map(|line| date(line.value()));
+        let conditions = meta::conditions(object);
+        let of_conditions = conditions.iter().flat_map(|row| {
+            ["lastHeartbeatTime", "lastTransitionTime"].map(|key| row[key].as_str()?.parse().ok())
+        });
+        dates.chain(of_conditions.flatten()).chain(by_events).max()
+    }
+
+    /// The manifests of the object and of what is printed with it. Ages count back from `now`.
+    pub(crate) fn manifests(&self, now: Time) -> Vec<Value> {
+        let object = self.object(now);
+        let events = self.rows().enumerate();
+        let mut all: Vec<_> = events
+            .map(|(nth, row)| row.manifest(&object, nth, now))
+            .collect();
+        if self.kind == Kind::Service {
+            all.extend(service::endpoint_slice(self.root()));
+        }
+        all.push(object);
+        all.iter_mut().for_each(remove_nulls);
+        all
+    }
+
+    fn object(&self, now: Time) -> Value {
+        let root = self.root();
+        let (version, mut object) = match self.kind {
+            Kind::Pod => ("v1", pod::pod(root)),
+            Kind::Node => ("v1", node::node(root)),
+            Kind::Claim => ("v1", storage::claim(root)),
+            Kind::Volume => ("v1", storage::volume(root)),
+            Kind::Service => ("v1", service::service(root)),
+            Kind::StorageClass => ("storage.k8s.io/v1", storage::class(root)),
+            Kind::Deployment => ("apps/v1", workload::deployment(root)),
+            Kind::DaemonSet => ("apps/v1", workload::daemon_set(root)),
+            Kind::CronJob => ("batch/v1", workload::cron_job(root)),
+            Kind::Job => {
+                let failure = self
+                    .rows()
+                    .rfind(|row| JOB_FAILURES.contains(&row.reason.as_str()));
+                let failure = failure.map(|row| (row.reason.as_str(), row.message.as_str()));
+                ("batch/v1", workload::job(root, failure))
+            }
+            _ => ("apps/v1", workload::set(root)),
+        };
+        let mut metadata = meta::metadata(root, now);
+        if root.has("Pod Template") {
+            let name = root.child("Name").value;
+            metadata["uid"] = meta::uid(self.kind.as_str(), root.get("Namespace"), name).into();
+        }
+        if root.get("IsDefaultClass") == Some("Yes") {
+            metadata["annotations"]["storageclass.kubernetes.io/is-default-class"] = "true".into();
+        }
+        if metadata["creationTimestamp"].is_null() {
+            metadata["creationTimestamp"] = json!(self.first_seen(now));
+        }
+        object["apiVersion"] = version.into();
+        object["kind"] = self.kind.as_str().into();
+        object["metadata"] = metadata;
+        object
+    }
+
+    /// Stands in for the creation time of an object that has started or is waiting to.
+    fn first_seen(&self, now: Time) -> Option<Time> {
+        let started = self.root().get("Start Time").and_then(date);
+        let is_pending = self.root().get("Status") == Some("Pending");
+        let oldest = self.rows().filter_map(|row| row.first).max();
+        started.or(ago(now, oldest).filter(|_| is_pending))
+    }
+}
+
+/// Removes the fields that the text does not have.
+fn remove_nulls(value: &mut Value) {
+    match value {
+        Value::Object(fields) => {
+            fields.retain(|_, field| !field.is_null());
+            fields.values_mut().for_each(remove_nulls);
+        }
+        Value::Array(items) => items.iter_mut().for_each(remove_nulls),
+        _ => {}
+    }
+}
