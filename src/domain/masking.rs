@@ -1,7 +1,7 @@
 //! Masks passwords, tokens and similar values in commands before they are recorded.
 
-/// Replaces a secret value.
-const MASK: &str = "***";
+/// Replaces a secret inside a text.
+pub(crate) const INLINE_MASK: &str = "***";
 
 /// Flags whose values are arbitrary and may contain secrets.
 const SECRET_FLAGS: [&str; 5] = [
@@ -34,7 +34,7 @@ pub fn masked(command: &str) -> String {
     while let Some(at) = find_secret(rest) {
         let (before, value) = rest.split_at(at);
         out.push_str(before);
-        out.push_str(MASK);
+        out.push_str(INLINE_MASK);
         rest = &value[value_end(value)..];
     }
     without_passwords(&(out + rest))
@@ -52,7 +52,7 @@ pub fn without_passwords(text: &str) -> String {
         match (authority.find(':'), authority.rfind('@')) {
             // `name:tag@sha256:…` is an image reference.
             (Some(colon), Some(at)) if colon < at && !part[at..].starts_with("@sha256:") => {
-                out.extend([&part[..=colon], MASK, &part[at..]]);
+                out.extend([&part[..=colon], INLINE_MASK, &part[at..]]);
             }
             _ => out.push_str(part),
         }

@@ -3,7 +3,7 @@
 pub mod argocd;
 pub mod dump;
 pub mod kube;
-mod mask;
+pub(crate) mod mask;
 mod par_map;
 pub mod probe;
 pub mod proxmox;

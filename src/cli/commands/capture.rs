@@ -7,7 +7,7 @@ use std::{
 };
 
 use clap::Args;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::{
     domain::{App, AppVia, Freshness, Kind, LogKey, ReadState, Text},
@@ -29,6 +29,7 @@ use crate::{
         argocd::{self, Captured},
         dump::CaptureExtras,
         kube::KubeReader,
+        mask::{count_masks, mask_fields, mask_text},
     },
 };
 
@@ -71,14 +72,18 @@ pub async fn run(args: &CaptureArgs, ctx: &Ctx) -> Exit {
         return Exit::Unreadable;
     }
     read_logs(&mut snapshot, &runbooks, ctx).await;
-    let dir = &args.dir;
+    let mut output = Output {
+        dir: &args.dir,
+        masked: 0,
+    };
     let write_all = async {
-        let (kinds, missing) = write_objects(dir, &snapshot, &reader).await?;
-        let (other_kinds, other_missing) = write_other_kinds(dir, &snapshot, &reader).await?;
+        let (kinds, missing) = write_objects(&mut output, &snapshot, &reader).await?;
+        let (other_kinds, other_missing) =
+            write_other_kinds(&mut output, &snapshot, &reader).await?;
         let (kinds, missing) = (kinds + other_kinds, missing + other_missing);
         let (argocd, unread) = applications(&snapshot, ctx).await;
-        write_extras(dir, &snapshot, &reader, argocd).await?;
-        Ok::<_, FileError>((kinds, missing + unread, write_logs(dir, &snapshot)?))
+        write_extras(&mut output, &snapshot, &reader, argocd).await?;
+        Ok::<_, FileError>((kinds, missing + unread, write_logs(&mut output, &snapshot)?))
     };
     let (kinds, missing, logs) = match write_all.await {
         Ok(counts) => counts,
@@ -88,8 +93,12 @@ pub async fn run(args: &CaptureArgs, ctx: &Ctx) -> Exit {
         }
     };
     say!(
-        "{}: {kinds} kinds, {logs} logs of unhealthy objects; no values of Secrets or ConfigMaps. Logs are not redacted: review them before you share this capture.",
-        dir.display(),
+        "{}: {kinds} kinds, {logs} logs of unhealthy objects; no values of Secrets or ConfigMaps; {} masked. Patterns cannot find every secret: review this capture before you share it.",
+        args.dir.display(),
+        match output.masked {
+            1 => "1 value".to_owned(),
+            count => format!("{count} values"),
+        },
     );
     if missing == 0 {
         Exit::Healthy
@@ -129,7 +138,7 @@ async fn read_logs(snapshot: &mut Snapshot, runbooks: &Runbooks, ctx: &Ctx) {
 /// Writes the objects of each kind. Returns the number of kinds written and the number that could
 /// not be read.
 async fn write_objects(
-    dir: &Path,
+    output: &mut Output<'_>,
     snapshot: &Snapshot,
     reader: &KubeReader,
 ) -> Result<(usize, usize), FileError> {
@@ -143,16 +152,14 @@ async fn write_objects(
         }
         match reader.list(*kind).await {
             Ok(items) => {
-                let file = dir
-                    .join("objects")
-                    .join(format!("{}.json", kind.plural_group()));
+                let file = format!("objects/{}.json", kind.plural_group());
                 // typed, so that an empty list still names its kind
                 let list = json!({
                     "apiVersion": kind.api_version(),
                     "kind": format!("{}List", kind.as_str()),
                     "items": items,
                 });
-                write_private(file, &list.to_string())?;
+                output.write_masked(&file, &list.to_string())?;
                 kinds += 1;
             }
             Err(err) => {
@@ -166,7 +173,7 @@ async fn write_objects(
 
 /// Like `write_objects`, for the other watched kinds. Forbidden kinds do not count as missing.
 async fn write_other_kinds(
-    dir: &Path,
+    output: &mut Output<'_>,
     snapshot: &Snapshot,
     reader: &KubeReader,
 ) -> Result<(usize, usize), FileError> {
@@ -197,7 +204,7 @@ async fn write_other_kinds(
                 );
                 // the name comes from the server
                 let file = format!("{}.json", kind.plural_group().replace(['/', '\\'], "_"));
-                write_private(dir.join("objects").join(file), &text)?;
+                output.write_masked(&format!("objects/{file}"), &text)?;
                 kinds += 1;
             }
             Err(err) => {
@@ -248,7 +255,7 @@ async fn applications(snapshot: &Snapshot, ctx: &Ctx) -> (BTreeMap<Text, Vec<Cap
 /// Writes everything other than objects: usage, Argo CD, Proxmox VE, probes and the cluster's
 /// identity.
 async fn write_extras(
-    dir: &Path,
+    output: &mut Output<'_>,
     snapshot: &Snapshot,
     reader: &KubeReader,
     argocd: BTreeMap<Text, Vec<Captured>>,
@@ -260,19 +267,21 @@ async fn write_extras(
         .map(|key| key.name.clone())
         .collect();
     for (file, text) in reader.usage(&nodes).await {
-        write_private(dir.join(file), &text)?;
+        match serde_json::from_str(&text) {
+            Ok(usage) => output.write_json(&file, usage)?,
+            Err(_) => output.write_text(&file, &text)?,
+        }
     }
     let mut extras = CaptureExtras::of(&snapshot.inventory, snapshot.now);
     extras.argocd = argocd;
-    let file = dir.join("redbutton.json");
-    match serde_json::to_string(&extras) {
-        Ok(text) => write_private(file, &text),
-        Err(err) => Err(FileError::new(&file, err.into())),
-    }
+    let file = "redbutton.json";
+    let extras = serde_json::to_value(&extras)
+        .map_err(|err| FileError::new(&output.dir.join(file), err.into()))?;
+    output.write_json(file, extras)
 }
 
 /// Writes the logs that were read and returns their number.
-fn write_logs(dir: &Path, snapshot: &Snapshot) -> Result<usize, FileError> {
+fn write_logs(output: &mut Output<'_>, snapshot: &Snapshot) -> Result<usize, FileError> {
     let mut logs = 0;
     for (key, text) in snapshot.logs.iter() {
         let name = if key.previous {
@@ -280,15 +289,36 @@ fn write_logs(dir: &Path, snapshot: &Snapshot) -> Result<usize, FileError> {
         } else {
             format!("{}.log", key.container)
         };
-        let file = dir
-            .join("logs")
-            .join(&*key.namespace)
-            .join(&*key.pod)
-            .join(name);
-        write_private(file, text)?;
+        let file = format!("logs/{}/{}/{name}", key.namespace, key.pod);
+        output.write_text(&file, text)?;
         logs += 1;
     }
     Ok(logs)
+}
+
+/// The directory of a capture, and the number of values that are masked in its files.
+struct Output<'a> {
+    dir: &'a Path,
+    masked: usize,
+}
+
+impl Output<'_> {
+    /// Writes objects, which the reader has masked.
+    fn write_masked(&mut self, file: &str, text: &str) -> Result<(), FileError> {
+        self.masked += count_masks(text);
+        write_private(self.dir.join(file), text)
+    }
+
+    fn write_json(&mut self, file: &str, mut value: Value) -> Result<(), FileError> {
+        mask_fields(&mut value);
+        self.write_masked(file, &value.to_string())
+    }
+
+    fn write_text(&mut self, file: &str, text: &str) -> Result<(), FileError> {
+        let masked = mask_text(text);
+        self.masked += count_masks(&masked).saturating_sub(count_masks(text));
+        write_private(self.dir.join(file), &masked)
+    }
 }
 
 /// Writes a file that only its owner can read, because a capture contains sensitive data.
@@ -305,4 +335,29 @@ fn write_private(file: PathBuf, text: &str) -> Result<(), FileError> {
         options.open(&file)?.write_all(text.as_bytes())
     };
     write().map_err(|err| FileError::new(&file, err))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn logs_and_json_are_masked_and_only_new_masks_of_a_log_are_counted() {
+        let dir = tempfile::tempdir().unwrap();
+        let mut output = Output {
+            dir: dir.path(),
+            masked: 0,
+        };
+        let log = "*** starting\ndsn=postgres://app:madeup@db token=madeup\n";
+        output.write_text("logs/a.log", log).unwrap();
+        let task = json!({"status": "mount failed: password=madeup"});
+        output.write_json("a.json", task).unwrap();
+        let read = |file| fs::read_to_string(dir.path().join(file)).unwrap();
+        assert_eq!(
+            read("logs/a.log"),
+            "*** starting\ndsn=postgres://app:***@db token=***\n"
+        );
+        assert_eq!(read("a.json"), r#"{"status":"mount failed: password=***"}"#);
+        assert_eq!(output.masked, 3);
+    }
 }

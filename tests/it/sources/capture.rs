@@ -85,7 +85,8 @@ fn a_capture_gives_the_same_diagnoses_as_the_live_lab() {
     let dump = folder.path().join("capture");
     let dump = dump.to_str().unwrap();
     let stdout = redbutton(folder.path(), &["capture", dump]);
-    assert!(stdout.contains("kinds"), "{stdout}");
+    let summary = regex::Regex::new(r"\d+ kinds.* \d+ values? masked").unwrap();
+    assert!(summary.is_match(&stdout), "{stdout}");
     let live = redbutton(folder.path(), &["diagnose", "-o", "json"]);
     let again = redbutton(folder.path(), &["--dump", dump, "diagnose", "-o", "json"]);
     assert_eq!(

@@ -1,6 +1,10 @@
 //! Recognizes the names and values of secrets. A value is inspected but never kept: only a
 //! description of its apparent type is returned.
 
+mod sensitivity;
+
+pub(crate) use sensitivity::{Sensitivity, groups_secrets, looks_generated};
+
 /// Keywords that mark a name as holding a secret.
 const SECRET_KEYWORDS: &str =
     "PASSWORD PASSWD PASSPHRASE TOKEN SECRET API_KEY APIKEY PRIVATE_KEY ENCRYPTION_KEY";
@@ -16,7 +20,7 @@ const SOURCE_EXTENSIONS: &str = "SH PY JS TS GO LUA SQL HTML CSS MD TPL TMPL";
 /// Token prefixes of well-known services.
 const TOKEN_PREFIXES: &str = "ghp_ gho_ ghu_ ghs_ ghr_ github_pat_ glpat- gldt- xoxb- xoxp- xoxa- xoxr- xoxs- sk-ant- \
     sk-proj- sk_live_ rk_live_ hvs. hvb. dop_v1_ npm_ pypi- glsa_ tskey- shpat_ AIza ya29. \
-    AGE-SECRET-KEY-";
+    AGE-SECRET-KEY- GOCSPX- dckr_pat_ glrt- xapp- whsec_ sk_test_ SG.";
 /// Minimum length of a token of a known service.
 const SHORTEST_TOKEN: usize = 20;
 

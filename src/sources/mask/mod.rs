@@ -1,11 +1,17 @@
 //! Masks secrets in objects before they are shown or exported. Secrets are recognized by their
 //! field or their format.
 
+mod fields;
+mod text;
+mod value;
+
+pub(crate) use fields::mask_fields;
 use serde_json::{Map, Value, json};
+pub(crate) use text::mask_text;
 
-use crate::domain::{masked, takes_secret, without_passwords};
+use crate::domain::{INLINE_MASK, secret_patterns::groups_secrets};
 
-/// The placeholder that replaces a secret.
+/// The placeholder that replaces a whole value.
 const MASK: &str = "(not shown)";
 
 /// Removes managed fields and the last applied configuration, and masks secrets.
@@ -19,7 +25,7 @@ pub(super) fn sanitize(object: &mut Value) {
     if object["kind"] == "Secret" {
         mask_values(object, &["data", "stringData"]);
     }
-    mask_recursively(object);
+    mask_fields(object);
 }
 
 /// Like [`sanitize`], but keeps the `managedFields` entries that own `spec.replicas` and
@@ -54,7 +60,7 @@ pub(super) fn mask_by_field_name(object: &mut Value) {
 fn mask_field(name: &str, value: &mut Value, is_below_secret: bool) {
     const REFERENCE: [&str; 4] = ["name", "namespace", "key", "kind"];
     const HOLDS_SECRETS: [&str; 2] = ["data", "stringData"];
-    let is_secret = is_below_secret || is_secret_name(name);
+    let is_secret = is_below_secret || groups_secrets(name);
     match value {
         Value::Object(fields) => {
             let is_secret = is_secret || HOLDS_SECRETS.contains(&name);
@@ -91,102 +97,10 @@ pub(super) fn mask_values(object: &mut Value, fields: &[&str]) {
     }
 }
 
-/// Masks secrets at every depth, because templates, histories and revisions repeat the contents of
-/// a spec.
-fn mask_recursively(value: &mut Value) {
-    match value {
-        Value::Object(fields) => {
-            mask_known_fields(fields);
-            fields.values_mut().for_each(mask_recursively);
-        }
-        Value::Array(items) => items.iter_mut().for_each(mask_recursively),
-        Value::String(text) if text.contains("PRIVATE KEY-----") => *text = MASK.into(),
-        Value::String(text) if text.contains("://") => *text = without_passwords(text),
-        _ => {}
-    }
-}
-
-fn mask_known_fields(fields: &mut Map<String, Value>) {
-    let name = fields.get("name").and_then(Value::as_str);
-    let is_secret = name.is_some_and(is_secret_name);
-    for (field, value) in fields {
-        match (field.as_str(), value) {
-            ("value", Value::String(text)) if is_secret => *text = MASK.into(),
-            // cloud-init data, which sets the initial password of a VM.
-            ("userData" | "userDataBase64", Value::String(text)) => *text = MASK.into(),
-            ("command" | "args", Value::Array(args)) => mask_arguments(args),
-            ("helm", helm) => mask_helm_values(helm),
-            _ => {}
-        }
-    }
-}
-
-fn mask_arguments(args: &mut [Value]) {
-    let mut is_secret = false;
-    for arg in args {
-        let Value::String(arg) = arg else { continue };
-        *arg = match is_secret && !arg.starts_with("--") {
-            true => MASK.into(),
-            false => masked(arg),
-        };
-        is_secret = takes_secret(arg);
-    }
-}
-
-/// Masks the Helm values of an application, given as an object or as a YAML string.
-fn mask_helm_values(helm: &mut Value) {
-    if let Some(values) = helm.get_mut("valuesObject") {
-        mask_by_key(values, false);
-    }
-    let Some(Value::String(text)) = helm.get_mut("values") else {
-        return;
-    };
-    let written = crate::yaml::from_str(text)
-        .ok()
-        .and_then(|mut values: Value| {
-            mask_by_key(&mut values, false);
-            mask_recursively(&mut values);
-            crate::yaml::to_string(&values).ok()
-        });
-    *text = written.unwrap_or_else(|| MASK.into());
-}
-
-/// Masks everything below a key with a secret-like name.
-fn mask_by_key(value: &mut Value, is_secret: bool) {
-    match value {
-        Value::Object(fields) => {
-            for (key, value) in fields {
-                mask_by_key(value, is_secret || is_secret_name(key));
-            }
-        }
-        Value::Array(items) => items
-            .iter_mut()
-            .for_each(|item| mask_by_key(item, is_secret)),
-        Value::String(_) | Value::Number(_) if is_secret => *value = MASK.into(),
-        _ => {}
-    }
-}
-
-/// Whether the name of a variable, header or key suggests that its value is a secret.
-fn is_secret_name(name: &str) -> bool {
-    const PARTS: [&str; 9] = [
-        "PASSWORD",
-        "PASSWD",
-        "PASSPHRASE",
-        "TOKEN",
-        "APIKEY",
-        "SECRET",
-        "PRIVATEKEY",
-        "ACCESSKEY",
-        "CREDENTIAL",
-    ];
-    const SUFFIXES: [&str; 4] = ["_PASS", "_PWD", "_KEY", "AUTHORIZATION"];
-    /// Suffixes of names whose value is the location of a secret.
-    const LOCATION_SUFFIXES: [&str; 5] = ["FILE", "NAME", "PATH", "URL", "DIR"];
-    let upper = name.to_uppercase();
-    let joined = upper.replace(['_', '-'], "");
-    let ends = |suffixes: &[&str]| suffixes.iter().any(|end| upper.ends_with(end));
-    ends(&SUFFIXES) || (PARTS.iter().any(|part| joined.contains(part)) && !ends(&LOCATION_SUFFIXES))
+/// Counts the masks in a text. A longer row of asterisks is decoration.
+pub(crate) fn count_masks(text: &str) -> usize {
+    let inline = text.split(|c| c != '*').filter(|row| *row == INLINE_MASK);
+    text.matches(MASK).count() + inline.count()
 }
 
 #[cfg(test)]
@@ -212,10 +126,27 @@ mod tests {
             json!({"helm": {"valuesObject": {"driver": {"apiKey": "hunter2"}}}}),
             json!({"history": [{"helm": {"values": "secrets:\n  db: |\n    hunter2\n"}}]}),
             json!({"helm": {"values": "password: [hunter2"}}),
+            json!({"helm": {"parameters": [{"name": "auth.password", "value": "hunter2"}]}}),
+            json!({"metadata": {"annotations": {"example.com/api-token": "hunter2"}}}),
+            json!({"kind": "Route", "spec": {"tls": {"key": "hunter2"}}}),
+            json!({"args": ["-a", "hunter2"], "command": ["redis-cli"]}),
+            json!({"args": ["--password", "my hunter2", "--token=my hunter2"]}),
+            json!({"mountOptions": ["username=me", "password=hunter2"]}),
+            json!({"httpGet": {"path": "/ping?apikey=hunter2"}}),
+            json!({"httpHeaders": [{"name": "Cookie", "value": "id=hunter2"}]}),
+            json!({"status": {"message": "cannot reach amqp://app:hunter2@mq"}}),
+            variable("PLEX_CLAIM", "claim-Xhunter2"),
+            variable("CONFIG", r#"[{"value":"hunter2","name":"TOKEN"}]"#),
+            variable("MANIFEST", r#"{"kind":"Secret","data":{"a":"hunter2"}}"#),
         ] {
             sanitize(&mut object);
             assert!(!object.to_string().contains("hunter2"), "{object}");
         }
+    }
+
+    #[test]
+    fn both_kinds_of_mask_are_counted() {
+        assert_eq!(count_masks("***** a=*** b=*** (not shown)"), 3);
     }
 
     #[test]
@@ -225,7 +156,14 @@ mod tests {
             "args": ["--csi-name=org.democratic-csi.nfs", "--show-token", "--port", "80"],
             "volumes": [{"secret": {"secretName": "riven"}}],
             "imageID": "docker-pullable://registry.lab:5000/plex@sha256:12",
-            "helm": {"values": "image:\n  tag: next\n"},
+            "helm": {"values": "image:\n  tag: next\n", "valuesObject": {"existingSecret": "db-auth"}},
+            "envs": [{"name": "DB_PASSWORD", "value": ""}, {"name": "USE_TOKEN", "value": "true"}],
+            "secretKeyRef": {"name": "db-5f8g7h9k2m", "key": "password1"},
+            "annotations": {"nginx.ingress.kubernetes.io/auth-secret": "basic-auth"},
+            "parameters": {"csi.storage.k8s.io/node-stage-secret-name": "smbcreds1"},
+            "matchLabels": {"example.com/token": "blue"},
+            "topologyKey": "kubernetes.io/hostname",
+            "hard": {"count/secrets": "1000"},
         });
         let mut shown = object.clone();
         sanitize(&mut shown);

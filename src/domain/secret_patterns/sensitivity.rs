@@ -1,0 +1,161 @@
+//! Decides which values to mask. A finding must be sure that it has found a secret, whereas masking
+//! must miss none, so more names count here.
+
+use super::{SECRET_KEYWORDS, has_word, is_secret_name, may_be_secret, normalize};
+
+/// Last words of names of secrets, besides those in [`SECRET_KEYWORDS`].
+const SECRET_ENDINGS: &str = "PASS PWD PW PSK PASSCODE PEPPER CREDENTIAL CREDENTIALS CREDS COOKIE AUTHORIZATION \
+    REQUIREPASS MASTERAUTH STOREPASS KEYPASS BINDPW ROOTPW SSHPASS DBPASS ACCESSKEY SECRETKEY PRIVATEKEY AUTHKEY PASSKEY";
+/// Words that make a `key` or a `secret` a credential rather than the name of something.
+const QUALIFIERS: &str = "ACCESS ACCOUNT ADMIN API APP CLIENT CONSUMER COOKIE ENCRYPTION HMAC JWT LICENSE MASTER \
+    PRESHARED PRIVATE SECRET SESSION SHARED SIGNING";
+/// Last words of names that hold a secret in some programs and something else in others.
+const AMBIGUOUS_ENDINGS: &str =
+    "KEY KEYS AUTH CLAIM SALT SEED PIN LICENSE SIGNATURE SIG SESSION SESSIONID PAT";
+/// Last words that say how a secret is encoded.
+const ENCODINGS: &str = "VALUE DATA BASE BASE64 B64 HASH PLAIN";
+/// Last words of names whose value says where a secret is.
+const LOCATIONS: &str = "NAME NAMES NAMESPACE REF FILE FILES PATH DIR URL URI";
+/// Words of names that refer to a secret or switch its use.
+const MENTIONS: &str = "EXISTING PULL TLS CERT CA FROM NO SHOW ASK USE SKIP";
+/// What programs print in place of a value that they do not have or do not show.
+const NO_VALUE: &str =
+    "nil <nil> <none> <empty> <unset> undefined redacted [redacted] <redacted> [filtered] [hidden]";
+
+/// What a name says about its value.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Sensitivity {
+    /// It is no secret.
+    Plain,
+    /// It is a secret if it looks generated: `key`, `secret` and `auth` often hold a name.
+    Ambiguous,
+    /// It is a secret.
+    Secret,
+}
+
+impl Sensitivity {
+    /// Classifies the name of a variable, flag, header or field.
+    pub(crate) fn of(name: &str) -> Self {
+        let normal = normalize(name);
+        let mut words = normal
+            .rsplit('_')
+            .skip_while(|word| has_word(ENCODINGS, word) || word.parse::<u8>().is_ok())
+            .map(|word| word.trim_end_matches(|c: char| c.is_ascii_digit()));
+        let (last, previous) = (
+            words.next().unwrap_or_default(),
+            words.next().unwrap_or_default(),
+        );
+        let is_variable = !name.contains(char::is_lowercase);
+        let is_secret = match last {
+            _ if has_word(LOCATIONS, last) || previous == "PUBLIC" => return Self::Plain,
+            "KEY" => has_word(QUALIFIERS, previous) || (is_variable && !previous.is_empty()),
+            "SECRET" => has_word(QUALIFIERS, previous) || is_variable,
+            _ => {
+                has_word(SECRET_ENDINGS, last)
+                    || SECRET_KEYWORDS.split(' ').any(|word| last.ends_with(word))
+                    || (is_variable && is_secret_name(name))
+            }
+        };
+        let is_mention = has_word(MENTIONS, previous) && last != "KEY";
+        if is_secret && !is_mention && !normal.starts_with("EXISTING") {
+            Self::Secret
+        } else if is_secret || has_word(AMBIGUOUS_ENDINGS, last) || has_keyword(&normal) {
+            Self::Ambiguous
+        } else {
+            Self::Plain
+        }
+    }
+
+    /// Whether a value under such a name is masked. Empty values, switches, references and paths
+    /// stay, because they explain failures.
+    pub(crate) fn hides(self, value: &str) -> bool {
+        match self {
+            Self::Plain => false,
+            Self::Ambiguous => looks_generated(value) && may_be_secret(value),
+            Self::Secret => {
+                let is_pin = value.len() >= 4 && value.bytes().all(|byte| byte.is_ascii_digit());
+                is_pin || (may_be_secret(value) && !stands_for_value(value))
+            }
+        }
+    }
+}
+
+/// Whether the fields below a field of this name may be secrets, whatever their own names.
+pub(crate) fn groups_secrets(name: &str) -> bool {
+    match Sensitivity::of(name) {
+        Sensitivity::Plain => false,
+        Sensitivity::Ambiguous => has_keyword(&normalize(name)),
+        Sensitivity::Secret => true,
+    }
+}
+
+fn has_keyword(normal: &str) -> bool {
+    let mut keywords = SECRET_KEYWORDS
+        .split(' ')
+        .chain(["CREDENTIAL", "ACCESS_KEY"]);
+    keywords.any(|word| normal.contains(word))
+}
+
+/// Whether a value is a shell variable, a template expression or a placeholder.
+fn stands_for_value(value: &str) -> bool {
+    let is_variable = value.strip_prefix('$').is_some_and(|name| {
+        name.starts_with(|c: char| c.is_ascii_uppercase())
+            && name
+                .chars()
+                .all(|c| c.is_ascii_uppercase() || c.is_ascii_digit() || c == '_')
+    });
+    is_variable
+        || value.starts_with("{{")
+        || value.chars().all(|c| c == '*')
+        || has_word(NO_VALUE, &value.to_lowercase())
+}
+
+/// Whether a value looks like a generated secret rather than like words, or the name of an object
+/// with its hash suffix.
+pub(crate) fn looks_generated(value: &str) -> bool {
+    let is_uuid = value.split('-').map(str::len).eq([8, 4, 4, 4, 12]);
+    let is_random = |part: &str| {
+        let count = |class: fn(&u8) -> bool| part.bytes().filter(class).count();
+        let upper = count(u8::is_ascii_uppercase);
+        let lower = count(u8::is_ascii_lowercase);
+        let is_mixed = upper > 0 && lower > 0;
+        let shortest = match is_mixed || part.len() == value.len() {
+            true => 7,
+            false => 16,
+        };
+        match count(u8::is_ascii_digit) {
+            0 => part.len() >= 16 && is_mixed && upper * 3 > part.len(),
+            _ => part.len() >= shortest && upper + lower > 0,
+        }
+    };
+    is_uuid || (!value.contains(' ') && value.split(['-', '_', '.', '/', ':']).any(is_random))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_are_graded() {
+        for (expected, names) in [
+            (
+                Sensitivity::Secret,
+                "PGPASSWORD MYSQL_PWD X-Api-Key clientSecret JWT_SECRET WG_KEY SECRET_KEY_BASE \
+                 DB_PASSWORD_PROD password2 client-key-data Cookie",
+            ),
+            (
+                Sensitivity::Ambiguous,
+                "secret key topologyKey existingSecret TLS_SECRET passwordSecret PLEX_CLAIM \
+                 password_encryption TOKEN_TTL show-token",
+            ),
+            (
+                Sensitivity::Plain,
+                "HOME BYPASS secretName secretNamespace TOKEN_FILE PUBLIC_KEY data",
+            ),
+        ] {
+            for name in names.split(' ') {
+                assert_eq!(Sensitivity::of(name), expected, "{name}");
+            }
+        }
+    }
+}

@@ -1,0 +1,310 @@
+//! Finds secrets in free text: logs, messages, scripts, URLs and embedded files.
+
+use std::{borrow::Cow, ops::Range, sync::LazyLock};
+
+use base64::{Engine, engine::general_purpose::STANDARD_NO_PAD};
+use regex::bytes::{Captures, Regex, RegexBuilder};
+
+use super::value;
+use crate::domain::{
+    INLINE_MASK,
+    secret_patterns::{Sensitivity, looks_generated, looks_like},
+};
+
+/// How a match leads to a secret. Each rule reads the first group of its pattern.
+#[derive(Clone, Copy)]
+enum Rule {
+    /// The group is a secret.
+    Always,
+    /// The group is a secret, unless it is a reference or a placeholder.
+    Literal,
+    /// Like `Literal`, but the match may be an image reference with a digest.
+    UserInfo,
+    /// The group is a secret if it looks generated.
+    Generated,
+    /// The group is a word that may be the token of a known service.
+    Token,
+    /// The group may be base64 of a text that has a secret.
+    Encoded,
+    /// The group is a URL whose path may be the secret.
+    Webhook,
+    /// The group is a name and the second group its separator. The value follows the match.
+    Assignment,
+    /// The group is a name. The value follows the match.
+    Named,
+    /// A password follows the match.
+    Password,
+}
+
+#[rustfmt::skip]
+const PATTERNS: &[(Rule, &str)] = &[
+    // Private keys: whole, without their end, and without their start, as in the tail of a log.
+    (Rule::Always, r"(?s)-----BEGIN [A-Z ]*PRIVATE KEY[A-Z ]*-----(.*?)-----END "),
+    (Rule::Always, r"-----BEGIN [A-Z ]*PRIVATE KEY[A-Z ]*-----((?:(?:\r?\n|\\n)[ \t]*[A-Za-z0-9+/=]+)+)"),
+    (Rule::Always, r"((?:[A-Za-z0-9+/=]{40,}\s+)+(?:[A-Za-z0-9+/=]+\s+)?)-----END [A-Z ]*PRIVATE KEY"),
+    (Rule::Token, r"([\w.-]{20,})"),
+    // Tokens of OpenShift, AWS, Telegram and k3s, and password hashes.
+    (Rule::Always, r"(sha256~[\w-]{20,}|\bA[KS]IA[A-Z0-9]{16}\b|\d{8,10}:AA[\w-]{30,}|\bK10[0-9a-f]{64}::[\w:.]+)"),
+    (Rule::Always, r"(\$(?:2[aby]|apr1|argon2\w+|[156y])\$[\w$./=,+-]{12,})"),
+    (Rule::Encoded, r"([A-Za-z0-9+/]{24,}={0,2})"),
+    (Rule::Generated, r"(?i)\b(?:bearer|basic) +([\w.~+/=-]{8,})"),
+    // URLs and connection strings. A password may contain `@` or `/`, and a port is no password.
+    (Rule::UserInfo, r#"://[^\s/:"]*:([^\s/"]+)@"#),
+    (Rule::UserInfo, r#"://[^\s/:"@\[]*:(\d*[^\s"@/\d,$][^\s"@/]*/[^\s"@]*)@"#),
+    (Rule::UserInfo, r#"(?:^|[\s="'])[\w.-]+:([^\s/:"]+)@(?:tcp\(|unix\(|[\w.-]+:\d+(?:[/\s"']|$))"#),
+    (Rule::Literal, r#"jdbc:oracle:\w+:\w+/([^\s@"]+)@"#),
+    (Rule::Generated, r"://([\w.~%-]{12,}):?@"),
+    (Rule::Literal, r#"(?i)[?&](?:key|secret|sig|signature|code|auth)=([^\s&"'\\]+)"#),
+    (Rule::Webhook, r"(\b\w+://[\w.:/@%~*=+-]+)"),
+    (Rule::Assignment, r#"([A-Za-z_][\w.-]*)(?:\\*["'])?\]?([ \t]*(?:=>|:=|=|:|%3[Dd])[ \t]*)"#),
+    (Rule::Named, r#"(?:^|[\s"'\[])--?([A-Za-z][\w.-]+)(?:\\*["'], ?|[ \t]+(?:\\\n\s*)?)"#),
+    (Rule::Named, r#"(?i)\bname\\*"?: *\\*["']?([\w.-]+)\\*["']?[,\s]+\\*"?value\\*"?: *"#),
+    (Rule::Literal, r"(?i)<[\w.:-]*(?:password|passphrase|secret|token|api_?key)>([^<\n]+)</"),
+    // Programs and languages that take a password without naming it.
+    (Rule::Password, r"\b(?:mysql|mariadb)[\w-]* (?:[^\n;|&]*? )?-p"),
+    (Rule::Password, r"\b(?:sshpass|mongo(?:sh|dump|restore|export|import)?|cqlsh|login) (?:[^\n;|&]*? )??-p +"),
+    (Rule::Password, r"\b(?:redis|valkey|keydb)-cli (?:[^\n;|&]*? )?-a +"),
+    (Rule::Password, r"\b(?:sqlcmd|mosquitto_[ps]ub|ipmitool) (?:[^\n;|&]*? )?-P +"),
+    (Rule::Password, r"\bldap[a-z]+ (?:[^\n;|&]*? )?-w +"),
+    (Rule::Password, r"(?m)(?:^|\\n)[ \t]*(?:requirepass|masterauth|rootpw|bindpw) +"),
+    (Rule::Password, r"\bmachine \S+\s+login \S+\s+password +"),
+    (Rule::Literal, r#"(?:^|\s)(?:-[a-zA-Z]*[uU] *|--(?:proxy-)?user[ =])["']?[A-Za-z$][\w.@$(){}-]*[:%]([^\s"';]+)"#),
+    (Rule::Literal, r#"\becho +(?:-n +)?["']?([^\s"'|]+)["']? *\| *(?:sudo +)?(?:chpasswd|[^\n;|]*--(?:password-)?stdin)"#),
+    (Rule::Literal, r"(?:(?i:identified (?:with \w+ )?by|(?:with|encrypted|login) password)|\bPASSWORD) +'([^'\n]+)'"),
+    (Rule::Generated, r#"(?i)\b(?:password|passphrase|token|api key)(?: is| was| set to)?:? +["']?([^\s"',;:=()]{7,})(?:[\s"',;]|$)"#),
+];
+
+/// Parts of the URLs of services whose path is the credential.
+const WEBHOOK_MARKERS: [&str; 8] = [
+    "hook", "slack", "discord", "hc-ping", "/ping/", "/push/", "ntfy", "gotify",
+];
+/// Minimum length of the secret part of a webhook's path. API versions are shorter.
+const SHORTEST_WEBHOOK_SECRET: usize = 12;
+
+static RULES: LazyLock<Vec<(Rule, Regex)>> = LazyLock::new(|| {
+    let compile = |(rule, pattern): &(Rule, &str)| {
+        let regex = RegexBuilder::new(pattern).unicode(false).build();
+        Some((*rule, regex.ok()?))
+    };
+    PATTERNS.iter().filter_map(compile).collect()
+});
+
+/// Masks the secrets in a text and keeps everything around them.
+pub(crate) fn mask_text(text: &str) -> Cow<'_, str> {
+    replace(text, secrets(text))
+}
+
+/// Returns where the secrets are. The ranges are not ordered and may overlap.
+pub(super) fn secrets(text: &str) -> Vec<Range<usize>> {
+    let mut found = Vec::new();
+    // Most fields are a number or a short word, which no pattern matches.
+    if text.len() < 20 && !text.contains([' ', ':', '=', '%', '<', '$']) {
+        return found;
+    }
+    for (rule, regex) in RULES.iter() {
+        if regex.is_match(text.as_bytes()) {
+            let matches = regex.captures_iter(text.as_bytes());
+            found.extend(matches.filter_map(|groups| rule.secret(text, &groups)));
+        }
+    }
+    found
+}
+
+/// Replaces each range with the mask. Ranges that overlap get one mask.
+pub(super) fn replace(text: &str, mut ranges: Vec<Range<usize>>) -> Cow<'_, str> {
+    ranges.retain(|range| text.get(range.clone()).is_some_and(|part| !part.is_empty()));
+    if ranges.is_empty() {
+        return text.into();
+    }
+    ranges.sort_by_key(|range| range.start);
+    let (mut out, mut done) = (String::with_capacity(text.len()), 0);
+    for range in ranges {
+        if range.start > done || out.is_empty() {
+            out.extend([&text[done..range.start], INLINE_MASK]);
+        }
+        done = done.max(range.end);
+    }
+    (out + &text[done..]).into()
+}
+
+impl Rule {
+    fn secret(self, text: &str, groups: &Captures<'_>) -> Option<Range<usize>> {
+        let end = groups.get(0)?.end();
+        let range = groups.get(1).map_or(end..end, |group| group.range());
+        let (group, rest) = (text.get(range.clone())?, text.get(end..)?);
+        let is_secret = match self {
+            Self::Always => true,
+            Self::Literal => Sensitivity::Secret.hides(group),
+            Self::UserInfo => !rest.starts_with("sha256:") && Sensitivity::Secret.hides(group),
+            Self::Generated => Sensitivity::Ambiguous.hides(group),
+            Self::Token => is_token(group.trim_end_matches('.')),
+            Self::Encoded => encodes_secret(group),
+            Self::Webhook => return webhook_secret(group).map(|at| range.start + at..range.end),
+            Self::Assignment => return value::assigned(text, range, groups.get(2)?.range()),
+            Self::Named => return value::argument(text, end, Sensitivity::of(group)),
+            Self::Password => return value::argument(text, end, Sensitivity::Secret),
+        };
+        is_secret.then_some(range)
+    }
+}
+
+/// Whether a word is a token. The name of the pod `pypi-server-5d9f8b6c5d-x2v4k` only starts like
+/// one.
+fn is_token(word: &str) -> bool {
+    looks_like(word).is_some()
+        && (word.contains(char::is_uppercase)
+            || word.split(['-', '_', '.']).any(|part| part.len() >= 16))
+}
+
+fn encodes_secret(word: &str) -> bool {
+    let bytes = STANDARD_NO_PAD.decode(word.trim_end_matches('='));
+    let text = bytes.ok().and_then(|bytes| String::from_utf8(bytes).ok());
+    text.is_some_and(|text| !secrets(&text).is_empty())
+}
+
+/// Returns the offset of the first generated segment in the path of a webhook's URL.
+fn webhook_secret(url: &str) -> Option<usize> {
+    let mut at = 0;
+    for (index, segment) in url.split('/').enumerate() {
+        let is_secret = index > 2
+            && segment.len() >= SHORTEST_WEBHOOK_SECRET
+            && !segment.contains("sha256:")
+            && looks_generated(segment)
+            && WEBHOOK_MARKERS.iter().any(|part| url[..at].contains(part));
+        if is_secret {
+            return Some(at);
+        }
+        at += segment.len() + 1;
+    }
+    None
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_pattern_compiles() {
+        assert_eq!(RULES.len(), PATTERNS.len());
+    }
+
+    /// `§` marks the secret.
+    #[test]
+    fn the_secret_is_masked_and_the_text_around_it_stays() {
+        let wrong: Vec<_> = [
+            "mysql -uroot -p§; curl -su admin:§ https://x.example; PGPASSWORD=§ psql",
+            "redis-cli -h cache -a § ping",
+            "sshpass -p § ssh -p 22 nas",
+            "echo § | podman login --password-stdin registry.example",
+            "app --token § --port 80",
+            r#"started with ["--api-key","§","--port","80"]"#,
+            "-Xmx1g -Djavax.net.ssl.trustStorePassword=§ -Dport=80",
+            "username=me,password=§,vers=3.0",
+            "Server=db;User Id=sa;Password=§;Encrypt=true",
+            "jdbc:postgresql://db/x?user=u&password=§&ssl=true",
+            "jdbc:oracle:thin:scott/§@db:1521/x",
+            "root:§@tcp(db:3306)/x",
+            "redis://:§@cache:6379",
+            "https://§@git.example/a.git",
+            "GET /ping?apikey=§ HTTP/1.1",
+            "https://blob.example/a?sv=1&sig=§",
+            r#"Post "https://hooks.slack.example/services/T0/B0/§": EOF"#,
+            r#"{"user":"ü","password":"§","port":1}"#,
+            r#"{"msg":"config {\"clientSecret\": \"§\"}"}"#,
+            r#"{"name":"DB_PASSWORD","value":"§"}"#,
+            "- name: DB_PASSWORD\n  value: §\n- name: PORT\n  value: '80'",
+            "db:\n  password: §\n  port: 5432",
+            "db:\n  password: |\n    §\n  port: 5432",
+            "kind: Secret\nstringData:\n  §\ntype: Opaque",
+            "[db]\npass = §\nport = 1",
+            "{User:me Password:§ Port:1}",
+            "curl -H 'Authorization: Bearer §' https://x.example",
+            "<ApiKey>§</ApiKey>",
+            "ALTER USER app WITH PASSWORD '§';",
+            "INFO Generated admin password: §",
+            "the temporary password is § for admin",
+        ]
+        .into_iter()
+        .map(|text| {
+            (
+                text.replace('§', "Made4Up5Value6"),
+                text.replace('§', "***"),
+            )
+        })
+        .map(|(text, expected)| (mask_text(&text).into_owned(), expected))
+        .filter(|(masked, expected)| masked != expected || mask_text(masked) != *masked)
+        .collect();
+        assert!(wrong.is_empty(), "{wrong:#?}");
+    }
+
+    #[test]
+    fn values_of_any_shape_are_masked_whole() {
+        let key = |edge: &str| format!("-----{edge} RSA {}-----", "PRIVATE KEY");
+        for text in [
+            "password=madeup",
+            "password=made,up&madeup",
+            "password='made up' x",
+            r#"{"password":"made\"up"}"#,
+            "  password: made up words",
+            "Your password: madeup",
+            "postgres://u:made/up@db/x",
+            "postgres://u:made@up@db/x",
+            &format!("{}\nmade\nup\n{}", key("BEGIN"), key("END")),
+            &format!("{}\n{}", "madeup".repeat(10), key("END")),
+            &format!("using {}_{}.", "ghp", "madeup".repeat(6)),
+            &format!("sha256~{}", "madeup".repeat(7)),
+        ] {
+            let masked = mask_text(text);
+            assert!(
+                !masked.contains("made") && !masked.contains("up"),
+                "{masked}"
+            );
+        }
+        let encoded = STANDARD_NO_PAD.encode(r#"{"auths":{"x":{"password":"madeup"}}}"#);
+        assert_eq!(mask_text(&encoded), "***");
+    }
+
+    #[test]
+    fn evidence_stays() {
+        let digest = format!("sha256:{}", "0a1b".repeat(16));
+        let wrong: Vec<_> = [
+            r#"FATAL: password authentication failed for user "app""#,
+            "Access denied for user 'app'@'10.0.0.1' (using password: YES)",
+            r#"secret "db-password" not found"#,
+            r#"failed to sync secret "db-password": not found"#,
+            "references non-existent secret key: password",
+            "couldn't find key S3_ACCESS_KEY in Secret media/db-creds-5f8g7h9k2m",
+            r#"secret="media/db-creds-5f8g7h9k2m" key=tls.crt"#,
+            "open /var/run/secrets/kubernetes.io/serviceaccount/token: no such file or directory",
+            "failed to fetch oauth token: 401 Unauthorized",
+            "failed to get token: x509: certificate signed by unknown authority",
+            "cannot refresh credentials: AccessDenied",
+            "invalid bearer token, Basic authentication is required",
+            "flag --password is required",
+            "dial tcp onepassword-connect:8080: connection refused",
+            "PGPASSWORD=$DB_PASSWORD psql postgres://app:$(PASSWORD)@db/x password= user=app",
+            "--token-file=/run/token --tls-secret=web-tls --password /run/secrets/db",
+            "mysql -p db; mkdir -p /data; docker run -u 1000:1000 x",
+            "https://cert-manager-webhook.cert-manager.svc:443/v1alpha1/mutate?timeout=10s",
+            "pod pypi-server-5d9f8b6c5d-x2v4k is pending",
+            "ssh://git@forge.example:2222/ops",
+            "Back-off pulling image vault-token:1.2",
+            &format!("docker://registry.example:5000/webhook/a@{digest} plex:1@{digest}"),
+        ]
+        .into_iter()
+        .map(|text| (text.to_owned(), mask_text(text).into_owned()))
+        .filter(|(text, masked)| text != masked)
+        .collect();
+        assert!(wrong.is_empty(), "{wrong:#?}");
+    }
+
+    proptest::proptest! {
+        #[test]
+        fn a_masked_text_differs_only_by_its_masks(
+            text in r#"(password|--token|key|Bearer|://|é|€|a1|[-=:"'\\ \n|@/;,\[]){0,24}"#
+        ) {
+            let masked = mask_text(&text);
+            proptest::prop_assert!(masked.split(INLINE_MASK).all(|part| text.contains(part)));
+        }
+    }
+}
