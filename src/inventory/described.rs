@@ -22,6 +22,11 @@ impl Inventory {
         self.described.iter()
     }
 
+    /// Whether any object is known only from its description.
+    pub(crate) fn has_descriptions(&self) -> bool {
+        !self.described.is_empty()
+    }
+
     /// Whether the objects of a kind are descriptions, and so need not be all that exist.
     pub(crate) fn is_only_described(&self, kind: Kind) -> bool {
         let first = ObjectRef::new(kind.as_str(), "", "");
@@ -31,6 +36,6 @@ impl Inventory {
 
     /// Whether a dump has descriptions, and no list of a kind.
     pub(crate) fn is_unlisted_in_paste(&self, kind: Kind) -> bool {
-        !self.described.is_empty() && !self.is_listed(kind.as_str())
+        self.has_descriptions() && !self.is_listed(kind.as_str())
     }
 }

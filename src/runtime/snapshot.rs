@@ -142,6 +142,12 @@ impl Snapshot {
         })
     }
 
+    /// Like [`Self::unread`], for a command that needs no complete list if it is given descriptions.
+    pub(crate) fn unread_unless_described(&self, kinds: &[Kind]) -> Option<String> {
+        self.unread(kinds)
+            .filter(|_| !self.inventory.has_descriptions())
+    }
+
     /// Fetches the missing logs in the given order; a dump has none to fetch. Returns whether any
     /// were added.
     pub async fn fetch_logs(&mut self, wanted: &[LogKey]) -> bool {

@@ -137,7 +137,7 @@ async fn diagnose_all(
         namespace::limit(&mut scan, &snapshot.inventory, only);
     }
     let found = &scan.incidents;
-    let unread = snapshot.unread(&[Kind::Pod]);
+    let unread = snapshot.unread_unless_described(&[Kind::Pod]);
     if let Some(reason) = &unread {
         complain!("redbutton: {reason}");
     }

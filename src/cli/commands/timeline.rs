@@ -52,7 +52,7 @@ pub async fn run(args: &TimelineArgs, ctx: &Ctx) -> Exit {
         Err(exit) => return exit,
     };
     // rollouts, syncs, tasks and journal entries are shown even without events
-    let unread = snapshot.unread(&[Kind::Event]);
+    let unread = snapshot.unread_unless_described(&[Kind::Event]);
     if let Some(reason) = &unread {
         complain!("redbutton: {reason}");
     }

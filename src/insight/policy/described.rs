@@ -6,14 +6,12 @@ use super::{Catalogue, Finding, Unjudged};
 use crate::{domain::Kind, inventory::Inventory};
 
 /// The rules that read only what `describe` prints, and of one object only.
-const CHECKED: [&str; 9] = [
+const CHECKED: [&str; 7] = [
     "image-latest-tag",
     "limits-far-above-requests",
     "probe-liveness-missing",
     "probe-readiness-missing",
     "probe-tcp-on-database",
-    "resources-missing-limits",
-    "resources-missing-requests",
     "secret-in-env-literal",
     "suppression-expired",
 ];

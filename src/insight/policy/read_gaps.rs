@@ -49,7 +49,7 @@ impl ReadGaps {
             for name in &rule.reads {
                 let kind = Kind::parse(name);
                 let freshness = kind.map(|kind| inventory.freshness(kind));
-                let is_paste = inventory.described().next().is_some();
+                let is_paste = inventory.has_descriptions();
                 if is_dump && !is_paste && freshness == Some(&Freshness::NotConfigured) {
                     absent.push(name.clone());
                 }

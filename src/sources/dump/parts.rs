@@ -246,10 +246,14 @@ fn yaml_length(rest: &str) -> usize {
 fn text_length(rest: &str) -> usize {
     // The annotations and messages in the output of `describe` may quote documents.
     let (mut is_described, mut follows_command) = (false, false);
+    // So may the data of a ConfigMap, which is printed without an indent.
+    let mut is_data = false;
     for (at, line) in lines(rest) {
         is_described |= is_description(line.trim_start());
+        let ends_data = follows_command || key(line) == Some("Events");
+        is_data = !ends_data && (is_data || is_described && line == "====");
         let is_clear_start = line == "{" || key(line) == Some("apiVersion");
-        let may_start = !is_described || follows_command || is_clear_start;
+        let may_start = !is_described || follows_command || is_clear_start && !is_data;
         follows_command =
             is_described && (is_fence(line) || line.contains(" get ") && is_prompt(line));
         if at > 0 && may_start && start(line, &rest[at..]).is_some() {

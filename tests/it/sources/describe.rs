@@ -19,6 +19,10 @@ fn run(files: &[(&str, &str)], arguments: &[&str]) -> String {
         .env("HOME", home.path())
         .output()
         .unwrap();
+    assert!(
+        !String::from_utf8_lossy(&output.stderr).contains("no data"),
+        "{output:?}"
+    );
     String::from_utf8(output.stdout).unwrap()
 }
 
@@ -35,6 +39,13 @@ fn pod_and_its_deployment_are_diagnosed() {
         let diagnosis = diagnose(&PASTE, subject);
         assert_eq!(diagnosis["causes"][0]["id"], "oom-killed", "{diagnosis}");
     }
+}
+
+#[test]
+fn paste_is_scanned_without_a_list_of_pods() {
+    let printed = run(&[("pod.txt", CRASH)], &["diagnose"]);
+    assert!(printed.contains("oom-killed"), "{printed}");
+    assert!(printed.contains("other pods"), "{printed}");
 }
 
 #[test]
@@ -58,6 +69,17 @@ fn policy_does_not_check_fields_that_are_not_printed() {
             "{printed}"
         );
     }
+}
+
+#[test]
+fn manifest_in_a_described_config_map_is_not_an_object() {
+    let data = "apiVersion: v1\nkind: Pod\nmetadata: {name: inner}\n";
+    let text = format!(
+        "Name: x\nNamespace: shop\n\nData\n====\npod.yaml:\n----\n{data}\nEvents: <none>\n{CRASH}"
+    );
+    let files = [("paste.txt", &*text)];
+    assert_eq!(diagnose(&files, "pod/web-6d5f7c-x2x9q")["fault"], true);
+    assert!(!run(&files, &["diagnose", "pod/inner"]).contains("inner"));
 }
 
 #[test]

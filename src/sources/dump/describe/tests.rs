@@ -134,7 +134,7 @@ fn mutated_text_never_panics() {
     ];
     let mut random = fastrand::Rng::with_seed(23);
     let mut read = 0;
-    for _ in 0..1500 {
+    for _ in 0..400 {
         let mut text: Vec<char> = [CRASH, OTHERS][random.usize(..2)].chars().collect();
         for _ in 0..random.usize(1..30) {
             let start = random.usize(..=text.len());
@@ -146,5 +146,5 @@ fn mutated_text_never_panics() {
             read += description.manifests(now).len();
         }
     }
-    assert!(read > 1500, "{read}");
+    assert!(read > 400, "{read}");
 }

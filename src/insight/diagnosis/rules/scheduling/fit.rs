@@ -1,7 +1,7 @@
 //! Facts and evidence for a scheduler clause: free resources, pinned volumes, conflicting pods.
 
 use crate::{
-    domain::{Conditions, Node, Pod, Quantity},
+    domain::{Conditions, Kind, Node, Pod, Quantity},
     insight::diagnosis::{
         Evidence,
         engine::{
@@ -121,7 +121,11 @@ fn resource_facts(
         }
     };
     let mut facts = vec![("request", format_amount(wanted))];
-    if let Some((free, node)) = best {
+    // The room that is left depends on all nodes and all pods.
+    let is_partial = [Kind::Node, Kind::Pod]
+        .into_iter()
+        .any(|kind| inventory.is_unlisted_in_paste(kind));
+    if let Some((free, node)) = best.filter(|_| !is_partial) {
         // Nodes report Ki; round down to Mi for readability.
         let free = if is_bytes {
             Quantity::whole(free.value() >> 20 << 20)
