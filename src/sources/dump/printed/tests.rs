@@ -26,8 +26,8 @@ fn list() -> Value {
             "status": {"phase": "Pending"},
         })
     };
-    let node = json!({"apiVersion": "v1", "kind": "Node", "metadata": {"name": "n"}});
-    json!({"apiVersion": "v1", "items": [pod("a"), pod("b"), node], "kind": "List"})
+    // A list on one line is split only if its items are of one kind.
+    json!({"apiVersion": "v1", "items": [pod("a"), pod("b"), pod("c")], "kind": "List"})
 }
 
 /// Applies up to three edits to a text: each replaces a few characters with a fragment, drops or
