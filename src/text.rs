@@ -40,6 +40,23 @@ pub fn clean(text: &str) -> Cow<'_, str> {
     Cow::Owned(cleaned.collect())
 }
 
+/// Returns text as one word of a printed shell command. An ordinary name, selector or image
+/// reference is not quoted.
+pub(crate) fn shell_word(text: &str) -> Cow<'_, str> {
+    let is_inert = |c: char| c.is_ascii_alphanumeric() || "-_./:=,@%+".contains(c);
+    // zsh expands a word that starts with `=`.
+    if !text.is_empty() && !text.starts_with('=') && text.chars().all(is_inert) {
+        return Cow::Borrowed(text);
+    }
+    Cow::Owned(format!("'{}'", clean(text).replace('\'', r"'\''")))
+}
+
+/// Returns texts as words of a printed shell command.
+pub(crate) fn shell_words(texts: &[impl AsRef<str>]) -> String {
+    let words: Vec<_> = texts.iter().map(|text| shell_word(text.as_ref())).collect();
+    words.join(" ")
+}
+
 /// Whether each byte of a text takes one cell, which is nearly always the case.
 fn is_plain(text: &str) -> bool {
     text.bytes().all(|byte| matches!(byte, b' '..=b'~'))
@@ -274,6 +291,14 @@ mod tests {
         let hostile = "a\u{1b}[2Jb\u{202e}c\0d\u{9b}31me\nf";
         assert!(!clean(hostile).chars().any(is_harmful));
         assert_eq!(clean("plex-config"), "plex-config");
+    }
+
+    #[test]
+    fn only_unusual_shell_words_are_quoted() {
+        assert_eq!(
+            shell_words(&["web-0", "a=b,c=d", "", "a;b", "it's", "a\nb", "~"]),
+            r"web-0 a=b,c=d '' 'a;b' 'it'\''s' 'a b' '~'"
+        );
     }
 
     #[test]

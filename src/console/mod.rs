@@ -16,8 +16,13 @@ use tokio::sync::mpsc;
 use crate::{
     domain::{LogBook, Time},
     runtime::{
-        approvals, context::Ctx, exit::Exit, manifests, print::complain, runbooks,
-        snapshot::kube_settings,
+        approvals,
+        context::Ctx,
+        exit::Exit,
+        manifests,
+        print::complain,
+        runbooks,
+        snapshot::{kube_settings, print_skipped},
     },
     sources::kube::{self, ConnectError},
     tui::{
@@ -145,6 +150,11 @@ fn open(ctx: &Ctx, theme: Theme, keys: Keymap, tx: mpsc::Sender<Msg>) -> Result<
             complain!("redbutton: {err}");
             Exit::Unreadable
         })?;
+        // The banner has room for a few files; the full list stays in the terminal.
+        print_skipped(&dump.inventory);
+        if let Some(summary) = dump.inventory.dump_summary() {
+            complain!("{}", summary.read_line());
+        }
         let at = ctx.globals.now.unwrap_or(dump.now);
         let app = App::new(ctx.profile.clone(), theme, keys, StartMode::Dump, at)
             .with_inventory(dump.inventory)

@@ -10,6 +10,7 @@ mod change_detection;
 mod changes;
 mod deprecated;
 mod described;
+mod dump_summary;
 mod index;
 mod kinds;
 mod lookup;
@@ -22,6 +23,7 @@ mod update;
 mod vm_size;
 
 pub use deprecated::*;
+pub(crate) use dump_summary::{DumpSummary, SkippedFile};
 pub use index::{Index, Indexes, RequestTotals};
 pub use sources::{Identity, SourceId, SourceState, SourceStatus};
 pub use store::Inventory;

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use super::{Identity, Indexes, SourceId, SourceStatus, Table, changes::Changes};
+use super::{DumpSummary, Identity, Indexes, SourceId, SourceStatus, Table, changes::Changes};
 use crate::domain::*;
 
 /// All objects and state from all sources.
@@ -73,6 +73,7 @@ pub struct Inventory {
     pub(super) facts: u64,
     pub(super) repeats: u64,
     pub(super) unapplied: bool,
+    pub(super) dump_summary: Option<Arc<DumpSummary>>,
 }
 
 impl Inventory {

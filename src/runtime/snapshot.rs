@@ -73,9 +73,7 @@ fn from_dump(ctx: &Ctx, path: &std::path::Path) -> Result<Snapshot, Exit> {
         complain!("redbutton: {err}");
         Exit::Unreadable
     })?;
-    for skipped in &dump.skipped {
-        complain!("redbutton: skipped {}: {}", skipped.file, skipped.why);
-    }
+    print_skipped(&dump.inventory);
     Ok(Snapshot {
         inventory: dump.inventory,
         logs: dump.logs,
@@ -83,6 +81,14 @@ fn from_dump(ctx: &Ctx, path: &std::path::Path) -> Result<Snapshot, Exit> {
         manifests,
         live: None,
     })
+}
+
+/// Names each file of a dump that could not be read, on standard error.
+pub(crate) fn print_skipped(inventory: &Inventory) {
+    let summary = inventory.dump_summary().into_iter();
+    for skipped in summary.flat_map(|summary| &summary.skipped) {
+        complain!("redbutton: skipped {}", skipped.describe());
+    }
 }
 
 async fn live(ctx: &Ctx) -> Result<Snapshot, Exit> {
@@ -112,6 +118,17 @@ impl Snapshot {
     #[must_use]
     pub fn reader(&self) -> Option<KubeReader> {
         self.live.as_ref().map(|source| source.reader.clone())
+    }
+
+    /// Returns the exit code for a result. Files of a dump that could not be read outrank every
+    /// result but a critical one.
+    pub(crate) fn exit(&self, result: Exit) -> Exit {
+        match result {
+            Exit::Healthy | Exit::Warnings if self.inventory.dump_gap().is_some() => {
+                Exit::Unreadable
+            }
+            result => result,
+        }
     }
 
     /// Returns the reason why the cluster, or the first unreadable one of `kinds`, could not be

@@ -5,9 +5,10 @@ use serde_json::json;
 
 use crate::cli::namespace;
 use crate::{
-    cli::subject,
+    cli::{output::dump, subject},
     domain::{Kind, Subject},
     insight::timeline::{Suspect, TimedChange, suspect, timeline},
+    inventory::Inventory,
     runtime::{
         context::Ctx,
         exit::Exit,
@@ -80,20 +81,24 @@ pub async fn run(args: &TimelineArgs, ctx: &Ctx) -> Exit {
     }
     let found = object.as_ref().and_then(|_| suspect(&changes));
     match args.output {
-        Form::Json => print_json(&changes, found.as_ref()),
-        Form::Text => print_text(&changes, found.as_ref()),
+        Form::Json => print_json(&changes, found.as_ref(), &snapshot.inventory),
+        Form::Text => {
+            print_text(&changes, found.as_ref());
+            dump::print_text(&snapshot.inventory);
+        }
     }
     match unread {
         Some(_) => Exit::Unreadable,
-        None => Exit::Healthy,
+        None => snapshot.exit(Exit::Healthy),
     }
 }
 
-fn print_json(changes: &[TimedChange], found: Option<&Suspect>) {
+fn print_json(changes: &[TimedChange], found: Option<&Suspect>, inventory: &Inventory) {
     let row = |change: &TimedChange| json!({"at": change.at.to_string(), "kind": change.kind, "object": change.object.short(), "what": change.what});
     let rows: Vec<_> = changes.iter().map(row).collect();
     let suspect = found.map(|suspect| json!({"at": suspect.change.at.to_string(), "object": suspect.change.object.short(), "what": suspect.describe(), "seconds_before": suspect.before, "confidence": suspect.confidence}));
-    say!("{}", json!({"changes": rows, "suspect": suspect}));
+    let output = json!({"changes": rows, "suspect": suspect});
+    say!("{}", dump::with_summary(output, inventory));
 }
 
 fn print_text(changes: &[TimedChange], found: Option<&Suspect>) {
@@ -102,7 +107,7 @@ fn print_text(changes: &[TimedChange], found: Option<&Suspect>) {
             "{}  {:9}  {}  {}",
             change.at.strftime("%m-%d %H:%M:%S"),
             change.kind.word(),
-            change.object.short(),
+            clean(&change.object.short()),
             clean(&change.what)
         );
     }

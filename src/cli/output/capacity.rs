@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, fmt::Write};
 
-use super::table::{Grid, escaped};
+use super::table::Grid;
 use crate::{
     domain::{Profile, Quantity, Text, counted},
     insight::capacity::{
@@ -296,6 +296,15 @@ fn table(grid: &Grid, markdown: bool) -> String {
     }
 }
 
+/// Makes text from a cluster safe for the output format.
+fn safe(text: &str, markdown: bool) -> String {
+    if markdown {
+        super::markdown::text(text)
+    } else {
+        clean(text).into_owned()
+    }
+}
+
 pub(crate) fn overview(overview: &CapacityOverview, markdown: bool) -> String {
     let mut out = table(&node_grid(overview), markdown);
     out.push('\n');
@@ -305,11 +314,11 @@ pub(crate) fn overview(overview: &CapacityOverview, markdown: bool) -> String {
             out,
             "{list}{} {} is {state}: its free capacity is not counted",
             mark(Level::Warning),
-            clean(label)
+            safe(label, markdown)
         );
     }
     for (level, text) in loss_lines(overview) {
-        let _ = writeln!(out, "{list}{} {}", mark(level), clean(&text));
+        let _ = writeln!(out, "{list}{} {}", mark(level), safe(&text, markdown));
     }
     for grid in [class_grid(overview), namespaces(overview)] {
         if !grid.is_empty() {
@@ -340,7 +349,7 @@ pub(crate) fn answer(
         "{} {verdict}{}{verdict}  {}: takes {}\n\n",
         mark(answer.level),
         answer.verdict(),
-        escaped(&describe_request(request)),
+        safe(&describe_request(request), markdown),
         answer.consumes()
     );
     for reason in &answer.reasons {
@@ -349,7 +358,7 @@ pub(crate) fn answer(
         } else {
             mark(reason.level)
         };
-        let _ = writeln!(out, "{list}{symbol} {}", clean(&reason.text));
+        let _ = writeln!(out, "{list}{symbol} {}", safe(&reason.text, markdown));
     }
     let _ = writeln!(
         out,
@@ -414,7 +423,7 @@ pub(crate) fn loss(
     label: &dyn Fn(&Text) -> String,
     markdown: bool,
 ) -> String {
-    let loss = &forecast.loss;
+    let (loss, name) = (&forecast.loss, safe(name, markdown));
     let total = loss.moves.len() + loss.stranded.len();
     let mut out = match forecast.verdict() {
         Verdict::Fits => {
@@ -423,7 +432,7 @@ pub(crate) fn loss(
         Verdict::Unknown => format!(
             "○ lose {name}: unknown: there is room for {total} pods, but not everything could be checked\n"
         ),
-        Verdict::Tight => format!("▲ lose {name}: {}\n", tight(forecast)),
+        Verdict::Tight => format!("▲ lose {name}: {}\n", safe(&tight(forecast), markdown)),
         Verdict::No => format!(
             "✖ lose {name}: {} of {total} pods cannot be scheduled\n",
             loss.stranded.len()
@@ -450,14 +459,15 @@ pub(crate) fn loss(
         out.push('\n');
     }
     for preemption in &forecast.preemptions {
-        let _ = writeln!(out, "{}", clean(&forecast.describe(preemption)));
+        let _ = writeln!(out, "{}", safe(&forecast.describe(preemption), markdown));
     }
     let mut targets: BTreeMap<&Text, usize> = BTreeMap::new();
     for (_, target) in &loss.moves {
         *targets.entry(target).or_default() += 1;
     }
     let targets = targets.into_iter();
-    let targets = targets.map(|(node, count)| format!("{count} on {}", clean(&label(node))));
+    let targets =
+        targets.map(|(node, count)| format!("{count} on {}", safe(&label(node), markdown)));
     let targets: Vec<String> = targets.collect();
     if !targets.is_empty() {
         let _ = writeln!(
@@ -473,7 +483,7 @@ pub(crate) fn loss(
         loss.bound_to_node
     );
     for gap in &forecast.unchecked {
-        let _ = writeln!(out, "not checked: {}", clean(gap));
+        let _ = writeln!(out, "not checked: {}", safe(gap, markdown));
     }
     let _ = writeln!(out, "{}", not_modelled());
     out

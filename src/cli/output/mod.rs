@@ -1,6 +1,8 @@
 //! Output that several subcommands share.
 
 pub(super) mod capacity;
+pub(super) mod dump;
 pub(super) mod format;
+pub(super) mod markdown;
 pub(super) mod scope;
 pub(super) mod table;

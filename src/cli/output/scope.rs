@@ -23,6 +23,9 @@ pub(crate) struct Scope {
     pub checked: usize,
     pub not_checked: Vec<Unchecked>,
     pub notes: Vec<Note>,
+    /// Why the result is incomplete, if files of a dump could not be read.
+    #[serde(skip)]
+    pub dump_gap: Option<String>,
 }
 
 /// Something that was not checked.
@@ -80,12 +83,17 @@ impl Scope {
                 .map(|(what, reason)| Unchecked { what, why: reason })
                 .collect(),
             notes: notes.collect(),
+            dump_gap: inventory.dump_gap(),
         }
     }
 
     /// Returns a line such as `No incidents in 412 objects checked.`
     pub(crate) fn summary(&self, incidents: usize) -> String {
         let objects = counted(self.checked, "object");
+        if let Some(gap) = &self.dump_gap {
+            let incidents = counted(incidents, "incident");
+            return format!("Incomplete: {gap}. The rest has {incidents} in {objects}.");
+        }
         match (incidents, self.checked) {
             (0, 0) => "No objects were checked.".into(),
             (0, _) => format!("No incidents in {objects} checked."),
@@ -166,6 +174,7 @@ mod tests {
             checked: 412,
             not_checked: items.into(),
             notes: Vec::new(),
+            dump_gap: None,
         };
         assert_eq!(scope.summary(0), "No incidents in 412 objects checked.");
         let lines = scope.not_checked_lines(&[]);

@@ -4,6 +4,7 @@ use std::fmt::Write;
 
 use unicode_width::UnicodeWidthStr;
 
+use super::markdown;
 use crate::text::clean;
 
 /// Number of spaces between two columns.
@@ -93,7 +94,10 @@ impl Grid {
     /// Renders the table as Markdown.
     pub(crate) fn markdown(&self) -> String {
         let line = |cells: Vec<String>| format!("| {} |\n", cells.join(" | "));
-        let names = self.head.iter().map(|head| head.name.to_lowercase());
+        let names = self
+            .head
+            .iter()
+            .map(|head| markdown::text(&head.name.to_lowercase()));
         let mut out = line(names.collect());
         let rules = self.head.iter().map(|head| match head.right {
             true => "---:".to_owned(),
@@ -101,18 +105,10 @@ impl Grid {
         });
         out.push_str(&line(rules.collect()));
         for row in &self.rows {
-            out.push_str(&line(row.iter().map(|cell| escaped(cell)).collect()));
+            out.push_str(&line(row.iter().map(|cell| markdown::text(cell)).collect()));
         }
         out
     }
-}
-
-/// Escapes text so that Markdown does not treat it as markup.
-pub(crate) fn escaped(text: &str) -> String {
-    clean(text)
-        .replace('|', "\\|")
-        .replace('<', "&lt;")
-        .replace('`', "'")
 }
 
 #[cfg(test)]
@@ -140,7 +136,7 @@ mod tests {
         assert_eq!(text.lines().nth(1), Some("| --- | --- | ---: | --- |"));
         assert_eq!(
             text.lines().last(),
-            Some("| ▲ | a\\|b\u{fffd}[2J | 250 |  |")
+            Some("| ▲ | a\\|b\u{fffd}\\[2J | 250 |  |")
         );
     }
 }

@@ -37,6 +37,7 @@ pub(super) fn of<'a>(inventory: &Inventory, pods: impl Iterator<Item = &'a Pod>)
     if inventory.nodes.is_empty() {
         lines.push("nodes, which could not be read".into());
     }
+    lines.extend(inventory.dump_gap());
     lines
 }
 

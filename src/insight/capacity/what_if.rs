@@ -97,6 +97,9 @@ fn simulate<'s, 'a>(
         before,
         ..Answer::default()
     };
+    if let Some(gap) = inventory.dump_gap() {
+        answer.add_reason(Level::Warning, gap);
+    }
     let mut simulation = Simulation::new(snapshot);
     let (replica, mut preempted) = (snapshot.incoming(pod), Vec::new());
     let disks = Disks::of(inventory, request);

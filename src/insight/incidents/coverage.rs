@@ -88,14 +88,17 @@ impl Diagnosis {
     }
 
     /// Returns the outcome in one sentence, or `None` if there is a fault and its causes explain
-    /// it. "No fault found" requires a check that passed.
-    pub(crate) fn verdict(&self) -> Option<&'static str> {
+    /// it. "No fault found" requires a check that passed, and that no file of a dump was skipped.
+    pub(crate) fn verdict(&self, inventory: &Inventory) -> Option<&'static str> {
         if self.fault {
             return (self.causes.is_empty())
                 .then_some("There is a fault, but its cause is unknown.");
         }
         let passed = self.has_check(CheckResult::Pass);
         Some(match (passed, self.has_check(CheckResult::Fail)) {
+            (true, _) if inventory.dump_gap().is_some() => {
+                "Not checked in full: part of the dump could not be read."
+            }
             (true, false) => "No fault found.",
             (true, true) => "No fault found so far, though a check failed.",
             (false, true) => "Not checked in full: no check has passed so far.",
@@ -192,7 +195,13 @@ mod tests {
                 checks: check.into_iter().collect(),
                 wanted: Vec::new(),
             };
-            assert!(diagnosis.verdict().unwrap().starts_with(start), "{start}");
+            assert!(
+                diagnosis
+                    .verdict(&Inventory::new())
+                    .unwrap()
+                    .starts_with(start),
+                "{start}"
+            );
         }
     }
 }

@@ -154,6 +154,12 @@ pub fn judge(input: &Question<'_>) -> Judgement {
     if inventory.is_unapplied() {
         not_judged.push(needs_cluster::not_checked(&profile.policy.off));
     }
+    let summary = inventory.dump_summary().into_iter();
+    let skipped = summary.flat_map(|summary| &summary.skipped);
+    not_judged.extend(skipped.map(|skipped| Unjudged {
+        why: skipped.describe(),
+        rules: Vec::new(),
+    }));
     Judgement {
         score: score::scores(&cx, &findings),
         findings,

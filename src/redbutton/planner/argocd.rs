@@ -5,6 +5,7 @@ use serde_json::Value;
 use crate::{
     domain::{App, AppResource, Object, join_truncated},
     redbutton::{Action, Plan, Refusal, Shown, Standing, SyncOptions, model::app_preview::Preview},
+    text::shell_word,
 };
 
 /// Returns the actions that an application offers, including the approval of a pending deletion.
@@ -43,6 +44,7 @@ pub(in crate::redbutton) fn command(
     resources: &[AppResource],
 ) -> Option<String> {
     let name = qualified_name(app);
+    let name = shell_word(&name);
     Some(match action {
         Action::Refresh => format!("argocd app get {name} --refresh"),
         Action::HardRefresh => format!("argocd app get {name} --hard-refresh"),
@@ -54,10 +56,11 @@ pub(in crate::redbutton) fn command(
                 } else {
                     format!("{}/", resource.namespace)
                 };
-                line.push_str(&format!(
-                    " --resource {}:{}:{namespace_prefix}{}",
+                let resource = format!(
+                    "{}:{}:{namespace_prefix}{}",
                     resource.group, resource.kind, resource.name
-                ));
+                );
+                line.push_str(&format!(" --resource {}", shell_word(&resource)));
             }
             line
         }

@@ -1,8 +1,11 @@
 //! The command that is equivalent to an action.
 
+use serde_json::json;
+
 use crate::{
     domain::{Kind, ObjectRef},
     redbutton::Action,
+    text::shell_word,
 };
 
 impl Action {
@@ -14,14 +17,18 @@ impl Action {
         } else {
             ("kubectl", "kubectl")
         };
-        let (name, ns) = (&object.key.name, &object.key.namespace);
+        let (name, ns) = (
+            shell_word(&object.key.name),
+            shell_word(&object.key.namespace),
+        );
         let short = Kind::parse(&object.kind).map_or_else(
             || object.kind.to_lowercase(),
             |kind| kind.short().to_owned(),
         );
-        let namespace_flag = match &**ns {
+        let short = shell_word(&short);
+        let namespace_flag = match &*object.key.namespace {
             "" => String::new(),
-            ns => format!(" -n {ns}"),
+            _ => format!(" -n {ns}"),
         };
         match self {
             Self::Restart => format!("{tool} rollout restart {short}/{name} -n {ns}"),
@@ -32,9 +39,15 @@ impl Action {
                 format!("{tool} delete {short} {name} -n {ns}")
             }
             // kubectl has no command that evicts a single pod
-            Self::Evict => format!(
-                "{tool} create --raw /api/v1/namespaces/{ns}/pods/{name}/eviction -f - <<< '{{\"apiVersion\":\"policy/v1\",\"kind\":\"Eviction\",\"metadata\":{{\"name\":\"{name}\"}}}}'"
-            ),
+            Self::Evict => {
+                let metadata = json!({"name": &*object.key.name});
+                let body =
+                    json!({"apiVersion": "policy/v1", "kind": "Eviction", "metadata": metadata});
+                format!(
+                    "{tool} create --raw /api/v1/namespaces/{ns}/pods/{name}/eviction -f - <<< {}",
+                    shell_word(&body.to_string())
+                )
+            }
             Self::Cordon => format!("{nodes} cordon {name}"),
             Self::Uncordon => format!("{nodes} uncordon {name}"),
             Self::Drain => {
@@ -92,6 +105,17 @@ impl Action {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn unusual_names_are_quoted() {
+        let pod = ObjectRef::new("Pod", "$(a)", "it's;b");
+        let words = |action: Action| shlex::split(&action.command(&pod, true)).unwrap();
+        let delete = ["oc", "delete", "pod", "it's;b", "-n", "$(a)"];
+        assert_eq!(words(Action::DeletePod), delete);
+        let evict = words(Action::Evict);
+        assert_eq!(evict[3], "/api/v1/namespaces/$(a)/pods/it's;b/eviction");
+        assert!(evict[7].ends_with(r#"{"name":"it's;b"}}"#), "{evict:?}");
+    }
 
     #[test]
     fn the_cli_matches_the_cluster_type() {

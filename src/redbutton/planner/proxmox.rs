@@ -13,6 +13,7 @@ use crate::{
             guest_action::{GuestAction, snapshot_name},
         },
     },
+    text::shell_word,
 };
 
 impl Action {
@@ -75,7 +76,7 @@ fn command(change: &GuestChange<'_>) -> String {
         GuestKind::Lxc => "pct",
         GuestKind::Qemu => "qm",
     };
-    let (id, snapshot) = (guest.id, change.snapshot_name());
+    let (id, snapshot) = (guest.id, shell_word(change.snapshot_name()));
     let args = match change.action {
         GuestAction::Start => format!("start {id}"),
         GuestAction::Resume => format!("resume {id}"),
@@ -87,7 +88,7 @@ fn command(change: &GuestChange<'_>) -> String {
         GuestAction::Rollback(_) => format!("rollback {id} {snapshot}"),
         GuestAction::DeleteSnapshot(_) => format!("delsnapshot {id} {snapshot}"),
     };
-    format!("{tool} {args}   # on {}", guest.node)
+    format!("{tool} {args}   # on {}", shell_word(&guest.node))
 }
 
 /// Makes a plan for one or several guests. `start` is the `--start` option of a typed rollback; with

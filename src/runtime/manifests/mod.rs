@@ -41,12 +41,15 @@ pub(crate) fn read_dump(path: &Path) -> Result<(Dump, Option<Manifests>), DumpEr
 fn read_watched(path: &Path, progress: &Progress) -> Result<(Dump, Option<Manifests>), DumpError> {
     let read = dump::read_watched(path, progress);
     let is_cluster = read.as_ref().is_ok_and(|dump| has_state(&dump.inventory));
-    let Some(manifests) = (!is_cluster).then(|| Manifests::read(path)).flatten() else {
+    let Some(mut manifests) = (!is_cluster).then(|| Manifests::read(path)).flatten() else {
         return Ok((read?, None));
     };
+    if let Ok(dump) = &read {
+        manifests.add_unreadable(&dump.skipped);
+    }
     let mut dump = dump::of_manifests(path, manifests.all.iter().map(Manifest::with_file));
     dump.skipped.extend(manifests.skipped.iter().cloned());
-    Ok((dump, Some(manifests)))
+    Ok((dump.summarized(), Some(manifests)))
 }
 
 /// Whether a dump clearly comes from running systems, which saves reading a large one twice.
@@ -104,6 +107,21 @@ impl Manifests {
     fn skip(&mut self, file: &str, reason: String) {
         let file = if file.is_empty() { "." } else { file }.into();
         self.skipped.push(Skipped { file, why: reason });
+    }
+
+    /// Adds the files that only the dump reader can tell are broken: those that are not text, and
+    /// lists that were cut off. It also fails on patches and templates, which are not broken.
+    fn add_unreadable(&mut self, skipped: &[Skipped]) {
+        let is_new = |entry: &&Skipped| {
+            let mut known = self.skipped.iter();
+            let text = self.texts.get(&entry.file);
+            text.is_none_or(|text| text.lines().any(|line| line.starts_with("items:")))
+                && !known.any(|known| {
+                    known.file == "." || Path::new(&entry.file).starts_with(&known.file)
+                })
+        };
+        let unreadable: Vec<Skipped> = skipped.iter().filter(is_new).cloned().collect();
+        self.skipped.extend(unreadable);
     }
 
     /// Leaves out the files of Helm charts. Returns whether there are any.

@@ -17,6 +17,7 @@ mod origin;
 mod other_kinds;
 mod parts;
 mod printed;
+mod summary;
 mod text;
 mod untyped;
 mod yaml;
@@ -235,6 +236,7 @@ impl Builder {
             now,
             skipped: self.skipped,
         }
+        .summarized()
     }
 }
 

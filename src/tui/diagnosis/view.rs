@@ -254,7 +254,10 @@ fn evidence_and_fix(
 ) -> Vec<Line<'static>> {
     let theme = &app.theme;
     let Some(cause) = guide.current() else {
-        let verdict = guide.diagnosis.as_ref().and_then(Diagnosis::verdict);
+        let verdict = guide
+            .diagnosis
+            .as_ref()
+            .and_then(|diagnosis| diagnosis.verdict(&app.inventory));
         return paragraph(verdict.unwrap_or_default(), theme.text(), width);
     };
     let below = fix(theme, cause, guide.suspect.as_ref(), guide.copied, width);

@@ -92,6 +92,7 @@ pub(in crate::tui) fn counts(app: &App) -> Option<(usize, usize)> {
         }
     };
     let checked = match app.inventory.freshness(Kind::Pod) {
+        _ if app.inventory.dump_gap().is_some() => false,
         // the pods loaded so far say nothing about the rest
         Freshness::Loading(..) => false,
         // report zero problems only after the first scan
@@ -283,6 +284,9 @@ fn symptom_lines(app: &App, (width, limit): (usize, usize)) -> Vec<PaneLine> {
 
 /// Returns the text of an empty pane. It says "no incidents" only if the pods were read.
 fn empty(app: &App) -> String {
+    if let Some(gap) = app.inventory.dump_gap() {
+        return format!("? Not checked in full: {gap}.");
+    }
     match app.inventory.freshness(Kind::Pod) {
         Freshness::Live(_) => "● No incidents in the objects checked.".into(),
         Freshness::Partial(namespaces, _) => format!(

@@ -6,7 +6,7 @@ use ratatui::text::Line;
 use super::content::PaneLine;
 use crate::{
     domain::{MissingRight, PveState, Text, Time},
-    inventory::{SourceId, SourceState, SourceStatus},
+    inventory::{DumpSummary, SourceId, SourceState, SourceStatus},
     text::{age, clean, wrap_within},
     tui::{app::App, table::id::TableId},
 };
@@ -15,6 +15,8 @@ use crate::{
 const MAX_ROWS: usize = 5;
 /// Maximum number of rows for a problem in the banner at the top of the screen.
 const MAX_BANNER_ROWS: usize = 2;
+/// Maximum number of skipped files of a dump in the banner.
+const MAX_SKIPPED: usize = 3;
 
 /// Selects one type of source: returns the name of a matching source.
 pub(in crate::tui) type SourceFilter = fn(&SourceId) -> Option<&Text>;
@@ -47,6 +49,9 @@ pub(in crate::tui) const fn of_view(view: TableId) -> Option<SourceFilter> {
 /// Renders a banner for all panes and tables that explains why cluster data is stale or missing. If
 /// no source has delivered data, each pane shows the reason instead.
 pub(in crate::tui) fn cluster(app: &App, width: u16) -> Vec<Line<'static>> {
+    if let Some(summary) = app.inventory.dump_summary() {
+        return skipped_files(app, summary, width);
+    }
     let sources = &app.inventory.sources;
     let status = sources.get(&SourceId::Kube);
     let has_rows = sources.values().any(|source| source.heard.is_some());
@@ -58,6 +63,28 @@ pub(in crate::tui) fn cluster(app: &App, width: u16) -> Vec<Line<'static>> {
     entries
         .flat_map(|(symbol, message)| problem_lines(app, symbol, message, width, MAX_BANNER_ROWS))
         .collect()
+}
+
+/// Renders the files of a dump that could not be read, one on each row.
+fn skipped_files(app: &App, summary: &DumpSummary, width: u16) -> Vec<Line<'static>> {
+    let Some(gap) = summary.gap() else {
+        return Vec::new();
+    };
+    let rest = match summary.skipped.len() > MAX_SKIPPED {
+        true => " (quit to see the full list)",
+        false => "",
+    };
+    let heading = format!("Incomplete: {gap}{rest}. {}", summary.read_line());
+    let mut lines = problem_lines(app, "⊘", &heading, width, 1);
+    let rows = if summary.skipped.len() == 1 {
+        MAX_BANNER_ROWS
+    } else {
+        1
+    };
+    for skipped in summary.skipped.iter().take(MAX_SKIPPED) {
+        lines.extend(problem_lines(app, " ", &skipped.describe(), width, rows));
+    }
+    lines
 }
 
 /// Returns the title marker for the source in the worst state. It is empty if all sources are

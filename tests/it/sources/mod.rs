@@ -10,5 +10,6 @@ mod kubeconfig;
 mod log_file;
 mod other_kinds;
 mod outages;
+mod output;
 mod proxmox;
 mod roles;

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use clap::{Args, ValueEnum};
 
 use crate::{
-    cli::subject,
+    cli::{output::dump, subject},
     domain::{Object, ObjectRef, Subject},
     insight::{
         advise::{
@@ -123,7 +123,7 @@ pub async fn run(args: &AdviseArgs, ctx: &Ctx) -> Exit {
         name: found.key.name.to_string(),
         object: Some(object),
     };
-    advise(args, ctx, &tree, inventory, answers, &target)
+    snapshot.exit(advise(args, ctx, &tree, inventory, answers, &target))
 }
 
 /// An invalid `--answer`.
@@ -235,9 +235,15 @@ fn advise(
         verdict,
     };
     match args.output {
-        Form::Text => say!("{}", print::text(&advice).trim_end()),
-        Form::Json => say!("{:#}", print::json(&advice)),
+        Form::Text => {
+            say!("{}", print::text(&advice).trim_end());
+            dump::print_text(inventory);
+        }
+        Form::Json => say!("{:#}", dump::with_summary(print::json(&advice), inventory)),
         Form::Yaml => {
+            for line in dump::lines(inventory) {
+                complain!("{line}");
+            }
             for line in &advice.to_fill_in {
                 say!("# Before you commit it, check {line}");
             }

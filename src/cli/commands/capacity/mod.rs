@@ -4,12 +4,14 @@
 mod json;
 
 use clap::Args;
+use serde_json::Value;
 
 use crate::{
     cli::output::{
         capacity::{self as print, CapacityOverview},
+        dump,
         format::OutputFormat,
-        table::escaped,
+        markdown,
     },
     domain::{Kind, Text},
     insight::capacity::{self, Forecast, Level, NodeCapacity, Verdict, WorkloadRequest},
@@ -61,11 +63,22 @@ pub async fn run(args: &CapacityArgs, ctx: &Ctx) -> Exit {
         complain!("redbutton: {reason}");
         return Exit::Unreadable;
     }
-    match (request, &args.lose) {
+    let result = match (request, &args.lose) {
         (Some(request), _) => simulate_workload(args.output, ctx, &snapshot, &request),
         (None, Some(node)) => simulate_node_loss(args.output, ctx, &snapshot, node),
         (None, None) => show_overview(args.output, ctx, &snapshot),
+    };
+    match args.output {
+        _ if result == Exit::Unreadable => {}
+        OutputFormat::Text => dump::print_text(&snapshot.inventory),
+        OutputFormat::Markdown => dump::print_markdown(&snapshot.inventory),
+        OutputFormat::Json => {}
     }
+    snapshot.exit(result)
+}
+
+fn print_json(output: Value, snapshot: &Snapshot) {
+    say!("{:#}", dump::with_summary(output, &snapshot.inventory));
 }
 
 fn show_overview(format: OutputFormat, ctx: &Ctx, snapshot: &Snapshot) -> Exit {
@@ -74,7 +87,7 @@ fn show_overview(format: OutputFormat, ctx: &Ctx, snapshot: &Snapshot) -> Exit {
     match format {
         OutputFormat::Text => say!("{}", print::overview(&overview, false).trim_end()),
         OutputFormat::Markdown => {
-            let title = escaped(context);
+            let title = markdown::text(context);
             let text = print::overview(&overview, true);
             say!(
                 "# Capacity of {title}\n\n{} \n\n{}",
@@ -82,9 +95,9 @@ fn show_overview(format: OutputFormat, ctx: &Ctx, snapshot: &Snapshot) -> Exit {
                 text.trim_end()
             );
         }
-        OutputFormat::Json => say!(
-            "{:#}",
-            json::overview(&overview, context, snapshot.now, &ctx.profile)
+        OutputFormat::Json => print_json(
+            json::overview(&overview, context, snapshot.now, &ctx.profile),
+            snapshot,
         ),
     }
     exit(overview.level(ctx))
@@ -106,7 +119,7 @@ fn simulate_workload(
             "{}",
             print::answer(request, &answer, &ctx.profile, true).trim_end()
         ),
-        OutputFormat::Json => say!("{:#}", json::answer(request, &answer)),
+        OutputFormat::Json => print_json(json::answer(request, &answer), snapshot),
     }
     exit(answer.level)
 }
@@ -142,7 +155,7 @@ fn simulate_node_loss(format: OutputFormat, ctx: &Ctx, snapshot: &Snapshot, name
             "{}",
             print::loss(&lost_node.label, &forecast, &label, true).trim_end()
         ),
-        OutputFormat::Json => say!("{:#}", json::loss(&forecast)),
+        OutputFormat::Json => print_json(json::loss(&forecast), snapshot),
     }
     match forecast.verdict() {
         Verdict::Fits => Exit::Healthy,

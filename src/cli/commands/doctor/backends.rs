@@ -36,6 +36,9 @@ pub(super) fn check(inventory: &Inventory, now: Time, checklist: &mut Checklist)
             (SourceState::Limited { .. }, Some(proxmox)) => {
                 check_proxmox_gaps(&name, proxmox, checklist)
             }
+            (SourceState::Limited { why: reason, .. }, None) if *id == SourceId::Dump => {
+                checklist.fail(Exit::Unreadable, reason, "save the files named above again");
+            }
             _ => check_source(id, &name, &status.state, &status.version, checklist),
         }
     }

@@ -8,6 +8,7 @@ use crate::{
     domain::{Freshness, Kind, ReadState, counted},
     inventory::Inventory,
     runtime::initial_sync::is_kube_unavailable,
+    text::shell_word,
 };
 
 #[derive(Default)]
@@ -116,10 +117,10 @@ fn count_and_verb(count: usize, noun: &str) -> String {
 }
 
 fn grant(kinds: &[String], user: &str) -> String {
-    let user = if user.is_empty() { "USER" } else { user };
+    let user = shell_word(if user.is_empty() { "USER" } else { user });
     format!(
         "oc create clusterrole redbutton-reader --verb=get,list,watch --resource={}\noc create clusterrolebinding redbutton-reader --clusterrole=redbutton-reader --user={user}",
-        kinds.join(",")
+        shell_word(&kinds.join(","))
     )
 }
 

@@ -111,14 +111,14 @@ async fn fix(args: &FixArgs, ctx: &Ctx) -> Result<Exit, Exit> {
         }
     }
     match args.output {
-        Format::Diff => report.print_result(),
-        Format::Json => report.print_json(),
+        Format::Diff => report.print_result(&snapshot.inventory),
+        Format::Json => report.print_json(&snapshot.inventory),
     }
     let outcome = report.result.as_ref().map(|result| &result.outcome);
-    Ok(match (&report.error, outcome) {
+    Ok(snapshot.exit(match (&report.error, outcome) {
         (None, None | Some(Outcome::Done(_))) => Exit::Healthy,
         _ => Exit::Warnings,
-    })
+    }))
 }
 
 async fn prepare(

@@ -6,17 +6,18 @@ use serde_json::{Value, json};
 
 use super::NoPatch;
 use crate::{
-    cli::output::scope::reference_json,
+    cli::output::{dump, scope::reference_json},
     domain::{
         ObjectRef,
         edit::{EditOp, FieldEdit},
     },
+    inventory::Inventory,
     redbutton::{
         Outcome,
         git::{GitOutcome, PreparedFix},
     },
     runtime::print::{complain, say},
-    text::clean,
+    text::{clean, shell_word},
 };
 
 /// Everything that one run of the command has to say.
@@ -96,8 +97,11 @@ impl Report {
         print_diff(&patch.diff());
     }
 
-    /// Prints what was changed, or why nothing was.
-    pub(super) fn print_result(&self) {
+    /// Prints what was read, and what was changed or why nothing was.
+    pub(super) fn print_result(&self, inventory: &Inventory) {
+        for line in dump::lines(inventory) {
+            complain!("{line}");
+        }
         if let Some(error) = &self.error {
             print_message(error);
         }
@@ -108,7 +112,7 @@ impl Report {
             .max()
             .unwrap_or_default();
         for (rule, title) in &self.choices {
-            complain!("  --rule {:<width$}  {}", clean(rule), clean(title));
+            complain!("  --rule {:<width$}  {}", shell_word(rule), clean(title));
         }
         let Some(GitOutcome { outcome, commit }) = &self.result else {
             return;
@@ -122,7 +126,7 @@ impl Report {
         }
     }
 
-    pub(super) fn print_json(&self) {
+    pub(super) fn print_json(&self, inventory: &Inventory) {
         let choices = self
             .choices
             .iter()
@@ -136,7 +140,7 @@ impl Report {
             "error": self.error,
             "choices": choices.collect::<Vec<_>>(),
         });
-        say!("{report:#}");
+        say!("{:#}", dump::with_summary(report, inventory));
         if let Some(error) = &self.error {
             print_message(error);
         }

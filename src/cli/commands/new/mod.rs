@@ -111,6 +111,7 @@ fn generate(
         ));
     }
     let (verdict, exit) = capacity_verdict(ctx, snapshot, &scaffold);
+    let exit = snapshot.map_or(exit, |snapshot| snapshot.exit(exit));
     if common.print {
         for file in &scaffold.files {
             say!("---\n# {}\n{}", file.path, file.text.trim_end());

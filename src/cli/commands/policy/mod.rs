@@ -5,7 +5,7 @@ mod print;
 use clap::Args;
 
 use crate::{
-    cli::output::format::OutputFormat,
+    cli::output::{dump, format::OutputFormat},
     insight::policy::{Judgement, Severity, Unjudged},
     runtime::{
         context::Ctx,
@@ -36,19 +36,26 @@ pub async fn run(args: &PolicyArgs, ctx: &Ctx) -> Exit {
     let located = match &snapshot.manifests {
         Some(manifests) => evaluate_manifests(ctx, manifests, namespace.as_deref(), now),
         None => Located {
-            judgement: evaluate(ctx, snapshot.inventory, reader, namespace, now).await,
+            judgement: evaluate(ctx, snapshot.inventory.clone(), reader, namespace, now).await,
             sources: Vec::new(),
         },
     };
     let text = match args.output {
         OutputFormat::Text => print::text(&located),
         OutputFormat::Markdown => print::markdown(&located),
-        OutputFormat::Json => {
-            print::json(&located).unwrap_or_else(|err| format!("{{\"error\":\"{err}\"}}"))
-        }
+        OutputFormat::Json => match print::json(&located) {
+            Ok(report) => format!("{:#}", dump::with_summary(report, &snapshot.inventory)),
+            Err(err) => format!("{{\"error\":\"{err}\"}}"),
+        },
     };
     say!("{}", text.trim_end());
-    exit(&located.judgement)
+    // The skipped files are among what was not checked.
+    if args.output != OutputFormat::Json
+        && let Some(summary) = snapshot.inventory.dump_summary()
+    {
+        say!("\n{}", summary.read_line());
+    }
+    snapshot.exit(exit(&located.judgement))
 }
 
 /// Returns the exit code. Low-severity findings count as healthy; a rule that could not be checked

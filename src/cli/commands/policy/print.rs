@@ -3,6 +3,7 @@
 use std::fmt::Write;
 
 use crate::{
+    cli::output::markdown,
     insight::policy::{Finding, Judgement, Severity},
     runtime::manifests::{Located, Source},
     text::clean,
@@ -110,7 +111,7 @@ pub(super) fn text(located: &Located) -> String {
                 let _ = writeln!(out, "      {}", clean(&source.to_string()));
             }
         }
-        let _ = writeln!(out, "  → {}", first.fix.summary);
+        let _ = writeln!(out, "  → {}", clean(&first.fix.summary));
     }
     let scores = scores(judgement);
     if !scores.is_empty() {
@@ -125,19 +126,14 @@ pub(super) fn text(located: &Located) -> String {
     out
 }
 
-pub(super) fn json(located: &Located) -> serde_json::Result<String> {
+pub(super) fn json(located: &Located) -> serde_json::Result<serde_json::Value> {
     let mut report = serde_json::to_value(&located.judgement)?;
     for (nth, source) in located.sources.iter().enumerate() {
         if let Some(source) = source {
             report["findings"][nth]["source"] = serde_json::to_value(source)?;
         }
     }
-    serde_json::to_string_pretty(&report)
-}
-
-/// Escapes text for a Markdown table cell.
-fn cell(text: &str) -> String {
-    clean(text).replace('\n', " ").replace('|', "\\|")
+    Ok(report)
 }
 
 pub(super) fn markdown(located: &Located) -> String {
@@ -149,10 +145,10 @@ pub(super) fn markdown(located: &Located) -> String {
             out,
             "\n## {}: {} (`{}`)\n\n{} {}\n\n| object | evidence | application |\n|---|---|---|\n",
             first.severity.as_str(),
-            first.title,
+            markdown::text(&first.title),
             first.id,
-            first.why,
-            first.fix.summary
+            markdown::text(&first.why),
+            markdown::text(&first.fix.summary)
         );
         for (finding, source) in &group {
             let app = finding.owner.app.as_deref().unwrap_or_default();
@@ -163,24 +159,24 @@ pub(super) fn markdown(located: &Located) -> String {
             let _ = writeln!(
                 out,
                 "| {} | {} | {} |",
-                cell(&object),
-                cell(&evidence),
-                cell(app)
+                markdown::text(&object),
+                markdown::text(&evidence),
+                markdown::text(app)
             );
         }
         if let Some(patch) = group
             .iter()
             .find_map(|(finding, _)| finding.fix.patch.as_ref())
         {
-            let _ = write!(out, "\n```yaml\n{patch}```\n");
+            let _ = write!(out, "\n{}", markdown::block("yaml", patch.lines()));
         }
     }
     out.push_str("\n## Scores\n\n| namespace | score |\n|---|---:|\n");
     for (name, score) in scores(judgement) {
-        let _ = writeln!(out, "| {} | {score} |", cell(name));
+        let _ = writeln!(out, "| {} | {score} |", markdown::text(name));
     }
     for line in judgement.gaps() {
-        let _ = write!(out, "\n{}\n", clean(&line));
+        let _ = write!(out, "\n{}\n", markdown::text(&line));
     }
     out
 }

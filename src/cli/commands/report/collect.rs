@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use crate::cli::namespace::{belongs_to, involved};
 use crate::{
-    cli::output::scope::Scope,
+    cli::output::{dump, scope::Scope},
     domain::{
         Conditions, Denial, Freshness, Health, Kind, ObjectRef, ProbeOutcome, SyncStatus, Time,
         counted,
@@ -13,7 +13,7 @@ use crate::{
         capacity,
         incidents::{Incident, Scan, Severity},
     },
-    inventory::{Inventory, SourceId, SourceState},
+    inventory::{DumpSummary, Inventory, SourceId, SourceState},
     runtime::{context::Ctx, exit::Exit, initial_sync::is_kube_unavailable, snapshot::Snapshot},
 };
 
@@ -43,6 +43,9 @@ pub(super) struct Report {
     /// `checked`, `not_checked` and `notes`.
     #[serde(flatten)]
     pub scope: Scope,
+    /// What was read and what was not, if the source is a dump.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub dump: Option<DumpSummary>,
 }
 
 /// A source and its state.
@@ -109,7 +112,7 @@ impl Report {
     pub(super) fn coverage_lines(&self) -> Vec<String> {
         let incidents = self.troubles.len();
         let summary = match &self.namespace {
-            Some(_) if self.scope.checked > 0 => format!(
+            Some(_) if self.scope.checked > 0 && self.scope.dump_gap.is_none() => format!(
                 "{} in this namespace; {} checked in total.",
                 if incidents == 0 {
                     "No incidents".into()
@@ -122,6 +125,7 @@ impl Report {
         };
         let mut lines = vec![summary];
         lines.extend(self.scope.not_checked_lines(&self.unread));
+        lines.extend(self.dump.as_ref().map(DumpSummary::read_line));
         lines
     }
 
@@ -159,6 +163,7 @@ pub(super) fn report(snapshot: &Snapshot, ctx: &Ctx, scan: &Scan) -> Report {
     if why_unread(inventory, Kind::Pod).is_none() {
         unread.extend(no_pods.clone());
     }
+    unread.extend(dump::skipped_lines(inventory));
     Report {
         time: snapshot.now,
         context: identity.context.to_string(),
@@ -174,6 +179,7 @@ pub(super) fn report(snapshot: &Snapshot, ctx: &Ctx, scan: &Scan) -> Report {
         troubles: incident_lines(inventory, scan, only),
         unread,
         is_blind: no_pods.is_some(),
+        dump: inventory.dump_summary().cloned(),
         scope: Scope::of(inventory, scan, snapshot.now, |object| {
             only.is_none_or(|only| belongs_to(inventory, object, only))
         }),

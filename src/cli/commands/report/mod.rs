@@ -66,5 +66,5 @@ pub async fn run(args: &ReportArgs, ctx: &Ctx) -> Exit {
             .unwrap_or_else(|err| format!("{{\"error\":\"{err}\"}}")),
     };
     say!("{}", text.trim_end());
-    report.exit()
+    snapshot.exit(report.exit())
 }

@@ -3,6 +3,7 @@
 use std::fmt::Write;
 
 use super::collect::{IncidentLine, NodeLine, Report};
+use crate::cli::output::markdown::{code, text as escaped};
 
 const GIB: f64 = 1024.0 * 1024.0 * 1024.0;
 
@@ -143,14 +144,6 @@ fn blocked(incident: &IncidentLine) -> String {
     clean(&format!(", blocks {}", incident.holds_up.join(", ")))
 }
 
-/// Escapes text so that Markdown does not treat it as markup.
-fn escaped(text: &str) -> String {
-    clean(text)
-        .replace('|', "\\|")
-        .replace('<', "&lt;")
-        .replace('`', "'")
-}
-
 pub(super) fn markdown(report: &Report) -> String {
     let mut out = String::new();
     let _ = writeln!(
@@ -158,7 +151,7 @@ pub(super) fn markdown(report: &Report) -> String {
         "# {}\n\n{}\n\n{}\n",
         escaped(&title(report)),
         report.time,
-        summary(report)
+        escaped(&summary(report))
     );
     let _ = writeln!(
         out,
@@ -189,9 +182,9 @@ pub(super) fn markdown(report: &Report) -> String {
         };
         let _ = writeln!(
             out,
-            "- {severity} {} (`{}`, {}){}",
+            "- {severity} {} ({}, {}){}",
             escaped(&incident.what),
-            escaped(&incident.object),
+            code(&incident.object),
             escaped(&incident.cause_label),
             escaped(&blocked(incident))
         );

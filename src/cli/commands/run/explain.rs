@@ -71,14 +71,17 @@ impl Impact {
                 );
                 (snapshot.inventory, snapshot.now, Exit::Unreadable)
             }
-            Ok(snapshot) => (snapshot.inventory, snapshot.now, Exit::Healthy),
+            Ok(snapshot) => {
+                let exit = snapshot.exit(Exit::Healthy);
+                (snapshot.inventory, snapshot.now, exit)
+            }
             Err(exit) => (empty, ctx.now(), exit),
         };
         // a dump has no context whose namespace `-n` would have replaced
         if let Some(namespace) = &ctx.globals.namespace {
             Arc::make_mut(&mut inventory.identity).namespace = namespace.as_str().into();
         }
-        let impact = match as_plan(judgement, &inventory, &ctx.profile, now) {
+        let mut impact = match as_plan(judgement, &inventory, &ctx.profile, now) {
             Some(Ok(plan)) => {
                 let volumes = plan.deleted_pvcs().map(|deleted| Volume {
                     pvc: deleted.pvc.to_string(),
@@ -103,6 +106,10 @@ impl Impact {
             Some(Err(refusal)) => Self::line(ImpactLevel::Unknown, &refusal.to_string()),
             None => Self::without_plan(judgement),
         };
+        let gap = inventory.dump_gap();
+        impact
+            .lines
+            .extend(gap.map(|gap| ImpactLine::new(ImpactLevel::Unknown, gap)));
         (impact, exit)
     }
 

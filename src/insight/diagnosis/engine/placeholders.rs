@@ -7,6 +7,7 @@ use regex::Regex;
 use crate::{
     domain::{Backend, Claim, Kind, ObjectRef, Pod, Profile, VolumeSource},
     insight::diagnosis::{DiagnosisInput, Facts},
+    text::{shell_word, shell_words},
 };
 
 /// Formats an object as command arguments: `deploy web -n media`, `node w1`.
@@ -15,10 +16,9 @@ pub(crate) fn target(object: &ObjectRef) -> String {
         || object.kind.to_lowercase(),
         |kind| kind.short().to_owned(),
     );
-    if object.key.namespace.is_empty() {
-        format!("{kind} {}", object.key.name)
-    } else {
-        format!("{kind} {} -n {}", object.key.name, object.key.namespace)
+    match &*object.key.namespace {
+        "" => shell_words(&[&*kind, &*object.key.name]),
+        namespace => shell_words(&[&*kind, &*object.key.name, "-n", namespace]),
     }
 }
 
@@ -52,7 +52,7 @@ pub(crate) fn for_object(case: &DiagnosisInput<'_>, object: &ObjectRef) -> Facts
         }
         "Node" => {
             facts.insert("node".into(), object.key.name.to_string());
-            facts.insert("each".into(), object.key.name.to_string());
+            facts.insert("each".into(), shell_word(&object.key.name).into_owned());
         }
         // This object has the same name as its node.
         "LVMVolumeGroupNodeStatus" => {

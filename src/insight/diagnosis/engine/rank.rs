@@ -7,7 +7,10 @@ use crate::{
     insight::diagnosis::{
         Cause, DiagnosisInput, Evidence, Facts, Fix, Runbook, Via,
         engine::{placeholders, signal::Finding},
-        runbook::template::{fill, fill_known, fill_title},
+        runbook::{
+            command::{fill_command, fill_step},
+            template::{fill, fill_title},
+        },
     },
 };
 
@@ -254,7 +257,7 @@ fn qualify_container(mut facts: Facts) -> Facts {
 /// Builds the fix. Its steps name the workload, as the title does, and its commands name the object
 /// itself.
 fn fix(runbook: &Runbook, display_facts: &Facts, facts: &Facts) -> Fix {
-    let mut steps = known_lines(&runbook.fix, display_facts);
+    let mut steps = known_lines(&runbook.fix, display_facts, fill_step);
     let is_specific = !steps.is_empty();
     if !is_specific {
         steps.push("Start from the evidence: the objects do not show what to change".into());
@@ -274,13 +277,13 @@ fn fix(runbook: &Runbook, display_facts: &Facts, facts: &Facts) -> Fix {
         runbook
             .glass
             .iter()
-            .filter_map(|line| fill_known(line, facts))
+            .filter_map(|line| fill_command(line, facts))
             .map(|step| format!("Break-glass: {step}")),
     );
     Fix {
         summary,
         steps,
-        verify: known_lines(&runbook.verify, facts),
+        verify: known_lines(&runbook.verify, facts, fill_command),
         via: runbook.via,
     }
 }
@@ -310,10 +313,14 @@ fn with_namespace(title: String, object: &ObjectRef) -> String {
 }
 
 /// Renders the lines whose placeholders are all known, because an incomplete command is useless.
-fn known_lines(templates: &[String], facts: &Facts) -> Vec<String> {
+fn known_lines(
+    templates: &[String],
+    facts: &Facts,
+    fill_line: fn(&str, &Facts) -> Option<String>,
+) -> Vec<String> {
     templates
         .iter()
-        .filter_map(|line| fill_known(line, facts))
+        .filter_map(|line| fill_line(line, facts))
         .collect()
 }
 

@@ -1,5 +1,6 @@
 //! Runbooks: diagnosis rules defined as data, with patterns to match, an explanation and a fix.
 
+pub(crate) mod command;
 pub(crate) mod confirm;
 pub(crate) mod edit;
 pub(crate) mod lazy_regex;

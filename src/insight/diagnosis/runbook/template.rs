@@ -9,17 +9,22 @@ pub type Facts = BTreeMap<String, String>;
 /// is unknown. An unknown fact without a fallback becomes `<name>`.
 #[must_use]
 pub fn fill(template: &str, facts: &Facts) -> String {
-    substitute(template, facts).0
+    substitute(template, facts, |_, _, value| value.into()).0
 }
 
 /// Like [`fill`], but returns `None` if a fact is unknown.
 pub(crate) fn fill_known(template: &str, facts: &Facts) -> Option<String> {
-    let (line, known) = substitute(template, facts);
+    let (line, known) = substitute(template, facts, |_, _, value| value.into());
     known.then_some(line)
 }
 
-/// Returns the filled line, and whether all its facts are known.
-fn substitute(template: &str, facts: &Facts) -> (String, bool) {
+/// Returns the filled line, and whether all its facts are known. `insert` formats a fact, given the
+/// template before its placeholder, its name and its value.
+pub(super) fn substitute(
+    template: &str,
+    facts: &Facts,
+    insert: impl Fn(&str, &str, &str) -> String,
+) -> (String, bool) {
     let mut out = String::with_capacity(template.len() + 16);
     let mut rest = template;
     let mut known = true;
@@ -42,7 +47,14 @@ fn substitute(template: &str, facts: &Facts) -> (String, bool) {
         let fact = facts.get(name).map(String::as_str);
         let fact = fact.filter(|fact| fallback.is_none() || !fact.is_empty());
         match (fact.or(fallback), is_name) {
-            (Some(value), true) => out.push_str(value),
+            (Some(value), true) if fact.is_some() => {
+                out.push_str(&insert(
+                    &template[..template.len() - after.len()],
+                    name,
+                    value,
+                ));
+            }
+            (Some(fallback), true) => out.push_str(fallback),
             (None, true) => {
                 known = false;
                 out.push('<');

@@ -28,6 +28,9 @@ pub(super) fn html(overview: &Overview<'_>) -> String {
     page.put("h1", "", &title);
     let at = overview.now.strftime("%A %-d %B %Y, %H:%M UTC");
     page.put("p", "dim", &at.to_string());
+    if let Some(gap) = &overview.report.scope.dump_gap {
+        page.put("p", "warning", &format!("▲ Incomplete: {gap}."));
+    }
     tiles(&mut page, overview);
     causes::incidents(&mut page, overview);
     capacity(&mut page, overview);
@@ -58,11 +61,11 @@ fn tiles(page: &mut Page, overview: &Overview<'_>) {
         let count = found
             .filter(|incident| incident.severity == severity)
             .count();
-        tile(
-            if count > 0 { class } else { "ok" },
-            count.to_string(),
-            label,
-        );
+        match (count, &overview.report.scope.dump_gap) {
+            (0, None) => tile("ok", count.to_string(), label),
+            (0, Some(_)) => tile("dim", "?".into(), label),
+            _ => tile(class, count.to_string(), label),
+        }
     }
     let counts = &overview.report.counts;
     for (label, (good, all)) in [

@@ -19,6 +19,7 @@ use crate::{
             scheduling,
         },
     },
+    text::shell_word,
 };
 
 /// Seconds without a heartbeat after which virt-handler counts as hung. It sends one every minute.
@@ -55,7 +56,7 @@ fn cordon(cx: &mut Context<'_>, node: &Node) -> bool {
             &object,
             confidence,
             evidence,
-            &[("node", name), ("each", name)],
+            &[("node", name), ("each", &*shell_word(name))],
         );
     }
     blocks_pods

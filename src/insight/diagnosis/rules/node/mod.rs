@@ -16,6 +16,7 @@ use crate::{
         lookup::{controller_logs, log_evidence, log_tail},
     },
     inventory::Table,
+    text::shell_words,
 };
 
 /// Node conditions with their cause and the phrases in the messages of pods evicted for them.
@@ -212,7 +213,7 @@ fn pending_csrs(cx: &mut Context<'_>, node: &Node) {
     let facts = [
         ("node", &**node.meta.name()),
         ("count", &*counted(names.len(), "signing request")),
-        ("requests", &*names.join(" ")),
+        ("requests", &*shell_words(&names)),
     ];
     cx.report(
         "kubelet-not-signed",

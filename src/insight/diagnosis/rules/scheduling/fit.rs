@@ -10,6 +10,7 @@ use crate::{
         },
         rules::{node, scheduling::filters},
     },
+    text::shell_words,
 };
 
 /// Returns the facts for a clause and appends its evidence.
@@ -54,7 +55,7 @@ pub(crate) fn clause_facts(
             let names = node::in_state(cx, cause, evidence);
             if let Some(first) = names.first() {
                 facts.push(("node", first.clone()));
-                facts.push(("each", names.join(" ")));
+                facts.push(("each", shell_words(&names)));
             }
             if names.len() > 1 {
                 facts.push(("several", names.join(", ")));

@@ -15,6 +15,7 @@ use crate::{
             storage::{data_source, first_consumer, provisioner, resize, static_binding},
         },
     },
+    text::shell_words,
 };
 
 /// Seconds that a deleted PVC may wait for its pods to terminate.
@@ -305,7 +306,11 @@ fn terminating(cx: &mut Context<'_>, claim: &Claim) {
             &users[0].reference(),
             0.95,
             evidence,
-            &[("pods", &names.join(", ")), ("claim", &claim.meta.key.name)],
+            &[
+                ("pods", &names.join(", ")),
+                ("each", &shell_words(&names)),
+                ("claim", &claim.meta.key.name),
+            ],
         );
     }
 }

@@ -1,5 +1,7 @@
 //! `redbutton diagnose`: finds the cause of one object's problem, or lists all incidents.
 
+mod ticket;
+
 use clap::Args;
 use serde_json::json;
 
@@ -7,7 +9,9 @@ use crate::{
     cli::{
         namespace,
         output::{
+            dump,
             format::OutputFormat,
+            markdown,
             scope::{Scope, reference_json},
         },
         subject,
@@ -17,6 +21,7 @@ use crate::{
         diagnosis::{CheckResult, Diagnosis, Runbooks},
         incidents::{Incident, Severity},
     },
+    inventory::Inventory,
     runtime::{
         context::Ctx,
         exit::Exit,
@@ -26,6 +31,7 @@ use crate::{
         runbooks,
         snapshot::{Snapshot, diagnose_with_logs, gather, scan_with_logs},
     },
+    text::shell_word,
 };
 
 /// Options of `diagnose`.
@@ -42,9 +48,6 @@ pub struct DiagnoseArgs {
     output: OutputFormat,
 }
 
-/// Maximum pieces of evidence per cause in Markdown.
-const MAX_EVIDENCE: usize = 8;
-
 /// Runs the command.
 pub async fn run(args: &DiagnoseArgs, ctx: &Ctx) -> Exit {
     let runbooks = match runbooks::of(ctx) {
@@ -60,10 +63,11 @@ pub async fn run(args: &DiagnoseArgs, ctx: &Ctx) -> Exit {
         Ok(snapshot) => snapshot,
         Err(exit) => return exit,
     };
-    match subject {
+    let result = match subject {
         Some(subject) => diagnose_subject(args, ctx, &mut snapshot, &runbooks, &subject).await,
         None => diagnose_all(args, ctx, &mut snapshot, &runbooks).await,
-    }
+    };
+    snapshot.exit(result)
 }
 
 async fn diagnose_subject(
@@ -82,13 +86,21 @@ async fn diagnose_subject(
         return Exit::Unreadable;
     };
     journal::add_history(&journal::history(ctx), &mut diagnosis, None, ctx.now());
+    let inventory = &snapshot.inventory;
     match args.output {
-        OutputFormat::Json => print_json(&diagnosis_json(&diagnosis)),
+        OutputFormat::Json => print_json(diagnosis_json(&diagnosis), inventory),
         OutputFormat::Text => {
             let hint = fix_hint(ctx, snapshot, runbooks, &diagnosis).await;
-            say!("{}", text(&diagnosis, hint.as_deref()).trim_end());
+            say!(
+                "{}",
+                text(&diagnosis, inventory, hint.as_deref()).trim_end()
+            );
+            dump::print_text(inventory);
         }
-        OutputFormat::Markdown => say!("{}", markdown(&diagnosis).trim_end()),
+        OutputFormat::Markdown => {
+            say!("{}", ticket::diagnosis(&diagnosis, inventory).trim_end());
+            dump::print_markdown(inventory);
+        }
     }
     if diagnosis.fault {
         Exit::Critical
@@ -111,15 +123,12 @@ async fn fix_hint(
     let cause = FixSubject::Cause(diagnosis.clone().into(), 0);
     let proposal = fixer.propose(&snapshot.inventory, runbooks, &cause, snapshot.now);
     let summary = proposal.await.ok()?.summary;
-    let command = shlex::try_join(["redbutton", "fix", &diagnosis.subject.short()]).ok()?;
+    let command = format!("redbutton fix {}", shell_word(&diagnosis.subject.short()));
     Some(format!("`{command}` prints the patch: {summary}"))
 }
 
-fn print_json(value: &impl serde::Serialize) {
-    match serde_json::to_string_pretty(value) {
-        Ok(text) => say!("{text}"),
-        Err(err) => complain!("redbutton: {err}"),
-    }
+fn print_json(output: serde_json::Value, inventory: &Inventory) {
+    say!("{:#}", dump::with_summary(output, inventory));
 }
 
 async fn diagnose_all(
@@ -143,14 +152,17 @@ async fn diagnose_all(
     }
     let scope = Scope::of(&snapshot.inventory, &scan, snapshot.now, |_| true);
     match args.output {
-        OutputFormat::Json => print_json(&json!({
-            "unread": unread,
-            "incidents": found.iter().map(incident_json).collect::<Vec<_>>(),
-            "diagnoses": scan.diagnoses.values().filter(|diagnosis| diagnosis.fault).map(diagnosis_json).collect::<Vec<_>>(),
-            "checked": scope.checked,
-            "not_checked": scope.not_checked,
-            "notes": scope.notes,
-        })),
+        OutputFormat::Json => print_json(
+            json!({
+                "unread": unread.as_ref().or(scope.dump_gap.as_ref()),
+                "incidents": found.iter().map(incident_json).collect::<Vec<_>>(),
+                "diagnoses": scan.diagnoses.values().filter(|diagnosis| diagnosis.fault).map(diagnosis_json).collect::<Vec<_>>(),
+                "checked": scope.checked,
+                "not_checked": scope.not_checked,
+                "notes": scope.notes,
+            }),
+            &snapshot.inventory,
+        ),
         OutputFormat::Text => {
             for incident in found {
                 say!("{}", incident_text(incident).trim_end());
@@ -169,30 +181,28 @@ async fn diagnose_all(
             for line in scope.not_checked_lines(&[]) {
                 say!("{line}");
             }
+            for line in dump::lines(&snapshot.inventory) {
+                say!("{line}");
+            }
         }
         OutputFormat::Markdown => {
             say!("# Incidents\n");
             for incident in found {
-                say!(
-                    "- **{}** ({})\n  - `{}`",
-                    crate::text::clean(&incident.title),
-                    incident.cause_label(),
-                    crate::text::clean(&incident.evidence)
-                );
-                if !incident.holds_up.is_empty() {
-                    say!("  - blocks {}", incident.holds_up_words());
-                }
+                say!("{}", ticket::incident(incident));
             }
             if !found.is_empty() {
                 say!("");
             }
             if !scope.notes.is_empty() {
-                say!("## Notes\n\n- {}\n", scope.note_lines().join("\n- "));
+                let notes = scope.note_lines();
+                let notes: Vec<String> = notes.iter().map(|note| markdown::text(note)).collect();
+                say!("## Notes\n\n- {}\n", notes.join("\n- "));
             }
             say!("{}", scope.summary(found.len()));
             for line in scope.not_checked_lines(&[]) {
-                say!("\n{line}");
+                say!("\n{}", markdown::text(&line));
             }
+            dump::print_markdown(&snapshot.inventory);
         }
     }
     match found.iter().map(|incident| incident.severity).max() {
@@ -248,7 +258,7 @@ fn incident_text(incident: &Incident) -> String {
         "{mark} {}\n  {} · {}\n",
         crate::text::clean(&incident.title),
         incident.cause_label(),
-        incident.root.short()
+        crate::text::clean(&incident.root.short())
     );
     if !incident.evidence.is_empty() {
         out.push_str(&format!(
@@ -257,7 +267,10 @@ fn incident_text(incident: &Incident) -> String {
         ));
     }
     if !incident.holds_up.is_empty() {
-        out.push_str(&format!("  blocks {}\n", incident.holds_up_words()));
+        out.push_str(&format!(
+            "  blocks {}\n",
+            crate::text::clean(&incident.holds_up_words())
+        ));
     }
     out.push('\n');
     out
@@ -282,14 +295,14 @@ fn prefix(diagnosis: &Diagnosis, index: usize) -> String {
 }
 
 /// Formats a diagnosis as plain text.
-fn text(diagnosis: &Diagnosis, fix_hint: Option<&str>) -> String {
+fn text(diagnosis: &Diagnosis, inventory: &Inventory, fix_hint: Option<&str>) -> String {
     let clean = crate::text::clean;
     let mut out = format!(
         "{}  {}\n",
-        diagnosis.subject.short(),
+        crate::text::clean(&diagnosis.subject.short()),
         clean(&diagnosis.state)
     );
-    if let Some(verdict) = diagnosis.verdict() {
+    if let Some(verdict) = diagnosis.verdict(inventory) {
         out.push_str(&format!("{verdict}\n"));
     }
     for (index, cause) in diagnosis.causes.iter().enumerate() {
@@ -299,7 +312,10 @@ fn text(diagnosis: &Diagnosis, fix_hint: Option<&str>) -> String {
             clean(&cause.title),
             cause.label()
         ));
-        out.push_str(&format!("   fix at {}\n", cause.object.short()));
+        out.push_str(&format!(
+            "   fix at {}\n",
+            crate::text::clean(&cause.object.short())
+        ));
         for evidence in cause.evidence.iter().take(if index == 0 { 6 } else { 2 }) {
             out.push_str(&format!(
                 "   │ {}{}: \"{}\"\n",
@@ -334,63 +350,6 @@ fn text(diagnosis: &Diagnosis, fix_hint: Option<&str>) -> String {
                 clean(&check.detail)
             ));
         }
-    }
-    out
-}
-
-/// Formats a diagnosis as Markdown.
-fn markdown(diagnosis: &Diagnosis) -> String {
-    let clean = |text: &str| crate::text::clean(text).replace('`', "'");
-    let mut out = format!(
-        "## {}\n\nState: {}\n",
-        diagnosis.subject.short(),
-        clean(&diagnosis.state)
-    );
-    if let Some(verdict) = diagnosis.verdict() {
-        out.push_str(&format!("\n{verdict}\n"));
-    }
-    for (index, cause) in diagnosis.causes.iter().enumerate() {
-        out.push_str(&format!(
-            "\n### {} {} ({})\n\nFix at `{}`\n\n",
-            prefix(diagnosis, index),
-            clean(&cause.title),
-            cause.label(),
-            cause.object.short()
-        ));
-        for evidence in cause.evidence.iter().take(MAX_EVIDENCE) {
-            out.push_str(&format!(
-                "- {}{}: `{}`\n",
-                evidence.side(),
-                clean(&evidence.reference),
-                clean(&evidence.quote)
-            ));
-        }
-        out.push_str(&format!("\n{}\n\n", clean(&cause.why)));
-        for (index, step) in cause.fix.steps.iter().enumerate() {
-            out.push_str(&format!("{}. {}\n", index + 1, clean(step)));
-        }
-        if !cause.fix.verify.is_empty() {
-            out.push_str("\nVerify:\n\n```\n");
-            for line in &cause.fix.verify {
-                out.push_str(line);
-                out.push('\n');
-            }
-            out.push_str("```\n");
-        }
-        for line in &cause.seen {
-            out.push_str(&format!("\nSeen before: {}\n", clean(line)));
-        }
-    }
-    if !diagnosis.checks.is_empty() {
-        out.push_str("\n| check | result | |\n|---|---|---|\n");
-    }
-    for check in &diagnosis.checks {
-        out.push_str(&format!(
-            "| {} | {} | {} |\n",
-            clean(&check.title).replace('|', "\\|"),
-            mark(check.result),
-            clean(&check.detail).replace('|', "\\|")
-        ));
     }
     out
 }
