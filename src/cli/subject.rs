@@ -115,6 +115,9 @@ pub async fn find(ctx: &Ctx, snapshot: &mut Snapshot, typed: &Subject) -> Result
             typed.name,
             hint.unwrap_or_default()
         );
+        if let Some(gap) = inventory.dump_gap() {
+            complain!("redbutton: {gap}, and may hold it");
+        }
         Exit::Unreadable
     })
 }

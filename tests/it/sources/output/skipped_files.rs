@@ -83,6 +83,14 @@ fn a_fault_outranks_a_skipped_file() {
 }
 
 #[test]
+fn a_missing_object_may_be_in_a_skipped_file() {
+    let run = with_cut_off_file(&running_pod("web")).run(&["diagnose", "pod/db"]);
+    assert_eq!(run.code, 3, "{run:?}");
+    assert!(run.stderr.contains("skipped shop.json: "), "{run:?}");
+    assert!(run.stderr.contains("may hold it"), "{run:?}");
+}
+
+#[test]
 fn the_console_names_the_file_and_gives_no_all_clear() {
     let files = with_cut_off_file(&running_pod("web"));
     let mut app = app_on(read(files.path()).unwrap(), theme("dark"));
