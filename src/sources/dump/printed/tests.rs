@@ -84,6 +84,12 @@ fn yaml_agrees(text: &str) -> bool {
         assert!(err.is_none(), "{err:?}");
         let parse = |json: &String| serde_json::from_str::<Value>(json).unwrap();
         assert_eq!(quick.iter().map(parse).collect::<Vec<_>>(), full);
+        // A known difference: the fast path keeps a repeated key, and some decoders take its first
+        // value, while the full parser takes the last.
+        let has_repeated_key = |json: &String| parse(json).to_string().len() != json.len();
+        if quick.iter().any(has_repeated_key) {
+            return false;
+        }
     }
     split_agrees(yaml(text.as_bytes()), || {
         assert!(err.is_none() && full.len() == 1, "{err:?} {full:?}");
