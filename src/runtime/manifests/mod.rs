@@ -39,7 +39,11 @@ pub(crate) fn read_dump(path: &Path) -> Result<(Dump, Option<Manifests>), DumpEr
 }
 
 fn read_watched(path: &Path, progress: &Progress) -> Result<(Dump, Option<Manifests>), DumpError> {
-    let read = dump::read_watched(path, progress);
+    let read = match dump::read_watched(path, progress) {
+        // Looking for manifests would run into the same limit.
+        Err(err) if progress.is_over_limit() => return Err(err),
+        read => read,
+    };
     let is_cluster = read.as_ref().is_ok_and(|dump| has_state(&dump.inventory));
     let Some(mut manifests) = (!is_cluster).then(|| Manifests::read(path)).flatten() else {
         return Ok((read?, None));

@@ -21,6 +21,24 @@ pub(super) fn head(reader: &mut dyn Read) -> io::Result<Vec<u8>> {
     Ok(head)
 }
 
+/// Like [`head`], but keeps what precedes an error. The second value reads the rest, or fails.
+pub(super) fn split_head<'a>(reader: &'a mut dyn Read) -> (Vec<u8>, Box<dyn Read + 'a>) {
+    let mut head = Vec::new();
+    match reader.take(HEAD_BYTES).read_to_end(&mut head) {
+        Ok(_) => (head, Box::new(reader)),
+        Err(err) => (head, Box::new(Failed(Some(err)))),
+    }
+}
+
+/// A reader that fails once.
+struct Failed(Option<io::Error>);
+
+impl Read for Failed {
+    fn read(&mut self, _: &mut [u8]) -> io::Result<usize> {
+        self.0.take().map_or(Ok(0), Err)
+    }
+}
+
 /// Reads a file on disk. Most of the time for a large file goes into allocating memory, so it is
 /// read in parallel.
 pub(super) fn of_file(file: &File, size: u64, limit: u64) -> io::Result<Vec<u8>> {
@@ -51,6 +69,9 @@ pub(super) fn of_stream(
     while step > 0 {
         body.reserve_exact(usize::try_from(step).map_err(io::Error::other)?);
         if (reader.take(step).read_to_end(&mut body)? as u64) < step {
+            if size.is_some_and(|size| size > body.len() as u64) {
+                return Err(io::Error::other("the archive ends inside this file"));
+            }
             body.shrink_to_fit();
             return Ok(body);
         }

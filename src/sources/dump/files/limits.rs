@@ -3,7 +3,7 @@
 use std::{
     cell::Cell,
     io::{self, Read},
-    sync::atomic::{AtomicU64, Ordering::Relaxed},
+    sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed},
 };
 
 const MIB: u64 = 1 << 20;
@@ -52,9 +52,15 @@ pub(super) fn too_large(size: Option<u64>, limit: u64) -> io::Error {
 pub(crate) struct Progress {
     files: AtomicU64,
     bytes: AtomicU64,
+    is_over_limit: AtomicBool,
 }
 
 impl Progress {
+    /// Whether a limit ended the reading of an archive or of the whole dump.
+    pub(crate) fn is_over_limit(&self) -> bool {
+        self.is_over_limit.load(Relaxed)
+    }
+
     pub(crate) fn files(&self) -> u64 {
         self.files.load(Relaxed)
     }
@@ -89,6 +95,7 @@ impl<'a> Meter<'a> {
 
     fn refuse(&self, limit: Limit) -> io::Result<()> {
         self.refusal.set(Some(limit));
+        self.progress.is_over_limit.store(true, Relaxed);
         Err(io::Error::other(limit))
     }
 

@@ -227,16 +227,23 @@ impl Walk<'_> {
         size: Option<u64>,
         layers: usize,
     ) -> io::Result<()> {
-        let head = body::head(reader)?;
-        let mut whole = head.as_slice().chain(reader);
+        let (head, rest) = body::split_head(reader);
+        let mut whole = head.as_slice().chain(rest);
         if let Some(format) = Format::of(&head) {
             self.unpack(origin, format, &mut whole, layers)?;
         } else if let Some(key) = logs::key_of(origin.uncompressed()) {
             let tail = body::tail(&mut whole, LOG_BYTES, false)?;
             self.sink.log(key, &tail);
-        } else if is_wanted(origin, &head, size)? {
-            let body = body::of_stream(&mut whole, size, MAX_FILE_BYTES)?;
-            self.sink.file(origin.clone(), body);
+        } else {
+            let is_wanted = is_wanted(origin, &head, size);
+            if matches!(is_wanted, Ok(true)) {
+                let body = body::of_stream(&mut whole, size, MAX_FILE_BYTES)?;
+                self.sink.file(origin.clone(), body);
+            } else if body::is_whole(&head) {
+                // A short head is a short file, or the stream broke off.
+                io::copy(&mut whole, &mut io::sink())?;
+            }
+            is_wanted?;
         }
         Ok(())
     }

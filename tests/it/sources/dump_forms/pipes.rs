@@ -29,8 +29,11 @@ fn text_and_archives_are_read_from_a_pipe() {
     let text = pod_yaml("web-0");
     for path in ["-", "/dev/stdin"] {
         for input in [text.as_bytes(), &zip(&[("a", text.as_bytes())])[..]] {
-            let printed = piped(&["diagnose", "--dump", path], input);
-            assert!(printed.contains("web-0"), "{printed}");
+            let printed = piped(
+                &["diagnose", "pod/web-0", "-n", "shop", "--dump", path],
+                input,
+            );
+            assert!(printed.contains("CrashLoopBackOff"), "{printed}");
         }
     }
     let printed = piped(&["diagnose", "--dump", "-"], b"");
