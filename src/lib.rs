@@ -19,5 +19,6 @@ pub mod redbutton;
 mod runtime;
 pub mod sources;
 mod text;
+mod text_file;
 pub mod tui;
 mod yaml;

@@ -1,6 +1,5 @@
 //! Sanitizes text from servers and fits it to a width.
 
-pub(crate) mod file;
 pub(crate) mod toml_tree;
 
 use std::{borrow::Cow, ops::Range};

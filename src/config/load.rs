@@ -6,7 +6,7 @@ use serde::de::DeserializeOwned;
 use toml::{Spanned, de::DeTable};
 
 use super::{Config, Sections, locate::toml_error};
-use crate::text::{file, toml_tree};
+use crate::{text::toml_tree, text_file};
 
 /// An error in loading the configuration.
 #[derive(Debug, thiserror::Error)]
@@ -57,7 +57,7 @@ pub(crate) fn load_all(path: &Path, named: bool) -> Result<(Config, Sections), C
 
 /// Reads the text of a configuration file.
 pub(crate) fn read_text(path: &Path) -> Result<String, ConfigError> {
-    file::read(path).map_err(|why| ConfigError::Read {
+    text_file::read(path).map_err(|why| ConfigError::Read {
         path: path.into(),
         why,
     })

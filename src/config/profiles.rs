@@ -5,10 +5,7 @@ use std::path::{Path, PathBuf};
 use serde::Deserialize;
 
 use super::{ConfigError, locate::toml_error, profile_values};
-use crate::{
-    domain::Profile,
-    text::{file, toml_tree},
-};
+use crate::{domain::Profile, text::toml_tree, text_file};
 
 const NEUTRAL: &str = include_str!("../../assets/profiles/neutral.toml");
 
@@ -61,7 +58,7 @@ pub fn profile(name: &str) -> Result<Profile, ProfileError> {
     if !path.exists() {
         return Err(ProfileError::Unknown(name.into()));
     }
-    let text = file::read(&path).map_err(|err| ProfileError::Read {
+    let text = text_file::read(&path).map_err(|err| ProfileError::Read {
         path: path.clone(),
         why: err,
     })?;

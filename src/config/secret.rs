@@ -176,7 +176,7 @@ fn read_private(path: &std::path::Path) -> Result<String, SecretError> {
             mode,
         });
     }
-    crate::text::file::read(path).map_err(fail)
+    crate::text_file::read(path).map_err(fail)
 }
 
 async fn run(argv: &[String]) -> Result<String, SecretError> {

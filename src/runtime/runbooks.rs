@@ -41,7 +41,7 @@ pub fn load(folder: &Path) -> Result<Runbooks, LoadError> {
 fn load_user_runbooks(folder: &Path) -> Result<Vec<ParsedRunbook>, LoadError> {
     let mut all = Vec::new();
     for file in files(folder) {
-        let text = crate::text::file::read(&file).map_err(|err| FileError::new(&file, err))?;
+        let text = crate::text_file::read(&file).map_err(|err| FileError::new(&file, err))?;
         all.extend(parse_with_edits(&file.display().to_string(), &text)?);
     }
     Ok(all)

@@ -99,7 +99,7 @@ impl Theme {
         };
         let path = folder.join(format!("{name}.toml"));
         if !name.contains(['/', '.']) && path.exists() {
-            let text = crate::text::file::read(&path).map_err(|err| fail(&err))?;
+            let text = crate::text_file::read(&path).map_err(|err| fail(&err))?;
             return toml::from_str(&text).map_err(|err| fail(&err));
         }
         let (_, text) = BUNDLED

@@ -94,7 +94,7 @@ fn test(file: &Path, on: &str) -> Exit {
         complain!("redbutton: {message}");
         Exit::Config
     };
-    let text = match crate::text::file::read(file) {
+    let text = match crate::text_file::read(file) {
         Ok(text) => text,
         Err(err) => return complain(format!("{}: {err}", file.display())),
     };

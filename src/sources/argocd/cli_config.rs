@@ -90,7 +90,7 @@ pub(crate) fn cli_token(
             return Err(CliConfigError::Mode(name, mode));
         }
     }
-    let text = crate::text::file::read(path).map_err(fail)?;
+    let text = crate::text_file::read(path).map_err(fail)?;
     token_of(&name, &text, context, url)
 }
 

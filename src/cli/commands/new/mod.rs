@@ -99,7 +99,7 @@ fn generate(
     let mut scaffold = match command {
         NewCommand::App(args) => scaffold::app(site, &destination, &args.options())?,
         NewCommand::Vm(args) => {
-            let keys = crate::text::file::read(&args.ssh_key)
+            let keys = crate::text_file::read(&args.ssh_key)
                 .map_err(|err| NewError::SshKey(FileError::new(&args.ssh_key, err)))?;
             scaffold::vm(site, &destination, &args.options(keys))?
         }
