@@ -22,7 +22,10 @@ const COMMANDS: [(&str, &[&str]); 10] = [
     ("capacity --what-if 1/1Gi", &["text", "markdown"]),
     ("capacity --lose n2", &["text", "markdown"]),
     ("timeline", &["text"]),
-    ("advise storage pvc/data", &["text", "yaml"]),
+    (
+        "advise storage pvc/data --answer shared=yes",
+        &["text", "yaml"],
+    ),
     ("fix pvc/data", &["diff"]),
 ];
 
