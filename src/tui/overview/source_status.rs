@@ -49,7 +49,9 @@ pub(in crate::tui) const fn of_view(view: TableId) -> Option<SourceFilter> {
 /// Renders a banner for all panes and tables that explains why cluster data is stale or missing. If
 /// no source has delivered data, each pane shows the reason instead.
 pub(in crate::tui) fn cluster(app: &App, width: u16) -> Vec<Line<'static>> {
-    if let Some(summary) = app.inventory.dump_summary() {
+    if let Some(summary) = app.inventory.dump_summary()
+        && !summary.skipped.is_empty()
+    {
         return skipped_files(app, summary, width);
     }
     let sources = &app.inventory.sources;
