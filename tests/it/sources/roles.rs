@@ -127,11 +127,16 @@ async fn each_role_gets_an_accurate_report_of_readable_objects() {
         "{text}"
     );
     // Without a namespace to go by, OpenShift projects show which namespaces this user can read.
+    let kubeconfig = std::fs::read_to_string(folder.path().join("kubeconfig")).unwrap();
+    assert!(kubeconfig.contains("namespace: media"));
+    let in_default = folder.path().join("in-default");
+    let kubeconfig = kubeconfig.replace("namespace: media", "namespace: default");
+    std::fs::write(&in_default, kubeconfig).unwrap();
     let elsewhere = [
         "--context",
         "nsviewer",
-        "-n",
-        "default",
+        "--kubeconfig",
+        in_default.to_str().unwrap(),
         "diagnose",
         "-o",
         "json",
