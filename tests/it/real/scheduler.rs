@@ -68,9 +68,11 @@ async fn scheduler_places_every_pod_when_the_node_loss_forecast_fits() {
                 &["capacity", "--lose", lost, "-o", "json"],
             )
             .await;
+            let mut of_dump = forecast.clone();
+            of_dump.as_object_mut().unwrap().remove("dump").unwrap();
             assert_eq!(
                 report(&live),
-                forecast,
+                of_dump,
                 "live and dump forecasts should match"
             );
         }
