@@ -15,6 +15,9 @@ use super::{Config, Field, Invalid, expand};
 pub(crate) struct Sections {
     /// Local checkouts of the Git repositories that Argo CD deploys from.
     pub repository: Vec<RepositoryConfig>,
+    // slot: commands
+
+    // slot: monitoring
 }
 
 /// A local checkout of a Git repository.

@@ -98,7 +98,17 @@ impl Worker {
             Request::Fix(request) => self.session.read(fixes.serve(request)),
             Request::GitWays(id, inventory, ways) => {
                 self.session.read(fixes.locate(id, inventory, ways))
-            }
+            } // slot: resources
+
+              // slot: delete
+
+              // slot: logs
+
+              // slot: interactive
+
+              // slot: forwards
+
+              // slot: monitoring
         }
     }
 

@@ -68,6 +68,7 @@ pub struct Inventory {
     pub sources: Arc<BTreeMap<SourceId, SourceStatus>>,
     pub(super) freshness: Arc<BTreeMap<Kind, Freshness>>,
     pub(super) described: Arc<std::collections::BTreeSet<ObjectRef>>,
+    pub(super) monitoring: super::Monitoring,
     pub(super) version: u64,
     pub(super) changes: Changes,
     pub(super) facts: u64,

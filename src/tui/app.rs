@@ -118,6 +118,17 @@ pub struct App {
     pub(super) side_panel: bool,
     /// Rows that fit on the screen, for paging; set by the view's layout of the last frame.
     pub(super) page: usize,
+    // slot: resources
+
+    // slot: delete
+
+    // slot: logs
+
+    // slot: interactive
+
+    // slot: forwards
+
+    // slot: monitoring
 }
 
 /// A screen above the overview.
@@ -197,6 +208,17 @@ impl App {
             sort_orders: BTreeMap::new(),
             side_panel: true,
             page: 20,
+            // slot: resources
+
+            // slot: delete
+
+            // slot: logs
+
+            // slot: interactive
+
+            // slot: forwards
+
+            // slot: monitoring
         }
     }
 

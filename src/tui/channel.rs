@@ -16,6 +16,17 @@ pub(crate) enum Request {
     Fix(FixRequest),
     /// Look up the files for the "Git way" lines of the dialog with this ID.
     GitWays(u64, Box<Inventory>, Vec<GitWay>),
+    // slot: resources
+
+    // slot: delete
+
+    // slot: logs
+
+    // slot: interactive
+
+    // slot: forwards
+
+    // slot: monitoring
 }
 
 impl Request {
@@ -24,6 +35,17 @@ impl Request {
         match self {
             Self::Fix(request) => Reply::Fix(request.refuse(reason)),
             Self::GitWays(id, ..) => Reply::GitWays(id, Vec::new()),
+            // slot: resources
+
+            // slot: delete
+
+            // slot: logs
+
+            // slot: interactive
+
+            // slot: forwards
+
+            // slot: monitoring
         }
     }
 }
@@ -33,6 +55,17 @@ pub(crate) enum Reply {
     Fix(FixReply),
     /// The texts of the "Git way" lines.
     GitWays(u64, Vec<String>),
+    // slot: resources
+
+    // slot: delete
+
+    // slot: logs
+
+    // slot: interactive
+
+    // slot: forwards
+
+    // slot: monitoring
 }
 
 /// What the UI sends to the console. One queue carries both, so they keep their order.

@@ -39,3 +39,15 @@ pub(crate) use terminal::{
 pub use theme::{Background, Theme, ThemeError};
 pub use update::update;
 pub use view::view;
+
+// slot: resources
+
+// slot: delete
+
+// slot: logs
+
+// slot: interactive
+
+// slot: forwards
+
+// slot: monitoring

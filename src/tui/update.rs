@@ -55,6 +55,17 @@ pub(super) fn on_reply(app: &mut App, reply: Reply) {
     match reply {
         Reply::Fix(reply) => fix::update::on_reply(app, reply),
         Reply::GitWays(id, texts) => plan_dialog::on_git_ways(app, id, texts),
+        // slot: resources
+
+        // slot: delete
+
+        // slot: logs
+
+        // slot: interactive
+
+        // slot: forwards
+
+        // slot: monitoring
     }
 }
 
@@ -271,6 +282,14 @@ fn perform(app: &mut App, act: Act) -> Vec<Effect> {
             return pager::update::copy(app);
         }
         Act::Save => return pager::update::save(app),
+
+        // slot: delete
+
+        // slot: interactive
+
+        // slot: forwards
+
+        // slot: overview
         act => return pager::update::act(app, act),
     }
     Vec::new()

@@ -52,6 +52,15 @@ pub(crate) enum Act {
     Halt,
     Mark,
     Side,
+    Overview,
+    Delete,
+    Edit,
+    Shell,
+    Debug,
+    PortForward,
+    Raw,
+    NextError,
+    PreviousError,
 }
 
 /// The screens on which a binding applies.
