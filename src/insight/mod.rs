@@ -17,6 +17,7 @@ mod storage_path;
 mod superseded;
 pub mod symptoms;
 pub mod timeline;
+pub(crate) mod trends;
 
 pub use deprecated::*;
 pub use level::Level;

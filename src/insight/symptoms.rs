@@ -1,5 +1,6 @@
 //! Symptoms: objects in an abnormal state, with the reason that the cluster reports.
 
+mod filling;
 mod guests;
 mod platform;
 mod types;
@@ -44,6 +45,7 @@ pub fn symptoms(inventory: &Inventory, profile: &Profile, now: Time) -> Vec<Symp
     platform::all(inventory, now, &mut found);
     full_volumes(inventory, profile, &mut found);
     guests::all(inventory, profile, &mut found);
+    filling::all(inventory, now, &mut found);
     found.sort_by(|a, b| {
         b.level
             .cmp(&a.level)

@@ -21,6 +21,7 @@ mod store;
 mod table;
 mod tables;
 mod update;
+mod usage;
 mod vm_size;
 
 pub use deprecated::*;
@@ -31,3 +32,4 @@ pub use sources::{Identity, SourceId, SourceState, SourceStatus};
 pub use store::Inventory;
 pub use table::Table;
 pub use update::{Change, Update};
+pub(crate) use usage::NODE_RETENTION;

@@ -52,6 +52,7 @@ impl Inventory {
             MonitoringUpdate::Alerts(alerts) => monitoring.alerts = Some(Arc::new(alerts)),
             MonitoringUpdate::History(history) => monitoring.history = Some(Arc::new(history)),
         }
+        self.history_replaced(before.history.as_deref());
         if self.monitoring != before {
             self.version += 1;
         }

@@ -69,6 +69,7 @@ pub struct Inventory {
     pub(super) freshness: Arc<BTreeMap<Kind, Freshness>>,
     pub(super) described: Arc<std::collections::BTreeSet<ObjectRef>>,
     pub(super) monitoring: super::Monitoring,
+    pub(super) usage_log: super::usage::UsageLog,
     pub(super) version: u64,
     pub(super) changes: Changes,
     pub(super) facts: u64,

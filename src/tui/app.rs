@@ -30,6 +30,7 @@ use crate::{
         incidents::Scan,
         symptoms::{Symptom, symptoms},
         timeline::{TimedChange, timeline},
+        trends::{self, FillForecast},
     },
     inventory::Inventory,
     journal::{Record, Registry},
@@ -155,6 +156,8 @@ pub(super) struct Derived {
     generation: u64,
     /// StorageClasses and their usage.
     pub classes: Vec<capacity::ClassUse>,
+    /// When PVCs and pools will be full, the soonest first.
+    pub forecasts: Vec<FillForecast>,
     /// The PVCs without a proven backup.
     pub backups: CachedGaps,
     version: Option<u64>,
@@ -338,6 +341,7 @@ impl App {
             self.derived
                 .backups
                 .update(&self.inventory, &self.profile, self.now);
+            self.derived.forecasts = trends::forecasts(&self.inventory, self.now);
             self.derived.version = Some(version);
             self.derived.at = Some(self.now);
             self.derived.generation += 1;

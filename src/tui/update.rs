@@ -135,7 +135,10 @@ fn step(app: &mut App, msg: Msg) -> Vec<Effect> {
             app.tray.ended(id, outcome, app.now);
             return vec![Effect::ReadDeeds];
         }
-        Msg::Update(update) => app.inventory.apply(*update),
+        Msg::Update(update) => {
+            app.inventory.sample(&update, app.now);
+            app.inventory.apply(*update);
+        }
         Msg::Yaml(object, result) => pager::update::on_document(app, &object, result),
         Msg::AppDetails(object, response) => on_app_details(app, &object, &response),
         Msg::LogPart(id, part) => {

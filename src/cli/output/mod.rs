@@ -2,6 +2,7 @@
 
 pub(super) mod capacity;
 pub(super) mod dump;
+pub(super) mod forecasts;
 pub(super) mod format;
 pub(super) mod markdown;
 pub(super) mod scope;

@@ -54,6 +54,9 @@ pub(crate) struct UsageHistory {
 /// The period over which CPU throttling is measured.
 pub(crate) const THROTTLING_MINUTES: u32 = 15;
 
+/// The share of throttled periods from which throttling can be the cause of a fault.
+pub(crate) const HEAVY_THROTTLING: f64 = 0.5;
+
 /// The highest working set that Prometheus sampled for a container, over all pods of its workload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct PeakMemory {

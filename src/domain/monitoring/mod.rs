@@ -1,7 +1,9 @@
 //! What Prometheus and Alertmanager know: alerts and the history of usage.
 
 mod alert;
+mod growth;
 mod history;
 
 pub(crate) use alert::*;
+pub(crate) use growth::*;
 pub(crate) use history::*;

@@ -22,7 +22,10 @@ use crate::{
     inventory::Inventory,
 };
 
-pub(crate) use causes::{for_cause, objects_of_cause};
+pub(crate) use causes::{
+    for_cause, objects_of_cause,
+    peak::{Peak, peak_query},
+};
 pub(crate) use findings::for_finding;
 pub(crate) use no_fix::NoFix;
 pub(crate) use resources::check_resources;
@@ -35,6 +38,8 @@ pub(crate) struct FixInput<'a> {
     pub profile: &'a Profile,
     pub runbooks: &'a Runbooks,
     pub now: Time,
+    /// The peak memory use of the container that [`peak_query`] names.
+    pub peak: &'a Peak,
     /// Returns the live manifest of an object, from memory.
     pub manifest: &'a dyn Fn(&ObjectRef) -> Option<Value>,
 }

@@ -105,6 +105,7 @@ impl Fixer {
             profile: &self.ctx.profile,
             runbooks,
             now,
+            peak: &fix::Peak::NotAsked,
             manifest: &|object| manifests.get(object).cloned(),
         };
         Ok(match subject {

@@ -144,6 +144,7 @@ impl Lines<'_> {
         );
         self.field("kubelet", format!("{} · {}", node.kubelet, node.runtime));
         self.node_shares(node);
+        self.node_history(node);
         self.if_lost(node);
         for taint in &node.taints {
             self.field_at(

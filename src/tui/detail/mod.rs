@@ -11,6 +11,7 @@ pub(super) mod pve_guest;
 mod pve_host;
 mod pve_storage;
 mod storage;
+mod trends;
 pub(super) mod view;
 mod vm;
 

@@ -46,6 +46,7 @@ impl Lines<'_> {
             let text = format!("{} of {}, {} free", bytes(used), bytes(total), bytes(free));
             self.field("used", text);
         }
+        self.forecast(&storage.into());
         self.field("type", &*storage.kind);
         self.field("shared", if storage.shared { "by all hosts" } else { "no" });
         self.field("content", storage.content.join("  "));

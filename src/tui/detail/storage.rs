@@ -2,10 +2,11 @@
 
 use super::builder::Lines;
 use crate::{
-    domain::{Claim, Key, Quantity, StorageClass, Volume, short_modes},
+    domain::{Claim, Key, Quantity, StorageClass, Store, Volume, short_modes},
     insight::{
         backup::{BackupStatus, Backups, Coverage},
         capacity::Level,
+        trends::class_forecasts,
     },
     text::bytes,
     tui::table::kinds::{claim_level, claim_status},
@@ -43,6 +44,7 @@ impl Lines<'_> {
                 level,
             );
         }
+        self.forecast(&Store::Claim(claim.meta.key.clone()));
         match claim.class_name() {
             Some(class) => self.link("class", "StorageClass", "", class),
             None => self.field("class", "(default)"),
@@ -90,6 +92,7 @@ impl Lines<'_> {
         for (name, value) in class.parameters.iter() {
             self.field(name, &**value);
         }
+        self.pools(class_forecasts(self.inventory, class, self.now));
         let keys = self
             .inventory
             .indexes

@@ -9,6 +9,7 @@ mod nodes;
 mod proxmox;
 pub(super) mod source_status;
 mod storage;
+mod trends;
 mod view;
 mod vms;
 

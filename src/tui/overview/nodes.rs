@@ -5,6 +5,7 @@ use ratatui::text::{Line, Span};
 use super::{
     content::{Pane, PaneLine},
     format::{column, tally, titled},
+    trends::Sparklines,
 };
 use crate::{
     domain::{Kind, ObjectRef},
@@ -53,8 +54,12 @@ pub(super) fn pane(app: &App, width: u16, limit: usize) -> Pane {
     if !nodes.is_empty() {
         lines.push(PaneLine::plain(head(app, &columns)));
     }
-    let shown = nodes.iter().take(limit);
-    lines.extend(shown.map(|node| line(app, node, &columns)));
+    let mut sparklines = Sparklines::new(app, limit);
+    for node in nodes.iter().take(limit) {
+        lines.push(line(app, node, &columns));
+        lines.extend(sparklines.line(&node.node, columns.names + 8, usize::from(columns.bar) + 7));
+    }
+    lines.extend(sparklines.legend(width));
     if nodes.len() > 1 {
         lines.push(PaneLine::plain(sum(app, width)));
     }

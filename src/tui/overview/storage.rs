@@ -5,9 +5,10 @@ use ratatui::{style::Style, text::Span};
 use super::{
     content::{Pane, PaneLine},
     format::{column, join_fitting, spread, tally, titled},
+    trends::{forecast_legend, forecast_line, listed_forecasts},
 };
 use crate::{
-    domain::{Claim, Kind, ObjectRef, Time, VolumeUsage, counted},
+    domain::{Claim, Kind, ObjectRef, Store, Time, VolumeUsage, counted},
     insight::capacity::{ClassUse, Level},
     text::{age, bytes, fit, pad, percent, width as cells},
     tui::{
@@ -43,10 +44,21 @@ pub(super) fn pane(app: &App, width: u16, limit: usize) -> Pane {
         );
         lines.extend(backups(app, width));
         lines.extend(stuck(app).map(|claim| stuck_line(app, claim, width)));
-        let (fullest, others) = by_fill(app);
+        let forecasts = listed_forecasts(app);
+        lines.extend(forecasts.iter().map(|one| forecast_line(app, one, width)));
+        let mut legend = forecast_legend(app, &forecasts, width);
+        lines.extend(legend.take_if(|_| !forecasts.is_empty()));
+        let (mut fullest, mut others) = by_fill(app);
+        let has_no_line = |usage: &&VolumeUsage| {
+            let mut stores = forecasts.iter().map(|one| &one.store);
+            !stores.any(|store| matches!(store, Store::Claim(key) if *key == usage.claim))
+        };
+        fullest.retain(has_no_line);
+        others.retain(has_no_line);
         let line = |usage: &VolumeUsage| full_line(app, usage, width);
         lines.extend(fullest.into_iter().map(line));
         let required = lines.len();
+        lines.extend(legend);
         lines.extend(others.into_iter().take(limit).map(line));
         spare = lines.len() - required;
     }

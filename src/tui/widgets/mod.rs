@@ -7,6 +7,7 @@ mod highlight;
 pub(super) mod key_hint;
 mod line_input;
 pub(super) mod panel;
+mod sparkline;
 pub(super) mod text_area;
 
 pub(super) use bar::bar;
@@ -14,3 +15,4 @@ pub(super) use freshness::{fresh_mark, fresh_message};
 pub(super) use highlight::{marked, match_style};
 pub(super) use line_input::entry;
 pub(super) use panel::{centred, on_border, panel, rule};
+pub(super) use sparkline::{peak, sparkline};

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::{
-    cli::output::capacity::CapacityOverview,
+    cli::output::{capacity::CapacityOverview, forecasts::Forecasts},
     domain::{Profile, Quantity, Time},
     insight::capacity::{
         Answer, Cluster, Forecast, NOT_MODELLED, NodeCapacity, Share, WorkloadRequest,
@@ -90,6 +90,7 @@ pub(super) fn loss(forecast: &Forecast) -> Value {
 
 pub(super) fn overview(
     overview: &CapacityOverview,
+    forecasts: &Forecasts,
     context: &str,
     now: Time,
     profile: &Profile,
@@ -115,6 +116,7 @@ pub(super) fn overview(
         "blades": overview.nodes.iter().map(node).collect::<Vec<_>>(),
         "losses": overview.losses.iter().map(loss).collect::<Vec<_>>(),
         "storage": classes.collect::<Vec<_>>(),
+        "forecasts": forecasts,
         "namespaces": namespaces.collect::<Vec<_>>(),
     })
 }

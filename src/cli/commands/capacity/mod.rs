@@ -10,6 +10,7 @@ use crate::{
     cli::output::{
         capacity::{self as print, CapacityOverview},
         dump,
+        forecasts::Forecasts,
         format::OutputFormat,
         markdown,
     },
@@ -83,12 +84,16 @@ fn print_json(output: Value, snapshot: &Snapshot) {
 
 fn show_overview(format: OutputFormat, ctx: &Ctx, snapshot: &Snapshot) -> Exit {
     let overview = CapacityOverview::of(&snapshot.inventory, ctx);
+    let forecasts = Forecasts::of(&snapshot.inventory, None, snapshot.now);
     let context = &snapshot.inventory.identity.context;
     match format {
-        OutputFormat::Text => say!("{}", print::overview(&overview, false).trim_end()),
+        OutputFormat::Text => {
+            let text = print::overview(&overview, false) + &forecasts.text();
+            say!("{}", text.trim_end());
+        }
         OutputFormat::Markdown => {
             let title = markdown::text(context);
-            let text = print::overview(&overview, true);
+            let text = print::overview(&overview, true) + &forecasts.markdown();
             say!(
                 "# Capacity of {title}\n\n{} \n\n{}",
                 snapshot.now,
@@ -96,11 +101,11 @@ fn show_overview(format: OutputFormat, ctx: &Ctx, snapshot: &Snapshot) -> Exit {
             );
         }
         OutputFormat::Json => print_json(
-            json::overview(&overview, context, snapshot.now, &ctx.profile),
+            json::overview(&overview, &forecasts, context, snapshot.now, &ctx.profile),
             snapshot,
         ),
     }
-    exit(overview.level(ctx))
+    exit(overview.level(ctx).max(forecasts.level()))
 }
 
 fn simulate_workload(

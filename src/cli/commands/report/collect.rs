@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use crate::cli::namespace::{belongs_to, involved};
 use crate::{
-    cli::output::{dump, scope::Scope},
+    cli::output::{dump, forecasts::Forecasts, scope::Scope},
     domain::{
         Conditions, Denial, Freshness, Health, Kind, ObjectRef, ProbeOutcome, SyncStatus, Time,
         counted,
@@ -33,6 +33,8 @@ pub(super) struct Report {
     #[serde(skip)]
     pub node_noun: String,
     pub blades: Vec<NodeLine>,
+    /// When PVCs and pools will be full.
+    pub forecasts: Forecasts,
     pub counts: Counts,
     pub troubles: Vec<IncidentLine>,
     /// Data that could not be read and is missing from the report.
@@ -174,6 +176,7 @@ pub(super) fn report(snapshot: &Snapshot, ctx: &Ctx, scan: &Scan) -> Report {
         namespace: only.map(str::to_owned),
         sources: sources(inventory),
         counts: counts(inventory, &nodes, only),
+        forecasts: Forecasts::of(inventory, only, snapshot.now),
         node_noun: ctx.profile.node_noun().to_owned(),
         blades: nodes.iter().map(node_line).collect(),
         troubles: incident_lines(inventory, scan, only),

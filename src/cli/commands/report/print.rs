@@ -84,6 +84,7 @@ pub(super) fn text(report: &Report) -> String {
     for node in &report.blades {
         let _ = writeln!(out, "{}", node_text(node, width));
     }
+    out.push_str(&report.forecasts.text());
     if !report.troubles.is_empty() {
         out.push('\n');
     }
@@ -171,6 +172,7 @@ pub(super) fn markdown(report: &Report) -> String {
             node.pods_max
         );
     }
+    out.push_str(&report.forecasts.markdown());
     if !report.troubles.is_empty() {
         out.push_str("\n## Incidents\n\n");
     }

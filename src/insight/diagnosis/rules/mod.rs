@@ -142,13 +142,17 @@ fn namespace_condition(cx: &Context<'_>, meta: &Meta) -> Option<Evidence> {
 /// Examines the subject of the diagnosis. If it looks healthy, also checks it against related
 /// objects.
 pub(crate) fn examine_subject(cx: &mut Context<'_>, object: &Object) -> bool {
-    examine(cx, object)
+    let fault = examine(cx, object)
         || match object {
             Object::Pod(pod) => pod::while_ready(cx, pod),
             Object::Workload(workload) => workload::while_ready(cx, workload),
             Object::Node(_) => warnings::examine(cx, &object.reference(), object.meta(), true),
             _ => false,
-        }
+        };
+    if !fault {
+        pod::throttling::note(cx, object);
+    }
+    fault
 }
 
 /// Reports a PV whose volume could not be reclaimed.

@@ -2,7 +2,11 @@
 
 use serde_json::Value;
 
-use super::{failing::Failing, image::revisions};
+use super::{
+    failing::Failing,
+    image::revisions,
+    limits::{ceiling, quota_note},
+};
 use crate::{
     domain::{Container, EnvValue, Kind, ObjectRef, Quantity, edit::Proposal},
     insight::{
@@ -52,8 +56,12 @@ pub(super) fn raise_limit(input: &FixInput<'_>, cause: &Cause) -> Result<Proposa
         ));
     }
 
-    let (mut new, mut basis) = wanted(input, &failing, limit);
-    if let Some((most, source)) = ceiling(input.inventory, &failing).filter(|(most, _)| *most < new)
+    let (mut new, mut basis) = input
+        .peak
+        .new_limit(limit)
+        .unwrap_or_else(|| wanted(input, &failing, limit));
+    if let Some((most, source)) =
+        ceiling(input.inventory, &failing, "memory").filter(|(most, _)| *most < new)
     {
         if most <= limit {
             return undecided(format!(
@@ -64,8 +72,10 @@ pub(super) fn raise_limit(input: &FixInput<'_>, cause: &Cause) -> Result<Proposa
         (new, basis) = (most, format!("the most that {source} allows"));
     }
     let amount = new.in_manifest();
+    let peak = input.peak.describe(limit, input.now);
+    let peak = peak.map_or_else(String::new, |peak| format!(" {peak}"));
     let mut reason = format!(
-        "{label} ran out of memory at its limit of {}.{} {amount} is {basis}.",
+        "{label} ran out of memory at its limit of {}.{}{peak} {amount} is {basis}.",
         limit.in_manifest(),
         usage(input.inventory, &failing)
     );
@@ -87,7 +97,7 @@ pub(super) fn raise_limit(input: &FixInput<'_>, cause: &Cause) -> Result<Proposa
         }
     }
     notes.extend(heap.map(|option| format!("Keep the heap that {option} sets below the limit.")));
-    notes.extend(quota_note(input.inventory, &failing, new));
+    notes.extend(quota_note(input.inventory, &failing, "memory", new));
     let summary = format!("Raise the memory limit of {label} to {amount}");
     let mut proposal = target.propose(summary, reason, edits)?;
     proposal.notes.extend(notes);
@@ -143,32 +153,6 @@ fn usage(inventory: &Inventory, failing: &Failing<'_>) -> String {
     })
 }
 
-/// Returns the highest limit that the LimitRanges and the nodes allow, and what sets it.
-fn ceiling(inventory: &Inventory, failing: &Failing<'_>) -> Option<(Quantity, String)> {
-    let containers = failing.pod.spec.containers.iter();
-    let others = containers.filter(|other| other.name != failing.container.name);
-    let others: Quantity = others.map(|other| other.limits.memory()).sum();
-    let ranges = inventory
-        .limit_ranges
-        .in_namespace(failing.pod.meta.namespace());
-    let of_ranges = ranges.flat_map(|range| {
-        range.items.iter().filter_map(move |item| {
-            let most = match &*item.kind {
-                "Container" => item.max.get("memory")?,
-                "Pod" => item.max.get("memory")? - others,
-                _ => return None,
-            };
-            Some((most, format!("LimitRange {}", range.meta.name())))
-        })
-    });
-    let nodes = inventory.nodes.iter();
-    let largest = nodes
-        .filter_map(|node| node.allocatable.get("memory"))
-        .max();
-    let of_nodes = largest.map(|most| (most, "the largest node".to_owned()));
-    of_ranges.chain(of_nodes).min()
-}
-
 /// Returns the smallest request that `maxLimitRequestRatio` allows for a limit.
 fn least_request(input: &FixInput<'_>, failing: &Failing<'_>, limit: Quantity) -> Option<Quantity> {
     let ranges = limit_ranges(input.inventory, &failing.target.object);
@@ -182,21 +166,6 @@ fn least_request(input: &FixInput<'_>, failing: &Failing<'_>, limit: Quantity) -
     let ratio = ratio.milli().max(1000);
     let mebibytes = (limit.value() / MIB * 1000 + ratio - 1) / ratio;
     Some(Quantity::whole(mebibytes * MIB))
-}
-
-fn quota_note(inventory: &Inventory, failing: &Failing<'_>, new: Quantity) -> Option<String> {
-    let added = new - failing.container.limits.memory();
-    let mut quotas = inventory.quotas.in_namespace(failing.pod.meta.namespace());
-    quotas.find_map(|quota| {
-        let left = quota.hard.get("limits.memory")? - quota.used.of("limits.memory");
-        (left < added).then(|| {
-            format!(
-                "ResourceQuota {} has {} of limits.memory left: raise it too, or the new pod is refused.",
-                quota.meta.name(),
-                left.max(Quantity::ZERO).in_manifest()
-            )
-        })
-    })
 }
 
 fn heap_option(container: &Container) -> Option<&'static str> {

@@ -1,11 +1,14 @@
 //! Fixes for the causes that a diagnosis finds.
 
+mod cpu;
 mod declared;
 mod elsewhere;
 mod failing;
 mod home;
 mod image;
+mod limits;
 mod memory;
+pub(super) mod peak;
 mod placement;
 mod probes;
 mod routes;
@@ -72,6 +75,7 @@ fn propose(input: &FixInput<'_>, diagnosis: &Diagnosis, cause: &Cause) -> Result
     }
     match &*cause.runbook {
         "oom-killed" | "sandbox-oom-killed" => memory::raise_limit(input, cause),
+        "cpu-throttled" => cpu::raise_limit(input, cause),
         "liveness-probe-port" => probes::port(input, &review, cause, "liveness"),
         "readiness-probe-port" => probes::port(input, &review, cause, "readiness"),
         "startup-probe-port" => probes::port(input, &review, cause, "startup"),
@@ -84,7 +88,7 @@ fn propose(input: &FixInput<'_>, diagnosis: &Diagnosis, cause: &Cause) -> Result
         "backend-port-missing" => routes::backend_port(input, &review, cause),
         "permission-denied-home" => home::writable(input, cause),
         "node-selector-mismatch" => placement::prefer(input, cause),
-        "disk-full" => storage::expand(input, cause),
+        "disk-full" | "volume-filling-up" => storage::expand(input, cause),
         "storageclass-missing" | "no-default-storageclass" | "access-mode-unsupported" => {
             storage::class(input, cause)
         }

@@ -1,6 +1,9 @@
 //! The tables of nodes, events and namespaces.
 
-use super::columns::{age, labels, object_ref, since_cell};
+use super::{
+    columns::{age, labels, object_ref, since_cell},
+    trends::{load_basis_cell, load_cell},
+};
 use crate::{
     domain::{Conditions, Event, Key, Node},
     insight::capacity::{Level, NodeCapacity, Share},
@@ -89,6 +92,17 @@ pub(super) static NODES: TableSpec<Node> = TableSpec {
             })
         })
         .rank(1),
+        ColumnSpec::<Node>::number("CPU HISTORY", |source, node| {
+            load_cell(source, node, |load| &load.cpu)
+        })
+        .rank(3),
+        ColumnSpec::<Node>::number("MEM HISTORY", |source, node| {
+            load_cell(source, node, |load| &load.memory)
+        })
+        .rank(3),
+        ColumnSpec::<Node>::new("HISTORY FROM", |source, node| load_basis_cell(source, node))
+            .between(23, 29)
+            .rank(6),
         ColumnSpec::<Node>::new("IF IT FAILS", |source, node| {
             let name = node.meta.name();
             match source.losses.iter().find(|loss| loss.node == *name) {

@@ -12,6 +12,7 @@ mod proxmox;
 mod status;
 mod storage;
 mod timeline;
+mod trends;
 mod vms;
 mod workloads;
 

@@ -2,7 +2,12 @@
 
 use std::sync::Arc;
 
-use super::{columns::since_cell, hosts::used_fraction, storage::percent_cell};
+use super::{
+    columns::since_cell,
+    hosts::used_fraction,
+    storage::percent_cell,
+    trends::{basis_cell, forecast, forecast_cell},
+};
 use crate::{
     domain::{Guest, GuestBackup, GuestState, ObjectRef, Profile, PveState, PveStorage, PveTask},
     insight::capacity::Level,
@@ -264,6 +269,15 @@ pub(super) static STORAGES: TableSpec<PveItem<PveStorage>> = TableSpec {
         ColumnSpec::<PveItem<PveStorage>>::number("FULL", |source, storage| {
             percent_cell(storage_fill(source.profile, storage.item()))
         }),
+        ColumnSpec::<PveItem<PveStorage>>::since("FORECAST", |source, storage| {
+            forecast_cell(forecast(source, &storage.item().into()))
+        })
+        .rank(1),
+        ColumnSpec::<PveItem<PveStorage>>::new("HISTORY FROM", |source, storage| {
+            basis_cell(source, forecast(source, &storage.item().into()))
+        })
+        .between(23, 29)
+        .rank(4),
         ColumnSpec::<PveItem<PveStorage>>::new("STATE", |_, storage| match storage.item().active {
             Some(true) => Cell::text("active"),
             Some(false) => Cell::text("inactive").level(Level::Critical),
@@ -282,7 +296,11 @@ pub(super) static STORAGES: TableSpec<PveItem<PveStorage>> = TableSpec {
         .rank(3),
     ],
     each: |source, _, row| PveItem::each(source, |state| &state.storages, row),
-    level: |source, storage| storage_fill(source.profile, storage.item()).1,
+    level: |source, storage| {
+        let trend = forecast(source, &storage.item().into()).map(|forecast| forecast.level());
+        let (_, level) = storage_fill(source.profile, storage.item());
+        level.max(trend.unwrap_or_default())
+    },
     cacheable: false,
     worst_first: true,
     accessors: RowAccessors {

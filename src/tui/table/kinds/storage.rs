@@ -1,9 +1,15 @@
 //! The tables of PVCs, PVs and storage classes.
 
-use super::columns::{age, labels, name, namespace, object_ref, pairs};
+use super::{
+    columns::{age, labels, name, namespace, object_ref, pairs},
+    trends::{basis_cell, forecast, forecast_cell},
+};
 use crate::{
-    domain::{Claim, Quantity, StorageClass, Volume, VolumeUsage, short_modes},
-    insight::capacity::Level,
+    domain::{Claim, Quantity, StorageClass, Store, Volume, VolumeUsage, short_modes},
+    insight::{
+        capacity::Level,
+        trends::{FillForecast, class_forecasts},
+    },
     inventory::Inventory,
     text::bytes,
     tui::table::{
@@ -62,6 +68,10 @@ fn fill(source: &TableData<'_>, claim: &Claim) -> (Option<f64>, Level) {
     (share, level)
 }
 
+fn claim_forecast(source: &TableData<'_>, claim: &Claim) -> Option<FillForecast> {
+    forecast(source, &Store::Claim(claim.meta.key.clone()))
+}
+
 /// Returns a percentage cell with a level.
 pub(super) fn percent_cell<'a>((share, level): (Option<f64>, Level)) -> Cell<'a> {
     share
@@ -92,6 +102,15 @@ pub(super) static CLAIMS: TableSpec<Claim> = TableSpec {
             })
         }),
         ColumnSpec::<Claim>::number("FULL", |source, claim| percent_cell(fill(source, claim))),
+        ColumnSpec::<Claim>::since("FORECAST", |source, claim| {
+            forecast_cell(claim_forecast(source, claim))
+        })
+        .rank(2),
+        ColumnSpec::<Claim>::new("HISTORY FROM", |source, claim| {
+            basis_cell(source, claim_forecast(source, claim))
+        })
+        .between(23, 29)
+        .rank(6),
         ColumnSpec::<Claim>::new("MODE", |_, claim| Cell::text(claim.short_modes()))
             .between(4, 11)
             .rank(2),
@@ -118,7 +137,11 @@ pub(super) static CLAIMS: TableSpec<Claim> = TableSpec {
         labels(),
     ],
     each: |source, _, row| source.inventory.claims.iter().for_each(row),
-    level: |source, claim| claim_level(source.inventory, claim).max(fill(source, claim).1),
+    level: |source, claim| {
+        let trend = claim_forecast(source, claim).map(|forecast| forecast.level());
+        let level = claim_level(source.inventory, claim).max(fill(source, claim).1);
+        level.max(trend.unwrap_or_default())
+    },
     cacheable: false,
     worst_first: true,
     accessors: RowAccessors::of_object(|claim| object_ref("PersistentVolumeClaim", claim)),
@@ -189,6 +212,14 @@ pub(super) static CLASSES: TableSpec<StorageClass> = TableSpec {
             let used = by_class.get(&**class.meta.name()).len();
             Cell::count(i64::try_from(used).unwrap_or(i64::MAX))
         }),
+        ColumnSpec::<StorageClass>::since("FORECAST", |source, class| {
+            forecast_cell(
+                class_forecasts(source.inventory, class, source.now)
+                    .into_iter()
+                    .next(),
+            )
+        })
+        .rank(1),
         ColumnSpec::<StorageClass>::new("RECLAIM", |_, class| Cell::text(&*class.reclaim))
             .between(7, 8)
             .rank(1),

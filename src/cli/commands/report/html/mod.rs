@@ -168,7 +168,8 @@ fn meter(page: &mut Page, label: &str, share: &Share, amounts: String, level: Le
 
 fn storage(page: &mut Page, overview: &Overview<'_>) {
     let grid = class_grid(overview.capacity);
-    if grid.is_empty() {
+    let forecasts = overview.report.forecasts.lines();
+    if grid.is_empty() && forecasts.is_empty() {
         return;
     }
     page.put("h2", "", "Storage");
@@ -187,6 +188,9 @@ fn storage(page: &mut Page, overview: &Overview<'_>) {
             mark(level),
             bytes(size)
         );
+        page.put("p", level.as_str(), &text);
+    }
+    for (level, text) in forecasts {
         page.put("p", level.as_str(), &text);
     }
     let gaps = Gaps::of(overview.inventory, overview.profile, overview.now).unwrap_or_default();

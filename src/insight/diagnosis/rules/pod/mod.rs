@@ -9,6 +9,7 @@ pub(crate) mod probes;
 pub(crate) mod recovered;
 pub(crate) mod recurring_errors;
 pub(crate) mod service_dependency;
+pub(crate) mod throttling;
 pub(crate) mod upstream_error;
 
 use crate::{

@@ -9,6 +9,7 @@ use crate::{
             signal::{Signal, field},
         },
         lookup::probe_failures::{failing, misconfiguration},
+        rules::pod::throttling,
         spec::ports,
     },
 };
@@ -79,6 +80,7 @@ pub(crate) fn examine(
         let mistake = mistake.filter(|found| {
             found.confidence >= 0.9 || !log_explains && (name == "readiness" || by_events >= 0.6)
         });
+        let kind = mistake.as_ref().map(|found| found.kind);
         let (id, confidence, actual) = match mistake {
             Some(found) => {
                 evidence.extend(found.evidence);
@@ -100,6 +102,17 @@ pub(crate) fn examine(
             ("actual", &*actual),
         ];
         cx.report(&id, &object, confidence, evidence, &facts);
+        // Slowness explains neither a wrong probe nor a container that ends with its own error.
+        let was_stopped = by_signal && (failure.killed.is_some() || name != "readiness");
+        if matches!(kind, None | Some("timeout" | "timing"))
+            && !log_explains
+            && (end.is_none() || was_stopped)
+        {
+            let is_starting = name == "startup" || kind == Some("timing") || end.is_none();
+            let runbook = cx.case.runbooks.get(&id);
+            let cause = runbook.map_or(&*id, |runbook| &*runbook.cause);
+            throttling::behind_probe(cx, pod, status, &failure, is_starting, cause);
+        }
     }
 }
 

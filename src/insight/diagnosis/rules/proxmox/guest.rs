@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::{
     domain::{
         Guest, GuestBackup, GuestKind, GuestState, ObjectRef, PveNode, PveState, PveStorage,
-        PveTask, task_words,
+        PveTask, Store, task_words,
     },
     insight::diagnosis::{
         Diagnosis, DiagnosisInput,
@@ -14,9 +14,12 @@ use crate::{
             rank,
             signal::field,
         },
-        rules::proxmox::{
-            evidence::{report_cause, task_evidence},
-            host::{describe_usage, host, offline, storage},
+        rules::{
+            proxmox::{
+                evidence::{report_cause, task_evidence},
+                host::{describe_usage, host, offline, storage},
+            },
+            storage::filling,
         },
     },
 };
@@ -33,10 +36,10 @@ pub(crate) fn diagnose(case: &DiagnosisInput<'_>, subject: &ObjectRef) -> Option
         "storage" => {
             let named = |storage: &&PveStorage| storage.name == subject.key.name;
             let pve_storage = state.storages.iter().find(named)?;
-            (
-                describe_usage(pve_storage),
-                storage(&mut cx, subject, pve_storage),
-            )
+            let mut stores = state.storages.iter().filter(named).map(Store::from);
+            let fault = storage(&mut cx, subject, pve_storage)
+                || stores.any(|store| filling::examine(&mut cx, &store, subject));
+            (describe_usage(pve_storage), fault)
         }
         "pve-node" => {
             let named = |node: &&PveNode| node.name == subject.key.name;

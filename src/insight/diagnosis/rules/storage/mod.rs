@@ -3,6 +3,7 @@
 pub(crate) mod attach;
 pub(crate) mod backend;
 pub(crate) mod data_source;
+pub(crate) mod filling;
 pub(crate) mod first_consumer;
 pub(crate) mod lvms;
 pub(crate) mod provisioner;

@@ -1,7 +1,7 @@
 //! PVC rules, from a missing StorageClass to a volume that cannot be provisioned.
 
 use crate::{
-    domain::{Claim, Kind, ObjectRef, StorageClass, counted},
+    domain::{Claim, Kind, ObjectRef, StorageClass, Store, counted},
     insight::diagnosis::{
         Evidence,
         engine::{
@@ -12,7 +12,7 @@ use crate::{
         rules::{
             fallback,
             kubevirt::data_volume,
-            storage::{data_source, first_consumer, provisioner, resize, static_binding},
+            storage::{data_source, filling, first_consumer, provisioner, resize, static_binding},
         },
     },
     text::shell_words,
@@ -336,6 +336,9 @@ fn bound(cx: &mut Context<'_>, claim: &Claim) -> bool {
         );
     }
     resize::full(cx, claim, &object);
+    if !cx.has_cause("disk-full") {
+        filling::examine(cx, &Store::Claim(claim.meta.key.clone()), &object);
+    }
     if claim
         .meta
         .annotations

@@ -1,0 +1,126 @@
+//! Forecasts of when PVCs and pools will be full, as lines and as JSON.
+
+use serde::{Serialize, Serializer};
+use serde_json::{Value, json};
+
+use super::{capacity::mark, markdown};
+use crate::{
+    domain::{Outlook, PoolKey, Store, Time},
+    insight::{
+        Level,
+        trends::{self, Basis, FillForecast},
+    },
+    inventory::Inventory,
+    text::clean,
+};
+
+/// The forecasts that a command prints, the soonest first.
+#[derive(Debug)]
+pub(crate) struct Forecasts {
+    all: Vec<FillForecast>,
+    now: Time,
+}
+
+impl Forecasts {
+    /// Returns the forecasts for all PVCs and pools, or only for the PVCs of a namespace.
+    pub(crate) fn of(inventory: &Inventory, namespace: Option<&str>, now: Time) -> Self {
+        let mut all = trends::forecasts(inventory, now);
+        if let Some(namespace) = namespace {
+            all.retain(|one| matches!(&one.store, Store::Claim(key) if key.namespace == namespace));
+        }
+        Self { all, now }
+    }
+
+    pub(crate) fn level(&self) -> Level {
+        self.all.first().map_or(Level::Ok, FillForecast::level)
+    }
+
+    /// Returns a line for each forecast with a date, and one that counts the others.
+    pub(crate) fn lines(&self) -> Vec<(Level, String)> {
+        let dated = self.all.partition_point(|one| one.days_left().is_some());
+        let (dated, others) = self.all.split_at(dated);
+        let line = |level: Level, text: String| (level, format!("{} {text}", mark(level)));
+        let dated_line = |one: &FillForecast| {
+            let percent = one.share() * 100.0;
+            let text = format!("{}: {percent:.0} % used, {}", one.store, one.describe());
+            line(one.level(), text)
+        };
+        let mut lines: Vec<_> = dated.iter().map(dated_line).collect();
+        for group in others.chunk_by(|a, b| outlook(a) == outlook(b)) {
+            let noun = if group.len() == 1 {
+                "PVC or pool"
+            } else {
+                "PVCs or pools"
+            };
+            let basis = Basis::describe_all(group.iter().map(|one| one.basis), self.now);
+            let text = format!("{} {noun}: {} ({basis})", group.len(), group[0].summary());
+            let is_known = group[0].growth.outlook == Outlook::NotFilling;
+            lines.push(line(if is_known { Level::Ok } else { Level::Off }, text));
+        }
+        lines
+    }
+
+    /// Returns the lines after an empty one, or nothing if there are none.
+    pub(crate) fn text(&self) -> String {
+        self.joined("\n", |line| clean(line).into_owned())
+    }
+
+    /// Returns the lines as a section, or nothing if there are none.
+    pub(crate) fn markdown(&self) -> String {
+        self.joined("\n## Storage forecast\n\n", |line| {
+            format!("- {}", markdown::text(line))
+        })
+    }
+
+    fn joined(&self, head: &str, render: fn(&str) -> String) -> String {
+        let lines = self.lines().into_iter();
+        let body: String = lines.map(|(_, line)| render(&line) + "\n").collect();
+        if body.is_empty() {
+            body
+        } else {
+            format!("{head}{body}")
+        }
+    }
+}
+
+impl Serialize for Forecasts {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_seq(self.all.iter().map(to_json))
+    }
+}
+
+const fn outlook(forecast: &FillForecast) -> &'static str {
+    match forecast.growth.outlook {
+        Outlook::Full => "full",
+        Outlook::Filling { .. } => "filling",
+        Outlook::NotFilling => "not_filling",
+        Outlook::Unknown(_) => "not_enough_history",
+    }
+}
+
+fn to_json(forecast: &FillForecast) -> Value {
+    let (kind, namespace, node, name) = match &forecast.store {
+        Store::Claim(key) => ("pvc", Some(&key.namespace), None, &key.name),
+        Store::Pool(_, PoolKey::Lvm { node, device_class }) => {
+            ("lvm", None, Some(node), device_class)
+        }
+        Store::Pool(_, PoolKey::Proxmox { node, storage }) => {
+            ("proxmox", None, Some(node), storage)
+        }
+    };
+    let growth = &forecast.growth;
+    let (full_at, bytes_per_day) = match growth.outlook {
+        Outlook::Filling {
+            full_at,
+            bytes_per_day,
+        } => (Some(full_at), Some(bytes_per_day as u64)),
+        _ => (None, None),
+    };
+    json!({
+        "kind": kind, "namespace": namespace, "node": node, "name": name,
+        "used": growth.used, "capacity": growth.capacity,
+        "outlook": outlook(forecast), "level": forecast.level().as_str(), "text": forecast.statement(),
+        "full_at": full_at, "days_left": forecast.days_left(), "bytes_per_day": bytes_per_day,
+        "source": forecast.basis.source(), "since": growth.since, "until": growth.until,
+    })
+}

@@ -1,0 +1,34 @@
+//! The rule for PVCs and Proxmox VE storages that will soon be full.
+
+use crate::{
+    domain::{ObjectRef, Outlook, Store, bytes},
+    insight::{
+        Level,
+        diagnosis::engine::{context::Context, signal::field},
+        trends,
+    },
+};
+
+/// Reports a PVC or storage that is full or will be within days. Returns whether it is.
+pub(crate) fn examine(cx: &mut Context<'_>, store: &Store, object: &ObjectRef) -> bool {
+    let forecast = trends::forecast(cx.inventory(), store, cx.case.now);
+    let Some(forecast) = forecast.filter(|forecast| forecast.level() > Level::Ok) else {
+        return false;
+    };
+    let (summary, growth) = (forecast.summary(), forecast.growth);
+    cx.fail(
+        format!("{store} is running out of space"),
+        forecast.describe(),
+    );
+    let (cause, confidence) = match (store, growth.outlook) {
+        (Store::Claim(_), Outlook::Full) => ("disk-full", 0.9),
+        (Store::Claim(_), _) => ("volume-filling-up", 0.8),
+        (Store::Pool(..), _) => ("pve-storage-filling-up", 0.8),
+    };
+    let (used, capacity) = (bytes(growth.used), bytes(growth.capacity));
+    let text = format!("{used} of {capacity} used: {}", forecast.describe());
+    let facts = [("store", &*store.to_string()), ("forecast", &*summary)];
+    let evidence = vec![field(object, "usage history", text)];
+    cx.report(cause, object, confidence, evidence, &facts);
+    true
+}

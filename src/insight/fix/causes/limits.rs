@@ -1,0 +1,56 @@
+//! The bounds on a new resource limit: LimitRanges, nodes and quotas.
+
+use super::failing::Failing;
+use crate::{domain::Quantity, inventory::Inventory};
+
+/// Returns the highest limit that the LimitRanges and the nodes allow, and what sets it.
+pub(super) fn ceiling(
+    inventory: &Inventory,
+    failing: &Failing<'_>,
+    resource: &str,
+) -> Option<(Quantity, String)> {
+    let containers = failing.pod.spec.containers.iter();
+    let others = containers.filter(|other| other.name != failing.container.name);
+    let others: Quantity = others.map(|other| other.limits.of(resource)).sum();
+    let ranges = inventory
+        .limit_ranges
+        .in_namespace(failing.pod.meta.namespace());
+    let of_ranges = ranges.flat_map(|range| {
+        range.items.iter().filter_map(move |item| {
+            let most = match &*item.kind {
+                "Container" => item.max.get(resource)?,
+                "Pod" => item.max.get(resource)? - others,
+                _ => return None,
+            };
+            Some((most, format!("LimitRange {}", range.meta.name())))
+        })
+    });
+    let nodes = inventory.nodes.iter();
+    let largest = nodes
+        .filter_map(|node| node.allocatable.get(resource))
+        .max();
+    let of_nodes = largest.map(|most| (most, "the largest node".to_owned()));
+    of_ranges.chain(of_nodes).min()
+}
+
+/// Warns if a ResourceQuota has no room for the new limit.
+pub(super) fn quota_note(
+    inventory: &Inventory,
+    failing: &Failing<'_>,
+    resource: &str,
+    new: Quantity,
+) -> Option<String> {
+    let name = format!("limits.{resource}");
+    let added = new - failing.container.limits.of(resource);
+    let mut quotas = inventory.quotas.in_namespace(failing.pod.meta.namespace());
+    quotas.find_map(|quota| {
+        let left = quota.hard.get(&name)? - quota.used.of(&name);
+        (left < added).then(|| {
+            format!(
+                "ResourceQuota {} has {} of {name} left: raise it too, or the new pod is refused.",
+                quota.meta.name(),
+                left.max(Quantity::ZERO).in_manifest()
+            )
+        })
+    })
+}

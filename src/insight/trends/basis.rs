@@ -1,0 +1,50 @@
+//! The source and the span of a trend.
+
+use crate::{domain::Time, text::age};
+
+/// The samples that a trend rests on, with the time of the first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Basis {
+    Prometheus(Time),
+    Own(Time),
+}
+
+impl Basis {
+    pub(crate) const fn since(self) -> Time {
+        match self {
+            Self::Prometheus(since) | Self::Own(since) => since,
+        }
+    }
+
+    /// Returns the name of the source in machine-readable output.
+    pub(crate) const fn source(self) -> &'static str {
+        match self {
+            Self::Prometheus(_) => "prometheus",
+            Self::Own(_) => "own",
+        }
+    }
+
+    /// Returns `Prometheus, last 7d` or `own samples since 14:02`.
+    pub(crate) fn describe(self, now: Time) -> String {
+        match self {
+            Self::Prometheus(since) => format!("Prometheus, last {}", age(Some(since), now)),
+            Self::Own(since) => {
+                let is_recent = now.duration_since(since).as_hours() < 20;
+                let format = if is_recent { "%H:%M" } else { "%m-%d %H:%M" };
+                format!("own samples since {}", since.strftime(format))
+            }
+        }
+    }
+
+    /// Describes several at once: each source with its oldest sample.
+    pub(crate) fn describe_all(all: impl Iterator<Item = Self> + Clone, now: Time) -> String {
+        let oldest = |is_own: bool| {
+            let of_source = all
+                .clone()
+                .filter(|basis| matches!(basis, Self::Own(_)) == is_own);
+            Some(of_source.min_by_key(|basis| basis.since())?.describe(now))
+        };
+        let sources: Vec<String> = [false, true].into_iter().filter_map(oldest).collect();
+        sources.join("; ")
+    }
+}

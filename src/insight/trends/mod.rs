@@ -1,0 +1,13 @@
+//! Trends of usage: when volumes and pools will be full, and the recent load of nodes.
+//!
+//! A series comes from Prometheus if it has one, and otherwise from the console's own samples.
+
+mod basis;
+mod fit;
+mod forecast;
+mod load;
+mod statistics;
+
+pub(crate) use basis::Basis;
+pub(crate) use forecast::{FillForecast, class_forecasts, forecast, forecasts, lvm_forecasts};
+pub(crate) use load::{NodeLoad, node_load};

@@ -1,0 +1,43 @@
+//! Order statistics of samples.
+
+use crate::domain::{Sample, Time};
+
+/// A Unix time in seconds, and a value.
+pub(super) type Point = (f64, f64);
+
+pub(super) fn points(samples: &[Sample]) -> impl Iterator<Item = Point> {
+    let samples = samples.iter();
+    samples.map(|sample| (sample.at.as_second() as f64, sample.value))
+}
+
+/// Returns the points that are measurements, each later than the one before.
+pub(super) fn valid(points: impl Iterator<Item = Point>) -> Vec<Point> {
+    let mut points: Vec<Point> = points
+        .filter(|(_, value)| value.is_finite() && *value >= 0.0)
+        .collect();
+    points.dedup_by(|next, kept| next.0 <= kept.0);
+    points
+}
+
+pub(super) fn time(second: f64) -> Time {
+    Time::from_second(second as i64).unwrap_or(Time::MAX)
+}
+
+/// Returns the value that `share` of the values lie below, or 0 if there are none.
+pub(super) fn quantile(values: impl Iterator<Item = f64>, share: f64) -> f64 {
+    let mut values: Vec<f64> = values.collect();
+    let Some(last) = values.len().checked_sub(1) else {
+        return 0.0;
+    };
+    let rank = (last as f64 * share).round() as usize;
+    *values.select_nth_unstable_by(rank, f64::total_cmp).1
+}
+
+pub(super) fn median(values: impl Iterator<Item = f64>) -> f64 {
+    quantile(values, 0.5)
+}
+
+/// Returns the usual number of seconds between two points.
+pub(super) fn interval(points: &[Point]) -> f64 {
+    median(points.windows(2).map(|pair| pair[1].0 - pair[0].0))
+}

@@ -1,0 +1,129 @@
+//! The lines of the overview that show history: sparklines of nodes, and storage forecasts.
+
+use ratatui::text::{Line, Span};
+
+use super::{content::PaneLine, format::spread};
+use crate::{
+    domain::Store,
+    insight::{
+        Level,
+        trends::{Basis, FillForecast, node_load},
+    },
+    text::{age, fit, pad, percent},
+    tui::{app::App, widgets::sparkline},
+};
+
+/// Screen rows that the overview needs for each node to show sparklines.
+const ROWS_PER_NODE: usize = 6;
+/// Forecasts beyond this many days are only in the tables.
+const MAX_DAYS: f64 = 90.0;
+/// Number of forecasts that are listed even if they are no warning.
+const SOONEST: usize = 3;
+
+/// Draws the history of each node under its bars.
+pub(super) struct Sparklines<'a> {
+    app: &'a App,
+    has_room: bool,
+    drawn: Vec<Basis>,
+}
+
+impl<'a> Sparklines<'a> {
+    /// `limit` is the object limit of the nodes pane.
+    pub(super) fn new(app: &'a App, limit: usize) -> Self {
+        let height = limit.saturating_sub(app.cursors[0]);
+        Self {
+            app,
+            has_room: app.derived.nodes.len() * ROWS_PER_NODE <= height,
+            drawn: Vec::new(),
+        }
+    }
+
+    /// Renders the span in the first `indent` cells, then CPU and memory in `column` cells each.
+    pub(super) fn line(&mut self, node: &str, indent: usize, column: usize) -> Option<PaneLine> {
+        let app = self.app;
+        let node = app
+            .inventory
+            .nodes
+            .find("", node)
+            .filter(|_| self.has_room)?;
+        let load = node_load(&app.inventory, node, column.saturating_sub(2), app.now)?;
+        self.drawn.push(load.basis);
+        let span = format!("{} ", age(Some(load.start), app.now));
+        let bars = format!("{}  {}", sparkline(&load.cpu), sparkline(&load.memory));
+        Some(PaneLine::plain(Line::from(vec![
+            Span::styled(pad(&span, indent, true), app.theme.dim()),
+            Span::styled(bars, app.theme.bar()),
+        ])))
+    }
+
+    /// Names the source of the sparklines that were drawn.
+    pub(super) fn legend(&self, width: u16) -> Option<PaneLine> {
+        legend(self.app, "usage", self.drawn.iter().copied(), width.into())
+    }
+}
+
+fn legend(
+    app: &App,
+    subject: &str,
+    bases: impl Iterator<Item = Basis> + Clone,
+    width: usize,
+) -> Option<PaneLine> {
+    let sources = Basis::describe_all(bases, app.now);
+    let text = fit(&format!("   {subject}: {sources}"), width);
+    (!sources.is_empty()).then(|| PaneLine::plain(Line::styled(text, app.theme.dim())))
+}
+
+fn visible(app: &App) -> impl Iterator<Item = &FillForecast> + Clone {
+    let forecasts = app.derived.forecasts.iter();
+    forecasts.filter(|forecast| match &forecast.store {
+        Store::Claim(key) => app.shows_namespace(&key.namespace),
+        Store::Pool(..) => true,
+    })
+}
+
+/// Returns the forecasts that have a line of their own: all warnings, and the soonest others.
+pub(super) fn listed_forecasts(app: &App) -> Vec<&FillForecast> {
+    let is_near = |one: &&FillForecast| one.days_left().is_some_and(|days| days <= MAX_DAYS);
+    let near = visible(app).take_while(is_near);
+    let warnings = near.clone().filter(|one| one.level() > Level::Ok).count();
+    near.take(warnings + SOONEST).collect()
+}
+
+pub(super) fn forecast_line(app: &App, forecast: &FillForecast, width: usize) -> PaneLine {
+    let (theme, bounds) = (&app.theme, &app.profile.thresholds);
+    let (name, measured) = match &forecast.store {
+        Store::Claim(key) => (key.to_string(), app.inventory.volume_usage.get(key)),
+        pool => (pool.to_string(), None),
+    };
+    let share = measured.and_then(|usage| usage.share());
+    let share = share.or(Some(forecast.share()));
+    let fill = Level::of(share, bounds.storage_warning, bounds.storage_critical);
+    let level = fill.max(forecast.level());
+    let (symbol, style) = theme.symbol(level);
+    let left = vec![
+        Span::styled(format!(" {symbol} "), style),
+        Span::styled(name, theme.text()),
+    ];
+    let text = format!("{}  {:>15}", percent(share), forecast.summary());
+    let right = vec![Span::styled(text, theme.level(level))];
+    PaneLine::about(spread(left, right, width), forecast.object(&app.inventory))
+}
+
+/// Names the source of the listed forecasts or, without any, of all.
+pub(super) fn forecast_legend(
+    app: &App,
+    listed: &[&FillForecast],
+    width: usize,
+) -> Option<PaneLine> {
+    if listed.is_empty() {
+        let is_known = visible(app).any(FillForecast::is_known);
+        let subject = if is_known {
+            "forecast"
+        } else {
+            "no forecast yet"
+        };
+        legend(app, subject, visible(app).map(|one| one.basis), width)
+    } else {
+        legend(app, "forecast", listed.iter().map(|one| one.basis), width)
+    }
+}
