@@ -2,6 +2,7 @@
 
 mod load;
 mod locate;
+mod monitoring;
 mod paths;
 mod profile_values;
 mod profiles;
@@ -16,6 +17,7 @@ pub use load::{ConfigError, load, parse};
 pub(crate) use load::{load_all, parse_all, read_text};
 pub use locate::error_at;
 pub(crate) use locate::{Field, Invalid};
+pub(crate) use monitoring::MonitoringConfig;
 pub use paths::{Paths, expand};
 pub use profiles::{ProfileError, bundled_profiles, profile};
 pub use schema::*;

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use schemars::{JsonSchema, Schema};
 use serde::Deserialize;
 
-use super::{Config, Field, Invalid, expand};
+use super::{Config, Field, Invalid, MonitoringConfig, expand};
 
 /// The sections of the configuration file outside [`Config`].
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
@@ -16,8 +16,10 @@ pub(crate) struct Sections {
     /// Local checkouts of the Git repositories that Argo CD deploys from.
     pub repository: Vec<RepositoryConfig>,
     // slot: commands
-
-    // slot: monitoring
+    /// Prometheus or Thanos Querier, for the history of usage.
+    pub prometheus: Option<MonitoringConfig>,
+    /// Alertmanager, for alerts and silences.
+    pub alertmanager: Option<MonitoringConfig>,
 }
 
 /// A local checkout of a Git repository.
@@ -40,10 +42,23 @@ impl RepositoryConfig {
 
 impl Sections {
     /// The top-level keys that belong to this struct.
-    pub(super) const NAMES: [&str; 1] = ["repository"];
+    pub(super) const NAMES: [&str; 3] = ["repository", "prometheus", "alertmanager"];
+
+    /// Returns `[prometheus]` and `[alertmanager]` with their names, as far as the file has them.
+    pub(crate) fn monitoring(&self) -> impl Iterator<Item = (&'static str, &MonitoringConfig)> {
+        let both = [
+            ("prometheus", &self.prometheus),
+            ("alertmanager", &self.alertmanager),
+        ];
+        both.into_iter()
+            .filter_map(|(name, section)| Some((name, section.as_ref()?)))
+    }
 
     /// Returns the first invalid value as an error.
     pub(super) fn validate(&self) -> Result<(), Invalid> {
+        for (name, section) in self.monitoring() {
+            section.validate(&Field::top(name))?;
+        }
         for (at, entry) in self.repository.iter().enumerate() {
             let mut earlier = self.repository.iter().take(at);
             let (key, why) = if entry.url.trim().is_empty() {

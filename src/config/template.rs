@@ -48,7 +48,20 @@ pub const TEMPLATE: &str = r##"# Configuration of redbutton. Every setting is op
 # Or a user: username = "redbutton@pve" and password = { file = "~/.secrets/pve" }
 #: fingerprint = "00:11:22:33:44:55:66:77:88:99:AA:BB:CC:DD:EE:FF:00:11:22:33:44:55:66:77:88:99:AA:BB:CC:DD:EE:FF"
 
-# Endpoints whose reachability and latency are monitored; nothing else is ever contacted.
+# Prometheus or Thanos Querier, and Alertmanager. On OpenShift neither section is needed: the monitoring
+# Routes are read with your token. Both take the same keys; enabled = false switches one off.
+#: [prometheus]
+#: url = "https://prometheus.example.com"
+# The contexts of the cluster that it monitors. Without this list it applies to all.
+#: contexts = ["production"]
+#: token = { env = "PROMETHEUS_TOKEN" }
+# Or: username and password. Or: cluster-token = true, which sends the context's token to the url.
+# Trust: system roots, or ca-file, or fingerprint.
+#: [alertmanager]
+#: url = "https://monitoring.example.com/alertmanager"
+#: contexts = ["production"]
+
+# Endpoints whose reachability and latency are monitored; no other endpoint is probed.
 #: [[probe]]
 #: name = "storage"
 #: host = "192.0.2.10"

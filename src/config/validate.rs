@@ -81,7 +81,7 @@ fn is_token_id(id: &str) -> bool {
     parts.is_some_and(|parts| parts.iter().all(|part| !part.is_empty()))
 }
 
-fn fingerprint(text: Option<&str>, entry: &Field) -> Result<(), Invalid> {
+pub(super) fn fingerprint(text: Option<&str>, entry: &Field) -> Result<(), Invalid> {
     let is_valid =
         |text: &str| hex::decode(text.replace(':', "")).is_ok_and(|bytes| bytes.len() == 32);
     if text.is_none_or(is_valid) {

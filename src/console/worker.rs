@@ -16,9 +16,11 @@ use crate::{
     domain::ObjectRef,
     journal::{Journal, ProgressLog, ProgressLogError},
     redbutton::Stop,
-    runtime::{approvals, context::Ctx, journal, policy, runbooks::LazyRunbooks, subprocess},
+    runtime::{
+        approvals, context::Ctx, journal, monitoring, policy, runbooks::LazyRunbooks, subprocess,
+    },
     sources::kube::LogQuery,
-    tui::{Effect, Incoming, Msg, Outgoing, Request},
+    tui::{Effect, Incoming, Msg, Outgoing, Reply, Request},
 };
 
 /// Number of past lines fetched when a log is opened.
@@ -34,6 +36,8 @@ pub(super) struct Worker {
     session: Session,
     /// Number of context switches sent to the UI that it has not acknowledged yet.
     pending_switches: usize,
+    /// Number of context switches so far.
+    switches: u64,
     runbooks: LazyRunbooks,
     /// Running log streams and commands, by ID.
     logs: HashMap<u64, JoinHandle<()>>,
@@ -58,6 +62,7 @@ impl Worker {
             replies,
             session,
             pending_switches: 0,
+            switches: 0,
             runbooks,
             logs: HashMap::new(),
             changes: HashMap::new(),
@@ -67,11 +72,15 @@ impl Worker {
 
     /// Runs effects and requests until the channel is closed.
     pub(super) async fn work(mut self, mut queue: mpsc::UnboundedReceiver<Outgoing>) {
+        self.follow_monitoring();
         while let Some(item) = queue.recv().await {
             let is_stale = self.pending_switches > 0;
             match item {
                 Outgoing::Effect(Effect::Arrived) => {
                     self.pending_switches = self.pending_switches.saturating_sub(1);
+                    if is_stale && self.pending_switches == 0 {
+                        self.follow_monitoring();
+                    }
                 }
                 Outgoing::Effect(effect) if is_stale => self.handle_stale(effect).await,
                 Outgoing::Effect(effect) => self.handle(effect).await,
@@ -81,6 +90,18 @@ impl Worker {
                 }
                 Outgoing::Request(request) => self.serve(request),
             }
+        }
+    }
+
+    /// Starts polling Prometheus and Alertmanager. The UI must already show the session's context,
+    /// or it would discard the first updates.
+    fn follow_monitoring(&mut self) {
+        if let Some(reader) = self.session.reader() {
+            let switches = self.switches;
+            let wrap = move |update| Incoming::Reply(Reply::Monitoring(switches, update));
+            let monitor = monitoring::monitor(&self.ctx, &reader);
+            self.session
+                .read(monitor.follow(self.replies.clone(), wrap));
         }
     }
 
@@ -107,8 +128,6 @@ impl Worker {
               // slot: interactive
 
               // slot: forwards
-
-              // slot: monitoring
         }
     }
 
@@ -317,6 +336,7 @@ impl Worker {
                 tracing::info!(from, to = context, "context switched");
                 self.ctx = ctx;
                 self.pending_switches += 1;
+                self.switches += 1;
             }
             Err(err) => {
                 // the error is not logged: it may quote the kubeconfig

@@ -77,7 +77,7 @@ pub(super) fn effect_of(inventory: &Inventory, update: &Update) -> UpdateEffect 
     }
 }
 
-fn same_status(old: &SourceStatus, new: &SourceStatus) -> bool {
+pub(super) fn same_status(old: &SourceStatus, new: &SourceStatus) -> bool {
     let same_state = match (&old.state, &new.state) {
         (SourceState::Live(_), SourceState::Live(_)) => true,
         (SourceState::Limited { why: old, .. }, SourceState::Limited { why: new, .. }) => {

@@ -27,7 +27,7 @@ mod vm_size;
 pub use deprecated::*;
 pub(crate) use dump_summary::{DumpSummary, SkippedFile};
 pub use index::{Index, Indexes, RequestTotals};
-pub(crate) use monitoring::{FiringAlerts, Monitoring, MonitoringUpdate};
+pub(crate) use monitoring::{FiringAlerts, Monitoring, MonitoringServer, MonitoringUpdate};
 pub use sources::{Identity, SourceId, SourceState, SourceStatus};
 pub use store::Inventory;
 pub use table::Table;

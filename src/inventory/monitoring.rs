@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::{Inventory, SourceStatus};
+use super::{Inventory, SourceStatus, change_detection::same_status};
 use crate::domain::{Alert, UsageHistory};
 
 /// What is known from Prometheus and Alertmanager.
@@ -16,6 +16,43 @@ pub(crate) struct Monitoring {
     pub alerts: Option<Arc<FiringAlerts>>,
     /// The history as last read from Prometheus; `None` if it was never read.
     pub history: Option<Arc<UsageHistory>>,
+}
+
+impl Monitoring {
+    /// Returns the state of each server that is configured or was found.
+    pub(crate) fn servers(&self) -> impl Iterator<Item = (MonitoringServer, &SourceStatus)> {
+        let both = [
+            (MonitoringServer::Prometheus, &self.prometheus),
+            (MonitoringServer::Alertmanager, &self.alertmanager),
+        ];
+        both.into_iter()
+            .filter_map(|(server, status)| Some((server, status.as_ref()?)))
+    }
+}
+
+/// A server that [`Monitoring`] comes from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum MonitoringServer {
+    Prometheus,
+    Alertmanager,
+}
+
+impl MonitoringServer {
+    /// Returns the name of the program.
+    pub(crate) const fn name(self) -> &'static str {
+        match self {
+            Self::Prometheus => "Prometheus",
+            Self::Alertmanager => "Alertmanager",
+        }
+    }
+
+    /// Returns its name in the configuration, in reports and in the log.
+    pub(crate) const fn word(self) -> &'static str {
+        match self {
+            Self::Prometheus => "prometheus",
+            Self::Alertmanager => "alertmanager",
+        }
+    }
 }
 
 /// The alerts that are firing, including Watchdog and suppressed ones.
@@ -44,17 +81,35 @@ impl Inventory {
     /// Applies an update of the monitoring source. Like a change of usage, it does not count as a
     /// change of objects.
     pub(crate) fn apply_monitoring(&mut self, update: MonitoringUpdate) {
-        let before = self.monitoring.clone();
+        let history = self.monitoring.history.clone();
         let monitoring = &mut self.monitoring;
-        match update {
-            MonitoringUpdate::Prometheus(status) => monitoring.prometheus = Some(status),
-            MonitoringUpdate::Alertmanager(status) => monitoring.alertmanager = Some(status),
-            MonitoringUpdate::Alerts(alerts) => monitoring.alerts = Some(Arc::new(alerts)),
-            MonitoringUpdate::History(history) => monitoring.history = Some(Arc::new(history)),
-        }
-        self.history_replaced(before.history.as_deref());
-        if self.monitoring != before {
+        let is_changed = match update {
+            MonitoringUpdate::Prometheus(status) => set_status(&mut monitoring.prometheus, status),
+            MonitoringUpdate::Alertmanager(status) => {
+                set_status(&mut monitoring.alertmanager, status)
+            }
+            MonitoringUpdate::Alerts(alerts) => set_data(&mut monitoring.alerts, alerts),
+            MonitoringUpdate::History(history) => set_data(&mut monitoring.history, history),
+        };
+        self.history_replaced(history.as_deref());
+        if is_changed {
             self.version += 1;
         }
     }
+}
+
+/// Stores a status. Returns whether more than the time of the last contact changed.
+fn set_status(stored: &mut Option<SourceStatus>, new: SourceStatus) -> bool {
+    let is_same = stored.as_ref().is_some_and(|old| same_status(old, &new));
+    *stored = Some(new);
+    !is_same
+}
+
+/// Stores data if it differs, so that equal data keeps its `Arc`. Returns whether it differs.
+fn set_data<T: PartialEq>(stored: &mut Option<Arc<T>>, new: T) -> bool {
+    let differs = stored.as_deref() != Some(&new);
+    if differs {
+        *stored = Some(Arc::new(new));
+    }
+    differs
 }

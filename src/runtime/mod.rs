@@ -14,6 +14,7 @@ pub(crate) mod journal;
 mod journal_format;
 pub(crate) mod log;
 pub(crate) mod manifests;
+pub(crate) mod monitoring;
 mod once_map;
 pub(crate) mod policy;
 mod policy_inputs;

@@ -1,8 +1,10 @@
 //! Takes a snapshot for non-interactive commands: from a dump, or from a live cluster once the
 //! initial lists are complete.
 
+use std::time::Duration;
+
 use futures::StreamExt;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, oneshot};
 
 use super::{
     backends,
@@ -10,6 +12,7 @@ use super::{
     exit::Exit,
     initial_sync,
     manifests::{self, Manifests},
+    monitoring,
     print::complain,
 };
 use crate::{
@@ -30,6 +33,8 @@ const MAX_LOGS: usize = 300;
 const CONCURRENT_LOGS: usize = 8;
 /// Maximum number of diagnosis rounds. One log may point to another, which the next round reads.
 const ROUNDS: usize = 3;
+/// Extra time to wait for Prometheus and Alertmanager once the cluster has been read.
+const MONITORING_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A snapshot of the cluster and the other backends.
 pub struct Snapshot {
@@ -64,7 +69,15 @@ pub fn kube_settings(ctx: &Ctx) -> KubeSettings {
 pub async fn gather(ctx: &Ctx) -> Result<Snapshot, Exit> {
     match &ctx.globals.dump {
         Some(path) => from_dump(ctx, path),
-        None => live(ctx).await,
+        None => live(ctx, false).await,
+    }
+}
+
+/// Like [`gather`], with the alerts and the history of usage.
+pub(crate) async fn gather_with_monitoring(ctx: &Ctx) -> Result<Snapshot, Exit> {
+    match &ctx.globals.dump {
+        Some(path) => from_dump(ctx, path),
+        None => live(ctx, true).await,
     }
 }
 
@@ -91,7 +104,7 @@ pub(crate) fn print_skipped(inventory: &Inventory) {
     }
 }
 
-async fn live(ctx: &Ctx) -> Result<Snapshot, Exit> {
+async fn live(ctx: &Ctx, with_monitoring: bool) -> Result<Snapshot, Exit> {
     let (tx, mut rx) = mpsc::channel(256);
     // the other backends are watched until this function returns
     let _others = backends::follow(ctx, &tx);
@@ -102,8 +115,33 @@ async fn live(ctx: &Ctx) -> Result<Snapshot, Exit> {
         }
         Exit::Unreadable
     })?;
-    let inventory = initial_sync::receive(&mut rx, &ctx.config).await;
-    tokio::spawn(async move { while rx.recv().await.is_some() {} });
+    let (synced, grace) = oneshot::channel();
+    let sync = async {
+        let inventory = initial_sync::receive(&mut rx, &ctx.config).await;
+        tokio::spawn(async move { while rx.recv().await.is_some() {} });
+        // a cluster that does not respond has no Route to wait for
+        let context = &source.context;
+        let is_expected = !initial_sync::is_kube_unavailable(&inventory)
+            || monitoring::is_any_configured(ctx, context);
+        synced.send(is_expected).ok();
+        inventory
+    };
+    let give_up = async {
+        if grace.await == Ok(true) {
+            tokio::time::sleep(MONITORING_TIMEOUT).await;
+        }
+    };
+    let read = async {
+        if !with_monitoring {
+            return Vec::new();
+        }
+        let monitor = monitoring::monitor(ctx, &source.reader);
+        monitor.read_once(ctx.now(), give_up).await
+    };
+    let (mut inventory, updates) = tokio::join!(sync, read);
+    for update in updates {
+        inventory.apply_monitoring(update);
+    }
     Ok(Snapshot {
         inventory,
         logs: LogBook::new(),

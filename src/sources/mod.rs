@@ -4,6 +4,7 @@ pub mod argocd;
 pub mod dump;
 pub mod kube;
 pub(crate) mod mask;
+pub(crate) mod monitoring;
 mod par_map;
 pub mod probe;
 pub mod proxmox;

@@ -16,10 +16,14 @@ pub(super) struct StateLog {
 
 impl StateLog {
     pub(super) fn new(id: &SourceId) -> Self {
-        let source = match id {
+        Self::named(match id {
             SourceId::Argo(name) | SourceId::Proxmox(name) => format!("{}/{name}", id.word()),
             _ => id.word().to_owned(),
-        };
+        })
+    }
+
+    /// Creates the log of a source that has no [`SourceId`].
+    pub(super) const fn named(source: String) -> Self {
         Self {
             source,
             last: ("connecting", String::new()),

@@ -153,15 +153,40 @@ pub fn client_config(
     ca_file: Option<&Path>,
     fingerprint: Option<&str>,
 ) -> Result<(ClientConfig, CertificateRejection), TlsError> {
+    match fingerprint.map(normalize_fingerprint).transpose()? {
+        Some(pinned) => trusting(Some(pinned), RootCertStore::empty()),
+        None => trusting(None, roots(ca_file)?),
+    }
+}
+
+/// Like [`client_config`], trusting the system roots and `authorities`. If there are none at all,
+/// plain HTTP still works.
+pub(super) fn client_config_adding(
+    authorities: Vec<CertificateDer<'static>>,
+) -> Result<(ClientConfig, CertificateRejection), TlsError> {
+    let mut roots = system_roots();
+    roots.add_parsable_certificates(authorities);
+    trusting(None, roots)
+}
+
+/// Returns the innermost cause of a failed request, which unlike the error itself has no URL.
+pub(super) fn root_cause(err: &reqwest::Error) -> String {
+    let causes = std::iter::successors(std::error::Error::source(err), |cause| cause.source());
+    causes
+        .last()
+        .map_or_else(|| "unreachable".into(), ToString::to_string)
+}
+
+fn trusting(
+    pinned: Option<String>,
+    roots: RootCertStore,
+) -> Result<(ClientConfig, CertificateRejection), TlsError> {
     let provider = Arc::new(aws_lc_rs::default_provider());
-    let pinned = fingerprint.map(normalize_fingerprint).transpose()?;
-    let webpki = if pinned.is_some() {
+    let webpki = if roots.is_empty() {
         None
     } else {
-        let verifier = WebPkiServerVerifier::builder_with_provider(
-            Arc::new(roots(ca_file)?),
-            provider.clone(),
-        );
+        let verifier =
+            WebPkiServerVerifier::builder_with_provider(Arc::new(roots), provider.clone());
         Some(
             verifier
                 .build()
@@ -200,8 +225,8 @@ fn normalize_fingerprint(fingerprint: &str) -> Result<String, TlsError> {
 }
 
 fn roots(ca_file: Option<&Path>) -> Result<RootCertStore, TlsError> {
-    let mut roots = RootCertStore::empty();
     if let Some(path) = ca_file {
+        let mut roots = RootCertStore::empty();
         let fail = |reason: String| TlsError::CaFile(path.display().to_string(), reason);
         let bytes = std::fs::read(path).map_err(|err| fail(err.to_string()))?;
         let added = CertificateDer::pem_slice_iter(&bytes)
@@ -213,15 +238,19 @@ fn roots(ca_file: Option<&Path>) -> Result<RootCertStore, TlsError> {
         }
         return Ok(roots);
     }
-    for certificate in rustls_native_certs::load_native_certs().certs {
-        // Skip an invalid certificate in the system store and still trust the others.
-        drop(roots.add(certificate));
-    }
+    let roots = system_roots();
     if roots.is_empty() {
         Err(TlsError::NoRoots)
     } else {
         Ok(roots)
     }
+}
+
+fn system_roots() -> RootCertStore {
+    let mut roots = RootCertStore::empty();
+    // Skip an invalid certificate in the system store and still trust the others.
+    roots.add_parsable_certificates(rustls_native_certs::load_native_certs().certs);
+    roots
 }
 
 #[cfg(test)]

@@ -128,8 +128,8 @@ pub struct App {
     // slot: interactive
 
     // slot: forwards
-
-    // slot: monitoring
+    /// The number of context switches so far.
+    pub(super) context_switches: u64,
 }
 
 /// A screen above the overview.
@@ -220,8 +220,7 @@ impl App {
             // slot: interactive
 
             // slot: forwards
-
-            // slot: monitoring
+            context_switches: 0,
         }
     }
 

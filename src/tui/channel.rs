@@ -9,7 +9,10 @@ use super::{
     msg::Effect,
     terminal::handover::Handover,
 };
-use crate::{inventory::Inventory, redbutton::GitWay};
+use crate::{
+    inventory::{Inventory, MonitoringUpdate},
+    redbutton::GitWay,
+};
 
 /// Work that the UI asks the console to do.
 pub(crate) enum Request {
@@ -25,8 +28,6 @@ pub(crate) enum Request {
     // slot: interactive
 
     // slot: forwards
-
-    // slot: monitoring
 }
 
 impl Request {
@@ -44,8 +45,6 @@ impl Request {
             // slot: interactive
 
             // slot: forwards
-
-            // slot: monitoring
         }
     }
 }
@@ -64,8 +63,9 @@ pub(crate) enum Reply {
     // slot: interactive
 
     // slot: forwards
-
-    // slot: monitoring
+    /// An update that nothing requested, with the number of context switches before its source
+    /// started.
+    Monitoring(u64, MonitoringUpdate),
 }
 
 /// What the UI sends to the console. One queue carries both, so they keep their order.

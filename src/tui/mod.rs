@@ -49,5 +49,3 @@ pub use view::view;
 // slot: interactive
 
 // slot: forwards
-
-// slot: monitoring

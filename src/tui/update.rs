@@ -64,8 +64,11 @@ pub(super) fn on_reply(app: &mut App, reply: Reply) {
         // slot: interactive
 
         // slot: forwards
-
-        // slot: monitoring
+        Reply::Monitoring(switches, update) if switches == app.context_switches => {
+            app.inventory.apply_monitoring(update);
+        }
+        // replies and messages have separate queues, so this one was overtaken by a switch
+        Reply::Monitoring(..) => {}
     }
 }
 
@@ -185,6 +188,7 @@ fn open_action_menu(app: &mut App) {
 /// delivered.
 fn switch_context(app: &mut App, next: ContextSwitch) -> Vec<Effect> {
     app.inventory = Inventory::new();
+    app.context_switches += 1;
     app.profile = next.profile;
     app.glass = next.glass;
     app.registry = next.registry;

@@ -34,7 +34,10 @@ pub fn view(app: &mut App, frame: &mut Frame<'_>) {
         return empty_state::draw(frame, area, app, reason);
     }
     let changes = tray_view::height(area, app);
-    let banner = overview::source_status::cluster(app, area.width);
+    let mut banner = overview::source_status::cluster(app, area.width);
+    if banner.is_empty() && app.stack.is_empty() {
+        banner = overview::source_status::monitoring(app, area.width);
+    }
     let [head, above, body, below, foot] = Layout::vertical([
         Constraint::Length(2),
         Constraint::Length(u16::try_from(banner.len()).unwrap_or_default()),

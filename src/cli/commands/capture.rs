@@ -21,9 +21,10 @@ use crate::{
         context::Ctx,
         exit::Exit,
         file_error::FileError,
+        monitoring,
         print::{complain, say},
         runbooks,
-        snapshot::{Snapshot, gather},
+        snapshot::{Snapshot, gather_with_monitoring},
     },
     sources::{
         argocd::{self, Captured},
@@ -60,7 +61,7 @@ pub async fn run(args: &CaptureArgs, ctx: &Ctx) -> Exit {
         Ok(books) => books,
         Err(exit) => return exit,
     };
-    let mut snapshot = match gather(ctx).await {
+    let mut snapshot = match gather_with_monitoring(ctx).await {
         Ok(snapshot) => snapshot,
         Err(exit) => return exit,
     };
@@ -82,6 +83,7 @@ pub async fn run(args: &CaptureArgs, ctx: &Ctx) -> Exit {
             write_other_kinds(&mut output, &snapshot, &reader).await?;
         let (kinds, missing) = (kinds + other_kinds, missing + other_missing);
         let (argocd, unread) = applications(&snapshot, ctx).await;
+        let unread = unread + usize::from(are_alerts_missing(&snapshot, ctx));
         write_extras(&mut output, &snapshot, &reader, argocd).await?;
         Ok::<_, FileError>((kinds, missing + unread, write_logs(&mut output, &snapshot)?))
     };
@@ -252,8 +254,25 @@ async fn applications(snapshot: &Snapshot, ctx: &Ctx) -> (BTreeMap<Text, Vec<Cap
     (captured, unread)
 }
 
-/// Writes everything other than objects: usage, Argo CD, Proxmox VE, probes and the cluster's
-/// identity.
+/// Says why no alerts were read, if there is a server. Returns whether one was configured.
+fn are_alerts_missing(snapshot: &Snapshot, ctx: &Ctx) -> bool {
+    let inventory = &snapshot.inventory;
+    let mut is_configured = false;
+    let servers = inventory.monitoring().servers();
+    for (server, status) in servers.filter(|_| inventory.monitoring().alerts.is_none()) {
+        if let SourceState::Refused { why, .. }
+        | SourceState::Unreachable { why, .. }
+        | SourceState::Limited { why, .. } = &status.state
+        {
+            complain!("redbutton: skipped the alerts of {}: {why}", server.name());
+        }
+        is_configured |= monitoring::configured(ctx, &inventory.identity.context, server).is_some();
+    }
+    is_configured
+}
+
+/// Writes everything other than objects: usage, Argo CD, Proxmox VE, probes, alerts and the
+/// cluster's identity.
 async fn write_extras(
     output: &mut Output<'_>,
     snapshot: &Snapshot,

@@ -370,13 +370,7 @@ impl Client {
         if err.is_timeout() {
             return ArgoError::Transport("timed out".into());
         }
-        let mut text = "unreachable".to_owned();
-        let mut source = std::error::Error::source(err);
-        while let Some(cause) = source {
-            text = cause.to_string();
-            source = cause.source();
-        }
-        ArgoError::Transport(text)
+        ArgoError::Transport(tls::root_cause(err))
     }
 }
 

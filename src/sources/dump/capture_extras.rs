@@ -1,5 +1,5 @@
-//! The parts of a capture other than Kubernetes objects: cluster identity, Argo CD, Proxmox VE and
-//! probes.
+//! The parts of a capture other than Kubernetes objects: cluster identity, Argo CD, Proxmox VE,
+//! probes and alerts.
 
 use std::{collections::BTreeMap, sync::Arc};
 
@@ -7,7 +7,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     domain::{Object, ProbeState, PveState, Text, Time},
-    inventory::{Change, Identity, Inventory, SourceId, SourceState, SourceStatus, Update},
+    inventory::{
+        Change, FiringAlerts, Identity, Inventory, SourceId, SourceState, SourceStatus, Update,
+    },
     sources::argocd::Captured,
 };
 
@@ -42,10 +44,13 @@ pub struct CaptureExtras {
     /// Probes.
     #[serde(default)]
     pub probes: Vec<ProbeState>,
+    /// The firing alerts, if they were read.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) alerts: Option<FiringAlerts>,
 }
 
 impl CaptureExtras {
-    /// Collects the identity, Proxmox VE state and probes of an inventory.
+    /// Collects the identity, Proxmox VE state, probes and alerts of an inventory.
     #[must_use]
     pub fn of(inventory: &Inventory, at: Time) -> Self {
         Self {
@@ -59,6 +64,7 @@ impl CaptureExtras {
                 .map(|(name, state)| (name.clone(), (**state).clone()))
                 .collect(),
             probes: inventory.probes.to_vec(),
+            alerts: inventory.monitoring().alerts.as_deref().cloned(),
         }
     }
 

@@ -26,7 +26,9 @@ use std::{collections::BTreeSet, path::Path, sync::Arc};
 
 use crate::{
     domain::{Freshness, Kind, LogBook, LogKey, Object, Text, Time},
-    inventory::{Inventory, SourceId, SourceState, SourceStatus, Update},
+    inventory::{
+        FiringAlerts, Inventory, MonitoringUpdate, SourceId, SourceState, SourceStatus, Update,
+    },
     sources::par_map::par_map,
 };
 
@@ -96,6 +98,7 @@ struct Builder {
     logs: LogBook,
     kinds: BTreeSet<Kind>,
     others: other_kinds::OtherKinds,
+    alerts: Option<FiringAlerts>,
     newest: Option<Time>,
     skipped: Vec<Skipped>,
     reader: objects::Reader,
@@ -168,6 +171,8 @@ impl Builder {
         for object in contents.objects {
             self.object(object);
         }
+        let alerts = self.alerts.take().into_iter().chain(contents.alerts);
+        self.alerts = alerts.max_by_key(|found| (found.silences_checked, found.alerts.len()));
         self.newest = self.newest.max(contents.at);
         for update in contents.updates {
             self.inventory.apply(update);
@@ -221,6 +226,15 @@ impl Builder {
         for name in self.inventory.proxmox.keys().cloned().collect::<Vec<_>>() {
             let id = SourceId::Proxmox(name);
             self.inventory.apply(Update::Source(id, status.clone()));
+        }
+        if let Some(alerts) = self.alerts {
+            self.inventory
+                .apply_monitoring(match alerts.silences_checked {
+                    true => MonitoringUpdate::Alertmanager(status.clone()),
+                    false => MonitoringUpdate::Prometheus(status.clone()),
+                });
+            self.inventory
+                .apply_monitoring(MonitoringUpdate::Alerts(alerts));
         }
         self.inventory.apply(Update::Source(SourceId::Dump, status));
         let mut identity = (*self.inventory.identity).clone();

@@ -13,9 +13,12 @@ use super::{
 };
 use crate::{
     domain::{Kind, LogKey, Object, Text, Time},
-    inventory::Update,
-    sources::kube::{
-        Manifest, ManifestReader, MetricsListError, SplitList, summary_update, usage_updates,
+    inventory::{FiringAlerts, Update},
+    sources::{
+        kube::{
+            Manifest, ManifestReader, MetricsListError, SplitList, summary_update, usage_updates,
+        },
+        monitoring::alerts_of_rules,
     },
 };
 
@@ -45,6 +48,7 @@ pub(super) struct FileContents {
     /// Kind and group of lists of other kinds.
     pub other_kinds: Vec<(String, String)>,
     pub updates: Vec<Update>,
+    pub alerts: Option<FiringAlerts>,
     /// The time of the capture, if the file records it.
     pub at: Option<Time>,
     pub logs: Vec<(LogKey, Result<Arc<str>, Text>)>,
@@ -61,6 +65,7 @@ impl FileContents {
         self.kinds.extend(other.kinds);
         self.other_kinds.extend(other.other_kinds);
         self.updates.extend(other.updates);
+        self.alerts = other.alerts.or(self.alerts.take());
         self.at = self.at.max(other.at);
         self.logs.extend(other.logs);
         self.skipped.extend(other.skipped);
@@ -197,11 +202,15 @@ impl Reader {
         let mut read = FileContents::from(manifest);
         if foreign {
             match CaptureExtras::read(text)? {
-                Some(extras) => {
+                Some(mut extras) => {
+                    read.alerts = extras.alerts.take();
                     read.at = Some(extras.at);
                     read.updates.extend(extras.updates());
                 }
-                None => read.updates.extend(summary_update(text)),
+                None => {
+                    read.alerts = alerts_of_rules(text);
+                    read.updates.extend(summary_update(text));
+                }
             }
         } else if usage {
             read.updates.extend(usage_updates(text.as_bytes())?);

@@ -6,6 +6,7 @@ mod deprecated;
 mod metrics;
 mod other_kinds;
 mod reader;
+mod routes;
 mod source;
 mod translate;
 mod watch;

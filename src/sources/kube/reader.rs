@@ -28,6 +28,7 @@ const METADATA: &str = "application/json;as=PartialObjectMetadataList;g=meta.k8s
 pub struct KubeReader {
     pub(super) getter: Getter,
     pub(super) served: std::sync::Arc<tokio::sync::RwLock<Served>>,
+    pub(super) context: Text,
 }
 
 /// An error from an on-demand read.
@@ -91,6 +92,11 @@ impl LogQuery {
 }
 
 impl KubeReader {
+    /// Returns the name of the kubeconfig context.
+    pub(crate) fn context(&self) -> &str {
+        &self.context
+    }
+
     /// Streams a log as chunks of text.
     ///
     /// # Errors

@@ -62,6 +62,7 @@ pub fn follow(
     let reader = KubeReader {
         getter: getter.clone(),
         served: Arc::new(RwLock::new(Served::default())),
+        context: connection.name.as_str().into(),
     };
     let context = connection.name.clone();
     let (health_tx, health) = watch::channel(Health::Unknown);

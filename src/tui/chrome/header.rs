@@ -11,7 +11,7 @@ use ratatui::{
 
 use crate::{
     domain::{App as Application, Freshness, Health, Kind, SyncStatus, Time},
-    inventory::{SourceId, SourceState, SourceStatus},
+    inventory::{MonitoringServer, SourceId, SourceState, SourceStatus},
     text::{age, fit, width as cells},
     tui::{
         app::{App, StartMode},
@@ -32,8 +32,9 @@ pub(crate) fn header(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let width = usize::from(area.width);
     let min_width = identity(app).last().map_or(0, |text| cells(text));
     // shorten the source status before the context name
-    let right = [sources(app, true), sources(app, false)]
+    let right = [Detail::Ages, Detail::States, Detail::Essentials]
         .into_iter()
+        .map(|detail| sources(app, detail))
         .find(|spans| total_width(spans) + NAME_WIDTH + min_width < width)
         .unwrap_or_else(|| vec![clock(app)]);
     let room = width.saturating_sub(total_width(&right) + NAME_WIDTH + 1);
@@ -92,45 +93,67 @@ fn identity(app: &App) -> Vec<String> {
     out
 }
 
-/// Renders the status of each source. Without `ages`, live sources show no age, to save space.
-fn sources(app: &App, ages: bool) -> Vec<Span<'static>> {
+/// How much the header says about the sources.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Detail {
+    Ages,
+    /// Live sources show no age.
+    States,
+    /// Prometheus and Alertmanager are also left out while they are live.
+    Essentials,
+}
+
+/// Renders the status of each source.
+fn sources(app: &App, detail: Detail) -> Vec<Span<'static>> {
     let theme = &app.theme;
-    let ago = |at: Time| format!(" {}", age(Some(at), app.now));
+    let backends = shown_sources(app).into_iter().map(|(id, status)| {
+        let part = match (id, app.inventory.silent_endpoints()) {
+            (SourceId::Probes, count @ 1..) => (format!("✖ {count}"), theme.broken()),
+            // the clock of a dump stands still
+            _ => indicator(app, status, detail == Detail::Ages && *id != SourceId::Dump),
+        };
+        (id.word(), part)
+    });
+    let monitoring = app.inventory.monitoring().servers();
+    let monitoring = monitoring
+        .filter(|(_, status)| {
+            detail != Detail::Essentials || !matches!(status.state, SourceState::Live(_))
+        })
+        .map(|(server, status)| {
+            let word = match server {
+                MonitoringServer::Prometheus => "prom",
+                MonitoringServer::Alertmanager => "alerts",
+            };
+            (word, indicator(app, status, false))
+        });
     let mut spans = Vec::new();
-    for (id, status) in shown_sources(app) {
-        let (symbol, style, note) = match &status.state {
-            SourceState::Live(at) | SourceState::Limited { at, .. } => {
-                let quiet = app.now.duration_since(*at).as_secs() >= QUIET_AFTER;
-                // the clock of a dump stands still
-                let note = if ages && quiet && *id != SourceId::Dump {
-                    ago(*at)
-                } else {
-                    String::new()
-                };
-                match status.state {
-                    SourceState::Live(_) => ("●", theme.good(), note),
-                    _ => ("▲", theme.warning(), note),
-                }
-            }
-            SourceState::Connecting => ("◌", theme.dim(), String::new()),
-            SourceState::Stale { since, .. } => ("?", theme.warning(), ago(*since)),
-            SourceState::Unreachable { retry: None, .. } => ("-", theme.dim(), String::new()),
-            SourceState::Unreachable { .. } => ("✖", theme.broken(), String::new()),
-            SourceState::Refused { .. } => ("⊘", theme.warning(), String::new()),
-        };
-        let failed_probes = match id {
-            SourceId::Probes => app.inventory.silent_endpoints(),
-            _ => 0,
-        };
-        let (symbol, style, note) = match failed_probes {
-            0 => (symbol, style, note),
-            count => ("✖", theme.broken(), format!(" {count}")),
-        };
-        spans.push(Span::styled(format!("{} ", id.word()), theme.dim()));
-        spans.push(Span::styled(format!("{symbol}{note}  "), style));
+    for (word, (text, style)) in backends.chain(monitoring) {
+        spans.push(Span::styled(format!("{word} "), theme.dim()));
+        spans.push(Span::styled(format!("{text}  "), style));
     }
     spans.push(clock(app));
     spans
+}
+
+/// Returns the symbol of a source. With `ages`, one that has been quiet also shows for how long.
+fn indicator(app: &App, status: &SourceStatus, ages: bool) -> Part {
+    let theme = &app.theme;
+    let with_age = |symbol: &str, at: Time| format!("{symbol} {}", age(Some(at), app.now));
+    let heard = |symbol: &str, at: Time| match ages
+        && app.now.duration_since(at).as_secs() >= QUIET_AFTER
+    {
+        true => with_age(symbol, at),
+        false => symbol.to_owned(),
+    };
+    match &status.state {
+        SourceState::Live(at) => (heard("●", *at), theme.good()),
+        SourceState::Limited { at, .. } => (heard("▲", *at), theme.warning()),
+        SourceState::Connecting => ("◌".into(), theme.dim()),
+        SourceState::Stale { since, .. } => (with_age("?", *since), theme.warning()),
+        SourceState::Unreachable { retry: None, .. } => ("-".into(), theme.dim()),
+        SourceState::Unreachable { .. } => ("✖".into(), theme.broken()),
+        SourceState::Refused { .. } => ("⊘".into(), theme.warning()),
+    }
 }
 
 /// Returns the sources to show. Of several sources of one type, only the worst is shown.

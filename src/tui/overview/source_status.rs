@@ -67,6 +67,26 @@ pub(in crate::tui) fn cluster(app: &App, width: u16) -> Vec<Line<'static>> {
         .collect()
 }
 
+/// Renders a banner for the overview that explains why alerts or history are stale or missing.
+pub(in crate::tui) fn monitoring(app: &App, width: u16) -> Vec<Line<'static>> {
+    let servers = app.inventory.monitoring().servers();
+    let of = |name: &str, status| problems(name, status, None, app.now);
+    let found = match servers.collect::<Vec<_>>().as_slice() {
+        [(_, first), (_, second)] if first.state == second.state => {
+            of("Prometheus and Alertmanager", *first)
+        }
+        servers => servers
+            .iter()
+            .flat_map(|(server, status)| of(server.name(), *status))
+            .collect(),
+    };
+    let rows = MAX_BANNER_ROWS / found.len().max(1);
+    let entries = found.iter();
+    entries
+        .flat_map(|(symbol, message)| problem_lines(app, symbol, message, width, rows))
+        .collect()
+}
+
 /// Renders the files of a dump that could not be read, one on each row.
 fn skipped_files(app: &App, summary: &DumpSummary, width: u16) -> Vec<Line<'static>> {
     let Some(gap) = summary.gap() else {

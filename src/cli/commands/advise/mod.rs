@@ -23,7 +23,7 @@ use crate::{
         context::Ctx,
         exit::Exit,
         print::{complain, say},
-        snapshot::gather,
+        snapshot::gather_with_monitoring,
     },
 };
 use print::Advice;
@@ -100,7 +100,7 @@ pub async fn run(args: &AdviseArgs, ctx: &Ctx) -> Exit {
         }
         return advise(args, ctx, &tree, &Inventory::new(), answers, &target);
     };
-    let mut snapshot = match gather(ctx).await {
+    let mut snapshot = match gather_with_monitoring(ctx).await {
         Ok(snapshot) => snapshot,
         Err(exit) => return exit,
     };

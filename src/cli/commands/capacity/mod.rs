@@ -20,7 +20,7 @@ use crate::{
         context::Ctx,
         exit::Exit,
         print::{complain, say},
-        snapshot::{Snapshot, gather},
+        snapshot::{Snapshot, gather_with_monitoring},
     },
 };
 
@@ -56,7 +56,7 @@ pub async fn run(args: &CapacityArgs, ctx: &Ctx) -> Exit {
         },
         None => None,
     };
-    let snapshot = match gather(ctx).await {
+    let snapshot = match gather_with_monitoring(ctx).await {
         Ok(snapshot) => snapshot,
         Err(exit) => return exit,
     };

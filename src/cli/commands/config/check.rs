@@ -57,7 +57,7 @@ fn check_file(path: &Path, globals: &Globals) -> Result<Exit, ConfigError> {
     if !errors.is_empty() {
         return Ok(Exit::Config);
     }
-    let mut unusable = files::unusable(&config);
+    let mut unusable = files::unusable(&config, &sections);
     for (at, repository) in sections.repository.iter().enumerate() {
         if let Err(err) = Checkout::open(&repository.directory(path)) {
             let why = format!("`redbutton fix` cannot use a [[repository]]: {err}");

@@ -3,13 +3,13 @@
 use std::path::Path;
 
 use crate::{
-    config::{Config, Field, Invalid, SecretRef, expand},
+    config::{Config, Field, Invalid, SecretRef, Sections, expand},
     journal::Registry,
     sources::{argocd::cli_token, tls},
 };
 
 /// Returns an error for each file that cannot be used. It runs no command and contacts no server.
-pub(super) fn unusable(config: &Config) -> Vec<Invalid> {
+pub(super) fn unusable(config: &Config, sections: &Sections) -> Vec<Invalid> {
     let mut found = Vec::new();
     for (at, argo) in config.argocd.iter().enumerate() {
         let entry = Field::top("argocd").at(at);
@@ -31,6 +31,12 @@ pub(super) fn unusable(config: &Config) -> Vec<Invalid> {
         found.extend(secret(entry.at("token"), pve.token.as_ref()));
         found.extend(secret(entry.at("password"), pve.password.as_ref()));
         found.extend(authority(entry.at("ca-file"), pve.ca_file.as_deref()));
+    }
+    for (name, section) in sections.monitoring() {
+        let entry = Field::top(name);
+        found.extend(secret(entry.at("token"), section.token.as_ref()));
+        found.extend(secret(entry.at("password"), section.password.as_ref()));
+        found.extend(authority(entry.at("ca-file"), section.ca_file.as_deref()));
     }
     // the journal's files are created when they are first written, so they may be missing
     let (journal, field) = (&config.journal, Field::top("journal"));

@@ -29,7 +29,7 @@ use crate::{
         journal,
         print::{complain, say},
         runbooks,
-        snapshot::{Snapshot, diagnose_with_logs, gather, scan_with_logs},
+        snapshot::{Snapshot, diagnose_with_logs, gather_with_monitoring, scan_with_logs},
     },
     text::shell_word,
 };
@@ -59,7 +59,7 @@ pub async fn run(args: &DiagnoseArgs, ctx: &Ctx) -> Exit {
         Ok(subject) => subject,
         Err(exit) => return exit,
     };
-    let mut snapshot = match gather(ctx).await {
+    let mut snapshot = match gather_with_monitoring(ctx).await {
         Ok(snapshot) => snapshot,
         Err(exit) => return exit,
     };

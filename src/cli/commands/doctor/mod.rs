@@ -3,8 +3,11 @@
 mod backends;
 mod checklist;
 mod kinds;
+mod monitoring;
 
-use crate::runtime::{context::Ctx, exit::Exit, journal, runbooks, snapshot::gather};
+use crate::runtime::{
+    context::Ctx, exit::Exit, journal, runbooks, snapshot::gather_with_monitoring,
+};
 use checklist::Checklist;
 
 /// Runs the command.
@@ -12,9 +15,10 @@ pub async fn run(ctx: &Ctx) -> Exit {
     let mut checklist = Checklist::new();
     check_local_files(ctx, &mut checklist);
     secrets(ctx, &mut checklist).await;
-    match gather(ctx).await {
+    match gather_with_monitoring(ctx).await {
         Ok(snapshot) => {
             backends::check(&snapshot.inventory, ctx.now(), &mut checklist);
+            monitoring::check(ctx, &snapshot.inventory, &mut checklist);
             kinds::check(&snapshot.inventory, &mut checklist);
         }
         Err(exit) => checklist.fail(
@@ -115,6 +119,12 @@ fn references(ctx: &Ctx) -> Vec<(String, &'static str, crate::config::SecretRef)
                     .clone()
                     .map(|secret| (proxmox.name.clone(), secret_kind, secret)),
             );
+        }
+    }
+    for (name, section) in ctx.sections().unwrap_or_default().monitoring() {
+        for (secret_kind, secret) in [("token", &section.token), ("password", &section.password)] {
+            let secret = secret.clone().filter(|_| section.enabled);
+            out.extend(secret.map(|secret| (name.to_owned(), secret_kind, secret)));
         }
     }
     out

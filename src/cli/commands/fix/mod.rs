@@ -22,7 +22,7 @@ use crate::{
         fix::{FixError, Fixer},
         print::complain,
         runbooks,
-        snapshot::{Snapshot, gather},
+        snapshot::{Snapshot, gather_with_monitoring},
     },
 };
 use print::Report;
@@ -84,7 +84,7 @@ pub async fn run(args: &FixArgs, ctx: &Ctx) -> Exit {
 async fn fix(args: &FixArgs, ctx: &Ctx) -> Result<Exit, Exit> {
     let typed = subject::parse(ctx, &args.subject, args.object_name.as_deref())?;
     let (runbooks, rules) = (runbooks::of(ctx)?, ctx.rules()?);
-    let mut snapshot = gather(ctx).await?;
+    let mut snapshot = gather_with_monitoring(ctx).await?;
     let fixer = Fixer::new(ctx, snapshot.reader(), args.repo.clone()).map_err(|err| {
         complain!("redbutton: {err}");
         Exit::Config

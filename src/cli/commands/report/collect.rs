@@ -14,7 +14,9 @@ use crate::{
         incidents::{Incident, Scan, Severity},
     },
     inventory::{DumpSummary, Inventory, SourceId, SourceState},
-    runtime::{context::Ctx, exit::Exit, initial_sync::is_kube_unavailable, snapshot::Snapshot},
+    runtime::{
+        context::Ctx, exit::Exit, initial_sync::is_kube_unavailable, monitoring, snapshot::Snapshot,
+    },
 };
 
 /// The overview at one time.
@@ -56,6 +58,9 @@ pub(super) struct Source {
     pub name: String,
     pub state: &'static str,
     pub detail: String,
+    /// Whether its failure changes the exit code. A server that was only discovered does not.
+    #[serde(skip)]
+    pub is_required: bool,
 }
 
 /// A node's figures, in cores and bytes.
@@ -133,7 +138,7 @@ impl Report {
 
     /// Returns the exit code of the command.
     pub(super) fn exit(&self) -> Exit {
-        let mut sources = self.sources.iter();
+        let mut sources = self.sources.iter().filter(|source| source.is_required);
         let unread = self.is_blind
             || sources.any(|source| matches!(source.state, "unreachable" | "refused" | "stale"));
         // incidents from other sources say nothing about a cluster that cannot be read
@@ -174,7 +179,7 @@ pub(super) fn report(snapshot: &Snapshot, ctx: &Ctx, scan: &Scan) -> Report {
         openshift: identity.openshift.to_string(),
         user: identity.user.to_string(),
         namespace: only.map(str::to_owned),
-        sources: sources(inventory),
+        sources: sources(inventory, ctx),
         counts: counts(inventory, &nodes, only),
         forecasts: Forecasts::of(inventory, only, snapshot.now),
         node_noun: ctx.profile.node_noun().to_owned(),
@@ -189,39 +194,45 @@ pub(super) fn report(snapshot: &Snapshot, ctx: &Ctx, scan: &Scan) -> Report {
     }
 }
 
-fn sources(inventory: &Inventory) -> Vec<Source> {
-    inventory
-        .sources
-        .iter()
-        .map(|(id, status)| {
-            let (state, detail) = match &status.state {
-                SourceState::Live(_) if *id == SourceId::Probes => endpoints(inventory),
-                SourceState::Connecting => ("connecting", String::new()),
-                SourceState::Live(_) => ("live", String::new()),
-                SourceState::Stale { why: reason, .. } => ("stale", reason.to_string()),
-                SourceState::Unreachable {
-                    why: reason,
-                    retry: None,
-                } => ("absent", reason.to_string()),
-                SourceState::Unreachable { why: reason, .. } => ("unreachable", reason.to_string()),
-                SourceState::Refused {
-                    why: reason,
-                    advice,
-                } => ("refused", format!("{reason}; {advice}")),
-                SourceState::Limited { why: reason, .. } => ("limited", reason.to_string()),
-            };
-            Source {
-                name: match id {
-                    SourceId::Argo(name) | SourceId::Proxmox(name) => {
-                        format!("{} {name}", id.word())
-                    }
-                    _ => id.word().to_owned(),
-                },
-                state,
-                detail,
-            }
-        })
-        .collect()
+fn sources(inventory: &Inventory, ctx: &Ctx) -> Vec<Source> {
+    let backends = inventory.sources.iter().map(|(id, status)| {
+        let (state, detail) = match &status.state {
+            SourceState::Live(_) if *id == SourceId::Probes => endpoints(inventory),
+            state => describe(state),
+        };
+        Source {
+            name: match id {
+                SourceId::Argo(name) | SourceId::Proxmox(name) => format!("{} {name}", id.word()),
+                _ => id.word().to_owned(),
+            },
+            state,
+            detail,
+            is_required: true,
+        }
+    });
+    let monitoring = inventory.monitoring().servers().map(|(server, status)| {
+        let (state, detail) = describe(&status.state);
+        Source {
+            name: server.word().to_owned(),
+            state,
+            detail,
+            is_required: monitoring::configured(ctx, &inventory.identity.context, server).is_some(),
+        }
+    });
+    backends.chain(monitoring).collect()
+}
+
+/// Returns the name of a state and its reason.
+fn describe(state: &SourceState) -> (&'static str, String) {
+    match state {
+        SourceState::Connecting => ("connecting", String::new()),
+        SourceState::Live(_) => ("live", String::new()),
+        SourceState::Stale { why, .. } => ("stale", why.to_string()),
+        SourceState::Unreachable { why, retry: None } => ("absent", why.to_string()),
+        SourceState::Unreachable { why, .. } => ("unreachable", why.to_string()),
+        SourceState::Refused { why, advice } => ("refused", format!("{why}; {advice}")),
+        SourceState::Limited { why, .. } => ("limited", why.to_string()),
+    }
 }
 
 /// Returns the state of the probes, naming the endpoints whose last probe failed.

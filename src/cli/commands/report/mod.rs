@@ -14,7 +14,7 @@ use crate::{
         exit::Exit,
         print::say,
         runbooks,
-        snapshot::{gather, scan_with_logs},
+        snapshot::{gather_with_monitoring, scan_with_logs},
     },
 };
 
@@ -41,7 +41,7 @@ pub enum ReportForm {
 
 /// Runs the command.
 pub async fn run(args: &ReportArgs, ctx: &Ctx) -> Exit {
-    let mut snapshot = match gather(ctx).await {
+    let mut snapshot = match gather_with_monitoring(ctx).await {
         Ok(snapshot) => snapshot,
         Err(exit) => return exit,
     };

@@ -12,7 +12,7 @@ use kube::client::Body;
 use prost::Message;
 use tokio::sync::watch;
 
-use super::error_chain::error_chain;
+use super::{error_chain::error_chain, kubeconfig::Login};
 use crate::{
     domain::{Denial, Text, redacted, without_query},
     sources::kube::{decode::BodyEncoding, wire},
@@ -86,7 +86,7 @@ impl From<wire::WireError> for ReadError {
 /// Sends read-only requests. All clones share the same credentials, which can be renewed.
 #[derive(Clone)]
 pub(crate) struct Getter {
-    client: Arc<watch::Sender<Option<Result<kube::Client, ReadError>>>>,
+    login: Arc<watch::Sender<Option<Result<Login, ReadError>>>>,
     /// The time at which response data was last received.
     last_received: Arc<watch::Sender<Option<Instant>>>,
 }
@@ -95,7 +95,7 @@ impl Getter {
     /// Creates a getter whose requests wait for the first credentials.
     pub(crate) fn waiting() -> Self {
         Self {
-            client: Arc::new(watch::Sender::new(None)),
+            login: Arc::new(watch::Sender::new(None)),
             last_received: Arc::new(watch::Sender::new(None)),
         }
     }
@@ -110,29 +110,30 @@ impl Getter {
         (*self.last_received.borrow()).is_some_and(|at| at.elapsed() < time)
     }
 
-    async fn client(&self) -> Result<kube::Client, ReadError> {
-        let mut receiver = self.client.subscribe();
+    /// Returns the current login, once there is one.
+    pub(in crate::sources::kube) async fn login(&self) -> Result<Login, ReadError> {
+        let mut receiver = self.login.subscribe();
         let current = receiver.wait_for(Option::is_some).await;
         match current.as_deref() {
-            Ok(Some(client)) => client.clone(),
+            Ok(Some(login)) => login.clone(),
             Ok(None) | Err(_) => Err(ReadError::Transport("not logged in".into())),
         }
     }
 
     /// Switches to a client with new credentials.
-    pub(super) fn renew(&self, client: kube::Client) {
-        self.client.send_replace(Some(Ok(client)));
+    pub(super) fn renew(&self, login: Login) {
+        self.login.send_replace(Some(Ok(login)));
     }
 
     /// Makes requests fail with the reason why there are no credentials.
     pub(super) fn close(&self, err: ReadError) {
-        self.client.send_replace(Some(Err(err)));
+        self.login.send_replace(Some(Err(err)));
     }
 
     /// Waits until credentials are available or have failed to load.
     pub(in crate::sources::kube) async fn ready(&self) {
         // The next request reports any error.
-        drop(self.client().await);
+        drop(self.login().await);
     }
 
     /// Sends a GET request and returns the response. Its body may be an endless stream.
@@ -182,7 +183,7 @@ impl Getter {
     }
 
     async fn send(&self, request: Request<Body>) -> Result<Response<Body>, ReadError> {
-        let client = self.client().await?;
+        let client = self.login().await?.client;
         let result = tokio::time::timeout(RESPONSE_TIMEOUT, client.send(request)).await;
         result
             .inspect(|_| self.mark_received())

@@ -1,11 +1,12 @@
 //! Builds a client from a kubeconfig, following the rules of kubectl.
 
-use std::{path::PathBuf, time::Duration};
+use std::{path::PathBuf, sync::Arc, time::Duration};
 
 use kube::config::{AuthInfo, Cluster, Kubeconfig, KubeconfigError, NamedContext};
 
 use super::{
     config,
+    credentials::ClusterCredentials,
     error::{EntryError, LoginError},
     error_chain::error_chain,
     exec_plugin,
@@ -111,11 +112,13 @@ enum ContextOrigin {
 }
 
 /// A client and the expiry time of its credentials.
+#[derive(Clone)]
 pub(crate) struct Login {
     /// The client. It never retries on its own.
     pub client: kube::Client,
     /// Expiry time of the credentials from an exec plugin.
     pub expires: Option<jiff::Timestamp>,
+    pub credentials: Arc<ClusterCredentials>,
 }
 
 /// Returns the names of all contexts, the current one first.
@@ -281,6 +284,7 @@ impl Context {
             }
         };
         Ok(Login {
+            credentials: Arc::new(ClusterCredentials::of(&config, self.auth_method())),
             client: client(config)?,
             expires,
         })

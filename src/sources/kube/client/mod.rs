@@ -2,6 +2,7 @@
 
 pub(super) mod access_review;
 mod config;
+pub(super) mod credentials;
 pub(super) mod discovery;
 mod error;
 pub(super) mod error_chain;

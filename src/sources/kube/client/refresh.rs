@@ -8,7 +8,7 @@ use tokio::sync::watch;
 
 use super::{
     http::{Getter, ReadError},
-    kubeconfig::{self, Context, KubeSettings, Login},
+    kubeconfig::{self, Context, KubeSettings},
 };
 
 /// Credentials are renewed this many seconds before they expire.
@@ -48,8 +48,9 @@ pub(in crate::sources::kube) async fn keep_logged_in(
     let mut backoff = PLUGIN_BACKOFF[0];
     loop {
         let expires = match context.log_in().await {
-            Ok(Login { client, expires }) => {
-                getter.renew(client);
+            Ok(login) => {
+                let expires = login.expires;
+                getter.renew(login);
                 expires
             }
             Err(err) => {

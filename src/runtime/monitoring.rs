@@ -1,0 +1,100 @@
+//! Selects the Prometheus and the Alertmanager of a context, from the configuration or else from
+//! the cluster.
+
+use std::sync::Arc;
+
+use futures::{FutureExt, TryFutureExt, future};
+
+use super::context::Ctx;
+use crate::{
+    config::{MonitoringConfig, SecretError, Sections, expand},
+    inventory::MonitoringServer,
+    sources::{
+        kube::KubeReader,
+        monitoring::{Connector, Credentials, Monitor, MonitoringError, Prometheus, Settings},
+    },
+};
+
+/// Returns the servers of the reader's context. Nothing is contacted yet.
+pub(crate) fn monitor(ctx: &Ctx, reader: &KubeReader) -> Monitor {
+    Monitor {
+        prometheus: connector(ctx, reader, MonitoringServer::Prometheus),
+        alertmanager: connector(ctx, reader, MonitoringServer::Alertmanager),
+    }
+}
+
+/// Returns a client for the Prometheus of the reader's context, or `None` if it has none.
+pub(crate) async fn prometheus(
+    ctx: &Ctx,
+    reader: &KubeReader,
+) -> Result<Option<Prometheus>, MonitoringError> {
+    match connector(ctx, reader, MonitoringServer::Prometheus) {
+        Some(connector) => Prometheus::connect(&connector, ctx.now()).await,
+        None => Ok(None),
+    }
+}
+
+/// Returns the section of a server that applies to a context. Only the failure of a server that has
+/// one changes an exit code.
+pub(crate) fn configured(
+    ctx: &Ctx,
+    context: &str,
+    server: MonitoringServer,
+) -> Option<MonitoringConfig> {
+    section(ctx.sections().ok()?, context, server)
+}
+
+/// Returns whether a section of either server applies to a context.
+pub(super) fn is_any_configured(ctx: &Ctx, context: &str) -> bool {
+    let sections = ctx.sections().unwrap_or_default();
+    let mut both = sections.monitoring();
+    both.any(|(_, section)| section.applies_to(context))
+}
+
+fn section(all: Sections, context: &str, server: MonitoringServer) -> Option<MonitoringConfig> {
+    let section = match server {
+        MonitoringServer::Prometheus => all.prometheus,
+        MonitoringServer::Alertmanager => all.alertmanager,
+    };
+    section.filter(|section| section.applies_to(context))
+}
+
+/// Returns `None` if the server is switched off.
+fn connector(ctx: &Ctx, reader: &KubeReader, server: MonitoringServer) -> Option<Connector> {
+    let settings = match ctx.sections() {
+        Ok(sections) => settings(section(sections, reader.context(), server))?,
+        // the file was changed since the start, and may have switched the server off
+        Err(err) => Settings {
+            credentials: future::err(Arc::new(err) as _).boxed().shared(),
+            is_configured: true,
+            ..settings(None)?
+        },
+    };
+    Some(Connector::new(server, settings, reader.clone()))
+}
+
+fn settings(section: Option<MonitoringConfig>) -> Option<Settings> {
+    let is_configured = section.is_some();
+    let config = Some(section.unwrap_or_default()).filter(|config| config.enabled)?;
+    Some(Settings {
+        url: config.url.as_ref().map(|url| url.as_str().to_owned()),
+        ca_file: config.ca_file.as_deref().map(expand),
+        fingerprint: config.fingerprint.clone(),
+        is_configured,
+        credentials: credentials(config)
+            .map_err(|err| Arc::new(err) as _)
+            .boxed()
+            .shared(),
+    })
+}
+
+async fn credentials(config: MonitoringConfig) -> Result<Credentials, SecretError> {
+    Ok(match (config.token, config.username, config.password) {
+        (Some(token), ..) => Credentials::Token(token.resolve().await?),
+        (_, Some(username), Some(password)) => {
+            Credentials::Password(username, password.resolve().await?)
+        }
+        _ if config.cluster_token || config.url.is_none() => Credentials::Cluster,
+        _ => Credentials::None,
+    })
+}

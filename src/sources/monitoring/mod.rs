@@ -1,0 +1,17 @@
+//! Read-only clients for Prometheus and Alertmanager: firing alerts and the history of usage.
+
+mod alerts;
+mod client;
+mod connector;
+mod error;
+mod history;
+mod poll;
+mod prometheus;
+mod queries;
+mod state;
+
+pub(in crate::sources) use alerts::alerts_of_rules;
+pub(crate) use connector::{Connector, Credentials, Settings};
+pub(crate) use error::MonitoringError;
+pub(crate) use poll::Monitor;
+pub(crate) use prometheus::Prometheus;
