@@ -1,6 +1,11 @@
 //! Lets the user change a text in their editor.
 
-use std::{ffi::OsStr, io, path::Path, process::ExitStatus};
+use std::{
+    ffi::OsStr,
+    io,
+    path::{Path, PathBuf},
+    process::ExitStatus,
+};
 
 use tokio::{
     process::Command,
@@ -45,8 +50,10 @@ pub(super) enum EditorError {
     Command(String),
     #[error("cannot start the editor `{0}`: {1}; set $VISUAL or $EDITOR")]
     Start(String, #[source] io::Error),
-    #[error("the editor `{0}` failed ({1}), so its changes were discarded")]
+    #[error("the editor `{0}` failed ({1})")]
     Failed(String, ExitStatus),
+    #[error("{0}, so its changes were discarded")]
+    Discarded(#[source] Box<Self>),
     #[error("cannot use a temporary file for the editor: {0}")]
     File(#[from] io::Error),
 }
@@ -59,9 +66,6 @@ pub(super) async fn edit(
     text: &str,
     line: usize,
 ) -> Result<String, EditorError> {
-    let mut settings = ["VISUAL", "EDITOR"].into_iter().flat_map(std::env::var);
-    let setting = settings.find(|value| !value.trim().is_empty());
-    let setting = setting.unwrap_or_else(|| DEFAULT.into());
     let folder = tempfile::Builder::new()
         .prefix("redbutton-")
         .permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700))
@@ -69,13 +73,29 @@ pub(super) async fn edit(
     let name = Path::new(file).file_name().unwrap_or(OsStr::new("text"));
     let copy = folder.path().join(name);
     tokio::fs::write(&copy, text).await?;
-    let Some((program, arguments)) = command_line(&setting, &copy.to_string_lossy(), line) else {
+    match open(ui, copy.clone(), line).await {
+        Ok(()) => Ok(tokio::fs::read_to_string(&copy).await?),
+        Err(err @ EditorError::Failed(..)) => Err(EditorError::Discarded(err.into())),
+        Err(err) => Err(err),
+    }
+}
+
+/// Opens a file in $VISUAL or $EDITOR, and waits until the editor ends.
+pub(super) async fn open(
+    ui: &mpsc::Sender<Incoming>,
+    file: PathBuf,
+    line: usize,
+) -> Result<(), EditorError> {
+    let mut settings = ["VISUAL", "EDITOR"].into_iter().flat_map(std::env::var);
+    let setting = settings.find(|value| !value.trim().is_empty());
+    let setting = setting.unwrap_or_else(|| DEFAULT.into());
+    let Some((program, arguments)) = command_line(&setting, &file.to_string_lossy(), line) else {
         return Err(EditorError::Command(setting));
     };
     let mut command = Command::new(crate::config::expand(program.as_ref()));
     command.args(arguments);
     match run_in_terminal(ui, command).await {
-        Ok(status) if status.success() => Ok(tokio::fs::read_to_string(&copy).await?),
+        Ok(status) if status.success() => Ok(()),
         Ok(status) => Err(EditorError::Failed(program, status)),
         Err(err) => Err(EditorError::Start(program, err)),
     }

@@ -2,6 +2,7 @@
 
 mod editor;
 mod fix;
+mod objects;
 mod reads;
 mod save;
 mod scan;

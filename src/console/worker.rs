@@ -6,6 +6,7 @@ use tokio::{sync::mpsc, task::JoinHandle};
 
 use super::{
     fix::FixWorker,
+    objects::ObjectWorker,
     reads,
     save::save,
     scan::{HistoryCache, ScanRequest, run_scan},
@@ -121,9 +122,14 @@ impl Worker {
                 self.session.read(fixes.locate(id, inventory, ways))
             } // slot: resources
 
-              // slot: delete
-
-              // slot: logs
+            Request::Supplement(id, inventory, objects) => {
+                let work = self.objects().supplement(id, inventory, objects);
+                self.session.read(work);
+            }
+            Request::Edit(id, request) => {
+                let work = self.objects().edit(id, request);
+                self.session.read(work);
+            } // slot: logs
 
               // slot: interactive
 
@@ -343,6 +349,14 @@ impl Worker {
                 tracing::warn!(from, to = context, "context switch failed");
                 self.tx.send(Msg::Notice(err.to_string())).await.ok();
             }
+        }
+    }
+
+    fn objects(&self) -> ObjectWorker {
+        ObjectWorker {
+            ctx: self.ctx.clone(),
+            reader: self.session.reader(),
+            ui: self.replies.clone(),
         }
     }
 

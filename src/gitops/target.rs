@@ -66,7 +66,7 @@ impl Identity {
         // Reading the files gives a generated object no hash.
         let plain_name =
             without_hash(own_name).filter(|_| matches!(kind(manifest), "ConfigMap" | "Secret"));
-        kind(manifest) == &*self.object.kind
+        self.object.kind.split('.').next() == Some(kind(manifest))
             && [Some(own_name), plain_name].contains(&Some(name(manifest)))
             && self.group.as_ref().is_none_or(|own| own == group(manifest))
             && (wanted.is_empty() || in_namespace)

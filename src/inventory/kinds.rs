@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{Inventory, SourceId};
 use crate::domain::{
-    ApiKind, Custom, Freshness, KIND_RECORD, Kind, ReadState, Text, group_of, known_kind,
+    ApiKind, Custom, Freshness, KIND_RECORD, Kind, ObjectRef, ReadState, Text, group_of, known_kind,
 };
 
 impl Inventory {
@@ -67,6 +67,43 @@ impl Inventory {
     pub(crate) fn discovered_kinds(&self) -> impl Iterator<Item = (ApiKind, ReadState)> {
         self.records()
             .filter_map(|record| ApiKind::from_record(record).zip(ReadState::from_record(record)))
+    }
+
+    /// Describes the kind with this name, if discovery found it or it is in [`Kind::ALL`].
+    pub(crate) fn api_kind(&self, name: &str) -> Option<ApiKind> {
+        let record = self.custom(KIND_RECORD).and_then(|all| all.find("", name));
+        let discovered = record.and_then(|record| ApiKind::from_record(record));
+        discovered.or_else(|| Kind::parse(name).map(ApiKind::of))
+    }
+
+    /// Returns the inventory's name for a kind of a group, as an owner reference or Argo CD gives it.
+    pub(crate) fn kind_in_group(&self, kind: &Text, group: &str) -> Text {
+        let qualified = format!("{kind}.{group}");
+        let record = self
+            .custom(KIND_RECORD)
+            .and_then(|all| all.find("", &qualified));
+        if record.is_some() || self.custom(&qualified).is_some() {
+            qualified.as_str().into()
+        } else {
+            kind.clone()
+        }
+    }
+
+    /// Returns the kind that the CRD with this name defines.
+    pub(crate) fn kind_of_crd(&self, crd: &str) -> Option<ApiKind> {
+        let discovered = self.discovered_kinds().map(|(kind, _)| kind);
+        let mut kinds = discovered.chain(Kind::ALL.iter().map(|kind| ApiKind::of(*kind)));
+        kinds.find(|kind| kind.plural_group() == crd)
+    }
+
+    /// Returns the known objects of the kind with this name.
+    pub(crate) fn objects_of_kind(&self, name: &str) -> Vec<ObjectRef> {
+        let keys = match (Kind::parse(name), self.custom(name)) {
+            (Some(kind), _) => self.keys_of(kind),
+            (None, Some(table)) => table.keys().cloned().collect(),
+            (None, None) => Vec::new(),
+        };
+        keys.iter().map(|key| ObjectRef::at(name, key)).collect()
     }
 
     /// Whether discovery, or the initial list of a kind outside [`Kind::ALL`], is in progress.

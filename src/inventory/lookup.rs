@@ -136,6 +136,17 @@ impl Inventory {
         found
     }
 
+    /// Returns a reference to the owner of an object in `namespace`.
+    pub(crate) fn owner_reference(&self, owner: &Owner, namespace: &str) -> ObjectRef {
+        let kind = self.kind_in_group(&owner.kind, group_of(&owner.api_version));
+        let is_cluster_scoped = self.api_kind(&kind).is_some_and(|kind| !kind.namespaced);
+        ObjectRef::new(
+            &kind,
+            if is_cluster_scoped { "" } else { namespace },
+            &owner.name,
+        )
+    }
+
     /// Returns the workload whose template a pod was created from; any other object is returned
     /// unchanged. An operator's resource above the workload does not count, because it owns
     /// workloads of many kinds.
@@ -174,11 +185,21 @@ impl Inventory {
     pub fn apps_managing(&self, kind: &str, meta: &Meta) -> Vec<&Arc<App>> {
         // An application's own key may include the name of its Argo CD instance.
         let object_key = Key::new(namespace_there(&meta.key), &meta.key.name);
+        // Argo CD lists the kind and its group separately.
+        let (plain, group) = kind.split_once('.').unwrap_or((kind, ""));
         let listed = self
             .indexes
             .apps_by_object
-            .get(&(Text::from(kind), object_key));
+            .get(&(Text::from(plain), object_key));
         let mut apps: Vec<&Arc<App>> = listed.iter().filter_map(|key| self.apps.get(key)).collect();
+        apps.retain(|app| {
+            let mut resources = app.resources.iter();
+            group.is_empty()
+                || resources.any(|resource| {
+                    (&*resource.group, &*resource.kind, &resource.name)
+                        == (group, plain, meta.name())
+                })
+        });
         // Sort the first instance first, because the others may belong to another cluster.
         apps.sort_by_key(|app| app.namespace_there() != &**app.meta.namespace());
         if apps.is_empty()

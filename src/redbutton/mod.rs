@@ -74,4 +74,8 @@ pub use model::{
     refusal::Refusal,
     sync_options::SyncOptions,
 };
+pub(crate) use planner::{
+    impact::{gitops::describe_sources, ownership::CRD},
+    plan_supplemented,
+};
 pub use planner::{plan, plan_part};

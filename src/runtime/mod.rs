@@ -23,4 +23,5 @@ pub(crate) mod runbooks;
 pub(crate) mod snapshot;
 pub(crate) mod subprocess;
 pub(crate) mod terminal;
+pub(crate) mod unwatched;
 pub(crate) mod writer;

@@ -121,8 +121,6 @@ pub struct App {
     pub(super) page: usize,
     // slot: resources
 
-    // slot: delete
-
     // slot: logs
 
     // slot: interactive
@@ -212,8 +210,6 @@ impl App {
             side_panel: true,
             page: 20,
             // slot: resources
-
-            // slot: delete
 
             // slot: logs
 

@@ -5,12 +5,14 @@
 //! ID, so a late reply about the previous context finds no receiver.
 
 use super::{
+    edit::protocol::{EditReply, EditRequest},
     fix::protocol::{FixReply, FixRequest},
     msg::Effect,
     terminal::handover::Handover,
 };
 use crate::{
-    inventory::{Inventory, MonitoringUpdate},
+    domain::ObjectRef,
+    inventory::{Inventory, MonitoringUpdate, Supplement},
     redbutton::GitWay,
 };
 
@@ -20,9 +22,9 @@ pub(crate) enum Request {
     /// Look up the files for the "Git way" lines of the dialog with this ID.
     GitWays(u64, Box<Inventory>, Vec<GitWay>),
     // slot: resources
-
-    // slot: delete
-
+    /// Read the objects of a change that the inventory lacks.
+    Supplement(u64, Box<Inventory>, Vec<ObjectRef>),
+    Edit(u64, EditRequest),
     // slot: logs
 
     // slot: interactive
@@ -37,9 +39,8 @@ impl Request {
             Self::Fix(request) => Reply::Fix(request.refuse(reason)),
             Self::GitWays(id, ..) => Reply::GitWays(id, Vec::new()),
             // slot: resources
-
-            // slot: delete
-
+            Self::Supplement(id, ..) => Reply::Supplement(id, Err(reason.into())),
+            Self::Edit(id, _) => Reply::Edit(id, EditReply::Failed(reason.into())),
             // slot: logs
 
             // slot: interactive
@@ -55,9 +56,8 @@ pub(crate) enum Reply {
     /// The texts of the "Git way" lines.
     GitWays(u64, Vec<String>),
     // slot: resources
-
-    // slot: delete
-
+    Supplement(u64, Result<Supplement, String>),
+    Edit(u64, EditReply),
     // slot: logs
 
     // slot: interactive

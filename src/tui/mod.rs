@@ -6,6 +6,7 @@ mod chrome;
 mod deprecated;
 mod detail;
 mod diagnosis;
+mod edit;
 mod fix;
 mod keymap;
 mod modal;
@@ -42,7 +43,7 @@ pub use view::view;
 
 // slot: resources
 
-// slot: delete
+pub(crate) use edit::protocol::{EditReply, EditRequest};
 
 // slot: logs
 

@@ -30,3 +30,16 @@ pub(crate) fn current(app: &App) -> Option<ObjectRef> {
         ),
     }
 }
+
+/// Returns the marked rows, or else the object under the cursor.
+pub(crate) fn marked_or_current(app: &App) -> Vec<ObjectRef> {
+    let marked: Vec<ObjectRef> = match app.stack.last() {
+        Some(Screen::Table(table)) => table.marked.iter().cloned().collect(),
+        _ => Vec::new(),
+    };
+    if marked.is_empty() {
+        current(app).into_iter().collect()
+    } else {
+        marked
+    }
+}

@@ -11,18 +11,20 @@ use super::{
         scan::{self, apply_scan, diagnose, scan_if_due},
         scan_state::ScanState,
     },
-    fix,
+    edit, fix,
     keymap::action::Act,
     modal::{
         self, action_menu, break_glass,
         confirm::{command, plan_dialog},
-        interrupted, progress_note, what_if,
+        delete, interrupted, progress_note,
+        state::AfterReading,
+        what_if,
     },
     msg::{ContextSwitch, Effect, Msg},
     navigation::{self, key_scope, quit},
     pager::{self, logs::logs},
     policy,
-    selection::current,
+    selection::marked_or_current,
     table::{self, id::TableId},
 };
 use crate::{
@@ -50,15 +52,14 @@ pub fn update(app: &mut App, msg: Msg) -> Vec<Effect> {
     effects
 }
 
-/// Applies a reply to the state.
-pub(super) fn on_reply(app: &mut App, reply: Reply) {
+/// Applies a reply to the state and returns the resulting effects.
+pub(super) fn on_reply(app: &mut App, reply: Reply) -> Vec<Effect> {
     match reply {
         Reply::Fix(reply) => fix::update::on_reply(app, reply),
         Reply::GitWays(id, texts) => plan_dialog::on_git_ways(app, id, texts),
         // slot: resources
-
-        // slot: delete
-
+        Reply::Supplement(id, result) => return delete::on_read(app, id, result),
+        Reply::Edit(id, reply) => edit::update::on_reply(app, id, reply),
         // slot: logs
 
         // slot: interactive
@@ -70,6 +71,7 @@ pub(super) fn on_reply(app: &mut App, reply: Reply) {
         // replies and messages have separate queues, so this one was overtaken by a switch
         Reply::Monitoring(..) => {}
     }
+    Vec::new()
 }
 
 /// Requests the details that only the Argo CD API has, when an application is opened or has
@@ -163,25 +165,18 @@ fn step(app: &mut App, msg: Msg) -> Vec<Effect> {
 }
 
 /// Opens the action menu for the marked rows, or for the object under the cursor.
-fn open_action_menu(app: &mut App) {
+fn open_action_menu(app: &mut App) -> Vec<Effect> {
     if let Some(Screen::Detail(detail)) = app.stack.last()
         && let Some(DetailLine::Past(id, ..)) = detail
             .lines(&app.inventory, &app.profile, app.now)
             .get(detail.cursor)
     {
         let (id, object) = (*id, detail.object.clone());
-        return action_menu::open_with_rollback(app, object, id);
+        action_menu::open_with_rollback(app, object, id);
+        return Vec::new();
     }
-    let marked: Vec<ObjectRef> = match app.stack.last() {
-        Some(Screen::Table(table)) => table.marked.iter().cloned().collect(),
-        _ => Vec::new(),
-    };
-    let objects = if marked.is_empty() {
-        current(app).into_iter().collect()
-    } else {
-        marked
-    };
-    action_menu::open(app, objects);
+    let objects = marked_or_current(app);
+    delete::read_then(app, objects, AfterReading::Menu)
 }
 
 /// Resets the state for another context. Pending responses for the previous context are no longer
@@ -270,7 +265,7 @@ fn perform(app: &mut App, act: Act) -> Vec<Effect> {
         Act::Timeline => return scan::open_timeline(app),
         Act::WhatIf => what_if::open(app),
         Act::Policy => navigation::open_view(app, TableId::Findings),
-        Act::Change => open_action_menu(app),
+        Act::Change => return open_action_menu(app),
         Act::Glass => break_glass::open_dialog(app),
         Act::Note => progress_note::open(app),
         Act::Halt => return app.tray.halt().into_iter().collect(),
@@ -290,7 +285,8 @@ fn perform(app: &mut App, act: Act) -> Vec<Effect> {
         }
         Act::Save => return pager::update::save(app),
 
-        // slot: delete
+        Act::Delete => return delete::begin(app),
+        Act::Edit => edit::update::begin(app),
 
         // slot: interactive
 

@@ -152,6 +152,12 @@ impl ApiKind {
         }
     }
 
+    /// Returns the API path of one object. RBAC names may contain spaces and `?`.
+    pub(crate) fn object_path(&self, namespace: &str, name: &str) -> String {
+        let name: String = url::form_urlencoded::byte_serialize(name.as_bytes()).collect();
+        format!("{}/{}", self.path(namespace), name.replace('+', "%20"))
+    }
+
     /// The key of its record.
     pub(crate) fn record_key(&self) -> Key {
         Key::new("", &self.name)

@@ -22,6 +22,7 @@ pub use learn::learnable;
 pub use lexer::{Line, Redirect, Simple, Word, lex};
 pub use pipeline::pipeline;
 pub use to_plan::as_plan;
+pub(crate) use to_plan::edited_object;
 pub(crate) use to_plan::unplanned::{
     UNCHECKED_DATA, may_delete_unlisted_pvcs, overridden, scales_stateful_set,
 };

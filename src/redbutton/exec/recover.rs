@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::kube::{readiness::has_ended, status};
 use crate::{
-    domain::{Kind, ObjectRef, Subject, Time},
+    domain::{Kind, ObjectRef, Subject, SubjectError, Time},
     journal::{EntryKind, Journal, Record},
     sources::{
         kube::{KubeReader, ReaderError},
@@ -36,7 +36,7 @@ pub struct Readers<'a> {
 #[derive(Debug, thiserror::Error)]
 enum StateError {
     #[error(transparent)]
-    InvalidName(<Subject as std::str::FromStr>::Err),
+    InvalidName(SubjectError),
     #[error("{object} could not be read: {source}")]
     Unreadable { object: String, source: ReadFailure },
     #[error("{object} is not in this cluster: check it in {instance}")]
@@ -124,8 +124,8 @@ async fn current_state(readers: Readers<'_>, line: &str) -> Result<String, State
     let (uid, instance) = uid
         .split_once(" of ")
         .map_or((uid, None), |(uid, instance)| (uid, Some(instance)));
-    let object = short
-        .parse::<Subject>()
+    let object = recorded_subject(reader, short)
+        .await
         .map(|subject| ObjectRef {
             key: crate::domain::Key {
                 namespace: subject.namespace.unwrap_or_default(),
@@ -155,6 +155,16 @@ async fn current_state(readers: Readers<'_>, line: &str) -> Result<String, State
                 status::state(&object.kind, &now)
             ))
         }
+    }
+}
+
+/// Parses `kind/namespace/name`. The journal has a kind outside [`Kind`] in lower case, so only
+/// discovery knows it.
+async fn recorded_subject(reader: &KubeReader, short: &str) -> Result<Subject, SubjectError> {
+    let subject = Subject::as_typed(short)?;
+    match reader.kind_spelled(&subject.kind).await {
+        Some(kind) if Kind::typed(&subject.kind).is_none() => Ok(Subject { kind, ..subject }),
+        _ => short.parse(),
     }
 }
 

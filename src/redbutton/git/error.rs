@@ -4,7 +4,7 @@ use std::{io, path::PathBuf};
 
 use crate::{
     gitops::{GitError, SourceError},
-    redbutton::ReadOnly,
+    redbutton::{NotRecorded, ReadOnly},
 };
 
 /// The reason why a fix is not written, committed or pushed.
@@ -12,6 +12,10 @@ use crate::{
 pub(crate) enum GitChangeError {
     #[error("read-only: {0}")]
     ReadOnly(ReadOnly),
+    #[error("the configuration raises git.write to {0}, which an editor cannot confirm")]
+    RaisedTier(&'static str),
+    #[error(transparent)]
+    NotRecorded(#[from] NotRecorded),
     /// Holds the blockers of the patch.
     #[error("{}", .0.join("; "))]
     Blocked(Vec<String>),

@@ -4,6 +4,7 @@
 //! only a plan makes a confirmation, and [`execute`] consumes it.
 
 mod checkout;
+mod edit;
 mod error;
 mod execute;
 mod gate;
@@ -13,6 +14,7 @@ mod push;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use edit::{AllowedEdit, EditOutcome};
 pub(crate) use error::GitChangeError;
 pub(crate) use execute::{GitOutcome, execute};
 pub(crate) use gate::{ConfirmedGit, GitGate, GitPlan};

@@ -82,7 +82,7 @@ pub enum Action {
     ApproveDeletion,
     /// Remove the finalizer at this index, or all of them, from an object that is being deleted.
     RemoveFinalizers(Option<usize>),
-    /// Delete any other object. Only typed commands use it.
+    /// Delete any other object.
     Delete {
         /// Orphan its dependents instead of deleting them.
         alone: bool,

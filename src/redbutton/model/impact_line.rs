@@ -1,5 +1,6 @@
 //! The lines that describe the impact of a change.
 
+use super::api_resource::ApiResource;
 use crate::{
     domain::{Key, ObjectRef, edit::FieldPath},
     insight::backup::Coverage,
@@ -44,6 +45,8 @@ pub struct ImpactLine {
     pub(super) volumes: Vec<DeletedPvc>,
     /// The objects that this line is about, each with the Application that self-heals it.
     pub(super) self_heal_apps: Vec<(ObjectRef, ObjectRef)>,
+    /// The API resource that this line names.
+    pub(super) resource: Option<Box<ApiResource>>,
 }
 
 /// How to make a change in Git, before the files are known.
@@ -83,6 +86,7 @@ impl ImpactLine {
             git_way: None,
             volumes: Vec::new(),
             self_heal_apps: Vec::new(),
+            resource: None,
         }
     }
 

@@ -1,6 +1,7 @@
 //! Plain data: actions, plans, impact lines and outcomes.
 
 pub(super) mod action;
+pub(super) mod api_resource;
 pub(super) mod app_preview;
 pub(super) mod app_snapshot;
 pub(super) mod batch;

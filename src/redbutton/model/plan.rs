@@ -3,6 +3,7 @@
 use std::collections::HashSet;
 
 use super::{
+    api_resource::ApiResource,
     batch::{self, ObjectImpact},
     impact_line::{DeletedPvc, GitWay},
 };
@@ -145,6 +146,25 @@ impl Plan {
     pub(in crate::redbutton) fn self_heal_app_of(&self, object: &ObjectRef) -> Option<&ObjectRef> {
         let mut healers = self.impact.iter().flat_map(|fact| &fact.self_heal_apps);
         healers.find_map(|(managed, app)| (managed == object).then_some(app))
+    }
+
+    /// Adds the API resource that the requests for the targets of its kind are sent to.
+    pub(in crate::redbutton) fn add_resource(&mut self, resource: ApiResource) {
+        let kind = &resource.kind;
+        let text = format!(
+            "the request goes to {} of {}",
+            kind.plural,
+            kind.api_version()
+        );
+        let mut line = ImpactLine::new(ImpactLevel::Plain, text);
+        line.resource = Some(Box::new(resource));
+        self.impact.push(line);
+    }
+
+    /// The API resource of a target, if the plan names one.
+    pub(in crate::redbutton) fn resource_of(&self, target: &Target) -> Option<&ApiResource> {
+        let mut resources = self.impact.iter().flat_map(|line| line.resource.as_deref());
+        resources.find(|resource| resource.kind.name == target.object.kind)
     }
 
     /// The PVCs that it deletes.

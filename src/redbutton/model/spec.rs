@@ -19,7 +19,7 @@ pub(in crate::redbutton) struct ActionSpec {
 pub(in crate::redbutton) enum Request {
     /// DELETE, with the UID and the resourceVersion as preconditions.
     Delete,
-    /// DELETE, with only the UID as a precondition.
+    /// DELETE, with only the UID as a precondition if the object changes by itself.
     DeleteByUid,
     Evict,
     SetUnschedulable(bool),

@@ -1,6 +1,6 @@
 //! The actions that an object offers in its current state.
 
-use super::{argocd, kubevirt};
+use super::{argocd, impact::ownership::deletes_resources, kubevirt};
 use crate::{
     domain::{Claim, Kind, Object},
     redbutton::{Action, model::action::GIB},
@@ -44,6 +44,29 @@ impl Action {
                 verbs.extend((0..count).map(|nth| Self::RemoveFinalizers(Some(nth))));
             }
             verbs.push(Self::RemoveFinalizers(None));
+        }
+        verbs
+    }
+
+    /// The action that deletes an object.
+    pub(crate) fn deleting(object: &Object) -> Self {
+        match object {
+            Object::Pod(_) => Self::DeletePod,
+            Object::Claim(_) => Self::DeleteClaim,
+            Object::Volume(_) => Self::DeleteVolume,
+            Object::Job(_) => Self::DeleteJob,
+            Object::App(app) => Self::Delete {
+                alone: !deletes_resources(&app.meta),
+            },
+            _ => Self::Delete { alone: false },
+        }
+    }
+
+    /// The entries of an object's menu: [`Self::for_object`], and its deletion.
+    pub(crate) fn with_deletion(object: &Object) -> Vec<Self> {
+        let (mut verbs, deletion) = (Self::for_object(object), Self::deleting(object));
+        if object.meta().deleting.is_none() && !verbs.contains(&deletion) {
+            verbs.push(deletion);
         }
         verbs
     }

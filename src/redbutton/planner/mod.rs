@@ -1,5 +1,6 @@
 //! Builds a [`Plan`] from the inventory, without I/O.
 
+mod addressing;
 pub(super) mod argocd;
 mod available;
 mod concurrent;
@@ -9,19 +10,24 @@ pub(super) mod kubevirt;
 mod no_op;
 pub(super) mod proxmox;
 mod revise;
+#[cfg(test)]
+mod tests;
 
 use std::collections::BTreeSet;
 
 use crate::{
     domain::{AppResource, Custom, Key, Kind, Object, ObjectRef, Profile, Time},
     insight::backup::Backups,
-    inventory::Inventory,
+    inventory::{Inventory, Supplement},
     redbutton::{
-        Action, Plan, Refusal, Target,
+        Action, ImpactLevel, Plan, Refusal, Target,
         model::{app_preview::Preview, batch::ObjectImpact, target::target},
     },
 };
-use impact::{context::ImpactContext, ownership::Deletion};
+use impact::{
+    context::ImpactContext,
+    ownership::{Deletion, root_of},
+};
 use no_op::refusal_if_no_op;
 
 /// Makes a plan for one or several objects.
@@ -58,11 +64,30 @@ pub fn plan_part(
         .iter()
         .map(|object| find_target(inventory, action, object));
     let found = found.collect::<Result<Vec<Object>, Refusal>>()?;
-    let plan = build(inventory, profile, action, &found, &[], resources, now)?;
-    match plan.targets.iter().find(|target| !target.is_identified()) {
-        Some(target) => Err(Refusal::Unidentified(target.object.clone())),
-        None => Ok(plan),
+    let mut plan = build(inventory, profile, action, &found, &[], resources, now)?;
+    if let Some(target) = plan.targets.iter().find(|target| !target.is_identified()) {
+        return Err(Refusal::Unidentified(target.object.clone()));
     }
+    addressing::add_resources(&mut plan, inventory)?;
+    Ok(plan)
+}
+
+/// Makes a plan for objects that may be known only from a supplement.
+pub(crate) fn plan_supplemented(
+    inventory: &Inventory,
+    supplement: &Supplement,
+    profile: &Profile,
+    action: Action,
+    objects: &[ObjectRef],
+    now: Time,
+) -> Result<Plan, Refusal> {
+    let inventory = inventory.with_supplement(supplement);
+    let mut plan = plan(&inventory, profile, action, objects, now)?;
+    for unread in &supplement.unread {
+        plan.add_impact(ImpactLevel::Unknown, format!("not checked: {unread}"));
+    }
+    plan.sort();
+    Ok(plan)
 }
 
 /// Makes the plan of a typed command. The command runs as typed, so its targets need no UID, and an
@@ -130,10 +155,8 @@ fn build(
     let deleted = found
         .iter()
         .filter(|object| impact::deletes_dependents(action, object));
-    let deletion = Deletion::of(
-        inventory,
-        &deleted.map(Object::reference).collect::<Vec<_>>(),
-    );
+    let roots = deleted.map(|object| root_of(inventory, object));
+    let deletion = Deletion::of(inventory, &roots.collect::<Vec<_>>());
     let cx = ImpactContext {
         inventory,
         profile,

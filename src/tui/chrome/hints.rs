@@ -80,6 +80,8 @@ const fn needs_object(act: Act) -> bool {
             | Act::Logs
             | Act::Mark
             | Act::Copy
+            | Act::Edit
+            | Act::Delete
     )
 }
 
@@ -90,6 +92,9 @@ fn works(app: &App, act: Act, object: &ObjectRef) -> bool {
         Act::Logs => has_log(app, object),
         // marking rows is only useful for changing them together
         Act::Change | Act::Mark => can_change(app, object),
+        Act::Edit | Act::Delete => {
+            app.glass.seal().is_none() && app.inventory.api_kind(&object.kind).is_some()
+        }
         Act::Diagnose | Act::Timeline => !matches!(&*object.kind, "task" | "probe"),
         _ => true,
     }
@@ -98,9 +103,9 @@ fn works(app: &App, act: Act, object: &ObjectRef) -> bool {
 fn can_change(app: &App, object: &ObjectRef) -> bool {
     let inventory = &app.inventory;
     let found = inventory.object(object);
-    let verbs = found.map(|found| Action::for_object(&found));
+    let verbs = found.map(|found| Action::with_deletion(&found));
     let verbs = verbs.or_else(|| inventory.guest(object).map(Action::for_guest));
-    verbs.is_some_and(|verbs| !verbs.is_empty())
+    verbs.is_some_and(|verbs| !verbs.is_empty()) || inventory.needs_supplement(object)
 }
 
 const OVERVIEW: &[Hint] = &[
@@ -129,6 +134,8 @@ const TABLE: &[Hint] = &[
     (Act::Logs, "logs"),
     (Act::Mark, "mark"),
     (Act::Back, "back"),
+    (Act::Edit, "edit"),
+    (Act::Delete, "delete"),
     (Act::Help, "keys"),
 ];
 const INCIDENTS: &[Hint] = &[
@@ -155,6 +162,8 @@ const OBJECT: &[Hint] = &[
     (Act::Change, "actions"),
     (Act::Copy, "copy"),
     (Act::Back, "back"),
+    (Act::Edit, "edit"),
+    (Act::Delete, "delete"),
     (Act::Help, "keys"),
 ];
 const LOG: &[Hint] = &[

@@ -218,7 +218,7 @@ pub(super) const BINDINGS: &[Binding] = &[
     ),
     entry(
         Act::Delete,
-        KeyScope::Lists,
+        KeyScope::Everywhere,
         "delete",
         &["ctrl-d"],
         "delete",

@@ -10,13 +10,20 @@ use super::{
 };
 use crate::{
     domain::ObjectRef,
+    inventory::{Inventory, Supplement},
     redbutton::{Action, Refusal, Tier, plan},
     text::{clean, pad, width},
     tui::{app::App, msg::Effect},
 };
 
 impl MenuEntry {
-    fn new(app: &App, objects: &[ObjectRef], action: Action, exact: bool) -> Self {
+    fn new(
+        app: &App,
+        inventory: &Inventory,
+        objects: &[ObjectRef],
+        action: Action,
+        exact: bool,
+    ) -> Self {
         let guest = match objects {
             [object] => app.inventory.guest(object),
             _ => None,
@@ -25,9 +32,7 @@ impl MenuEntry {
             (Action::Sync(_), _) => "sync …".into(),
             (Action::Rollback(_), _) if !exact => "roll back …".into(),
             (Action::RemoveFinalizers(Some(nth)), _) => {
-                let object = objects
-                    .first()
-                    .and_then(|target| app.inventory.object(target));
+                let object = objects.first().and_then(|target| inventory.object(target));
                 let name = object.and_then(|object| object.meta().finalizers.get(nth).cloned());
                 name.map_or_else(
                     || action.describe(),
@@ -37,7 +42,7 @@ impl MenuEntry {
             (action, Some(guest)) => action.words_for(guest, app.now),
             (action, None) => action.describe(),
         };
-        let tier = match plan(&app.inventory, &app.profile, action, objects, app.now) {
+        let tier = match plan(inventory, &app.profile, action, objects, app.now) {
             Ok(plan) => Some(app.rules.applied_to(plan).tier),
             Err(Refusal::Elsewhere(..)) => None,
             Err(_) => Some(app.rules.tier(action)),
@@ -85,7 +90,7 @@ impl Menu {
             && let Some(current) = number(entry.verb)
         {
             let action = renumbered(entry.verb, change(current));
-            *entry = MenuEntry::new(app, &self.objects, action, self.exact);
+            *entry = MenuEntry::new(app, &app.inventory, &self.objects, action, self.exact);
         }
     }
 
@@ -119,13 +124,13 @@ impl Menu {
 }
 
 /// Opens the menu for the marked rows or the object under the cursor.
-pub(crate) fn open(app: &mut App, objects: Vec<ObjectRef>) {
+pub(crate) fn open(app: &mut App, objects: Vec<ObjectRef>, supplement: Supplement) {
+    let inventory = app.inventory.with_supplement(&supplement);
     let mut verbs: Option<Vec<Action>> = None;
     for object in &objects {
-        let supported = app
-            .inventory
+        let supported = inventory
             .object(object)
-            .map(|found| Action::for_object(&found))
+            .map(|found| Action::with_deletion(&found))
             .or_else(|| app.inventory.guest(object).map(Action::for_guest))
             .unwrap_or_default();
         verbs = Some(match verbs {
@@ -134,7 +139,7 @@ pub(crate) fn open(app: &mut App, objects: Vec<ObjectRef>) {
         });
     }
     match verbs {
-        Some(verbs) if !verbs.is_empty() => show(app, objects, &verbs, false),
+        Some(verbs) if !verbs.is_empty() => show(app, objects, supplement, &verbs, false),
         _ => app.notify("no actions are available for this selection"),
     }
 }
@@ -154,14 +159,23 @@ fn common_actions(mut common: Vec<Action>, supported: &[Action]) -> Vec<Action> 
 }
 
 /// Shows the menu as a modal.
-fn show(app: &mut App, objects: Vec<ObjectRef>, verbs: &[Action], exact: bool) {
+fn show(
+    app: &mut App,
+    objects: Vec<ObjectRef>,
+    supplement: Supplement,
+    verbs: &[Action],
+    exact: bool,
+) {
+    let inventory = app.inventory.with_supplement(&supplement);
     let entries = verbs.iter();
-    let entries = entries.map(|action| MenuEntry::new(app, &objects, *action, exact));
+    let entries = entries.map(|action| MenuEntry::new(app, &inventory, &objects, *action, exact));
     let mut entries: Vec<MenuEntry> = entries.collect();
-    entries.sort_by_key(|entry| (entry.tier.is_none(), entry.tier));
+    let deletes = |entry: &MenuEntry| matches!(entry.verb, Action::Delete { .. });
+    entries.sort_by_key(|entry| (entry.tier.is_none(), deletes(entry), entry.tier));
     let first = entries.first().and_then(|entry| entry.tier);
     app.modal = Some(Modal::Menu(Box::new(Menu {
         objects,
+        supplement,
         entries,
         cursor: first.filter(|tier| *tier < Tier::Destroy).map(|_| 0),
         exact,
@@ -175,7 +189,7 @@ pub(crate) fn open_with_rollback(app: &mut App, object: ObjectRef, id: i64) {
     let mut verbs = found.map_or_else(Vec::new, |application| Action::for_object(&application));
     verbs.retain(|action| !matches!(action, Action::Rollback(_)));
     verbs.push(Action::Rollback(id));
-    show(app, vec![object], &verbs, true);
+    show(app, vec![object], Supplement::default(), &verbs, true);
 }
 
 /// Handles a key while the menu is open.
@@ -199,7 +213,7 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut menu: Box<Menu>) -> Vec<Effe
         KeyCode::End | KeyCode::Char('G') => menu.select(usize::MAX),
         KeyCode::Esc | KeyCode::Char('q') => return Vec::new(),
         KeyCode::Enter => match menu.chosen().map(|entry| entry.verb) {
-            Some(action) => return start_action(app, action, menu.objects, menu.exact),
+            Some(action) => return start_action(app, action, *menu),
             None => app.notify("nothing is selected: press ↓ to select the first entry"),
         },
         _ => {}
@@ -209,12 +223,13 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut menu: Box<Menu>) -> Vec<Effe
 }
 
 /// Starts the selected action. Some actions open a form for their options first.
-fn start_action(
-    app: &mut App,
-    action: Action,
-    mut objects: Vec<ObjectRef>,
-    exact: bool,
-) -> Vec<Effect> {
+fn start_action(app: &mut App, action: Action, menu: Menu) -> Vec<Effect> {
+    let Menu {
+        mut objects,
+        supplement,
+        exact,
+        ..
+    } = menu;
     match action {
         Action::Sync(_) => argocd_forms::open_sync(app, objects),
         Action::Rollback(_) if !exact => {
@@ -222,7 +237,13 @@ fn start_action(
                 argocd_forms::open_rollback(app, object);
             }
         }
-        _ => return request_action(app, ActionRequest::new(action, objects)),
+        _ => {
+            let request = ActionRequest {
+                supplement,
+                ..ActionRequest::new(action, objects)
+            };
+            return request_action(app, request);
+        }
     }
     Vec::new()
 }

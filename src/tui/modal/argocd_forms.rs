@@ -14,6 +14,7 @@ use super::{
 };
 use crate::{
     domain::{App as Application, ObjectRef, SyncStatus},
+    inventory::Supplement,
     redbutton::{Action, Refusal, SyncOptions, Tier},
     text::{age, clean, fit, pad},
     tui::{app::App, detail::argocd::describe_deployment, msg::Effect},
@@ -117,6 +118,7 @@ impl SyncForm {
 
     fn into_request(self) -> ActionRequest {
         ActionRequest {
+            supplement: Supplement::default(),
             verb: Action::Sync(self.options),
             objects: self.objects,
             resources: self

@@ -1,7 +1,7 @@
 //! Key hints for dialogs. While a dialog is open, the last line of the screen shows only these.
 
 use super::state::Modal;
-use crate::tui::{app::App, keymap::action::Act, widgets::key_hint::Key};
+use crate::tui::{app::App, edit, keymap::action::Act, widgets::key_hint::Key};
 
 /// Hints for a confirmation dialog that needs no typed text.
 const CONFIRM: [(&str, &str); 4] = [
@@ -81,7 +81,8 @@ fn hints<'a>(app: &'a App, modal: &Modal) -> Vec<Key<'a>> {
             ("↑↓", "choose"),
             ("esc", "cancel"),
         ],
-        Modal::Waiting(_) => &[("esc", "cancel: nothing was changed")],
+        Modal::Edit(dialog) => return edit::view::hints(app, dialog),
+        Modal::Waiting(_) | Modal::Reading(_) => &[("esc", "cancel: nothing was changed")],
         Modal::Confirm(ask) if ask.behind_glass(app).is_some() => return behind_glass(app),
         Modal::Command(ask) if ask.is_behind_glass(app) => return behind_glass(app),
         Modal::Confirm(ask) if ask.is_refused() => &[("↑↓", "scroll"), ("esc", "back")],

@@ -4,6 +4,7 @@ pub(super) mod action_menu;
 pub(super) mod argocd_forms;
 pub(super) mod break_glass;
 pub(super) mod confirm;
+pub(super) mod delete;
 pub(super) mod interrupted;
 pub(super) mod key_hints;
 pub(super) mod note_queue;
@@ -17,7 +18,7 @@ use std::time::Duration;
 
 use crossterm::event::{KeyCode, KeyEvent};
 
-use super::{app::App, fix, msg::Effect, widgets::debounce::Debounce};
+use super::{app::App, edit, fix, msg::Effect, widgets::debounce::Debounce};
 use crate::redbutton::{DryRun, Plan};
 use confirm::{command, git, plan_dialog};
 use start::start_dry_run;
@@ -42,14 +43,15 @@ pub(super) fn key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
         Modal::Glass => break_glass::glass_key(app, key),
         Modal::Sync(form) => argocd_forms::sync_key(app, key, form),
         Modal::Rollback(list) => argocd_forms::rollback_key(app, key, list),
-        Modal::Waiting(plan) => {
+        waiting @ (Modal::Waiting(_) | Modal::Reading(_)) => {
             if key.code == KeyCode::Esc {
                 app.notify("cancelled: nothing was changed");
             } else {
-                app.modal = Some(Modal::Waiting(plan));
+                app.modal = Some(waiting);
             }
             Vec::new()
         }
+        Modal::Edit(dialog) => edit::update::key(app, key, dialog),
         Modal::Confirm(ask) => plan_dialog::key(app, key, ask),
         Modal::Command(ask) => command::key(app, key, ask),
         Modal::Git(ask) => {

@@ -4,7 +4,7 @@ use crossterm::event::KeyEvent;
 
 use super::state::{ActionRequest, Modal, PendingAction, ReasonDialog};
 use crate::{
-    redbutton::{Plan, Tier, plan, plan_part},
+    redbutton::{Plan, Tier, plan_part, plan_supplemented},
     tui::{
         app::App,
         keymap::action::{Act, KeyScope},
@@ -24,7 +24,14 @@ pub(crate) fn request_action(app: &mut App, request: ActionRequest) -> Vec<Effec
     let (inventory, profile) = (&app.inventory, &app.profile);
     let (objects, resources) = (&request.objects, &request.resources);
     let planned = if resources.is_empty() {
-        plan(inventory, profile, request.verb, objects, app.now)
+        plan_supplemented(
+            inventory,
+            &request.supplement,
+            profile,
+            request.verb,
+            objects,
+            app.now,
+        )
     } else {
         plan_part(
             inventory,

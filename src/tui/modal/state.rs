@@ -5,7 +5,9 @@ use std::collections::BTreeSet;
 use super::{confirm::input::ConfirmInput, note_queue::Proposal};
 use crate::{
     domain::{AppResource, Deployed, ObjectRef, Time, edit},
+    gitops::ManifestFile,
     insight::capacity::Answer,
+    inventory::Supplement,
     journal::Record,
     redbutton::{
         Action, Plan, Preflighted, Settled, SyncOptions, Tier, command::Judgement, git::GitPlan,
@@ -17,6 +19,10 @@ use crate::{
 pub(crate) enum Modal {
     /// The action menu.
     Menu(Box<Menu>),
+    /// Objects are read from the server before they are changed.
+    Reading(Box<Reading>),
+    /// The way to an object's file in Git, and what the editor did to it.
+    Edit(Box<EditDialog>),
     /// The prompt for a reason to break the glass.
     Reason(Box<ReasonDialog>),
     /// The choice to close or extend the open glass.
@@ -61,22 +67,59 @@ pub(crate) struct ActionRequest {
     pub objects: Vec<ObjectRef>,
     /// Selected resources of an application; empty means all.
     pub resources: Vec<AppResource>,
+    pub supplement: Supplement,
 }
 
 impl ActionRequest {
-    pub(crate) const fn new(action: Action, objects: Vec<ObjectRef>) -> Self {
+    pub(crate) fn new(action: Action, objects: Vec<ObjectRef>) -> Self {
         Self {
             verb: action,
             objects,
             resources: Vec::new(),
+            supplement: Supplement::default(),
         }
     }
+}
+
+/// The objects that are being read.
+pub(crate) struct Reading {
+    /// The ID of the request.
+    pub(super) id: u64,
+    pub(super) objects: Vec<ObjectRef>,
+    pub(super) then: AfterReading,
+}
+
+/// The step that follows once objects are read.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum AfterReading {
+    Menu,
+    Delete,
+}
+
+/// The state of an edit in Git.
+pub(crate) struct EditDialog {
+    /// The ID of its requests.
+    pub id: u64,
+    pub object: ObjectRef,
+    /// `None` until the search has ended.
+    pub file: Option<ManifestFile>,
+    pub paragraphs: Vec<String>,
+    pub next: Option<NextCommand>,
+}
+
+/// The command that an edit ends with.
+pub(crate) enum NextCommand {
+    /// Commits and pushes the changed file.
+    Commit(String),
+    /// Edits the live object instead of a file.
+    SecondChoice(String),
 }
 
 /// The available actions and their target objects.
 pub(crate) struct Menu {
     pub(super) objects: Vec<ObjectRef>,
-    /// Sorted by risk, lowest first.
+    pub(super) supplement: Supplement,
+    /// Sorted by risk, lowest first, and then the deletion of the object.
     pub(super) entries: Vec<MenuEntry>,
     /// Starts as `None` if the menu offers only destructive actions.
     pub(super) cursor: Option<usize>,
@@ -145,6 +188,10 @@ pub(crate) struct CommandDialog {
     pub pattern: Option<String>,
     /// Whether the user chose to allow the pattern.
     pub learn: bool,
+    /// The ID of the search for the file of the object that the command edits.
+    pub file_search: Option<u64>,
+    /// Where to make the same change in Git.
+    pub git_way: Option<String>,
 }
 
 /// The confirmation dialog for a commit or a push.

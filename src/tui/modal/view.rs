@@ -15,11 +15,11 @@ use super::{
     what_if,
 };
 use crate::{
-    redbutton::Plan,
-    text::fit,
+    domain::{ObjectRef, join_truncated},
+    text::{clean, fit},
     tui::{
         app::App,
-        fix,
+        edit, fix,
         widgets::{centred, panel},
     },
 };
@@ -50,7 +50,19 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, modal: &mut Mod
         ),
         Modal::Sync(form) => argocd_forms::sync_lines(app, form, room, height),
         Modal::Rollback(list) => argocd_forms::rollback_lines(app, list, room, height),
-        Modal::Waiting(plan) => ("waiting for server".into(), waiting_lines(app, plan, room)),
+        Modal::Waiting(plan) => {
+            let first = plan.commands.first().map_or("", String::as_str);
+            waiting(app, &format!("dry run of {first}"), room)
+        }
+        Modal::Reading(reading) => {
+            let objects: Vec<String> = reading.objects.iter().map(ObjectRef::short).collect();
+            waiting(
+                app,
+                &format!("reading {}", join_truncated(&objects, 1)),
+                room,
+            )
+        }
+        Modal::Edit(dialog) => edit::view::lines(app, dialog, room),
         Modal::Confirm(_) | Modal::Command(_) | Modal::Git(_) => return,
         Modal::Value(dialog) => (
             "change the value".into(),
@@ -70,14 +82,13 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, modal: &mut Mod
     frame.render_widget(Paragraph::new(lines), inner);
 }
 
-fn waiting_lines(app: &App, plan: &Plan, room: usize) -> Vec<Line<'static>> {
-    let first = plan.commands.first().map_or("", String::as_str);
-    vec![
+/// Returns the title and the lines of a dialog that waits for the server.
+fn waiting(app: &App, work: &str, room: usize) -> (String, Vec<Line<'static>>) {
+    let text = fit(&format!("  ◌ {}", clean(work)), room);
+    let lines = vec![
         Line::raw(""),
-        Line::styled(
-            fit(&format!("  ◌ dry run of {first}"), room),
-            app.theme.text(),
-        ),
+        Line::styled(text, app.theme.text()),
         Line::raw(""),
-    ]
+    ];
+    ("waiting for server".into(), lines)
 }

@@ -50,8 +50,8 @@ impl Link {
 
     /// Handles a reply.
     pub(super) fn reply(&self, app: &mut App, reply: Reply) {
-        on_reply(app, reply);
-        self.send(app, Vec::new());
+        let effects = on_reply(app, reply);
+        self.send(app, effects);
     }
 
     /// Handles a message and those queued behind it, in order, so that a flood of updates costs one

@@ -6,6 +6,7 @@ use crate::support::actions;
 mod argocd;
 mod cascade;
 mod cluster;
+mod delete;
 mod describe;
 mod fix_dry_run;
 mod generated;

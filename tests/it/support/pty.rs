@@ -16,6 +16,7 @@ use ratatui::{
 
 pub const TIMEOUT: Duration = Duration::from_secs(180);
 pub const DOWN: &str = "\u{1b}[B";
+pub const DELETE: &str = "\u{4}";
 pub const ESC: &str = "\u{1b}";
 /// Ctrl+S, which breaks the glass once the reason has been typed.
 pub const BREAK: &str = "\u{13}";
@@ -262,6 +263,12 @@ impl Screen {
             let is_title = |line: &str| line.contains(" · 1 ") && line.contains(" · /");
             !text.contains('▏') && text.lines().any(is_title)
         });
+    }
+
+    /// Opens the list of any kind, in which `name` must be the first row.
+    pub fn resource(&mut self, command: &str, name: &str) {
+        self.send(&format!(":{command}\r"));
+        self.wait(name);
     }
 
     /// Opens the action menu and selects the entry that begins with `entry`.

@@ -3,6 +3,8 @@
 
 use crate::support::pty;
 mod actions;
+mod delete;
+mod edit;
 mod failures;
 mod fix;
 mod journal;

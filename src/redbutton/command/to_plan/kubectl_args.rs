@@ -154,6 +154,15 @@ impl KubectlCommand {
         }
     }
 
+    /// The objects of an `edit` command.
+    pub(super) fn edited(&self, inventory: &Inventory) -> Option<Vec<ObjectRef>> {
+        let words: Vec<&str> = self.words.iter().map(String::as_str).collect();
+        match (self.tool.as_str(), words.as_slice()) {
+            ("oc" | "kubectl", ["edit", rest @ ..]) => self.scope().objects(rest, inventory),
+            _ => None,
+        }
+    }
+
     /// The action that deletes these objects.
     fn delete_action(&self, objects: &[ObjectRef], inventory: &Inventory) -> Action {
         let cascades = |object: &ObjectRef| {

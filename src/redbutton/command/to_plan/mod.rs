@@ -10,7 +10,7 @@ pub(super) mod unplanned;
 
 use super::Judgement;
 use crate::{
-    domain::{Profile, Time},
+    domain::{ObjectRef, Profile, Time},
     inventory::Inventory,
     redbutton::{ImpactLevel, Plan, Refusal},
 };
@@ -53,4 +53,11 @@ pub fn as_plan(
         plan.sort();
         plan
     }))
+}
+
+/// Returns the first object of a line that is a single `oc edit` or `kubectl edit`.
+pub(crate) fn edited_object(judgement: &Judgement, inventory: &Inventory) -> Option<ObjectRef> {
+    let words = shlex::split(&judgement.line).filter(|_| !judgement.shell)?;
+    let command = kubectl_args::KubectlCommand::parse(&words)?;
+    command.edited(inventory)?.into_iter().next()
 }

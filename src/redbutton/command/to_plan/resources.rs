@@ -4,8 +4,7 @@ use std::collections::BTreeSet;
 
 use crate::{
     domain::{
-        ApiKind, Freshness, Key, Kind, Meta, ObjectRef, Owner, Selector, Text, WorkloadKind,
-        group_of,
+        ApiKind, Freshness, Kind, Meta, ObjectRef, Owner, Selector, Text, WorkloadKind, group_of,
     },
     inventory::Inventory,
     redbutton::planner::impact::ownership::{CRD, EVERY_NAME},
@@ -79,17 +78,10 @@ impl Scope<'_> {
     /// The objects of a kind that the selector matches and that are not being deleted already.
     fn selected_objects(&self, kind: &str, inventory: &Inventory) -> Vec<ObjectRef> {
         let wildcard = self.object(kind, EVERY_NAME, inventory);
-        let keys: Vec<Key> = match (Kind::parse(kind), inventory.custom(kind)) {
-            (Some(kind), _) => inventory.keys_of(kind),
-            (None, table) => table
-                .into_iter()
-                .flat_map(|table| table.keys())
-                .cloned()
-                .collect(),
-        };
+        let known = inventory.objects_of_kind(kind);
         let is_installed = Kind::parse(kind)
             .is_none_or(|kind| *inventory.freshness(kind) != Freshness::NotInstalled);
-        if keys.is_empty() && is_installed && !inventory.is_listed(kind) {
+        if known.is_empty() && is_installed && !inventory.is_listed(kind) {
             return vec![if self.all_namespaces {
                 ObjectRef::new(kind, "", EVERY_NAME)
             } else {
@@ -102,9 +94,9 @@ impl Scope<'_> {
                     .selector
                     .is_none_or(|selector| selector.matches(&meta.labels))
         };
-        keys.iter()
-            .filter(|key| self.all_namespaces || key.namespace == wildcard.key.namespace)
-            .map(|key| ObjectRef::new(kind, &key.namespace, &key.name))
+        known
+            .into_iter()
+            .filter(|object| self.all_namespaces || object.key.namespace == wildcard.key.namespace)
             .filter(|object| {
                 inventory
                     .object(object)

@@ -5,6 +5,7 @@ pub(super) mod app_deletion;
 pub(super) mod app_patch;
 mod blockers;
 mod create;
+mod deletion;
 mod drain;
 pub(in crate::redbutton) mod fix_dry_run;
 pub(super) mod readiness;
@@ -89,17 +90,23 @@ impl KubeWriter {
     /// Sends a plan as a server-side dry run.
     pub async fn dry_run(&self, plan: &Plan) -> DryRun {
         // an Application read through Argo CD's API may live in another cluster
-        if matches!(plan.verb, Action::Delete { .. }) && !plan.apps.instance.is_empty() {
+        let is_deletion = matches!(plan.verb, Action::Delete { .. });
+        if is_deletion && plan.runs_as_typed && !plan.apps.instance.is_empty() {
             return DryRun::None;
         }
         if plan.runs_as_typed && !plan.targets.iter().all(request::is_addressable) {
             return DryRun::None;
         }
+        let mut result = DryRun::Passed;
         for (nth, target) in plan.targets.iter().enumerate() {
             let call = match self.build_request(plan, nth, target).await {
                 Ok(call) => call,
                 Err(result) => return result,
             };
+            if deletion::may_ignore_options(plan, target) {
+                result = DryRun::None;
+                continue;
+            }
             match self.send(&call, true).await {
                 Response::Ok(_) => {}
                 Response::Rejected(code, message) if kubevirt::migrates_instead(code, &message) => {
@@ -111,7 +118,7 @@ impl KubeWriter {
         if plan.verb == Action::Drain {
             return dry_run_evictions(self, &plan.evicted.concat()).await;
         }
-        DryRun::Passed
+        result
     }
 
     /// Executes a confirmed plan and reports its progress. The intent is journalled before the first
@@ -191,7 +198,7 @@ impl KubeWriter {
     ) -> Result<KubeCall, DryRun> {
         Ok(match plan.verb.spec().request {
             Request::Delete => request::delete(target),
-            Request::DeleteByUid => request::delete_by_uid(target),
+            Request::DeleteByUid => self.deletion(plan, target).await?,
             Request::Evict => request::evict(target),
             Request::SetUnschedulable(cordoned) => request::cordon_patch(target, cordoned),
             Request::SetReplicas(replicas) => spec_patch(target, &json!({"replicas": replicas})),
@@ -201,7 +208,10 @@ impl KubeWriter {
                 &json!({"resources": {"requests": {"storage": format!("{gib}Gi")}}}),
             ),
             Request::RestartRollout => request::restart(target, Time::now()),
-            Request::RemoveFinalizers(index) => request::remove_finalizers(target, index),
+            Request::RemoveFinalizers(index) => KubeCall {
+                path: request::target_path(plan, target).unwrap_or_default(),
+                ..request::remove_finalizers(target, index)
+            },
             // these take no preconditions, so the target is compared just before sending
             Request::KubeVirt(plural, subresource) => {
                 self.unchanged(target).await?;
@@ -295,7 +305,8 @@ impl Executor for KubeWriter {
                 return WaitResult::Failed(format!("{message} ({code})"));
             }
             Response::Unknown(err) => {
-                let state = self.describe(target).await;
+                let spec = WaitSpec::new(Condition::Accepted, target, None).of_plan(plan);
+                let state = self.describe_polled(&spec).await;
                 return WaitResult::Unknown(format!("the response was lost ({err}); now {state}"));
             }
         };
@@ -311,6 +322,7 @@ impl Executor for KubeWriter {
             }
             Completion::Object(condition) => {
                 let watched = WaitSpec::new(condition, target, created.as_ref())
+                    .of_plan(plan)
                     .after(change.clone())
                     .with_previous_vmi(instance)
                     .with_controller(controller);

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use crate::{
     domain::{Kind, ObjectRef, Time, namespace_there},
-    redbutton::Target,
+    redbutton::{Plan, Target},
 };
 
 /// The base path of KubeVirt's subresources.
@@ -116,6 +116,13 @@ pub(in crate::redbutton) fn path(object: &ObjectRef, sub: &str) -> Option<String
     } else {
         format!("{object_path}/{sub}")
     })
+}
+
+/// Path of a target, in the API resource that its plan names for it, if any.
+pub(super) fn target_path(plan: &Plan, target: &Target) -> Option<String> {
+    let resource = plan.resource_of(target);
+    let planned = resource.map(|resource| resource.path(&target.object));
+    planned.or_else(|| path(&target.object, ""))
 }
 
 /// Evicts a pod. Only the UID is a precondition, because a pod's `resourceVersion` changes during a drain or

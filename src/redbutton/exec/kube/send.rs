@@ -17,7 +17,12 @@ use crate::{
 impl KubeWriter {
     /// Reads an object.
     pub(super) async fn read(&self, object: &ObjectRef) -> Response {
-        match path(object, "") {
+        self.read_at(object, path(object, "")).await
+    }
+
+    /// Reads an object at its path, which is `None` if its kind is not known.
+    pub(super) async fn read_at(&self, object: &ObjectRef, path: Option<String>) -> Response {
+        match path {
             Some(path) => self.send(&get(path), false).await,
             None => {
                 Response::Rejected(0, format!("{} is not a known Kubernetes kind", object.kind))

@@ -8,14 +8,14 @@ use super::{
     blockers,
     readiness::{has_ended, has_replicas, is_condition_true, job_completed, rolled_out, vm_status},
     replacement::wait_for_replacement,
-    request::vmi_of,
+    request::{path, target_path, vmi_of},
     revert::AppliedChange,
     status,
 };
 use crate::{
     domain::{Kind, ObjectRef, Quantity},
     redbutton::{
-        Action, KubeWriter, Target,
+        Action, KubeWriter, Plan, Target,
         exec::response::Response,
         model::{
             outcome::{ProgressFn, WaitResult},
@@ -62,6 +62,7 @@ impl Condition {
 pub(super) struct WaitSpec {
     wanted: Condition,
     target: Target,
+    path: Option<String>,
     /// The change that must stay in effect during the wait.
     change: Option<AppliedChange>,
     /// The UID of the VM's previous VMI. Empty if it had none.
@@ -82,10 +83,17 @@ impl WaitSpec {
         Self {
             wanted,
             target: target.clone(),
+            path: path(&target.object, ""),
             change: None,
             previous_vmi: String::new(),
             controller: None,
         }
+    }
+
+    /// Polls the API resource that a plan names.
+    pub(super) fn of_plan(mut self, plan: &Plan) -> Self {
+        self.path = target_path(plan, &self.target);
+        self
     }
 
     pub(super) fn after(mut self, change: AppliedChange) -> Self {
@@ -180,7 +188,7 @@ impl KubeWriter {
             };
             (state, progress, Duration::ZERO)
         };
-        match self.read(&target.object).await {
+        match self.read_at(&target.object, spec.path.clone()).await {
             Response::Ok(found) if found["metadata"]["uid"] != target.uid => deleted(format!(
                 "{name} was deleted; a new object has the same name"
             )),
@@ -277,14 +285,13 @@ impl KubeWriter {
 
     /// Describes an object's current state.
     pub(super) async fn describe(&self, target: &Target) -> String {
-        let spec = WaitSpec {
-            wanted: Condition::Accepted,
-            target: target.clone(),
-            change: None,
-            previous_vmi: String::new(),
-            controller: None,
-        };
-        self.poll(&spec).await.0
+        let spec = WaitSpec::new(Condition::Accepted, target, None);
+        self.describe_polled(&spec).await
+    }
+
+    /// Describes the current state of the object that a wait polls.
+    pub(super) async fn describe_polled(&self, spec: &WaitSpec) -> String {
+        self.poll(spec).await.0
     }
 
     async fn state(&self, target: &Target, found: &Value) -> String {

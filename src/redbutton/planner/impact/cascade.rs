@@ -2,11 +2,12 @@
 
 use super::{
     context::ImpactContext,
+    definition,
     endpoints::lost_endpoints,
     format::{names, singular_or_plural},
-    ownership::{CRD, Cause, Deletion},
+    ownership::{CRD, Cause, Deletion, root_of},
     pvc::{self, of_data},
-    vm,
+    references, vm,
 };
 use crate::{
     domain::{App, Claim, Freshness, Kind, Object, ObjectRef, Vm, Workload, WorkloadKind, counted},
@@ -15,9 +16,22 @@ use crate::{
 
 /// Adds what stops running when an object is deleted. `orphans` leaves its dependents in place.
 pub(super) fn of_object(plan: &mut Plan, cx: &ImpactContext<'_>, object: &Object, orphans: bool) {
+    let root = root_of(cx.inventory, object);
+    if let Some(owner) = object.meta().controller() {
+        let text = format!("{} {} owns it and may recreate it", owner.kind, owner.name);
+        let line = ImpactLine::new(ImpactLevel::Caution, text);
+        plan.impact
+            .push(line.with_plural("have an owner that may recreate them"));
+    }
+    references::of(plan, cx, object);
     match object {
-        Object::Namespace(namespace) => of_namespace(plan, cx, namespace.meta.name()),
+        _ if &*root.kind == Kind::Namespace.as_str() => of_namespace(plan, cx, &root.key.name),
+        _ if &*root.kind == CRD => {
+            definition::of_crd(plan, cx, &root.key.name);
+            of_owned_workloads(plan, cx, &root);
+        }
         Object::App(_) => {}
+        Object::Node(node) => of_node(plan, cx, node.meta.name()),
         _ if orphans => plan.add_impact(
             ImpactLevel::Caution,
             "its dependents are orphaned: they stay, and nothing manages them",
@@ -33,7 +47,43 @@ pub(super) fn of_object(plan: &mut Plan, cx: &ImpactContext<'_>, object: &Object
                 ImpactLine::new(ImpactLevel::Loss, text)
                     .with_plural("are deleted, with the objects that they own"),
             );
+            of_owned_workloads(plan, cx, &root);
         }
+    }
+}
+
+fn of_owned_workloads(plan: &mut Plan, cx: &ImpactContext<'_>, root: &ObjectRef) {
+    let owned: Vec<String> = cx
+        .deletion
+        .workloads(root)
+        .iter()
+        .map(ObjectRef::short)
+        .collect();
+    if !owned.is_empty() {
+        let text = singular_or_plural(&owned, "{} is deleted with it", "{} are deleted with it");
+        plan.add_impact(ImpactLevel::Loss, text);
+    }
+}
+
+/// The pod garbage collector deletes the pods of a node that does not exist.
+fn of_node(plan: &mut Plan, cx: &ImpactContext<'_>, node: &str) {
+    plan.raise_tier(Tier::Catastrophe);
+    plan.add_impact(
+        ImpactLevel::Loss,
+        "the node leaves the cluster until its kubelet is restarted; the machine keeps running",
+    );
+    cx.require_kind(plan, Kind::Pod, "pods");
+    let pods: Vec<ObjectRef> = cx
+        .inventory
+        .pods_on(node)
+        .map(|pod| pod.reference())
+        .collect();
+    if !pods.is_empty() {
+        let count = counted(pods.len(), "pod");
+        let text =
+            format!("deletes {count} on it without eviction, whatever PDBs allow: drain it first");
+        plan.add_impact(ImpactLevel::Loss, text);
+        of_deleted(plan, cx, &pods);
     }
 }
 
@@ -80,6 +130,7 @@ fn of_root(plan: &mut Plan, cx: &ImpactContext<'_>, root: &ObjectRef) {
     let inventory = cx.inventory;
     let found = inventory.object(root);
     let is_operators = inventory.is_operator_kind(&root.kind);
+    definition::of_backing_volume(plan, cx, root);
     let holds_data = match (&found, Kind::parse(&root.kind)) {
         (Some(Object::Volume(pv)), _)
             if plan.verb != Action::DeleteVolume

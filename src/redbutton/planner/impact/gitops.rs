@@ -73,7 +73,7 @@ pub(super) fn of_git(plan: &mut Plan, cx: &ImpactContext<'_>, kind: &str, meta: 
             fields: vec![GitField {
                 object: ObjectRef::new(kind, &meta.key.namespace, &meta.key.name),
                 path: changed_field(plan.verb),
-                sources: sources(app),
+                sources: describe_sources(app),
             }],
         });
         plan.impact.push(fact.with_git_path(instructions, &path));
@@ -152,7 +152,7 @@ fn manifest_location(cx: &ImpactContext<'_>, app: &App) -> String {
 }
 
 /// The repository and the path or chart of each source of the Application.
-fn sources(app: &App) -> String {
+pub(crate) fn describe_sources(app: &App) -> String {
     let describe = |source: &AppSource| {
         let repository = redacted(&source.repo);
         match (&*source.path, &*source.chart) {

@@ -5,15 +5,17 @@ mod autoscaler;
 mod backup;
 mod cascade;
 pub(super) mod context;
+mod definition;
 mod endpoints;
 mod format;
-mod gitops;
+pub(in crate::redbutton) mod gitops;
 mod node;
 pub(in crate::redbutton) mod ownership;
 mod placement;
 mod pod;
 pub(super) mod proxmox;
 mod pvc;
+mod references;
 mod terminating_pvc;
 mod vm;
 mod workload;
@@ -51,7 +53,7 @@ pub(super) fn of(plan: &mut Plan, cx: &ImpactContext<'_>, object: &Object) {
         cascade::of_object(plan, cx, object, alone);
     }
     if deletes_dependents(plan.verb, object) {
-        cascade::of_target(plan, cx, &object.reference());
+        cascade::of_target(plan, cx, &ownership::root_of(cx.inventory, object));
     }
     if !plan.verb.is_of_apps() || matches!(plan.verb, Action::AutoSync(_)) {
         gitops::of_git(plan, cx, object.kind(), object.meta());

@@ -18,8 +18,8 @@ use crate::{
 
 /// A name that stands for every object of a kind that could not be listed.
 pub(in crate::redbutton) const EVERY_NAME: &str = "*";
-pub(in crate::redbutton) const CRD: &str = "CustomResourceDefinition";
-const APP_FINALIZER: &str = "resources-finalizer.argocd.argoproj.io";
+pub(crate) const CRD: &str = "CustomResourceDefinition";
+pub(in crate::redbutton) const APP_FINALIZER: &str = "resources-finalizer.argocd.argoproj.io";
 
 /// Why an object is deleted.
 #[derive(Clone, Debug)]
@@ -81,6 +81,30 @@ impl<'a> Deletion<'a> {
         remote.filter_map(|app| Some((&**app, self.app_cause(app)?)))
     }
 
+    /// The workloads and VMs that are certainly deleted with a root.
+    pub(super) fn workloads(&self, root: &ObjectRef) -> Vec<ObjectRef> {
+        let kinds = [
+            Kind::Deployment,
+            Kind::StatefulSet,
+            Kind::DaemonSet,
+            Kind::CronJob,
+            Kind::Vm,
+        ];
+        let all = kinds
+            .into_iter()
+            .flat_map(|kind| self.inventory.objects_of_kind(kind.as_str()));
+        let in_scope = all.filter(|object| {
+            object != root
+                && (root.key.namespace.is_empty() || root.key.namespace == object.key.namespace)
+        });
+        in_scope
+            .filter(|object| {
+                self.cause(object)
+                    .is_some_and(|cause| cause.root == *root && cause.unread_owner.is_none())
+            })
+            .collect()
+    }
+
     /// Whether a VolumeSnapshot is deleted.
     pub(super) fn includes_snapshot(&self, key: &Key) -> bool {
         self.cause(&Kind::VolumeSnapshot.at(key)).is_some()
@@ -105,7 +129,12 @@ impl<'a> Deletion<'a> {
             let container = ObjectRef::new(Kind::Namespace.as_str(), "", namespace);
             (!namespace.is_empty()).then(|| self.cause(&container))?
         };
-        self.as_root(object).or_else(by_namespace).or_else(|| {
+        let by_crd = || {
+            let resource = Kind::parse(&object.kind)?.resource();
+            (!resource.builtin).then(|| self.by_crd(resource.kind, resource.group))?
+        };
+        let by_container = self.as_root(object).or_else(by_namespace).or_else(by_crd);
+        by_container.or_else(|| {
             let found = self.inventory.object(object);
             let meta = found.as_ref().map(Object::meta);
             let by_owners = match meta.filter(|meta| !meta.owners.is_empty()) {
@@ -142,7 +171,8 @@ impl<'a> Deletion<'a> {
         cause.or_else(|| {
             let unread_owner = Some(unread?);
             let may_own = |root: &&ObjectRef| {
-                root.key.namespace == *meta.namespace()
+                (root.key.namespace.is_empty() || root.key.namespace == *meta.namespace())
+                    && &*root.kind != CRD
                     && self.inventory.is_operator_kind(&root.kind)
             };
             let root = self.other_roots.iter().find(may_own)?.clone();
@@ -152,12 +182,13 @@ impl<'a> Deletion<'a> {
 
     fn owner_state(&self, owner: &Owner, namespace: &str) -> OwnerState {
         // a reference does not say whether the owner is namespaced
-        let candidates =
-            [namespace, ""].map(|scope| ObjectRef::new(&owner.kind, scope, &owner.name));
+        let group = group_of(&owner.api_version);
+        let kind = self.inventory.kind_in_group(&owner.kind, group);
+        let candidates = [namespace, ""].map(|scope| ObjectRef::new(&kind, scope, &owner.name));
         let found = candidates
             .iter()
             .find_map(|candidate| self.inventory.object(candidate));
-        let by_crd = || self.by_crd(&owner.kind, group_of(&owner.api_version));
+        let by_crd = || self.by_crd(&kind, group);
         match found {
             Some(found) if is_other_uid(&found.meta().uid, &owner.uid) => OwnerState::Dangling,
             Some(found) => self
@@ -170,7 +201,7 @@ impl<'a> Deletion<'a> {
                 .or_else(by_crd)
             {
                 Some(cause) => OwnerState::Deleted(cause),
-                None if self.inventory.is_listed(&owner.kind) => OwnerState::Dangling,
+                None if self.inventory.is_listed(&kind) => OwnerState::Dangling,
                 None => OwnerState::Unread(candidates[0].clone()),
             },
         }
@@ -184,9 +215,9 @@ impl<'a> Deletion<'a> {
             .filter(|root| &*root.kind == CRD)
             .peekable();
         crds.peek()?;
-        let mut discovered = self.inventory.discovered_kinds().map(|(known, _)| known);
-        let known = discovered.find(|known| &*known.name == kind);
+        let known = self.inventory.api_kind(kind);
         let name = known
+            .filter(|known| known.group == group)
             .unwrap_or_else(|| ApiKind::guessed(kind, group))
             .plural_group();
         let root = crds
@@ -240,6 +271,18 @@ impl<'a> Deletion<'a> {
 
     fn app_cause(&self, app: &App) -> Option<Cause> {
         deletes_resources(&app.meta).then(|| self.cause(&Kind::App.at(&app.meta.key)))?
+    }
+}
+
+/// The object whose dependents are deleted with a target. An OpenShift Project is a view of its Namespace.
+pub(in crate::redbutton::planner) fn root_of(inventory: &Inventory, target: &Object) -> ObjectRef {
+    let is_project = inventory
+        .api_kind(target.kind())
+        .is_some_and(|kind| kind.plural_group() == "projects.project.openshift.io");
+    if is_project {
+        Kind::Namespace.at(&target.meta().key)
+    } else {
+        target.reference()
     }
 }
 

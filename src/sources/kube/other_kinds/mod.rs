@@ -5,6 +5,7 @@
 //! `kind_watcher.rs`).
 
 mod kind_watcher;
+mod metadata;
 mod on_demand;
 mod requests;
 mod selection;

@@ -42,7 +42,7 @@ impl KubeReader {
         namespace: &str,
         name: &str,
     ) -> Result<Option<Object>, FetchError> {
-        let path = format!("{}/{}", kind.path(&url_encode(namespace)), url_encode(name));
+        let path = kind.object_path(&url_encode(namespace), name);
         let body = match self.getter.get(&path, requests::accept(kind)).await {
             Ok((_, body)) => body,
             Err(ReadError::NotFound(_)) => return Ok(None),

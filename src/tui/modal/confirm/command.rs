@@ -17,6 +17,7 @@ use crate::{
     },
     tui::{
         app::{App, Screen},
+        edit,
         modal::{
             start::{ask_reason, is_glass_key, start_dry_run},
             state::{CommandDialog, Modal, PendingAction},
@@ -114,12 +115,15 @@ pub(crate) fn ask(app: &mut App, line: &str) -> Vec<Effect> {
         None => "impact unknown: the command runs as typed".into(),
     };
     let pattern = learnable(line, &app.registry);
+    let file_search = edit::update::find_for_command(app, &judgement);
     app.modal = Some(Modal::Command(Box::new(CommandDialog {
         pattern,
         learn: false,
         judgement,
         answer: ConfirmInput::default(),
         impact_note,
+        file_search,
+        git_way: None,
     })));
     Vec::new()
 }

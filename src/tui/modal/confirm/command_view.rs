@@ -41,6 +41,10 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, ask: &mut Comma
                 .into_iter()
                 .collect(),
         },
+        DialogSection {
+            head: "Git way",
+            lines: Vec::from_iter(ask.git_way.clone().map(|way| (None, way, theme.text()))),
+        },
         single_line(dialog::SCOPE, (None, context, theme.dim())),
     ];
     let foot = foot(app, ask, dialog::text_width(area));

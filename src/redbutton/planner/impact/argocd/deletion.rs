@@ -81,7 +81,8 @@ pub(super) fn of_resources<'a>(
         if (is_missing || !app.deploys_beside_itself()) && may_hold_data(resource) {
             of_uninspectable(plan, resource);
         }
-        let reference = resource.reference();
+        let kind = cx.inventory.kind_in_group(&resource.kind, &resource.group);
+        let reference = ObjectRef::new(&kind, &resource.namespace, &resource.name);
         // CDI names the PVC of a DataVolume after it, and may not have set the owner yet
         if Kind::parse(&resource.kind) == Some(Kind::DataVolume) {
             objects.push(Kind::Claim.at(&reference.key));

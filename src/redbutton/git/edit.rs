@@ -1,0 +1,103 @@
+//! Lets the user's editor change one file of a checkout, between two journal entries.
+
+use std::path::PathBuf;
+
+use super::{GitChange, GitChangeError, GitGate, checkout};
+use crate::{
+    domain::{Time, redacted},
+    gitops::Location,
+    journal::{EntryKind, Journal, Record},
+    redbutton::{Outcome, Tier, exec::audit},
+    text::shell_word,
+    yaml,
+};
+
+/// The permission to open a file in an editor. Only [`GitGate`] gives it.
+#[derive(Debug)]
+pub(crate) struct AllowedEdit {
+    location: Location,
+    context: String,
+}
+
+/// What an editor did to a file.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub(crate) struct EditOutcome {
+    pub is_changed: bool,
+    /// The failure of the editor, and what is wrong with the saved file.
+    pub problems: Vec<String>,
+}
+
+impl GitGate {
+    /// Allows a file to be edited. The key that opens the editor confirms no more than a nudge.
+    pub(crate) fn allow_edit(&self, location: &Location) -> Result<AllowedEdit, GitChangeError> {
+        if let Some(reason) = self.read_only {
+            return Err(GitChangeError::ReadOnly(reason));
+        }
+        let write = GitChange::Write;
+        match self.rules.tier_of(write.name(), write.tier()) {
+            Tier::Observe | Tier::Nudge => Ok(AllowedEdit {
+                location: location.clone(),
+                context: self.context.clone(),
+            }),
+            tier => Err(GitChangeError::RaisedTier(tier.as_str())),
+        }
+    }
+}
+
+impl AllowedEdit {
+    /// Calls `editor` with the path and the line, and compares the file before and after.
+    ///
+    /// # Errors
+    /// The file could not be read, or the intent could not be journalled. The editor was not started.
+    pub(crate) async fn run<F, E>(
+        self,
+        journal: &Journal,
+        who: &str,
+        editor: impl FnOnce(PathBuf, usize) -> F,
+    ) -> Result<EditOutcome, GitChangeError>
+    where
+        F: Future<Output = Result<(), E>>,
+        E: std::fmt::Display,
+    {
+        let (root, file) = (&self.location.checkout, &self.location.file);
+        let before = checkout::read(root, file)?;
+        let (path, now) = (root.join(file), Time::now());
+        let intent = Record {
+            who: who.into(),
+            context: self.context.clone(),
+            command: format!("$EDITOR {}", shell_word(&path.to_string_lossy())),
+            ..Record::new(EntryKind::Intent, &audit::new_id(now), &now.to_string())
+        };
+        let mut outcome = EditOutcome::default();
+        let change = async {
+            let failure = editor(path, self.location.line).await.err();
+            outcome.problems.extend(failure.map(|err| err.to_string()));
+            // an editor that fails may have saved first
+            let after = match checkout::read(root, file) {
+                Ok(after) => after,
+                Err(err) => {
+                    outcome.is_changed = true;
+                    outcome.problems.push(err.to_string());
+                    return Outcome::Unknown(redacted(err));
+                }
+            };
+            outcome.is_changed = after != before;
+            // a Helm template is not YAML to begin with
+            if is_yaml(before.as_deref()) && !is_yaml(after.as_deref()) {
+                outcome.problems.push(format!("{file} is not valid YAML"));
+            }
+            let state = if outcome.is_changed {
+                "was changed, and not committed"
+            } else {
+                "was not changed"
+            };
+            Outcome::Done(format!("{file} {state}"))
+        };
+        audit::run_recorded(&intent, journal, change).await?;
+        Ok(outcome)
+    }
+}
+
+fn is_yaml(contents: Option<&str>) -> bool {
+    contents.is_some_and(|contents| yaml::edit::documents(contents).is_ok())
+}

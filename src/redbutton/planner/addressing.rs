@@ -1,0 +1,40 @@
+//! Fixes the API group and version of the actions that apply to any kind.
+
+use std::collections::BTreeSet;
+
+use crate::{
+    domain::{Kind, ObjectRef, Text, namespace_there},
+    inventory::Inventory,
+    redbutton::{Action, Plan, Refusal, model::api_resource::ApiResource},
+};
+
+/// Adds the API resource of each kind to a plan, and names it in the equivalent commands wherever
+/// the kind alone may mean another group.
+pub(super) fn add_resources(plan: &mut Plan, inventory: &Inventory) -> Result<(), Refusal> {
+    let is_deletion = matches!(plan.verb, Action::Delete { .. });
+    if !is_deletion && !matches!(plan.verb, Action::RemoveFinalizers(_)) {
+        return Ok(());
+    }
+    let on_openshift = !inventory.identity.openshift.is_empty();
+    let mut added: BTreeSet<Text> = BTreeSet::new();
+    for (nth, target) in plan.targets.clone().iter().enumerate() {
+        let object = &target.object;
+        let known = Kind::parse(&object.kind);
+        if known.is_some() && !is_deletion {
+            continue;
+        }
+        let resource = ApiResource::of(inventory, &object.kind)
+            .ok_or_else(|| Refusal::Unseen(format!("API resource for {}", object.kind)))?;
+        let is_built_in = known.is_some_and(|kind| kind.resource().builtin);
+        if !is_built_in {
+            let (kind, key) = (resource.kind.plural_group(), &object.key);
+            let qualified = ObjectRef::new(&kind, namespace_there(key), &key.name);
+            plan.commands[nth] = plan.verb.command(&qualified, on_openshift);
+        }
+        if (!is_built_in || resource.is_static) && added.insert(object.kind.clone()) {
+            plan.add_resource(resource);
+        }
+    }
+    plan.sort();
+    Ok(())
+}

@@ -1,0 +1,23 @@
+//! The requests of an edit, and their replies.
+
+use crate::{
+    domain::ObjectRef,
+    gitops::ManifestFile,
+    inventory::Inventory,
+    redbutton::git::{AllowedEdit, EditOutcome},
+};
+
+pub(crate) enum EditRequest {
+    /// Find the file of an object.
+    Find(Box<Inventory>, ObjectRef),
+    /// Open a file in the editor, in the name of a user.
+    Open(Box<AllowedEdit>, String),
+}
+
+pub(crate) enum EditReply {
+    Found(Box<ManifestFile>),
+    /// The editor has ended.
+    Closed(EditOutcome),
+    /// The reason why the request was not carried out.
+    Failed(String),
+}

@@ -1,0 +1,148 @@
+//! Starts an edit, and handles its replies and its keys.
+
+use crossterm::event::{KeyCode, KeyEvent};
+
+use super::{
+    protocol::{EditReply, EditRequest},
+    report,
+};
+use crate::{
+    domain::ObjectRef,
+    gitops::ManifestFile,
+    redbutton::{
+        GlassError,
+        command::{Judgement, edited_object},
+        git::{EditOutcome, GitGate},
+    },
+    tui::{
+        app::App,
+        channel::Request,
+        keymap::action::{Act, KeyScope},
+        modal::{
+            confirm::command,
+            state::{EditDialog, Modal, NextCommand},
+        },
+        msg::Effect,
+        selection::current,
+    },
+};
+
+/// Looks for the file of the object under the cursor.
+pub(crate) fn begin(app: &mut App) {
+    let inventory = &app.inventory;
+    let is_kubernetes = |object: &ObjectRef| {
+        inventory.api_kind(&object.kind).is_some() || inventory.object(object).is_some()
+    };
+    let Some(object) = current(app).filter(is_kubernetes) else {
+        return app.notify("select a Kubernetes object to edit");
+    };
+    let id = find(app, object.clone());
+    app.modal = Some(Modal::Edit(Box::new(EditDialog {
+        id,
+        object,
+        file: None,
+        paragraphs: vec!["◌ looking for its file".into()],
+        next: None,
+    })));
+}
+
+/// Looks for the file of the object that a typed `oc edit` names. Returns the ID of the search.
+pub(crate) fn find_for_command(app: &mut App, judgement: &Judgement) -> Option<u64> {
+    let object = edited_object(judgement, &app.inventory)?;
+    Some(find(app, object))
+}
+
+fn find(app: &mut App, object: ObjectRef) -> u64 {
+    let (id, inventory) = (app.next_id(), Box::new(app.inventory.clone()));
+    app.outbox
+        .push(Request::Edit(id, EditRequest::Find(inventory, object)));
+    id
+}
+
+/// Applies a reply to the dialog that waits for it.
+pub(crate) fn on_reply(app: &mut App, id: u64, reply: EditReply) {
+    app.modal = match (app.modal.take(), reply) {
+        (Some(Modal::Edit(mut dialog)), reply) if dialog.id == id => {
+            match reply {
+                EditReply::Found(file) => open_editor(app, &mut dialog, *file),
+                EditReply::Closed(outcome) => show_outcome(&mut dialog, &outcome),
+                EditReply::Failed(reason) => dialog.paragraphs = vec![reason],
+            }
+            Some(Modal::Edit(dialog))
+        }
+        (Some(Modal::Command(mut dialog)), EditReply::Found(file))
+            if dialog.file_search == Some(id) =>
+        {
+            dialog.git_way = report::git_way(&file);
+            Some(Modal::Command(dialog))
+        }
+        (other, EditReply::Closed(outcome)) if outcome.is_changed => {
+            app.notify("the file was changed: commit and push it");
+            other
+        }
+        (other, _) => other,
+    };
+}
+
+/// Opens the editor if the file was found and may be changed, and else says why not.
+fn open_editor(app: &mut App, dialog: &mut EditDialog, file: ManifestFile) {
+    dialog.paragraphs.clone_from(&file.explanation);
+    let read_only = match app.glass.seal() {
+        Some(GlassError::Welded(reason)) => Some(reason),
+        _ => None,
+    };
+    let identity = &app.inventory.identity;
+    let gate = GitGate {
+        context: identity.context.to_string(),
+        read_only,
+        rules: app.rules.clone(),
+    };
+    match &file.location {
+        Some(location) => {
+            dialog
+                .paragraphs
+                .push(format!("Its file is {}", report::place(location)));
+            match gate.allow_edit(location) {
+                Ok(allowed) => {
+                    let open = EditRequest::Open(Box::new(allowed), identity.user.to_string());
+                    app.outbox.push(Request::Edit(dialog.id, open));
+                }
+                Err(err) => dialog.paragraphs.push(format!("It is not opened: {err}.")),
+            }
+        }
+        None if read_only.is_some() => {}
+        None => {
+            let line = report::edit_command(&app.inventory, &file.object);
+            dialog.next = line.map(NextCommand::SecondChoice);
+        }
+    }
+    dialog.file = Some(file);
+}
+
+fn show_outcome(dialog: &mut EditDialog, outcome: &EditOutcome) {
+    if let Some(file) = &dialog.file
+        && let Some(location) = &file.location
+    {
+        dialog.paragraphs = report::outcome(file, location, outcome);
+        let commit = || NextCommand::Commit(report::commit_command(location));
+        dialog.next = outcome.is_changed.then(commit);
+    }
+}
+
+/// Handles a key in the dialog.
+pub(crate) fn key(app: &mut App, key: KeyEvent, dialog: Box<EditDialog>) -> Vec<Effect> {
+    let copies = app.keys.act(key, KeyScope::Lists) == Some(Act::Copy);
+    let effects = match (key.code, &dialog.next) {
+        (KeyCode::Esc | KeyCode::Char('q'), _) => return Vec::new(),
+        (KeyCode::Enter, Some(NextCommand::SecondChoice(line))) => {
+            return command::begin(app, line);
+        }
+        (_, Some(NextCommand::Commit(line) | NextCommand::SecondChoice(line))) if copies => {
+            app.notify("copied the command");
+            vec![Effect::Copy(line.clone())]
+        }
+        _ => Vec::new(),
+    };
+    app.modal = Some(Modal::Edit(dialog));
+    effects
+}

@@ -1,0 +1,63 @@
+//! The delete key on the lab.
+
+use serde_json::json;
+
+use super::Session;
+use crate::support::pty::{DELETE, ESC, flat};
+
+#[test]
+fn the_key_reaches_the_fitting_confirmation() {
+    let mut session = Session::open("");
+    let screen = &mut session.screen;
+    screen.break_glass("a test");
+    for (table, row, command) in [
+        ("pods", "homer", "oc delete pod homer-"),
+        ("pvc", "plex-config", "oc delete pvc plex-config"),
+        ("deploy", "homer", "self-heal recreates the deleted object"),
+        ("apps", "homer", "oc delete applications.argoproj.io homer"),
+    ] {
+        screen.row(table, row);
+        screen.send(DELETE);
+        screen.wait_until(command, |text| {
+            flat(text).contains(command) && text.contains("CONFIRM")
+        });
+        screen.send(ESC);
+        screen.wait("cancelled: nothing was changed");
+    }
+    screen.row("guests", "210 traefik");
+    screen.send(DELETE);
+    screen.wait("cannot be destroyed from here");
+}
+
+#[test]
+fn read_only_mode_refuses_the_key() {
+    let mut session = Session::with("", &["--read-only"]);
+    session.screen.row("deploy", "homer");
+    session.screen.send(DELETE);
+    session
+        .screen
+        .wait("read-only: the program was started with --read-only");
+}
+
+#[test]
+fn a_secret_is_deleted_from_the_menu_and_its_value_is_never_shown() {
+    let mut session = Session::open("");
+    let applied = json!({"kubectl.kubernetes.io/last-applied-configuration": "aHVudGVyMg=="});
+    let secret = json!({"metadata": {"name": "doomed", "annotations": applied}, "data": {"password": "aHVudGVyMg=="}});
+    let secrets = "/api/v1/namespaces/homer/secrets";
+    session.create(secrets, secret);
+    let screen = &mut session.screen;
+    screen.break_glass("a test");
+    screen.resource("secrets -n homer", "doomed");
+    screen.send("x");
+    screen.wait("delete  destroy");
+    screen.send("j\r");
+    screen.wait("no pod uses it");
+    screen.proceed();
+    screen.wait_tray("secret/homer/doomed no longer exists");
+    screen.send("q");
+    let everything = screen.end().1 + &session.journal();
+    assert!(everything.contains("oc delete secret doomed -n homer"));
+    assert!(!everything.contains("aHVudGVyMg") && !everything.contains("hunter2"));
+    assert_eq!(session.get(&format!("{secrets}/doomed")), None);
+}
