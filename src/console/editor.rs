@@ -12,7 +12,7 @@ use tokio::{
     sync::{mpsc, oneshot},
 };
 
-use crate::tui::{Handover, Incoming};
+use crate::tui::{Handover, Incoming, Pause};
 
 /// The editor that POSIX requires.
 const DEFAULT: &str = "vi";
@@ -104,7 +104,12 @@ pub(super) async fn open(
 /// Runs a process in the console's terminal, and waits for it to exit.
 async fn run_in_terminal(ui: &mpsc::Sender<Incoming>, command: Command) -> io::Result<ExitStatus> {
     let (done, result) = oneshot::channel();
-    let handover = Box::new(Handover { command, done });
+    let handover = Box::new(Handover {
+        command,
+        heading: None,
+        pause: Pause::Never,
+        done,
+    });
     // if the UI has ended, the handover is dropped and `result` fails
     ui.send(Incoming::Handover(handover)).await.ok();
     result.await.map_err(io::Error::other)?

@@ -2,6 +2,7 @@
 
 mod editor;
 mod fix;
+mod interactive;
 mod objects;
 mod reads;
 mod save;

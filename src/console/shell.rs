@@ -1,10 +1,11 @@
 //! Runs a cleared command in the console's current context, records it in the journal and streams
 //! its output.
 
-use std::{io, process::Stdio};
+use std::{io, process::Stdio, time::Instant};
 
 use tokio::{
     io::{AsyncRead, AsyncReadExt},
+    process::Command,
     sync::mpsc,
 };
 
@@ -16,37 +17,35 @@ use crate::{
         context::Ctx,
         journal,
         subprocess::{self, Process},
-        writer::Writer,
+        writer::{DryRunError, Writer},
     },
     tui::Msg,
 };
 
+/// The outcome of a command that exits with 0.
+pub(super) const SUCCEEDED: &str = "the command succeeded";
+/// The journal's result if the command's pane is closed before it ends.
+const CANCELLED: &str = "cancelled; changes made so far are not undone";
+
+/// The reason why a cleared command must not start.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum BeginError {
+    #[error(transparent)]
+    Recheck(#[from] DryRunError),
+    #[error("the journal cannot be written: {0}")]
+    Journal(#[from] io::Error),
+}
+
 /// Runs a command. Its output is sent as log parts with the given `id`.
 pub(super) async fn run(id: u64, cleared: Cleared, who: &str, ctx: &Ctx, tx: &mpsc::Sender<Msg>) {
-    if let Some(plan) = cleared.plan()
-        && let Err(err) = Writer::recheck(ctx, plan).await
-    {
-        let message = format!("{err}; nothing was run");
-        tx.send(Msg::LogEnd(id, Some(message))).await.ok();
-        return;
-    }
-    let journal = journal::of(ctx);
-    let at = Time::now();
-    let key = format!("run-{}", at.as_nanosecond());
-    let intent = cleared.intent(who, &key, at);
-    let recorded = cleared
-        .is_recorded()
-        .then(|| journal.begin(&intent))
-        .transpose();
-    let in_flight = match recorded {
-        Ok(in_flight) => in_flight,
-        Err(err) => return report_journal_error(id, &err, tx).await,
+    let pending = match PendingOutcome::begin(&cleared, who, ctx, CANCELLED).await {
+        Ok(pending) => pending,
+        Err(err) => {
+            let message = format!("{err}; nothing was run");
+            tx.send(Msg::LogEnd(id, Some(message))).await.ok();
+            return;
+        }
     };
-    let mut pending = in_flight.map(|in_flight| PendingOutcome {
-        in_flight: Some(in_flight),
-        key,
-        command: cleared.line().into(),
-    });
     let CommandResult {
         result,
         error,
@@ -56,18 +55,13 @@ pub(super) async fn run(id: u64, cleared: Cleared, who: &str, ctx: &Ctx, tx: &mp
         "" => result.clone(),
         error => format!("{result}: {error}"),
     };
-    if let Some(pending) = &mut pending
-        && let Err(err) = pending.finish(&recorded_result)
-    {
-        let text = format!("the journal cannot be written: {err}");
-        tx.send(Msg::Notice(text)).await.ok();
-    }
+    pending.finish(&recorded_result, tx).await;
     let end = format!("\n[{result}]\n");
     tx.send(Msg::LogPart(id, end)).await.ok();
     tx.send(Msg::LogEnd(id, None)).await.ok();
     if cleared.is_recorded() {
         let outcome = if succeeded {
-            Outcome::Done("the command succeeded".into())
+            Outcome::Done(SUCCEEDED.into())
         } else {
             Outcome::Failed(recorded_result)
         };
@@ -84,21 +78,55 @@ struct CommandResult {
     succeeded: bool,
 }
 
-/// An outcome that has yet to be written. If dropped, it records that the command was cancelled.
-struct PendingOutcome {
+/// An outcome that has yet to be written. If dropped, it records that the command was cut short.
+pub(super) struct PendingOutcome {
+    /// `None` for a command that is not journalled.
     in_flight: Option<InFlight>,
     key: String,
     command: String,
+    started: Instant,
+    if_dropped: &'static str,
 }
 
 impl PendingOutcome {
-    fn finish(&mut self, result: &str) -> io::Result<()> {
+    /// Checks that a command still does what was confirmed, and journals its intent.
+    pub(super) async fn begin(
+        cleared: &Cleared,
+        who: &str,
+        ctx: &Ctx,
+        if_dropped: &'static str,
+    ) -> Result<Self, BeginError> {
+        if let Some(plan) = cleared.plan() {
+            Writer::recheck(ctx, plan).await?;
+        }
+        let at = Time::now();
+        let key = format!("run-{}", at.as_nanosecond());
+        let begin = || journal::of(ctx).begin(&cleared.intent(who, &key, at));
+        Ok(Self {
+            in_flight: cleared.is_recorded().then(begin).transpose()?,
+            key,
+            command: cleared.line().into(),
+            started: Instant::now(),
+            if_dropped,
+        })
+    }
+
+    /// Journals the result, and notifies the user if that fails.
+    pub(super) async fn finish(mut self, result: &str, tx: &mpsc::Sender<Msg>) {
+        if let Err(err) = self.write(result) {
+            let text = format!("the journal cannot be written: {err}");
+            tx.send(Msg::Notice(text)).await.ok();
+        }
+    }
+
+    fn write(&mut self, result: &str) -> io::Result<()> {
         let Some(in_flight) = self.in_flight.take() else {
             return Ok(());
         };
         in_flight.end(&Record {
             command: self.command.clone(),
             result: result.into(),
+            took_ms: u64::try_from(self.started.elapsed().as_millis()).ok(),
             ..Record::new(EntryKind::Outcome, &self.key, &Time::now().to_string())
         })
     }
@@ -106,15 +134,21 @@ impl PendingOutcome {
 
 impl Drop for PendingOutcome {
     fn drop(&mut self) {
-        if let Err(err) = self.finish("cancelled; changes made so far are not undone") {
+        if let Err(err) = self.write(self.if_dropped) {
             tracing::error!(%err, "the journal cannot be written");
         }
     }
 }
 
-async fn report_journal_error(id: u64, err: &io::Error, tx: &mpsc::Sender<Msg>) {
-    let message = format!("the journal cannot be written: {err}; nothing was run");
-    tx.send(Msg::LogEnd(id, Some(message))).await.ok();
+/// Builds the process for a command, pinned to the context for which it was cleared.
+pub(super) fn command(cleared: &Cleared, ctx: &Ctx) -> io::Result<Command> {
+    let kubeconfig = subprocess::resolve_context(ctx, Some(cleared.context()))?;
+    subprocess::command(
+        cleared.line(),
+        cleared.needs_shell(),
+        ctx,
+        kubeconfig.as_ref(),
+    )
 }
 
 /// Runs the command to completion, streaming its output.
@@ -124,16 +158,7 @@ async fn stream(id: u64, cleared: &Cleared, ctx: &Ctx, tx: &mpsc::Sender<Msg>) -
         error: String::new(),
         succeeded: false,
     };
-    let command =
-        subprocess::resolve_context(ctx, Some(cleared.context())).and_then(|kubeconfig| {
-            subprocess::command(
-                cleared.line(),
-                cleared.needs_shell(),
-                ctx,
-                kubeconfig.as_ref(),
-            )
-        });
-    let mut command = match command {
+    let mut command = match command(cleared, ctx) {
         Ok(command) => command,
         Err(err) => return without_error(format!("cannot be started: {err}")),
     };

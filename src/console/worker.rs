@@ -131,9 +131,14 @@ impl Worker {
                 self.session.read(work);
             } // slot: logs
 
-              // slot: interactive
-
-              // slot: forwards
+            Request::Interactive(request) => {
+                let worker = super::interactive::InteractiveWorker {
+                    ctx: self.ctx.clone(),
+                    tx: self.tx.clone(),
+                    ui: self.replies.clone(),
+                };
+                self.session.read(worker.serve(request));
+            } // slot: forwards
         }
     }
 

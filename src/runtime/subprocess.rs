@@ -1,6 +1,6 @@
 //! Builds child processes that use the same kubeconfig context as the console.
 
-use std::{io, path::PathBuf, process::ExitStatus};
+use std::{io, os::unix::fs::PermissionsExt, path::PathBuf, process::ExitStatus};
 
 use sha2::{Digest, Sha256};
 use tokio::process::{Child, Command};
@@ -215,6 +215,8 @@ fn write_context_file(context: &KubeconfigRef, ctx: &Ctx) -> io::Result<PathBuf>
     let path = ctx.paths.state.join(format!("context-{hash}.kubeconfig"));
     if !std::fs::read_to_string(&path).is_ok_and(|existing| existing == text) {
         std::fs::write(&path, text)?;
+        // `oc login` saves a new user's token in the first file of the list
+        std::fs::set_permissions(&path, PermissionsExt::from_mode(0o600))?;
     }
     Ok(path)
 }

@@ -122,9 +122,7 @@ pub struct App {
     // slot: resources
 
     // slot: logs
-
-    // slot: interactive
-
+    pub(super) interactive: super::interactive::state::Interactive,
     // slot: forwards
     /// The number of context switches so far.
     pub(super) context_switches: u64,
@@ -212,9 +210,7 @@ impl App {
             // slot: resources
 
             // slot: logs
-
-            // slot: interactive
-
+            interactive: Default::default(),
             // slot: forwards
             context_switches: 0,
         }

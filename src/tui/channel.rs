@@ -26,9 +26,7 @@ pub(crate) enum Request {
     Supplement(u64, Box<Inventory>, Vec<ObjectRef>),
     Edit(u64, EditRequest),
     // slot: logs
-
-    // slot: interactive
-
+    Interactive(super::InteractiveRequest),
     // slot: forwards
 }
 
@@ -42,10 +40,9 @@ impl Request {
             Self::Supplement(id, ..) => Reply::Supplement(id, Err(reason.into())),
             Self::Edit(id, _) => Reply::Edit(id, EditReply::Failed(reason.into())),
             // slot: logs
-
-            // slot: interactive
-
-            // slot: forwards
+            Self::Interactive(_) => {
+                Reply::Interactive(super::InteractiveReply::NotRun(reason.into()))
+            } // slot: forwards
         }
     }
 }
@@ -59,9 +56,7 @@ pub(crate) enum Reply {
     Supplement(u64, Result<Supplement, String>),
     Edit(u64, EditReply),
     // slot: logs
-
-    // slot: interactive
-
+    Interactive(super::InteractiveReply),
     // slot: forwards
     /// An update that nothing requested, with the number of context switches before its source
     /// started.

@@ -34,7 +34,8 @@ pub use msg::{ContextSwitch, Effect, Msg};
 pub use terminal::event_loop::{RunOptions, TerminalError, ThemePair, run};
 pub(crate) use terminal::{
     event_loop::run_linked,
-    handover::Handover,
+    foreground::take_foreground_if_asked,
+    handover::{Handover, Pause, run_attached},
     link::{Link, Outlet},
 };
 pub use theme::{Background, Theme, ThemeError};
@@ -47,6 +48,7 @@ pub(crate) use edit::protocol::{EditReply, EditRequest};
 
 // slot: logs
 
-// slot: interactive
+mod interactive;
+pub(crate) use interactive::protocol::{InteractiveReply, InteractiveRequest, TerminalRun};
 
 // slot: forwards

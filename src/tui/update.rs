@@ -12,6 +12,7 @@ use super::{
         scan_state::ScanState,
     },
     edit, fix,
+    interactive::{self, state::Purpose},
     keymap::action::Act,
     modal::{
         self, action_menu, break_glass,
@@ -61,9 +62,7 @@ pub(super) fn on_reply(app: &mut App, reply: Reply) -> Vec<Effect> {
         Reply::Supplement(id, result) => return delete::on_read(app, id, result),
         Reply::Edit(id, reply) => edit::update::on_reply(app, id, reply),
         // slot: logs
-
-        // slot: interactive
-
+        Reply::Interactive(reply) => interactive::on_reply(app, reply),
         // slot: forwards
         Reply::Monitoring(switches, update) if switches == app.context_switches => {
             app.inventory.apply_monitoring(update);
@@ -186,6 +185,7 @@ fn switch_context(app: &mut App, next: ContextSwitch) -> Vec<Effect> {
     app.context_switches += 1;
     app.profile = next.profile;
     app.glass = next.glass;
+    app.interactive = Default::default();
     app.registry = next.registry;
     // a running command was started in the previous context and continues there
     app.stack.retain(command::is_running);
@@ -288,7 +288,8 @@ fn perform(app: &mut App, act: Act) -> Vec<Effect> {
         Act::Delete => return delete::begin(app),
         Act::Edit => edit::update::begin(app),
 
-        // slot: interactive
+        Act::Shell => interactive::open(app, Purpose::Shell),
+        Act::Debug => interactive::open(app, Purpose::Debug),
 
         // slot: forwards
 

@@ -11,16 +11,19 @@ mod gate;
 mod learn;
 mod lexer;
 mod pipeline;
+mod terminal;
 mod to_plan;
 mod tools;
 mod verdict;
 mod words;
 
+pub(crate) use catalog::terminal::TerminalUse;
 pub use classify::{judge_line, judge_words};
 pub use gate::{Cleared, clear, is_asked, objection, runs_freely, typed_for};
 pub use learn::learnable;
 pub use lexer::{Line, Redirect, Simple, Word, lex};
 pub use pipeline::pipeline;
+pub(crate) use terminal::{forced_terminal_use, guard_shell, judge_shell, terminal_use};
 pub use to_plan::as_plan;
 pub(crate) use to_plan::edited_object;
 pub(crate) use to_plan::unplanned::{
@@ -31,5 +34,5 @@ pub use verdict::{Judgement, Part, Verdict};
 /// Whether a tool is in the catalog.
 #[must_use]
 pub fn is_known_tool(name: &str) -> bool {
-    catalog::find_tool(name).is_some()
+    catalog::find_tool(name).is_some() || catalog::terminal::terminal_rules(name).next().is_some()
 }

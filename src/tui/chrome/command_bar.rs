@@ -288,7 +288,7 @@ fn command(app: &mut App, line: &str) -> Vec<Effect> {
         (word, _)
             if word.starts_with('!') || (TableId::named(word).is_none() && is_known_tool(word)) =>
         {
-            return command::begin(app, line.trim_start_matches('!').trim());
+            return command::begin(app, line);
         }
         (word, _) => match TableId::named(word) {
             Some(view) => {

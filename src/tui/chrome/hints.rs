@@ -7,6 +7,7 @@ use crate::{
         app::{App, Screen},
         diagnosis::{affected, state::Guide},
         fix,
+        interactive::{self, state::Purpose},
         keymap::action::Act,
         modal::confirm::command,
         overview,
@@ -78,6 +79,8 @@ const fn needs_object(act: Act) -> bool {
             | Act::Timeline
             | Act::Yaml
             | Act::Logs
+            | Act::Shell
+            | Act::Debug
             | Act::Mark
             | Act::Copy
             | Act::Edit
@@ -90,6 +93,8 @@ fn works(app: &App, act: Act, object: &ObjectRef) -> bool {
     match act {
         Act::Yaml => Kind::parse(&object.kind).is_some(),
         Act::Logs => has_log(app, object),
+        Act::Shell => interactive::applies(app, Purpose::Shell, object),
+        Act::Debug => interactive::applies(app, Purpose::Debug, object),
         // marking rows is only useful for changing them together
         Act::Change | Act::Mark => can_change(app, object),
         Act::Edit | Act::Delete => {
@@ -132,6 +137,8 @@ const TABLE: &[Hint] = &[
     (Act::Side, "details"),
     (Act::Yaml, "yaml"),
     (Act::Logs, "logs"),
+    (Act::Shell, "shell"),
+    (Act::Debug, "debug"),
     (Act::Mark, "mark"),
     (Act::Back, "back"),
     (Act::Edit, "edit"),
@@ -160,6 +167,8 @@ const OBJECT: &[Hint] = &[
     (Act::Yaml, "yaml"),
     (Act::Logs, "logs"),
     (Act::Change, "actions"),
+    (Act::Shell, "shell"),
+    (Act::Debug, "debug"),
     (Act::Copy, "copy"),
     (Act::Back, "back"),
     (Act::Edit, "edit"),

@@ -18,6 +18,7 @@ use crate::{
         app::{App, Screen},
         detail::Detail,
         diagnosis::affected,
+        interactive,
         msg::Effect,
         pager::logs::restart_log,
         selection::current,
@@ -168,6 +169,18 @@ pub(crate) fn containers(app: &mut App) {
     ));
 }
 
+/// Opens the picker for the container of a shell or a debug session, from names and states.
+pub(crate) fn containers_to_enter<'a>(
+    app: &mut App,
+    title: &'static str,
+    containers: impl Iterator<Item = (&'a str, String)>,
+    preselected: Option<&str>,
+) {
+    let choices = containers.map(|(name, state)| Choice::new(name, state));
+    let kind = PickerKind::ContainerToEnter;
+    app.picker = Some(Picker::new(title, kind, choices.collect(), preselected));
+}
+
 /// Handles a key while a picker is open.
 pub(crate) fn key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
     let Some(picker) = &mut app.picker else {
@@ -213,6 +226,9 @@ fn choose(app: &mut App) -> Vec<Effect> {
     match (picker.kind, chosen) {
         (PickerKind::Namespace, namespace) => set_namespace(app, namespace),
         (PickerKind::Context, Some(name)) => return go_to_context(app, name),
+        (PickerKind::ContainerToEnter, name) => {
+            interactive::container_chosen(app, &name.unwrap_or_default());
+        }
         (PickerKind::Column, chosen) => {
             if let Some(Screen::Table(table)) = app.stack.last_mut() {
                 let columns = table.columns();

@@ -37,6 +37,8 @@ pub(super) enum PickerKind {
     Context,
     Column,
     Container,
+    /// The container for a shell or a debug session.
+    ContainerToEnter,
     /// One of the objects that an incident blocks.
     Blocked,
 }

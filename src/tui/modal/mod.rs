@@ -120,6 +120,13 @@ pub(super) fn paste(app: &mut App, text: &str) {
     }
 }
 
+/// Makes the open dialog wait for a pause in keyboard input again, as if it had just opened.
+pub(super) fn forget_keys(app: &mut App) {
+    if let Some((debounce, _)) = app.modal.as_mut().and_then(Modal::debounce) {
+        *debounce = Debounce::default();
+    }
+}
+
 /// Handles a pause in keyboard input.
 pub(super) fn quiet(app: &mut App) {
     if let Some((debounce, _)) = app.modal.as_mut().and_then(Modal::debounce) {

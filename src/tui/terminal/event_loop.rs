@@ -18,8 +18,8 @@ use tokio::{sync::mpsc, time::Instant};
 
 use super::{
     background::{Filtered, QUERY, ResponseFilter},
-    handover::{Handover, Loan, terminate},
     input,
+    lend::Lender,
     link::{Link, Outlet},
     modes,
     signals::Signals,
@@ -129,15 +129,21 @@ pub(crate) async fn run_linked(
                     Incoming::Reply(reply) => link.reply(&mut app, reply),
                     Incoming::Handover(handover) => {
                         input.stop().await;
-                        let lent = lend(*handover, &mut app, &mut link, &mut signals, &mut options);
-                        if let ControlFlow::Break(signal) = lent.await? {
-                            return Ok(signal);
-                        }
+                        let lender = Lender {
+                            app: &mut app,
+                            link: &mut link,
+                            signals: &mut signals,
+                            clock: &mut *options.clock,
+                        };
+                        input = match lender.lend(*handover).await? {
+                            ControlFlow::Continue(input) => input,
+                            ControlFlow::Break(signal) => return Ok(signal),
+                        };
                         modes::set_up(options.mouse)?;
                         // the window may have another size, and nothing of the last frame is left
                         execute!(io::stdout(), Clear(ClearType::All))?;
                         terminal = Terminal::new(CrosstermBackend::new(io::stdout()))?;
-                        input = input::Terminal::listen()?;
+                        pressed = Instant::now();
                     }
                 }
                 (dirty, at_once) = (true, true);
@@ -164,62 +170,6 @@ pub(crate) async fn run_linked(
             }
         }
         link.send(&mut app, effects);
-    }
-}
-
-/// Runs a child process in the terminal. The state keeps following the sources meanwhile, but
-/// nothing is drawn. Breaks if the program must end, with the name of the signal if there was one.
-async fn lend(
-    Handover { mut command, done }: Handover,
-    app: &mut App,
-    link: &mut Link,
-    signals: &mut Signals,
-    options: &mut RunOptions,
-) -> io::Result<ControlFlow<Option<&'static str>>> {
-    let loan = Loan::begin()?;
-    let mut child = match command.spawn() {
-        Ok(child) => child,
-        Err(err) => {
-            done.send(Err(err)).ok();
-            return Ok(ControlFlow::Continue(()));
-        }
-    };
-    let mut tick = tokio::time::interval(TICK);
-    let ended = loop {
-        tokio::select! {
-            biased;
-            signal = signals.wait_beside_child() => break Err(Some(signal)),
-            status = child.wait() => break Ok(status),
-            _ = tick.tick() => {
-                if input::is_closed() {
-                    break Err(None);
-                }
-                link.burst(app, Msg::Tick((options.clock)()));
-            }
-            Some(incoming) = link.incoming.recv() => match incoming {
-                Incoming::Reply(reply) => link.reply(app, reply),
-                Incoming::Handover(second) => {
-                    second.done.send(Err(io::Error::other("the terminal is in use"))).ok();
-                }
-            },
-            Some(msg) = link.messages.recv() => {
-                link.burst(app, msg);
-            }
-        }
-    };
-    match ended {
-        Ok(status) => {
-            loan.end()?;
-            signals.child_ended();
-            done.send(status).ok();
-            Ok(ControlFlow::Continue(()))
-        }
-        Err(signal) => {
-            terminate(&mut child).await;
-            // fails if the terminal is closed
-            loan.end().ok();
-            Ok(ControlFlow::Break(signal))
-        }
     }
 }
 

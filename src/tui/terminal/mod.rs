@@ -3,8 +3,10 @@
 mod background;
 mod escape_sequence;
 pub(super) mod event_loop;
+pub(super) mod foreground;
 pub(super) mod handover;
 mod input;
+mod lend;
 pub(super) mod link;
 mod modes;
 mod signals;

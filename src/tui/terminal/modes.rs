@@ -9,6 +9,19 @@ use crossterm::{
     terminal::{EnterAlternateScreen, LeaveAlternateScreen, disable_raw_mode, enable_raw_mode},
 };
 
+/// Resets what a crashed child may have left. The cursor is saved last, because leaving the alternate
+/// screen returns to the saved position even if that screen is not in use.
+const RESET: &str = concat!(
+    // an unfinished escape sequence, and synchronized output
+    "\x18\x1b[?2026l",
+    // the scrolling region and the extended keyboard protocols, which may move the cursor
+    "\x1b7\x1b[r\x1b[<99u\x1b[>4m\x1b8",
+    // text attributes, the character set, insert mode and line wrapping
+    "\x1b[0m\x1b(B\x0f\x1b[4l\x1b[?7h",
+    // focus reports, and the application modes of the cursor keys and the keypad
+    "\x1b[?1004l\x1b[?1l\x1b>\x1b7",
+);
+
 /// Restores the terminal when dropped.
 pub(super) struct Guard;
 
@@ -41,6 +54,12 @@ pub(super) fn restore() {
     .ok();
     disable_raw_mode().ok();
     out.flush().ok();
+}
+
+/// Restores the terminal after a child process, which may have changed any mode.
+pub(super) fn reset() {
+    write!(io::stdout(), "{RESET}").ok();
+    restore();
 }
 
 /// Installs a panic hook that restores the terminal, then prints the panic and the path of the log.

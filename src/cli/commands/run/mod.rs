@@ -11,7 +11,9 @@ use crate::{
     journal::{EntryKind, Journal, Record, Registry},
     redbutton::{
         Tier,
-        command::{Judgement, Verdict, is_asked, judge_line, judge_words},
+        command::{
+            Judgement, Verdict, guard_shell, is_asked, judge_line, judge_words, terminal_use,
+        },
     },
     runtime::{
         approvals::{learn, registry},
@@ -23,6 +25,7 @@ use crate::{
         terminal::{at_terminal, user},
     },
     sources::kube::KubeconfigRef,
+    tui::run_attached,
 };
 use confirmation::{Confirmation, confirm};
 use explain::{Impact, print_json, print_text};
@@ -63,10 +66,12 @@ enum Form {
 
 /// Classifies the typed command.
 fn judge(words: &[String], registry: &Registry) -> Judgement {
-    match words {
+    let judgement = match words {
         [line] if line.contains(char::is_whitespace) => judge_line(line, registry),
         words => judge_words(words, registry),
-    }
+    };
+    let terminal = terminal_use(&judgement.line);
+    guard_shell(judgement, terminal)
 }
 
 /// Runs the command.
@@ -199,7 +204,10 @@ async fn execute(
         }
     };
     let started = Instant::now();
-    let status = async { Process::spawn(&mut command)?.wait().await }.await;
+    let status = match terminal_use(line) {
+        Some(_) => run_attached(&mut command).await,
+        None => async { Process::spawn(&mut command)?.wait().await }.await,
+    };
     if let Some(in_flight) = in_flight {
         let took = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
         let outcome = Record {

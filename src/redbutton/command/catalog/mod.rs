@@ -4,12 +4,14 @@ pub(super) mod flags;
 pub(super) mod invocation;
 pub(super) mod keywords;
 pub(super) mod scope;
+pub(super) mod terminal;
 pub(super) mod tool;
 
 use std::{collections::BTreeMap, sync::LazyLock};
 
 use serde::Deserialize;
 
+use terminal::TerminalRule;
 use tool::Tool;
 
 /// The catalog's files, joined by `build.rs`.
@@ -51,6 +53,8 @@ pub(super) struct Catalog {
     pub reading: Vec<ReadMostlyTool>,
     /// Tools with their verbs and flags.
     pub tool: Vec<Tool>,
+    /// Commands that need a terminal.
+    pub terminal: Vec<TerminalRule>,
 }
 
 /// Verbs that mean the same for any tool.

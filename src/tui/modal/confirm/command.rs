@@ -1,5 +1,5 @@
-//! Commands typed into the command bar: classifies them, asks for confirmation and shows their
-//! output in a pane.
+//! Commands typed into the command bar: classifies them, asks for confirmation, and runs
+//! them in a pane or in the terminal.
 
 use crossterm::event::{KeyCode, KeyEvent};
 
@@ -10,14 +10,19 @@ use crate::{
     redbutton::{
         GateError, Refusal,
         command::{
-            Cleared, Judgement, UNCHECKED_DATA, Verdict, as_plan, clear, is_asked, judge_line,
-            learnable, may_delete_unlisted_pvcs, objection, runs_freely, scales_stateful_set,
-            typed_for,
+            Cleared, Judgement, TerminalUse, UNCHECKED_DATA, Verdict, as_plan, clear, is_asked,
+            judge_line, judge_words, learnable, may_delete_unlisted_pvcs, objection, runs_freely,
+            scales_stateful_set, typed_for,
         },
     },
     tui::{
         app::{App, Screen},
+        channel::Request,
         edit,
+        interactive::{
+            launch::Launch,
+            protocol::{InteractiveRequest, TerminalRun},
+        },
         modal::{
             start::{ask_reason, is_glass_key, start_dry_run},
             state::{CommandDialog, Modal, PendingAction},
@@ -55,10 +60,28 @@ pub(crate) fn is_running(screen: &Screen) -> bool {
         if is_output(&view.about) && view.log.as_ref().is_some_and(|log| !log.ended))
 }
 
-/// Classifies a command line and either runs it, or looks up its tool and then asks for
-/// confirmation.
-pub(crate) fn begin(app: &mut App, line: &str) -> Vec<Effect> {
-    let judgement = judge_line(line, &app.registry);
+/// Starts a line of the command bar. A leading `!` marks it as a command, and `!!` gives it the
+/// terminal.
+pub(crate) fn begin(app: &mut App, typed: &str) -> Vec<Effect> {
+    let judgement = judge_line(typed.trim_start_matches('!').trim(), &app.registry);
+    admit(app, Launch::new(judgement, typed.starts_with("!!")))
+}
+
+/// Starts a command that is given as its arguments, which no shell interprets. It gets the terminal
+/// if `terminal` is set or if it needs one; otherwise its output goes to a pane.
+pub(crate) fn run_arguments(app: &mut App, arguments: Vec<String>, terminal: bool) -> Vec<Effect> {
+    if arguments.iter().any(|argument| argument.contains('\0')) {
+        app.notify("not run: an argument contains a NUL character");
+        return Vec::new();
+    }
+    let judgement = judge_words(&arguments, &app.registry);
+    admit(app, Launch::new(judgement, terminal))
+}
+
+/// Either runs a command, or looks up its tool and then asks for confirmation.
+fn admit(app: &mut App, launch: Launch) -> Vec<Effect> {
+    let judgement = launch.judgement.clone();
+    app.interactive.launches = vec![launch];
     if runs_freely(&judgement) {
         return run_without_confirmation(app, &judgement);
     }
@@ -68,9 +91,9 @@ pub(crate) fn begin(app: &mut App, line: &str) -> Vec<Effect> {
     }
     // a shell line may start with a builtin or keyword instead of a tool
     if judgement.shell {
-        return ask(app, line);
+        return ask(app, &judgement.line);
     }
-    vec![Effect::FindTool(line.to_owned())]
+    vec![Effect::FindTool(judgement.line)]
 }
 
 /// Runs a command that needs no confirmation.
@@ -87,7 +110,9 @@ fn run_without_confirmation(app: &mut App, judgement: &Judgement) -> Vec<Effect>
 
 /// Asks to break the glass if it is closed, then asks to confirm the command unless it is approved.
 pub(crate) fn ask(app: &mut App, line: &str) -> Vec<Effect> {
-    let judgement = judge_line(line, &app.registry);
+    let launch = app.interactive.select(line, &app.registry);
+    let is_shell = launch.terminal == Some(TerminalUse::Shell);
+    let judgement = launch.judgement.clone();
     let context = app.inventory.identity.context.to_string();
     if app.glass.open_for(&context, app.now).is_none() {
         ask_reason(app, Some(PendingAction::Command(line.to_owned())));
@@ -112,6 +137,7 @@ pub(crate) fn ask(app: &mut App, line: &str) -> Vec<Effect> {
         Some(Err(refusal)) => refusal.to_string(),
         None if judgement.verdict == Verdict::Allowed => String::new(),
         None if may_delete_unlisted_pvcs(&judgement) => UNCHECKED_DATA.into(),
+        None if is_shell => "what you type in the shell is neither checked nor journalled".into(),
         None => "impact unknown: the command runs as typed".into(),
     };
     let pattern = learnable(line, &app.registry);
@@ -181,10 +207,24 @@ fn learn(app: &mut App, pattern: String) -> Effect {
     }
 }
 
-/// Opens an output pane and runs the command.
+/// Runs the command that has passed the gate, in the terminal or in a new pane.
 pub(crate) fn run(app: &mut App, cleared: Cleared) -> Vec<Effect> {
     let id = app.next_id();
     app.notes.begin_command(id, &cleared);
+    let who = app.inventory.identity.user.to_string();
+    let launch = app.interactive.launches.pop();
+    if let Some(terminal) = launch.as_ref().and_then(|launch| launch.terminal) {
+        app.interactive.running = launch;
+        let run = Box::new(TerminalRun {
+            id,
+            cleared,
+            who,
+            terminal,
+        });
+        app.outbox
+            .push(Request::Interactive(InteractiveRequest::Run(run)));
+        return Vec::new();
+    }
     let mut view = TextView::new(
         format!("$ {}", cleared.line()),
         ObjectRef::new(OUTPUT_KIND, "", cleared.line()),
@@ -196,10 +236,9 @@ pub(crate) fn run(app: &mut App, cleared: Cleared) -> Vec<Effect> {
         ..LogState::default()
     });
     app.stack.push(Screen::Text(Box::new(view)));
-    let user = app.inventory.identity.user.to_string();
     vec![Effect::Run {
         id,
         cleared: Box::new(cleared),
-        who: user,
+        who,
     }]
 }

@@ -1,0 +1,97 @@
+//! Runs a cleared command in the console's terminal. The journal gets its exit status and duration,
+//! and nothing of what was typed or shown.
+
+use std::{io, process::ExitStatus, time::Instant};
+
+use tokio::sync::{mpsc, oneshot};
+
+use super::shell::{self, PendingOutcome};
+use crate::{
+    domain::masked,
+    redbutton::{Outcome, command::TerminalUse},
+    runtime::{context::Ctx, subprocess},
+    text::clean,
+    tui::{
+        Handover, Incoming, InteractiveReply, InteractiveRequest, Msg, Pause, Reply, TerminalRun,
+    },
+};
+
+/// The journal's result if the console ends before the command.
+const TERMINATED: &str = "terminated with the console";
+
+/// Serves the requests of interactive commands.
+pub(super) struct InteractiveWorker {
+    pub ctx: Ctx,
+    pub tx: mpsc::Sender<Msg>,
+    pub ui: mpsc::Sender<Incoming>,
+}
+
+impl InteractiveWorker {
+    pub(super) async fn serve(self, request: InteractiveRequest) {
+        let reply = match request {
+            InteractiveRequest::FindTool { lines, missing } => {
+                let mut lines = lines.into_iter();
+                match lines.find(|line| subprocess::missing(line).is_none()) {
+                    Some(line) => return drop(self.tx.send(Msg::ToolFound(line)).await),
+                    None => InteractiveReply::NotRun(missing),
+                }
+            }
+            InteractiveRequest::Run(run) => self.run(*run).await,
+        };
+        let reply = Incoming::Reply(Reply::Interactive(reply));
+        self.ui.send(reply).await.ok();
+    }
+
+    async fn run(&self, run: TerminalRun) -> InteractiveReply {
+        let begun = PendingOutcome::begin(&run.cleared, &run.who, &self.ctx, TERMINATED);
+        let pending = match begun.await {
+            Ok(pending) => pending,
+            Err(err) => return InteractiveReply::NotRun(format!("{err}; nothing was run")),
+        };
+        let started = Instant::now();
+        let (result, reply) = match self.hand_over(&run).await {
+            Some(Ok(status)) => {
+                let took = started.elapsed();
+                (status.to_string(), InteractiveReply::Ended { status, took })
+            }
+            Some(Err(err)) => {
+                let reason = subprocess::spawn_error(run.cleared.line(), &err);
+                (reason.clone(), InteractiveReply::NotRun(reason))
+            }
+            None => return InteractiveReply::NotRun(TERMINATED.into()),
+        };
+        pending.finish(&result, &self.tx).await;
+        if run.cleared.is_recorded() {
+            let outcome = match reply {
+                InteractiveReply::Ended { status, .. } if status.success() => {
+                    Outcome::Done(shell::SUCCEEDED.into())
+                }
+                _ => Outcome::Failed(result),
+            };
+            self.tx.send(Msg::Outcome(run.id, Ok(outcome))).await.ok();
+        }
+        reply
+    }
+
+    /// Runs the command in the terminal. Returns `None` if the console ends first.
+    async fn hand_over(&self, run: &TerminalRun) -> Option<io::Result<ExitStatus>> {
+        let command = match shell::command(&run.cleared, &self.ctx) {
+            Ok(command) => command,
+            Err(err) => return Some(Err(err)),
+        };
+        let (context, line) = (run.cleared.context(), masked(run.cleared.line()));
+        let (done, result) = oneshot::channel();
+        let handover = Handover {
+            command,
+            heading: Some(clean(&format!("redbutton [{context}] $ {line}")).into_owned()),
+            pause: match run.terminal {
+                TerminalUse::Prompt => Pause::Always,
+                TerminalUse::Screen | TerminalUse::Shell => Pause::OnFailure,
+            },
+            done,
+        };
+        let sent = self.ui.send(Incoming::Handover(Box::new(handover)));
+        sent.await.ok()?;
+        result.await.ok()
+    }
+}

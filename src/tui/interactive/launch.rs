@@ -1,0 +1,42 @@
+//! A command on its way through the gate, and where it will run.
+
+use crate::{
+    domain::{Key, Text},
+    redbutton::command::{Judgement, TerminalUse, forced_terminal_use, guard_shell, terminal_use},
+};
+
+/// A classified command.
+pub(crate) struct Launch {
+    pub judgement: Judgement,
+    /// `None` if its output goes to a pane.
+    pub terminal: Option<TerminalUse>,
+    /// What it leaves behind in the cluster.
+    pub leftover: Option<String>,
+    /// The pod and the container, if it starts the shell of a container's image.
+    pub container: Option<(Key, Text)>,
+}
+
+impl Launch {
+    /// Creates the launch of a command of the user's. It gets the terminal if it needs one, or if that
+    /// is forced.
+    pub(crate) fn new(judgement: Judgement, force_terminal: bool) -> Self {
+        let terminal = if force_terminal {
+            Some(forced_terminal_use(&judgement))
+        } else {
+            terminal_use(&judgement.line)
+        };
+        Self {
+            judgement: guard_shell(judgement, terminal),
+            terminal,
+            leftover: None,
+            container: None,
+        }
+    }
+
+    /// Returns the name of the program.
+    pub(super) fn program(&self) -> &str {
+        let mut words = self.judgement.line.split_whitespace();
+        // the value of a variable may be a secret
+        words.find(|word| !word.contains('=')).unwrap_or_default()
+    }
+}

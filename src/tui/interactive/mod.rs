@@ -1,0 +1,15 @@
+//! Interactive work: shells, debug pods, VM consoles, and other commands that get the terminal.
+
+mod commands;
+mod keys;
+pub(super) mod launch;
+pub(super) mod protocol;
+pub(super) mod state;
+mod target;
+#[cfg(test)]
+mod tests;
+mod update;
+
+pub(super) use super::modal::confirm::command::run_arguments;
+pub(super) use keys::{applies, container_chosen, open};
+pub(super) use update::on_reply;

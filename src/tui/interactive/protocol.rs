@@ -1,0 +1,34 @@
+//! Requests and replies of interactive commands.
+
+use std::{process::ExitStatus, time::Duration};
+
+use crate::redbutton::command::{Cleared, TerminalUse};
+
+pub(crate) enum InteractiveRequest {
+    /// Report the first of these lines whose tool is installed, as
+    /// [`Msg::ToolFound`](crate::tui::Msg::ToolFound).
+    FindTool {
+        lines: Vec<String>,
+        /// The notice if there is none.
+        missing: String,
+    },
+    Run(Box<TerminalRun>),
+}
+
+/// A command to run in the terminal.
+pub(crate) struct TerminalRun {
+    /// The ID under which its outcome is delivered.
+    pub id: u64,
+    pub cleared: Cleared,
+    pub who: String,
+    pub terminal: TerminalUse,
+}
+
+pub(crate) enum InteractiveReply {
+    /// The reason why nothing was run.
+    NotRun(String),
+    Ended {
+        status: ExitStatus,
+        took: Duration,
+    },
+}
