@@ -2,7 +2,10 @@
 
 use crate::{
     domain::{Kind, ObjectRef, counted},
-    insight::incidents::{Incident, Scan},
+    insight::{
+        alerts::Alerts,
+        incidents::{Incident, Scan},
+    },
     inventory::Inventory,
     runtime::{context::Ctx, exit::Exit, print::complain, snapshot::Snapshot},
 };
@@ -58,12 +61,23 @@ pub(super) fn involved(incident: &Incident) -> impl Iterator<Item = &ObjectRef> 
         .chain([&incident.root, &incident.subject])
 }
 
+/// Whether an alert of the incident fires in a namespace.
+pub(super) fn has_alert_in(alerts: Option<&Alerts>, incident: &Incident, namespace: &str) -> bool {
+    alerts.is_some_and(|alerts| alerts.of(incident).any(|one| one.namespace() == namespace))
+}
+
 /// Removes from a scan what does not concern the namespace, and says how many incidents that were.
-pub(super) fn limit(scan: &mut Scan, inventory: &Inventory, namespace: &str) {
+pub(super) fn limit(
+    scan: &mut Scan,
+    alerts: Option<&Alerts>,
+    inventory: &Inventory,
+    namespace: &str,
+) {
     let is_selected = |object: &ObjectRef| concerns(inventory, object, namespace);
     let total = scan.incidents.len();
-    scan.incidents
-        .retain(|incident| involved(incident).any(is_selected));
+    scan.incidents.retain(|incident| {
+        involved(incident).any(is_selected) || has_alert_in(alerts, incident, namespace)
+    });
     scan.diagnoses.retain(|object, _| is_selected(object));
     let hidden = total - scan.incidents.len();
     if hidden > 0 {

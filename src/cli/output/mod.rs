@@ -1,5 +1,6 @@
 //! Output that several subcommands share.
 
+pub(super) mod alerts;
 pub(super) mod capacity;
 pub(super) mod dump;
 pub(super) mod forecasts;

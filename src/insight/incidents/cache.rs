@@ -8,6 +8,7 @@ use super::candidates;
 use crate::{
     domain::{LogBook, ObjectRef, Text, Time},
     insight::{
+        alerts::AlertIncidents,
         capacity::{Loss, scan_losses},
         diagnosis::{Diagnosis, DiagnosisInput, Inputs, Memo, Stamp, diagnose_sharing},
     },
@@ -26,6 +27,7 @@ pub(crate) struct Cache {
     subjects: FxHashMap<ObjectRef, CachedDiagnosis>,
     sweeps: FxHashMap<Text, Sweep>,
     losses: Option<CachedLosses>,
+    pub(super) alerts: AlertIncidents,
     /// Number of diagnoses computed across all scans.
     pub(super) computed: usize,
 }

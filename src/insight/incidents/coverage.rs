@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use super::Scan;
 use crate::{
     domain::{Freshness, Kind, ObjectRef, Time, counted},
+    insight::alerts,
     insight::diagnosis::{Cause, CheckResult, Diagnosis},
     insight::status::{self, Status},
     inventory::{Inventory, SourceId, SourceState},
@@ -139,6 +140,7 @@ pub(crate) fn coverage(inventory: &Inventory, now: Time) -> Coverage {
     let mut unchecked: Vec<_> = unread
         .map(|(kind, reason)| (plural(&kind), reason))
         .collect();
+    unchecked.extend(alerts::gap(inventory).map(|(what, reason)| (what.to_owned(), reason)));
     // an add-on that is absent from a dump is probably not installed
     let left_out = Kind::ALL.iter().filter(|kind| {
         kind.resource().builtin

@@ -71,14 +71,16 @@ impl Scan {
     }
 }
 
-/// Returns the incident among `incidents` whose root is `object`, or else one that affects it.
+/// Returns the incident among `incidents` whose root is `object`, or else one that affects it. An
+/// alert that stands alone comes last.
 #[must_use]
 pub fn incident_of<'a>(incidents: &'a [Incident], object: &ObjectRef) -> Option<&'a Incident> {
-    let mut all = incidents.iter();
+    let mut all = incidents.iter().filter(|incident| !incident.is_alert());
     let is_root = |incident: &&Incident| incident.subject == *object || incident.root == *object;
     all.clone()
         .find(is_root)
         .or_else(|| all.find(|incident| incident.held_up().any(|other| other == object)))
+        .or_else(|| incidents.iter().find(is_root))
 }
 
 /// Scans the whole inventory.
@@ -135,6 +137,7 @@ impl Cache {
                 .extend(found.map(|found| (symptom.object, (*found).clone())));
         }
         out.incidents = builder.finish();
+        self.alerts.add_to(&mut out.incidents, case.inventory);
         out.losses = self.losses(case);
         for object in also {
             match self.compute(case, object).0 {

@@ -75,6 +75,7 @@ pub(crate) fn is_known_cause(id: &str) -> bool {
     !matches!(
         id,
         "trouble"
+            | "alert"
             | "unknown"
             | "unexplained"
             | "app-error-unknown"

@@ -9,7 +9,7 @@ use crate::{
     cli::{
         namespace,
         output::{
-            dump,
+            alerts, dump,
             format::OutputFormat,
             markdown,
             scope::{Scope, reference_json},
@@ -18,6 +18,7 @@ use crate::{
     },
     domain::{Kind, Subject},
     insight::{
+        alerts::{Alerts, LinkedAlert},
         diagnosis::{CheckResult, Diagnosis, Runbooks},
         incidents::{Incident, Severity},
     },
@@ -87,18 +88,33 @@ async fn diagnose_subject(
     };
     journal::add_history(&journal::history(ctx), &mut diagnosis, None, ctx.now());
     let inventory = &snapshot.inventory;
+    let linked = Alerts::link(inventory, &[]);
+    let firing = linked.as_ref().map(|all| all.about(inventory, &object));
+    let alert_lines = alerts::lines(firing.as_deref().unwrap_or_default());
     match args.output {
-        OutputFormat::Json => print_json(diagnosis_json(&diagnosis), inventory),
+        OutputFormat::Json => {
+            let firing = firing.as_deref().map(alerts::list_json);
+            print_json(with_alerts(diagnosis_json(&diagnosis), firing), inventory);
+        }
         OutputFormat::Text => {
             let hint = fix_hint(ctx, snapshot, runbooks, &diagnosis).await;
             say!(
                 "{}",
                 text(&diagnosis, inventory, hint.as_deref()).trim_end()
             );
+            if !alert_lines.is_empty() {
+                say!("\nFiring alerts\n   {}", alert_lines.join("\n   "));
+            }
             dump::print_text(inventory);
         }
         OutputFormat::Markdown => {
             say!("{}", ticket::diagnosis(&diagnosis, inventory).trim_end());
+            if !alert_lines.is_empty() {
+                say!(
+                    "\n### Firing alerts\n{}",
+                    alerts::nested_items(&alert_lines)
+                );
+            }
             dump::print_markdown(inventory);
         }
     }
@@ -131,6 +147,17 @@ fn print_json(output: serde_json::Value, inventory: &Inventory) {
     say!("{:#}", dump::with_summary(output, inventory));
 }
 
+/// Adds the field `alerts` to an object, if alerts were read.
+fn with_alerts(
+    mut output: serde_json::Value,
+    alerts: Option<serde_json::Value>,
+) -> serde_json::Value {
+    if let Some((fields, alerts)) = output.as_object_mut().zip(alerts) {
+        fields.insert("alerts".into(), alerts);
+    }
+    output
+}
+
 async fn diagnose_all(
     args: &DiagnoseArgs,
     ctx: &Ctx,
@@ -142,30 +169,38 @@ async fn diagnose_all(
         Err(exit) => return exit,
     };
     let mut scan = scan_with_logs(ctx, snapshot, runbooks).await;
+    let linked = Alerts::link(&snapshot.inventory, &scan.incidents);
+    let linked = linked.as_ref();
     if let Some(only) = &only {
-        namespace::limit(&mut scan, &snapshot.inventory, only);
+        namespace::limit(&mut scan, linked, &snapshot.inventory, only);
     }
     let found = &scan.incidents;
     let unread = snapshot.unread_unless_described(&[Kind::Pod]);
     if let Some(reason) = &unread {
         complain!("redbutton: {reason}");
     }
+    let alert_lines = |incident| alerts::lines(&alerts::of(linked, incident).unwrap_or_default());
     let scope = Scope::of(&snapshot.inventory, &scan, snapshot.now, |_| true);
     match args.output {
-        OutputFormat::Json => print_json(
-            json!({
+        OutputFormat::Json => {
+            let incident_json = |incident| incident_json(incident, alerts::of(linked, incident));
+            let output = json!({
                 "unread": unread.as_ref().or(scope.dump_gap.as_ref()),
                 "incidents": found.iter().map(incident_json).collect::<Vec<_>>(),
                 "diagnoses": scan.diagnoses.values().filter(|diagnosis| diagnosis.fault).map(diagnosis_json).collect::<Vec<_>>(),
                 "checked": scope.checked,
                 "not_checked": scope.not_checked,
                 "notes": scope.notes,
-            }),
-            &snapshot.inventory,
-        ),
+            });
+            let firing = linked.map(|all| alerts::summary_json(all, only.as_deref()));
+            print_json(with_alerts(output, firing), &snapshot.inventory);
+        }
         OutputFormat::Text => {
             for incident in found {
                 say!("{}", incident_text(incident).trim_end());
+                for line in alert_lines(incident) {
+                    say!("  {line}");
+                }
             }
             let notes = scope.note_lines();
             if !found.is_empty() {
@@ -188,7 +223,8 @@ async fn diagnose_all(
         OutputFormat::Markdown => {
             say!("# Incidents\n");
             for incident in found {
-                say!("{}", ticket::incident(incident));
+                let firing = alerts::nested_items(&alert_lines(incident));
+                say!("{}{firing}", ticket::incident(incident));
             }
             if !found.is_empty() {
                 say!("");
@@ -228,13 +264,13 @@ fn diagnosis_json(diagnosis: &Diagnosis) -> serde_json::Value {
 }
 
 /// Converts an incident to JSON.
-fn incident_json(incident: &Incident) -> serde_json::Value {
+fn incident_json(incident: &Incident, firing: Option<Vec<&LinkedAlert>>) -> serde_json::Value {
     let blocked: Vec<_> = incident
         .holds_up
         .iter()
         .map(|blocked| json!({"kind": &*blocked.kind, "objects": blocked.objects.iter().map(reference_json).collect::<Vec<_>>()}))
         .collect();
-    json!({
+    let output = json!({
         "id": &*incident.id,
         "severity": incident.severity,
         "title": incident.title,
@@ -246,7 +282,8 @@ fn incident_json(incident: &Incident) -> serde_json::Value {
         "evidence": incident.evidence,
         "holds_up": blocked,
         "subject": reference_json(&incident.subject),
-    })
+    });
+    with_alerts(output, firing.as_deref().map(alerts::list_json))
 }
 
 fn incident_text(incident: &Incident) -> String {

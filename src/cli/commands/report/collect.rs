@@ -1,15 +1,17 @@
 //! Collects the data of a report from the inventory.
 
 use serde::Serialize;
+use serde_json::Value;
 
-use crate::cli::namespace::{belongs_to, involved};
+use crate::cli::namespace::{belongs_to, has_alert_in, involved};
 use crate::{
-    cli::output::{dump, forecasts::Forecasts, scope::Scope},
+    cli::output::{alerts, dump, forecasts::Forecasts, scope::Scope},
     domain::{
         Conditions, Denial, Freshness, Health, Kind, ObjectRef, ProbeOutcome, SyncStatus, Time,
         counted,
     },
     insight::{
+        alerts::Alerts,
         capacity,
         incidents::{Incident, Scan, Severity},
     },
@@ -39,6 +41,9 @@ pub(super) struct Report {
     pub forecasts: Forecasts,
     pub counts: Counts,
     pub troubles: Vec<IncidentLine>,
+    /// The firing alerts and the number of silenced ones, if alerts were read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub alerts: Option<Value>,
     /// Data that could not be read and is missing from the report.
     pub unread: Vec<String>,
     /// Whether pods could not be read. Most of the report depends on them.
@@ -94,6 +99,7 @@ pub(super) struct Counts {
 /// An incident.
 #[derive(Debug, Serialize)]
 pub(super) struct IncidentLine {
+    pub id: String,
     pub critical: bool,
     pub object: String,
     pub what: String,
@@ -106,6 +112,12 @@ pub(super) struct IncidentLine {
     /// The cause with its certainty, for text.
     #[serde(skip)]
     pub cause_label: String,
+    /// Its alerts, if alerts were read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub alerts: Option<Value>,
+    /// Its alerts, for text.
+    #[serde(skip)]
+    pub alert_lines: Vec<String>,
 }
 
 impl Report {
@@ -160,7 +172,13 @@ impl Report {
 }
 
 /// Builds the overview of the cluster, or of one namespace and the nodes.
-pub(super) fn report(snapshot: &Snapshot, ctx: &Ctx, scan: &Scan) -> Report {
+pub(super) fn report(
+    snapshot: &Snapshot,
+    ctx: &Ctx,
+    scan: &Scan,
+    incidents: &[&Incident],
+    alerts: Option<&Alerts>,
+) -> Report {
     let (inventory, only) = (&snapshot.inventory, ctx.globals.namespace.as_deref());
     let identity = &inventory.identity;
     let nodes = capacity::nodes(inventory, &ctx.profile);
@@ -184,7 +202,11 @@ pub(super) fn report(snapshot: &Snapshot, ctx: &Ctx, scan: &Scan) -> Report {
         forecasts: Forecasts::of(inventory, only, snapshot.now),
         node_noun: ctx.profile.node_noun().to_owned(),
         blades: nodes.iter().map(node_line).collect(),
-        troubles: incident_lines(inventory, scan, only),
+        troubles: incidents
+            .iter()
+            .map(|incident| incident_line(incident, alerts))
+            .collect(),
+        alerts: alerts.map(|alerts| alerts::summary_json(alerts, only)),
         unread,
         is_blind: no_pods.is_some(),
         dump: inventory.dump_summary().cloned(),
@@ -306,23 +328,35 @@ fn counts(inventory: &Inventory, nodes: &[capacity::NodeCapacity], only: Option<
 
 /// Returns the incidents in the console's order, limited to those that involve the selected
 /// namespace, if any.
-fn incident_lines(inventory: &Inventory, scan: &Scan, only: Option<&str>) -> Vec<IncidentLine> {
+pub(super) fn selected<'a>(
+    inventory: &Inventory,
+    scan: &'a Scan,
+    alerts: Option<&Alerts>,
+    only: Option<&str>,
+) -> Vec<&'a Incident> {
     let is_selected = |incident: &&Incident| {
-        let mut about = involved(incident);
-        only.is_none_or(|only| about.any(|object| belongs_to(inventory, object, only)))
-    };
-    let incidents = scan.incidents.iter().filter(is_selected);
-    incidents
-        .map(|incident| IncidentLine {
-            critical: incident.severity == Severity::Critical,
-            object: incident.root.short(),
-            what: incident.title.clone(),
-            holds_up: incident.held_up().map(ObjectRef::short).collect(),
-            confidence: incident.confidence,
-            certainty: incident.certainty(),
-            cause_label: incident.cause_label(),
+        only.is_none_or(|only| {
+            involved(incident).any(|object| belongs_to(inventory, object, only))
+                || has_alert_in(alerts, incident, only)
         })
-        .collect()
+    };
+    scan.incidents.iter().filter(is_selected).collect()
+}
+
+fn incident_line(incident: &Incident, alerts: Option<&Alerts>) -> IncidentLine {
+    let alerts = alerts::of(alerts, incident);
+    IncidentLine {
+        id: incident.id.to_string(),
+        critical: incident.severity == Severity::Critical,
+        object: incident.root.short(),
+        what: incident.title.clone(),
+        holds_up: incident.held_up().map(ObjectRef::short).collect(),
+        confidence: incident.confidence,
+        certainty: incident.certainty(),
+        cause_label: incident.cause_label(),
+        alerts: alerts.as_deref().map(alerts::list_json),
+        alert_lines: alerts::lines(&alerts.unwrap_or_default()),
+    }
 }
 
 /// Describes what could not be read, one line per reason.

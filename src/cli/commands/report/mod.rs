@@ -1,14 +1,17 @@
-//! `redbutton report`: prints the overview as text, JSON, Markdown or HTML, with exit codes for
-//! scripts.
+//! `redbutton report`: prints the overview as text, JSON, Markdown, HTML or metrics, with exit codes
+//! for scripts.
 
 mod collect;
+mod exposition;
 mod html;
 mod print;
+mod prometheus;
 
 use clap::{Args, ValueEnum};
 
 use crate::{
     cli::output::capacity::CapacityOverview,
+    insight::alerts::Alerts,
     runtime::{
         context::Ctx,
         exit::Exit,
@@ -37,20 +40,31 @@ pub enum ReportForm {
     Markdown,
     /// A single page to share: incidents with evidence and fixes, capacity, storage, apps, guests
     Html,
+    /// Metrics in the Prometheus text format, for node-exporter's textfile collector
+    Prometheus,
 }
 
 /// Runs the command.
 pub async fn run(args: &ReportArgs, ctx: &Ctx) -> Exit {
     let mut snapshot = match gather_with_monitoring(ctx).await {
         Ok(snapshot) => snapshot,
-        Err(exit) => return exit,
+        Err(exit) => {
+            if args.output == ReportForm::Prometheus {
+                let source = ctx.globals.dump.as_ref().map_or("k8s", |_| "dump");
+                say!("{}", prometheus::unreadable(source, ctx.now()).trim_end());
+            }
+            return exit;
+        }
     };
     let runbooks = match runbooks::of(ctx) {
         Ok(books) => books,
         Err(exit) => return exit,
     };
     let scan = scan_with_logs(ctx, &mut snapshot, &runbooks).await;
-    let report = collect::report(&snapshot, ctx, &scan);
+    let alerts = Alerts::link(&snapshot.inventory, &scan.incidents);
+    let only = ctx.globals.namespace.as_deref();
+    let incidents = collect::selected(&snapshot.inventory, &scan, alerts.as_ref(), only);
+    let report = collect::report(&snapshot, ctx, &scan, &incidents, alerts.as_ref());
     let text = match args.output {
         ReportForm::Text => print::text(&report),
         ReportForm::Markdown => print::markdown(&report),
@@ -58,10 +72,18 @@ pub async fn run(args: &ReportArgs, ctx: &Ctx) -> Exit {
             report: &report,
             capacity: &CapacityOverview::of(&snapshot.inventory, ctx),
             scan: &scan,
+            alerts: alerts.as_ref(),
             inventory: &snapshot.inventory,
             profile: &ctx.profile,
             now: snapshot.now,
         }),
+        ReportForm::Prometheus => prometheus::Metrics {
+            report: &report,
+            incidents,
+            inventory: &snapshot.inventory,
+            profile: &ctx.profile,
+        }
+        .text(),
         ReportForm::Json => serde_json::to_string_pretty(&report)
             .unwrap_or_else(|err| format!("{{\"error\":\"{err}\"}}")),
     };

@@ -3,7 +3,10 @@
 use std::fmt::Write;
 
 use super::collect::{IncidentLine, NodeLine, Report};
-use crate::cli::output::markdown::{code, text as escaped};
+use crate::cli::output::{
+    alerts::nested_items,
+    markdown::{code, text as escaped},
+};
 
 const GIB: f64 = 1024.0 * 1024.0 * 1024.0;
 
@@ -98,6 +101,9 @@ pub(super) fn text(report: &Report) -> String {
             incident.cause_label,
             blocked(incident)
         );
+        for line in &incident.alert_lines {
+            let _ = writeln!(out, "    {line}");
+        }
     }
     for line in report.scope.note_lines() {
         let _ = writeln!(out, "Note: {line}");
@@ -184,11 +190,12 @@ pub(super) fn markdown(report: &Report) -> String {
         };
         let _ = writeln!(
             out,
-            "- {severity} {} ({}, {}){}",
+            "- {severity} {} ({}, {}){}{}",
             escaped(&incident.what),
             code(&incident.object),
             escaped(&incident.cause_label),
-            escaped(&blocked(incident))
+            escaped(&blocked(incident)),
+            nested_items(&incident.alert_lines)
         );
     }
     if !report.scope.notes.is_empty() {

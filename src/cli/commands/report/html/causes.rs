@@ -2,7 +2,7 @@
 
 use super::{builder::Page, overview::Overview};
 use crate::{
-    domain::Time,
+    cli::output::alerts,
     insight::{
         diagnosis::{Cause, CheckResult, Diagnosis, Evidence},
         incidents::{Incident, Severity},
@@ -17,8 +17,7 @@ const QUOTES: usize = 3;
 pub(super) fn incidents(page: &mut Page, overview: &Overview<'_>) {
     page.put("h2", "", "Incidents");
     for other in &overview.scan.incidents {
-        let diagnosis = overview.scan.diagnoses.get(&other.subject);
-        incident(page, other, diagnosis, overview.now);
+        incident(page, other, overview);
     }
     let notes = overview.report.scope.note_lines();
     if !notes.is_empty() {
@@ -30,7 +29,8 @@ pub(super) fn incidents(page: &mut Page, overview: &Overview<'_>) {
     }
 }
 
-fn incident(page: &mut Page, incident: &Incident, diagnosis: Option<&Diagnosis>, now: Time) {
+fn incident(page: &mut Page, incident: &Incident, overview: &Overview<'_>) {
+    let (diagnosis, now) = (overview.scan.diagnoses.get(&incident.subject), overview.now);
     let (class, mark) = match incident.severity {
         Severity::Critical => ("incident critical", "✖"),
         Severity::Warning => ("incident warning", "▲"),
@@ -54,6 +54,8 @@ fn incident(page: &mut Page, incident: &Incident, diagnosis: Option<&Diagnosis>,
         None if incident.evidence.is_empty() => {}
         None => page.put("pre", "", &incident.evidence),
     }
+    let firing = alerts::of(overview.alerts, incident).unwrap_or_default();
+    page.list("ul", &alerts::lines(&firing));
     page.close("article");
 }
 

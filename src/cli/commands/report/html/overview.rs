@@ -3,7 +3,7 @@
 use crate::{
     cli::{commands::report::collect::Report, output::capacity::CapacityOverview},
     domain::{Profile, Time},
-    insight::incidents::Scan,
+    insight::{alerts::Alerts, incidents::Scan},
     inventory::Inventory,
 };
 
@@ -12,6 +12,7 @@ pub(in crate::cli::commands::report) struct Overview<'a> {
     pub report: &'a Report,
     pub capacity: &'a CapacityOverview,
     pub scan: &'a Scan,
+    pub alerts: Option<&'a Alerts>,
     pub inventory: &'a Inventory,
     pub profile: &'a Profile,
     pub now: Time,

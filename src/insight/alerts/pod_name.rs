@@ -1,0 +1,53 @@
+//! Finds the workload of a deleted pod or Job from its generated name.
+
+use crate::{domain::ObjectRef, inventory::Inventory};
+
+/// The characters of generated suffixes and pod template hashes.
+const GENERATED: &str = "bcdfghjklmnpqrstvwxz2456789";
+
+/// Returns the workload that created a pod of this name.
+pub(super) fn workload_of_pod(
+    inventory: &Inventory,
+    namespace: &str,
+    pod: &str,
+) -> Option<ObjectRef> {
+    let existing = |kind: &str, name: &str| existing(inventory, kind, namespace, name);
+    let (owner, suffix) = pod.rsplit_once('-')?;
+    let stateful_set = existing("StatefulSet", owner).filter(|_| is_number(suffix));
+    if stateful_set.is_some() || suffix.len() != 5 || !is_generated(suffix) {
+        return stateful_set;
+    }
+    let deployment = || {
+        let (name, hash) = owner.rsplit_once('-')?;
+        existing("Deployment", name).filter(|_| hash.len() >= 6 && is_generated(hash))
+    };
+    existing("DaemonSet", owner)
+        .or_else(|| existing("Job", owner))
+        .or_else(deployment)
+        .or_else(|| cron_job_of(inventory, namespace, owner))
+}
+
+/// Returns the CronJob that created a Job of this name.
+pub(super) fn cron_job_of(inventory: &Inventory, namespace: &str, job: &str) -> Option<ObjectRef> {
+    let (name, minute) = job.rsplit_once('-')?;
+    existing(inventory, "CronJob", namespace, name).filter(|_| is_number(minute))
+}
+
+/// Returns a reference to an object, if it is in the inventory.
+pub(super) fn existing(
+    inventory: &Inventory,
+    kind: &str,
+    namespace: &str,
+    name: &str,
+) -> Option<ObjectRef> {
+    let object = ObjectRef::new(kind, namespace, name);
+    inventory.object(&object).map(|_| object)
+}
+
+fn is_number(text: &str) -> bool {
+    text.parse::<u64>().is_ok()
+}
+
+fn is_generated(text: &str) -> bool {
+    text.chars().all(|letter| GENERATED.contains(letter))
+}

@@ -1,0 +1,132 @@
+//! Decides whether an incident can explain an alert about one of its objects.
+
+use super::words::Words;
+use crate::{
+    domain::{Alert, ObjectRef},
+    insight::incidents::Incident,
+};
+
+/// Kinds that can have several unrelated problems. An object of another kind, such as a Job or a
+/// Certificate, has one purpose, and any alert about it is a symptom of its incident.
+const MANY_SIDED_KINDS: [&str; 18] = [
+    "Pod",
+    "Deployment",
+    "ReplicaSet",
+    "StatefulSet",
+    "DaemonSet",
+    "Service",
+    "Ingress",
+    "Route",
+    "Node",
+    "PersistentVolumeClaim",
+    "VirtualMachine",
+    "VirtualMachineInstance",
+    "Application",
+    "LVMCluster",
+    "lxc",
+    "qemu",
+    "storage",
+    "pve-node",
+];
+
+/// Prefixes of the causes that leave their objects running.
+const STILL_RUNNING: [&str; 10] = [
+    "app-out-of-sync",
+    "cpu-throttl",
+    "guest-agent-missing",
+    "node-crowded",
+    "not-migratable",
+    "pve-backup-failed",
+    "pve-storage-full",
+    "recurring-",
+    "selfheal-drift",
+    "written-in-turns",
+];
+
+/// The kind of problem that an alert reports.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Topic {
+    /// The object does not respond or is not ready.
+    Down,
+    /// The object crashes, waits or lacks replicas.
+    Failing,
+    Space,
+    Memory,
+    Cpu,
+    Certificate,
+    Backup,
+    Migration,
+    Sync,
+}
+
+impl Topic {
+    /// Returns the topic that an alert's name shows, or else its summary.
+    pub(super) fn of(alert: &Alert, object: &ObjectRef) -> Option<Self> {
+        // KubeNodePressure has `DiskPressure` or `MemoryPressure` in this label
+        let condition = alert.label("condition").unwrap_or_default();
+        let name = Words::of(&format!("{} {condition}", alert.name()));
+        Self::named(&name, &object.kind)
+            .or_else(|| Self::named(&Words::of(alert.summary()?), &object.kind))
+    }
+
+    /// Words such as "failed" come last, because a backup or a certificate fails too.
+    fn named(words: &Words, kind: &str) -> Option<Self> {
+        let is_vm = kind.starts_with("VirtualMachine");
+        let is_storage = matches!(kind, "PersistentVolumeClaim" | "storage" | "LVMCluster")
+            || words.any("disk storage volume pvc filesystem");
+        let is_filling = words.any("full filling space inode* files")
+            || is_storage && words.any("usage used utili* low pressure capacity threshold");
+        let topics = [
+            (Self::Down, words.any("down unreachable offline")),
+            (Self::Failing, words.any("crash* replicas rollout restart*")),
+            (Self::Migration, is_vm && words.any("evict* migra*")),
+            (Self::Sync, kind == "Application" && words.any("sync* drift*")),
+            (Self::Certificate, words.any("cert certificate* tls ssl")),
+            (Self::Backup, words.any("backup*")),
+            (Self::Memory, words.any("memory mem oom*")),
+            (Self::Cpu, words.any("cpu throttl*")),
+            (Self::Space, is_filling),
+            (Self::Down, words.any("ready readiness unavailable stopped")),
+            (
+                Self::Failing,
+                words.any(
+                    "fail* error* 5xx degraded unhealthy healthy health stuck waiting pending \
+                     mismatch scheduled unschedulable evicted missing running pull rolled",
+                ),
+            ),
+        ];
+        topics
+            .into_iter()
+            .find_map(|(topic, applies)| applies.then_some(topic))
+    }
+}
+
+/// Whether an alert about `object`, which belongs to the incident, is plausibly its symptom.
+pub(super) fn is_symptom(topic: Option<Topic>, object: &ObjectRef, incident: &Incident) -> bool {
+    if !MANY_SIDED_KINDS.contains(&&*object.kind) {
+        return true;
+    }
+    let Some(topic) = topic else {
+        return false;
+    };
+    // without a cause, the title ends with the state, as in `91 % full`
+    let state = || incident.title.replace(&*incident.root.key.name, "");
+    let cause = Words::of(&incident.known_cause().map_or_else(state, str::to_owned));
+    let is_host = matches!(&*object.kind, "Node" | "pve-node");
+    match topic {
+        Topic::Down if is_host => cause.any("ready offline silent kubelet runtime pressure"),
+        Topic::Failing if is_host => false,
+        Topic::Down | Topic::Failing => {
+            let mut harmless = STILL_RUNNING.iter();
+            !harmless.any(|prefix| incident.cause.starts_with(prefix))
+        }
+        Topic::Space => cause.any("full space disk ephemeral resize*"),
+        Topic::Memory => cause.any("oom memory maxmemory crowded"),
+        Topic::Cpu => cause.any("throttl* crowded"),
+        Topic::Certificate => cause.any("cert certificate tls acme issuer"),
+        Topic::Backup => cause.any("backup velero"),
+        Topic::Migration => cause.any("migratable migration drain"),
+        // a crashing pod makes an application Degraded, but not OutOfSync
+        Topic::Sync => incident.root == *object || cause.any("sync hook webhook crd"),
+    }
+}
