@@ -19,7 +19,7 @@ use super::{
     state::Lab,
 };
 
-/// Handles `/lab/faults`, `/lab/fault/NAME`, `/lab/outage/KIND?seconds=N&server=argocd|proxmox`,
+/// Handles `/lab/faults`, `/lab/fault/NAME`, `/lab/outage/KIND?seconds=N&server=NAME`,
 /// `/lab/argocd/…`, `/lab/guest/ID`, `/lab/proxmox/…` and `/lab/compact`. Requires the admin token.
 pub fn admin(
     lab: &Lab,

@@ -4,6 +4,7 @@
 mod argocd;
 mod control;
 mod kube;
+mod monitoring;
 mod objects;
 mod outage;
 mod pve;
@@ -83,6 +84,8 @@ pub(crate) async fn start_with(
         pve: Mutex::new(pve::Host::new(options.pve)),
         argo_outage: Mutex::default(),
         pve_outage: Mutex::default(),
+        prometheus_outage: Mutex::default(),
+        alertmanager_outage: Mutex::default(),
         stop: watch::Sender::new(false),
     });
     lab.world
@@ -113,6 +116,11 @@ pub(crate) async fn start_with(
         .fallback(handle_argocd)
         .with_state(lab.clone());
     let argo = start_extra_server(&lab, service, None, |lab| &lab.argo_outage).await?;
+    let service = monitoring::prometheus(&lab);
+    let prometheus = start_extra_server(&lab, service, None, |lab| &lab.prometheus_outage).await?;
+    let service = monitoring::alertmanager(&lab);
+    let alertmanager =
+        start_extra_server(&lab, service, None, |lab| &lab.alertmanager_outage).await?;
     let simulated = lab.clone();
     let scale = options.scale;
     tokio::spawn(async move {
@@ -138,6 +146,8 @@ pub(crate) async fn start_with(
         authority,
         pve,
         argo,
+        prometheus,
+        alertmanager,
         remote,
     })
 }
@@ -195,7 +205,7 @@ async fn handle_pve(
     body: axum::body::Bytes,
 ) -> axum::response::Response {
     let response = pve::handle(&lab, (method, uri), headers, body).await;
-    close_if_cert_replaced(&lab.pve_outage, response)
+    outage::close_if_cert_replaced(&lab.pve_outage, response)
 }
 
 async fn handle_argocd(
@@ -206,22 +216,7 @@ async fn handle_argocd(
     body: axum::body::Bytes,
 ) -> axum::response::Response {
     let response = argocd::handle(lab.clone(), method, uri, headers, body).await;
-    close_if_cert_replaced(&lab.argo_outage, response)
-}
-
-/// Closes the connection while the certificate is replaced, because that simulates a server
-/// restart.
-fn close_if_cert_replaced(
-    outage: &Mutex<outage::Outage>,
-    mut response: axum::response::Response,
-) -> axum::response::Response {
-    if outage::is_cert_replaced(outage) {
-        let close = axum::http::HeaderValue::from_static("close");
-        response
-            .headers_mut()
-            .insert(axum::http::header::CONNECTION, close);
-    }
-    response
+    outage::close_if_cert_replaced(&lab.argo_outage, response)
 }
 
 async fn handle_kube(

@@ -3,6 +3,10 @@
 
 use std::{sync::Mutex, time::Duration};
 
+use axum::{
+    http::{HeaderValue, header},
+    response::Response,
+};
 use jiff::Timestamp;
 
 /// Outages that affect only writes: admission denies the write, or it is applied and the response
@@ -68,4 +72,14 @@ pub fn end_at(slot: &Mutex<Outage>) {
 /// Returns whether a server currently presents a different certificate.
 pub fn is_cert_replaced(slot: &Mutex<Outage>) -> bool {
     Outage::active(slot).is_some_and(|outage| outage.kind == "certificate")
+}
+
+/// Closes the connection while the certificate is replaced, because that simulates a server
+/// restart.
+pub fn close_if_cert_replaced(outage: &Mutex<Outage>, mut response: Response) -> Response {
+    if is_cert_replaced(outage) {
+        let close = HeaderValue::from_static("close");
+        response.headers_mut().insert(header::CONNECTION, close);
+    }
+    response
 }

@@ -6,7 +6,7 @@ use std::{io, net::SocketAddr, path::Path, sync::Arc, time::Duration};
 use super::{
     argocd::{self, Account as ArgoAccount, Wear as ArgoWear},
     kube::role,
-    objects, outage, pve,
+    monitoring, objects, outage, pve,
     repository::{Remote, RepositoryError},
     scenario::faults,
     state::Lab,
@@ -22,6 +22,10 @@ pub struct Running {
     pub(super) pve: (SocketAddr, String),
     /// Address and fingerprint of Argo CD's API server.
     pub(super) argo: (SocketAddr, String),
+    /// Address and fingerprint of Prometheus.
+    pub(super) prometheus: (SocketAddr, String),
+    /// Address and fingerprint of Alertmanager.
+    pub(super) alertmanager: (SocketAddr, String),
     /// The Git repository, if one was requested.
     pub(super) remote: Option<Result<Remote, RepositoryError>>,
 }
@@ -120,6 +124,19 @@ impl Running {
              fingerprint = \"{fingerprint}\"\n",
             pve::Account::Console.token_id()
         );
+        let token = folder.join("monitoring-token");
+        write_private(&token, &monitoring::token(&self.lab))?;
+        for (section, (address, fingerprint)) in [
+            ("prometheus", &self.prometheus),
+            ("alertmanager", &self.alertmanager),
+        ] {
+            config += &format!(
+                "\n[{section}]\n\
+                 url = \"https://{address}\"\n\
+                 token = {{ file = {token:?} }}\n\
+                 fingerprint = \"{fingerprint}\"\n"
+            );
+        }
         if let Some(Ok(Remote { url, checkout })) = self.repository() {
             config += &format!("\n[[repository]]\nurl = {url:?}\ncheckout = {checkout:?}\n");
         }

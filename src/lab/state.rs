@@ -23,6 +23,8 @@ pub struct Lab {
     pub(super) argo_outage: Mutex<Outage>,
     /// The outage of Proxmox VE.
     pub(super) pve_outage: Mutex<Outage>,
+    pub(super) prometheus_outage: Mutex<Outage>,
+    pub(super) alertmanager_outage: Mutex<Outage>,
     pub(super) stop: watch::Sender<bool>,
 }
 
@@ -40,7 +42,7 @@ impl Lab {
             .is_some_and(|outage| !outage.affects_only_writes())
     }
 
-    /// Starts an outage of the API server or of another server (`argocd`, `proxmox`). An API server
+    /// Starts an outage of the API server or of the named server. An API server
     /// outage closes open watches unless it affects only writes.
     pub(super) fn begin_outage(&self, server: Option<&str>, kind: &str, lasts: Duration) {
         outage::begin_at(self.outage_slot(server), kind, lasts);
@@ -59,6 +61,8 @@ impl Lab {
         match server {
             Some("argocd") => &self.argo_outage,
             Some("proxmox") => &self.pve_outage,
+            Some("prometheus") => &self.prometheus_outage,
+            Some("alertmanager") => &self.alertmanager_outage,
             _ => &self.outage,
         }
     }

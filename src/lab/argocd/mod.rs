@@ -13,7 +13,7 @@ mod outage;
 mod project;
 mod representation;
 mod request;
-mod response;
+pub mod response;
 mod stream;
 mod tree;
 mod write;

@@ -15,5 +15,5 @@ pub(super) mod role;
 pub(super) mod selector;
 mod stream;
 mod table;
-mod usage;
+pub(super) mod usage;
 mod write;

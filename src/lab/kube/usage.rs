@@ -14,6 +14,17 @@ use crate::lab::{
     world::{StoredObject, World, digest},
 };
 
+/// The millicores and MiB that a node uses without any pod.
+const SYSTEM_USE: (u64, u64) = (600, 2048);
+
+/// A mounted PVC, with its sizes in bytes.
+pub struct Volume {
+    pub namespace: String,
+    pub name: String,
+    pub used: u64,
+    pub capacity: u64,
+}
+
 /// Returns the percentage of a PVC that is used. The seed lab defines it for its own PVCs. For
 /// others it is derived from the name.
 fn fill(namespace: &str, name: &str) -> u64 {
@@ -25,7 +36,7 @@ fn fill(namespace: &str, name: &str) -> u64 {
 
 /// Returns a container's current CPU use in millicores and memory use in MiB. Each is a share of
 /// the request that is fixed per workload and fluctuates slightly.
-fn used(pod: &Value, container: &Value) -> (u64, u64) {
+pub fn used(pod: &Value, container: &Value) -> (u64, u64) {
     let requested = schedule::container_requests(container);
     let name = container["name"].as_str().unwrap_or_default();
     let app = pod["metadata"]["labels"]["app"].as_str().unwrap_or(name);
@@ -73,8 +84,8 @@ pub fn metrics(lab: &Lab, role: Role, path: &[&str]) -> Response {
                 .filter(|node| path.get(1).is_none_or(|name| node["metadata"]["name"] == *name))
                 .map(|node| {
                     let name = &node["metadata"]["name"];
-                    let (cpu, memory) = used.get(name.as_str().unwrap_or_default()).copied().unwrap_or_default();
-                    json!({"metadata": {"name": name}, "timestamp": stamp(), "window": "15s", "usage": {"cpu": format!("{}m", cpu + 600), "memory": format!("{}Ki", (memory + 2048) * 1024)}})
+                    let (cpu, memory) = used.get(name.as_str().unwrap_or_default()).copied().unwrap_or(SYSTEM_USE);
+                    json!({"metadata": {"name": name}, "timestamp": stamp(), "window": "15s", "usage": {"cpu": format!("{cpu}m"), "memory": format!("{}Ki", memory * 1024)}})
                 })
                 .collect()
         })
@@ -101,14 +112,14 @@ fn is_running(pod: &Value) -> bool {
     pod["status"]["phase"] == "Running"
 }
 
-/// Returns the CPU and memory use of the running pods on each node.
-fn used_by_node(lab: &Lab) -> BTreeMap<String, (u64, u64)> {
+/// Returns the CPU and memory use of each node that runs pods.
+pub fn used_by_node(lab: &Lab) -> BTreeMap<String, (u64, u64)> {
     let mut used: BTreeMap<String, (u64, u64)> = BTreeMap::new();
     if let Some(kind) = served("", "pods") {
         lab.world.scan(kind, |pods| {
             for pod in pods.map(StoredObject::value).filter(|pod| is_running(pod)) {
                 let node = pod["spec"]["nodeName"].as_str().unwrap_or_default();
-                let sum = used.entry(node.to_owned()).or_default();
+                let sum = used.entry(node.to_owned()).or_insert(SYSTEM_USE);
                 let (cpu, memory) = used_by(&pod);
                 sum.0 += cpu;
                 sum.1 += memory;
@@ -157,25 +168,49 @@ pub fn summary(lab: &Lab, role: Role, node: &str) -> Response {
 }
 
 fn volumes(pod: &Value, world: &World) -> Vec<Value> {
-    pod["spec"]["volumes"]
-        .as_array()
-        .into_iter()
-        .flatten()
-        .filter_map(|volume| {
-            let name = volume["persistentVolumeClaim"]["claimName"].as_str()?;
-            let namespace = pod["metadata"]["namespace"].as_str().unwrap_or_default();
-            let claim = world.find("PersistentVolumeClaim", namespace, name)?;
-            let size = size(claim["status"]["capacity"]["storage"].as_str()?)?;
-            // If the pod is ready, its volume cannot be full any more.
-            let runs = pod["status"]["containerStatuses"]
-                .as_array()
-                .is_some_and(|all| all.iter().all(|status| status["ready"] == true));
-            let configured = fill(namespace, name).clamp(3, 100);
-            let share = if runs && configured == 100 { 62 } else { configured };
-            let used = size / 100 * share;
-            Some(json!({"time": stamp(), "name": volume["name"], "capacityBytes": size, "usedBytes": used, "availableBytes": size - used, "inodes": 1_000_000, "inodesFree": 900_000, "inodesUsed": 100_000, "pvcRef": {"name": name, "namespace": pod["metadata"]["namespace"]}}))
-        })
+    mounted_by(pod, world)
+        .map(|(name, volume)| json!({"time": stamp(), "name": name, "capacityBytes": volume.capacity, "usedBytes": volume.used, "availableBytes": volume.capacity - volume.used, "inodes": 1_000_000, "inodesFree": 900_000, "inodesUsed": 100_000, "pvcRef": {"name": volume.name, "namespace": volume.namespace}}))
         .collect()
+}
+
+/// Returns each PVC that a running pod mounts, once.
+pub fn mounted_volumes(world: &World) -> Vec<Volume> {
+    let pods = world.matching("Pod", |pod| {
+        is_running(pod) && pod["spec"]["volumes"].is_array()
+    });
+    let mounted = pods.iter().flat_map(|pod| mounted_by(pod, world));
+    let by_key: BTreeMap<_, _> = mounted
+        .map(|(_, volume)| ((volume.namespace.clone(), volume.name.clone()), volume))
+        .collect();
+    by_key.into_values().collect()
+}
+
+/// Returns the PVCs of a pod, each with the name of its volume.
+fn mounted_by<'a>(pod: &'a Value, world: &'a World) -> impl Iterator<Item = (&'a Value, Volume)> {
+    let volumes = pod["spec"]["volumes"].as_array().into_iter().flatten();
+    volumes.filter_map(move |volume| {
+        let name = volume["persistentVolumeClaim"]["claimName"].as_str()?;
+        let namespace = pod["metadata"]["namespace"].as_str().unwrap_or_default();
+        let claim = world.find("PersistentVolumeClaim", namespace, name)?;
+        let capacity = size(claim["status"]["capacity"]["storage"].as_str()?)?;
+        // If the pod is ready, its volume cannot be full any more.
+        let runs = pod["status"]["containerStatuses"]
+            .as_array()
+            .is_some_and(|all| all.iter().all(|status| status["ready"] == true));
+        let configured = fill(namespace, name).clamp(3, 100);
+        let share = if runs && configured == 100 {
+            62
+        } else {
+            configured
+        };
+        let mounted = Volume {
+            namespace: namespace.into(),
+            name: name.into(),
+            used: capacity / 100 * share,
+            capacity,
+        };
+        Some((&volume["name"], mounted))
+    })
 }
 
 fn size(text: &str) -> Option<u64> {

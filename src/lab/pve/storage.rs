@@ -6,6 +6,7 @@ use super::{
     node::Node,
     request::PveRequest,
     response::{PveError, PveResult},
+    setup::LOCAL_NODE,
 };
 
 /// A storage. Sizes are in GiB.
@@ -83,6 +84,14 @@ impl Storage {
         request.may(&acl_path, "Datastore.Audit")
             || request.may(&acl_path, "Datastore.AllocateSpace")
     }
+}
+
+/// Returns the id, used bytes and size of each storage of the host that is online.
+pub fn sizes() -> impl Iterator<Item = (String, u64, u64)> {
+    STORAGES.iter().map(|storage| {
+        let id = format!("storage/{LOCAL_NODE}/{}", storage.name);
+        (id, storage.used << 30, storage.total << 30)
+    })
 }
 
 /// Returns the storage rows of `/cluster/resources`.

@@ -3,3 +3,4 @@
 mod argocd;
 mod argocd_transcripts;
 mod kube;
+mod monitoring;

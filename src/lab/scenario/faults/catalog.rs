@@ -112,6 +112,7 @@ pub const FAULTS: &[Fault] = &[
             "Logging in with API key...\nmkdir: cannot create directory '//.config': Permission denied\n",
         ),
     ),
+    fault("clock-skew", "Node", "", "wow-ocp-node4", None),
     fault("node-selector", "Deployment", "media", "tdarr", None),
     fault(
         "crd-too-long",
