@@ -25,6 +25,7 @@ use super::{
 use crate::{
     domain::{ObjectRef, Profile, Time},
     insight::{
+        alerts::Alerts,
         backup::CachedGaps,
         capacity,
         incidents::Scan,
@@ -156,6 +157,8 @@ pub(super) struct Derived {
     pub forecasts: Vec<FillForecast>,
     /// The PVCs without a proven backup.
     pub backups: CachedGaps,
+    /// The firing alerts with their incidents, if alerts were read.
+    pub alerts: Option<Alerts>,
     version: Option<u64>,
     at: Option<Time>,
 }
@@ -319,7 +322,18 @@ impl App {
         self.derived.version.is_none()
     }
 
+    /// Links the alerts to the incidents of the last scan.
+    fn link_alerts(&mut self) {
+        let scan = self.scans.found.as_ref();
+        let incidents = scan.map_or(&[] as &[_], |scan| &scan.incidents);
+        self.derived.alerts = Alerts::link(&self.inventory, incidents);
+    }
+
     fn update_derived(&mut self) {
+        let linked = self.derived.alerts.as_ref();
+        if !linked.is_some_and(|alerts| alerts.is_current(&self.inventory)) {
+            self.link_alerts();
+        }
         let version = self.inventory.version_without_repeats();
         let since = self.derived.at.map(|at| self.now.duration_since(at));
         let is_expired = since.is_none_or(|since| since.as_secs() >= DERIVE_AFTER);
@@ -387,6 +401,7 @@ impl App {
     /// Stores the result of a scan.
     pub(super) fn set_scan(&mut self, scan: Scan) {
         self.scans.found = Some(scan);
+        self.link_alerts();
         self.derived.generation += 1;
     }
 
@@ -405,6 +420,7 @@ impl App {
             nodes: &self.derived.nodes,
             losses: scan.map_or(&[], |scan| &scan.losses),
             incidents: scan.map_or(&[], |scan| &scan.incidents),
+            alerts: (self.derived.alerts.as_ref()).map_or(&[], |alerts| &alerts.firing),
             symptoms: &self.derived.symptoms,
             changes: &self.derived.changes,
             namespace: self.namespace.as_deref(),

@@ -1,5 +1,6 @@
 //! The terminal UI: a pure view of the state, an update function, and effects.
 
+mod alerts;
 mod app;
 mod channel;
 mod chrome;

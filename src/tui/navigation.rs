@@ -167,7 +167,8 @@ fn open_object(app: &mut App) {
         return;
     };
     match app.stack.last() {
-        Some(Screen::Detail(detail)) if detail.object == object && detail.finding.is_none() => {}
+        Some(Screen::Detail(detail))
+            if detail.object == object && detail.finding.is_none() && detail.alert.is_none() => {}
         Some(Screen::Text(_)) => {}
         Some(Screen::Table(table)) if table.view == TableId::Namespaces => {
             app.stack.pop();

@@ -3,6 +3,7 @@
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use super::{
+    alerts,
     app::{App, Derived, PANES, Screen},
     channel::Reply,
     chrome::{command_bar, help, picker, state::InputKind},
@@ -238,6 +239,9 @@ fn on_key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
 }
 
 fn perform(app: &mut App, act: Act) -> Vec<Effect> {
+    if let Some(effects) = alerts::keys::perform(app, act) {
+        return effects;
+    }
     let page = isize::try_from(app.page.max(2) - 1).unwrap_or(20);
     match act {
         Act::Quit => return quit(app),

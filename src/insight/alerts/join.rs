@@ -4,7 +4,7 @@ use rustc_hash::FxHashMap;
 
 use super::topic::{Topic, is_symptom};
 use crate::{
-    domain::{Alert, Key, Labels, Object, ObjectRef},
+    domain::{Alert, Key, Kind, Labels, Object, ObjectRef},
     insight::incidents::Incident,
     inventory::Inventory,
 };
@@ -71,6 +71,13 @@ fn related(inventory: &Inventory, object: &ObjectRef) -> Vec<ObjectRef> {
     };
     match inventory.object(object) {
         _ if object.kind.starts_with("VirtualMachine") => vm_and_instance(&object.key),
+        _ if object.kind == Kind::LvmNodeStatus.as_str() => {
+            let clusters = inventory.keys_of(Kind::LvmCluster);
+            clusters
+                .iter()
+                .map(|key| Kind::LvmCluster.at(key))
+                .collect()
+        }
         Some(Object::Pod(pod)) => match inventory.machine_of(&pod) {
             Some(vmi) => vm_and_instance(&vmi.meta.key),
             None => Vec::new(),

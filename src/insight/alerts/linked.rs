@@ -39,6 +39,14 @@ impl LinkedAlert {
         }
     }
 
+    /// Returns its object, if that is in the inventory.
+    pub(crate) fn known_object(&self, inventory: &Inventory) -> Option<ObjectRef> {
+        let is_known = |object: &ObjectRef| {
+            inventory.object(object).is_some() || inventory.has_of_proxmox(object)
+        };
+        self.object.clone().filter(is_known)
+    }
+
     /// Whether it belongs to this incident.
     pub(crate) fn is_in(&self, incident: &Incident) -> bool {
         let own = self.incident.as_ref();
@@ -102,13 +110,32 @@ impl Alerts {
         })
     }
 
+    /// Returns the alerts of one name with their objects, but without their incidents.
+    pub(crate) fn named(inventory: &Inventory, name: &str) -> Vec<LinkedAlert> {
+        let source = inventory.monitoring().alerts.iter();
+        let all = source.flat_map(|source| &source.alerts);
+        all.filter(|alert| alert.name() == name && !alert.suppressed)
+            .filter_map(|alert| {
+                Some(LinkedAlert {
+                    severity: alert.severity()?,
+                    object: object_of(inventory, alert),
+                    alert: alert.clone(),
+                    incident: None,
+                })
+            })
+            .collect()
+    }
+
     /// Whether the inventory still has the alerts that were linked.
     pub(crate) fn is_current(&self, inventory: &Inventory) -> bool {
         inventory.monitoring().alerts.as_ref() == Some(&self.source)
     }
 
     /// Returns the alerts of an incident.
-    pub(crate) fn of<'a>(&'a self, incident: &'a Incident) -> impl Iterator<Item = &'a LinkedAlert> {
+    pub(crate) fn of<'a>(
+        &'a self,
+        incident: &'a Incident,
+    ) -> impl Iterator<Item = &'a LinkedAlert> {
         let all = self.firing.iter().map(Arc::as_ref);
         all.filter(|alert| alert.is_in(incident))
     }

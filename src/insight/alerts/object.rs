@@ -70,7 +70,7 @@ pub(super) fn object_of(inventory: &Inventory, alert: &Alert) -> Option<ObjectRe
         namespace: alert.subject_label("namespace").unwrap_or_default(),
     };
     if alert.label("device_class").is_some() {
-        return lookup.lvm_cluster();
+        return lookup.lvm_pool();
     }
     if let Some(name) = alert.label("name").filter(|_| lookup.is_about_app()) {
         return lookup.application(name);
@@ -137,9 +137,17 @@ impl Lookup<'_> {
         self.inventory.object(object).is_some()
     }
 
-    fn lvm_cluster(&self) -> Option<ObjectRef> {
-        let clusters = self.inventory.custom(Kind::LvmCluster.as_str())?;
-        only(clusters.iter()).map(|cluster| cluster.reference())
+    /// Returns the status of the node's volume groups, or else the LVMCluster. The pool is not on
+    /// the node's own disk.
+    fn lvm_pool(&self) -> Option<ObjectRef> {
+        let all = |kind: Kind| {
+            let table = self.inventory.custom(kind.as_str());
+            table.into_iter().flat_map(|table| table.iter())
+        };
+        let node = self.alert.subject_label("node");
+        let status = all(Kind::LvmNodeStatus).find(|one| node == Some(one.meta.name().as_str()));
+        let found = status.or_else(|| only(all(Kind::LvmCluster)));
+        found.map(|found| found.reference())
     }
 
     fn is_about_app(&self) -> bool {
@@ -230,8 +238,7 @@ impl Lookup<'_> {
         }
         let reports_on_another = self.alert.label("exported_namespace").is_some();
         let name = self.alert.label(label).filter(|_| !reports_on_another)?;
-        let is_subject = self.words.any(TARGET_WORDS)
-            || !is_exporter(name) && self.alert.label("sync_status").is_none();
+        let is_subject = self.words.any(TARGET_WORDS) || !is_exporter(name);
         is_subject.then_some(name)
     }
 

@@ -8,7 +8,7 @@ use crate::{
 
 /// Kinds that can have several unrelated problems. An object of another kind, such as a Job or a
 /// Certificate, has one purpose, and any alert about it is a symptom of its incident.
-const MANY_SIDED_KINDS: [&str; 18] = [
+const MANY_SIDED_KINDS: [&str; 19] = [
     "Pod",
     "Deployment",
     "ReplicaSet",
@@ -23,6 +23,7 @@ const MANY_SIDED_KINDS: [&str; 18] = [
     "VirtualMachineInstance",
     "Application",
     "LVMCluster",
+    "LVMVolumeGroupNodeStatus",
     "lxc",
     "qemu",
     "storage",
@@ -30,16 +31,17 @@ const MANY_SIDED_KINDS: [&str; 18] = [
 ];
 
 /// Prefixes of the causes that leave their objects running.
-const STILL_RUNNING: [&str; 10] = [
+const STILL_RUNNING: [&str; 11] = [
     "app-out-of-sync",
-    "cpu-throttl",
     "guest-agent-missing",
     "node-crowded",
     "not-migratable",
     "pve-backup-failed",
+    "pve-storage-filling-up",
     "pve-storage-full",
     "recurring-",
     "selfheal-drift",
+    "volume-filling-up",
     "written-in-turns",
 ];
 
@@ -72,7 +74,8 @@ impl Topic {
     /// Words such as "failed" come last, because a backup or a certificate fails too.
     fn named(words: &Words, kind: &str) -> Option<Self> {
         let is_vm = kind.starts_with("VirtualMachine");
-        let is_storage = matches!(kind, "PersistentVolumeClaim" | "storage" | "LVMCluster")
+        let is_storage = matches!(kind, "PersistentVolumeClaim" | "storage")
+            || kind.starts_with("LVM")
             || words.any("disk storage volume pvc filesystem");
         let is_filling = words.any("full filling space inode* files")
             || is_storage && words.any("usage used utili* low pressure capacity threshold");
@@ -80,7 +83,10 @@ impl Topic {
             (Self::Down, words.any("down unreachable offline")),
             (Self::Failing, words.any("crash* replicas rollout restart*")),
             (Self::Migration, is_vm && words.any("evict* migra*")),
-            (Self::Sync, kind == "Application" && words.any("sync* drift*")),
+            (
+                Self::Sync,
+                kind == "Application" && words.any("sync* drift*"),
+            ),
             (Self::Certificate, words.any("cert certificate* tls ssl")),
             (Self::Backup, words.any("backup*")),
             (Self::Memory, words.any("memory mem oom*")),
@@ -120,7 +126,7 @@ pub(super) fn is_symptom(topic: Option<Topic>, object: &ObjectRef, incident: &In
             let mut harmless = STILL_RUNNING.iter();
             !harmless.any(|prefix| incident.cause.starts_with(prefix))
         }
-        Topic::Space => cause.any("full space disk ephemeral resize*"),
+        Topic::Space => cause.any("full filling space disk ephemeral resize*"),
         Topic::Memory => cause.any("oom memory maxmemory crowded"),
         Topic::Cpu => cause.any("throttl* crowded"),
         Topic::Certificate => cause.any("cert certificate tls acme issuer"),

@@ -12,8 +12,8 @@ impl Words {
         let mut previous = ' ';
         while let Some(letter) = letters.next() {
             let ends_acronym = letters.peek().is_some_and(char::is_ascii_lowercase);
-            let starts_word = letter.is_ascii_uppercase()
-                && (!previous.is_ascii_uppercase() || ends_acronym);
+            let starts_word =
+                letter.is_ascii_uppercase() && (!previous.is_ascii_uppercase() || ends_acronym);
             if starts_word || !letter.is_ascii_alphanumeric() {
                 spaced.push(' ');
             }

@@ -2,8 +2,10 @@
 
 use crate::{
     domain::{Kind, ObjectRef},
+    insight::alerts::is_alert,
     redbutton::Action,
     tui::{
+        alerts,
         app::{App, Screen},
         diagnosis::{affected, state::Guide},
         fix,
@@ -45,6 +47,16 @@ pub(crate) fn hints(app: &App) -> Vec<Hint> {
             .filter(|(act, _)| match act {
                 Act::Mark => &*detail.object.kind == Kind::App.as_str(),
                 act => works(app, *act, &detail.object),
+            })
+            .collect(),
+        Some(Screen::Guide(guide)) if is_alert(&guide.subject) => ALERT
+            .iter()
+            .copied()
+            .filter(|(act, _)| match act {
+                Act::Diagnose => alerts::keys::object_of(app, &guide.subject).is_some(),
+                Act::Container => alerts::keys::runbook_of(app, &guide.subject).is_some(),
+                Act::Right => guide.scrolls,
+                _ => true,
             })
             .collect(),
         Some(Screen::Guide(guide)) => all
@@ -261,6 +273,14 @@ const HEALTHY: &[Hint] = &[
     (Act::Right, "scroll"),
     (Act::Logs, "logs"),
     (Act::Change, "actions"),
+    (Act::Back, "back"),
+];
+const ALERT: &[Hint] = &[
+    (Act::Open, "labels"),
+    (Act::Diagnose, "diagnose object"),
+    (Act::Container, "copy runbook URL"),
+    (Act::Yaml, "yaml"),
+    (Act::Right, "scroll"),
     (Act::Back, "back"),
 ];
 const ONE_CAUSE: &[Hint] = &[

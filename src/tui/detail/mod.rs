@@ -1,5 +1,6 @@
 //! The detail screen of one object: its state, conditions, events and related objects.
 
+mod alerts;
 pub(super) mod argocd;
 mod argocd_tree;
 mod builder;
@@ -19,7 +20,11 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use crate::{
     domain::{Object, ObjectRef, Profile, Time},
-    insight::{capacity::Level, policy::Finding},
+    insight::{
+        alerts::{LinkedAlert, is_alert},
+        capacity::Level,
+        policy::Finding,
+    },
     inventory::Inventory,
 };
 use argocd::Details;
@@ -31,6 +36,8 @@ pub(super) struct Detail {
     pub object: ObjectRef,
     /// The policy finding to show instead of the whole object.
     pub finding: Option<Arc<Finding>>,
+    /// The alert to show instead of the whole object.
+    pub alert: Option<Arc<LinkedAlert>>,
     pub cursor: usize,
     pub offset: usize,
     /// Details from the Argo CD API, for an application.
@@ -46,6 +53,7 @@ impl Detail {
         Self {
             object,
             finding: None,
+            alert: None,
             cursor: 0,
             offset: 0,
             details: Details::default(),
@@ -108,6 +116,10 @@ impl Detail {
             lines.finding(finding);
             return lines.out;
         }
+        if let Some(alert) = &self.alert {
+            lines.alert(alert);
+            return lines.out;
+        }
         match inventory.object(&self.object) {
             Some(object) => {
                 if let Object::App(app) = &object {
@@ -115,6 +127,7 @@ impl Detail {
                 }
                 lines.object(&object);
             }
+            None if is_alert(&self.object) => lines.alerts(&self.object),
             None if self.object.is_guest() => lines.guest(&self.object),
             None if &*self.object.kind == "pve-node" => lines.pve_node(&self.object),
             None if &*self.object.kind == "storage" => lines.pve_storage(&self.object),

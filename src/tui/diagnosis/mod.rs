@@ -2,7 +2,7 @@
 
 pub(super) mod affected;
 mod checks;
-mod evidence;
+pub(super) mod evidence;
 mod healthy;
 mod parts;
 pub(super) mod scan;

@@ -7,6 +7,7 @@ use crate::{
     domain::ObjectRef,
     insight::diagnosis::Diagnosis,
     tui::{
+        alerts,
         app::App,
         keymap::action::Act,
         pager::logs::{is_task, task_title},
@@ -52,9 +53,9 @@ pub(super) fn display_name(object: &ObjectRef) -> String {
     }
 }
 
-/// Renders the checks and, for a PVC, its provisioning steps.
+/// Renders the alerts, the checks and, for a PVC, its provisioning steps.
 pub(super) fn check_sections(app: &App, diagnosis: &Diagnosis, width: usize) -> Vec<Line<'static>> {
-    let mut lines = Vec::new();
+    let mut lines = alerts::view::sections(app, &diagnosis.subject, width);
     let parts = [
         ("Checks", checks(&app.theme, diagnosis, width)),
         (

@@ -53,7 +53,9 @@ fn is_due(app: &App) -> bool {
     };
     let age = app.now.duration_since(last.at).as_secs();
     let pause = (app.scans.took * PAUSE_FACTOR).min(MAX_PAUSE).as_secs();
-    (last.facts != app.inventory.facts() && age.unsigned_abs() >= pause)
+    let is_changed = last.facts != app.inventory.facts()
+        || app.scans.alerts != app.inventory.monitoring().alerts;
+    (is_changed && age.unsigned_abs() >= pause)
         || (last.version != app.inventory.version_without_repeats() && age >= USAGE_RESCAN_SECS)
         || (age >= IDLE_RESCAN_SECS && app.opening == StartMode::Live)
 }
@@ -89,6 +91,7 @@ pub(crate) fn scan_if_due(app: &mut App) -> Vec<Effect> {
         return Vec::new();
     }
     app.scans.running = true;
+    app.scans.alerts = app.inventory.monitoring().alerts.clone();
     app.scans.last = Some(ScanInput {
         version: app.inventory.version_without_repeats(),
         facts: app.inventory.facts(),
@@ -258,16 +261,21 @@ fn continues_as_other_incident(scan: &Scan, old: &Incident) -> bool {
 
 /// Whether two incidents, from different scans, report the same problem.
 pub(crate) fn is_same_problem(old: &Incident, new: &Incident) -> bool {
+    if old.is_alert() || new.is_alert() {
+        return old.id == new.id;
+    }
     let title_pattern =
         |incident: &Incident| incident.title.replace(|c: char| c.is_ascii_digit(), "");
     new.root == old.root || new.subject == old.subject || title_pattern(new) == title_pattern(old)
 }
 
-/// Opens the guided view of an object.
+/// Opens the guided view of the selected object.
 pub(crate) fn diagnose(app: &mut App) -> Vec<Effect> {
-    let Some(object) = current(app) else {
-        return Vec::new();
-    };
+    current(app).map_or_else(Vec::new, |object| open_guide(app, object))
+}
+
+/// Opens the guided view of an object.
+pub(crate) fn open_guide(app: &mut App, object: ObjectRef) -> Vec<Effect> {
     let mut guide = Guide::new(object.clone());
     if let Some(diagnosis) = app
         .scans

@@ -1,10 +1,11 @@
 //! Results of the diagnosis scans, and the state that schedules them.
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use crate::{
     domain::{Text, Time},
     insight::incidents::{Incident, Scan},
+    inventory::FiringAlerts,
 };
 
 /// Results of the scans, and the state that decides when the next one is due.
@@ -18,6 +19,8 @@ pub(crate) struct ScanState {
     pub(super) absent: Vec<AbsentIncident>,
     /// Input of the last or the running scan.
     pub(super) last: Option<ScanInput>,
+    /// The alerts of that scan.
+    pub(super) alerts: Option<Arc<FiringAlerts>>,
     pub(super) running: bool,
     /// When the first pods arrived and the first scan started to wait for the other kinds.
     pub(super) loading: Option<Time>,

@@ -17,9 +17,10 @@ use super::{
 };
 use crate::{
     domain::{Object, ObjectRef},
-    insight::{capacity::Level, diagnosis::Diagnosis},
+    insight::{alerts::is_alert, capacity::Level, diagnosis::Diagnosis},
     text::{bytes, clean, fit, pad, width as cells, wrap_within},
     tui::{
+        alerts,
         app::App,
         keymap::action::Act,
         overview::spread,
@@ -39,6 +40,12 @@ const MAX_CAUSE_LINES: usize = 4;
 /// Draws the guided view.
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, guide: &mut Guide) {
     let theme = &app.theme;
+    if is_alert(&guide.subject) {
+        let lines = alerts::view::stand_alone(app, &guide.subject, inside(area).0);
+        let title = format!("alert {}", clean(&guide.subject.key.name));
+        guide.scrolls = draw_pane(frame, area, app, &title, lines, Some(&mut guide.offset)) > 0;
+        return;
+    }
     let Some(diagnosis) = guide.diagnosis.as_ref().filter(|_| !guide.unknown) else {
         guide.scrolls = false;
         return unknown(frame, area, theme, guide);

@@ -7,7 +7,7 @@ use super::{
     format::spread,
 };
 use crate::{
-    domain::{Freshness, Kind, ObjectRef, Time},
+    domain::{self, Freshness, Kind, ObjectRef, Time},
     insight::{
         capacity::Level,
         incidents::{Incident, Scan, Severity},
@@ -217,6 +217,7 @@ fn detail_line(app: &App, survey: &Scan, incident: &Incident, width: usize) -> L
         ("", evidence) => format!("{owner}{}", clean(evidence)),
         (blocked, _) => format!("blocks {blocked}"),
     };
+    let left = with_alert_count(app, incident, left);
     let label = incident.cause_label();
     let fits = INDENT + 2 + cells(&left) + 2 + cells(&label) <= width;
     let label =
@@ -231,6 +232,20 @@ fn detail_line(app: &App, survey: &Scan, incident: &Incident, width: usize) -> L
         dim,
     )];
     spread(left, vec![Span::styled(label, dim)], width)
+}
+
+/// Adds the number of alerts that joined an incident to its second line: after what it blocks, but
+/// before evidence, which is often cut off.
+fn with_alert_count(app: &App, incident: &Incident, text: String) -> String {
+    let alerts = app.derived.alerts.as_ref().filter(|_| !incident.is_alert());
+    let count = alerts.map_or(0, |alerts| alerts.of(incident).count());
+    let counted = domain::counted(count, "alert");
+    match count {
+        0 => text,
+        _ if text.is_empty() => counted,
+        _ if incident.holds_up.is_empty() => format!("{counted} · {text}"),
+        _ => format!("{text} · {counted}"),
+    }
 }
 
 /// Returns the name of the Kubernetes object that an incident's evidence is about, as a prefix.

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use crate::{
     domain::{Profile, Time},
     insight::{
+        alerts::LinkedAlert,
         capacity::{Loss, NodeCapacity},
         incidents::Incident,
         policy::Finding,
@@ -23,6 +24,7 @@ pub(crate) struct TableData<'a> {
     /// The effect of losing each node, in node order. Nodes that were not simulated have no entry.
     pub losses: &'a [Loss],
     pub incidents: &'a [Incident],
+    pub alerts: &'a [Arc<LinkedAlert>],
     pub symptoms: &'a [Symptom],
     /// The changes of the open timeline, oldest first.
     pub changes: &'a [Arc<TimedChange>],

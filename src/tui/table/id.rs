@@ -11,6 +11,7 @@ pub(crate) enum TableId {
     Incidents,
     /// All problems as the cluster reports them, before diagnosis.
     Symptoms,
+    Alerts,
     Timeline,
     Findings,
     Pods,
@@ -45,6 +46,7 @@ const COMMAND_WORDS: &[(TableId, &[&str])] = &[
     (TableId::Hosts, &["hosts", "host"]),
     (TableId::Incidents, &["incidents", "incident"]),
     (TableId::Symptoms, &["symptoms", "troubles"]),
+    (TableId::Alerts, &["alerts", "alert"]),
     (TableId::Timeline, &["timeline", "changes"]),
     (TableId::Findings, &["policy", "findings", "rules"]),
     (TableId::Pods, &["pods", "pod", "po"]),
@@ -125,6 +127,7 @@ impl TableId {
             Self::Hosts => "hosts",
             Self::Incidents => "incidents",
             Self::Symptoms => "symptoms",
+            Self::Alerts => "alerts",
             Self::Timeline => "timeline",
             Self::Findings => "policy",
             Self::Pods => "pods",
@@ -182,6 +185,7 @@ impl TableId {
             Self::Hosts
             | Self::Incidents
             | Self::Symptoms
+            | Self::Alerts
             | Self::Timeline
             | Self::Findings
             | Self::Guests
@@ -199,7 +203,11 @@ impl TableId {
             || {
                 matches!(
                     self,
-                    Self::Incidents | Self::Symptoms | Self::Timeline | Self::Findings
+                    Self::Incidents
+                        | Self::Symptoms
+                        | Self::Alerts
+                        | Self::Timeline
+                        | Self::Findings
                 )
             },
             |kind| kind.resource().namespaced,

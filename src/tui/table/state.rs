@@ -14,7 +14,7 @@ use super::{
 };
 use crate::{
     domain::{Kind, ObjectRef},
-    insight::{policy::Finding, timeline::TimedChange},
+    insight::{alerts::LinkedAlert, policy::Finding, timeline::TimedChange},
     text::width,
     tui::detail::Detail,
 };
@@ -198,6 +198,11 @@ impl TableScreen {
         self.list.entry_at(self.cursor)?.downcast().ok()
     }
 
+    /// Returns the alert under the cursor, if the rows are alerts.
+    pub(crate) fn alert(&self) -> Option<Arc<LinkedAlert>> {
+        self.list.entry_at(self.cursor)?.downcast().ok()
+    }
+
     /// Returns the change under the cursor, if the rows are changes.
     pub(crate) fn change(&self) -> Option<Arc<TimedChange>> {
         self.list.entry_at(self.cursor)?.downcast().ok()
@@ -207,6 +212,7 @@ impl TableScreen {
     pub(crate) fn detail(&self) -> Option<Detail> {
         Some(Detail {
             finding: self.finding(),
+            alert: self.alert(),
             ..Detail::new(self.object()?)
         })
     }

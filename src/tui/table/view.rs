@@ -16,6 +16,7 @@ use crate::{
     domain::{Freshness, ObjectRef},
     inventory::SourceId,
     tui::{
+        alerts,
         app::App,
         detail,
         keymap::action::Act,
@@ -52,6 +53,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, table: &mut Tab
         let before = table.side.take();
         before
             .filter(|old| old.object == current.object && old.finding == current.finding)
+            .filter(|old| old.alert == current.alert)
             .unwrap_or_else(|| Box::new(current))
     });
     if let Some((side_area, detail)) = side.zip(table.side.as_mut()) {
@@ -113,6 +115,7 @@ fn draw_main(
     };
     let title = title(app, table);
     let mark = loading_progress(freshness)
+        .or_else(|| (table.view == TableId::Alerts).then(|| alerts::status::mark(app)))
         .or_else(|| {
             overview::source_status::mark(app, overview::source_status::of_view(table.view)?)
         })
@@ -172,6 +175,7 @@ fn title(app: &App, table: &TableScreen) -> String {
         title.push_str(&format!(" · of {}", scope.join(" and ")));
     }
     match table.view {
+        TableId::Alerts => title.push_str(&alerts::status::counts(app)),
         TableId::Findings => title.push_str(&policy::counts(app)),
         TableId::Incidents => title.push_str(&overview::counted(app).unwrap_or_default()),
         _ => {}
@@ -217,6 +221,9 @@ fn empty(app: &App, table: &TableScreen, freshness: &Freshness) -> String {
             table.unfiltered(),
             app.keys.key(Act::Back)
         );
+    }
+    if table.view == TableId::Alerts {
+        return alerts::status::empty_message(app);
     }
     if table.view == TableId::Findings {
         return policy::empty_message(app);

@@ -5,14 +5,17 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{collect::Report, exposition::Exposition};
 use crate::{
-    domain::{Freshness, Health, Key, Kind, Profile, SyncStatus, Time},
+    domain::{Freshness, Health, Key, Kind, PoolKey, Profile, Store, SyncStatus, Time},
     insight::{
         backup::Gaps,
         capacity,
         incidents::{Incident, Severity},
+        trends,
     },
     inventory::Inventory,
 };
+
+const SECONDS_PER_DAY: f64 = 86_400.0;
 
 /// The data that the metrics are computed from.
 pub(super) struct Metrics<'a> {
@@ -67,6 +70,7 @@ impl Metrics<'_> {
         self.incidents(&mut out);
         self.nodes(&mut out);
         self.volumes(&mut out);
+        self.forecasts(&mut out);
         self.backups(&mut out);
         self.applications(&mut out);
         self.certificates(&mut out);
@@ -135,6 +139,33 @@ impl Metrics<'_> {
             if let Some(ratio) = usage.share().filter(|_| self.includes(&key.namespace)) {
                 gauge.set(&pvc_labels(key), ratio);
             }
+        }
+    }
+
+    fn forecasts(&self, out: &mut Exposition) {
+        let forecasts = trends::forecasts(self.inventory, self.report.time);
+        let filling = || {
+            let all = forecasts.iter();
+            all.filter_map(|one| Some((&one.store, (one.days_left()? * SECONDS_PER_DAY).round())))
+        };
+        let help = "The time until a PVC that fills steadily is full.";
+        let mut gauge = out.gauge("pvc_time_to_full_seconds", help);
+        for (store, seconds) in filling() {
+            if let Store::Claim(key) = store
+                && self.includes(&key.namespace)
+            {
+                gauge.set(&pvc_labels(key), seconds);
+            }
+        }
+        let help = "The time until a storage pool that fills steadily is full.";
+        let mut gauge = out.gauge("pool_time_to_full_seconds", help);
+        for (store, seconds) in filling() {
+            let (kind, node, pool) = match store {
+                Store::Pool(_, PoolKey::Lvm { node, device_class }) => ("lvm", node, device_class),
+                Store::Pool(_, PoolKey::Proxmox { node, storage }) => ("proxmox", node, storage),
+                Store::Claim(_) => continue,
+            };
+            gauge.set(&[("type", kind), ("node", node), ("pool", pool)], seconds);
         }
     }
 

@@ -36,7 +36,7 @@ const CASES: &[(&str, &str, &[&str], &str, bool)] = &[
     ("missing-env", WEB, &[POD], "ContainerMemoryHigh namespace=shop pod=web-7d4b9c-bbbbb", false),
     ("missing-env", POD, &[], "KubeDeploymentReplicasMismatch namespace=shop deployment=web", true),
     ("cpu-throttled", WEB, &[], "CPUThrottlingHigh namespace=shop pod=web-7d4b9c-bbbbb", true),
-    ("cpu-throttled", WEB, &[], "KubePodNotReady namespace=shop pod=web-7d4b9c-bbbbb", false),
+    ("recurring-error", WEB, &[], "KubePodNotReady namespace=shop pod=web-7d4b9c-bbbbb", false),
     ("selfheal-drift", APP, &[], "ArgoCDSyncAlert name=shop", true),
     ("selfheal-drift", APP, &[], "ArgoAppDegraded name=shop", false),
     ("disk-full", PVC, &[POD], "KubePersistentVolumeFillingUp namespace=shop persistentvolumeclaim=data", true),

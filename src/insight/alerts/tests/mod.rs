@@ -5,8 +5,8 @@ mod objects;
 
 use crate::{
     domain::{
-        Alert, App, Custom, Guest, Key, Labels, Meta, Node, Object, ObjectRef, Owner, Pod,
-        PveNode, PveState, PveStorage, Service, Time, Workload, WorkloadKind,
+        Alert, App, Custom, Guest, Key, Labels, Meta, Node, Object, ObjectRef, Owner, Pod, PveNode,
+        PveState, PveStorage, Service, Time, Workload, WorkloadKind,
     },
     insight::incidents::{Consequence, Incident, Severity},
     inventory::{Change, FiringAlerts, Inventory, MonitoringUpdate, Update},
@@ -136,7 +136,11 @@ pub(crate) fn cluster() -> Inventory {
         node("node2", "10.0.0.2"),
         node("node3", "fd00::3"),
         workload(WorkloadKind::Deployment, "shop/web", ""),
-        workload(WorkloadKind::ReplicaSet, "shop/web-7d4b9c", "Deployment/web"),
+        workload(
+            WorkloadKind::ReplicaSet,
+            "shop/web-7d4b9c",
+            "Deployment/web",
+        ),
         workload(WorkloadKind::StatefulSet, "shop/postgres", ""),
         workload(WorkloadKind::DaemonSet, "mon/node-exporter", ""),
         pod("shop/web-7d4b9c-bbbbb", "ReplicaSet/web-7d4b9c"),

@@ -4,6 +4,7 @@ use super::columns::since_cell;
 use crate::{
     domain::{Kind, ObjectRef},
     insight::{
+        alerts::is_alert,
         capacity::Level,
         incidents::{Incident, Severity, incident_of},
         symptoms::Symptom,
@@ -26,6 +27,7 @@ pub(crate) const fn incident_level(incident: &Incident) -> Level {
 pub(crate) fn namespace_of(object: &ObjectRef) -> &str {
     match Kind::parse(&object.kind) {
         Some(_) => &object.key.namespace,
+        None if is_alert(object) => &object.key.namespace,
         None => "",
     }
 }
@@ -61,6 +63,14 @@ pub(super) static INCIDENTS: TableSpec<Incident> = TableSpec {
         })
         .between(16, 60)
         .rank(3),
+        ColumnSpec::<Incident>::new("ALERTS", |source, incident| {
+            let alerts = source.alerts.iter().filter(|linked| linked.is_in(incident));
+            let mut names: Vec<&str> = alerts.map(|linked| linked.alert.name()).collect();
+            names.dedup();
+            Cell::text(names.join(", "))
+        })
+        .between(16, 48)
+        .rank(4),
         ColumnSpec::<Incident>::new("OBJECT", |_, incident| Cell::text(incident.root.short()))
             .middle()
             .between(18, 60)

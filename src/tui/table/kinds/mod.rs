@@ -1,5 +1,6 @@
 //! Table definitions: the columns and rows of each kind.
 
+mod alerts;
 mod argocd;
 mod cluster;
 mod columns;
@@ -44,6 +45,7 @@ pub(super) fn row_list(view: TableId, early: bool) -> Box<dyn Listing> {
         TableId::Hosts => of(&hosts::HOSTS, view),
         TableId::Incidents => of(&incidents::INCIDENTS, view),
         TableId::Symptoms => of(&incidents::SYMPTOMS, view),
+        TableId::Alerts => of(&alerts::ALERTS, view),
         TableId::Timeline => of(&timeline::CHANGES, view),
         TableId::Findings => of(&policy::FINDINGS, view),
         TableId::Events => of(&cluster::EVENTS, view),

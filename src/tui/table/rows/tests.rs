@@ -20,6 +20,7 @@ fn source<'a>(inventory: &'a Inventory, profile: &'a Profile) -> TableData<'a> {
         nodes: &[],
         losses: &[],
         incidents: &[],
+        alerts: &[],
         symptoms: &[],
         changes: &[],
         namespace: None,

@@ -1,0 +1,103 @@
+//! The keys that act on an alert in place of an object.
+
+use serde_json::json;
+
+use crate::{
+    domain::{Alert, ObjectRef},
+    insight::alerts::{LinkedAlert, is_alert},
+    text::fit,
+    tui::{
+        app::{App, Screen},
+        diagnosis::scan::open_guide,
+        keymap::action::Act,
+        msg::Effect,
+        pager::state::TextView,
+        selection::current,
+    },
+    yaml,
+};
+
+/// Returns the alerts that an `alert` reference stands for: those of its incident, or else those of
+/// its name.
+pub(crate) fn alerts_of<'a>(app: &'a App, subject: &ObjectRef) -> Vec<&'a LinkedAlert> {
+    let all = app.derived.alerts.iter().flat_map(|alerts| &alerts.firing);
+    let named = all.filter(|linked| linked.alert.name() == subject.key.name);
+    let stands_alone = |linked: &&LinkedAlert| {
+        let incident = linked.incident.as_ref();
+        incident.is_none_or(|incident| is_alert(&incident.subject))
+    };
+    let named = named.map(|linked| &**linked);
+    let (alone, joined): (Vec<_>, Vec<_>) = named.partition(stands_alone);
+    if alone.is_empty() { joined } else { alone }
+}
+
+/// Returns the first object in the inventory that the alerts of a reference are about.
+pub(crate) fn object_of(app: &App, subject: &ObjectRef) -> Option<ObjectRef> {
+    let alerts = alerts_of(app, subject).into_iter();
+    alerts
+        .filter_map(|linked| linked.known_object(&app.inventory))
+        .next()
+}
+
+/// Returns the runbook of the alerts of a reference.
+pub(crate) fn runbook_of<'a>(app: &'a App, subject: &ObjectRef) -> Option<&'a str> {
+    let mut alerts = alerts_of(app, subject).into_iter();
+    alerts.find_map(|linked| linked.alert.runbook_url())
+}
+
+/// Handles a key if the selection is an alert and the key acts differently on one.
+pub(crate) fn perform(app: &mut App, act: Act) -> Option<Vec<Effect>> {
+    let in_guide = matches!(app.stack.last(), Some(Screen::Guide(_)));
+    if act == Act::Diagnose
+        && let Some(Screen::Table(table)) = app.stack.last()
+        && let Some(incident) = table.alert().and_then(|linked| linked.incident.clone())
+    {
+        return Some(open_guide(app, incident.subject));
+    }
+    let subject = || current(app).filter(is_alert);
+    match act {
+        Act::Diagnose if in_guide => match object_of(app, &subject()?) {
+            Some(object) => return Some(open_guide(app, object)),
+            None => app.notify("this alert names no object to diagnose"),
+        },
+        Act::Copy | Act::Container if in_guide => {
+            let Some(url) = runbook_of(app, &subject()?).map(str::to_owned) else {
+                app.notify("this alert has no runbook");
+                return Some(Vec::new());
+            };
+            app.notify(format!("copied {}", fit(&url, 60)));
+            return Some(vec![Effect::Copy(url)]);
+        }
+        Act::Yaml => {
+            let subject = subject()?;
+            show_yaml(app, subject);
+        }
+        Act::Fix => {
+            let message = match runbook_of(app, &subject()?) {
+                Some(url) => format!("an alert names no cause to fix; its runbook is {url}"),
+                None => "an alert names no cause to fix, and this one has no runbook".into(),
+            };
+            app.notify(message);
+        }
+        Act::Change | Act::Delete | Act::Edit => {
+            subject()?;
+            app.notify("an alert cannot be changed here: silence it in Alertmanager");
+        }
+        _ => return None,
+    }
+    Some(Vec::new())
+}
+
+fn show_yaml(app: &mut App, subject: ObjectRef) {
+    let document = |alert: &Alert| json!({"labels": alert.labels, "annotations": alert.annotations, "startsAt": alert.since});
+    let alerts = alerts_of(app, &subject).into_iter();
+    let documents: Vec<_> = alerts.map(|linked| document(&linked.alert)).collect();
+    match yaml::to_string(&documents) {
+        Ok(text) => {
+            let mut view = TextView::new(format!("YAML · {subject}"), subject);
+            view.set(&text);
+            app.stack.push(Screen::Text(Box::new(view)));
+        }
+        Err(err) => app.notify(format!("cannot show the alert as YAML: {err}")),
+    }
+}

@@ -1,0 +1,7 @@
+//! Firing alerts on screen: in the guided view, and the keys and status of their table.
+
+pub(super) mod keys;
+pub(super) mod status;
+#[cfg(test)]
+mod tests;
+pub(super) mod view;
