@@ -1,5 +1,6 @@
 //! File schema, defaults, profiles, validation with line numbers, secret references.
 
+mod commands;
 mod load;
 mod locate;
 mod monitoring;

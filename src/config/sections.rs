@@ -7,7 +7,12 @@ use std::path::{Path, PathBuf};
 use schemars::{JsonSchema, Schema};
 use serde::Deserialize;
 
-use super::{Config, Field, Invalid, MonitoringConfig, expand};
+use super::{
+    Config, Field, Invalid, MonitoringConfig,
+    commands::{self, CommandConfig},
+    expand,
+};
+use crate::domain::user_command::UserCommand;
 
 /// The sections of the configuration file outside [`Config`].
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
@@ -15,11 +20,13 @@ use super::{Config, Field, Invalid, MonitoringConfig, expand};
 pub(crate) struct Sections {
     /// Local checkouts of the Git repositories that Argo CD deploys from.
     pub repository: Vec<RepositoryConfig>,
-    // slot: commands
+
     /// Prometheus or Thanos Querier, for the history of usage.
     pub prometheus: Option<MonitoringConfig>,
     /// Alertmanager, for alerts and silences.
     pub alertmanager: Option<MonitoringConfig>,
+    /// The user's own commands, on keys.
+    pub command: Vec<CommandConfig>,
 }
 
 /// A local checkout of a Git repository.
@@ -42,7 +49,7 @@ impl RepositoryConfig {
 
 impl Sections {
     /// The top-level keys that belong to this struct.
-    pub(super) const NAMES: [&str; 3] = ["repository", "prometheus", "alertmanager"];
+    pub(super) const NAMES: [&str; 4] = ["repository", "prometheus", "alertmanager", "command"];
 
     /// Returns `[prometheus]` and `[alertmanager]` with their names, as far as the file has them.
     pub(crate) fn monitoring(&self) -> impl Iterator<Item = (&'static str, &MonitoringConfig)> {
@@ -54,11 +61,17 @@ impl Sections {
             .filter_map(|(name, section)| Some((name, section.as_ref()?)))
     }
 
+    /// Returns the user's own commands.
+    pub(crate) fn commands(&self) -> Result<Vec<UserCommand>, Invalid> {
+        commands::parse(&self.command)
+    }
+
     /// Returns the first invalid value as an error.
     pub(super) fn validate(&self) -> Result<(), Invalid> {
         for (name, section) in self.monitoring() {
             section.validate(&Field::top(name))?;
         }
+        self.commands()?;
         for (at, entry) in self.repository.iter().enumerate() {
             let mut earlier = self.repository.iter().take(at);
             let (key, why) = if entry.url.trim().is_empty() {

@@ -101,6 +101,17 @@ pub const TEMPLATE: &str = r##"# Configuration of redbutton. Every setting is op
 #: reason = "it collects metrics from the node itself"
 #: until = "2026-12-31"
 
+# Your own commands, on keys. They pass the same gate as typed commands. A placeholder is replaced inside one
+# argument and never reaches a shell: {name}, {namespace}, {kind}, {resource}, {uid}, {context}, {server}, {node},
+# {ip}, {container}, {image}, {selector}, {labels}, {label.KEY}. Without `kinds`, the command applies to all.
+#: [[command]]
+#: name = "stern"
+#: key = "ctrl-l"
+#: kinds = ["pods", "deployments"]
+#: run = ["stern", "-n", "{namespace}", "{name}"]
+# true gives it the terminal; false shows its output in a pane.
+#: terminal = false
+
 # Key bindings by action; `?` in the program lists the actions.
 #: [keys]
 #: "quit" = "q"

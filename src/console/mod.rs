@@ -2,7 +2,9 @@
 
 mod editor;
 mod fix;
+mod forwards;
 mod interactive;
+pub(crate) mod keymap;
 mod objects;
 mod reads;
 mod save;
@@ -51,6 +53,13 @@ pub async fn run(args: &ConsoleArgs, ctx: &Ctx) -> Exit {
         Ok(appearance) => appearance,
         Err(err) => {
             complain!("redbutton: {}: {err}", ctx.config_file.display());
+            return Exit::Config;
+        }
+    };
+    let keys = match keymap::load_commands(keys, ctx) {
+        Ok(keys) => keys,
+        Err(err) => {
+            complain!("redbutton: {err}");
             return Exit::Config;
         }
     };

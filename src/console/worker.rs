@@ -6,6 +6,7 @@ use tokio::{sync::mpsc, task::JoinHandle};
 
 use super::{
     fix::FixWorker,
+    forwards::Forwards,
     objects::ObjectWorker,
     reads,
     save::save,
@@ -44,6 +45,7 @@ pub(super) struct Worker {
     logs: HashMap<u64, JoinHandle<()>>,
     /// Started changes and their stop handles, by ID.
     changes: HashMap<u64, (JoinHandle<()>, Stop)>,
+    forwards: Forwards,
     progress_log: Option<Result<ProgressLog, ProgressLogError>>,
     history: HistoryCache,
 }
@@ -67,6 +69,7 @@ impl Worker {
             runbooks,
             logs: HashMap::new(),
             changes: HashMap::new(),
+            forwards: Forwards::default(),
             history: HistoryCache::default(),
         }
     }
@@ -138,7 +141,11 @@ impl Worker {
                     ui: self.replies.clone(),
                 };
                 self.session.read(worker.serve(request));
-            } // slot: forwards
+            }
+            Request::Forward(request) => {
+                self.forwards
+                    .serve(request, &self.ctx, self.replies.clone())
+            }
         }
     }
 

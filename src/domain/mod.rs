@@ -24,6 +24,7 @@ pub(crate) mod secret_patterns;
 mod subject;
 mod text;
 mod timestamp;
+pub(crate) mod user_command;
 
 pub use argocd::app::*;
 pub use argocd::detail::*;

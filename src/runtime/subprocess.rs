@@ -119,7 +119,7 @@ const SHARED: [&str; 22] = [
 ];
 
 /// Whether a tool is in a directory of PATH.
-fn is_installed(tool: &str) -> bool {
+pub fn is_installed(tool: &str) -> bool {
     let path = std::env::var_os("PATH").unwrap_or_default();
     std::env::split_paths(&path).any(|folder| folder.join(tool).is_file())
 }

@@ -11,6 +11,7 @@ use super::{
     detail::Detail,
     diagnosis::{scan_state::ScanState, state::Guide},
     fix::state::Fix,
+    forwards::state::Forward,
     keymap::Keymap,
     modal::{
         note_queue::NoteQueue,
@@ -124,9 +125,11 @@ pub struct App {
 
     // slot: logs
     pub(super) interactive: super::interactive::state::Interactive,
-    // slot: forwards
+
     /// The number of context switches so far.
     pub(super) context_switches: u64,
+    /// The port-forwards, oldest first. They outlive a context switch.
+    pub(super) forwards: Vec<Forward>,
 }
 
 /// A screen above the overview.
@@ -214,8 +217,9 @@ impl App {
 
             // slot: logs
             interactive: Default::default(),
-            // slot: forwards
+
             context_switches: 0,
+            forwards: Vec::new(),
         }
     }
 

@@ -7,6 +7,7 @@
 use super::{
     edit::protocol::{EditReply, EditRequest},
     fix::protocol::{FixReply, FixRequest},
+    forwards::protocol::{ForwardEvent, ForwardRequest},
     msg::Effect,
     terminal::handover::Handover,
 };
@@ -27,7 +28,8 @@ pub(crate) enum Request {
     Edit(u64, EditRequest),
     // slot: logs
     Interactive(super::InteractiveRequest),
-    // slot: forwards
+
+    Forward(ForwardRequest),
 }
 
 impl Request {
@@ -42,7 +44,12 @@ impl Request {
             // slot: logs
             Self::Interactive(_) => {
                 Reply::Interactive(super::InteractiveReply::NotRun(reason.into()))
-            } // slot: forwards
+            }
+
+            Self::Forward(request) => {
+                let (id, event) = request.refuse(reason);
+                Reply::Forward(id, event)
+            }
         }
     }
 }
@@ -57,10 +64,12 @@ pub(crate) enum Reply {
     Edit(u64, EditReply),
     // slot: logs
     Interactive(super::InteractiveReply),
-    // slot: forwards
+
     /// An update that nothing requested, with the number of context switches before its source
     /// started.
     Monitoring(u64, MonitoringUpdate),
+    /// A change of the port-forward with this ID.
+    Forward(u64, ForwardEvent),
 }
 
 /// What the UI sends to the console. One queue carries both, so they keep their order.

@@ -9,6 +9,7 @@ mod detail;
 mod diagnosis;
 mod edit;
 mod fix;
+mod forwards;
 mod keymap;
 mod modal;
 mod msg;
@@ -21,6 +22,7 @@ mod table;
 mod terminal;
 mod theme;
 mod update;
+mod user_commands;
 mod view;
 mod widgets;
 
@@ -29,6 +31,7 @@ pub use app::{App, StartMode};
 pub(crate) use channel::{Incoming, Outgoing, Reply, Request};
 pub use deprecated::*;
 pub(crate) use fix::protocol::{FixJob, FixReply, FixRequest, FixResult, Problem};
+pub(crate) use forwards::protocol::{ForwardEvent, ForwardRequest};
 pub use keymap::{KeyError, Keymap};
 pub(crate) use modal::note_queue::NOTED;
 pub use msg::{ContextSwitch, Effect, Msg};
@@ -51,5 +54,3 @@ pub(crate) use edit::protocol::{EditReply, EditRequest};
 
 mod interactive;
 pub(crate) use interactive::protocol::{InteractiveReply, InteractiveRequest, TerminalRun};
-
-// slot: forwards

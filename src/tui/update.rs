@@ -12,7 +12,7 @@ use super::{
         scan::{self, apply_scan, diagnose, scan_if_due},
         scan_state::ScanState,
     },
-    edit, fix,
+    edit, fix, forwards,
     interactive::{self, state::Purpose},
     keymap::action::Act,
     modal::{
@@ -28,6 +28,7 @@ use super::{
     policy,
     selection::marked_or_current,
     table::{self, id::TableId},
+    user_commands,
 };
 use crate::{
     domain::{AppDetails, ObjectRef},
@@ -64,12 +65,13 @@ pub(super) fn on_reply(app: &mut App, reply: Reply) -> Vec<Effect> {
         Reply::Edit(id, reply) => edit::update::on_reply(app, id, reply),
         // slot: logs
         Reply::Interactive(reply) => interactive::on_reply(app, reply),
-        // slot: forwards
+
         Reply::Monitoring(switches, update) if switches == app.context_switches => {
             app.inventory.apply_monitoring(update);
         }
         // replies and messages have separate queues, so this one was overtaken by a switch
         Reply::Monitoring(..) => {}
+        Reply::Forward(id, event) => forwards::on_event(app, id, event),
     }
     Vec::new()
 }
@@ -295,7 +297,8 @@ fn perform(app: &mut App, act: Act) -> Vec<Effect> {
         Act::Shell => interactive::open(app, Purpose::Shell),
         Act::Debug => interactive::open(app, Purpose::Debug),
 
-        // slot: forwards
+        Act::PortForward => forwards::port_dialog::open(app),
+        Act::UserCommand(index) => return user_commands::run(app, index),
 
         // slot: overview
         act => return pager::update::act(app, act),

@@ -137,6 +137,68 @@ fn files_saved_as_utf16_with_crlf_and_bare_dates_are_read() {
 }
 
 #[test]
+fn errors_in_commands_name_the_line_and_what_was_expected() {
+    let home = Home::new();
+    let entry = |key: &str, kinds: &str, run: &str| {
+        format!("[[command]]\nname = 'a'\nkey = '{key}'\nkinds = [{kinds}]\nrun = [{run}]\n")
+    };
+    let running = |run: &str| entry("z", "", run);
+    let on = |key: &str, kinds: &str| entry(key, kinds, "'true'");
+    for (text, place, expected) in [
+        (running(""), ":5:7: field `run`", "expected a program"),
+        (running("'stern -n a'"), ":5:8:", "a string of its own"),
+        (
+            running("'a', '{nmae}'"),
+            ":5:13:",
+            "{nmae}: expected {name}, {namespace}",
+        ),
+        (running("'{name}'"), ":5:8:", "expected a fixed name"),
+        (
+            running("'sh', '-c', 'a {name}'"),
+            ":5:20:",
+            "positional argument",
+        ),
+        (running("'a', '--{name}'"), ":5:13:", "would name an option"),
+        (
+            on("z", "'pods, jobs'"),
+            ":4:10: field `kinds`",
+            "expected one kind",
+        ),
+        (
+            on("hyper-z", ""),
+            ":3:7: field `key`",
+            "expected a character",
+        ),
+        (on("shift-l", ""), ":3:7:", "such as `L`"),
+        (on("ctrl-c", ""), ":3:7:", "always quits"),
+        (
+            on("z", "'po'") + &on("z", "'Pod'"),
+            ":8:7:",
+            "also runs `a`",
+        ),
+        (
+            on("z", "") + "[keys]\nquit = 'z'\n",
+            ":3:7:",
+            "bound to `quit` under [keys]",
+        ),
+    ] {
+        home.write(CONFIG, &text);
+        // the console refuses to start with the same error
+        for line in ["config check", ""] {
+            home.expect(line, 78, &format!("config.toml{place}"));
+            home.expect(line, 78, expected);
+        }
+    }
+    home.write(
+        CONFIG,
+        on("t", "'pods'") + &on("t", "'nodes'") + &on("j", ""),
+    );
+    let (code, text) = home.run("config check");
+    assert_eq!((code, text.matches("has no key").count()), (0, 1), "{text}");
+    assert!(text.contains("`timeline` has no key"), "{text}");
+}
+
+#[test]
 fn config_check_opens_the_files_that_the_configuration_names() {
     let home = Home::new();
     let argocd = "[[argocd]]\nname = 'a'\nurl = 'https://a.example'\ncli-config = '~/argocd'\n";

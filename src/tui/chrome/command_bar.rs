@@ -19,6 +19,7 @@ use crate::{
     text::{clean, width},
     tui::{
         app::{App, Screen},
+        forwards,
         keymap::action::Act,
         modal::confirm::command,
         msg::Effect,
@@ -35,7 +36,7 @@ use crate::{
 /// Maximum number of commands in the history.
 const HISTORY: usize = 100;
 /// Command-bar words that do not open a table.
-const COMMANDS: [&str; 5] = ["ns", "ctx", "journal", "help", "quit"];
+const COMMANDS: [&str; 6] = ["ns", "ctx", "journal", "forwards", "help", "quit"];
 
 /// Opens the input line.
 pub(crate) fn begin(app: &mut App, kind: InputKind) {
@@ -280,6 +281,7 @@ fn command(app: &mut App, line: &str) -> Vec<Effect> {
         ("q" | "quit", _) => return quit(app),
         ("help", _) => app.help = Some(0),
         ("journal", _) => return journal::open(app, None),
+        ("forwards" | "pf", _) => forwards::list::open(app),
         ("ns" | "namespace", "") => picker::namespaces(app),
         ("ns" | "namespace", "all" | "*") => set_namespace(app, None),
         ("ns" | "namespace", name) => named_namespace(app, name),

@@ -10,7 +10,12 @@ use ratatui::{
 use super::hints::hints;
 use crate::{
     text::{clean, wrap_within},
-    tui::{app::App, modal::key_hints, widgets::key_hint::hint_line},
+    tui::{
+        app::App,
+        modal::key_hints,
+        user_commands,
+        widgets::key_hint::{Key, hint_line},
+    },
 };
 
 /// Maximum number of lines for a notice.
@@ -34,12 +39,20 @@ pub(crate) fn footer(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let next = match overlay_keys {
         Some(keys) => keys,
         None if notice(app).is_some() => return,
-        None => hints(app)
-            .into_iter()
-            .map(|(act, word)| (app.keys.key(act), word.to_owned()))
-            .collect(),
+        None => screen_keys(app),
     };
     frame.render_widget(hint_line(&app.theme, &next, usize::from(area.width)), area);
+}
+
+/// Returns the key hints of the screen, with the user's own commands near the front.
+fn screen_keys(app: &App) -> Vec<Key<'_>> {
+    let hints = hints(app).into_iter();
+    let keys = hints.map(|(act, word)| (app.keys.key(act), word.to_owned()));
+    // an action has no key if the user has given it to something else
+    let mut keys: Vec<Key<'_>> = keys.filter(|(key, _)| !key.is_empty()).collect();
+    let rest = keys.split_off(keys.len().saturating_sub(1).min(2));
+    keys.extend(user_commands::hints(app).into_iter().chain(rest));
+    keys
 }
 
 /// Returns the number of lines above the key hints that a modal must leave free for the notice.

@@ -15,7 +15,7 @@ use crate::{
     text::{age, fit, width as cells},
     tui::{
         app::{App, StartMode},
-        overview,
+        forwards, overview,
         table::kinds::destination_namespace,
     },
 };
@@ -257,6 +257,7 @@ fn parts(app: &App, long: bool) -> Vec<Part> {
             counted(warned, theme.warning()),
         ),
     ]);
+    parts.extend(forwards::counts(app));
     if let Freshness::Partial(namespaces, _) = inventory.freshness(Kind::Pod) {
         let label = format!("⊘ only {}", namespaces.join(", "));
         parts.push((fit(&label, MAX_NAMESPACE_WIDTH), theme.warning()));

@@ -122,7 +122,7 @@ const GUIDE: [(Act, &str); 11] = [
 /// One entry of the help.
 struct Entry {
     keys: String,
-    description: &'static str,
+    description: String,
     group: Option<usize>,
 }
 
@@ -153,7 +153,8 @@ fn keys(app: &App, cells: usize) -> Vec<Line<'static>> {
     };
     let bold = app.theme.text().add_modifier(Modifier::BOLD);
     let mut lines = Vec::new();
-    for (title, entries) in sections {
+    let commands = Some(("Your commands", of_user(app))).filter(|(_, all)| !all.is_empty());
+    for (title, entries) in commands.into_iter().chain(sections) {
         lines.push(Line::styled(format!(" {title}"), bold));
         let entries = entries.iter();
         lines.extend(entries.flat_map(|entry| render_entry(app, entry, cells)));
@@ -161,10 +162,22 @@ fn keys(app: &App, cells: usize) -> Vec<Line<'static>> {
     lines
 }
 
+fn of_user(app: &App) -> Vec<Entry> {
+    let entries = app.keys.commands().iter().map(|command| Entry {
+        keys: short(&command.key),
+        description: match command.kinds.as_slice() {
+            [] => command.name.clone(),
+            kinds => format!("{} ({})", command.name, kinds.join(", ")),
+        },
+        group: None,
+    });
+    entries.collect()
+}
+
 fn in_guide(app: &App) -> Vec<Entry> {
     let entries = GUIDE.iter().map(|(act, description)| Entry {
         keys: short(app.keys.key(*act)),
-        description,
+        description: (*description).into(),
         group: None,
     });
     entries.filter(|entry| !entry.keys.is_empty()).collect()
@@ -182,7 +195,7 @@ fn entries(app: &App, include: impl Fn(&Binding) -> bool) -> Vec<Entry> {
             Some(entry) => entry.keys.push_str(&format!(" {key}")),
             None => entries.push(Entry {
                 keys: key,
-                description: group.map_or(binding.description, |at| GROUPS[at].1),
+                description: group.map_or(binding.description, |at| GROUPS[at].1).into(),
                 group,
             }),
         }
@@ -197,7 +210,7 @@ fn render_entry(app: &App, entry: &Entry, cells: usize) -> Vec<Line<'static>> {
         pad(&entry.keys, head, false),
         app.theme.accent(),
     ));
-    let rows = wrap(entry.description, cells.saturating_sub(head + 2)).into_iter();
+    let rows = wrap(&entry.description, cells.saturating_sub(head + 2)).into_iter();
     rows.map(|text| {
         Line::from(vec![
             Span::raw(" "),
@@ -220,7 +233,7 @@ fn notes(app: &App, width: usize) -> Vec<Line<'static>> {
         ("/", "word  !word  column:value  -l label=value".to_owned()),
         (
             ":",
-            "ns NAME  ns all  ctx NAME  journal  q, or a command such as oc …".to_owned(),
+            "ns NAME  ns all  ctx NAME  journal  pf  q, or a command such as oc …".to_owned(),
         ),
         (
             ":",

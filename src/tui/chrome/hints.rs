@@ -8,7 +8,7 @@ use crate::{
         alerts,
         app::{App, Screen},
         diagnosis::{affected, state::Guide},
-        fix,
+        fix, forwards,
         interactive::{self, state::Purpose},
         keymap::action::Act,
         modal::confirm::command,
@@ -93,6 +93,7 @@ const fn needs_object(act: Act) -> bool {
             | Act::Logs
             | Act::Shell
             | Act::Debug
+            | Act::PortForward
             | Act::Mark
             | Act::Copy
             | Act::Edit
@@ -107,6 +108,7 @@ fn works(app: &App, act: Act, object: &ObjectRef) -> bool {
         Act::Logs => has_log(app, object),
         Act::Shell => interactive::applies(app, Purpose::Shell, object),
         Act::Debug => interactive::applies(app, Purpose::Debug, object),
+        Act::PortForward => forwards::is_possible(app, object),
         // marking rows is only useful for changing them together
         Act::Change | Act::Mark => can_change(app, object),
         Act::Edit | Act::Delete => {
@@ -151,6 +153,7 @@ const TABLE: &[Hint] = &[
     (Act::Logs, "logs"),
     (Act::Shell, "shell"),
     (Act::Debug, "debug"),
+    (Act::PortForward, "forward"),
     (Act::Mark, "mark"),
     (Act::Back, "back"),
     (Act::Edit, "edit"),
@@ -181,6 +184,7 @@ const OBJECT: &[Hint] = &[
     (Act::Change, "actions"),
     (Act::Shell, "shell"),
     (Act::Debug, "debug"),
+    (Act::PortForward, "forward"),
     (Act::Copy, "copy"),
     (Act::Back, "back"),
     (Act::Edit, "edit"),

@@ -12,4 +12,5 @@ mod update;
 
 pub(super) use super::modal::confirm::command::run_arguments;
 pub(super) use keys::{applies, container_chosen, open};
+pub(super) use target::DEFAULT_CONTAINER;
 pub(super) use update::on_reply;

@@ -8,7 +8,7 @@ use crate::{
 };
 
 /// The annotation that names the container which kubectl chooses.
-const DEFAULT_CONTAINER: &str = "kubectl.kubernetes.io/default-container";
+pub(crate) const DEFAULT_CONTAINER: &str = "kubectl.kubernetes.io/default-container";
 
 pub(crate) enum Target {
     Containers(Containers),

@@ -58,6 +58,8 @@ pub(crate) enum Act {
     Shell,
     Debug,
     PortForward,
+    /// The user's commands that share the key of the one at this index.
+    UserCommand(usize),
     Raw,
     NextError,
     PreviousError,

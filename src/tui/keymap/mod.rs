@@ -3,11 +3,13 @@
 pub(super) mod action;
 pub(super) mod defaults;
 mod parse;
+mod user_commands;
 
 use std::collections::BTreeMap;
 
 use crossterm::event::KeyEvent;
 
+use crate::domain::user_command::UserCommand;
 use action::{Act, KeyScope};
 use defaults::{BINDINGS, Binding};
 use parse::{Code, of_event, parse};
@@ -33,6 +35,7 @@ pub enum KeyError {
 pub struct Keymap {
     by_key: BTreeMap<Code, Vec<(KeyScope, Act)>>,
     shown: BTreeMap<Act, String>,
+    commands: Vec<UserCommand>,
 }
 
 impl Keymap {
@@ -50,6 +53,7 @@ impl Keymap {
         let mut map = Self {
             by_key: BTreeMap::new(),
             shown: BTreeMap::new(),
+            commands: Vec::new(),
         };
         // bind the user's keys first, so that they win over conflicting defaults
         let (overridden, defaults): (Vec<_>, Vec<_>) = BINDINGS
@@ -147,6 +151,7 @@ mod tests {
         let mut map = Keymap {
             by_key: BTreeMap::new(),
             shown: BTreeMap::new(),
+            commands: Vec::new(),
         };
         for binding in BINDINGS {
             for key in binding.keys {

@@ -18,7 +18,7 @@ use std::time::Duration;
 
 use crossterm::event::{KeyCode, KeyEvent};
 
-use super::{app::App, edit, fix, msg::Effect, widgets::debounce::Debounce};
+use super::{app::App, edit, fix, forwards, msg::Effect, widgets::debounce::Debounce};
 use crate::redbutton::{DryRun, Plan};
 use confirm::{command, git, plan_dialog};
 use start::start_dry_run;
@@ -62,6 +62,11 @@ pub(super) fn key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
             fix::value::key(app, key, dialog);
             Vec::new()
         }
+        Modal::Port(dialog) => {
+            forwards::port_dialog::key(app, key, dialog);
+            Vec::new()
+        }
+        Modal::Forwards(cursor) => forwards::list::key(app, key, cursor),
         Modal::Interrupted(list) => interrupted::key(app, key, list),
         Modal::Note(note) => progress_note::key(app, key, note),
         Modal::WhatIf(form) => what_if::key(app, key, form),
@@ -115,6 +120,7 @@ pub(super) fn paste(app: &mut App, text: &str) {
         Some(Modal::Reason(reason)) => reason.draft.paste(text),
         Some(Modal::Note(note)) => note.draft.paste(text),
         Some(Modal::Value(dialog)) => dialog.draft.paste(text),
+        Some(Modal::Port(dialog)) => dialog.insert(text),
         Some(Modal::WhatIf(_)) => what_if::paste(app, text),
         _ => app.notify("cannot paste here"),
     }

@@ -12,7 +12,7 @@ use crate::{
     redbutton::{
         Action, Plan, Preflighted, Settled, SyncOptions, Tier, command::Judgement, git::GitPlan,
     },
-    tui::widgets::text_area::Draft,
+    tui::{forwards::state::PortDialog, widgets::text_area::Draft},
 };
 
 /// The dialog that is open over the screen.
@@ -41,6 +41,10 @@ pub(crate) enum Modal {
     Git(Box<GitDialog>),
     /// The value of a fix.
     Value(Box<ValueDialog>),
+    /// The port to forward.
+    Port(Box<PortDialog>),
+    /// The list of port-forwards, with its cursor.
+    Forwards(usize),
     /// Changes whose outcome was never recorded.
     Interrupted(Box<InterruptedChanges>),
     /// An entry for PROGRESS.md.

@@ -19,7 +19,7 @@ use crate::{
     text::{clean, fit},
     tui::{
         app::App,
-        edit, fix,
+        edit, fix, forwards,
         widgets::{centred, panel},
     },
 };
@@ -68,6 +68,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, modal: &mut Mod
             "change the value".into(),
             fix::value::lines(app, dialog, room),
         ),
+        Modal::Port(dialog) => forwards::port_dialog::lines(app, dialog, room, height),
+        Modal::Forwards(cursor) => forwards::list::lines(app, *cursor, room, height),
         Modal::Interrupted(list) => (
             "outcome unknown".into(),
             interrupted::lines(app, list, room, height),

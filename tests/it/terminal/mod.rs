@@ -7,9 +7,11 @@ mod delete;
 mod edit;
 mod failures;
 mod fix;
+mod forwards;
 mod journal;
 mod matrix;
 mod session;
+mod user_commands;
 
 use std::{io::Read, time::Instant};
 

@@ -65,10 +65,15 @@ impl Session {
 
     /// Installs a no-op program with this name in the console's `PATH`.
     pub fn tool(&self, name: &str) {
+        self.script(name, "");
+    }
+
+    /// Installs a shell script with this name in the console's `PATH`.
+    pub fn script(&self, name: &str, body: &str) {
         use std::os::unix::fs::PermissionsExt;
         let tools = self.state.path().join("bin");
         std::fs::create_dir_all(&tools).unwrap();
-        std::fs::write(tools.join(name), "#!/bin/sh\n").unwrap();
+        std::fs::write(tools.join(name), format!("#!/bin/sh\n{body}\n")).unwrap();
         let executable = std::fs::Permissions::from_mode(0o755);
         std::fs::set_permissions(tools.join(name), executable).unwrap();
     }

@@ -5,6 +5,7 @@ use std::path::Path;
 use super::files;
 use crate::{
     config::{self, Config, ConfigError, Field, Invalid, Paths},
+    console::keymap::bind_commands,
     domain::counted,
     gitops::Checkout,
     redbutton::Rules,
@@ -50,7 +51,10 @@ fn check_file(path: &Path, globals: &Globals) -> Result<Exit, ConfigError> {
     }
     let text = config::read_text(path)?;
     let (config, sections) = config::parse_all(path, &text)?;
-    let errors = semantic_errors(&config);
+    let mut errors = semantic_errors(&config);
+    let keymap = Keymap::new(&config.keys).ok();
+    let keymap = keymap.map(|keymap| bind_commands(keymap, &config, &sections));
+    let keymap = keymap.and_then(|bound| bound.map_err(|err| errors.push(err)).ok());
     for error in &errors {
         complain!("{}", error.in_file(path, &text));
     }
@@ -72,8 +76,10 @@ fn check_file(path: &Path, globals: &Globals) -> Result<Exit, ConfigError> {
     for error in &unusable {
         say!("{}", error.in_file(path, &text));
     }
-    for action in Keymap::new(&config.keys).iter().flat_map(Keymap::keyless) {
-        say!("`{action}` has no key: its default key is bound to another action under [keys]");
+    for action in keymap.iter().flat_map(Keymap::keyless) {
+        say!(
+            "`{action}` has no key: its default key is bound to another action under [keys], or to a [[command]]"
+        );
     }
     Ok(Exit::Healthy)
 }

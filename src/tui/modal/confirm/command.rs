@@ -18,7 +18,7 @@ use crate::{
     tui::{
         app::{App, Screen},
         channel::Request,
-        edit,
+        edit, forwards,
         interactive::{
             launch::Launch,
             protocol::{InteractiveRequest, TerminalRun},
@@ -81,6 +81,9 @@ pub(crate) fn run_arguments(app: &mut App, arguments: Vec<String>, terminal: boo
 /// Either runs a command, or looks up its tool and then asks for confirmation.
 fn admit(app: &mut App, launch: Launch) -> Vec<Effect> {
     let judgement = launch.judgement.clone();
+    if forwards::start_typed(app, &judgement) {
+        return Vec::new();
+    }
     app.interactive.launches = vec![launch];
     if runs_freely(&judgement) {
         return run_without_confirmation(app, &judgement);

@@ -1,0 +1,108 @@
+//! Port-forwards that run in the background: starting them, following their state, and their list.
+
+pub(super) mod list;
+pub(super) mod port_dialog;
+mod ports;
+pub(super) mod protocol;
+pub(super) mod state;
+#[cfg(test)]
+mod tests;
+
+use ratatui::style::Style;
+
+use super::{
+    app::{App, StartMode},
+    channel::Request,
+};
+use crate::{
+    domain::{ObjectRef, counted},
+    redbutton::command::{Judgement, PortForward, runs_freely},
+};
+use protocol::{ForwardEvent, ForwardRequest};
+use state::{Forward, State};
+
+/// Why nothing can be forwarded without a cluster.
+const NOT_LIVE: &str = "port-forwards need a live cluster, not a dump";
+
+/// Whether a port of this object can be forwarded.
+pub(super) fn is_possible(app: &App, object: &ObjectRef) -> bool {
+    app.opening == StartMode::Live && PortForward::to_object(object).is_ok()
+}
+
+/// Starts a typed command in the background if it is a plain port-forward. Returns whether it is
+/// one.
+pub(super) fn start_typed(app: &mut App, judgement: &Judgement) -> bool {
+    if judgement.shell || !runs_freely(judgement) {
+        return false;
+    }
+    match PortForward::from_line(&judgement.line) {
+        None => return false,
+        Some(_) if app.opening != StartMode::Live => app.notify(NOT_LIVE),
+        Some(Ok(command)) => start(app, command),
+        Some(Err(err)) => app.notify(err.to_string()),
+    }
+    true
+}
+
+/// Starts a forward in the current context.
+fn start(app: &mut App, command: PortForward) {
+    let (id, context) = (app.next_id(), app.inventory.identity.context.to_string());
+    let request = ForwardRequest::Start(id, context.clone(), Box::new(command.clone()));
+    app.outbox.push(Request::Forward(request));
+    app.notify(format!("starting a port-forward to {command}"));
+    app.forwards.push(Forward {
+        id,
+        context,
+        command,
+        started: app.now,
+        state: State::Starting,
+        addresses: Vec::new(),
+        error: None,
+    });
+}
+
+/// Applies a change of the forward with this ID.
+pub(super) fn on_event(app: &mut App, id: u64, event: ForwardEvent) {
+    let Some(at) = app.forwards.iter().position(|forward| forward.id == id) else {
+        return;
+    };
+    let forward = &mut app.forwards[at];
+    let target = forward.command.to_string();
+    let notice = match event {
+        ForwardEvent::Error(error) => return forward.error = Some(error),
+        ForwardEvent::Listening(address) if forward.addresses.contains(&address) => return,
+        ForwardEvent::Listening(address) => {
+            forward.state = State::Active;
+            forward.addresses.push(address);
+            let addresses = forward.addresses.join(", ");
+            format!("forwarding {addresses} to {target}; :forwards lists the port-forwards")
+        }
+        ForwardEvent::Failed(reason) => {
+            forward.state = State::Failed;
+            forward.addresses.clear();
+            let notice = format!("the port-forward to {target} failed: {reason}");
+            forward.error = Some(reason);
+            notice
+        }
+        ForwardEvent::Stopped => {
+            app.forwards.remove(at);
+            format!("stopped the port-forward to {target}")
+        }
+        ForwardEvent::NotStopped(reason) => reason,
+    };
+    app.notify(notice);
+}
+
+/// Returns the counts for the header: the active forwards, and the failed ones.
+pub(super) fn counts(app: &App) -> Vec<(String, Style)> {
+    let states = [
+        (State::Active, "forward", app.theme.accent()),
+        (State::Failed, "failed forward", app.theme.warning()),
+    ];
+    let count = |(state, noun, style)| {
+        let forwards = app.forwards.iter();
+        let count = forwards.filter(|forward| forward.state == state).count();
+        (count > 0).then(|| (counted(count, noun), style))
+    };
+    states.into_iter().filter_map(count).collect()
+}

@@ -1,0 +1,173 @@
+//! Port-forwards in the background, with stand-ins for the tools.
+
+use std::{net::TcpListener, process::Command, time::Instant};
+
+use super::session::Session;
+use crate::support::pty::{ESC, Screen, TIMEOUT, flat, program};
+
+/// Records its process ID, arguments and context, announces its last argument's local port, and
+/// keeps running. It ignores SIGTERM and SIGHUP.
+const LISTENS: &str = r#"trap '' TERM HUP
+echo "$@" >"$HOME/arguments"
+cat "${KUBECONFIG%%:*}" >"$HOME/context"
+echo $$ >"$HOME/pid"
+for ports; do :; done
+echo "Forwarding from 127.0.0.1:${ports%%:*} -> ${ports##*:}"
+exec sleep 600"#;
+
+fn file(session: &Session, name: &str) -> String {
+    let text = std::fs::read_to_string(session.state.path().join(name));
+    text.unwrap().trim().into()
+}
+
+fn is_running(pid: &str) -> bool {
+    let state = Command::new("ps").args(["-o", "stat=", "-p", pid]).output();
+    let state = String::from_utf8(state.unwrap().stdout).unwrap();
+    !state.trim().is_empty() && !state.trim().starts_with('Z')
+}
+
+fn wait_until_gone(pid: &str) {
+    let deadline = Instant::now() + TIMEOUT;
+    while is_running(pid) {
+        assert!(Instant::now() < deadline, "the tool is still running");
+    }
+}
+
+fn signal(name: &str, target: &str) {
+    let status = Command::new("kill")
+        .args(["-s", name, "--", target])
+        .status();
+    assert!(status.unwrap().success());
+}
+
+#[test]
+fn a_forward_is_listed_outlives_a_context_switch_and_is_stopped() {
+    let mut session = Session::with("", &["--read-only"]);
+    session.script("oc", LISTENS);
+    let taken = TcpListener::bind("127.0.0.1:0").unwrap();
+    let taken = taken.local_addr().unwrap().port();
+    let screen = &mut session.screen;
+    screen.row("deploy", "homer");
+    screen.send("F");
+    screen.wait("forward a port of deploy/homer/homer");
+    screen.wait("▶ 8080");
+    screen.send("80x:\r");
+    screen.wait("invalid port `80x:`");
+    screen.send(&format!("\u{15}{taken}:8080\r"));
+    screen.wait("1 forward ");
+    let (arguments, pid) = (file(&session, "arguments"), file(&session, "pid"));
+    let start = "port-forward --address=127.0.0.1 --namespace=homer deploy/homer ";
+    let local = arguments
+        .strip_prefix(start)
+        .and_then(|ports| ports.strip_suffix(":8080"));
+    let local = local.expect(&arguments);
+    assert_ne!(local, taken.to_string());
+    assert!(file(&session, "context").contains(r#""current-context":"admin""#));
+
+    let screen = &mut session.screen;
+    screen.send(":ctx nsviewer\r");
+    screen.wait("lab-nsviewer");
+    screen.send(":forwards\r");
+    screen.wait_tray(&format!(
+        "▶ admin deploy/homer/homer:8080 127.0.0.1:{local} ● active"
+    ));
+    screen.send("Y");
+    screen.wait(&format!("copied 127.0.0.1:{local}"));
+    screen.send("x");
+    screen.wait("port-forwards · 0");
+    assert!(!is_running(&pid));
+    assert!(!session.file_path("journal/journal.jsonl").exists());
+}
+
+#[test]
+fn a_forward_is_active_only_while_its_tool_says_so() {
+    let mut session = Session::open("");
+    let gate = session.state.path().join("gate");
+    assert!(
+        Command::new("mkfifo")
+            .arg(&gate)
+            .status()
+            .unwrap()
+            .success()
+    );
+    let fails =
+        "read -r _ <\"$HOME/gate\"; echo 'error: pod is not running, token=hunter2' >&2; exit 1";
+    session.script("kubectl", fails);
+    let screen = &mut session.screen;
+    screen.send(":kubectl port-forward --address 0.0.0.0 pod/a 80\r");
+    screen.wait("--address 0.0.0.0 is refused");
+    screen.send(":kubectl port-forward pod/a 80\r:pf\r");
+    screen.wait("◌ starting");
+    assert!(!screen.text().contains("1 forward"), "{}", screen.text());
+    std::fs::write(gate, "\n").unwrap();
+    screen.wait("✖ failed");
+    screen.send(ESC);
+    screen.wait_absent("port-forwards · 1");
+    screen.send(":pf\r");
+    screen.wait("r restart");
+    let text = flat(&screen.text());
+    assert!(
+        text.contains("error: pod is not running, token=***"),
+        "{text}"
+    );
+    assert!(
+        text.contains("1 failed forward") && !text.contains("hunter2"),
+        "{text}"
+    );
+}
+
+#[test]
+fn a_missing_tool_is_named() {
+    let state = tempfile::tempdir().unwrap();
+    let mut command = program(&["--demo"], state.path(), None);
+    command.env("PATH", state.path());
+    let mut screen = Screen::spawn(command);
+    screen.wait("blocks ");
+    screen.send(":vms\r");
+    screen.wait("x actions");
+    screen.send("F");
+    screen.wait("if it runs SSH");
+    screen.send("\r");
+    screen.wait_tray("virtctl is not installed (not found in PATH)");
+}
+
+#[test]
+fn forwards_end_with_the_program() {
+    let session = Session::open("");
+    session.script("oc", LISTENS);
+    for ending in ["q", "\u{3}", "TERM", "HUP", "KILL"] {
+        let mut screen = session.another();
+        screen.wait("blocks ");
+        screen.send(":oc port-forward svc/a :80\r");
+        screen.wait("1 forward ");
+        let pid = file(&session, "pid");
+        assert!(is_running(&pid));
+        match ending.len() {
+            1 => screen.send(ending),
+            _ => signal(ending, &screen.child.process_id().unwrap().to_string()),
+        }
+        screen.end();
+        wait_until_gone(&pid);
+    }
+}
+
+#[test]
+fn a_forward_survives_ctrl_c_in_a_program_that_has_the_terminal() {
+    let config = "[[command]]\nname = 'a'\nkey = 'z'\nrun = ['stern', '{name}']\nterminal = true\n";
+    let mut session = Session::open(config);
+    session.script("oc", LISTENS);
+    session.script(
+        "stern",
+        "trap 'exit 0' INT; echo has the terminal; read -r _",
+    );
+    let screen = &mut session.screen;
+    screen.send(":oc port-forward svc/a :80\r");
+    screen.wait("1 forward ");
+    screen.break_glass("test");
+    screen.row("deploy", "homer");
+    screen.send("z");
+    screen.wait("has the terminal");
+    screen.send("\u{3}");
+    screen.wait("1 forward ");
+    assert!(is_running(&file(&session, "pid")));
+}

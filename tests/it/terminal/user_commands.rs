@@ -1,0 +1,94 @@
+//! The user's own commands on keys.
+
+use serde_json::json;
+
+use super::session::Session;
+use crate::support::pty::ESC;
+
+const COMMANDS: &str = r#"
+[[command]]
+name = "show fields"
+key = "t"
+kinds = ["cm", "deployments"]
+run = ["stern", "-n", "{namespace}", "{name}", "--on={context}/{resource}"]
+
+[[command]]
+name = "by node"
+key = "z"
+run = ["stern", "--node={node}"]
+
+[[command]]
+name = "remove"
+key = "ctrl-k"
+kinds = ["deploy"]
+run = ["oc", "delete", "{kind}", "{name}", "-n", "{namespace}"]
+"#;
+/// Prints each of its arguments in brackets.
+const PRINTS: &str = r#"printf '[%s]' "$@"; echo"#;
+
+#[test]
+fn a_name_is_one_argument_and_never_shell_text_or_an_option() {
+    let mut session = Session::open(COMMANDS);
+    session.script("stern", PRINTS);
+    let name = "odd;$(id)`id`'\"*>x&{uid}";
+    for name in [name, "--dashes"] {
+        let map = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}});
+        session.create("/api/v1/namespaces/homer/configmaps", map);
+    }
+    let screen = &mut session.screen;
+    screen.row("configmaps", "odd;");
+    screen.wait("t show fields");
+    assert!(!screen.text().contains("ctrl-k"), "{}", screen.text());
+    screen.send("t");
+    screen.wait(&format!("[-n][homer][{name}][--on=admin/configmaps]"));
+    screen.row("configmaps", "dashes");
+    screen.send("t");
+    screen.wait("its {name} would be read as an option");
+    screen.send("z");
+    screen.wait("no {node} is known for it");
+    screen.send("\u{b}");
+    screen.wait("this key is for deploy");
+    screen.send("?");
+    screen.wait("Your commands");
+    screen.wait("remove (deploy)");
+}
+
+#[test]
+fn a_destructive_command_meets_the_red_button() {
+    let mut session = Session::open(COMMANDS);
+    session.script("oc", r#"echo "$@" >"$HOME/ran"; echo deleted it"#);
+    let ran = session.state.path().join("ran");
+    let screen = &mut session.screen;
+    screen.row("deploy", "homer");
+    screen.send("\u{b}");
+    screen.wait("Reason?");
+    screen.send("cleaning up\u{13}");
+    screen.wait("Type \"");
+    screen.send(ESC);
+    screen.wait("cancelled: nothing was");
+    assert!(!ran.exists());
+    screen.send("\u{b}");
+    screen.proceed();
+    screen.wait("deleted it");
+    let arguments = std::fs::read_to_string(ran).unwrap();
+    assert_eq!(arguments, "delete Deployment homer -n homer\n");
+    let journal = session.journal();
+    assert!(
+        journal.contains("oc delete Deployment homer -n homer"),
+        "{journal}"
+    );
+}
+
+#[test]
+fn read_only_mode_runs_only_commands_that_change_nothing() {
+    let mut session = Session::with(COMMANDS, &["--read-only"]);
+    session.script("stern", PRINTS);
+    session.script("oc", r#": >"$HOME/ran""#);
+    let screen = &mut session.screen;
+    screen.row("deploy", "homer");
+    screen.send("\u{b}");
+    screen.wait("read-only: not run");
+    screen.send("t");
+    screen.wait("[-n][homer][homer][--on=admin/deployments.apps]");
+    assert!(!session.state.path().join("ran").exists());
+}
