@@ -7,6 +7,7 @@ mod interactive;
 pub(crate) mod keymap;
 mod objects;
 mod reads;
+mod resources;
 mod save;
 mod scan;
 mod session;

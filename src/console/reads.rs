@@ -14,7 +14,7 @@ use crate::{
     tui::Msg,
 };
 
-const NO_CLUSTER: &str = "not connected to a live cluster";
+pub(super) const NO_CLUSTER: &str = "not connected to a live cluster";
 
 pub(super) async fn yaml(reader: Option<KubeReader>, object: ObjectRef, tx: mpsc::Sender<Msg>) {
     let result = match reader {

@@ -9,9 +9,9 @@ use std::{
 use tokio::sync::mpsc;
 
 use crate::{
-    domain::{ContainerState, LogBook, LogKey, ObjectRef, Profile, Time},
+    domain::{ContainerState, LogBook, LogKey, Object, ObjectRef, Profile, Time},
     insight::{
-        diagnosis::{DiagnosisInput, Runbooks},
+        diagnosis::{DiagnosisInput, Runbooks, diagnose},
         incidents::{Cache, Scan},
     },
     inventory::Inventory,
@@ -33,12 +33,16 @@ const MAX_LOGS: usize = 64;
 const ROUNDS: usize = 3;
 /// If fetching logs takes longer than this, the scan is first shown without them.
 const LOG_WAIT: Duration = Duration::from_secs(1);
+/// Maximum time that a scan waits for an object that is not in the inventory.
+const FETCH_WAIT: Duration = Duration::from_secs(5);
 
 /// State kept between the scans of one context: logs, and diagnoses whose inputs have not changed.
 pub(super) struct Scanner {
     logs: LogBook,
     fetched: BTreeMap<LogKey, Fetched>,
     cache: Cache,
+    /// The objects on screen that the inventory does not hold.
+    unlisted: Vec<Object>,
 }
 
 /// The time at which a log was fetched, and its container's restart count at that time.
@@ -53,6 +57,7 @@ impl Scanner {
             logs,
             fetched: BTreeMap::new(),
             cache: Cache::default(),
+            unlisted: Vec::new(),
         }
     }
 
@@ -102,6 +107,7 @@ impl Scanner {
     async fn scan(&mut self, request: &Arc<ScanRequest>) -> (Scan, Duration) {
         let request = request.clone();
         let (logs, mut cache) = (self.logs.clone(), std::mem::take(&mut self.cache));
+        let unlisted = self.unlisted.clone();
         let done = tokio::task::spawn_blocking(move || {
             let started = Instant::now();
             let input = DiagnosisInput {
@@ -112,6 +118,7 @@ impl Scanner {
                 now: request.now,
             };
             let mut scan = cache.scan(&input, &request.also);
+            add_unlisted(&mut scan, &input, unlisted);
             add_history(&mut scan, &request);
             let logs = cache.compact_logs(&input);
             (scan, started.elapsed(), cache, logs)
@@ -121,6 +128,39 @@ impl Scanner {
         };
         (self.cache, self.logs) = (cache, logs);
         (scan, took)
+    }
+}
+
+/// Reads the objects on screen whose kinds the inventory does not list.
+async fn fetch_unlisted(reader: Option<&KubeReader>, request: &ScanRequest) -> Vec<Object> {
+    let inventory = &request.inventory;
+    let mut found = Vec::new();
+    for subject in &request.also {
+        if let Some(reader) = reader
+            && inventory.object(subject).is_none()
+            && !inventory.is_listed(&subject.kind)
+            && let Ok(Ok(Some(object))) =
+                tokio::time::timeout(FETCH_WAIT, reader.fetch_object(subject)).await
+        {
+            found.push(object);
+        }
+    }
+    found
+}
+
+/// Diagnoses objects in a copy of the inventory, so that looking at one opens no incident.
+fn add_unlisted(scan: &mut Scan, input: &DiagnosisInput<'_>, objects: Vec<Object>) {
+    for object in objects {
+        let (subject, mut inventory) = (object.reference(), input.inventory.clone());
+        inventory.put(object);
+        let input = DiagnosisInput {
+            inventory: &inventory,
+            ..*input
+        };
+        if let Some(diagnosis) = diagnose(&input, &subject) {
+            scan.unknown.retain(|unknown| *unknown != subject);
+            scan.diagnoses.insert(subject, diagnosis);
+        }
     }
 }
 
@@ -179,6 +219,7 @@ pub(super) async fn run_scan(
 ) {
     let mut scanner = scanner.lock().await;
     let request = Arc::new(request);
+    scanner.unlisted = fetch_unlisted(reader.as_ref(), &request).await;
     let mut outdated = scanner.outdated(&request.inventory);
     let (mut scan, mut took) = scanner.scan(&request).await;
     for _ in 0..ROUNDS {

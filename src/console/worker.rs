@@ -123,8 +123,12 @@ impl Worker {
             Request::Fix(request) => self.session.read(fixes.serve(request)),
             Request::GitWays(id, inventory, ways) => {
                 self.session.read(fixes.locate(id, inventory, ways))
-            } // slot: resources
-
+            }
+            Request::Resources(request) => {
+                let (reader, ui) = (self.session.reader(), self.replies.clone());
+                self.session
+                    .read(super::resources::serve(reader, request, ui));
+            }
             Request::Supplement(id, inventory, objects) => {
                 let work = self.objects().supplement(id, inventory, objects);
                 self.session.read(work);

@@ -112,23 +112,27 @@ impl Inventory {
             .any(|record| ReadState::from_record(record) == Some(ReadState::Loading))
     }
 
-    /// Returns the names of the kinds that `query` may refer to, most likely first.
-    pub(crate) fn kinds_matching(&self, query: &str) -> Vec<Text> {
-        let core = Kind::ALL.iter().map(|kind| ApiKind::of(*kind));
-        let discovered = self.discovered_kinds().map(|(kind, _)| kind);
+    /// Describes the kinds of the custom objects without discovery.
+    pub(crate) fn stored_kinds(&self) -> impl Iterator<Item = ApiKind> {
         let stored = self
             .customs
             .iter()
             .filter(|(name, _)| **name != KIND_RECORD);
-        let stored = stored.filter_map(|(name, table)| {
+        stored.filter_map(|(name, table)| {
             Some(ApiKind::guessed(
                 name,
                 group_of(&table.iter().next()?.api_version),
             ))
-        });
+        })
+    }
+
+    /// Returns the names of the kinds that `query` may refer to, most likely first.
+    pub(crate) fn kinds_matching(&self, query: &str) -> Vec<Text> {
+        let core = Kind::ALL.iter().map(|kind| ApiKind::of(*kind));
+        let discovered = self.discovered_kinds().map(|(kind, _)| kind);
         let mut others: Vec<Text> = core
             .chain(discovered)
-            .chain(stored)
+            .chain(self.stored_kinds())
             .filter(|kind| kind.matches_name(query))
             .map(|kind| kind.name)
             .collect();

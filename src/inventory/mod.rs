@@ -15,6 +15,7 @@ mod index;
 mod kinds;
 mod lookup;
 mod monitoring;
+mod server_table;
 mod source_path;
 mod sources;
 mod store;
@@ -29,6 +30,9 @@ pub use deprecated::*;
 pub(crate) use dump_summary::{DumpSummary, SkippedFile};
 pub use index::{Index, Indexes, RequestTotals};
 pub(crate) use monitoring::{FiringAlerts, Monitoring, MonitoringServer, MonitoringUpdate};
+pub(crate) use server_table::{
+    ColumnContent, ServerCell, ServerColumn, ServerRow, ServerTable, TableQuery,
+};
 pub use sources::{Identity, SourceId, SourceState, SourceStatus};
 pub use store::Inventory;
 pub(crate) use supplement::Supplement;

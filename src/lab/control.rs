@@ -20,7 +20,8 @@ use super::{
 };
 
 /// Handles `/lab/faults`, `/lab/fault/NAME`, `/lab/outage/KIND?seconds=N&server=NAME`,
-/// `/lab/argocd/…`, `/lab/guest/ID`, `/lab/proxmox/…` and `/lab/compact`. Requires the admin token.
+/// `/lab/argocd/…`, `/lab/guest/ID`, `/lab/proxmox/…`, `/lab/watches` and `/lab/compact`.
+/// Requires the admin token.
 pub fn admin(
     lab: &Lab,
     method: &Method,
@@ -42,6 +43,7 @@ pub fn admin(
     };
     let server = query.get("server").map(String::as_str);
     match (method.as_str(), path) {
+        ("GET", ["watches"]) => response::json_response(StatusCode::OK, &lab.watches.to_json()),
         ("GET", ["faults"]) => response::json_response(StatusCode::OK, &list_faults(lab)),
         ("POST" | "DELETE", ["fault", name])
             if set(&lab.world, name, method == Method::POST, Timestamp::now()) =>

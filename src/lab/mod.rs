@@ -79,6 +79,7 @@ pub(crate) async fn start_with(
     let address = listener.local_addr()?;
     let lab = Arc::new(Lab {
         world: World::default(),
+        watches: kube::OpenWatches::default(),
         secret: format!("{:016x}", fastrand::u64(..)),
         outage: Mutex::default(),
         pve: Mutex::new(pve::Host::new(options.pve)),

@@ -14,6 +14,7 @@ use super::{
 #[derive(Debug)]
 pub struct Lab {
     pub(super) world: World,
+    pub(super) watches: super::kube::OpenWatches,
     /// The suffix of every token. Tokens have the form `ROLE-SECRET`.
     pub(super) secret: String,
     pub(super) outage: Mutex<Outage>,

@@ -116,12 +116,11 @@ pub struct App {
     /// The scope of the policy check that is running.
     pub(super) running_policy_check: Option<PolicyInput>,
     /// The sort order of closed tables: the column, and whether it is reversed.
-    pub(super) sort_orders: BTreeMap<TableId, (Option<&'static str>, bool)>,
+    pub(super) sort_orders: BTreeMap<TableId, (Option<String>, bool)>,
     /// Whether tables show the details of the selected row in a side panel, if there is room.
     pub(super) side_panel: bool,
     /// Rows that fit on the screen, for paging; set by the view's layout of the last frame.
     pub(super) page: usize,
-    // slot: resources
 
     // slot: logs
     pub(super) interactive: super::interactive::state::Interactive,
@@ -213,7 +212,6 @@ impl App {
             sort_orders: BTreeMap::new(),
             side_panel: true,
             page: 20,
-            // slot: resources
 
             // slot: logs
             interactive: Default::default(),
@@ -425,6 +423,7 @@ impl App {
             losses: scan.map_or(&[], |scan| &scan.losses),
             incidents: scan.map_or(&[], |scan| &scan.incidents),
             alerts: (self.derived.alerts.as_ref()).map_or(&[], |alerts| &alerts.firing),
+            resource: None,
             symptoms: &self.derived.symptoms,
             changes: &self.derived.changes,
             namespace: self.namespace.as_deref(),

@@ -22,7 +22,7 @@ pub(crate) enum Request {
     Fix(FixRequest),
     /// Look up the files for the "Git way" lines of the dialog with this ID.
     GitWays(u64, Box<Inventory>, Vec<GitWay>),
-    // slot: resources
+    Resources(super::ResourceRequest),
     /// Read the objects of a change that the inventory lacks.
     Supplement(u64, Box<Inventory>, Vec<ObjectRef>),
     Edit(u64, EditRequest),
@@ -38,7 +38,7 @@ impl Request {
         match self {
             Self::Fix(request) => Reply::Fix(request.refuse(reason)),
             Self::GitWays(id, ..) => Reply::GitWays(id, Vec::new()),
-            // slot: resources
+            Self::Resources(request) => Reply::Resources(request.refuse(reason)),
             Self::Supplement(id, ..) => Reply::Supplement(id, Err(reason.into())),
             Self::Edit(id, _) => Reply::Edit(id, EditReply::Failed(reason.into())),
             // slot: logs
@@ -59,7 +59,7 @@ pub(crate) enum Reply {
     Fix(FixReply),
     /// The texts of the "Git way" lines.
     GitWays(u64, Vec<String>),
-    // slot: resources
+    Resources(super::ResourceReply),
     Supplement(u64, Result<Supplement, String>),
     Edit(u64, EditReply),
     // slot: logs

@@ -46,7 +46,8 @@ pub use theme::{Background, Theme, ThemeError};
 pub use update::update;
 pub use view::view;
 
-// slot: resources
+mod resources;
+pub(crate) use resources::protocol::{ResourceReply, ResourceRequest};
 
 pub(crate) use edit::protocol::{EditReply, EditRequest};
 

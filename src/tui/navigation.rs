@@ -40,7 +40,7 @@ pub(super) fn back(app: &mut App) {
 fn save_sort_order(app: &mut App, screen: &Screen) {
     if let Screen::Table(table) = screen {
         app.sort_orders
-            .insert(table.view, (table.sort, table.reverse));
+            .insert(table.view, (table.sort.clone(), table.reverse));
     }
 }
 
@@ -106,7 +106,7 @@ pub(super) fn zoom(app: &mut App, pane: usize) {
 pub(super) fn open_view(app: &mut App, view: TableId) {
     let mut table = TableScreen::new(view);
     if let Some((sort, reverse)) = app.sort_orders.get(&view) {
-        (table.sort, table.reverse) = (*sort, *reverse);
+        (table.sort, table.reverse) = (sort.clone(), *reverse);
     }
     app.stack.push(Screen::Table(Box::new(table)));
 }
@@ -217,8 +217,8 @@ pub(super) fn click(app: &mut App, x: u16, y: u16) -> Vec<Effect> {
     if y + 1 == rows.y {
         let heads = &table.drawn.heads;
         let head = heads.iter().find(|(from, to, _)| (*from..*to).contains(&x));
-        if let Some(name) = head.map(|(.., name)| *name) {
-            table.sort_by(Some(name));
+        if let Some(name) = head.map(|(.., name)| name.clone()) {
+            table.sort_by(Some(&name));
         }
     } else if rows.contains((x, y).into()) {
         let at = table.offset + usize::from(y - rows.y);

@@ -50,6 +50,7 @@ pub fn update(app: &mut App, msg: Msg) -> Vec<Effect> {
         let closed = shown.into_iter().filter(|id| !still_shown.contains(id));
         effects.extend(closed.map(Effect::StopLog));
     }
+    super::resources::update::follow_screen(app, tick);
     effects.extend(request_app_details(app, tick));
     effects.extend(policy::check_if_due(app, tick));
     effects
@@ -60,7 +61,7 @@ pub(super) fn on_reply(app: &mut App, reply: Reply) -> Vec<Effect> {
     match reply {
         Reply::Fix(reply) => fix::update::on_reply(app, reply),
         Reply::GitWays(id, texts) => plan_dialog::on_git_ways(app, id, texts),
-        // slot: resources
+        Reply::Resources(reply) => super::resources::update::on_reply(app, reply),
         Reply::Supplement(id, result) => return delete::on_read(app, id, result),
         Reply::Edit(id, reply) => edit::update::on_reply(app, id, reply),
         // slot: logs

@@ -48,6 +48,9 @@ pub(crate) struct ApiKind {
     pub version: String,
     /// Plural in paths.
     pub plural: String,
+    /// Singular; empty if it is not known.
+    #[serde(default)]
+    pub singular: String,
     /// Short names.
     pub short_names: Vec<String>,
     /// Whether its objects live in namespaces.

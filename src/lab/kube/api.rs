@@ -1,6 +1,6 @@
 //! Request routing for the simulated API server.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{borrow::Cow, collections::BTreeMap, sync::Arc};
 
 use axum::{
     body::{Body, Bytes},
@@ -19,7 +19,7 @@ use super::{
     request::KubeRequest,
     response,
     role::Role,
-    stream, usage, write,
+    stream, table, usage, write,
 };
 use crate::lab::state::Lab;
 
@@ -65,7 +65,7 @@ pub async fn handle(
     if let Some(found) = reviews(role, &path, &body) {
         return found;
     }
-    if let Some(found) = proxied_routes(&lab, role, &method, &path, &body) {
+    if let Some(found) = proxied_routes(&lab, role, &method, &path, &accept, &body) {
         return found;
     }
     let Some((kind, namespace, name, sub)) = parse_resource_path(&path) else {
@@ -107,6 +107,7 @@ fn proxied_routes(
     role: Role,
     method: &Method,
     path: &[&str],
+    accept: &str,
     body: &Bytes,
 ) -> Option<Response> {
     match path {
@@ -117,7 +118,7 @@ fn proxied_routes(
             Some(denied.unwrap_or_else(|| outage::drop_if_lost(lab, respond())))
         }
         ["apis", "project.openshift.io", "v1", "projects", name @ ..] => {
-            Some(projects(lab, role, name.first().copied()))
+            Some(projects(lab, role, name.first().copied(), accept))
         }
         ["api", "v1", "nodes", node, "proxy", "stats", "summary"] => {
             Some(usage::summary(lab, role, node))
@@ -268,7 +269,7 @@ fn non_resource_routes(path: &[&str], accept: &str) -> Option<Response> {
 }
 
 /// Serves OpenShift projects: the namespaces that the client may read.
-fn projects(lab: &Lab, role: Role, name: Option<&str>) -> Response {
+fn projects(lab: &Lab, role: Role, name: Option<&str>, accept: &str) -> Response {
     let mut items = lab.world.all("Namespace");
     items.retain(|namespace| {
         let name = namespace["metadata"]["name"].as_str().unwrap_or_default();
@@ -287,7 +288,16 @@ fn projects(lab: &Lab, role: Role, name: Option<&str>) -> Response {
             response::json_response(StatusCode::OK, project)
         });
     }
-    let list = json!({"kind": "ProjectList", "apiVersion": "project.openshift.io/v1", "metadata": {"resourceVersion": lab.world.version().to_string()}, "items": items});
+    let meta = json!({"resourceVersion": lab.world.version().to_string()});
+    if accept.contains("as=Table") {
+        let (rows, now) = (
+            items.iter().map(Cow::Borrowed),
+            jiff::Timestamp::now().as_second(),
+        );
+        let body = table::encode(&discovery::PROJECTS, rows, "Metadata", &meta, now);
+        return response::encoded_response(StatusCode::OK, Encoding::Json, body);
+    }
+    let list = json!({"kind": "ProjectList", "apiVersion": "project.openshift.io/v1", "metadata": meta, "items": items});
     response::json_response(StatusCode::OK, &list)
 }
 

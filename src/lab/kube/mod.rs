@@ -17,3 +17,5 @@ mod stream;
 mod table;
 pub(super) mod usage;
 mod write;
+
+pub(super) use stream::OpenWatches;

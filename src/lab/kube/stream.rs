@@ -1,6 +1,9 @@
 //! Streaming responses: watches and logs.
 
-use std::sync::Arc;
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Mutex, PoisonError},
+};
 
 use axum::{
     body::{Body, Bytes},
@@ -30,6 +33,21 @@ const CHUNK_BYTES: usize = 64 * 1024;
 const PAGE: usize = 5000;
 
 type Sender = mpsc::Sender<Result<Bytes, std::convert::Infallible>>;
+
+/// The number of open watches of each resource.
+#[derive(Debug, Default)]
+pub(in crate::lab) struct OpenWatches(Mutex<BTreeMap<&'static str, i64>>);
+
+impl OpenWatches {
+    fn add(&self, plural: &'static str, change: i64) {
+        let mut counts = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        *counts.entry(plural).or_default() += change;
+    }
+
+    pub(in crate::lab) fn to_json(&self) -> Value {
+        json!(*self.0.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+}
 
 fn streamed(content: &'static str) -> (Sender, Response) {
     let (tx, rx) = mpsc::channel(64);
@@ -145,11 +163,14 @@ pub fn watch(lab: &Arc<Lab>, request: &KubeRequest, form: Encoding) -> Response 
     let seconds: u64 = request.param("timeoutSeconds").parse().unwrap_or(1800);
     tokio::spawn(async move {
         let end = tokio::time::sleep(std::time::Duration::from_secs(seconds));
+        lab.watches.add(request.kind.plural, 1);
         tokio::select! {
             () = follow(&lab, &request, &tx, from, initial) => {}
             () = end => {}
+            () = tx.closed() => {}
             () = lab.stopped() => {}
         }
+        lab.watches.add(request.kind.plural, -1);
     });
     response
 }

@@ -188,6 +188,30 @@ const OPERATORS: &[Column] = &[
     ),
 ];
 
+const CONFIG_MAPS: &[Column] = &[NAME, ("Data", 0, Computed(data_count)), AGE];
+const SECRETS: &[Column] = &[
+    NAME,
+    ("Type", 0, Text("/type")),
+    ("Data", 0, Computed(data_count)),
+    AGE,
+];
+const CRDS: &[Column] = &[NAME, ("Created At", 0, Text("/metadata/creationTimestamp"))];
+const PROJECTS: &[Column] = &[NAME, ("Status", 0, Text("/status/phase"))];
+const ROUTES: &[Column] = &[
+    NAME,
+    ("Host/Port", 0, Text("/spec/host")),
+    ("Services", 0, Text("/spec/to/name")),
+    ("Termination", 0, Text("/spec/tls/termination")),
+];
+const LEASES: &[Column] = &[NAME, ("Holder", 0, Text("/spec/holderIdentity")), AGE];
+
+fn data_count(object: &Value, _: i64) -> String {
+    object["data"]
+        .as_object()
+        .map_or(0, serde_json::Map::len)
+        .to_string()
+}
+
 fn columns(kind: &ServedKind) -> &'static [Column] {
     match kind.plural {
         "pods" => PODS,
@@ -206,6 +230,12 @@ fn columns(kind: &ServedKind) -> &'static [Column] {
         "virtualmachines" => VMS,
         "virtualmachineinstances" => VMIS,
         "clusteroperators" => OPERATORS,
+        "configmaps" => CONFIG_MAPS,
+        "secrets" => SECRETS,
+        "customresourcedefinitions" => CRDS,
+        "projects" => PROJECTS,
+        "routes" => ROUTES,
+        "leases" => LEASES,
         _ => &[NAME, AGE],
     }
 }

@@ -1,6 +1,7 @@
 //! The seed lab scenario: three nodes, the media stack, and VMs on both kinds of storage. The
 //! cluster runs for weeks without problems, and then the faults begin.
 
+mod configuration;
 pub(super) mod faults;
 mod platform;
 mod policy_fixtures;
@@ -45,6 +46,7 @@ pub fn build(world: &World, wanted: &[String]) {
     for name in wanted {
         faults::set(world, name, true, ago(Span::new().minutes(5)));
     }
+    configuration::build(world, long_ago);
 }
 
 /// Builds the healthy state that the lab was in for weeks.

@@ -63,7 +63,7 @@ pub fn past_operation(world: &World) -> Value {
     json!({"phase": "Succeeded", "message": "successfully synced (all tasks run)", "startedAt": before(began, LAST_SYNC_MINUTES + 1), "finishedAt": before(began, LAST_SYNC_MINUTES), "operation": {"initiatedBy": {"automated": true}, "sync": {"revision": revision}}, "syncResult": {"revision": revision, "resources": []}})
 }
 
-/// The kind name of CRDs. The lab stores no CRD objects.
+/// The kind name of CRDs.
 pub const CRD: &str = "CustomResourceDefinition";
 /// The CRD that is too long for an annotation.
 const TOO_LONG: &str = "clustersecretstores.external-secrets.io";

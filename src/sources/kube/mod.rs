@@ -7,6 +7,7 @@ mod metrics;
 mod other_kinds;
 mod reader;
 mod routes;
+mod server_table;
 mod source;
 mod translate;
 mod watch;

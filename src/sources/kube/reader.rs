@@ -10,6 +10,7 @@ use super::{
     client::{
         discovery::Served,
         error_chain::error_chain,
+        health::Health,
         http::{Getter, JSON, ReadError, read_body, url_encode},
     },
     metrics::PATH as METRICS,
@@ -29,6 +30,9 @@ pub struct KubeReader {
     pub(super) getter: Getter,
     pub(super) served: std::sync::Arc<tokio::sync::RwLock<Served>>,
     pub(super) context: Text,
+    pub(super) health: tokio::sync::watch::Receiver<Health>,
+    /// Notified to have discovery repeated.
+    pub(super) apis_changed: std::sync::Arc<tokio::sync::Notify>,
 }
 
 /// An error from an on-demand read.

@@ -59,13 +59,15 @@ pub fn follow(
     let log = StateLog::new(&SourceId::Kube);
     log.connecting(&connection.server, connection.auth_method());
     let getter = Getter::waiting();
+    let (health_tx, health) = watch::channel(Health::Unknown);
     let reader = KubeReader {
         getter: getter.clone(),
         served: Arc::new(RwLock::new(Served::default())),
         context: connection.name.as_str().into(),
+        health: health.clone(),
+        apis_changed: Arc::default(),
     };
     let context = connection.name.clone();
-    let (health_tx, health) = watch::channel(Health::Unknown);
     let (auth_state_tx, auth_state) = watch::channel(AuthState::Accepted);
     let mut tasks = JoinSet::new();
     tasks.spawn(refresh::keep_logged_in(
@@ -92,6 +94,7 @@ pub fn follow(
         translator: SharedTranslator::default(),
         projects: OnceCell::new(),
         discovered: Arc::default(),
+        apis_changed: reader.apis_changed.clone(),
     };
     tasks.spawn(Arc::new(cluster).run());
     Ok(KubeSource {
@@ -110,6 +113,7 @@ struct ClusterTasks {
     served: Arc<RwLock<Served>>,
     /// Notified whenever `served` was read again.
     discovered: Arc<Notify>,
+    apis_changed: Arc<Notify>,
     translator: SharedTranslator,
     /// The OpenShift projects visible to the user, requested once.
     projects: OnceCell<Vec<Text>>,
@@ -136,6 +140,7 @@ impl ClusterTasks {
             self.tx.clone(),
             self.health.clone(),
             self.translator.clone(),
+            self.apis_changed.clone(),
         );
         others.announce().await;
         tasks.spawn(self.clone().usage());
@@ -351,7 +356,8 @@ impl ClusterTasks {
             candidates.push(own_namespace);
         }
         let namespaces = if kind.resource().namespaced {
-            access_review::allowed(&self.getter, kind, &candidates).await
+            let resource = kind.resource();
+            access_review::allowed(&self.getter, resource.group, resource.plural, &candidates).await
         } else {
             Vec::new()
         };

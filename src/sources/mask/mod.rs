@@ -5,11 +5,16 @@ mod fields;
 mod text;
 mod value;
 
+use std::borrow::Cow;
+
 pub(crate) use fields::mask_fields;
 use serde_json::{Map, Value, json};
 pub(crate) use text::mask_text;
 
-use crate::domain::{INLINE_MASK, secret_patterns::groups_secrets};
+use crate::domain::{
+    INLINE_MASK,
+    secret_patterns::{Sensitivity, groups_secrets},
+};
 
 /// The placeholder that replaces a whole value.
 const MASK: &str = "(not shown)";
@@ -94,6 +99,21 @@ pub(super) fn mask_values(object: &mut Value, fields: &[&str]) {
             continue;
         };
         values.values_mut().for_each(|value| *value = MASK.into());
+    }
+}
+
+/// Masks a cell of a server-side table by its heading and its text. A column `Secret` usually names
+/// a Secret, but not in a kind that holds credentials.
+pub(super) fn mask_cell<'a>(heading: &str, text: &'a str, holds_credentials: bool) -> Cow<'a, str> {
+    // A heading in capitals is not the name of a variable.
+    let name = heading.to_lowercase().replace(' ', "_");
+    let sensitivity = match Sensitivity::of(&name) {
+        Sensitivity::Ambiguous if holds_credentials => Sensitivity::Secret,
+        other => other,
+    };
+    match sensitivity.hides(text) {
+        true => MASK.into(),
+        false => mask_text(text),
     }
 }
 

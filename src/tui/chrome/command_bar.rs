@@ -23,8 +23,12 @@ use crate::{
         keymap::action::Act,
         modal::confirm::command,
         msg::Effect,
-        navigation::{open_view, quit, zoom},
+        navigation::{quit, zoom},
         pager::journal,
+        resources::{
+            names,
+            open::{is_table_line, open},
+        },
         table::{
             id::TableId,
             update::{set_filter, set_namespace},
@@ -247,23 +251,42 @@ fn completions(app: &App, typed: &str) -> Vec<String> {
             .filter(|name| name.starts_with(rest.trim_start()))
             .map(|name| format!("{word} {name}"))
             .collect(),
-        Some(_) => Vec::new(),
-        None => word_completions(typed),
+        Some(_) => namespace_completions(app, typed),
+        None => word_completions(app, typed),
     }
 }
 
-/// Returns the main words that start with `typed` or, if there are none, the aliases that do.
-fn word_completions(typed: &str) -> Vec<String> {
+/// Completes the value of `-n` at the end of a line.
+fn namespace_completions(app: &App, typed: &str) -> Vec<String> {
+    let (before, start) = typed.rsplit_once(' ').unwrap_or_default();
+    if !before.ends_with(" -n") && !before.ends_with(" --namespace") {
+        return Vec::new();
+    }
+    let names = picker::namespace_names(app).into_iter();
+    names
+        .filter(|name| name.starts_with(start))
+        .map(|name| format!("{before} {name}"))
+        .collect()
+}
+
+/// Returns the words that start with `typed`: tables first, then commands, then other kinds. If
+/// there are none, returns the aliases that do.
+fn word_completions(app: &App, typed: &str) -> Vec<String> {
     let matches = |word: &&str| word.starts_with(typed);
-    let mut found: Vec<&str> = words().filter(matches).collect();
+    let mut found: Vec<String> = words().filter(matches).map(str::to_owned).collect();
+    let offered: Vec<_> = found
+        .iter()
+        .filter_map(|word| TableId::named(word))
+        .collect();
+    let is_new = |name: &String| TableId::named(name).is_none_or(|view| !offered.contains(&view));
+    found.extend(names::completions(app, typed).into_iter().filter(is_new));
     if found.is_empty() {
-        found.extend(TableId::aliases().filter(matches));
+        found.extend(TableId::aliases().filter(matches).map(str::to_owned));
     }
-    found.into_iter().map(str::to_owned).collect()
+    found
 }
 
-/// Returns the command-bar words: tables first, then commands, then kinds without a table of their
-/// own.
+/// Returns the command-bar words that do not depend on discovery.
 fn words() -> impl Iterator<Item = &'static str> {
     let kinds = Kind::ALL
         .iter()
@@ -288,24 +311,12 @@ fn command(app: &mut App, line: &str) -> Vec<Effect> {
         ("ctx" | "context", "") => picker::contexts(app),
         ("ctx" | "context", name) => return picker::go_to_context(app, name.to_owned()),
         (word, _)
-            if word.starts_with('!') || (TableId::named(word).is_none() && is_known_tool(word)) =>
+            if word.starts_with('!')
+                || (is_known_tool(word) && !is_table_line(app, word, rest)) =>
         {
             return command::begin(app, line);
         }
-        (word, _) => match TableId::named(word) {
-            Some(view) => {
-                open_view(app, view);
-                if !rest.is_empty() {
-                    set_filter(app, rest);
-                }
-                if view == TableId::Timeline {
-                    return vec![Effect::ReadDeeds];
-                }
-            }
-            None => app.notify(format!(
-                "unknown table or command `{word}`; press ? for help"
-            )),
-        },
+        (word, _) => return open(app, word, rest),
     }
     Vec::new()
 }

@@ -242,7 +242,7 @@ fn notes(app: &App, width: usize) -> Vec<Line<'static>> {
         ),
         (
             ":",
-            format!("{}; any kind by its plural, e.g. :routes", words.join(" ")),
+            format!("{}; any kind, e.g. :cm -n NS -l a=b, :crd", words.join(" ")),
         ),
     ];
     let rule = format!(" {}", "─".repeat(width));

@@ -104,7 +104,7 @@ const fn needs_object(act: Act) -> bool {
 /// Whether a key has an effect on an object.
 fn works(app: &App, act: Act, object: &ObjectRef) -> bool {
     match act {
-        Act::Yaml => Kind::parse(&object.kind).is_some(),
+        Act::Yaml => crate::tui::resources::names::is_api_kind(app, &object.kind),
         Act::Logs => has_log(app, object),
         Act::Shell => interactive::applies(app, Purpose::Shell, object),
         Act::Debug => interactive::applies(app, Purpose::Debug, object),

@@ -43,7 +43,7 @@ fn namespaces_with_pods(app: &App) -> BTreeMap<Text, usize> {
 }
 
 /// Returns the names of all known namespaces.
-pub(super) fn namespace_names(app: &App) -> Vec<String> {
+pub(crate) fn namespace_names(app: &App) -> Vec<String> {
     let names = namespaces_with_pods(app);
     names.keys().map(|name| name.to_string()).collect()
 }
@@ -95,7 +95,7 @@ pub(crate) fn columns(app: &mut App) {
     let Some(Screen::Table(table)) = app.stack.last() else {
         return;
     };
-    let order = |name: &str| match (table.sort == Some(name), table.reverse) {
+    let order = |name: &str| match (table.sort.as_deref() == Some(name), table.reverse) {
         (true, true) => "↓, again: ↑",
         (true, false) => "↑, again: ↓",
         _ => "",
@@ -104,13 +104,13 @@ pub(crate) fn columns(app: &mut App) {
     let each = table
         .columns()
         .into_iter()
-        .map(|column| Choice::new(column.name, order(column.name)));
+        .map(|column| Choice::new(&column.name, order(&column.name)));
     let choices = std::iter::once(default_order).chain(each).collect();
     app.picker = Some(Picker::new(
         "Sort by",
         PickerKind::Column,
         choices,
-        table.sort,
+        table.sort.as_deref(),
     ));
 }
 
@@ -231,12 +231,7 @@ fn choose(app: &mut App) -> Vec<Effect> {
         }
         (PickerKind::Column, chosen) => {
             if let Some(Screen::Table(table)) = app.stack.last_mut() {
-                let columns = table.columns();
-                let name = chosen.and_then(|name| {
-                    let mut columns = columns.iter().map(|column| column.name);
-                    columns.find(|column| *column == name)
-                });
-                table.sort_by(name);
+                table.sort_by(chosen.as_deref());
             }
         }
         (PickerKind::Container, Some(name)) => {

@@ -11,6 +11,7 @@ pub(super) mod policy_finding;
 pub(super) mod pve_guest;
 mod pve_host;
 mod pve_storage;
+mod remote;
 mod storage;
 mod trends;
 pub(super) mod view;
@@ -22,10 +23,10 @@ use crate::{
     domain::{Object, ObjectRef, Profile, Time},
     insight::{
         alerts::{LinkedAlert, is_alert},
-        capacity::Level,
         policy::Finding,
     },
     inventory::Inventory,
+    tui::resources::state::Remote,
 };
 use argocd::Details;
 use builder::Lines;
@@ -42,6 +43,8 @@ pub(super) struct Detail {
     pub offset: usize,
     /// Details from the Argo CD API, for an application.
     pub details: Details,
+    /// What is known of the object if the inventory does not hold it.
+    pub remote: Remote,
     /// Branches that the user folded or unfolded.
     pub toggled: Toggled,
     /// Whether there is room for two manifests side by side.
@@ -57,6 +60,7 @@ impl Detail {
             cursor: 0,
             offset: 0,
             details: Details::default(),
+            remote: Remote::default(),
             toggled: BTreeSet::new(),
             wide: false,
         }
@@ -132,7 +136,7 @@ impl Detail {
             None if &*self.object.kind == "pve-node" => lines.pve_node(&self.object),
             None if &*self.object.kind == "storage" => lines.pve_storage(&self.object),
             None if &*self.object.kind == "probe" => lines.probe(&self.object),
-            None => lines.note("Not found. It may have been deleted.", Level::Warning),
+            None => lines.remote(&self.remote),
         }
         lines.out
     }

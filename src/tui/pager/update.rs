@@ -6,7 +6,7 @@ use super::{
     state::TextView,
 };
 use crate::{
-    domain::{Kind, ObjectRef},
+    domain::ObjectRef,
     text::fit,
     tui::{
         app::{App, Screen},
@@ -17,12 +17,13 @@ use crate::{
         modal::confirm::command::is_output,
         msg::Effect,
         policy,
+        resources::names::is_api_kind,
         selection::current,
     },
 };
 
 pub(crate) fn yaml(app: &mut App) -> Vec<Effect> {
-    let Some(object) = current(app).filter(|object| Kind::parse(&object.kind).is_some()) else {
+    let Some(object) = current(app).filter(|object| is_api_kind(app, &object.kind)) else {
         app.notify("this item has no YAML");
         return Vec::new();
     };

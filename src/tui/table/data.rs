@@ -13,6 +13,7 @@ use crate::{
         timeline::TimedChange,
     },
     inventory::Inventory,
+    tui::resources::state::Resource,
 };
 
 /// The data that tables are built from.
@@ -25,6 +26,8 @@ pub(crate) struct TableData<'a> {
     pub losses: &'a [Loss],
     pub incidents: &'a [Incident],
     pub alerts: &'a [Arc<LinkedAlert>],
+    /// The kind of the table that is being filled, if it has no table of its own.
+    pub resource: Option<&'a Resource>,
     pub symptoms: &'a [Symptom],
     /// The changes of the open timeline, oldest first.
     pub changes: &'a [Arc<TimedChange>],

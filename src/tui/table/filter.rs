@@ -1,4 +1,4 @@
-//! Table filters: `word`, `!word`, `column:value` and `-l key=value`.
+//! Table filters: `word`, `!word`, `column:value` and `-l selector`.
 
 use std::ops::Range;
 
@@ -8,7 +8,7 @@ use nucleo_matcher::{
 };
 
 use super::spec::Column;
-use crate::domain::Labels;
+use crate::domain::{Labels, Selector};
 
 /// Minimum fuzzy score per letter. Below it, the letters are so far apart that the match is a
 /// coincidence.
@@ -35,8 +35,8 @@ const COLUMN_ALIASES: [(&str, &str); 13] = [
 /// One condition of a filter.
 #[derive(Clone, Debug)]
 enum Term {
-    /// `-l key` or `-l key=value`.
-    Label(String, Option<String>),
+    /// `-l selector`. One that is not valid matches nothing.
+    Label(Selector),
     /// `column:value` or `!column:value`, with the index of the column.
     Column(usize, String, bool),
     /// `!word`. It always matches literally, because a fuzzy match would hide nearly every row.
@@ -220,10 +220,7 @@ fn terms(text: &str, columns: &[Column]) -> Vec<Term> {
     {
         if word == "-l" {
             if let Some(label) = words.next() {
-                let (key, value) = label
-                    .split_once('=')
-                    .map_or((label, None), |(key, value)| (key, Some(value.to_owned())));
-                found.push(Term::Label(key.to_owned(), value));
+                found.push(Term::Label(Selector::parse(label).unwrap_or_default()));
             }
             continue;
         }
@@ -255,7 +252,7 @@ fn position(columns: &[Column], name: &str) -> Option<usize> {
             .collect::<String>()
     };
     let wanted = Some(plain(name)).filter(|wanted| !wanted.is_empty())?;
-    let names: Vec<String> = columns.iter().map(|column| plain(column.name)).collect();
+    let names: Vec<String> = columns.iter().map(|column| plain(&column.name)).collect();
     let find = |wanted: &str| {
         let exact = names.iter().position(|name| name == wanted);
         exact.or_else(|| names.iter().position(|name| name.starts_with(wanted)))
@@ -279,10 +276,7 @@ fn passes(term: &Term, columns: &[Column], row: &impl Searchable, matcher: &mut 
         has_word_in(columns, row, true, word) || has_word_in(columns, row, false, word)
     };
     match term {
-        Term::Label(key, value) => row.labels().is_some_and(|labels| match value {
-            Some(value) => labels.is(key, value),
-            None => labels.has(key),
-        }),
+        Term::Label(selector) => row.labels().is_some_and(|labels| selector.matches(labels)),
         Term::Column(at, value, negated) => {
             row.cell(*at, &mut |text| contains(text, value)) != *negated
         }

@@ -38,6 +38,10 @@ pub(crate) enum TableId {
     Quotas,
     Policies,
     Custom(Kind),
+    /// Any kind, as the server prints it.
+    Server,
+    /// A kind outside [`Kind::ALL`] in a dump.
+    Stored,
 }
 
 /// Command-bar words for each table. Help and completion offer the first.
@@ -154,6 +158,7 @@ impl TableId {
             Self::Quotas => "quotas",
             Self::Policies => "NetworkPolicies",
             Self::Custom(kind) => kind.resource().plural,
+            Self::Server | Self::Stored => "objects",
         };
         title.to_owned()
     }
@@ -190,6 +195,8 @@ impl TableId {
             | Self::Findings
             | Self::Guests
             | Self::Tasks
+            | Self::Server
+            | Self::Stored
             | Self::PveStorages
             | Self::Probes => {
                 return None;
@@ -198,7 +205,7 @@ impl TableId {
     }
 
     /// Whether the rows belong to namespaces.
-    pub(super) fn is_namespaced(self) -> bool {
+    pub(crate) fn is_namespaced(self) -> bool {
         self.kind().map_or_else(
             || {
                 matches!(

@@ -45,7 +45,7 @@ pub(super) fn draw_table(
         .filter_map(|at| table.row(source, at))
         .collect();
     widen(&mut widest, &columns, &rows);
-    let (shown, wanted) = preferred_widths(&columns, &widest, table.sort, without);
+    let (shown, wanted) = preferred_widths(&columns, &widest, table.sort.as_deref(), without);
     let widths = lay_out(&shown, &wanted, area.width.saturating_sub(SYMBOL));
     let drawn = head(frame, area, theme, table, &columns, &widths);
     for (at, row) in rows.iter().enumerate() {
@@ -75,13 +75,19 @@ fn preferred_widths(
 ) -> (Vec<Column>, Vec<u16>) {
     let all = columns.iter().zip(widest);
     all.map(|(column, widest)| {
-        if sorted == Some(column.name) {
-            let head = u16::try_from(width(column.name) + 1).unwrap_or(u16::MAX);
-            (Column { rank: 0, ..*column }, (*widest).max(head))
-        } else if without == Some(column.name) {
-            (*column, 0)
+        if sorted == Some(&*column.name) {
+            let head = u16::try_from(width(&column.name) + 1).unwrap_or(u16::MAX);
+            (
+                Column {
+                    rank: 0,
+                    ..column.clone()
+                },
+                (*widest).max(head),
+            )
+        } else if without == Some(&*column.name) {
+            (column.clone(), 0)
         } else {
-            (*column, *widest)
+            (column.clone(), *widest)
         }
     })
     .unzip()
@@ -90,7 +96,8 @@ fn preferred_widths(
 /// Returns the width needed to show all columns except the detail columns.
 pub(super) fn whole_width(table: &TableScreen, without: Option<&str>) -> u16 {
     let columns = table.columns();
-    let (columns, wanted) = preferred_widths(&columns, &table.widest, table.sort, without);
+    let (columns, wanted) =
+        preferred_widths(&columns, &table.widest, table.sort.as_deref(), without);
     let pairs = columns.iter().zip(&wanted);
     let visible = pairs.filter(|(column, wanted)| column.rank < DETAIL && **wanted > 0);
     SYMBOL
@@ -118,7 +125,7 @@ fn head(
     };
     let mut x = area.x + SYMBOL;
     for (column, cells) in shown(columns, widths) {
-        let sorted = table.sort == Some(column.name);
+        let sorted = table.sort.as_deref() == Some(&*column.name);
         let arrow = match (sorted, table.reverse) {
             (true, true) => "↓",
             (true, false) => "↑",
@@ -136,7 +143,7 @@ fn head(
         ));
         spans.push(Span::raw(" ".repeat(usize::from(widths.gap))));
         let end = x + u16::try_from(cells).unwrap_or_default() + widths.gap;
-        drawn.heads.push((x, end, column.name));
+        drawn.heads.push((x, end, column.name.to_string()));
         x = end;
     }
     frame.render_widget(

@@ -7,16 +7,17 @@ use super::{
     data::TableData,
     filter::{Filter, MatchCache, Searchable},
     id::TableId,
-    spec::{Cell, Column, ColumnSpec, SortKey, TableSpec},
+    spec::{Cell, CellAt, Column, Fields, SortKey, TableSpec},
 };
 use crate::{
-    domain::{Labels, ObjectRef, Time},
+    domain::{Labels, ObjectRef, Selector, Time},
     insight::capacity::Level,
 };
 
-/// The namespace and sort order of a table.
+/// The namespace, label selector and sort order of a table.
 pub(crate) struct ListOptions<'a> {
     pub namespace: Option<&'a str>,
+    pub selector: Option<&'a Selector>,
     /// Index of the sort column.
     pub sort: Option<usize>,
     pub reverse: bool,
@@ -35,7 +36,7 @@ pub(crate) trait Listing: Send {
     fn refill(&mut self, source: &TableData<'_>, filter: &mut Filter, options: &ListOptions<'_>);
     /// Returns the number of rows shown.
     fn len(&self) -> usize;
-    /// Returns the number of rows in the selected namespace, before filtering.
+    /// Returns the number of rows that the namespace and the selector leave, before filtering.
     fn unfiltered(&self) -> usize;
     /// Returns the columns.
     fn columns(&self) -> Vec<Column>;
@@ -70,6 +71,7 @@ type CacheStamp = (Time, u64);
 /// The rows for one object type.
 pub(super) struct List<T: 'static> {
     spec: &'static TableSpec<T>,
+    fields: Fields<T>,
     view: TableId,
     entries: Vec<Entry<T>>,
     /// Filter results for each entry, valid while the entry and the filter are unchanged.
@@ -93,6 +95,10 @@ impl<T> List<T> {
     pub(crate) const fn new(spec: &'static TableSpec<T>, view: TableId) -> Self {
         Self {
             spec,
+            fields: Fields {
+                fixed: spec.fields,
+                inserted: None,
+            },
             view,
             entries: Vec::new(),
             matches: Vec::new(),
@@ -103,6 +109,12 @@ impl<T> List<T> {
             unfiltered: 0,
             selected: None,
         }
+    }
+
+    /// Adds columns after the first one.
+    pub(super) fn with_inserted_columns(mut self, columns: Vec<Column>, cell: CellAt<T>) -> Self {
+        self.fields.inserted = Some((columns, cell));
+        self
     }
 
     fn entry(&self, at: usize) -> Option<&Entry<T>> {
@@ -169,17 +181,14 @@ impl<T> List<T> {
         options: &ListOptions<'_>,
         stamp: CacheStamp,
     ) {
-        let field = options
-            .sort
-            .and_then(|at| Some((at, self.spec.fields.get(at)?)));
-        match field {
-            Some((column, field)) => {
+        match options.sort {
+            Some(column) => {
                 let current = Some((column, stamp));
                 if !self.spec.cacheable || self.keys_for != current {
                     self.keys.clear();
                     self.keys_for = current;
                 }
-                self.sort_by(source, field, options.reverse);
+                self.sort_by(source, column, options.reverse);
             }
             None => {
                 self.keys = Vec::new();
@@ -190,12 +199,15 @@ impl<T> List<T> {
         }
     }
 
-    fn sort_by(&mut self, source: &TableData<'_>, field: &ColumnSpec<T>, reverse: bool) {
+    fn sort_by(&mut self, source: &TableData<'_>, column: usize, reverse: bool) {
         self.keys.resize_with(self.entries.len(), || None);
         for at in &self.shown {
             let at = *at as usize;
             let object = &self.entries[at].object;
-            self.keys[at].get_or_insert_with(|| (field.cell)(source, object).sort_key());
+            if self.keys[at].is_none() {
+                let cell = self.fields.cell(source, object, column);
+                self.keys[at] = cell.map(|cell| cell.sort_key());
+            }
         }
         let keys = &self.keys;
         self.shown.sort_by(|a, b| {
@@ -238,12 +250,11 @@ impl<T> List<T> {
     }
 
     fn row_of<'a>(&self, source: &TableData<'a>, entry: &'a Entry<T>) -> Row<'a> {
-        let fields = self.spec.fields.iter();
         Row {
             object: (self.spec.accessors.object)(&entry.object),
             level: entry.level,
-            cells: fields
-                .map(|field| (field.cell)(source, &entry.object))
+            cells: (0..)
+                .map_while(|at| self.fields.cell(source, &entry.object, at))
                 .collect(),
         }
     }
@@ -263,7 +274,7 @@ impl<T> List<T> {
 
 /// One row as the filter sees it.
 struct FilterRow<'l, 's, T: 'static> {
-    fields: &'static [ColumnSpec<T>],
+    fields: &'l Fields<T>,
     labels: for<'a> fn(&'a T) -> Option<&'a Labels>,
     object: &'l T,
     source: &'l TableData<'s>,
@@ -271,9 +282,8 @@ struct FilterRow<'l, 's, T: 'static> {
 
 impl<T> Searchable for FilterRow<'_, '_, T> {
     fn cell(&self, column: usize, predicate: &mut dyn FnMut(&str) -> bool) -> bool {
-        self.fields
-            .get(column)
-            .is_some_and(|field| predicate(&(field.cell)(self.source, self.object).text))
+        let cell = self.fields.cell(self.source, self.object, column);
+        cell.is_some_and(|cell| predicate(&cell.text))
     }
 
     fn labels(&self) -> Option<&Labels> {
@@ -287,15 +297,21 @@ impl<T: Send + Sync> Listing for List<T> {
         let stamp = (source.now, source.inventory.amounts());
         let columns = self.columns();
         self.invalidate_matches(filter, &columns, stamp);
-        let (entries, spec) = (&self.entries, self.spec);
+        let (entries, fields, spec) = (&self.entries, &self.fields, self.spec);
         let mut shown: Vec<u32> = (0_u32..)
             .zip(entries)
             .filter(|(_, entry)| self.is_in(entry, options.namespace))
+            .filter(|(_, entry)| {
+                options.selector.is_none_or(|selector| {
+                    (spec.accessors.labels)(&entry.object)
+                        .is_some_and(|labels| selector.matches(labels))
+                })
+            })
             .map(|(at, _)| at)
             .collect();
         self.unfiltered = shown.len();
         filter.keep(&columns, &mut shown, &mut self.matches, |at| FilterRow {
-            fields: spec.fields,
+            fields,
             labels: spec.accessors.labels,
             object: &*entries[at as usize].object,
             source,
@@ -313,7 +329,7 @@ impl<T: Send + Sync> Listing for List<T> {
     }
 
     fn columns(&self) -> Vec<Column> {
-        self.spec.fields.iter().map(|field| field.column).collect()
+        self.fields.columns()
     }
 
     fn object(&self, at: usize) -> Option<ObjectRef> {

@@ -96,9 +96,9 @@ pub(crate) enum Cut {
 pub(super) const DETAIL: u8 = 6;
 
 /// The layout of a column.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Column {
-    pub name: &'static str,
+    pub name: Cow<'static, str>,
     /// Whether the column is numeric. Numbers are right-aligned and never truncated.
     pub right: bool,
     /// Whether the column holds the name of the row. It is the last to be truncated.
@@ -117,6 +117,30 @@ pub(crate) struct Column {
 }
 
 impl Column {
+    /// Creates a text column that is truncated at the end.
+    pub(super) const fn text(name: &'static str) -> Self {
+        Self {
+            name: Cow::Borrowed(name),
+            right: false,
+            names: false,
+            cut: Cut::End,
+            min_width: 6,
+            max_width: 40,
+            rank: 0,
+            greatest_first: false,
+            identifies: false,
+        }
+    }
+
+    /// Creates the column that names the row.
+    pub(super) const fn name(name: &'static str) -> Self {
+        let mut column = Self::text(name);
+        column.names = true;
+        column.cut = Cut::Middle;
+        (column.min_width, column.max_width) = (12, 70);
+        column
+    }
+
     /// Whether a bare filter word searches this column.
     pub(super) const fn is_searched(&self) -> bool {
         (!self.right || self.identifies) && self.rank < DETAIL
@@ -139,26 +163,17 @@ impl<T> ColumnSpec<T> {
     /// Creates a text column that is truncated at the end.
     pub(crate) const fn new(name: &'static str, cell: CellOf<T>) -> Self {
         Self {
-            column: Column {
-                name,
-                right: false,
-                names: false,
-                cut: Cut::End,
-                min_width: 6,
-                max_width: 40,
-                rank: 0,
-                greatest_first: false,
-                identifies: false,
-            },
+            column: Column::text(name),
             cell,
         }
     }
 
     /// Creates the column that names the row.
     pub(crate) const fn name(name: &'static str, cell: CellOf<T>) -> Self {
-        let mut field = Self::new(name, cell).middle().between(12, 70);
-        field.column.names = true;
-        field
+        Self {
+            column: Column::name(name),
+            cell,
+        }
     }
 
     /// Creates a numeric column.
@@ -205,6 +220,40 @@ impl<T> ColumnSpec<T> {
     pub(super) const fn rank(mut self, rank: u8) -> Self {
         self.column.rank = rank;
         self
+    }
+}
+
+/// Builds the cell of an object for the column with this index.
+pub(super) type CellAt<T> = for<'s, 'a> fn(&'s TableData<'a>, &'a T, usize) -> Cell<'a>;
+
+/// The columns of a row list: those of its specification, and others after the first of them.
+pub(super) struct Fields<T: 'static> {
+    pub fixed: &'static [ColumnSpec<T>],
+    /// Columns that are known only at run time, and the function that builds their cells.
+    pub inserted: Option<(Vec<Column>, CellAt<T>)>,
+}
+
+impl<T> Fields<T> {
+    pub(super) fn columns(&self) -> Vec<Column> {
+        let mut fixed = self.fixed.iter().map(|field| &field.column);
+        let inserted = self.inserted.iter().flat_map(|(columns, _)| columns);
+        let first = fixed.next().into_iter();
+        first.chain(inserted).chain(fixed).cloned().collect()
+    }
+
+    /// Builds the cell of an object in the column at `at`, if there is such a column.
+    pub(super) fn cell<'a>(
+        &self,
+        source: &TableData<'a>,
+        object: &'a T,
+        at: usize,
+    ) -> Option<Cell<'a>> {
+        let at = match &self.inserted {
+            Some((columns, _)) if at > columns.len() => at - columns.len(),
+            Some((_, cell)) if at > 0 => return Some(cell(source, object, at - 1)),
+            _ => at,
+        };
+        Some((self.fixed.get(at)?.cell)(source, object))
     }
 }
 

@@ -8,15 +8,16 @@ use super::{
     data::TableData,
     filter::Filter,
     id::TableId,
-    kinds::row_list,
+    kinds::{row_list, server_list},
     rows::{ListOptions, Listing, Row},
     spec::Column,
 };
 use crate::{
-    domain::{Kind, ObjectRef},
+    domain::{Kind, ObjectRef, Selector},
     insight::{alerts::LinkedAlert, policy::Finding, timeline::TimedChange},
+    inventory::{ServerColumn, ServerRow, ServerTable},
     text::width,
-    tui::detail::Detail,
+    tui::{detail::Detail, resources::state::Resource},
 };
 
 /// Number of rows sampled to size the columns. Measuring every row of a large table would be too
@@ -35,6 +36,10 @@ pub(crate) struct TableScreen {
     pub view: TableId,
     /// The objects whose changes a timeline shows; empty means all.
     pub scope: Vec<ObjectRef>,
+    /// The kind, if it has no table of its own.
+    pub resource: Option<Resource>,
+    /// The label selector that the table was opened with, as typed and parsed.
+    pub selector: Option<(String, Selector)>,
     list: Box<dyn Listing>,
     /// Whether the list holds the rows of the server-side table.
     early: bool,
@@ -42,7 +47,7 @@ pub(crate) struct TableScreen {
     pub offset: usize,
     pub filter: Filter,
     /// Name of the sort column; `None` is the table's default order.
-    pub sort: Option<&'static str>,
+    pub sort: Option<String>,
     pub reverse: bool,
     pub marked: BTreeSet<ObjectRef>,
     /// Width of the widest cell of each column, visible or not, so that columns do not jump while
@@ -59,7 +64,7 @@ pub(crate) struct TableScreen {
     /// The last drawn position of the rows and headers, for mouse clicks.
     pub drawn: Drawn,
     built_from: Option<InputVersions>,
-    /// Incremented whenever the filter, order or namespace changes.
+    /// Incremented whenever the filter, the order, the namespace or the server's rows change.
     options_version: u64,
 }
 
@@ -68,7 +73,7 @@ pub(crate) struct TableScreen {
 pub(crate) struct Drawn {
     pub rows: Rect,
     /// The start, end and name of each column header.
-    pub heads: Vec<(u16, u16, &'static str)>,
+    pub heads: Vec<(u16, u16, String)>,
 }
 
 impl TableScreen {
@@ -76,6 +81,8 @@ impl TableScreen {
         Self {
             view,
             scope: Vec::new(),
+            resource: None,
+            selector: None,
             list: row_list(view, false),
             early: false,
             cursor: 0,
@@ -116,6 +123,32 @@ impl TableScreen {
         self.to_top = true;
     }
 
+    /// Replaces the rows of a server-side table.
+    pub(crate) fn set_server_table(&mut self, state: ServerTable) {
+        let Some(resource) = &mut self.resource else {
+            return;
+        };
+        let before = std::mem::replace(&mut resource.table, state);
+        if before.columns != resource.table.columns {
+            self.list = server_list(&resource.table.columns);
+            self.invalidate_rows();
+        }
+        self.options_version += 1;
+    }
+
+    /// Returns the row of an object in a server-side table, and the columns.
+    pub(crate) fn server_row(
+        &self,
+        object: &ObjectRef,
+    ) -> Option<(Arc<ServerRow>, Arc<Vec<ServerColumn>>)> {
+        let table = &self.resource.as_ref()?.table;
+        let row = table
+            .rows
+            .get(&object.key)
+            .filter(|row| row.kind == object.kind)?;
+        Some((row.clone(), table.columns.clone()))
+    }
+
     /// Updates the rows if an input has changed. `derived` is the version of the node capacities
     /// and symptoms.
     pub(crate) fn fill(&mut self, source: &TableData<'_>, namespace: Option<&str>, derived: u64) {
@@ -127,6 +160,7 @@ impl TableScreen {
         self.built_from = Some(versions);
         // keep the server-side rows until all pods are loaded
         let early = self.view == TableId::Pods
+            && self.selector.is_none()
             && inventory.pods.len() <= inventory.pod_rows.len()
             && !inventory.freshness(Kind::Pod).is_complete();
         if early != self.early {
@@ -134,20 +168,32 @@ impl TableScreen {
             self.list = row_list(self.view, early);
             self.invalidate_rows();
         }
-        let sort = self.sort.and_then(|name| {
+        let sort = self.sort.as_deref().and_then(|name| {
             let columns = self.list.columns();
             columns.iter().position(|column| column.name == name)
         });
         let options = ListOptions {
             namespace,
+            selector: self.selector.as_ref().map(|(_, selector)| selector),
             sort,
             reverse: self.reverse,
         };
-        self.list.refill(source, &mut self.filter, &options);
+        let resource = self.resource.as_ref();
+        self.list.refill(
+            &TableData {
+                resource,
+                ..*source
+            },
+            &mut self.filter,
+            &options,
+        );
         if !early {
             // deleted objects can no longer be part of a batch
             let exists = |object: &ObjectRef| {
-                inventory.object(object).is_some() || inventory.guest(object).is_some()
+                inventory.object(object).is_some()
+                    || inventory.guest(object).is_some()
+                    || resource
+                        .is_some_and(|resource| resource.table.rows.get(&object.key).is_some())
             };
             self.marked.retain(exists);
         }
@@ -210,11 +256,11 @@ impl TableScreen {
 
     /// Returns the details of the row under the cursor.
     pub(crate) fn detail(&self) -> Option<Detail> {
-        Some(Detail {
-            finding: self.finding(),
-            alert: self.alert(),
-            ..Detail::new(self.object()?)
-        })
+        let mut detail = Detail::new(self.object()?);
+        detail.finding = self.finding();
+        detail.alert = self.alert();
+        detail.remote.row = self.server_row(&detail.object);
+        Some(detail)
     }
 
     /// Moves the cursor by `by` rows.
@@ -240,11 +286,11 @@ impl TableScreen {
 
     /// Sorts by a column: amounts largest first, ages youngest first. Choosing the same column
     /// again reverses the order.
-    pub(crate) fn sort_by(&mut self, name: Option<&'static str>) {
-        if name.is_some() && self.sort == name {
+    pub(crate) fn sort_by(&mut self, name: Option<&str>) {
+        if name.is_some() && self.sort.as_deref() == name {
             self.reverse = !self.reverse;
         } else {
-            self.sort = name;
+            self.sort = name.map(str::to_owned);
             self.reverse = name.is_some_and(|name| self.begins_with_greatest(name));
         }
         self.invalidate_order();
@@ -261,9 +307,10 @@ impl TableScreen {
         let columns = self.columns();
         let at = self
             .sort
+            .as_deref()
             .and_then(|name| columns.iter().position(|column| column.name == name));
         let next = at.map_or(0, |at| at + 1);
-        self.sort_by(columns.get(next).map(|column| column.name));
+        self.sort_by(columns.get(next).map(|column| &*column.name));
     }
 
     /// Reverses the order.
@@ -300,7 +347,7 @@ pub(super) fn widen(widest: &mut Vec<u16>, columns: &[Column], rows: &[Row<'_>])
         let cells = rows.iter().filter_map(|row| row.cells.get(at));
         let longest = cells.map(|cell| width(&cell.text)).max().unwrap_or(0);
         if longest > 0 {
-            let needed = u16::try_from(longest.max(width(column.name))).unwrap_or(u16::MAX);
+            let needed = u16::try_from(longest.max(width(&column.name))).unwrap_or(u16::MAX);
             widest[at] = widest[at].max(needed.min(MAX_COLUMN_WIDTH));
         }
     }

@@ -14,13 +14,16 @@ use super::{
 };
 use crate::{
     domain::{Freshness, ObjectRef},
+    insight::capacity::Level,
     inventory::SourceId,
+    text::{clean, fit},
     tui::{
         alerts,
         app::App,
         detail,
         keymap::action::Act,
         overview, policy,
+        resources::{messages, state::Resource},
         widgets::{fresh_mark, fresh_message, panel},
     },
 };
@@ -37,7 +40,7 @@ const BAR: u64 = 10;
 
 /// Draws a full-screen table.
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, table: &mut TableScreen) {
-    let without = redundant_column(app, table.view);
+    let without = redundant_column(app, table);
     let needed = whole_width(table, without) + 2;
     let is_tall = frame.area().height >= STACKED_HEIGHT;
     let (main, side) = split_area(area, is_tall, needed, table.len());
@@ -88,12 +91,14 @@ fn split_area(area: Rect, is_tall: bool, needed: u16, rows: usize) -> (Rect, Opt
 }
 
 /// Returns the column that is redundant because all rows share one namespace or one installation.
-fn redundant_column(app: &App, view: TableId) -> Option<&'static str> {
+fn redundant_column(app: &App, table: &TableScreen) -> Option<&'static str> {
     let instances = app.inventory.sources.keys();
     let instances = instances.filter(|id| overview::source_status::argo(id).is_some());
-    match view {
+    match table.view {
         TableId::Guests => (app.inventory.proxmox.len() < 2).then_some("SOURCE"),
         TableId::Apps if app.namespace.is_none() && instances.count() < 2 => Some("SOURCE"),
+        // a cluster-scoped kind may have a column of this name
+        TableId::Server => namespace(app, table).map(|_| "NAMESPACE"),
         _ => app.namespace.as_ref().map(|_| "NAMESPACE"),
     }
 }
@@ -105,23 +110,17 @@ fn draw_main(
     table: &mut TableScreen,
     without: Option<&str>,
 ) {
-    let unknown = Freshness::Live(app.now);
-    let app_freshness = overview::argocd::freshness(&app.inventory);
-    let freshness = match table.view {
-        TableId::Apps => &app_freshness,
-        view => view
-            .kind()
-            .map_or(&unknown, |kind| app.inventory.freshness(kind)),
-    };
-    let title = title(app, table);
+    let freshness = &freshness(app, table);
+    let title = title(app, table, freshness);
     let mark = loading_progress(freshness)
         .or_else(|| (table.view == TableId::Alerts).then(|| alerts::status::mark(app)))
+        .or_else(|| messages::polling_mark(table.resource.as_ref()?))
         .or_else(|| {
             overview::source_status::mark(app, overview::source_status::of_view(table.view)?)
         })
         .unwrap_or_else(|| fresh_mark(freshness, app.now));
     let mut inner = panel(frame, area, &app.theme, &title, &mark, true);
-    for line in source_problems(app, table.view, inner) {
+    for line in source_problems(app, table, inner) {
         frame.render_widget(line, Rect { height: 1, ..inner });
         inner.y += 1;
         inner.height -= 1;
@@ -142,8 +141,29 @@ fn draw_main(
     draw_table(frame, inner, &app.theme, &app.source(), table, without);
 }
 
+/// Returns the freshness of the rows that a table shows.
+fn freshness(app: &App, table: &TableScreen) -> Freshness {
+    let found = match (table.view, &table.resource) {
+        (TableId::Server, Some(resource)) => resource.table.freshness.clone(),
+        (TableId::Apps, _) => overview::argocd::freshness(&app.inventory),
+        (view, _) => view.kind().map_or(Freshness::Live(app.now), |kind| {
+            app.inventory.freshness(kind).clone()
+        }),
+    };
+    match (found, namespace(app, table)) {
+        // nothing is known about a namespace that is not among those that are read
+        (Freshness::Partial(read, denial), Some(selected))
+            if table.unfiltered() == 0 && !read.iter().any(|name| **name == *selected) =>
+        {
+            Freshness::Forbidden(denial)
+        }
+        (found, _) => found,
+    }
+}
+
 /// Renders the problems with the sources of a table, in at most a third of its height.
-fn source_problems(app: &App, view: TableId, room: Rect) -> Vec<Line<'static>> {
+fn source_problems(app: &App, table: &TableScreen, room: Rect) -> Vec<Line<'static>> {
+    let view = table.view;
     let filter = overview::source_status::of_view(view);
     let gaps = if view == TableId::Findings {
         policy::gaps(app, room.width)
@@ -154,20 +174,39 @@ fn source_problems(app: &App, view: TableId, room: Rect) -> Vec<Line<'static>> {
         overview::source_status::lines(app, filter, room.width)
     });
     lines.extend(gaps);
+    let warning = table.resource.as_ref().and_then(messages::warning);
+    lines.extend(warning.map(|text| {
+        let text = fit(&format!(" {text}"), usize::from(room.width));
+        Line::styled(text, app.theme.level(Level::Warning))
+    }));
     lines.truncate(usize::from(room.height / 3));
     lines
 }
 
 /// Returns the namespace that a table is limited to, if its rows are namespaced.
-fn namespace(app: &App, view: TableId) -> Option<&str> {
+fn namespace<'a>(app: &'a App, table: &TableScreen) -> Option<&'a str> {
     let namespace = app.namespace.as_deref();
-    namespace.filter(|_| view.is_namespaced())
+    let resource = table.resource.as_ref();
+    namespace.filter(|_| resource.map_or(table.view.is_namespaced(), Resource::is_namespaced))
 }
 
-fn title(app: &App, table: &TableScreen) -> String {
-    let mut title = table.view.title(&app.profile);
-    title.push_str(&format!(" · {}", table.len()));
-    if !table.filter.text.is_empty() {
+/// Returns the word for the rows of a table.
+fn noun(app: &App, table: &TableScreen) -> String {
+    let resource = table.resource.as_ref();
+    resource.map_or_else(
+        || table.view.title(&app.profile),
+        |resource| clean(&resource.title()).into_owned(),
+    )
+}
+
+fn title(app: &App, table: &TableScreen, freshness: &Freshness) -> String {
+    let mut title = noun(app, table);
+    // a list that was not read has no count
+    let is_counted = table.unfiltered() > 0 || freshness.has_rows();
+    if is_counted {
+        title.push_str(&format!(" · {}", table.len()));
+    }
+    if is_counted && !table.filter.text.is_empty() {
         title.push_str(&format!(" of {}", table.unfiltered()));
     }
     if !table.scope.is_empty() {
@@ -180,15 +219,18 @@ fn title(app: &App, table: &TableScreen) -> String {
         TableId::Incidents => title.push_str(&overview::counted(app).unwrap_or_default()),
         _ => {}
     }
-    if let Some(namespace) = namespace(app, table.view) {
+    if let Some(namespace) = namespace(app, table) {
         title.push_str(&format!(" · only {namespace}"));
+    }
+    if let Some((selector, _)) = &table.selector {
+        title.push_str(&format!(" · -l {selector}"));
     }
     if !table.filter.text.is_empty() {
         let is_fuzzy = table.filter.is_fuzzy() && table.len() > 0;
         let similar = if is_fuzzy { "only similar to " } else { "" };
         title.push_str(&format!(" · {similar}/{}", table.filter.text));
     }
-    if let Some(column) = table.sort {
+    if let Some(column) = &table.sort {
         let arrow = if table.reverse { "↓" } else { "↑" };
         title.push_str(&format!(" · by {column} {arrow}"));
     }
@@ -234,13 +276,8 @@ fn empty(app: &App, table: &TableScreen, freshness: &Freshness) -> String {
     {
         return "◌ Looking for causes.".into();
     }
-    if let Some(namespace) = namespace(app, table.view)
-        && freshness.is_complete()
-    {
-        return format!(
-            "No {} in namespace {namespace}.",
-            table.view.title(&app.profile)
-        );
+    if let Some(text) = empty_list(app, table, freshness) {
+        return text;
     }
     let is_proxmox = matches!(
         table.view,
@@ -269,7 +306,41 @@ fn empty(app: &App, table: &TableScreen, freshness: &Freshness) -> String {
     if table.view == TableId::Probes && app.inventory.probes.is_empty() {
         return "No endpoint is configured: see [[probe]] in the configuration.".into();
     }
-    fresh_message(freshness, &table.view.title(&app.profile), app.now)
+    fresh_message(freshness, &noun(app, table), app.now)
+}
+
+/// Explains a list that is empty because of its namespace, its selector, a missing permission or
+/// the contents of a dump.
+fn empty_list(app: &App, table: &TableScreen, freshness: &Freshness) -> Option<String> {
+    let noun = noun(app, table);
+    let place = namespace(app, table).map(|name| format!(" in namespace {name}"));
+    match (freshness, &table.selector) {
+        (Freshness::NotConfigured, _) if app.inventory.is_dump() => {
+            Some(format!("? {noun}: not in the dump."))
+        }
+        (Freshness::Forbidden(_), _) => table
+            .resource
+            .as_ref()
+            .and_then(messages::forbidden)
+            .or_else(|| {
+                let kind = table
+                    .view
+                    .kind()
+                    .filter(|kind| kind.resource().namespaced)?;
+                let reason = fresh_message(freshness, &noun, app.now);
+                let (name, namespace) = (kind.resource().plural, app.namespace.as_deref());
+                let namespace = namespace.unwrap_or("NAMESPACE");
+                Some(format!(
+                    "{reason} To try one namespace, type :{name} -n {namespace}"
+                ))
+            }),
+        (Freshness::Live(_), Some((selector, _))) => Some(format!(
+            "No {noun}{} match {selector}.",
+            place.unwrap_or_default()
+        )),
+        (Freshness::Live(_), None) => Some(format!("No {noun}{}.", place?)),
+        _ => None,
+    }
 }
 
 #[cfg(test)]

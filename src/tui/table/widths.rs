@@ -164,7 +164,7 @@ mod tests {
 
     const fn column(name: &'static str, rank: u8) -> Column {
         Column {
-            name,
+            name: std::borrow::Cow::Borrowed(name),
             right: false,
             names: false,
             cut: Cut::End,

@@ -6,23 +6,14 @@ use serde_json::{Value, json};
 
 use super::{
     cluster::{Cluster, assets, unavailable},
-    pod, report, text,
+    pod, report,
 };
 
 const NAMESPACE: &str = "/api/v1/namespaces/default";
 
 /// Saves the output of kubectl. Returns `None` if it is not installed.
 fn save(cluster: &Cluster, arguments: &[&str], file: &Path) -> Option<()> {
-    let folder = cluster.folder.path();
-    let output = std::process::Command::new("kubectl")
-        .args(["--context", "admin"])
-        .args(arguments)
-        .env("KUBECONFIG", folder.join("kubeconfig"))
-        .env("HOME", folder)
-        .output()
-        .ok()?;
-    assert!(output.status.success(), "{}", text(&output));
-    std::fs::write(file, output.stdout).unwrap();
+    std::fs::write(file, super::kubectl(cluster, arguments)?).unwrap();
     Some(())
 }
 

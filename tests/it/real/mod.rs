@@ -13,6 +13,7 @@ mod generated;
 mod other_kinds;
 mod panes;
 mod random_cluster;
+mod resources;
 mod scheduler;
 
 use std::process::Output;
@@ -35,6 +36,20 @@ async fn redbutton(cluster: &Cluster, user: &str, arguments: &[&str]) -> Output 
         .output()
         .await
         .unwrap()
+}
+
+/// Returns what kubectl prints for the admin, or `None` if it is not installed.
+fn kubectl(cluster: &Cluster, arguments: &[&str]) -> Option<String> {
+    let folder = cluster.folder.path();
+    let output = std::process::Command::new("kubectl")
+        .args(["--context", "admin"])
+        .args(arguments)
+        .env("KUBECONFIG", folder.join("kubeconfig"))
+        .env("HOME", folder)
+        .output()
+        .ok()?;
+    assert!(output.status.success(), "{}", text(&output));
+    Some(String::from_utf8(output.stdout).unwrap())
 }
 
 fn text(output: &Output) -> String {

@@ -10,6 +10,7 @@ mod fix;
 mod forwards;
 mod journal;
 mod matrix;
+mod resources;
 mod session;
 mod user_commands;
 

@@ -1,6 +1,5 @@
 //! Plans typed `argocd` commands that have an equivalent action in the console.
 
-use super::selector::selector;
 use crate::{
     domain::{App, AppResource, AppVia, Kind, Object, ObjectRef, Profile, Selector, Time},
     inventory::Inventory,
@@ -222,7 +221,7 @@ fn parse(line: &[String]) -> Option<AppCommand<'_>> {
                 command.flags.other_manifests = true;
             }
             ("sync" | "delete", "-l" | "--selector") => {
-                command.selector = Some(selector(value()?)?)
+                command.selector = Some(Selector::parse(value()?)?)
             }
             ("rollback", "--prune") | ("set", "--auto-prune") => command.flags.prune = is_on,
             ("delete", "--cascade") => orphans = !is_on,

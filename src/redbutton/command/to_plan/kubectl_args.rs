@@ -1,6 +1,6 @@
 //! Parses an `oc`, `kubectl` or `virtctl` command into an action and its objects.
 
-use super::{resources::Scope, selector::selector};
+use super::resources::Scope;
 use crate::{
     domain::{Kind, ObjectRef, Selector},
     inventory::Inventory,
@@ -87,7 +87,8 @@ impl KubectlCommand {
                     typed.replicas = Some(count.parse().ok()?);
                 }
                 "-l" | "--selector" => {
-                    typed.selector = Some(selector(&value.or_else(|| rest.next().cloned())?)?);
+                    typed.selector =
+                        Some(Selector::parse(&value.or_else(|| rest.next().cloned())?)?);
                 }
                 "--cascade" => {
                     typed.orphans = matches!(value.as_deref(), Some("orphan" | "false"));

@@ -5,7 +5,6 @@ mod kubectl;
 mod kubectl_args;
 mod proxmox;
 mod resources;
-mod selector;
 pub(super) mod unplanned;
 
 use super::Judgement;

@@ -3,10 +3,7 @@
 use serde_json::json;
 
 use super::http::{Getter, ReadError};
-use crate::{
-    domain::{Kind, Text},
-    sources::kube::decode::crd::Json,
-};
+use crate::{domain::Text, sources::kube::decode::crd::Json};
 
 /// Returns the user name and groups as the server sees them; `None` if the server is too old to
 /// report them.
@@ -61,16 +58,16 @@ pub(in crate::sources::kube) async fn projects(getter: &Getter) -> Vec<Text> {
         .collect()
 }
 
-/// Returns those of `namespaces` in which the user may list `kind`.
+/// Returns those of `namespaces` in which the user may list a resource.
 pub(in crate::sources::kube) async fn allowed(
     getter: &Getter,
-    kind: Kind,
+    group: &str,
+    plural: &str,
     namespaces: &[Text],
 ) -> Vec<Text> {
-    let resource = kind.resource();
     let mut found = Vec::new();
     for namespace in namespaces {
-        if can_i(getter, "list", resource.group, resource.plural, namespace)
+        if can_i(getter, "list", group, plural, namespace)
             .await
             .unwrap_or_default()
         {

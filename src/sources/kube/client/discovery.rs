@@ -98,6 +98,7 @@ fn aggregated(groups: Json<'_>, served: &mut Served) {
                 let mut subresources = resource.list("subresources");
                 let kind = ApiKind {
                     kind: resource.text("responseKind.kind").into(),
+                    singular: resource.text("singularResource").into(),
                     namespaced: resource.text("scope") == "Namespaced",
                     has_status: subresources
                         .any(|subresource| subresource.text("subresource") == "status"),
@@ -193,6 +194,7 @@ fn resource_list(served: &mut Served, group: &str, version: &str, list: Json<'_>
         let status = format!("{plural}/status");
         let kind = ApiKind {
             kind: resource.text("kind").into(),
+            singular: resource.text("singularName").into(),
             namespaced: resource.flag("namespaced"),
             has_status: list
                 .list("resources")

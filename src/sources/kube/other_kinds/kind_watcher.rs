@@ -12,12 +12,11 @@ use std::{
 };
 
 use http_body_util::BodyExt;
-use serde::Deserialize;
 use serde_json::Value;
 use tokio::{sync::Mutex, time::Instant};
 
 use super::{
-    requests::{self, Limit, ListError, unreadable},
+    requests::{self, Limit, ListError, WatchEvent, unreadable},
     selection,
     shared::{Shared, record},
     slim::slim,
@@ -61,13 +60,6 @@ struct SentState {
     /// Hash and length of each object's JSON.
     objects: BTreeMap<Key, (u64, usize)>,
     since_sweep: usize,
-}
-
-#[derive(Deserialize)]
-struct WatchEvent {
-    #[serde(rename = "type")]
-    kind: String,
-    object: Value,
 }
 
 fn key_of(object: &Value) -> Key {

@@ -35,6 +35,8 @@ use kind_watcher::KindWatcher;
 use shared::{Shared, record};
 
 pub(crate) use on_demand::FetchError;
+pub(super) use requests::{WatchEvent, unreadable};
+pub(super) use selection::holds_credentials;
 pub(super) use slim::without_secrets;
 
 /// Interval between discovery runs.
@@ -71,9 +73,10 @@ impl OtherKinds {
         tx: mpsc::Sender<Update>,
         health: watch::Receiver<Health>,
         translator: SharedTranslator,
+        apis_changed: Arc<Notify>,
     ) -> Self {
         Self {
-            shared: Shared::new(getter, tx, health, translator),
+            shared: Shared::new(getter, tx, health, translator, apis_changed),
         }
     }
 

@@ -9,7 +9,7 @@ use super::{
     slim::slim,
 };
 use crate::{
-    domain::{ApiKind, Custom, Kind, Object},
+    domain::{ApiKind, Custom, Kind, Object, ObjectRef},
     sources::kube::{
         KubeReader,
         client::http::{ReadError, url_encode},
@@ -59,6 +59,27 @@ impl KubeReader {
             kind: kind.name.clone(),
             ..translator.custom(object)
         }))))
+    }
+
+    /// Like [`Self::fetch`], by reference. An object of a kind that is not served does not exist.
+    pub(crate) async fn fetch_object(
+        &self,
+        object: &ObjectRef,
+    ) -> Result<Option<Object>, FetchError> {
+        let served = self.served.read().await;
+        let kind = served
+            .kinds
+            .iter()
+            .find(|kind| kind.name == object.kind)
+            .cloned();
+        drop(served);
+        match kind {
+            Some(kind) => {
+                self.fetch(&kind, &object.key.namespace, &object.key.name)
+                    .await
+            }
+            None => Ok(None),
+        }
     }
 
     /// Returns the namespaces that contain an object with this name.

@@ -77,6 +77,14 @@ struct Page<'a> {
     items: Option<Vec<&'a RawValue>>,
 }
 
+/// A line of a JSON watch.
+#[derive(Deserialize)]
+pub(in crate::sources::kube) struct WatchEvent {
+    #[serde(rename = "type")]
+    pub kind: String,
+    pub object: Value,
+}
+
 /// All objects of a kind, slimmed.
 pub(super) struct List {
     /// The objects as JSON text, which takes far less memory than a parsed tree.
@@ -93,7 +101,7 @@ pub(super) fn accept(kind: &ApiKind) -> &'static str {
     }
 }
 
-pub(super) fn unreadable(err: serde_json::Error) -> ReadError {
+pub(in crate::sources::kube) fn unreadable(err: serde_json::Error) -> ReadError {
     WireError::from(err).into()
 }
 

@@ -87,9 +87,14 @@ pub(super) fn is_backup_record(kind: &ApiKind) -> bool {
     is_among(kind, &BACKUP_RECORDS)
 }
 
+/// Whether any field of the kind's objects may be a credential.
+pub(in crate::sources::kube) fn holds_credentials(kind: &ApiKind) -> bool {
+    is_among(kind, &CREDENTIALS)
+}
+
 /// Whether only the metadata of the kind's objects is read.
 pub(super) fn is_metadata_only(kind: &ApiKind) -> bool {
-    &*kind.name == "ServiceAccount" || is_among(kind, &CREDENTIALS)
+    &*kind.name == "ServiceAccount" || holds_credentials(kind)
 }
 
 /// Returns the query that excludes objects which are only copies. It is empty or begins with `&`.

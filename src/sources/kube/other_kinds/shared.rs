@@ -26,8 +26,9 @@ pub(super) struct Shared {
     pub translator: SharedTranslator,
     pub requests: Semaphore,
     pub watches: Semaphore,
-    /// Notified when an APIService changes, for example when the first CRD of a group is installed.
-    pub apis_changed: Notify,
+    /// Notified when an APIService changes, for example when the first CRD of a group is installed,
+    /// and when a table finds a new kind.
+    pub apis_changed: Arc<Notify>,
 }
 
 impl Shared {
@@ -36,6 +37,7 @@ impl Shared {
         tx: mpsc::Sender<Update>,
         health: watch::Receiver<Health>,
         translator: SharedTranslator,
+        apis_changed: Arc<Notify>,
     ) -> Arc<Self> {
         Arc::new(Self {
             getter,
@@ -44,7 +46,7 @@ impl Shared {
             translator,
             requests: Semaphore::new(MAX_REQUESTS),
             watches: Semaphore::new(MAX_WATCHES),
-            apis_changed: Notify::new(),
+            apis_changed,
         })
     }
 

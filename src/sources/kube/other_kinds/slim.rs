@@ -21,14 +21,17 @@ const RECORD_STATUS: [&str; 3] = ["phase", "message", "completionTimestamp"];
 pub(in crate::sources::kube) fn without_secrets(kind: &ApiKind, object: &mut Value) {
     // List items and partial objects do not carry their own kind.
     if let Some(fields) = object.as_object_mut() {
-        if selection::is_metadata_only(kind) {
+        if selection::holds_credentials(kind) {
             fields.retain(|name, _| name == "metadata");
         }
         fields.insert("apiVersion".into(), kind.api_version().into());
         fields.insert("kind".into(), kind.kind.as_str().into());
     }
     sanitize(object);
-    mask_by_field_name(object);
+    // A schema names secret fields, but holds none of their values.
+    if kind.name != "CustomResourceDefinition" {
+        mask_by_field_name(object);
+    }
 }
 
 /// Prepares an object for storage: drops unused and large fields and masks secrets.

@@ -15,7 +15,7 @@ impl Searchable for &Line {
 
 const fn column(name: &'static str, right: bool, rank: u8) -> Column {
     Column {
-        name,
+        name: std::borrow::Cow::Borrowed(name),
         right,
         names: false,
         cut: Cut::End,
@@ -27,16 +27,19 @@ const fn column(name: &'static str, right: bool, rank: u8) -> Column {
     }
 }
 
-const COLUMNS: [Column; 5] = [
-    Column {
-        names: true,
-        ..column("NAME", false, 0)
-    },
-    column("NODE", false, 3),
-    column("CPU USE", true, 1),
-    column("AGE", true, 0),
-    column("IMAGE", false, DETAIL_RANK),
-];
+fn columns() -> [Column; 5] {
+    [
+        Column {
+            names: true,
+            ..column("NAME", false, 0)
+        },
+        column("NODE", false, 3),
+        column("CPU USE", true, 1),
+        column("AGE", true, 0),
+        column("IMAGE", false, DETAIL_RANK),
+    ]
+}
+
 const DETAIL_RANK: u8 = crate::tui::table::spec::DETAIL;
 
 fn lines() -> Vec<Line> {
@@ -58,7 +61,7 @@ fn names(text: &str) -> Vec<&'static str> {
     let (lines, mut filter) = (lines(), Filter::new(text));
     let mut rows = vec![0, 1, 2];
     let mut caches = [MatchCache::default(); 3];
-    filter.keep(&COLUMNS, &mut rows, &mut caches, |at| &lines[at as usize]);
+    filter.keep(&columns(), &mut rows, &mut caches, |at| &lines[at as usize]);
     rows.iter().map(|at| lines[*at as usize].0[0]).collect()
 }
 
@@ -116,7 +119,7 @@ fn fuzzy_match_needs_nearby_letters_in_a_name() {
     )];
     let mut filter = Filter::new("plex");
     let mut rows = vec![0];
-    filter.keep(&COLUMNS, &mut rows, &mut [MatchCache::default()], |at| {
+    filter.keep(&columns(), &mut rows, &mut [MatchCache::default()], |at| {
         &lines[at as usize]
     });
     assert!(rows.is_empty(), "letters that are far apart do not match");
@@ -126,12 +129,15 @@ fn fuzzy_match_needs_nearby_letters_in_a_name() {
 fn match_in_another_column_is_not_a_name_match() {
     let (lines, mut filter) = (lines(), Filter::new("node"));
     let (mut rows, mut caches) = (vec![0, 1, 2], [MatchCache::default(); 3]);
-    filter.keep(&COLUMNS, &mut rows, &mut caches, |at| &lines[at as usize]);
+    filter.keep(&columns(), &mut rows, &mut caches, |at| &lines[at as usize]);
     assert!(!filter.is_in_name(caches[0]));
     let mut filter = Filter::new("node plex");
-    filter.keep(&COLUMNS, &mut rows, &mut [MatchCache::default(); 3], |at| {
-        &lines[at as usize]
-    });
+    filter.keep(
+        &columns(),
+        &mut rows,
+        &mut [MatchCache::default(); 3],
+        |at| &lines[at as usize],
+    );
     assert!(!filter.is_fuzzy());
     assert_eq!(rows, [0]);
 }
@@ -141,8 +147,8 @@ fn matches_are_highlighted() {
     let (lines, mut filter) = (lines(), Filter::new("arr node:3"));
     let mut rows = vec![0, 1, 2];
     let mut caches = [MatchCache::default(); 3];
-    filter.keep(&COLUMNS, &mut rows, &mut caches, |at| &lines[at as usize]);
-    assert_eq!(filter.marks(0, &COLUMNS, "sonarr-1"), vec![3..6]);
-    assert_eq!(filter.marks(1, &COLUMNS, "node3"), vec![4..5]);
-    assert!(filter.marks(3, &COLUMNS, "arr").is_empty());
+    filter.keep(&columns(), &mut rows, &mut caches, |at| &lines[at as usize]);
+    assert_eq!(filter.marks(0, &columns(), "sonarr-1"), vec![3..6]);
+    assert_eq!(filter.marks(1, &columns(), "node3"), vec![4..5]);
+    assert!(filter.marks(3, &columns(), "arr").is_empty());
 }

@@ -185,7 +185,15 @@ pub(super) static OTHERS: TableSpec<Object> = TableSpec {
         .rank(8),
     ],
     each: |source, view, row| {
-        let TableId::Custom(kind) = view else { return };
+        let TableId::Custom(kind) = view else {
+            let stored = source
+                .resource
+                .and_then(|kind| source.inventory.custom(&kind.name));
+            for object in stored.into_iter().flat_map(|table| table.iter()) {
+                row(&Object::Custom(object.clone()).into());
+            }
+            return;
+        };
         for key in source.inventory.keys_of(kind) {
             let reference = kind.at(&key);
             if let Some(object) = source.inventory.object(&reference) {

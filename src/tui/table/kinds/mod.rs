@@ -10,6 +10,7 @@ mod misc;
 mod policy;
 mod probes;
 mod proxmox;
+mod server;
 mod status;
 mod storage;
 mod timeline;
@@ -23,6 +24,7 @@ pub(crate) use incidents::{concerns, incident_level, namespace_of};
 pub(crate) use misc::amount;
 pub(crate) use probes::sparkline as probe_past;
 pub(crate) use proxmox::{guest_level, storage_fill};
+pub(super) use server::server_list;
 pub(crate) use status::{pod_state, state_at};
 pub(crate) use storage::{claim_level, claim_status};
 pub(crate) use vms::{status_level, vm_level};
@@ -72,6 +74,7 @@ pub(super) fn row_list(view: TableId, early: bool) -> Box<dyn Listing> {
         TableId::Tasks => of(&proxmox::TASKS, view),
         TableId::PveStorages => of(&proxmox::STORAGES, view),
         TableId::Probes => of(&probes::PROBES, view),
-        TableId::Custom(_) => of(&misc::OTHERS, view),
+        TableId::Custom(_) | TableId::Stored => of(&misc::OTHERS, view),
+        TableId::Server => server_list(&[]),
     }
 }

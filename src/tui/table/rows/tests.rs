@@ -21,6 +21,7 @@ fn source<'a>(inventory: &'a Inventory, profile: &'a Profile) -> TableData<'a> {
         losses: &[],
         incidents: &[],
         alerts: &[],
+        resource: None,
         symptoms: &[],
         changes: &[],
         namespace: None,
@@ -61,6 +62,7 @@ impl Fixture {
 
 const PLAIN: ListOptions<'_> = ListOptions {
     namespace: None,
+    selector: None,
     sort: None,
     reverse: false,
 };
@@ -119,6 +121,7 @@ fn sorts_by_column_and_limits_to_namespace() {
         namespace: Some("b"),
         sort: name,
         reverse: true,
+        ..PLAIN
     };
     assert_eq!(fixture.names(&options), ["Y", "x"]);
     assert_eq!(fixture.list.unfiltered(), 2);

@@ -2,6 +2,7 @@
 
 use crate::support::dump::now;
 use crate::support::{render, screen};
+mod arguments;
 mod contexts;
 mod sticky;
 

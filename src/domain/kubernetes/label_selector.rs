@@ -2,23 +2,25 @@
 
 use crate::domain::{List, Requirement, Selector, Text};
 
-/// Parses the argument of `-l`: `a=b,c!=d,e in (x,y),f,!g`. `None` if it is not understood.
-pub(super) fn selector(text: &str) -> Option<Selector> {
-    let mut depth = 0;
-    let parts = text.split(|letter| {
-        depth += match letter {
-            '(' => 1,
-            ')' => -1,
-            _ => 0,
-        };
-        letter == ',' && depth == 0
-    });
-    let expressions = parts.map(requirement).collect::<Option<List<_>>>()?;
-    Some(Selector {
-        expressions,
-        present: true,
-        ..Selector::default()
-    })
+impl Selector {
+    /// Parses the argument of `-l`: `a=b,c!=d,e in (x,y),f,!g`. `None` if it is not understood.
+    pub(crate) fn parse(text: &str) -> Option<Self> {
+        let mut depth = 0;
+        let parts = text.split(|letter| {
+            depth += match letter {
+                '(' => 1,
+                ')' => -1,
+                _ => 0,
+            };
+            letter == ',' && depth == 0
+        });
+        let expressions = parts.map(requirement).collect::<Option<List<_>>>()?;
+        Some(Self {
+            expressions,
+            present: true,
+            ..Self::default()
+        })
+    }
 }
 
 fn requirement(text: &str) -> Option<Requirement> {
@@ -35,6 +37,10 @@ fn requirement(text: &str) -> Option<Requirement> {
         (key, "NotIn", value)
     } else if let Some((key, value)) = text.split_once('=') {
         (key, "In", value.trim_start_matches('='))
+    } else if let Some((key, value)) = text.split_once('>') {
+        (key, "Gt", value)
+    } else if let Some((key, value)) = text.split_once('<') {
+        (key, "Lt", value)
     } else if let Some(key) = text.strip_prefix('!') {
         (key, "DoesNotExist", "")
     } else {
@@ -72,10 +78,14 @@ mod tests {
             ("app notin (db,web)", false),
             ("!new", false),
         ] {
-            assert_eq!(selector(text).unwrap().matches(&labels), matches, "{text}");
+            assert_eq!(
+                Selector::parse(text).unwrap().matches(&labels),
+                matches,
+                "{text}"
+            );
         }
         for text in ["", "app of (x)", "a b", "app in (x"] {
-            assert_eq!(selector(text), None, "{text}");
+            assert_eq!(Selector::parse(text), None, "{text}");
         }
     }
 }

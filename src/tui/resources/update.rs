@@ -1,0 +1,207 @@
+//! Starts and stops the reads for what is on screen, and applies their replies.
+
+use tokio::sync::oneshot;
+
+use super::{
+    names::is_api_kind,
+    protocol::{ResourceReply, ResourceRequest},
+    state::{Resource, Watch},
+};
+use crate::{
+    domain::{Freshness, Kind, Text},
+    inventory::{ServerTable, TableQuery},
+    tui::{
+        app::{App, Screen, StartMode},
+        channel::Request,
+        chrome::picker::namespace_names,
+        detail::Detail,
+        table::{id::TableId, state::TableScreen},
+    },
+};
+
+/// Seconds after which an object is read again if no watch reports its changes.
+const REFETCH_SECS: i64 = 10;
+
+/// Watches the table that is on screen and no other, and reads the object whose details are shown.
+/// A side panel is read only at a tick, so that scrolling sends no requests.
+pub(crate) fn follow_screen(app: &mut App, tick: bool) {
+    // the details of a row are part of its table
+    let is_detail = |screen: &Screen| matches!(screen, Screen::Detail(_));
+    let shown = app.stack.iter().rposition(|screen| !is_detail(screen));
+    let mut start = None;
+    for (at, screen) in app.stack.iter_mut().enumerate() {
+        let Some(resource) = server_resource(screen) else {
+            continue;
+        };
+        if shown != Some(at) {
+            resource.watch = None;
+        } else if resource.watch.is_none() || resource.namespace != app.namespace {
+            start = Some(at);
+        }
+    }
+    if let Some(at) = start {
+        start_watch(app, at);
+    }
+    follow_detail(app, shown, tick);
+}
+
+fn server_resource(screen: &mut Screen) -> Option<&mut Resource> {
+    match screen {
+        Screen::Table(table) if table.view == TableId::Server => table.resource.as_mut(),
+        _ => None,
+    }
+}
+
+fn start_watch(app: &mut App, at: usize) {
+    let (id, alternatives) = (app.next_id(), alternatives(app));
+    let Some(Screen::Table(table)) = app.stack.get_mut(at) else {
+        return;
+    };
+    let Some(resource) = &mut table.resource else {
+        return;
+    };
+    let (open, closed) = oneshot::channel();
+    resource.watch = Some(Watch { id, _open: open });
+    let selector = table.selector.as_ref().map(|(text, _)| text.clone());
+    let query = TableQuery {
+        name: resource.name.clone(),
+        namespace: app.namespace.clone().unwrap_or_default(),
+        selector: selector.unwrap_or_default(),
+        alternatives,
+    };
+    // rows from before the table was covered stay until they are replaced, and keep the cursor
+    let mut kept = resource.table.clone();
+    if resource.namespace != app.namespace {
+        kept.rows = Default::default();
+    }
+    kept.freshness = Freshness::Waiting;
+    resource.namespace.clone_from(&app.namespace);
+    table.set_server_table(kept);
+    let request = ResourceRequest::Watch { id, query, closed };
+    app.outbox.push(Request::Resources(request));
+}
+
+/// Returns the namespaces in which the user is most likely to have permissions, best first.
+fn alternatives(app: &App) -> Vec<Text> {
+    let mut names = vec![app.inventory.identity.namespace.clone()];
+    let watched = match app.inventory.freshness(Kind::Pod) {
+        Freshness::Partial(namespaces, _) => namespaces.clone(),
+        _ => namespace_names(app).into_iter().map(Text::from).collect(),
+    };
+    names.retain(|name| !name.is_empty());
+    let own = names.clone();
+    names.extend(watched.into_iter().filter(|name| !own.contains(name)));
+    names
+}
+
+fn shown_detail(stack: &mut [Screen]) -> Option<&mut Detail> {
+    match stack.last_mut()? {
+        Screen::Detail(detail) => Some(detail),
+        Screen::Table(table) => table.side.as_deref_mut(),
+        _ => None,
+    }
+}
+
+/// Keeps the shown details current if the inventory does not hold their object. `table` is the
+/// position of the screen that they were opened from.
+fn follow_detail(app: &mut App, table: Option<usize>, tick: bool) {
+    let Some(object) = shown_detail(&mut app.stack).map(|detail| detail.object.clone()) else {
+        return;
+    };
+    if app.opening != StartMode::Live
+        || app.inventory.object(&object).is_some()
+        || !is_api_kind(app, &object.kind)
+    {
+        return;
+    }
+    let row = match table.and_then(|at| app.stack.get(at)) {
+        Some(Screen::Table(table)) => table.server_row(&object),
+        _ => None,
+    };
+    let needs_read = match Kind::parse(&object.kind) {
+        // their rows hold all that the details show
+        Some(Kind::Secret | Kind::ConfigMap) => row.is_none(),
+        _ => row.is_some() || !app.inventory.is_listed(&object.kind),
+    };
+    let may_read = tick || matches!(app.stack.last(), Some(Screen::Detail(_)));
+    let Some(detail) = shown_detail(&mut app.stack) else {
+        return;
+    };
+    let version = row
+        .as_ref()
+        .map(|(row, _)| row.meta.resource_version.clone());
+    let remote = &mut detail.remote;
+    let is_due = remote.requested.as_ref().is_none_or(|(at, requested)| {
+        let is_unwatched = version.is_none() || matches!(remote.fetched, Some(Err(_)));
+        let is_old = app.now.duration_since(*at).as_secs() >= REFETCH_SECS;
+        *requested != version || (is_unwatched && is_old)
+    });
+    if !needs_read {
+        (remote.fetched, remote.requested) = (None, None);
+    } else if may_read && is_due {
+        remote.requested = Some((app.now, version));
+        app.outbox
+            .push(Request::Resources(ResourceRequest::Fetch(object)));
+    }
+    remote.row = row;
+}
+
+/// Applies a reply.
+pub(crate) fn on_reply(app: &mut App, reply: ResourceReply) {
+    match reply {
+        ResourceReply::Table(id, state) => {
+            if let Some(Screen::Table(table)) = watched_by(app, id).map(|at| &mut app.stack[at]) {
+                show(table, *state);
+            }
+            follow_screen(app, false);
+        }
+        ResourceReply::Refused(id, reason) => refuse(app, id, reason),
+        ResourceReply::Object(object, found) => {
+            let detail = shown_detail(&mut app.stack);
+            if let Some(detail) = detail.filter(|detail| detail.object == object) {
+                detail.remote.fetched = Some(found);
+            }
+        }
+    }
+}
+
+/// Returns the position of the table that has the watch with this ID.
+fn watched_by(app: &mut App, id: u64) -> Option<usize> {
+    app.stack.iter_mut().position(|screen| {
+        let watch = server_resource(screen).and_then(|resource| resource.watch.as_ref());
+        watch.is_some_and(|watch| watch.id == id)
+    })
+}
+
+/// Shows a new state. Earlier rows stay while a list is loading that has fewer so far.
+fn show(table: &mut TableScreen, mut state: ServerTable) {
+    if let Some(resource) = &table.resource
+        && matches!(state.freshness, Freshness::Waiting | Freshness::Loading(..))
+        && resource.table.rows.len() > state.rows.len()
+    {
+        state.rows = resource.table.rows.clone();
+        state.columns = resource.table.columns.clone();
+    }
+    table.set_server_table(state);
+}
+
+/// Closes a table that the server cannot provide. A kind that the inventory knows gets its plain
+/// table instead, which says why it is empty.
+fn refuse(app: &mut App, id: u64, reason: String) {
+    let Some(at) = watched_by(app, id) else {
+        return;
+    };
+    let Screen::Table(refused) = app.stack.remove(at) else {
+        return;
+    };
+    let name = refused.resource.as_ref().map(|resource| &resource.name);
+    match name.and_then(|name| TableId::named(name)) {
+        Some(view) => {
+            let mut table = TableScreen::new(view);
+            table.set_filter(&refused.filter.text);
+            table.selector = refused.selector;
+            app.stack.insert(at, Screen::Table(Box::new(table)));
+        }
+        None => app.notify(reason),
+    }
+}
