@@ -31,7 +31,9 @@ pub(super) fn outcome(
             .iter()
             .map(|problem| format!("▲ {problem}")),
     );
-    if outcome.is_changed {
+    if outcome.is_changed && !outcome.problems.is_empty() {
+        paragraphs.push("Check the file before you commit it.".into());
+    } else if outcome.is_changed {
         paragraphs.push(match &file.app {
             Some(app) => format!(
                 "Commit and push it. Argo CD app {} follows {}, and deploys it at its next sync.",

@@ -43,6 +43,7 @@ pub(crate) fn begin(app: &mut App) {
         file: None,
         paragraphs: vec!["◌ looking for its file".into()],
         next: None,
+        is_edited: false,
     })));
 }
 
@@ -87,6 +88,7 @@ pub(crate) fn on_reply(app: &mut App, id: u64, reply: EditReply) {
 /// Opens the editor if the file was found and may be changed, and else says why not.
 fn open_editor(app: &mut App, dialog: &mut EditDialog, file: ManifestFile) {
     dialog.paragraphs.clone_from(&file.explanation);
+    (dialog.next, dialog.is_edited) = (None, false);
     let read_only = match app.glass.seal() {
         Some(GlassError::Welded(reason)) => Some(reason),
         _ => None,
@@ -125,13 +127,22 @@ fn show_outcome(dialog: &mut EditDialog, outcome: &EditOutcome) {
     {
         dialog.paragraphs = report::outcome(file, location, outcome);
         let commit = || NextCommand::Commit(report::commit_command(location));
-        dialog.next = outcome.is_changed.then(commit);
+        dialog.next = (outcome.is_changed && outcome.problems.is_empty()).then(commit);
+        dialog.is_edited = true;
     }
 }
 
 /// Handles a key in the dialog.
-pub(crate) fn key(app: &mut App, key: KeyEvent, dialog: Box<EditDialog>) -> Vec<Effect> {
-    let copies = app.keys.act(key, KeyScope::Lists) == Some(Act::Copy);
+pub(crate) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<EditDialog>) -> Vec<Effect> {
+    let act = app.keys.act(key, KeyScope::Lists);
+    // a new search would fail on a file that does not parse
+    if act == Some(Act::Edit)
+        && dialog.is_edited
+        && let Some(file) = dialog.file.take()
+    {
+        open_editor(app, &mut dialog, file);
+    }
+    let copies = act == Some(Act::Copy);
     let effects = match (key.code, &dialog.next) {
         (KeyCode::Esc | KeyCode::Char('q'), _) => return Vec::new(),
         (KeyCode::Enter, Some(NextCommand::SecondChoice(line))) => {

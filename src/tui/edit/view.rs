@@ -49,6 +49,9 @@ pub(crate) fn hints<'a>(app: &'a App, dialog: &EditDialog) -> Vec<Key<'a>> {
     if matches!(dialog.next, Some(NextCommand::SecondChoice(_))) {
         hints.push(("enter", "review the second choice".into()));
     }
+    if dialog.is_edited {
+        hints.push((app.keys.key(Act::Edit), "edit again".into()));
+    }
     if dialog.next.is_some() {
         hints.push((app.keys.key(Act::Copy), "copy the command".into()));
     }

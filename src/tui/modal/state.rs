@@ -109,6 +109,8 @@ pub(crate) struct EditDialog {
     pub file: Option<ManifestFile>,
     pub paragraphs: Vec<String>,
     pub next: Option<NextCommand>,
+    /// Whether the editor has ended, so that it can be opened again.
+    pub is_edited: bool,
 }
 
 /// The command that an edit ends with.

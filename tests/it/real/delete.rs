@@ -27,14 +27,14 @@ fn console(cluster: &Cluster, user: &str) -> (Screen, tempfile::TempDir) {
     (screen, state)
 }
 
-/// Opens the confirmation for the first row of a list, and waits for lines of it.
+/// Opens the confirmation for one row of a table, and waits for lines of it.
 fn review(screen: &mut Screen, list: &str, name: &str, lines: &[&str]) {
     block_in_place(|| {
-        screen.resource(list, name);
+        screen.row(list, name);
         screen.send(DELETE);
         for line in lines {
             screen.wait_until(line, |text| {
-                text.contains("CONFIRM") && flat(text).contains(line)
+                text.contains("Dry run") && flat(text).contains(line)
             });
         }
     });
@@ -73,14 +73,14 @@ async fn a_config_map_is_deleted_only_as_shown_and_with_permission() {
     let (mut screen, _state) = console(&cluster, "reader");
     review(
         &mut screen,
-        "cm -n media",
+        "cm",
         "settings",
         &["refused:", "is forbidden"],
     );
 
     let (mut screen, _state) = console(&cluster, "admin");
     let lines = ["in use by 1 pod (mounts)", "the server would accept it"];
-    review(&mut screen, "cm -n media", "settings", &lines);
+    review(&mut screen, "cm", "settings", &lines);
     cluster
         .request("DELETE", &path, JSON, &json!({}))
         .await
@@ -88,7 +88,7 @@ async fn a_config_map_is_deleted_only_as_shown_and_with_permission() {
     cluster.create(MAPS, map).await;
     confirm(&mut screen, "UID in the precondition");
 
-    review(&mut screen, "cm -n media", "settings", &lines);
+    review(&mut screen, "cm", "settings", &lines);
     let edit = json!({"data": {"new": "value"}});
     cluster
         .request("PATCH", &path, "application/merge-patch+json", &edit)
@@ -97,7 +97,7 @@ async fn a_config_map_is_deleted_only_as_shown_and_with_permission() {
     confirm(&mut screen, "ResourceVersion in the precondition");
     assert!(exists(&cluster, &path).await);
 
-    review(&mut screen, "cm -n media", "settings", &lines);
+    review(&mut screen, "cm", "settings", &lines);
     confirm(&mut screen, "cm/media/settings no longer exists");
     assert!(!exists(&cluster, &path).await);
 }
@@ -141,7 +141,7 @@ async fn a_custom_resource_and_its_crd_are_deleted_in_their_own_group() {
     ];
     review(
         &mut screen,
-        "crd -l !none /clusters.b",
+        "crd",
         "clusters.b.example",
         &lines,
     );
@@ -155,7 +155,7 @@ async fn a_custom_resource_and_its_crd_are_deleted_in_their_own_group() {
     ];
     review(
         &mut screen,
-        "clusters.b.example -n media",
+        "clusters.b.example",
         "primary",
         &lines,
     );

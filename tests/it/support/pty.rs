@@ -265,12 +265,6 @@ impl Screen {
         });
     }
 
-    /// Opens the list of any kind, in which `name` must be the first row.
-    pub fn resource(&mut self, command: &str, name: &str) {
-        self.send(&format!(":{command}\r"));
-        self.wait(name);
-    }
-
     /// Opens the action menu and selects the entry that begins with `entry`.
     pub fn choose(&mut self, entry: &str) {
         let selected_entry = format!("▶ {entry}");

@@ -19,7 +19,7 @@ fn the_key_reaches_the_fitting_confirmation() {
         screen.row(table, row);
         screen.send(DELETE);
         screen.wait_until(command, |text| {
-            flat(text).contains(command) && text.contains("CONFIRM")
+            flat(text).contains(command) && text.contains("Proceed?")
         });
         screen.send(ESC);
         screen.wait("cancelled: nothing was changed");
@@ -48,7 +48,7 @@ fn a_secret_is_deleted_from_the_menu_and_its_value_is_never_shown() {
     session.create(secrets, secret);
     let screen = &mut session.screen;
     screen.break_glass("a test");
-    screen.resource("secrets -n homer", "doomed");
+    screen.row("secrets", "doomed");
     screen.send("x");
     screen.wait("delete  destroy");
     screen.send("j\r");

@@ -48,8 +48,7 @@ fn a_pod_leads_to_the_manifest_of_its_workload() {
         });
         screen.send(&format!("{typed}\r"));
         screen.wait(result);
-        screen.send(ESC);
-        screen.wait_absent("esc close");
+        screen.wait("e edit again");
     }
 }
 
@@ -77,7 +76,7 @@ fn without_a_file_the_setting_and_the_second_choice_are_shown() {
     screen.wait("No Argo CD app manages it");
     screen.wait("oc edit node");
     screen.send(ESC);
-    screen.wait_absent("esc close");
+    screen.wait_absent("Second choice");
 
     screen.row("deploy", "homer");
     screen.send("e");
