@@ -40,6 +40,12 @@ pub async fn handle(
         .split('/')
         .filter(|step| !step.is_empty())
         .collect();
+    let path = match path[..] {
+        ["apis", "project.openshift.io", "v1", "projects", name] if method == Method::DELETE => {
+            vec!["api", "v1", "namespaces", name]
+        }
+        _ => path,
+    };
     if path.first() == Some(&"lab") {
         return crate::lab::control::admin(&lab, &method, &path[1..], &headers, &query);
     }
@@ -283,8 +289,11 @@ fn projects(lab: &Lab, role: Role, name: Option<&str>, accept: &str) -> Response
         let found = items
             .iter()
             .find(|project| project["metadata"]["name"] == name);
-        let denied = || response::forbidden(role.user(), "get", &discovery::PROJECTS, name, name);
-        return found.map_or_else(denied, |project| {
+        let missing = || match role.may("get", "namespaces", name) {
+            true => response::not_found(&discovery::PROJECTS, name),
+            false => response::forbidden(role.user(), "get", &discovery::PROJECTS, name, name),
+        };
+        return found.map_or_else(missing, |project| {
             response::json_response(StatusCode::OK, project)
         });
     }

@@ -9,10 +9,10 @@ use axum::{
 };
 use serde_json::{Value, json};
 
-use super::{patch, request::KubeRequest, response};
+use super::{kinds::KINDS, patch, request::KubeRequest, response};
 use crate::lab::{
     objects::stamp,
-    sim::{garbage_collector, provision},
+    sim::{apps::CRD, garbage_collector, provision},
     state::Lab,
     world::WriteError,
 };
@@ -274,11 +274,25 @@ fn delete(lab: &Lab, request: &KubeRequest, options: &Value, dry: bool) -> Respo
     }
 }
 
-/// Deletes an object, or marks it for deletion if it has to wait. The simulation does the rest.
+/// Deletes an object, after the contents of a namespace or CRD, or marks it for deletion if it has to
+/// wait. The simulation does the rest.
 fn remove(lab: &Lab, request: &KubeRequest, object: &Value) {
     let namespace = object["metadata"]["namespace"].as_str().unwrap_or_default();
     let name = object["metadata"]["name"].as_str().unwrap_or_default();
     let now = jiff::Timestamp::now();
+    for kind in KINDS {
+        let contents = match request.kind.kind {
+            "Namespace" if kind.namespaced => lab
+                .world
+                .matching(kind.kind, |inner| inner["metadata"]["namespace"] == name),
+            CRD if format!("{}.{}", kind.plural, kind.group) == name => lab.world.all(kind.kind),
+            _ => Vec::new(),
+        };
+        for inner in contents {
+            let text = |field: &str| inner["metadata"][field].as_str().unwrap_or_default();
+            garbage_collector::remove(&lab.world, kind.kind, text("namespace"), text("name"), now);
+        }
+    }
     garbage_collector::remove(&lab.world, request.kind.kind, namespace, name, now);
 }
 

@@ -71,12 +71,7 @@ async fn a_config_map_is_deleted_only_as_shown_and_with_permission() {
     cluster.create("/api/v1/namespaces/media/pods", pod).await;
 
     let (mut screen, _state) = console(&cluster, "reader");
-    review(
-        &mut screen,
-        "cm",
-        "settings",
-        &["refused:", "is forbidden"],
-    );
+    review(&mut screen, "cm", "settings", &["refused:", "is forbidden"]);
 
     let (mut screen, _state) = console(&cluster, "admin");
     let lines = ["in use by 1 pod (mounts)", "the server would accept it"];
@@ -139,12 +134,7 @@ async fn a_custom_resource_and_its_crd_are_deleted_in_their_own_group() {
         "PVC media/data is deleted with",
         "lose the data of",
     ];
-    review(
-        &mut screen,
-        "crd",
-        "clusters.b.example",
-        &lines,
-    );
+    review(&mut screen, "crd", "clusters.b.example", &lines);
     screen.send(ESC);
     block_in_place(|| screen.wait("cancelled"));
 
@@ -153,12 +143,7 @@ async fn a_custom_resource_and_its_crd_are_deleted_in_their_own_group() {
         "PVC media/data is deleted with",
         "lose the data of primary",
     ];
-    review(
-        &mut screen,
-        "clusters.b.example",
-        "primary",
-        &lines,
-    );
+    review(&mut screen, "clusters.b.example", "primary", &lines);
     confirm(&mut screen, "no longer exists");
     assert!(!exists(&cluster, &object("b.example")).await);
     assert!(exists(&cluster, &object("a.example")).await);

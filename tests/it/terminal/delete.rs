@@ -61,3 +61,27 @@ fn a_secret_is_deleted_from_the_menu_and_its_value_is_never_shown() {
     assert!(!everything.contains("aHVudGVyMg") && !everything.contains("hunter2"));
     assert_eq!(session.get(&format!("{secrets}/doomed")), None);
 }
+
+#[test]
+fn a_project_takes_its_pvcs_and_needs_the_override() {
+    let mut session = Session::open("");
+    session.create(
+        "/api/v1/namespaces",
+        json!({"metadata": {"name": "scratch"}}),
+    );
+    let pvcs = "/api/v1/namespaces/scratch/persistentvolumeclaims";
+    let spec = json!({"volumeName": "by-hand", "resources": {"requests": {"storage": "1Gi"}}});
+    session.create(pvcs, json!({"metadata": {"name": "notes"}, "spec": spec}));
+    let screen = &mut session.screen;
+    screen.break_glass("a test");
+    screen.row("pvc", "scratch notes");
+    screen.row("projects", "scratch");
+    screen.send(DELETE);
+    screen.wait("no dry run available");
+    screen.wait("lose the data of scratch");
+    screen.proceed();
+    screen.wait_tray("scratch no longer exists");
+    session.until("the PVC is gone", &format!("{pvcs}/notes"), |pvc| {
+        pvc.is_none()
+    });
+}
