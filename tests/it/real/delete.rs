@@ -20,6 +20,7 @@ fn console(cluster: &Cluster, user: &str) -> (Screen, tempfile::TempDir) {
     let screen = block_in_place(|| {
         let mut screen =
             Screen::with_kubeconfig(&["--context", user], state.path(), Some(&kubeconfig));
+        screen.wait("nodes ready");
         screen.row("pods", "media-app");
         screen.break_glass("a test");
         screen
