@@ -137,10 +137,9 @@ pub(crate) fn coverage(inventory: &Inventory, now: Time) -> Coverage {
     }
     let unread = inventory.unread_kinds().into_iter();
     let plural = |kind: &str| Kind::parse(kind).map_or_else(|| kind.to_owned(), Kind::plural_group);
-    let mut unchecked: Vec<_> = unread
-        .map(|(kind, reason)| (plural(&kind), reason))
-        .collect();
-    unchecked.extend(alerts::gap(inventory).map(|(what, reason)| (what.to_owned(), reason)));
+    let of_alerts = alerts::gap(inventory).map(|(what, reason)| (what.to_owned(), reason));
+    let unread = unread.map(|(kind, reason)| (plural(&kind), reason));
+    let mut unchecked: Vec<_> = of_alerts.into_iter().chain(unread).collect();
     // an add-on that is absent from a dump is probably not installed
     let left_out = Kind::ALL.iter().filter(|kind| {
         kind.resource().builtin

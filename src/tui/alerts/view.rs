@@ -6,7 +6,7 @@ use super::keys::{alerts_of, object_of};
 use crate::{
     domain::ObjectRef,
     insight::alerts::{LinkedAlert, gap},
-    text::{age, clean, fit},
+    text::{age, clean},
     tui::{
         app::App, diagnosis::evidence::paragraph, keymap::action::Act, overview::spread,
         widgets::rule,
@@ -104,7 +104,7 @@ fn headline(app: &App, linked: &LinkedAlert, width: usize) -> Line<'static> {
     let theme = &app.theme;
     let (symbol, style) = theme.symbol(linked.severity.level());
     let object = linked.object.as_ref().map(ObjectRef::short);
-    let name = fit(&clean(linked.alert.name()), width);
+    let name = clean(linked.alert.name()).into_owned();
     let left = vec![
         Span::styled(format!(" {symbol} "), style),
         Span::styled(name, theme.text()),
@@ -114,5 +114,5 @@ fn headline(app: &App, linked: &LinkedAlert, width: usize) -> Line<'static> {
         ),
     ];
     let since = Span::styled(age(linked.alert.since, app.now), theme.dim());
-    spread(left, vec![since], width)
+    spread(left, vec![since], width.saturating_sub(1))
 }

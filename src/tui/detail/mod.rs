@@ -26,6 +26,7 @@ use crate::{
         policy::Finding,
     },
     inventory::Inventory,
+    text::clean,
     tui::resources::state::Remote,
 };
 use argocd::Details;
@@ -68,9 +69,10 @@ impl Detail {
 
     /// Returns the title of the screen.
     pub(super) fn title(&self) -> String {
-        match &self.finding {
-            Some(finding) => finding.object.short(),
-            None => self.object.to_string(),
+        match (&self.finding, &self.alert) {
+            (Some(finding), _) => finding.object.short(),
+            (None, Some(linked)) => format!("alert {}", clean(linked.alert.name())),
+            (None, None) => self.object.to_string(),
         }
     }
 

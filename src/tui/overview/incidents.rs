@@ -234,8 +234,7 @@ fn detail_line(app: &App, survey: &Scan, incident: &Incident, width: usize) -> L
     spread(left, vec![Span::styled(label, dim)], width)
 }
 
-/// Adds the number of alerts that joined an incident to its second line: after what it blocks, but
-/// before evidence, which is often cut off.
+/// Puts the number of alerts that joined an incident before a text.
 fn with_alert_count(app: &App, incident: &Incident, text: String) -> String {
     let alerts = app.derived.alerts.as_ref().filter(|_| !incident.is_alert());
     let count = alerts.map_or(0, |alerts| alerts.of(incident).count());
@@ -243,8 +242,7 @@ fn with_alert_count(app: &App, incident: &Incident, text: String) -> String {
     match count {
         0 => text,
         _ if text.is_empty() => counted,
-        _ if incident.holds_up.is_empty() => format!("{counted} · {text}"),
-        _ => format!("{text} · {counted}"),
+        _ => format!("{counted} · {text}"),
     }
 }
 

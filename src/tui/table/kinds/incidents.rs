@@ -58,19 +58,20 @@ pub(super) static INCIDENTS: TableSpec<Incident> = TableSpec {
         ColumnSpec::<Incident>::since("SINCE", |source, incident| {
             since_cell(incident.since, source.now)
         }),
+        ColumnSpec::<Incident>::number("ALERTS", |source, incident| {
+            let alerts = source.alerts.iter().filter(|linked| linked.is_in(incident));
+            match alerts.count() {
+                // an empty column is not shown
+                0 => Cell::number("", 0.0),
+                count => Cell::number(count.to_string(), count as f64),
+            }
+        })
+        .rank(2),
         ColumnSpec::<Incident>::new("BLOCKS", |_, incident| {
             Cell::text(incident.holds_up_words())
         })
         .between(16, 60)
         .rank(3),
-        ColumnSpec::<Incident>::new("ALERTS", |source, incident| {
-            let alerts = source.alerts.iter().filter(|linked| linked.is_in(incident));
-            let mut names: Vec<&str> = alerts.map(|linked| linked.alert.name()).collect();
-            names.dedup();
-            Cell::text(names.join(", "))
-        })
-        .between(16, 48)
-        .rank(4),
         ColumnSpec::<Incident>::new("OBJECT", |_, incident| Cell::text(incident.root.short()))
             .middle()
             .between(18, 60)
