@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::{capacity::mark, markdown};
 use crate::{
-    domain::{Outlook, PoolKey, Store, Time},
+    domain::{Outlook, PoolKey, Profile, Store, Time},
     insight::{
         Level,
         trends::{self, Basis, FillForecast},
@@ -18,17 +18,30 @@ use crate::{
 #[derive(Debug)]
 pub(crate) struct Forecasts {
     all: Vec<FillForecast>,
+    /// The used shares from which a line is marked as a warning and as critical.
+    thresholds: (f64, f64),
     now: Time,
 }
 
 impl Forecasts {
     /// Returns the forecasts for all PVCs and pools, or only for the PVCs of a namespace.
-    pub(crate) fn of(inventory: &Inventory, namespace: Option<&str>, now: Time) -> Self {
+    pub(crate) fn of(
+        inventory: &Inventory,
+        profile: &Profile,
+        namespace: Option<&str>,
+        now: Time,
+    ) -> Self {
         let mut all = trends::forecasts(inventory, now);
         if let Some(namespace) = namespace {
             all.retain(|one| matches!(&one.store, Store::Claim(key) if key.namespace == namespace));
         }
-        Self { all, now }
+        let bounds = &profile.thresholds;
+        let thresholds = (bounds.storage_warning, bounds.storage_critical);
+        Self {
+            all,
+            thresholds,
+            now,
+        }
     }
 
     pub(crate) fn level(&self) -> Level {
@@ -43,7 +56,8 @@ impl Forecasts {
         let dated_line = |one: &FillForecast| {
             let percent = one.share() * 100.0;
             let text = format!("{}: {percent:.0} % used, {}", one.store, one.describe());
-            line(one.level(), text)
+            let fill = Level::of(Some(one.share()), self.thresholds.0, self.thresholds.1);
+            line(one.level().max(fill), text)
         };
         let mut lines: Vec<_> = dated.iter().map(dated_line).collect();
         for group in others.chunk_by(|a, b| outlook(a) == outlook(b)) {
@@ -123,4 +137,45 @@ fn to_json(forecast: &FillForecast) -> Value {
         "full_at": full_at, "days_left": forecast.days_left(), "bytes_per_day": bytes_per_day,
         "source": forecast.basis.source(), "since": growth.since, "until": growth.until,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::insight::trends::tests::{Cluster, at, fill_history, storage};
+
+    fn forecasts(namespace: Option<&str>) -> Forecasts {
+        let cluster = Cluster::new(storage(), Some(fill_history()));
+        Forecasts::of(&cluster.inventory, &Profile::default(), namespace, at(0))
+    }
+
+    #[test]
+    fn dates_are_listed_and_the_rest_is_counted() {
+        assert_eq!(
+            forecasts(Some("shop")).text(),
+            "
+▲ PVC shop/db: 70 % used, full in 3 days, on 2026-11-23, at 10 Gi a day (Prometheus, last 7d)
+● PVC shop/uploads: 40 % used, full in 20 days, on 2026-12-10, at 3 Gi a day (Prometheus, last 7d)
+● 1 PVC or pool: not filling (Prometheus, last 7d)
+"
+        );
+        assert_eq!(forecasts(Some("other")).markdown(), "");
+    }
+
+    #[test]
+    fn json_has_the_date_and_its_source() {
+        let all = json!(forecasts(None));
+        assert!(
+            all[0]["full_at"]
+                .as_str()
+                .unwrap()
+                .starts_with("2026-11-23T1")
+        );
+        let fields = |at: usize| {
+            ["kind", "name", "outlook", "level", "source"].map(|name| all[at][name].clone())
+        };
+        assert_eq!(fields(0), ["pvc", "db", "filling", "warning", "prometheus"]);
+        assert_eq!(fields(1), ["lvm", "vg1", "filling", "ok", "prometheus"]);
+        assert!(all[3]["full_at"].is_null());
+    }
 }

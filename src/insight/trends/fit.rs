@@ -1,13 +1,13 @@
 //! Decides whether samples grow steadily, and extrapolates them if they do.
 
-use super::statistics::{Point, interval, median, quantile, time, valid};
+use super::statistics::{Point, interval, mean, median, quantile, time, valid};
 use crate::domain::{Growth, Outlook};
 
 const HOUR: f64 = 3600.0;
 const DAY: f64 = 24.0 * HOUR;
 /// Growth that takes longer than this to use the free space does not count as filling.
 const YEAR: f64 = 365.0 * DAY;
-const MIN_SAMPLES: usize = 8;
+const MIN_SAMPLES: usize = 6;
 /// Seconds of history that a date needs.
 const MIN_SPAN: f64 = 600.0;
 /// Seconds of history that "not filling" needs.
@@ -92,12 +92,14 @@ fn extrapolate(points: &[Point], line: Line, capacity: f64) -> Outlook {
     }
 }
 
-/// Fits a line to points that rise at one rate from start to end. Its slope is the median slope
-/// between points half the series apart, which outliers do not move.
+/// Fits a line to points that rise at one rate from start to end. Its slope is the mean slope
+/// between points half the series apart, winsorized at the quartiles so that outliers do not move it.
 fn steady(points: &[Point]) -> Option<Line> {
     let last = *points.last()?;
     let pairs = points.iter().zip(&points[points.len() / 2..]);
-    let rate = median(pairs.map(|(from, to)| slope(*from, *to)));
+    let slopes = pairs.map(|(from, to)| slope(*from, *to));
+    let [least, most] = [0.25, 0.75].map(|share| quantile(slopes.clone(), share));
+    let rate = mean(slopes.map(|slope| slope.max(least).min(most)));
     let growth = rate * span(points);
     let at_end = || {
         points
@@ -172,8 +174,11 @@ fn slope(from: Point, to: Point) -> f64 {
 }
 
 fn centre(points: &[Point]) -> Point {
-    let mean = |part: fn(&Point) -> f64| points.iter().map(part).sum::<f64>() / points.len() as f64;
-    (mean(|point| point.0), mean(|point| point.1))
+    let (times, values) = (
+        points.iter().map(|point| point.0),
+        points.iter().map(|point| point.1),
+    );
+    (mean(times), mean(values))
 }
 
 fn span(points: &[Point]) -> f64 {
@@ -295,7 +300,7 @@ mod tests {
     #[test]
     fn thin_evidence_gives_no_answer() {
         let line = |day| 50.0 + day;
-        assert_eq!(of(hourly(0.2, line)), TOO_SHORT);
+        assert_eq!(of(hourly(0.1, line)), TOO_SHORT);
         assert_eq!(of(hourly(0.5, line)), TOO_FAR);
         let cleaned = |day| 20.0 + 5.0 * day - step(day, -0.1, 60.0);
         assert_eq!(of(hourly(7.0, cleaned)), TOO_SHORT);

@@ -7,6 +7,8 @@ mod fit;
 mod forecast;
 mod load;
 mod statistics;
+#[cfg(test)]
+pub(crate) mod tests;
 
 pub(crate) use basis::Basis;
 pub(crate) use forecast::{FillForecast, class_forecasts, forecast, forecasts, lvm_forecasts};

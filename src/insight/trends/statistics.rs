@@ -1,4 +1,4 @@
-//! Order statistics of samples.
+//! Statistics of samples.
 
 use crate::domain::{Sample, Time};
 
@@ -31,6 +31,11 @@ pub(super) fn quantile(values: impl Iterator<Item = f64>, share: f64) -> f64 {
     };
     let rank = (last as f64 * share).round() as usize;
     *values.select_nth_unstable_by(rank, f64::total_cmp).1
+}
+
+pub(super) fn mean(values: impl ExactSizeIterator<Item = f64>) -> f64 {
+    let count = values.len();
+    values.sum::<f64>() / count as f64
 }
 
 pub(super) fn median(values: impl Iterator<Item = f64>) -> f64 {

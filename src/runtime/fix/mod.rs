@@ -4,6 +4,7 @@ mod application;
 mod dry_run;
 mod error;
 mod manifests;
+mod peak;
 
 use std::{path::PathBuf, sync::Arc};
 
@@ -100,12 +101,13 @@ impl Fixer {
             FixSubject::Finding(finding) => vec![finding.object.object()],
         };
         let manifests = self.manifests(inventory, &objects).await?;
+        let peak = self.peak(inventory, subject).await;
         let input = FixInput {
             inventory,
             profile: &self.ctx.profile,
             runbooks,
             now,
-            peak: &fix::Peak::NotAsked,
+            peak: &peak,
             manifest: &|object| manifests.get(object).cloned(),
         };
         Ok(match subject {

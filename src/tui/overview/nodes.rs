@@ -5,7 +5,7 @@ use ratatui::text::{Line, Span};
 use super::{
     content::{Pane, PaneLine},
     format::{column, tally, titled},
-    trends::Sparklines,
+    trends::sparklines,
 };
 use crate::{
     domain::{Kind, ObjectRef},
@@ -54,22 +54,21 @@ pub(super) fn pane(app: &App, width: u16, limit: usize) -> Pane {
     if !nodes.is_empty() {
         lines.push(PaneLine::plain(head(app, &columns)));
     }
-    let mut sparklines = Sparklines::new(app, limit);
-    for node in nodes.iter().take(limit) {
-        lines.push(line(app, node, &columns));
-        lines.extend(sparklines.line(&node.node, columns.names + 8, usize::from(columns.bar) + 7));
-    }
-    lines.extend(sparklines.legend(width));
+    let shown = nodes.iter().take(limit);
+    lines.extend(shown.map(|node| line(app, node, &columns)));
     if nodes.len() > 1 {
         lines.push(PaneLine::plain(sum(app, width)));
     }
     lines.extend(loss(app, width));
+    let history = sparklines(app, columns.names + 8, usize::from(columns.bar) + 7, width);
+    let spare = history.len();
+    lines.extend(history);
     Pane {
         title: titled(&capitalized(&noun), freshness, &nodes.len().to_string()),
         mark: fresh_mark(freshness, app.now),
         brief: brief(app),
         lines,
-        spare: 0,
+        spare,
         more: nodes.len().saturating_sub(limit),
         empty: fresh_message(freshness, &noun, app.now),
     }

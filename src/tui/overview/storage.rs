@@ -5,7 +5,7 @@ use ratatui::{style::Style, text::Span};
 use super::{
     content::{Pane, PaneLine},
     format::{column, join_fitting, spread, tally, titled},
-    trends::{forecast_legend, forecast_line, listed_forecasts},
+    trends::{forecast_brief, forecast_legend, forecast_line, listed_forecasts},
 };
 use crate::{
     domain::{Claim, Kind, ObjectRef, Store, Time, VolumeUsage, counted},
@@ -62,6 +62,9 @@ pub(super) fn pane(app: &App, width: u16, limit: usize) -> Pane {
         lines.extend(others.into_iter().take(limit).map(line));
         spare = lines.len() - required;
     }
+    let levels = claims.iter().map(|claim| claim_level(inventory, claim));
+    let mut brief = tally(&app.theme, levels);
+    brief.extend(forecast_brief(app));
     Pane {
         title: titled(
             "Storage",
@@ -69,10 +72,7 @@ pub(super) fn pane(app: &App, width: u16, limit: usize) -> Pane {
             &format!("{}/{} bound", bound.count(), claims.len()),
         ),
         mark: fresh_mark(freshness, app.now),
-        brief: tally(
-            &app.theme,
-            claims.iter().map(|claim| claim_level(inventory, claim)),
-        ),
+        brief,
         lines,
         spare,
         more: 0,

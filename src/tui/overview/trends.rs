@@ -7,59 +7,41 @@ use crate::{
     domain::Store,
     insight::{
         Level,
+        capacity::NodeCapacity,
         trends::{Basis, FillForecast, node_load},
     },
-    text::{age, fit, pad, percent},
+    text::{age, clean, fit, pad, percent},
     tui::{app::App, widgets::sparkline},
 };
 
-/// Screen rows that the overview needs for each node to show sparklines.
-const ROWS_PER_NODE: usize = 6;
+/// With more nodes than this, no screen has room for their sparklines.
+const MAX_NODES: usize = 32;
 /// Forecasts beyond this many days are only in the tables.
 const MAX_DAYS: f64 = 90.0;
 /// Number of forecasts that are listed even if they are no warning.
 const SOONEST: usize = 3;
 
-/// Draws the history of each node under its bars.
-pub(super) struct Sparklines<'a> {
-    app: &'a App,
-    has_room: bool,
-    drawn: Vec<Basis>,
-}
-
-impl<'a> Sparklines<'a> {
-    /// `limit` is the object limit of the nodes pane.
-    pub(super) fn new(app: &'a App, limit: usize) -> Self {
-        let height = limit.saturating_sub(app.cursors[0]);
-        Self {
-            app,
-            has_room: app.derived.nodes.len() * ROWS_PER_NODE <= height,
-            drawn: Vec::new(),
-        }
+/// Renders the source of the history, then a line for each node that has one: its name and span in
+/// the first `indent` cells, and its CPU and memory in `column` cells each.
+pub(super) fn sparklines(app: &App, indent: usize, column: usize, width: u16) -> Vec<PaneLine> {
+    if app.derived.nodes.len() > MAX_NODES {
+        return Vec::new();
     }
-
-    /// Renders the span in the first `indent` cells, then CPU and memory in `column` cells each.
-    pub(super) fn line(&mut self, node: &str, indent: usize, column: usize) -> Option<PaneLine> {
-        let app = self.app;
-        let node = app
-            .inventory
-            .nodes
-            .find("", node)
-            .filter(|_| self.has_room)?;
+    let line = |capacity: &NodeCapacity| {
+        let node = app.inventory.nodes.find("", &capacity.node)?;
         let load = node_load(&app.inventory, node, column.saturating_sub(2), app.now)?;
-        self.drawn.push(load.basis);
-        let span = format!("{} ", age(Some(load.start), app.now));
+        let name = pad(&capacity.label, indent.saturating_sub(8), false);
+        let span = age(Some(load.start), app.now);
         let bars = format!("{}  {}", sparkline(&load.cpu), sparkline(&load.memory));
-        Some(PaneLine::plain(Line::from(vec![
-            Span::styled(pad(&span, indent, true), app.theme.dim()),
+        let line = Line::from(vec![
+            Span::styled(format!("   {name}{span:>4} "), app.theme.dim()),
             Span::styled(bars, app.theme.bar()),
-        ])))
-    }
-
-    /// Names the source of the sparklines that were drawn.
-    pub(super) fn legend(&self, width: u16) -> Option<PaneLine> {
-        legend(self.app, "usage", self.drawn.iter().copied(), width.into())
-    }
+        ]);
+        Some((load.basis, PaneLine::plain(line)))
+    };
+    let (bases, lines): (Vec<Basis>, Vec<_>) = app.derived.nodes.iter().filter_map(line).unzip();
+    let legend = legend(app, "usage", bases.iter().copied(), width.into());
+    legend.into_iter().chain(lines).collect()
 }
 
 fn legend(
@@ -87,6 +69,16 @@ pub(super) fn listed_forecasts(app: &App) -> Vec<&FillForecast> {
     let near = visible(app).take_while(is_near);
     let warnings = near.clone().filter(|one| one.level() > Level::Ok).count();
     near.take(warnings + SOONEST).collect()
+}
+
+/// Returns the soonest forecast, for a pane that has only one line.
+pub(super) fn forecast_brief(app: &App) -> Option<Span<'static>> {
+    let soonest = *listed_forecasts(app).first()?;
+    let text = format!("{} {}", soonest.store, soonest.summary());
+    Some(Span::styled(
+        clean(&text).into_owned(),
+        app.theme.level(soonest.level()),
+    ))
 }
 
 pub(super) fn forecast_line(app: &App, forecast: &FillForecast, width: usize) -> PaneLine {
@@ -127,3 +119,6 @@ pub(super) fn forecast_legend(
         legend(app, "forecast", listed.iter().map(|one| one.basis), width)
     }
 }
+
+#[cfg(test)]
+mod tests;

@@ -84,7 +84,7 @@ fn print_json(output: Value, snapshot: &Snapshot) {
 
 fn show_overview(format: OutputFormat, ctx: &Ctx, snapshot: &Snapshot) -> Exit {
     let overview = CapacityOverview::of(&snapshot.inventory, ctx);
-    let forecasts = Forecasts::of(&snapshot.inventory, None, snapshot.now);
+    let forecasts = Forecasts::of(&snapshot.inventory, &ctx.profile, None, snapshot.now);
     let context = &snapshot.inventory.identity.context;
     match format {
         OutputFormat::Text => {

@@ -199,7 +199,7 @@ pub(super) fn report(
         namespace: only.map(str::to_owned),
         sources: sources(inventory, ctx),
         counts: counts(inventory, &nodes, only),
-        forecasts: Forecasts::of(inventory, only, snapshot.now),
+        forecasts: Forecasts::of(inventory, &ctx.profile, only, snapshot.now),
         node_noun: ctx.profile.node_noun().to_owned(),
         blades: nodes.iter().map(node_line).collect(),
         troubles: incidents

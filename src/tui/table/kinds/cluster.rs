@@ -100,7 +100,7 @@ pub(super) static NODES: TableSpec<Node> = TableSpec {
             load_cell(source, node, |load| &load.memory)
         })
         .rank(3),
-        ColumnSpec::<Node>::new("HISTORY FROM", |source, node| load_basis_cell(source, node))
+        ColumnSpec::<Node>::new("HISTORY FROM", load_basis_cell)
             .between(23, 29)
             .rank(6),
         ColumnSpec::<Node>::new("IF IT FAILS", |source, node| {

@@ -1,0 +1,37 @@
+//! Asks Prometheus for the peak memory use that the fix for an OOM kill quotes.
+
+use std::time::Duration;
+
+use super::{FixSubject, Fixer};
+use crate::{
+    insight::fix::{Peak, peak_query},
+    inventory::Inventory,
+    runtime::monitoring::prometheus,
+};
+
+/// Time after which the fix is proposed without the peak.
+const TIMEOUT: Duration = Duration::from_secs(5);
+
+impl Fixer {
+    pub(super) async fn peak(&self, inventory: &Inventory, subject: &FixSubject) -> Peak {
+        let (FixSubject::Cause(diagnosis, index), Some(reader)) = (subject, &self.reader) else {
+            return Peak::NotAsked;
+        };
+        let cause = diagnosis.causes.get(*index);
+        let Some(query) = cause.and_then(|cause| peak_query(inventory, cause)) else {
+            return Peak::NotAsked;
+        };
+        let read = async {
+            let Some(client) = prometheus(&self.ctx, reader).await? else {
+                return Ok(Peak::NotAsked);
+            };
+            let peak = client.peak_memory(&query.namespace, &query.pods, &query.container);
+            peak.await
+                .map(|peak| peak.map_or(Peak::NoSamples, Peak::Found))
+        };
+        match tokio::time::timeout(TIMEOUT, read).await {
+            Ok(result) => result.unwrap_or_else(|err| Peak::Failed(err.to_string())),
+            Err(_) => Peak::Failed("timed out".into()),
+        }
+    }
+}
