@@ -10,6 +10,7 @@ mod delete;
 mod describe;
 mod fix_dry_run;
 mod generated;
+mod monitoring;
 mod other_kinds;
 mod panes;
 mod random_cluster;

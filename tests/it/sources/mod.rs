@@ -8,6 +8,7 @@ mod describe;
 mod dump_forms;
 mod kubeconfig;
 mod log_file;
+mod monitoring;
 mod other_kinds;
 mod outages;
 mod output;

@@ -5,6 +5,8 @@ pub mod argocd;
 pub mod console;
 pub mod dump;
 pub mod lines;
+pub mod mock_server;
+pub mod monitoring;
 pub mod picture;
 pub mod proxmox;
 pub mod pty;
