@@ -8,6 +8,7 @@ mod edit;
 mod failures;
 mod fix;
 mod forwards;
+mod interactive;
 mod journal;
 mod matrix;
 mod resources;
