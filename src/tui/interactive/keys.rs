@@ -69,8 +69,8 @@ fn choose_container(app: &mut App, purpose: Purpose, target: Containers) {
             };
             let preselected = preselected.cloned();
             let title = match purpose {
-                Purpose::Shell => "Shell in container",
-                Purpose::Debug => "Debug container",
+                Purpose::Shell => "Shell in",
+                Purpose::Debug => "Debug",
             };
             let choices = names.iter().map(|name| (&**name, target.describe(name)));
             picker::containers_to_enter(app, title, choices, preselected.as_deref());

@@ -9,8 +9,8 @@ use crossterm::{
     terminal::{EnterAlternateScreen, LeaveAlternateScreen, disable_raw_mode, enable_raw_mode},
 };
 
-/// Resets what a crashed child may have left. The cursor is saved last, because leaving the alternate
-/// screen returns to the saved position even if that screen is not in use.
+/// Resets what a crashed child may have left. It ends on the alternate screen: leaving that screen
+/// without being on it would move the cursor back over the child's output.
 const RESET: &str = concat!(
     // an unfinished escape sequence, and synchronized output
     "\x18\x1b[?2026l",
@@ -19,7 +19,8 @@ const RESET: &str = concat!(
     // text attributes, the character set, insert mode and line wrapping
     "\x1b[0m\x1b(B\x0f\x1b[4l\x1b[?7h",
     // focus reports, and the application modes of the cursor keys and the keypad
-    "\x1b[?1004l\x1b[?1l\x1b>\x1b7",
+    "\x1b[?1004l\x1b[?1l\x1b>",
+    "\x1b[?1049h",
 );
 
 /// Restores the terminal when dropped.
