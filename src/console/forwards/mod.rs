@@ -32,6 +32,8 @@ const LAST_OUTPUT: Duration = Duration::from_secs(1);
 enum StartError {
     #[error("{0} is not installed (not found in PATH)")]
     Missing(String),
+    #[error("neither {0} is installed (not found in PATH)")]
+    AllMissing(String),
     #[error("no local port is free: {0}")]
     Port(#[source] io::Error),
     #[error("cannot be started: {0}")]
@@ -93,7 +95,10 @@ fn spawn(forward: &PortForward, ctx: &Ctx, context: &str) -> Result<Process, Sta
     let mut programs = forward.programs.iter();
     let program = programs
         .find(|program| program.contains('/') || subprocess::is_installed(program))
-        .ok_or_else(|| StartError::Missing(forward.programs.join(" or ")))?;
+        .ok_or_else(|| match forward.programs.as_slice() {
+            [only] => StartError::Missing(only.clone()),
+            all => StartError::AllMissing(all.join(" nor ")),
+        })?;
     let kubeconfig = subprocess::resolve_context(ctx, Some(context))?;
     let mut command = subprocess::command("/bin/sh", false, ctx, kubeconfig.as_ref())?;
     command

@@ -168,6 +168,8 @@ fn a_forward_survives_ctrl_c_in_a_program_that_has_the_terminal() {
     screen.send("z");
     screen.wait("has the terminal");
     screen.send("\u{3}");
+    screen.wait("Press Enter");
+    screen.send("\r");
     screen.wait("1 forward ");
     assert!(is_running(&file(&session, "pid")));
 }

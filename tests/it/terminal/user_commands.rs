@@ -3,13 +3,13 @@
 use serde_json::json;
 
 use super::session::Session;
-use crate::support::pty::ESC;
+use crate::support::{pty::ESC, world::World};
 
 const COMMANDS: &str = r#"
 [[command]]
 name = "show fields"
 key = "t"
-kinds = ["cm", "deployments"]
+kinds = ["svc", "deployments"]
 run = ["stern", "-n", "{namespace}", "{name}", "--on={context}/{resource}"]
 
 [[command]]
@@ -23,25 +23,26 @@ key = "ctrl-k"
 kinds = ["deploy"]
 run = ["oc", "delete", "{kind}", "{name}", "-n", "{namespace}"]
 "#;
+const ODD_NAME: &str = "odd;$(id)`id`'\"*>x&{uid}";
 /// Prints each of its arguments in brackets.
 const PRINTS: &str = r#"printf '[%s]' "$@"; echo"#;
 
 #[test]
 fn a_name_is_one_argument_and_never_shell_text_or_an_option() {
-    let mut session = Session::open(COMMANDS);
+    // a real server accepts such names only for some kinds, such as Roles
+    let setup = |world: &World| {
+        let service = |name: &str| json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": name, "namespace": "homer", "uid": name}, "spec": {"type": "ClusterIP"}});
+        world.lab.bring_in(&[ODD_NAME, "--dashes"].map(service));
+    };
+    let mut session = Session::with_setup(setup, COMMANDS, &[]);
     session.script("stern", PRINTS);
-    let name = "odd;$(id)`id`'\"*>x&{uid}";
-    for name in [name, "--dashes"] {
-        let map = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name}});
-        session.create("/api/v1/namespaces/homer/configmaps", map);
-    }
     let screen = &mut session.screen;
-    screen.row("configmaps", "odd;");
+    screen.row("services", "odd;");
     screen.wait("t show fields");
     assert!(!screen.text().contains("ctrl-k"), "{}", screen.text());
     screen.send("t");
-    screen.wait(&format!("[-n][homer][{name}][--on=admin/configmaps]"));
-    screen.row("configmaps", "dashes");
+    screen.wait(&format!("[-n][homer][{ODD_NAME}][--on=admin/services]"));
+    screen.row("services", "dashes");
     screen.send("t");
     screen.wait("its {name} would be read as an option");
     screen.send("z");
