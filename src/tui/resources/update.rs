@@ -95,7 +95,11 @@ fn alternatives(app: &App) -> Vec<Text> {
 }
 
 fn shown_detail(stack: &mut [Screen]) -> Option<&mut Detail> {
-    match stack.last_mut()? {
+    detail_of(stack.last_mut()?)
+}
+
+fn detail_of(screen: &mut Screen) -> Option<&mut Detail> {
+    match screen {
         Screen::Detail(detail) => Some(detail),
         Screen::Table(table) => table.side.as_deref_mut(),
         _ => None,
@@ -157,9 +161,10 @@ pub(crate) fn on_reply(app: &mut App, reply: ResourceReply) {
         }
         ResourceReply::Refused(id, reason) => refuse(app, id, reason),
         ResourceReply::Object(object, found) => {
-            let detail = shown_detail(&mut app.stack);
-            if let Some(detail) = detail.filter(|detail| detail.object == object) {
-                detail.remote.fetched = Some(found);
+            // another screen may have been opened on top meanwhile
+            let details = app.stack.iter_mut().filter_map(detail_of);
+            for detail in details.filter(|detail| detail.object == object) {
+                detail.remote.fetched = Some(found.clone());
             }
         }
     }

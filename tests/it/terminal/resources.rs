@@ -75,6 +75,7 @@ async fn kinds_outside_the_inventory_have_details_yaml_and_a_diagnosis() {
     open(&mut screen, ":crd backups.velero\r", "· 2 of");
     open(&mut screen, "\r", "Established True InitialNamesAccepted");
     open(&mut screen, "y", "shortNames:");
+    open(&mut screen, ":crd backups.velero\r", "· 2 of");
     open(&mut screen, "d", "Checks");
     open(&mut screen, ":secret -n media\r", "sonarr-api Opaque 1");
     open(&mut screen, "y", "api-key: (not shown)");

@@ -52,6 +52,12 @@ fn column((at, column): (usize, &ServerColumn)) -> Column {
             rank,
             ..Column::text("")
         },
+        // a message comes last, and is what the other columns are about
+        ColumnContent::Text if column.name == "Message" => Column {
+            min_width: 20,
+            max_width: 120,
+            ..Column::text("")
+        },
         ColumnContent::Text => Column {
             min_width: 10,
             rank,
