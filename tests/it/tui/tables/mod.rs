@@ -402,13 +402,13 @@ fn help_scrolls_to_its_end() {
     press(&mut app, "?");
     let first = drawn(&mut app, 80, 24);
     assert!(first.contains("more lines"), "{first}");
-    assert!(!first.contains("any kind by its plural"), "{first}");
+    assert!(!first.contains(":crd"), "{first}");
     for _ in 0..60 {
         press(&mut app, "<down>");
         drawn(&mut app, 80, 24);
     }
     let last = drawn(&mut app, 80, 24);
-    assert!(last.contains(":routes"), "{last}");
+    assert!(last.contains(":crd"), "{last}");
     press(&mut app, "<up>");
     assert_ne!(
         drawn(&mut app, 80, 24),
