@@ -89,9 +89,9 @@ pub struct RequestTotals {
     pub cpu: Quantity,
     /// Memory requests.
     pub memory: Quantity,
-    /// CPU limits; pods without one add nothing.
+    /// CPU limits; containers without one add nothing.
     pub cpu_limit: Quantity,
-    /// Memory limits; pods without one add nothing.
+    /// Memory limits; containers without one add nothing.
     pub memory_limit: Quantity,
 }
 
@@ -99,14 +99,13 @@ impl RequestTotals {
     /// Returns the totals for a single pod.
     #[must_use]
     pub fn of(pod: &Pod) -> Self {
-        let memory_limit = pod.spec.limit("memory");
         Self {
             pods: 1,
-            unbounded: usize::from(memory_limit.is_none()),
+            unbounded: usize::from(pod.spec.limit("memory").is_none()),
             cpu: pod.spec.request("cpu"),
             memory: pod.spec.request("memory"),
-            cpu_limit: pod.spec.limit("cpu").unwrap_or_default(),
-            memory_limit: memory_limit.unwrap_or_default(),
+            cpu_limit: pod.spec.sum_of_limits("cpu"),
+            memory_limit: pod.spec.sum_of_limits("memory"),
         }
     }
 

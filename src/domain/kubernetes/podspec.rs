@@ -111,6 +111,19 @@ impl PodSpec {
         Some(pod_level.or_else(container_total)? + self.overhead.of(resource))
     }
 
+    /// Returns the sum of the limits that are set, as `kubectl describe node` counts them: a
+    /// container without a limit adds nothing, and overhead is added only to a limit.
+    pub(crate) fn sum_of_limits(&self, resource: &str) -> Quantity {
+        let sum = self
+            .pod_level_amount(Extra::PodLimits, resource)
+            .unwrap_or_else(|| self.effective(|container| container.limits.get(resource)));
+        if sum.is_zero() {
+            sum
+        } else {
+            sum + self.overhead.of(resource)
+        }
+    }
+
     fn pod_level_amount(&self, field: Extra, resource: &str) -> Option<Quantity> {
         let found = self.pod_level(field).find(|(name, _)| *name == resource);
         found.map(|(_, amount)| amount)

@@ -11,6 +11,7 @@ mod describe;
 mod fix_dry_run;
 mod generated;
 mod monitoring;
+mod node_totals;
 mod other_kinds;
 mod panes;
 mod random_cluster;
