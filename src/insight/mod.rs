@@ -7,6 +7,7 @@ pub mod capacity;
 pub(crate) mod certainty;
 mod deprecated;
 pub mod diagnosis;
+mod drift;
 pub(crate) mod fix;
 pub mod incidents;
 mod level;

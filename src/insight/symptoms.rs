@@ -10,7 +10,7 @@ use crate::{
         App, Claim, ConditionStatus, Conditions, ContainerState, Health, Kind, ObjectRef, Pod,
         Profile, SyncStatus, Time, Vm, counted,
     },
-    insight::{Level, capacity, superseded},
+    insight::{Level, capacity, drift, superseded},
     inventory::Inventory,
 };
 use types::symptom;
@@ -40,7 +40,12 @@ pub fn symptoms(inventory: &Inventory, profile: &Profile, now: Time) -> Vec<Symp
             .iter()
             .filter_map(|claim| claim_symptom(inventory, claim, now)),
     );
-    found.extend(inventory.apps.iter().filter_map(|app| app_symptom(app)));
+    found.extend(
+        inventory
+            .apps
+            .iter()
+            .filter_map(|app| app_symptom(inventory, app)),
+    );
     found.extend(inventory.vms.iter().filter_map(|vm| vm_symptom(vm)));
     platform::all(inventory, now, &mut found);
     full_volumes(inventory, profile, &mut found);
@@ -240,7 +245,7 @@ fn deletion_blocker(inventory: &Inventory, claim: &Claim) -> String {
     }
 }
 
-fn app_symptom(app: &App) -> Option<Symptom> {
+fn app_symptom(inventory: &Inventory, app: &App) -> Option<Symptom> {
     let health = app.true_health();
     let error = app.error();
     if health == Health::Healthy && app.sync == SyncStatus::Synced && error.is_none() {
@@ -278,9 +283,11 @@ fn app_symptom(app: &App) -> Option<Symptom> {
         app.health_message.to_string()
     };
     let what = format!("{} {}", app.sync.as_str(), health.as_str());
-    let since = error
-        .and_then(|error| error.since.time())
-        .or(app.health_since);
+    let state_since = match health {
+        Health::Healthy => drift::out_of_sync_since(inventory, app),
+        _ => app.health_since,
+    };
+    let since = error.and_then(|error| error.since.time()).or(state_since);
     Some(Symptom {
         why: reason,
         since,

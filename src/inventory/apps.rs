@@ -5,7 +5,9 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use super::{Inventory, SourceId, SourceState};
-use crate::domain::{App, AppVia, Key, Kind, Operation, key_of_instance, namespace_there};
+use crate::domain::{
+    App, AppVia, Key, Kind, Operation, SyncStatus, Time, key_of_instance, namespace_there,
+};
 
 /// Instance name used in the key of an Application object whose plain key is taken by an
 /// application from an Argo CD API.
@@ -64,10 +66,33 @@ impl Inventory {
             None if has_finished_dry_run(&app) => Arc::make_mut(&mut app).operation = None,
             None => {}
         }
+        self.track_drift(&app);
         if let Some(old) = self.apps.put(app.clone()) {
             self.indexes.app(&old, false);
         }
         self.indexes.app(&app, true);
+    }
+
+    /// Records the time at which an application goes from Synced to OutOfSync, before its new
+    /// version is stored.
+    fn track_drift(&mut self, app: &App) {
+        let key = &app.meta.key;
+        let before = self.apps.get(key).filter(|before| is_same(before, app));
+        match (before.map(|before| before.sync), app.sync, app.reconciled) {
+            (Some(SyncStatus::Synced), SyncStatus::OutOfSync, Some(compared)) => {
+                Arc::make_mut(&mut self.drifts).insert(key.clone(), compared);
+            }
+            (None, ..) | (_, SyncStatus::Synced, _) if self.drifts.contains_key(key) => {
+                Arc::make_mut(&mut self.drifts).remove(key);
+            }
+            _ => {}
+        }
+    }
+
+    /// Returns when an application went OutOfSync, if that change was watched. The time is that of
+    /// Argo CD's last full comparison before it, at most one refresh interval early.
+    pub(crate) fn drift_seen(&self, app: &Key) -> Option<Time> {
+        self.drifts.get(app).copied()
     }
 
     /// Handles the deletion of an Application object. Applications read from an Argo CD API are
@@ -181,10 +206,7 @@ fn with_cluster_key(object: &App) -> Arc<App> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{
-        domain::Time,
-        inventory::{Change, SourceStatus, Update},
-    };
+    use crate::inventory::{Change, SourceStatus, Update};
 
     fn app(uid: &str, via: AppVia) -> Arc<App> {
         let mut app = App {

@@ -66,6 +66,8 @@ pub struct Inventory {
     pub identity: Arc<Identity>,
     /// State of each source.
     pub sources: Arc<BTreeMap<SourceId, SourceStatus>>,
+    /// When each Application was seen to go OutOfSync.
+    pub(super) drifts: Arc<BTreeMap<Key, Time>>,
     pub(super) freshness: Arc<BTreeMap<Kind, Freshness>>,
     pub(super) described: Arc<std::collections::BTreeSet<ObjectRef>>,
     pub(super) monitoring: super::Monitoring,

@@ -7,9 +7,12 @@ use serde_json::{Value, json};
 
 use crate::{
     domain::{App, Kind, Meta, SyncStatus},
-    insight::policy::{
-        Finding, Severity, context::PolicyContext, patch::manifest,
-        platform::is_created_by_platform,
+    insight::{
+        drift::out_of_sync_since,
+        policy::{
+            Finding, Severity, context::PolicyContext, patch::manifest,
+            platform::is_created_by_platform,
+        },
     },
 };
 
@@ -146,15 +149,20 @@ fn out_of_sync(cx: &PolicyContext<'_>, app: &App) -> Option<Finding> {
         .conditions
         .iter()
         .find(|condition| &*condition.kind == "SyncError");
-    let since = error
-        .and_then(|condition| condition.since.time())
-        .or_else(|| app.operation.as_ref()?.finished)?;
-    let hours = i64::from(cx.profile.policy.out_of_sync_hours);
+    let failing_since = error.and_then(|condition| condition.since.time());
+    let drifted = out_of_sync_since(cx.inventory, app);
+    let last_sync = || app.operation.as_ref()?.finished;
+    let since = drifted.or(failing_since).or_else(last_sync)?;
     let elapsed = cx.now.duration_since(since);
-    if elapsed <= SignedDuration::from_hours(hours) {
+    if elapsed <= SignedDuration::from_hours(cx.profile.policy.out_of_sync_hours.into()) {
         return None;
     }
-    let quote = format!("OutOfSync for {} h, since {since}", elapsed.as_hours());
+    let hours = elapsed.as_hours();
+    let quote = match (drifted, failing_since) {
+        (Some(_), _) => format!("OutOfSync for {hours} h, since {since}"),
+        (_, Some(_)) => format!("OutOfSync, with a sync error for {hours} h, since {since}"),
+        _ => format!("OutOfSync, last synced {hours} h ago; when it drifted is not recorded"),
+    };
     Some(
         finding(cx, "app-out-of-sync-long", Severity::Medium, app)
             .with_evidence("status.sync.status", quote),

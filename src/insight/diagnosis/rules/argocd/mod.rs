@@ -293,13 +293,7 @@ fn check_stalled(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
     if app.sync != SyncStatus::OutOfSync {
         return false;
     }
-    // The status does not record when the Application went out of sync. An event does, for an hour;
-    // after that the last sync is the only bound.
-    let events = cx.events("Application", app);
-    let out_of_sync_since = events
-        .iter()
-        .rfind(|event| event.message.ends_with("-> OutOfSync"))
-        .and_then(|event| event.last);
+    let out_of_sync_since = crate::insight::drift::out_of_sync_since(cx.inventory(), app);
     let last_sync = app
         .operation
         .as_ref()
