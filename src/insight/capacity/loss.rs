@@ -1,7 +1,11 @@
 //! The result of losing a node: the pods that move, and those that cannot be scheduled.
 
+use std::collections::{BTreeMap, BTreeSet};
+
 use crate::domain::{Key, Text};
-use std::collections::BTreeMap;
+
+/// Follows `PVC NAMESPACE/NAME` in the reason of a pod whose volume is not accessible from a node.
+pub(super) const VOLUME_AFFINITY: &str = ": volume node affinity";
 
 /// The effect of losing one node.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -29,6 +33,13 @@ pub struct Stranded {
     pub why: String,
 }
 
+impl Stranded {
+    /// Returns the PVC that keeps the pod on its node, if that is the reason.
+    fn pvc(&self) -> Option<&str> {
+        self.why.strip_prefix("PVC ")?.strip_suffix(VOLUME_AFFINITY)
+    }
+}
+
 impl Loss {
     /// Returns the number of pods in a scan's loss that are not certain to be scheduled.
     pub(crate) fn tight_pods(&self) -> usize {
@@ -38,8 +49,8 @@ impl Loss {
             .count()
     }
 
-    /// Describes the pods that cannot be scheduled, as in `2 VMs, 1 pod (node affinity of PV
-    /// vol-1)`. Empty if all can be.
+    /// Describes the pods that cannot be scheduled, as in `2 VMs, 1 pod (memory)`. Empty if all
+    /// can be.
     #[must_use]
     pub fn describe(&self) -> String {
         let vms = self
@@ -58,19 +69,62 @@ impl Loss {
                 format!("{count} {}", if count == 1 { singular } else { plural })
             })
             .collect();
+        self.main_reason().map_or_else(String::new, |reason| {
+            format!("{} ({reason})", counts.join(", "))
+        })
+    }
+
+    /// Returns the reason that applies to the most pods, short enough for a narrow screen.
+    fn main_reason(&self) -> Option<String> {
         let mut reasons: BTreeMap<&str, usize> = BTreeMap::new();
         for stranded in &self.stranded {
-            *reasons.entry(&stranded.why).or_default() += 1;
+            let reason = stranded.pvc().map_or(&*stranded.why, |_| VOLUME_AFFINITY);
+            *reasons.entry(reason).or_default() += 1;
         }
-        match reasons.into_iter().max_by_key(|(_, count)| *count) {
-            Some((reason, _)) => {
-                let reason = reason.strip_prefix("not enough ").unwrap_or(reason);
-                // In `node selector or required affinity`, the first reason is enough for a narrow
-                // screen.
-                let reason = reason.split(" or ").next().unwrap_or(reason);
-                format!("{} ({reason})", counts.join(", "))
-            }
-            None => String::new(),
+        let (reason, _) = reasons.into_iter().max_by_key(|(_, count)| *count)?;
+        if reason != VOLUME_AFFINITY {
+            let reason = reason.strip_prefix("not enough ").unwrap_or(reason);
+            return reason.split(" or ").next().map(str::to_owned);
         }
+        let pvcs: BTreeSet<&str> = self.stranded.iter().filter_map(Stranded::pvc).collect();
+        let first = pvcs.first()?;
+        Some(match pvcs.len() - 1 {
+            0 => format!("PVC {first}{VOLUME_AFFINITY}"),
+            more => format!("PVC {first} and {more} more{VOLUME_AFFINITY}"),
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn described(reasons: &[&str]) -> String {
+        let stranded = reasons.iter().map(|why| Stranded {
+            pod: Key::default(),
+            machine: false,
+            why: (*why).to_owned(),
+        });
+        let loss = Loss {
+            stranded: stranded.collect(),
+            ..Loss::default()
+        };
+        loss.describe()
+    }
+
+    #[test]
+    fn pods_that_different_pvcs_keep_on_the_node_count_as_one_reason() {
+        let [a, b, c] = ["a", "b", "c"].map(|name| format!("PVC media/{name}{VOLUME_AFFINITY}"));
+        let memory = "not enough memory";
+        assert_eq!(
+            described(&[memory, &b, &a, memory, &c]),
+            "5 pods (PVC media/a and 2 more: volume node affinity)"
+        );
+        assert_eq!(
+            described(&[&a, &a]),
+            "2 pods (PVC media/a: volume node affinity)"
+        );
+        assert_eq!(described(&[&a, memory, memory]), "3 pods (memory)");
+        assert_eq!(described(&[]), "");
     }
 }

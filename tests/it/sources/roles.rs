@@ -100,7 +100,7 @@ async fn pod_with_a_local_volume_cannot_be_rescheduled_after_node_loss() {
         .filter(|line| line.contains("plex-"))
         .collect();
     assert!(
-        matches!(plex[..], [line] if line.contains("node affinity of PV")),
+        matches!(plex[..], [line] if line.contains("PVC media/plex-") && line.contains("volume node affinity")),
         "{stdout}"
     );
 }

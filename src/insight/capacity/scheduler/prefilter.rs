@@ -108,7 +108,8 @@ impl<'a> Request<'a> {
         let excludes =
             |volume: &&&Volume| !volume.node_affinity.iter().any(|term| term.accepts(node));
         let volume = volumes.iter().find(excludes)?;
-        Some(Refusal::Volume(volume.meta.name().clone()))
+        let pvc = volume.claim.as_ref().map(|(pvc, _)| pvc);
+        Some(Refusal::Volume(pvc.unwrap_or(&volume.meta.key).clone()))
     }
 }
 

@@ -3,7 +3,10 @@
 use std::{collections::BTreeMap, fmt};
 
 use super::SCHEDULABLE;
-use crate::domain::{Text, counted};
+use crate::{
+    domain::{Key, Text, counted},
+    insight::capacity::loss::VOLUME_AFFINITY,
+};
 
 /// The first filter that a node fails.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -14,8 +17,8 @@ pub enum Refusal {
     NoVms,
     /// The node lacks this CPU model or feature label.
     HostModel(Text),
-    /// The node affinity of this PV.
-    Volume(Text),
+    /// The node affinity of the PV that is bound to this PVC.
+    Volume(Key),
     /// The capacity of this StorageClass.
     Storage(Text),
     HostPort(i32),
@@ -34,7 +37,7 @@ impl fmt::Display for Refusal {
             Self::NodeName => f.write_str("its pod template sets nodeName"),
             Self::NoVms => write!(f, "{SCHEDULABLE} is not true"),
             Self::HostModel(label) => write!(f, "host-model CPU needs the node label {label}"),
-            Self::Volume(name) => write!(f, "node affinity of PV {name}"),
+            Self::Volume(pvc) => write!(f, "PVC {pvc}{VOLUME_AFFINITY}"),
             Self::Storage(class) => write!(f, "no room in {class}"),
             Self::HostPort(port) => write!(f, "host port {port} is taken"),
             Self::PodAffinity => f.write_str("pod affinity"),
