@@ -146,6 +146,8 @@ pub(super) enum Screen {
 pub(super) struct Derived {
     pub nodes: Vec<capacity::NodeCapacity>,
     pub cluster: capacity::Cluster,
+    /// Why `nodes` and `cluster` lack the requests of some pods.
+    pub uncounted_pods: Option<&'static str>,
     pub symptoms: Vec<Symptom>,
     /// The entries of the open timeline. `changes_of` holds the inputs that they were computed
     /// from.
@@ -343,6 +345,7 @@ impl App {
             self.derived.nodes = capacity::nodes(&self.inventory, &self.profile);
             self.derived.cluster =
                 capacity::cluster(&self.inventory, &self.profile, &self.derived.nodes);
+            self.derived.uncounted_pods = capacity::uncounted_pods(&self.inventory);
             self.derived.symptoms = symptoms(&self.inventory, &self.profile, self.now);
             self.derived.classes = capacity::classes(&self.inventory, &self.profile);
             self.derived
@@ -420,6 +423,7 @@ impl App {
             inventory: &self.inventory,
             profile: &self.profile,
             nodes: &self.derived.nodes,
+            uncounted_pods: self.derived.uncounted_pods,
             losses: scan.map_or(&[], |scan| &scan.losses),
             incidents: scan.map_or(&[], |scan| &scan.incidents),
             alerts: (self.derived.alerts.as_ref()).map_or(&[], |alerts| &alerts.firing),

@@ -93,14 +93,19 @@ pub(super) fn zoom(app: &mut App, pane: usize) {
         view => view,
     };
     app.pane = pane;
-    // keep the screens of running commands: closing one would stop its command
+    close_screens(app);
+    open_view(app, view);
+}
+
+/// Returns to the overview. The screens of running commands stay: closing one would stop its
+/// command.
+pub(super) fn close_screens(app: &mut App) {
     let screens = std::mem::take(&mut app.stack).into_iter();
     let (running, closed): (Vec<_>, Vec<_>) = screens.partition(command::is_running);
     app.stack = running;
     for screen in &closed {
         save_sort_order(app, screen);
     }
-    open_view(app, view);
 }
 
 pub(super) fn open_view(app: &mut App, view: TableId) {

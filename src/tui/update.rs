@@ -14,7 +14,7 @@ use super::{
     },
     edit, fix, forwards,
     interactive::{self, state::Purpose},
-    keymap::action::Act,
+    keymap::{action::Act, k9s},
     modal::{
         self, action_menu, break_glass,
         confirm::{command, plan_dialog},
@@ -238,6 +238,7 @@ fn on_key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
         };
     }
     app.notice = None;
+    let act = k9s::on_screen(app.stack.last(), key, act);
     perform(app, act)
 }
 
@@ -300,8 +301,7 @@ fn perform(app: &mut App, act: Act) -> Vec<Effect> {
 
         Act::PortForward => forwards::port_dialog::open(app),
         Act::UserCommand(index) => return user_commands::run(app, index),
-
-        // slot: overview
+        Act::Overview => navigation::close_screens(app),
         act => return pager::update::act(app, act),
     }
     Vec::new()

@@ -24,6 +24,7 @@ pub(crate) use drain::{loss_forecasts, scan_losses};
 pub(crate) use forecast::{Forecast, PodPlacement, Verdict, migrates};
 pub use loss::{Loss, Stranded};
 pub use namespaces::{NamespaceUse, namespaces};
+pub(crate) use node::uncounted_pods;
 pub use node::{Cluster, NodeCapacity, Share, blade, cluster, nodes};
 pub(crate) use not_modelled::NOT_MODELLED;
 pub use request::{Footprint, GRAMMAR, WorkloadRequest, sizes};

@@ -13,7 +13,7 @@ pub struct Share {
     pub allocatable: Quantity,
     /// The sum of the pods' requests.
     pub requested: Quantity,
-    /// The sum of the pods' limits. Pods without a limit add nothing.
+    /// The sum of the pods' limits. Containers without a limit add nothing.
     pub limited: Quantity,
     /// The current usage, if metrics are available.
     pub used: Option<Quantity>,
@@ -99,6 +99,21 @@ pub fn nodes(inventory: &Inventory, profile: &Profile) -> Vec<NodeCapacity> {
         .iter()
         .map(|node| blade(inventory, profile, node))
         .collect()
+}
+
+/// Returns why the requests and pod counts of nodes are not known, to follow the word `pods`. They
+/// are known if all pods are.
+pub(crate) fn uncounted_pods(inventory: &Inventory) -> Option<&'static str> {
+    Some(match inventory.freshness(Kind::Pod) {
+        Freshness::Live(_) | Freshness::Stale { .. } => return None,
+        _ if inventory.is_dump() => "not in the dump",
+        Freshness::Waiting | Freshness::Loading(..) => "loading",
+        Freshness::Forbidden(_) => "forbidden",
+        Freshness::Partial(..) => "partly forbidden",
+        Freshness::Unreachable { .. } | Freshness::NotInstalled | Freshness::NotConfigured => {
+            "not read"
+        }
+    })
 }
 
 /// Returns the capacity of one node.
@@ -201,10 +216,7 @@ fn level(cpu: &Share, memory: &Share, (warning, critical): (f64, f64)) -> Level 
 pub fn cluster(inventory: &Inventory, profile: &Profile, nodes: &[NodeCapacity]) -> Cluster {
     let mut sum = Cluster {
         ready: (nodes.iter().filter(|node| node.ready).count(), nodes.len()),
-        complete: matches!(
-            inventory.freshness(Kind::Pod),
-            Freshness::Live(_) | Freshness::Stale { .. }
-        ),
+        complete: uncounted_pods(inventory).is_none(),
         ..Cluster::default()
     };
     for node in nodes {

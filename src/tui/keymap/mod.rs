@@ -2,6 +2,7 @@
 
 pub(super) mod action;
 pub(super) mod defaults;
+pub(super) mod k9s;
 mod parse;
 mod user_commands;
 

@@ -9,8 +9,8 @@ use super::{
 };
 use crate::{
     domain::{Kind, ObjectRef},
-    insight::capacity::{Level, NodeCapacity, Share},
-    text::{bytes, capitalized, fit, pad, percent},
+    insight::capacity::{Level, Loss, NodeCapacity, Share},
+    text::{bytes, capitalized, clean, fit, pad, percent},
     tui::{
         app::App,
         widgets::{bar, fresh_mark, fresh_message},
@@ -54,12 +54,24 @@ pub(super) fn pane(app: &App, width: u16, limit: usize) -> Pane {
     if !nodes.is_empty() {
         lines.push(PaneLine::plain(head(app, &columns)));
     }
-    let shown = nodes.iter().take(limit);
-    lines.extend(shown.map(|node| line(app, node, &columns)));
-    if nodes.len() > 1 {
-        lines.push(PaneLine::plain(sum(app, width)));
+    for node in nodes.iter().take(limit) {
+        lines.push(line(app, node, &columns));
+        if columns.status == 0 {
+            lines.extend(condition_line(app, node));
+        }
     }
-    lines.extend(loss(app, width));
+    match app.derived.uncounted_pods {
+        Some(reason) if !nodes.is_empty() => {
+            let text = format!("   requests not known: pods {reason}");
+            lines.push(PaneLine::plain(Line::styled(text, app.theme.dim())));
+        }
+        _ => {
+            if nodes.len() > 1 {
+                lines.push(PaneLine::plain(sum(app, width)));
+            }
+            lines.extend(loss(app, width));
+        }
+    }
     let history = sparklines(app, columns.names + 8, usize::from(columns.bar) + 7, width);
     let spare = history.len();
     lines.extend(history);
@@ -84,20 +96,33 @@ fn brief(app: &App) -> Vec<Span<'static>> {
             .map(|node| node_status(app, node).0),
     );
     if !app.derived.nodes.is_empty() {
-        let summary = format!(
-            "cpu {}  memory {} requested",
-            percent(cluster.cpu.requested_share()).trim(),
-            percent(cluster.memory.requested_share()).trim()
-        );
+        let summary = match app.derived.uncounted_pods {
+            Some(reason) => format!("pods {reason}"),
+            None => format!(
+                "cpu {}  memory {} requested",
+                percent(cluster.cpu.requested_share()).trim(),
+                percent(cluster.memory.requested_share()).trim()
+            ),
+        };
         spans.push(Span::styled(summary, app.theme.level(cluster.level)));
     }
     spans
 }
 
-/// Returns the level of a node and, if it is not healthy, the reason.
-fn node_status(app: &App, capacity: &NodeCapacity) -> (Level, String) {
+/// Returns what is wrong with a node itself, apart from its requests.
+fn condition(app: &App, capacity: &NodeCapacity) -> Option<(Level, String)> {
     let node = app.inventory.nodes.find("", &capacity.node);
     let problem = node.and_then(|node| node.ailments().next());
+    match (capacity.ready, capacity.cordoned, problem) {
+        (false, ..) => Some((Level::Critical, "not ready".into())),
+        (_, _, Some(condition)) => Some((Level::Warning, condition.kind.to_string())),
+        (_, true, _) => Some((Level::Warning, "cordoned".into())),
+        _ => None,
+    }
+}
+
+/// Returns the level of a node and, if it is not healthy, the reason.
+fn node_status(app: &App, capacity: &NodeCapacity) -> (Level, String) {
     let bounds = &app.profile.thresholds;
     let over = |share: &Share| {
         Level::of(
@@ -106,10 +131,8 @@ fn node_status(app: &App, capacity: &NodeCapacity) -> (Level, String) {
             bounds.blade_critical,
         ) > Level::Ok
     };
-    match (capacity.ready, capacity.cordoned, problem) {
-        (false, ..) => (Level::Critical, "not ready".into()),
-        (_, _, Some(condition)) => (Level::Warning, condition.kind.to_string()),
-        (_, true, _) => (Level::Warning, "cordoned".into()),
+    match condition(app, capacity) {
+        Some(condition) => condition,
         _ if over(&capacity.memory) => (Level::Warning, "mem requests".into()),
         _ if over(&capacity.cpu) => (Level::Warning, "cpu requests".into()),
         _ => (Level::Ok, String::new()),
@@ -147,25 +170,31 @@ fn line(app: &App, node: &NodeCapacity, columns: &Columns) -> PaneLine {
         Span::styled(pad(&node.label, columns.names, false), theme.text()),
         Span::styled(format!("{} ", pad(&link, 4, true)), theme.dim()),
     ];
-    spans.extend(share(app, &node.cpu, columns.bar));
-    spans.push(Span::raw(" "));
-    spans.extend(share(app, &node.memory, columns.bar));
-    let (pods, max_pods) = node.pods;
-    let full = Level::of(ratio(pods, max_pods), 0.9, 0.95);
-    // without room for the status text, a reason that blocks scheduling replaces the pod count
-    let instead = columns.status == 0 && matches!(reason.as_str(), "not ready" | "cordoned");
-    if instead {
-        spans.push(Span::styled(
-            pad(&reason, PODS + 1, true),
-            theme.level(level),
-        ));
+    if let Some(reason) = app.derived.uncounted_pods {
+        let room = 2 * (usize::from(columns.bar) + 6) + 1 + PODS;
+        spans.push(Span::styled(pad(reason, room, false), theme.dim()));
     } else {
+        spans.extend(share(app, &node.cpu, columns.bar));
+        spans.push(Span::raw(" "));
+        spans.extend(share(app, &node.memory, columns.bar));
+        let (pods, max_pods) = node.pods;
+        let full = Level::of(ratio(pods, max_pods), 0.9, 0.95);
         let text = pad(&format!("{pods}/{max_pods}"), PODS, true);
         spans.push(Span::styled(text, theme.level(full)));
-        let status = fit(&reason, columns.status.saturating_sub(2));
-        spans.push(Span::styled(format!("  {status}"), theme.level(level)));
     }
+    let status = fit(&reason, columns.status.saturating_sub(2));
+    spans.push(Span::styled(format!("  {status}"), theme.level(level)));
     PaneLine::about(Line::from(spans), ObjectRef::new("Node", "", &node.node))
+}
+
+/// Renders the condition of a node on a line of its own, for a pane without room beside it.
+fn condition_line(app: &App, node: &NodeCapacity) -> Option<PaneLine> {
+    let (level, condition) = condition(app, node)?;
+    let line = Line::styled(
+        format!("     {}", clean(&condition)),
+        app.theme.level(level),
+    );
+    Some(PaneLine::plain(line))
 }
 
 #[allow(clippy::cast_precision_loss)] // only a ratio
@@ -195,21 +224,22 @@ fn share(app: &App, share: &Share, cells: u16) -> Vec<Span<'static>> {
 fn sum(app: &App, width: u16) -> Line<'static> {
     let cluster = &app.derived.cluster;
     let amount = |quantity: crate::domain::Quantity| bytes(quantity.value().unsigned_abs());
+    let free_pods = cluster.pods.1 - i64::try_from(cluster.pods.0).unwrap_or(0);
     let text = format!(
-        "   free {:.0} of {:.0} cpu  {} of {} memory  {} of {} pods",
+        "   free {:.0} of {:.0} cpu  {} of {} memory  {free_pods} of {} pods",
         cluster.cpu.free().as_f64(),
         cluster.cpu.allocatable.as_f64(),
         amount(cluster.memory.free()),
         amount(cluster.memory.allocatable),
-        cluster.pods.1 - i64::try_from(cluster.pods.0).unwrap_or(0),
         cluster.pods.1
     );
     let short = format!(
-        "   free {:.0}/{:.0} cpu  {}/{} memory",
+        "   free {:.0}/{:.0} cpu  {}/{}  {free_pods}/{} pods",
         cluster.cpu.free().as_f64(),
         cluster.cpu.allocatable.as_f64(),
         amount(cluster.memory.free()),
         amount(cluster.memory.allocatable),
+        cluster.pods.1
     );
     let fits = crate::text::width(&text) <= usize::from(width);
     Line::styled(
@@ -219,11 +249,16 @@ fn sum(app: &App, width: u16) -> Line<'static> {
 }
 
 /// Renders the node whose loss would have the greatest impact.
-fn loss(app: &App, width: u16) -> Option<PaneLine> {
-    let losses = &app.scans.found.as_ref()?.losses;
-    let worst = losses
-        .iter()
-        .max_by_key(|loss| (loss.stranded.len(), loss.tight_pods()))?;
+fn loss(app: &App, width: u16) -> Vec<PaneLine> {
+    let losses = app
+        .scans
+        .found
+        .as_ref()
+        .map_or(&[][..], |scan| &scan.losses);
+    let impact = |loss: &&Loss| (loss.stranded.len(), loss.tight_pods());
+    let Some(worst) = losses.iter().max_by_key(impact) else {
+        return Vec::new();
+    };
     let label = app
         .derived
         .nodes
@@ -257,5 +292,13 @@ fn loss(app: &App, width: u16) -> Option<PaneLine> {
             app.theme.dim(),
         )
     };
-    Some(PaneLine::plain(Line::styled(fit(&text, room), style)))
+    // the reason names what to change, so it gets a line of its own rather than being cut
+    let lines = match text.split_once(" (") {
+        Some((effect, reason)) if crate::text::width(&text) > room => {
+            vec![effect.to_owned(), format!("   ({reason}")]
+        }
+        _ => vec![text],
+    };
+    let styled = |text: &String| PaneLine::plain(Line::styled(fit(text, room), style));
+    lines.iter().map(styled).collect()
 }

@@ -9,7 +9,7 @@ use super::{
 use crate::{
     domain::{Conditions, Kind, Vm, Vmi},
     insight::capacity::Level,
-    text::{bytes, pad},
+    text::{bytes, fit_middle, pad},
     tui::{
         app::App,
         table::kinds::{status_level, vm_level},
@@ -40,12 +40,7 @@ pub(super) fn pane(app: &App, width: u16) -> Pane {
         .iter()
         .filter(|row| &*row.vm.status == "Running")
         .count();
-    let widths = [
-        column(rows.iter().map(|row| &**row.vm.meta.name()), 4, 24),
-        column(rows.iter().map(|row| &*row.vm.status), 7, 14),
-        column(rows.iter().map(|row| row.node.as_str()), 4, 12),
-        column(rows.iter().map(|row| row.size.as_str()), 4, 12),
-    ];
+    let widths = fitted_widths(&rows, width);
     let count = match rows.len() {
         0 => "none".to_owned(),
         all => format!("{running}/{all} running"),
@@ -62,6 +57,22 @@ pub(super) fn pane(app: &App, width: u16) -> Pane {
         more: 0,
         empty: fresh_message(freshness, "virtual machines", app.now),
     }
+}
+
+/// Returns the widths of name, status, node and size. The status is never cut. Where room is short,
+/// the size is left out, and then the name and the node share what is left.
+fn fitted_widths(rows: &[VmRow<'_>], width: u16) -> [usize; 4] {
+    let name = column(rows.iter().map(|row| &**row.vm.meta.name()), 4, 24);
+    let status = column(rows.iter().map(|row| &*row.vm.status), 7, 24);
+    let node = column(rows.iter().map(|row| row.node.as_str()), 4, 16);
+    let size = column(rows.iter().map(|row| row.size.as_str()), 4, 12) + 1;
+    // the symbol takes 3, and a gap follows the name and the status
+    let room = usize::from(width).saturating_sub(5 + status);
+    if name + node + size <= room {
+        return [name, status, node, size];
+    }
+    let name = name.min(room.saturating_sub(node).max(room / 2));
+    [name, status, node.min(room - name), 0]
 }
 
 fn vm_row<'a>(app: &'a App, vm: &'a Vm) -> VmRow<'a> {
@@ -137,16 +148,19 @@ fn line(app: &App, row: &VmRow<'_>, widths: [usize; 4], width: u16) -> PaneLine 
     let (symbol, style) = theme.symbol(row.level);
     let (notes, has_warning) = notes(row.vmi);
     let [name, status, node, size] = widths;
-    let rest = usize::from(width).saturating_sub(3 + widths.iter().sum::<usize>() + 5);
+    let rest = usize::from(width).saturating_sub(3 + widths.iter().sum::<usize>() + 4);
     let line = Line::from(vec![
         Span::styled(format!(" {symbol} "), style),
-        Span::styled(pad(row.vm.meta.name(), name + 1, false), theme.text()),
+        Span::styled(
+            pad(&fit_middle(row.vm.meta.name(), name), name + 1, false),
+            theme.text(),
+        ),
         Span::styled(
             pad(&row.vm.status, status + 1, false),
             theme.level(status_level(row.vm)),
         ),
-        Span::styled(pad(&row.node, node, false), theme.dim()),
-        Span::styled(pad(&row.size, size + 1, true), theme.dim()),
+        Span::styled(pad(&fit_middle(&row.node, node), node, false), theme.dim()),
+        Span::styled(pad(&row.size, size, true), theme.dim()),
         Span::styled(
             format!("  {}", join_fitting(notes.into_iter(), rest)),
             if has_warning {

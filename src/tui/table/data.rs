@@ -22,6 +22,8 @@ pub(crate) struct TableData<'a> {
     pub inventory: &'a Inventory,
     pub profile: &'a Profile,
     pub nodes: &'a [NodeCapacity],
+    /// Why `nodes` lacks the requests of some pods.
+    pub uncounted_pods: Option<&'static str>,
     /// The effect of losing each node, in node order. Nodes that were not simulated have no entry.
     pub losses: &'a [Loss],
     pub incidents: &'a [Incident],

@@ -110,6 +110,8 @@ pub(crate) struct Column {
     pub max_width: u16,
     /// Columns of rank 0 are always shown. When space is short, the highest rank is hidden first.
     pub rank: u8,
+    /// If not 0, a screen of ordinary width always shows the column, with up to this many cells.
+    pub essential: u16,
     /// Whether sorting starts with the largest value, which is the interesting one for amounts.
     pub greatest_first: bool,
     /// Whether the number is an identifier rather than an amount.
@@ -127,6 +129,7 @@ impl Column {
             min_width: 6,
             max_width: 40,
             rank: 0,
+            essential: 0,
             greatest_first: false,
             identifies: false,
         }
@@ -214,6 +217,11 @@ impl<T> ColumnSpec<T> {
     pub(crate) const fn between(mut self, min: u16, max: u16) -> Self {
         self.column.min_width = min;
         self.column.max_width = max;
+        self
+    }
+
+    pub(super) const fn essential(mut self, cells: u16) -> Self {
+        self.column.essential = cells;
         self
     }
 

@@ -10,6 +10,9 @@ const MAX_RANK_TO_SHRINK_TEXT: u8 = 2;
 /// Columns up to this rank may take up to half of the text columns and a quarter of the name.
 const MAX_RANK_TO_SHRINK_NAME: u8 = 1;
 
+/// The room from which essential columns are kept, at the cost of the name.
+const ORDINARY_ROOM: u16 = 106;
+
 /// Widths of columns, and the gap between them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::tui) struct Widths {
@@ -32,9 +35,26 @@ pub(super) fn width_with_gap(column: &Column, wanted: u16) -> u16 {
     initial_width(column, wanted) + GAPS[0]
 }
 
+/// Returns the layout of a column in this much room.
+fn in_room(column: Column, room: u16) -> Column {
+    if column.essential == 0 || room < ORDINARY_ROOM {
+        return column;
+    }
+    Column {
+        rank: 0,
+        min_width: column.essential,
+        max_width: column.max_width.max(column.essential),
+        ..column
+    }
+}
+
 /// Lays out columns whose widest cells have the widths in `content`. A column with a content width
 /// of 0 is hidden.
 pub(in crate::tui) fn lay_out(columns: &[Column], content: &[u16], room: u16) -> Widths {
+    let columns: &Vec<Column> = &columns
+        .iter()
+        .map(|column| in_room(column.clone(), room))
+        .collect();
     let each = columns.iter().zip(content);
     let wanted: Vec<u16> = each
         .map(|(column, content_width)| initial_width(column, *content_width))
@@ -171,6 +191,7 @@ mod tests {
             min_width: 8,
             max_width: 40,
             rank,
+            essential: 0,
             greatest_first: false,
             identifies: false,
         }
@@ -227,6 +248,19 @@ mod tests {
         assert_eq!(widths.cells, [12, 29, 12, 8, 4, 0]);
         let widths = lay_out(&columns, &[24, 38, 24, 12, 4, 60], 60);
         assert_eq!(widths.cells[3], 0, "but not more than that");
+    }
+
+    #[test]
+    fn essential_columns_are_whole_on_an_ordinary_screen() {
+        let mut columns = pods();
+        columns[2].essential = 32;
+        columns[3].essential = 16;
+        let content = [40, 63, 26, 13, 4, 60];
+        assert_eq!(
+            lay_out(&columns, &content, 116).cells,
+            [28, 40, 26, 13, 4, 0]
+        );
+        assert_eq!(lay_out(&columns, &content, 76).cells[3], 0);
     }
 
     proptest! {

@@ -2,6 +2,7 @@
 
 mod confirm;
 mod diagnosis;
+mod overview;
 mod panes;
 mod readme;
 mod tables;

@@ -37,6 +37,9 @@ pub(super) struct Report {
     #[serde(skip)]
     pub node_noun: String,
     pub blades: Vec<NodeLine>,
+    /// Why the requests and pod counts of `blades` leave out some pods.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub uncounted_pods: Option<&'static str>,
     /// When PVCs and pools will be full.
     pub forecasts: Forecasts,
     pub counts: Counts,
@@ -202,6 +205,7 @@ pub(super) fn report(
         forecasts: Forecasts::of(inventory, &ctx.profile, only, snapshot.now),
         node_noun: ctx.profile.node_noun().to_owned(),
         blades: nodes.iter().map(node_line).collect(),
+        uncounted_pods: capacity::uncounted_pods(inventory),
         troubles: incidents
             .iter()
             .map(|incident| incident_line(incident, alerts))

@@ -85,7 +85,7 @@ pub(super) fn text(report: &Report) -> String {
         .max()
         .unwrap_or_default();
     for node in &report.blades {
-        let _ = writeln!(out, "{}", node_text(node, width));
+        let _ = writeln!(out, "{}", node_text(node, width, report.uncounted_pods));
     }
     out.push_str(&report.forecasts.text());
     if !report.troubles.is_empty() {
@@ -123,12 +123,16 @@ fn share(part: f64, whole: f64) -> f64 {
     }
 }
 
-fn node_text(node: &NodeLine, width: usize) -> String {
+fn node_text(node: &NodeLine, width: usize, uncounted_pods: Option<&str>) -> String {
     let symbol = match node.level {
         _ if !node.ready => '✖',
         "ok" => '●',
         _ => '▲',
     };
+    if let Some(reason) = uncounted_pods {
+        let name = clean(&node.name);
+        return format!("{symbol} {name:width$}  requests not known: pods {reason}");
+    }
     format!(
         "{symbol} {:width$}  cpu {:5.1}/{:5.1} {:3.0} %  mem {:6.1}/{:6.1} Gi {:3.0} %  pods {:3}/{}",
         clean(&node.name),
@@ -166,6 +170,11 @@ pub(super) fn markdown(report: &Report) -> String {
         escaped(&report.node_noun)
     );
     for node in &report.blades {
+        if let Some(reason) = report.uncounted_pods {
+            let name = escaped(&node.name);
+            let _ = writeln!(out, "| {name} | not known | not known | {reason} |");
+            continue;
+        }
         let _ = writeln!(
             out,
             "| {} | {:.1} of {:.1} | {:.0} of {:.0} Gi | {} of {} |",

@@ -22,6 +22,7 @@ const fn column(name: &'static str, right: bool, rank: u8) -> Column {
         min_width: 5,
         max_width: 40,
         rank,
+        essential: 0,
         greatest_first: right,
         identifies: false,
     }

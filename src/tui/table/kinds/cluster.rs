@@ -24,6 +24,18 @@ pub(super) fn node_capacity<'a>(source: &TableData<'a>, node: &Node) -> Option<&
     source.nodes.get(at)
 }
 
+/// Returns a cell about the pods of a node, unless some of them are not known.
+pub(super) fn of_pods<'a>(
+    source: &TableData<'a>,
+    node: &Node,
+    cell: impl Fn(&NodeCapacity) -> Cell<'a>,
+) -> Cell<'a> {
+    match (source.uncounted_pods, node_capacity(source, node)) {
+        (Some(reason), _) => Cell::number(reason, -1.0).level(Level::Off),
+        (None, capacity) => capacity.map_or_else(Cell::no_number, cell),
+    }
+}
+
 pub(super) fn state(node: &Node) -> (&'static str, Level) {
     if !node.conditions.as_slice().holds("Ready") {
         ("not ready", Level::Critical)
@@ -39,14 +51,12 @@ fn percent(share: Option<f64>) -> String {
 }
 
 /// Returns a cell with the requested amount and its percentage.
-fn requested<'a>(share: Option<&Share>, amount: impl Fn(&Share) -> String) -> Cell<'a> {
-    share.map_or_else(Cell::no_number, |share| {
-        let part = share.requested_share();
-        Cell::number(
-            format!("{} {:>5}", amount(share), percent(part)),
-            part.unwrap_or_default(),
-        )
-    })
+fn requested<'a>(share: &Share, amount: &str) -> Cell<'a> {
+    let part = share.requested_share();
+    Cell::number(
+        format!("{amount} {:>5}", percent(part)),
+        part.unwrap_or_default(),
+    )
 }
 
 fn used<'a>(share: Option<&Share>) -> Cell<'a> {
@@ -63,35 +73,34 @@ pub(super) static NODES: TableSpec<Node> = TableSpec {
         })
         .between(8, 9),
         ColumnSpec::<Node>::number("CPU REQ", |source, node| {
-            let capacity = node_capacity(source, node);
-            let cell = requested(capacity.map(|capacity| &capacity.cpu), |cpu| {
-                format!("{:.1}", cpu.requested.as_f64())
-            });
-            cell.level(capacity.map_or(Level::Ok, |capacity| capacity.level))
+            of_pods(source, node, |capacity| {
+                let cores = format!("{:.1}", capacity.cpu.requested.as_f64());
+                requested(&capacity.cpu, &cores).level(capacity.level)
+            })
         }),
         ColumnSpec::<Node>::number("CPU USE", |source, node| {
             used(node_capacity(source, node).map(|capacity| &capacity.cpu))
         })
         .rank(1),
         ColumnSpec::<Node>::number("MEM REQ", |source, node| {
-            requested(
-                node_capacity(source, node).map(|capacity| &capacity.memory),
-                |memory| bytes(memory.requested.value().unsigned_abs()),
-            )
+            of_pods(source, node, |NodeCapacity { memory, .. }| {
+                requested(memory, &bytes(memory.requested.value().unsigned_abs()))
+            })
         }),
         ColumnSpec::<Node>::number("MEM USE", |source, node| {
             used(node_capacity(source, node).map(|capacity| &capacity.memory))
         })
         .rank(1),
         ColumnSpec::<Node>::number("PODS", |source, node| {
-            node_capacity(source, node).map_or_else(Cell::no_number, |capacity| {
+            of_pods(source, node, |capacity| {
                 Cell::number(
                     format!("{}/{}", capacity.pods.0, capacity.pods.1),
                     capacity.pods.0 as f64,
                 )
             })
         })
-        .rank(1),
+        .rank(1)
+        .essential(16),
         ColumnSpec::<Node>::number("CPU HISTORY", |source, node| {
             load_cell(source, node, |load| &load.cpu)
         })

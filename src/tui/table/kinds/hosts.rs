@@ -144,10 +144,9 @@ fn memory_used<'a>(source: &TableData<'a>, host: &'a Host) -> Cell<'a> {
 /// Counts the pods of a node or the guests of a Proxmox VE host.
 fn workloads<'a>(source: &TableData<'a>, host: &'a Host) -> Cell<'a> {
     match host {
-        Host::Node(node) => cluster::node_capacity(source, node)
-            .map_or_else(Cell::no_number, |capacity| {
-                Cell::number(format!("{} pods", capacity.pods.0), capacity.pods.0 as f64)
-            }),
+        Host::Node(node) => cluster::of_pods(source, node, |capacity| {
+            Cell::number(format!("{} pods", capacity.pods.0), capacity.pods.0 as f64)
+        }),
         Host::Pve(state, at) => {
             let name = &state.nodes[*at].name;
             let guests = state

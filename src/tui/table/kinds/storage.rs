@@ -88,7 +88,8 @@ pub(super) static CLAIMS: TableSpec<Claim> = TableSpec {
         ColumnSpec::<Claim>::new("STATUS", |source, claim| {
             Cell::text(claim_status(claim)).level(claim_level(source.inventory, claim))
         })
-        .between(7, 12),
+        .between(7, 12)
+        .essential(16),
         ColumnSpec::<Claim>::new("CLASS", |_, claim| {
             Cell::text(claim.class_name().map_or("(default)", |class| class))
         })
@@ -155,7 +156,8 @@ pub(super) static VOLUMES: TableSpec<Volume> = TableSpec {
         ColumnSpec::<Volume>::new("STATUS", |_, volume| {
             Cell::text(&*volume.phase).level(volume_level(volume))
         })
-        .between(8, 10),
+        .between(8, 10)
+        .essential(16),
         ColumnSpec::<Volume>::new("PVC", |_, volume| {
             Cell::text(
                 volume

@@ -56,12 +56,14 @@ pub(super) static VMS: TableSpec<Vm> = TableSpec {
         ColumnSpec::<Vm>::new("STATUS", |_, vm| {
             Cell::text(&*vm.status).level(status_level(vm))
         })
-        .between(8, 24),
+        .between(8, 24)
+        .essential(32),
         ColumnSpec::<Vm>::new("NODE", |source, vm| {
             Cell::text(running(source, vm).map_or("-", |vmi| &vmi.node))
         })
         .middle()
-        .between(8, 40),
+        .between(8, 40)
+        .essential(16),
         ColumnSpec::<Vm>::number("CPU", |source, vm| {
             let size = source.inventory.vm_size(vm);
             size.map_or_else(Cell::no_number, |size| Cell::count(i64::from(size.vcpus)))

@@ -13,7 +13,7 @@ use crate::{
 
 pub(super) static PODS: TableSpec<Pod> = TableSpec {
     fields: &[
-        namespace(),
+        namespace().essential(14),
         name(),
         ColumnSpec::<Pod>::number("READY", |_, pod| {
             Cell::text(format!(
@@ -27,7 +27,8 @@ pub(super) static PODS: TableSpec<Pod> = TableSpec {
             let level = pod_level(pod, &status);
             Cell::text(status).level(level)
         })
-        .between(16, 40),
+        .between(16, 40)
+        .essential(32),
         ColumnSpec::<Pod>::number("RESTARTS", |_, pod| Cell::count(i64::from(pod.restarts()))),
         ColumnSpec::<Pod>::number("CPU", |source, pod| {
             let usage = source.inventory.usage_of(&pod.meta.key);
@@ -36,7 +37,8 @@ pub(super) static PODS: TableSpec<Pod> = TableSpec {
                 Cell::number(format!("{milli}m"), milli as f64)
             })
         })
-        .rank(1),
+        .rank(1)
+        .essential(8),
         ColumnSpec::<Pod>::number("MEM", |source, pod| {
             let usage = source.inventory.usage_of(&pod.meta.key);
             usage.map_or_else(Cell::no_number, |usage| {
@@ -44,13 +46,15 @@ pub(super) static PODS: TableSpec<Pod> = TableSpec {
                 Cell::number(bytes(value), value as f64)
             })
         })
-        .rank(1),
+        .rank(1)
+        .essential(8),
         ColumnSpec::<Pod>::new("NODE", |_, pod| {
             Cell::text(pod.node.as_deref().unwrap_or("-"))
         })
         .middle()
         .between(12, 40)
-        .rank(3),
+        .rank(3)
+        .essential(16),
         age(),
         ColumnSpec::<Pod>::new("IP", |_, pod| Cell::text(&*pod.ip))
             .between(15, 40)
@@ -97,18 +101,21 @@ pub(super) fn pod_level(pod: &Pod, status: &str) -> Level {
 pub(super) static EARLY_PODS: TableSpec<PodRow> = TableSpec {
     fields: &[
         ColumnSpec::<PodRow>::new("NAMESPACE", |_, pod| Cell::text(&*pod.pod.namespace))
-            .between(9, 30),
+            .between(9, 30)
+            .essential(14),
         ColumnSpec::<PodRow>::name("NAME", |_, pod| Cell::text(&*pod.pod.name)),
         ColumnSpec::<PodRow>::number("READY", |_, pod| Cell::text(&*pod.ready)),
         ColumnSpec::<PodRow>::new("STATUS", |_, pod| {
             Cell::text(&*pod.status).level(early_level(pod))
         })
-        .between(16, 40),
+        .between(16, 40)
+        .essential(32),
         ColumnSpec::<PodRow>::number("RESTARTS", |_, pod| Cell::text(&*pod.restarts)),
         ColumnSpec::<PodRow>::new("NODE", |_, pod| Cell::text(&*pod.node))
             .middle()
             .between(12, 40)
-            .rank(3),
+            .rank(3)
+            .essential(16),
         ColumnSpec::<PodRow>::since("AGE", |_, pod| Cell::text(&*pod.age)),
         ColumnSpec::<PodRow>::new("IP", |_, pod| Cell::text(&*pod.ip))
             .between(15, 40)

@@ -18,6 +18,7 @@ fn source<'a>(inventory: &'a Inventory, profile: &'a Profile) -> TableData<'a> {
         inventory,
         profile,
         nodes: &[],
+        uncounted_pods: None,
         losses: &[],
         incidents: &[],
         alerts: &[],

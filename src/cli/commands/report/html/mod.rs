@@ -85,6 +85,10 @@ fn tiles(page: &mut Page, overview: &Overview<'_>) {
 
 fn capacity(page: &mut Page, overview: &Overview<'_>) {
     page.put("h2", "", "Capacity");
+    if let Some(reason) = overview.report.uncounted_pods {
+        page.put("p", "dim", &format!("Requests not known: pods {reason}."));
+        return;
+    }
     page.open("div", "cards");
     for node in &overview.capacity.nodes {
         card(page, node);

@@ -29,6 +29,13 @@ pub(crate) fn examine(cx: &mut Context<'_>, node: &Node, object: &ObjectRef) -> 
     }
     let profile = cx.case.profile;
     let load = capacity::blade(cx.inventory(), profile, node);
+    // the requests of some pods can exceed the threshold, but cannot prove that it is kept
+    if let Some(reason) =
+        capacity::uncounted_pods(cx.inventory()).filter(|_| load.level == Level::Ok)
+    {
+        cx.unknown("requests were not checked", format!("pods {reason}"));
+        return false;
+    }
     let threshold = profile.thresholds.blade_warning;
     let percent = format!("{:.0}", threshold * 100.0);
     let healthy = load.level == Level::Ok;
