@@ -190,7 +190,7 @@ pub(crate) fn variable(text: &str) -> Option<String> {
 /// Returns the first IPv4 address in a text.
 pub(crate) fn address(text: &str) -> Option<Ipv4Addr> {
     static ADDRESS: LazyLock<Option<Regex>> =
-        LazyLock::new(|| Regex::new(r"\b\d{1,3}(?:\.\d{1,3}){3}\b").ok());
+        LazyLock::new(|| Regex::new(r"(?-u)\b\d{1,3}(?:\.\d{1,3}){3}\b").ok());
     let mut found = ADDRESS.as_ref()?.find_iter(text);
     found.find_map(|candidate| candidate.as_str().parse().ok())
 }

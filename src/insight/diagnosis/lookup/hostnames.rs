@@ -7,10 +7,10 @@ use std::{
 
 use regex::Regex;
 
-use crate::{domain::Service, insight::diagnosis::engine::context::Context};
+use crate::{domain::Service, insight::diagnosis::{engine::context::Context, runbook::lazy_regex::LazyRegex}};
 
 /// Matches name resolution errors.
-static RESOLUTION_ERROR: LazyLock<Option<Regex>> = LazyLock::new(|| {
+static RESOLUTION_ERROR: LazyLock<LazyRegex> = LazyLock::new(|| {
     let patterns = [
         r"\bENOTFOUND|EAI_AGAIN|no such host|server misbehaving|nodename nor servname|getaddrinfo failed",
         r"could not translate host name|name or service not known|name does not resolve|NXDOMAIN|bad address",
@@ -18,11 +18,11 @@ static RESOLUTION_ERROR: LazyLock<Option<Regex>> = LazyLock::new(|| {
         r"(can.?t|can ?not|unable to|failed to|could not|could ?n.t) (be )?(resolve|look ?up)|no resolvable",
         r"host not found in upstream|unknown ?host|UnknownHostException|unknown mysql server host",
     ];
-    Regex::new(&format!("(?i){}", patterns.join("|"))).ok()
+    LazyRegex::new(format!("(?i){}", patterns.join("|")))
 });
 /// Matches resolution errors about things other than hosts, such as modules or placeholders.
-static NON_HOST_RESOLUTION: LazyLock<Option<Regex>> = LazyLock::new(|| {
-    Regex::new(r"(?i)resolve[^\n]{0,20} (placeholder|module|dependenc|propert|symbol|type|reference|plugin|import|variable|class|view|bean|method|path|package|conflict|expression|template|parameter)").ok()
+static NON_HOST_RESOLUTION: LazyLock<LazyRegex> = LazyLock::new(|| {
+    LazyRegex::new(r"(?i)resolve[^\n]{0,20} (placeholder|module|dependenc|propert|symbol|type|reference|plugin|import|variable|class|view|bean|method|path|package|conflict|expression|template|parameter)".into())
 });
 /// Matches anything that looks like a host name.
 static HOSTS: LazyLock<Option<Regex>> =
@@ -30,10 +30,7 @@ static HOSTS: LazyLock<Option<Regex>> =
 
 /// Whether a text reports that a host name does not resolve.
 pub(crate) fn is_unresolved(text: &str) -> bool {
-    let is_match = |pattern: &LazyLock<Option<Regex>>| {
-        pattern.as_ref().is_some_and(|regex| regex.is_match(text))
-    };
-    is_match(&RESOLUTION_ERROR) && !is_match(&NON_HOST_RESOLUTION)
+    RESOLUTION_ERROR.is_match(text) && !NON_HOST_RESOLUTION.is_match(text)
 }
 
 /// Returns the host name that a line reports as unresolvable.
@@ -55,17 +52,15 @@ pub(crate) fn unresolved_name(text: &str) -> Option<String> {
 
 /// Whether a text names its destination: an IP address, or a host with a domain or a port.
 pub(crate) fn names_destination(text: &str) -> bool {
-    static HOST_AND_PORT: LazyLock<Option<Regex>> = LazyLock::new(|| {
+    static HOST_AND_PORT: LazyLock<LazyRegex> = LazyLock::new(|| {
         let patterns = [
             r"\b\d{1,3}(?:\.\d{1,3}){3}\b",
             r"\b[a-z0-9-]+(?:\.[a-z0-9-]+){2,}:\d{2,5}\b",
             r#"(?:\b(?:to|reach|reaching|host|server at|dial tcp)[ =:]+|//|@)["'`\[(]?[a-z0-9-]+(?:(?:\.[a-z0-9-]+)+|:\d{2,5})\b"#,
         ];
-        Regex::new(&format!("(?i){}", patterns.join("|"))).ok()
+        LazyRegex::new(format!("(?i){}", patterns.join("|")))
     });
-    HOST_AND_PORT
-        .as_ref()
-        .is_some_and(|regex| regex.is_match(text))
+    HOST_AND_PORT.is_match(text)
 }
 
 /// Returns the Service that a line names as a destination, ignoring ordinary words that equal a

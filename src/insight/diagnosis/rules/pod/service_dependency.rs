@@ -22,6 +22,7 @@ use crate::{
             pod::{self, recovered},
             workload,
         },
+        runbook::lazy_regex::LazyRegex,
         spec::{addresses, ports},
     },
 };
@@ -34,27 +35,27 @@ const GUESS_CONFIDENCE: f64 = 0.75;
 const MAX_PODS: usize = 6;
 
 /// Matches errors about a failed connection.
-static REFUSED: LazyLock<Option<Regex>> = LazyLock::new(|| {
-    Regex::new(r"(?i)connection refused|connection to [^\n]{1,80} refused|ECONNREFUSED|connect: no route to host|EHOSTUNREACH|could not connect to server|can.?t connect to (mysql|server)|no servers available|endpoints were reachable|(can.?t|can ?not|could not|unable to) reach|connection to server at|error connecting to|dial tcp [^ ]+: (connect|i/o)|ECONNRESET|failed to connect|no endpoints available|Connection timed out|ETIMEDOUT").ok()
+static REFUSED: LazyLock<LazyRegex> = LazyLock::new(|| {
+    LazyRegex::new(r"(?i)connection refused|connection to [^\n]{1,80} refused|ECONNREFUSED|connect: no route to host|EHOSTUNREACH|could not connect to server|can.?t connect to (mysql|server)|no servers available|endpoints were reachable|(can.?t|can ?not|could not|unable to) reach|connection to server at|error connecting to|dial tcp [^ ]+: (connect|i/o)|ECONNRESET|failed to connect|no endpoints available|Connection timed out|ETIMEDOUT".into())
 });
 /// Matches any error or wait. It counts only if the line names a Service that has no ready pods.
-static ERROR_OR_WAIT: LazyLock<Option<Regex>> = LazyLock::new(|| {
-    Regex::new(r"(?i)\b(error|fail(ed|ure|s)?|fatal|unable|can ?not|can.?t|could ?n.?o?t|time[ds]? ?out|timeout|unreachable|not (be )?(reachable|reached|available|established)|unavailable|waiting|retry(ing)?|refused|no [\w ]{0,30}available)\b").ok()
+static ERROR_OR_WAIT: LazyLock<LazyRegex> = LazyLock::new(|| {
+    LazyRegex::new(r"(?i)\b(error|fail(ed|ure|s)?|fatal|unable|can ?not|can.?t|could ?n.?o?t|time[ds]? ?out|timeout|unreachable|not (be )?(reachable|reached|available|established)|unavailable|waiting|retry(ing)?|refused|no [\w ]{0,30}available)\b".into())
 });
 /// Matches an IPv4 address and the port after it.
 static PORT: LazyLock<Option<Regex>> = LazyLock::new(|| {
-    Regex::new(r#"\b(\d{1,3}(?:\.\d{1,3}){3})["')]?[:,] ?(?:port )?(\d{2,5})\b"#).ok()
+    Regex::new(r#"(?-u)\b(\d{1,3}(?:\.\d{1,3}){3})["')]?[:,] ?(?:port )?(\d{2,5})\b"#).ok()
 });
 
 /// Checks whether a log line names an unavailable dependency, and examines that dependency.
 pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) {
     let (text, namespace) = (&*signal.text, &pod.meta.key.namespace);
-    let (refused, unresolved) = (is_match(&REFUSED, text), hostnames::is_unresolved(text));
+    let (refused, unresolved) = (REFUSED.is_match(text), hostnames::is_unresolved(text));
     if unresolved && lookup_failed(cx, pod, signal) {
         return;
     }
     if !refused && !unresolved {
-        if is_match(&ERROR_OR_WAIT, text)
+        if ERROR_OR_WAIT.is_match(text)
             && let Some(service) = hostnames::destination_service(cx, namespace, text)
         {
             if is_unavailable_to(cx, pod, &service) {
@@ -80,10 +81,6 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) {
     }
 }
 
-fn is_match(pattern: &LazyLock<Option<Regex>>, text: &str) -> bool {
-    pattern.as_ref().is_some_and(|regex| regex.is_match(text))
-}
-
 /// Whether a Service has a selector but no ready pods.
 fn has_no_ready_pods(cx: &Context<'_>, service: &Service) -> bool {
     !service.selector.is_empty() && !has_ready_pod(cx, &service.meta.key)
@@ -97,7 +94,7 @@ pub(crate) fn is_unavailable_to(cx: &Context<'_>, pod: &Pod, service: &Service) 
 /// Examines the pods of a Service that an event or a condition reports as unreachable. Returns
 /// whether it has pods and none is ready.
 pub(crate) fn examine_backends(cx: &mut Context<'_>, namespace: &str, text: &str) -> bool {
-    if !is_match(&REFUSED, text) {
+    if !REFUSED.is_match(text) {
         return false;
     }
     let service =
