@@ -17,8 +17,9 @@ fn container(name: &str, cpu: &str, memory: &str) -> Value {
     json!({"name": name, "image": "registry.example/app:1", "resources": {"limits": limits, "requests": {"cpu": "10m"}}})
 }
 
-/// Pods whose containers do not all have limits, in each way that the sum depends on.
-fn pod_specs() -> [Value; 6] {
+/// Pods whose containers do not all have limits, in each way that the sum depends on. Pod-level
+/// `resources` are left out: the scheduler counts them, and kubectl 1.34 does not.
+fn pod_specs() -> [Value; 5] {
     let mut sidecar = container("sidecar", "100m", "64Mi");
     sidecar["restartPolicy"] = json!("Always");
     let (limited, unlimited) = (container("a", "500m", "256Mi"), container("b", "", ""));
@@ -28,7 +29,6 @@ fn pod_specs() -> [Value; 6] {
         json!({"containers": [unlimited], "initContainers": [sidecar, container("init", "2", "512Mi")]}),
         json!({"containers": [limited, unlimited], "runtimeClassName": "sandbox"}),
         json!({"containers": [unlimited], "runtimeClassName": "sandbox"}),
-        json!({"containers": [limited, unlimited], "resources": {"limits": {"memory": "2Gi"}}}),
     ]
 }
 

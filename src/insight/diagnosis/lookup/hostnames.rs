@@ -7,7 +7,10 @@ use std::{
 
 use regex::Regex;
 
-use crate::{domain::Service, insight::diagnosis::{engine::context::Context, runbook::lazy_regex::LazyRegex}};
+use crate::{
+    domain::Service,
+    insight::diagnosis::{engine::context::Context, runbook::lazy_regex::LazyRegex},
+};
 
 /// Matches name resolution errors.
 static RESOLUTION_ERROR: LazyLock<LazyRegex> = LazyLock::new(|| {
