@@ -16,6 +16,8 @@ use crate::{
 
 /// Number of neighboring columns that share a rank. Servers put the important ones first.
 const COLUMNS_PER_RANK: usize = 3;
+/// The width up to which a status is shown whole.
+const STATUS_WIDTH: u16 = 32;
 
 static SERVER: TableSpec<ServerRow> = TableSpec {
     fields: &[namespace(), labels()],
@@ -64,7 +66,9 @@ fn column((at, column): (usize, &ServerColumn)) -> Column {
             ..Column::text("")
         },
     };
+    let is_status = matches!(&*column.name, "Status" | "Phase");
     Column {
+        essential: if is_status { STATUS_WIDTH } else { 0 },
         name: clean(&column.name).to_uppercase().into(),
         rank: if column.is_wide { DETAIL } else { layout.rank },
         ..layout
