@@ -293,6 +293,14 @@ impl App {
         self.modal.is_some() || self.picker.is_some() || self.help.is_some()
     }
 
+    /// Whether the screen may show a countdown or progress, which must advance on every tick.
+    pub(super) fn counts_down(&self) -> bool {
+        let glass = self
+            .glass
+            .open_for(&self.inventory.identity.context, self.now);
+        self.modal.is_some() || self.tray.running_count() > 0 || glass.is_some()
+    }
+
     /// Closes everything that would be drawn over a dialog: the picker, the help and the input
     /// line.
     pub(super) fn close_overlays(&mut self) {

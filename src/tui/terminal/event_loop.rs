@@ -48,6 +48,8 @@ const DERIVE_PAUSE_FACTOR: u32 = 100;
 const TICK: Duration = Duration::from_secs(1);
 /// Time without input after which the user counts as idle.
 const IDLE_AFTER: Duration = Duration::from_secs(30);
+/// While the user is idle, the interval between frames in which only the clock and ages advance.
+const IDLE_FRAME: Duration = Duration::from_secs(6);
 /// Minimum interval between key-triggered frames while a dialog waits for input, so that the keys
 /// of a paste or a held key share a frame. Elsewhere each key gets its own frame, because the next
 /// key acts on what it shows.
@@ -160,7 +162,8 @@ pub(crate) async fn run_linked(
             () = tokio::time::sleep_until(pressed + quiet_after.unwrap_or_default()), if quiet_after.is_some() => Some(Msg::Quiet),
         };
         let Some(msg) = msg else { continue };
-        dirty = true;
+        let is_idle_tick = matches!(msg, Msg::Tick(_)) && pressed.elapsed() > IDLE_AFTER;
+        dirty |= !is_idle_tick || app.counts_down() || pace.drawn.elapsed() >= IDLE_FRAME;
         let mut effects = Vec::new();
         for effect in update(&mut app, msg) {
             match effect {
