@@ -11,7 +11,7 @@ use std::{
 };
 
 use rustix::{
-    process::{Pid, Signal, getpgrp, kill_process_group},
+    process::{Pid, Signal, getpgid, getpgrp, getppid, kill_process_group},
     termios::{tcgetpgrp, tcsetpgrp},
 };
 use tokio::process::Command;
@@ -27,7 +27,9 @@ pub(super) fn other_owner(tty: &File) -> Option<Pid> {
 /// Makes the console's process group the foreground group. A job that is left in the foreground gets
 /// SIGHUP, as when its shell exits.
 pub(super) async fn reclaim(tty: &File) -> io::Result<()> {
-    let Some(owner) = other_owner(tty) else {
+    // the shell that started the console keeps the terminal if it has it
+    let parent = getppid().and_then(|parent| getpgid(Some(parent)).ok());
+    let Some(owner) = other_owner(tty).filter(|owner| Some(*owner) != parent) else {
         return Ok(());
     };
     kill_process_group(owner, Signal::HUP).ok();
