@@ -31,7 +31,15 @@ pub fn clean(text: &str) -> Cow<'_, str> {
     while !text.is_char_boundary(end) {
         end -= 1;
     }
-    let cleaned = text[..end].chars().map(|c| match c {
+    Cow::Owned(clean_whole(&text[..end]).into_owned())
+}
+
+/// Like [`clean`], for a text whose length is already limited.
+pub(crate) fn clean_whole(text: &str) -> Cow<'_, str> {
+    if is_plain(text) {
+        return Cow::Borrowed(text);
+    }
+    let cleaned = text.chars().map(|c| match c {
         '\n' | '\t' | '\r' => ' ',
         c if is_harmful(c) => '\u{fffd}',
         c => c,

@@ -5,6 +5,7 @@ mod fix;
 mod forwards;
 mod interactive;
 pub(crate) mod keymap;
+mod logs;
 mod objects;
 mod reads;
 mod resources;

@@ -1,16 +1,11 @@
-//! Reads requested by the UI: YAML, logs and Argo CD application details.
+//! Reads requested by the UI: YAML, task logs and Argo CD application details.
 
-use futures::StreamExt;
 use tokio::sync::mpsc;
 
 use crate::{
     domain::{ObjectRef, Text},
     runtime::{backends, context::Ctx},
-    sources::{
-        argocd,
-        kube::{KubeReader, LogQuery},
-        proxmox,
-    },
+    sources::{argocd, kube::KubeReader, proxmox},
     tui::Msg,
 };
 
@@ -43,38 +38,6 @@ pub(super) async fn app_details(
     };
     let result = result.await.map(Box::new);
     tx.send(Msg::AppDetails(object, result)).await.ok();
-}
-
-pub(super) async fn read_log(
-    reader: Option<KubeReader>,
-    id: u64,
-    query: LogQuery,
-    tx: mpsc::Sender<Msg>,
-) {
-    let Some(reader) = reader else {
-        tx.send(Msg::LogEnd(id, Some(NO_CLUSTER.into()))).await.ok();
-        return;
-    };
-    let mut stream = match reader.log_stream(&query).await {
-        Ok(stream) => stream,
-        Err(err) => {
-            tx.send(Msg::LogEnd(id, Some(err))).await.ok();
-            return;
-        }
-    };
-    while let Some(part) = stream.next().await {
-        let msg = match part {
-            Ok(text) => Msg::LogPart(id, text),
-            Err(err) => {
-                tx.send(Msg::LogEnd(id, Some(err))).await.ok();
-                return;
-            }
-        };
-        if tx.send(msg).await.is_err() {
-            return;
-        }
-    }
-    tx.send(Msg::LogEnd(id, None)).await.ok();
 }
 
 pub(super) async fn task_log(ctx: Ctx, id: u64, task: ObjectRef, tx: mpsc::Sender<Msg>) {

@@ -7,7 +7,7 @@ use tokio::{
     task::JoinSet,
 };
 
-use super::scan::Scanner;
+use super::{logs::LogSource, scan::Scanner};
 use crate::{
     config::ProfileError,
     domain::LogBook,
@@ -45,6 +45,7 @@ pub(super) struct Session {
     tasks: JoinSet<()>,
     /// Scans the context and caches the logs for that.
     pub scanner: Arc<Mutex<Scanner>>,
+    dump_logs: Arc<LogBook>,
 }
 
 impl Session {
@@ -53,6 +54,7 @@ impl Session {
         Self {
             kube: None,
             tasks: JoinSet::new(),
+            dump_logs: Arc::new(logs.clone()),
             scanner: Arc::new(Mutex::new(Scanner::new(logs))),
         }
     }
@@ -129,6 +131,12 @@ impl Session {
     /// Returns the name of the context.
     pub(super) fn context(&self) -> &str {
         self.kube.as_ref().map_or("", |kube| &kube.context)
+    }
+
+    /// Returns where container logs are read from.
+    pub(super) fn log_source(&self) -> LogSource {
+        let dump = || LogSource::Dump(self.dump_logs.clone());
+        self.reader().map_or_else(dump, LogSource::Cluster)
     }
 
     /// Returns a reader for the cluster, if there is one.

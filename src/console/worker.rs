@@ -7,6 +7,7 @@ use tokio::{sync::mpsc, task::JoinHandle};
 use super::{
     fix::FixWorker,
     forwards::Forwards,
+    logs,
     objects::ObjectWorker,
     reads,
     save::save,
@@ -22,11 +23,9 @@ use crate::{
         approvals, context::Ctx, journal, monitoring, policy, runbooks::LazyRunbooks, subprocess,
     },
     sources::kube::LogQuery,
-    tui::{Effect, Incoming, Msg, Outgoing, Reply, Request},
+    tui::{Effect, Incoming, LOG_TAIL, LogRequest, Msg, Outgoing, Reply, Request},
 };
 
-/// Number of past lines fetched when a log is opened.
-const TAIL: u32 = 1000;
 /// The response to work that was requested before a context switch.
 const SWITCHED: &str = "nothing was done: the console switched to another context";
 
@@ -136,8 +135,8 @@ impl Worker {
             Request::Edit(id, request) => {
                 let work = self.objects().edit(id, request);
                 self.session.read(work);
-            } // slot: logs
-
+            }
+            Request::Log(request) => self.read_log(&request),
             Request::Interactive(request) => {
                 let worker = super::interactive::InteractiveWorker {
                     ctx: self.ctx.clone(),
@@ -335,10 +334,26 @@ impl Worker {
                     timestamps,
                     ..query(&pod)
                 };
-                self.spawn_stream(id, reads::read_log(reader, id, query, tx));
+                let source = self.session.log_source();
+                self.spawn_stream(id, logs::read(source, id, query, None, tx));
             }
             _ => {}
         }
+    }
+
+    fn read_log(&mut self, request: &LogRequest) {
+        let LogRequest { id, key, .. } = request;
+        let query = LogQuery {
+            namespace: key.namespace.to_string(),
+            pod: key.pod.to_string(),
+            container: key.container.to_string(),
+            previous: key.previous,
+            follow: request.follow,
+            timestamps: true,
+            ..LogQuery::default()
+        };
+        let (source, tx) = (self.session.log_source(), self.tx.clone());
+        self.spawn_stream(*id, logs::read(source, *id, query, request.since, tx));
     }
 
     /// Spawns a task that runs until it finishes or its pane is closed.
@@ -385,7 +400,7 @@ fn query(pod: &ObjectRef) -> LogQuery {
     LogQuery {
         namespace: pod.key.namespace.to_string(),
         pod: pod.key.name.to_string(),
-        tail: Some(TAIL),
+        tail: Some(LOG_TAIL),
         ..LogQuery::default()
     }
 }

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, hash::BuildHasher, sync::Arc};
 
 use rustc_hash::FxBuildHasher;
 
-use super::{Key, Text};
+use super::{Key, Moment, Text};
 
 /// Identifies a container log.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -39,6 +39,8 @@ pub struct LogBook {
     logs: BTreeMap<LogKey, (Result<Arc<str>, Text>, u64)>,
     /// The sum of all hashes.
     fingerprint: u64,
+    /// The kubelet's timestamp of each line, for the logs of a dump that had them.
+    times: BTreeMap<LogKey, Arc<[Moment]>>,
 }
 
 impl LogBook {
@@ -56,8 +58,19 @@ impl LogBook {
         self.logs.insert(key, (log, hash));
     }
 
+    /// Stores the time of each line of a stored log.
+    pub(crate) fn put_times(&mut self, key: LogKey, times: Arc<[Moment]>) {
+        self.times.insert(key, times);
+    }
+
+    /// Returns the time of each line of a log; empty if they are not known.
+    pub(crate) fn times(&self, key: &LogKey) -> &[Moment] {
+        self.times.get(key).map_or(&[], |times| times)
+    }
+
     /// Removes a log.
     pub fn forget(&mut self, key: &LogKey) {
+        self.times.remove(key);
         if let Some((_, hash)) = self.logs.remove(key) {
             self.fingerprint = self.fingerprint.wrapping_sub(hash);
         }
@@ -140,6 +153,7 @@ impl LogBook {
         {
             let start = memchr::memchr(b'\n', &text.as_bytes()[from..]).map(|at| from + at + 1);
             *text = text[start.unwrap_or(text.len())..].into();
+            self.times.remove(key);
         }
     }
 

@@ -9,6 +9,7 @@ use super::{
     fix::protocol::{FixReply, FixRequest},
     forwards::protocol::{ForwardEvent, ForwardRequest},
     msg::Effect,
+    pager::logs::LogRequest,
     terminal::handover::Handover,
 };
 use crate::{
@@ -26,7 +27,7 @@ pub(crate) enum Request {
     /// Read the objects of a change that the inventory lacks.
     Supplement(u64, Box<Inventory>, Vec<ObjectRef>),
     Edit(u64, EditRequest),
-    // slot: logs
+    Log(LogRequest),
     Interactive(super::InteractiveRequest),
 
     Forward(ForwardRequest),
@@ -41,7 +42,7 @@ impl Request {
             Self::Resources(request) => Reply::Resources(request.refuse(reason)),
             Self::Supplement(id, ..) => Reply::Supplement(id, Err(reason.into())),
             Self::Edit(id, _) => Reply::Edit(id, EditReply::Failed(reason.into())),
-            // slot: logs
+            Self::Log(request) => Reply::LogRefused(request.id, reason.into()),
             Self::Interactive(_) => {
                 Reply::Interactive(super::InteractiveReply::NotRun(reason.into()))
             }
@@ -62,7 +63,8 @@ pub(crate) enum Reply {
     Resources(super::ResourceReply),
     Supplement(u64, Result<Supplement, String>),
     Edit(u64, EditReply),
-    // slot: logs
+    /// The log with this ID is not read, for this reason.
+    LogRefused(u64, String),
     Interactive(super::InteractiveReply),
 
     /// An update that nothing requested, with the number of context switches before its source

@@ -51,7 +51,7 @@ pub(crate) use resources::protocol::{ResourceReply, ResourceRequest};
 
 pub(crate) use edit::protocol::{EditReply, EditRequest};
 
-// slot: logs
+pub(crate) use pager::logs::{LOG_TAIL, LogRequest};
 
 mod interactive;
 pub(crate) use interactive::protocol::{InteractiveReply, InteractiveRequest, TerminalRun};

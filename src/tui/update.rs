@@ -38,15 +38,18 @@ use crate::{
 /// Applies a message to the state and returns the resulting effects.
 pub fn update(app: &mut App, msg: Msg) -> Vec<Effect> {
     let tick = matches!(msg, Msg::Tick(_));
-    let shown = pager::update::logs_shown(app);
+    let shown = pager::logs::logs_shown(app);
     let had_modal = app.modal.is_some();
     let mut effects = step(app, msg);
+    if tick {
+        effects.extend(pager::logs::sync(app));
+    }
     if app.modal.is_some() && !had_modal {
         // a dialog that opens by itself takes the keyboard, so nothing may cover it
         app.close_overlays();
     }
     if !shown.is_empty() {
-        let still_shown = pager::update::logs_shown(app);
+        let still_shown = pager::logs::logs_shown(app);
         let closed = shown.into_iter().filter(|id| !still_shown.contains(id));
         effects.extend(closed.map(Effect::StopLog));
     }
@@ -64,7 +67,7 @@ pub(super) fn on_reply(app: &mut App, reply: Reply) -> Vec<Effect> {
         Reply::Resources(reply) => super::resources::update::on_reply(app, reply),
         Reply::Supplement(id, result) => return delete::on_read(app, id, result),
         Reply::Edit(id, reply) => edit::update::on_reply(app, id, reply),
-        // slot: logs
+        Reply::LogRefused(id, reason) => pager::logs::on_end(app, id, Some(reason)),
         Reply::Interactive(reply) => interactive::on_reply(app, reply),
 
         Reply::Monitoring(switches, update) if switches == app.context_switches => {
@@ -149,11 +152,10 @@ fn step(app: &mut App, msg: Msg) -> Vec<Effect> {
         }
         Msg::Yaml(object, result) => pager::update::on_document(app, &object, result),
         Msg::AppDetails(object, response) => on_app_details(app, &object, &response),
-        Msg::LogPart(id, part) => {
-            pager::update::update_log(app, id, |view, page| view.add(&part, page))
-        }
+        Msg::LogPart(id, part) => pager::logs::on_part(app, id, &part),
         Msg::LogEnd(id, reason) => {
-            pager::update::update_log(app, id, |view, page| view.finish(reason, page))
+            pager::logs::on_end(app, id, reason);
+            return pager::logs::sync(app);
         }
         Msg::Deeds(actions) => app.set_actions(actions),
         Msg::Settled(results) => interrupted::on_rechecked(app, results),

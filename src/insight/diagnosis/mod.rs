@@ -36,6 +36,7 @@ pub(crate) use engine::{
     memo::Memo,
 };
 pub use input::DiagnosisInput;
+pub(crate) use logs::line::{Role, level, role};
 pub(crate) use lookup::similar::is_typo;
 pub(crate) use review::Review;
 pub use rules::scheduling::message::unplaced;

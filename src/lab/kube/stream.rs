@@ -10,10 +10,12 @@ use axum::{
     http::{HeaderValue, StatusCode, header},
     response::Response,
 };
+use jiff::Timestamp;
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
 
 use super::{
+    kinds::ServedKind,
     protobuf::{self, Encoding},
     request::KubeRequest,
     response,
@@ -267,6 +269,9 @@ pub fn log(lab: &Arc<Lab>, request: &KubeRequest) -> Response {
     };
     let source = LogSource {
         lab: lab.clone(),
+        kind: request.kind,
+        uid: pod["metadata"]["uid"].clone(),
+        since: request.param("sinceTime").parse().ok(),
         namespace: request.namespace.clone(),
         pod: request.name.clone(),
         container: wanted,
@@ -279,11 +284,16 @@ pub fn log(lab: &Arc<Lab>, request: &KubeRequest) -> Response {
     let (tx, mut response) = streamed("text/plain");
     *response.status_mut() = StatusCode::OK;
     let tail: Option<usize> = request.param("tailLines").parse().ok();
-    let follow = request.flag("follow");
+    let follow = request.flag("follow") && !source.previous;
+    let started = source.started(&pod);
     tokio::spawn(async move {
         let lines: Vec<&str> = text.lines().collect();
         let skip = tail.map_or(0, |tail| lines.len().saturating_sub(tail));
-        if source.send_lines(&tx, lines.into_iter().skip(skip)).await && follow {
+        if source
+            .send_lines(&tx, lines.into_iter().skip(skip), started)
+            .await
+            && follow
+        {
             source.follow(&tx, text.len()).await;
         }
     });
@@ -330,6 +340,9 @@ fn container(pod: &Value, request: &KubeRequest) -> Result<String, ContainerErro
 /// The source of a log and its output options.
 struct LogSource {
     lab: Arc<Lab>,
+    kind: &'static ServedKind,
+    uid: Value,
+    since: Option<Timestamp>,
     namespace: String,
     pod: String,
     container: String,
@@ -351,11 +364,7 @@ impl LogSource {
                 "previous terminated container \"{container}\" in pod \"{name}\" not found"
             );
         }
-        let statuses = pod["status"]["containerStatuses"].as_array();
-        let status = statuses
-            .into_iter()
-            .flatten()
-            .find(|status| status["name"] == container.as_str());
+        let status = self.status(pod);
         let reason = status.and_then(|status| status["state"]["waiting"]["reason"].as_str());
         let cause = match reason {
             Some("ErrImagePull") => "image can't be pulled",
@@ -365,14 +374,54 @@ impl LogSource {
         format!("container \"{container}\" in pod \"{name}\" is waiting to start: {cause}")
     }
 
-    /// Sends lines. Returns whether the client is still connected.
-    async fn send_lines<'l>(&self, tx: &Sender, lines: impl Iterator<Item = &'l str>) -> bool {
+    fn status<'p>(&self, pod: &'p Value) -> Option<&'p Value> {
+        let lists = ["containerStatuses", "initContainerStatuses"].into_iter();
+        let mut statuses = lists
+            .filter_map(|list| pod["status"][list].as_array())
+            .flatten();
+        statuses.find(|status| status["name"] == self.container.as_str())
+    }
+
+    /// Returns when the instance of the container that wrote the log started.
+    fn started(&self, pod: &Value) -> Timestamp {
+        let states = [
+            "/state/running",
+            "/state/terminated",
+            "/lastState/terminated",
+        ];
+        let mut states = states.into_iter().skip(if self.previous { 2 } else { 0 });
+        let started = states.find_map(|state| {
+            let at = &self.status(pod)?.pointer(state)?["startedAt"];
+            at.as_str()?.parse().ok()
+        });
+        started.unwrap_or_else(Timestamp::now)
+    }
+
+    fn is_running(&self) -> bool {
+        let pod = self.lab.world.get(self.kind, &self.namespace, &self.pod);
+        pod.is_some_and(|pod| {
+            let status = self.status(&pod);
+            pod["metadata"]["uid"] == self.uid
+                && status.is_some_and(|status| status["state"]["running"].is_object())
+        })
+    }
+
+    /// Sends lines. Each was written at the time that it starts with, or else with the line before
+    /// it or at `at`. Returns whether the client is still connected.
+    async fn send_lines<'l>(
+        &self,
+        tx: &Sender,
+        lines: impl Iterator<Item = &'l str>,
+        mut at: Timestamp,
+    ) -> bool {
         for line in lines {
+            let written_at = line.split(' ').next().and_then(|word| word.parse().ok());
+            at = written_at.unwrap_or(at);
+            if Some(at) < self.since {
+                continue;
+            }
             let line = if self.timestamps {
-                // If a line starts with a timestamp, that is the time it was written.
-                let written_at = line.split(' ').next().and_then(|word| word.parse().ok());
-                let at: jiff::Timestamp = written_at.unwrap_or_else(jiff::Timestamp::now);
-                format!("{at} {line}\n")
+                format!("{at:.9} {line}\n")
             } else {
                 format!("{line}\n")
             };
@@ -383,19 +432,20 @@ impl LogSource {
         true
     }
 
-    /// Sends what is appended after the first `length` bytes, until the client disconnects or the
-    /// lab stops.
+    /// Sends what is appended after the first `length` bytes, until the container ends, the client
+    /// disconnects or the lab stops.
     async fn follow(&self, tx: &Sender, mut length: usize) {
         let mut updates = self.lab.world.subscribe();
-        while !tx.is_closed() {
+        while self.is_running() {
             tokio::select! {
                 changed = updates.changed() => if changed.is_err() { return },
                 () = tx.closed() => return,
                 () = self.lab.stopped() => return,
             }
-            let now = self.read().unwrap_or_default();
+            let now = self.read().filter(|_| self.is_running());
+            let now = now.unwrap_or_default();
             let added = now.get(length..).unwrap_or_default();
-            if !self.send_lines(tx, added.lines()).await {
+            if !self.send_lines(tx, added.lines(), Timestamp::now()).await {
                 return;
             }
             length = now.len();

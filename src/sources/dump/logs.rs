@@ -2,7 +2,7 @@
 
 use std::{borrow::Cow, sync::Arc};
 
-use crate::domain::{LogKey, Text};
+use crate::domain::{LogKey, Moment, Text, Time};
 
 /// Maximum number of bytes kept of a log. The tail is kept, because it shows why a container died.
 pub(super) const MAX_LOG_BYTES: usize = 512 * 1024;
@@ -110,6 +110,18 @@ pub(super) fn log_tail(body: &[u8]) -> Arc<str> {
         .find('\n')
         .map_or(from, |newline| from + newline + 1);
     text[from..].into()
+}
+
+/// Returns the timestamps that [`log_tail`] removed from the lines that it kept of `body`.
+pub(super) fn stripped_times(body: &str, kept: &str) -> Option<Arc<[Moment]>> {
+    if body.lines().next_back() == kept.lines().next_back() {
+        return None;
+    }
+    let lines = body.lines().rev().take(kept.lines().count());
+    let times = lines.map(|line| Some(line.split(' ').next()?.parse::<Time>().ok()?.into()));
+    let mut times: Vec<Moment> = times.collect::<Option<_>>()?;
+    times.reverse();
+    Some(times.into())
 }
 
 /// Strips the timestamps if every line has one and they have the kubelet's nanosecond precision.

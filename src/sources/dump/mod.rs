@@ -125,7 +125,12 @@ impl FileSink for Builder {
         // must-gather leaves an empty file if it had to fetch the log another way.
         if self.logs.at(&key).is_none() || !tail.is_empty() {
             let text = text::decode(tail);
-            self.logs.put(key, Ok(logs::log_tail(text.as_bytes())));
+            let kept = logs::log_tail(text.as_bytes());
+            let times = logs::stripped_times(&text, &kept);
+            self.logs.put(key.clone(), Ok(kept));
+            if let Some(times) = times {
+                self.logs.put_times(key, times);
+            }
         }
     }
 

@@ -1,5 +1,6 @@
 //! On-demand reads: single objects, lists and logs.
 
+use bytes::Bytes;
 use futures::{StreamExt, stream::BoxStream};
 use http::{Response, header};
 use http_body_util::BodyExt;
@@ -17,7 +18,7 @@ use super::{
     other_kinds::without_secrets,
 };
 use crate::{
-    domain::{ApiKind, Denial, Kind, ObjectRef, Text, namespace_there},
+    domain::{ApiKind, Denial, Kind, ObjectRef, Text, Time, namespace_there},
     sources::mask::{mask_values, sanitize, sanitize_keeping_writers},
 };
 
@@ -80,13 +81,16 @@ pub struct LogQuery {
 }
 
 impl LogQuery {
-    fn path(&self) -> String {
+    fn path(&self, since: Option<Time>) -> String {
         let mut path = format!(
             "/api/v1/namespaces/{}/pods/{}/log?container={}&previous={}&follow={}&timestamps={}",
             self.namespace, self.pod, self.container, self.previous, self.follow, self.timestamps
         );
         if let Some(lines) = self.tail {
             path.push_str(&format!("&tailLines={lines}"));
+        }
+        if let Some(since) = since {
+            path.push_str(&format!("&sinceTime={since:.0}"));
         }
         if let Some(bytes) = self.limit_bytes.filter(|_| !self.follow) {
             path.push_str(&format!("&limitBytes={bytes}"));
@@ -109,13 +113,22 @@ impl KubeReader {
         &self,
         query: &LogQuery,
     ) -> Result<BoxStream<'static, Result<String, String>>, String> {
-        let response = self.open_log(query).await.map_err(|err| err.to_string())?;
+        let stream = self.log_bytes(query, None).await;
+        let stream = stream.map_err(|err| err.to_string())?;
+        let text = |bytes: Bytes| String::from_utf8_lossy(&bytes).into_owned();
+        Ok(stream.map(move |part| part.map(text)).boxed())
+    }
+
+    /// Streams a log as bytes, from the second of `since` if it is given.
+    pub(crate) async fn log_bytes(
+        &self,
+        query: &LogQuery,
+        since: Option<Time>,
+    ) -> Result<BoxStream<'static, Result<Bytes, String>>, ReaderError> {
+        let response = self.open_log(query, since).await?;
         let stream = response.into_body().into_data_stream();
         Ok(stream
-            .map(|part| match part {
-                Ok(bytes) => Ok(String::from_utf8_lossy(&bytes).into_owned()),
-                Err(err) => Err(error_chain(&err)),
-            })
+            .map(|part| part.map_err(|err| error_chain(&err)))
             .boxed())
     }
 
@@ -124,14 +137,21 @@ impl KubeReader {
     /// # Errors
     /// Returns the server's error message.
     pub async fn log(&self, query: &LogQuery) -> Result<String, String> {
-        let response = self.open_log(query).await.map_err(|err| err.to_string())?;
+        let response = self
+            .open_log(query, None)
+            .await
+            .map_err(|err| err.to_string())?;
         let body = read_body(response).await.map_err(|err| err.to_string())?;
         Ok(String::from_utf8_lossy(&body).into_owned())
     }
 
     /// Opens a log. Rejects JSON and HTML responses, which a proxy may send in place of the server.
-    async fn open_log(&self, query: &LogQuery) -> Result<Response<Body>, ReaderError> {
-        let opened = self.getter.open(&query.path(), "*/*").await;
+    async fn open_log(
+        &self,
+        query: &LogQuery,
+        since: Option<Time>,
+    ) -> Result<Response<Body>, ReaderError> {
+        let opened = self.getter.open(&query.path(since), "*/*").await;
         let (_, response) = opened.map_err(|err| match err {
             ReadError::Refused(400, message) => ReaderError::NoLog(message),
             err => err.into(),

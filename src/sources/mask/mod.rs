@@ -2,12 +2,14 @@
 //! field or their format.
 
 mod fields;
+mod log;
 mod text;
 mod value;
 
 use std::borrow::Cow;
 
 pub(crate) use fields::mask_fields;
+pub(crate) use log::LogMasker;
 use serde_json::{Map, Value, json};
 pub(crate) use text::mask_text;
 

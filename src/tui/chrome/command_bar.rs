@@ -24,7 +24,7 @@ use crate::{
         modal::confirm::command,
         msg::Effect,
         navigation::{quit, zoom},
-        pager::journal,
+        pager::{journal, logs},
         resources::{
             names,
             open::{is_table_line, open},
@@ -40,7 +40,7 @@ use crate::{
 /// Maximum number of commands in the history.
 const HISTORY: usize = 100;
 /// Command-bar words that do not open a table.
-const COMMANDS: [&str; 6] = ["ns", "ctx", "journal", "forwards", "help", "quit"];
+const COMMANDS: [&str; 7] = ["ns", "ctx", "logs", "journal", "forwards", "help", "quit"];
 
 /// Opens the input line.
 pub(crate) fn begin(app: &mut App, kind: InputKind) {
@@ -303,6 +303,7 @@ fn command(app: &mut App, line: &str) -> Vec<Effect> {
         ("", _) => {}
         ("q" | "quit", _) => return quit(app),
         ("help", _) => app.help = Some(0),
+        ("logs" | "log", _) => return logs::command::run(app, rest),
         ("journal", _) => return journal::open(app, None),
         ("forwards" | "pf", _) => forwards::list::open(app),
         ("ns" | "namespace", "") => picker::namespaces(app),

@@ -193,12 +193,14 @@ const OBJECT: &[Hint] = &[
 ];
 const LOG: &[Hint] = &[
     (Act::Filter, "search"),
-    (Act::SearchNext, "next"),
+    (Act::NextError, "error"),
+    (Act::Raw, "raw"),
     (Act::Container, "container"),
     (Act::Previous, "previous"),
     (Act::Follow, "follow"),
     (Act::Wrap, "wrap"),
     (Act::Timestamps, "times"),
+    (Act::SearchNext, "next match"),
     (Act::Save, "save"),
     (Act::Back, "back"),
 ];

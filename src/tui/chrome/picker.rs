@@ -134,7 +134,7 @@ pub(crate) fn containers(app: &mut App) {
         return;
     };
     let Some(log) = &view.log else { return };
-    let pod = app.inventory.pods.get(&view.about.key);
+    let pod = view.pods().and_then(|pods| pods.only_pod());
     let note = |name: &str| {
         let Some(pod) = pod else {
             return String::new();
@@ -159,8 +159,9 @@ pub(crate) fn containers(app: &mut App) {
         format!("{}{state}{restarts}", if init { "init, " } else { "" })
     };
     let names = log.containers.iter();
-    let choices = names.map(|name| Choice::new(name, note(name))).collect();
-    let active = log.containers.get(log.container).map(String::as_str);
+    let each = names.map(|name| Choice::new(name, note(name)));
+    let choices = each.chain([Choice::none("all containers", "")]).collect();
+    let active = log.container.as_deref();
     app.picker = Some(Picker::new(
         "Container",
         PickerKind::Container,
@@ -234,15 +235,11 @@ fn choose(app: &mut App) -> Vec<Effect> {
                 table.sort_by(chosen.as_deref());
             }
         }
-        (PickerKind::Container, Some(name)) => {
+        (PickerKind::Container, container) => {
             if let Some(Screen::Text(view)) = app.stack.last_mut()
                 && let Some(log) = &mut view.log
-                && let Some(at) = log
-                    .containers
-                    .iter()
-                    .position(|container| *container == name)
             {
-                log.container = at;
+                log.container = container;
                 return restart_log(app);
             }
         }
@@ -252,7 +249,7 @@ fn choose(app: &mut App) -> Vec<Effect> {
             let detail = chosen.map(|object| Screen::Detail(Box::new(Detail::new(object))));
             app.stack.extend(detail);
         }
-        (PickerKind::Context | PickerKind::Container | PickerKind::Blocked, None) => {}
+        (PickerKind::Context | PickerKind::Blocked, None) => {}
     }
     Vec::new()
 }

@@ -44,7 +44,7 @@ pub(super) enum PickerKind {
 }
 
 pub(super) struct Choice {
-    /// `None` selects all namespaces, or the table's default order.
+    /// `None` selects all namespaces or containers, or the table's default order.
     pub(super) value: Option<String>,
     pub(super) label: String,
     pub(super) note: String,

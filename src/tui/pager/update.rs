@@ -1,10 +1,6 @@
 //! Key and message handling for the pager.
 
-use super::{
-    journal::is_journal,
-    logs::{is_task, restart_log},
-    state::TextView,
-};
+use super::{journal::is_journal, logs::restart_log, state::TextView};
 use crate::{
     domain::ObjectRef,
     text::fit,
@@ -14,7 +10,6 @@ use crate::{
         detail::line::DetailLine,
         fix,
         keymap::action::Act,
-        modal::confirm::command::is_output,
         msg::Effect,
         policy,
         resources::names::is_api_kind,
@@ -56,25 +51,6 @@ pub(crate) fn on_document(app: &mut App, object: &ObjectRef, result: Result<Stri
     }
 }
 
-/// Applies `change` to the view of the log with this id, when a chunk or the end of the log
-/// arrives.
-pub(crate) fn update_log(app: &mut App, id: u64, change: impl FnOnce(&mut TextView, usize)) {
-    let page = app.page;
-    let is_target = |view: &TextView| view.log.as_ref().is_some_and(|log| log.id == id);
-    if let Some(view) = find_text_view(app, is_target) {
-        change(view, page);
-    }
-}
-
-/// Returns the ids of the logs and commands that have an open screen.
-pub(crate) fn logs_shown(app: &App) -> Vec<u64> {
-    let logs = app.stack.iter().filter_map(|screen| match screen {
-        Screen::Text(view) => view.log.as_ref(),
-        _ => None,
-    });
-    logs.map(|log| log.id).collect()
-}
-
 /// Handles the actions that apply only to text views.
 pub(crate) fn act(app: &mut App, act: Act) -> Vec<Effect> {
     let page = app.page;
@@ -82,9 +58,30 @@ pub(crate) fn act(app: &mut App, act: Act) -> Vec<Effect> {
         return Vec::new();
     };
     match act {
-        Act::Wrap => {
-            view.wrap = !view.wrap;
-            view.sideways = 0;
+        Act::Wrap => view.change_layout(page, |view| (view.wrap, view.sideways) = (!view.wrap, 0)),
+        Act::Raw | Act::Timestamps if view.pods().is_some() => {
+            view.change_layout(page, |view| match (&mut view.log, act) {
+                (Some(log), Act::Raw) => log.raw = !log.raw,
+                (Some(log), _) => log.timestamps = !log.timestamps,
+                (None, _) => {}
+            });
+        }
+        Act::NextError | Act::PreviousError if view.log.is_some() => {
+            let forwards = act == Act::NextError;
+            if !view.find_error(forwards, page) {
+                let (side, back) = if forwards {
+                    ("below", Act::PreviousError)
+                } else {
+                    ("above", Act::NextError)
+                };
+                let notice = match view.error_label() {
+                    Some(_) => {
+                        format!("no error {side}; {} goes the other way", app.keys.key(back))
+                    }
+                    None => "no error in the lines that are loaded".into(),
+                };
+                app.notify(notice);
+            }
         }
         Act::SearchNext | Act::SearchPrevious => {
             if view.search_term().is_empty() {
@@ -104,21 +101,23 @@ fn log_act(app: &mut App, act: Act) -> Vec<Effect> {
         return Vec::new();
     };
     // a task has one log, which is always followed; a command must not be rerun for its output
-    let is_fixed = is_task(&view.about) || is_output(&view.about);
-    let Some(log) = view.log.as_mut().filter(|_| !is_fixed) else {
+    let Some(log) = view.log.as_mut().filter(|log| log.pods.is_some()) else {
         return Vec::new();
     };
     match act {
         Act::Previous => log.previous = !log.previous,
         Act::Follow => log.follow = !log.follow,
-        Act::Timestamps => log.timestamps = !log.timestamps,
         Act::Container if log.containers.len() < 2 => return Vec::new(),
-        // with exactly two containers, switch to the other one without a picker
         Act::Container if log.containers.len() > 2 => {
             picker::containers(app);
             return Vec::new();
         }
-        Act::Container => log.container = (log.container + 1) % log.containers.len(),
+        // two containers need no picker: one, the other, both
+        Act::Container => {
+            let mut names = log.containers.iter();
+            let shown = names.position(|name| Some(name) == log.container.as_ref());
+            log.container = log.containers.get(shown.map_or(0, |at| at + 1)).cloned();
+        }
         _ => return Vec::new(),
     }
     restart_log(app)
@@ -130,7 +129,7 @@ pub(crate) fn copy(app: &mut App) -> Vec<Effect> {
         return vec![Effect::Copy(patch)];
     }
     let text = match app.stack.last_mut() {
-        Some(Screen::Text(view)) => view.lines.get(view.hit().unwrap_or(view.offset)).cloned(),
+        Some(Screen::Text(view)) => view.selected_text(app.page),
         Some(Screen::Guide(guide)) => guide.next_command(),
         Some(Screen::Detail(detail)) => {
             let lines = detail.lines(&app.inventory, &app.profile, app.now);

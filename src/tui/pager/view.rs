@@ -4,55 +4,66 @@ use std::ops::Range;
 
 use ratatui::{
     Frame,
-    layout::Rect,
+    layout::{Constraint, Layout, Rect},
     style::{Modifier, Style},
     text::{Line, Span},
     widgets::{Paragraph, Wrap},
 };
 
 use super::{
+    entry::{Entry, Tone},
     journal::is_journal,
-    state::{LogState, TextView},
+    json::Styled,
+    state::TextView,
 };
 use crate::{
-    domain::ContainerState,
-    insight::capacity::Level,
-    text::{clean, cut, row},
+    domain::Kind,
+    text::{clean, cut, fit, row},
     tui::{
         app::App,
         keymap::action::Act,
         table::filter::literal_marks,
         theme::Theme,
-        widgets::{marked, match_style, on_border, panel},
+        widgets::{fresh_message, marked, match_style, on_border, panel},
     },
 };
 
+/// Maximum number of rows below a log that say what is missing from it.
+const MAX_NOTES: usize = 4;
+
 /// Draws a full-screen text view.
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, view: &mut TextView) {
-    let inner = panel(
-        frame,
-        area,
-        &app.theme,
-        &view.title,
-        &state(app, view),
-        true,
-    );
-    view.width = usize::from(inner.width);
-    if view.lines.is_empty() {
-        let text = match (&view.end, view.waiting) {
-            (Some(reason), _) => format!("? {}", clean(reason)),
-            (None, true) => "◌ Waiting.".into(),
-            (None, false) => "Empty.".into(),
-        };
-        frame.render_widget(
-            Paragraph::new(Line::styled(text, app.theme.dim())).wrap(Wrap { trim: true }),
-            inner,
-        );
-        return;
+    let mut notes = view.pods().map(|pods| pods.notes()).unwrap_or_default();
+    let max_notes = MAX_NOTES.min(app.page / 3).max(2);
+    if !view.lines.is_empty() && notes.len() > max_notes {
+        let more = notes.split_off(max_notes - 1).len();
+        notes.push(format!("? and {more} more problems"));
     }
-    let (y, drawn) = draw_lines(frame, inner, app, view);
+    view.width = usize::from(area.width.saturating_sub(2));
+    // a page leaves the last row free
+    view.reserved_rows = notes.len().saturating_sub(1);
+    view.settle(app.page);
+    let inner = panel(frame, area, &app.theme, &view.title, &state(view), true);
+    if view.lines.is_empty() {
+        if notes.is_empty() {
+            notes.push(empty_text(app, view));
+        }
+        let line = |note: &String| Line::styled(clean(note).into_owned(), app.theme.dim());
+        let lines: Vec<Line<'_>> = notes.iter().map(line).collect();
+        return frame.render_widget(Paragraph::new(lines).wrap(Wrap { trim: true }), inner);
+    }
+    let note_rows = u16::try_from(notes.len()).unwrap_or_default();
+    let [body, below] =
+        Layout::vertical([Constraint::Fill(1), Constraint::Length(note_rows)]).areas(inner);
+    for (note, row) in notes.iter().zip(below.rows()) {
+        frame.render_widget(
+            Line::styled(fit(note, view.width), app.theme.warning()),
+            row,
+        );
+    }
+    let (y, drawn) = draw_lines(frame, body, app, view);
     draw_remaining(frame, inner, app, view, view.lines.len() - drawn);
-    if let Some(reason) = view.end.as_ref().filter(|_| y < inner.bottom()) {
+    if let Some(reason) = view.end.as_ref().filter(|_| y < body.bottom()) {
         let text = format!("[{}]", clean(reason));
         frame.render_widget(
             Line::styled(text, app.theme.dim()),
@@ -65,13 +76,27 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, view: &mut Text
     }
 }
 
+/// Returns the text of a view without lines.
+fn empty_text(app: &App, view: &TextView) -> String {
+    if view.pods().is_some_and(|pods| pods.has_no_pods()) {
+        return fresh_message(app.inventory.freshness(Kind::Pod), "pods", app.now);
+    }
+    match (&view.end, view.waiting) {
+        (Some(reason), _) => format!("? {reason}"),
+        (None, true) => "◌ Waiting.".into(),
+        (None, false) => "Empty.".into(),
+    }
+}
+
 /// Draws the lines from the scroll offset. Returns the row after the last one drawn, and the number
 /// of text lines on or above the screen.
 fn draw_lines(frame: &mut Frame<'_>, inner: Rect, app: &App, view: &TextView) -> (u16, usize) {
-    let mut y = inner.y;
+    let (mut y, mut hidden) = (inner.y, view.hidden_rows);
     for (at, line) in view.lines.iter().enumerate().skip(view.offset) {
-        let hit = view.hit() == Some(at);
-        for line in lines(&app.theme, view, line, usize::from(inner.width)) {
+        let texts = view.styled(line);
+        let rows =
+            (texts.iter()).flat_map(|text| row_ranges(view, &text.text).map(move |it| (text, it)));
+        for (nth, (text, range)) in rows.enumerate().skip(std::mem::take(&mut hidden)) {
             if y >= inner.bottom() {
                 return (y, at);
             }
@@ -80,8 +105,10 @@ fn draw_lines(frame: &mut Frame<'_>, inner: Rect, app: &App, view: &TextView) ->
                 height: 1,
                 ..inner
             };
-            frame.render_widget(line, row_area);
-            if hit {
+            let mut spans = margin(&app.theme, view, line, nth == 0);
+            spans.extend(row_spans(&app.theme, view, text, range));
+            frame.render_widget(Line::from(spans), row_area);
+            if view.current == Some(at) {
                 frame.buffer_mut().set_style(row_area, app.theme.selected());
             }
             y += 1;
@@ -117,45 +144,28 @@ fn draw_remaining(
     on_border(frame, inner, &hint, style);
 }
 
-/// Whether the log can still grow, which it cannot if its container is not running.
-fn can_grow(app: &App, view: &TextView, log: &LogState) -> bool {
-    let pod = match &*view.about.kind {
-        "Pod" => app.inventory.pods.get(&view.about.key),
-        _ => None,
-    };
-    let name = log.containers.get(log.container);
-    let status = pod.and_then(|pod| {
-        let mut all = pod.all_statuses();
-        all.find(|status| name.is_some_and(|name| *status.name == **name))
-    });
-    status.is_none_or(|status| matches!(status.state, ContainerState::Running(_)))
-}
-
 /// Returns the status text to the right of the title.
-fn state(app: &App, view: &TextView) -> String {
+fn state(view: &TextView) -> String {
     let mut parts = Vec::new();
-    parts.extend(view.hits());
-    if view.dropped > 0 {
-        parts.push(format!("{} lines dropped", view.dropped));
-    }
+    parts.extend(view.match_label());
     if let Some(log) = &view.log {
-        let finished = log.ended && log.follow || !can_grow(app, view, log);
-        parts.push(
-            if finished || view.end.is_some() || !view.waiting && log.previous {
-                "ended".into()
-            } else if log.follow && !log.previous {
-                "following".into()
-            } else {
-                "not following".into()
-            },
-        );
-        if log.containers.len() > 1 {
-            parts.push(format!(
-                "container {} of {}",
-                log.container + 1,
-                log.containers.len()
-            ));
+        parts.extend(view.pods().and_then(|pods| pods.count_label()));
+        parts.extend(view.error_label());
+        if view.dropped > 0 {
+            parts.push(format!("{} lines dropped", view.dropped));
         }
+        let is_following = view.pods().map_or(!log.ended, |pods| pods.is_following());
+        parts.push(match (is_following, log.follow || log.previous) {
+            (true, _) => "following".into(),
+            (false, true) => "ended".into(),
+            (false, false) => "not following".into(),
+        });
+        let mut names = log.containers.iter();
+        let shown = names.position(|name| Some(name) == log.container.as_ref());
+        if let Some(at) = shown.filter(|_| log.containers.len() > 1) {
+            parts.push(format!("container {} of {}", at + 1, log.containers.len()));
+        }
+        parts.extend(log.raw.then(|| "raw".into()));
     }
     if view.wrap {
         parts.push("wrapped".into());
@@ -165,28 +175,63 @@ fn state(app: &App, view: &TextView) -> String {
     parts.join(" · ")
 }
 
-/// Renders one line of the text, as several rows if it is wrapped.
-fn lines(theme: &Theme, view: &TextView, line: &str, width: usize) -> Vec<Line<'static>> {
-    let text = clean(line);
-    let parts = match &view.log {
-        Some(_) => log_parts(theme, &text),
-        None if is_journal(&view.about) => vec![(0..text.len(), theme.text())],
-        None => yaml_parts(theme, &text),
-    };
-    let marks = literal_marks(&text, view.search_term());
-    let mut drawn = Vec::new();
-    let mut from = text
-        .char_indices()
-        .nth(view.sideways)
-        .map_or(text.len(), |(at, _)| at);
-    loop {
-        let shown = if view.wrap { row } else { cut };
-        let to = from + shown(&text[from..], width).len();
-        drawn.push(Line::from(piece(theme, &text, from..to, &parts, &marks)));
-        from = to;
-        if !view.wrap || from >= text.len() {
-            return drawn;
+/// Returns the part of a text that each of its rows shows: several if it is wrapped.
+fn row_ranges<'a>(view: &'a TextView, text: &'a str) -> impl Iterator<Item = Range<usize>> + 'a {
+    let (shown, width): (fn(&str, usize) -> &str, _) =
+        (if view.wrap { row } else { cut }, view.text_width());
+    let range_at = move |from: usize| from..from + shown(&text[from..], width).len();
+    let first = text.char_indices().nth(view.sideways);
+    let first = range_at(first.map_or(text.len(), |(at, _)| at));
+    std::iter::successors(Some(first), move |last| {
+        (view.wrap && last.end < text.len()).then(|| range_at(last.end))
+    })
+}
+
+fn margin(theme: &Theme, view: &TextView, line: &Entry, is_first_row: bool) -> Vec<Span<'static>> {
+    let parts = view.margin(line, is_first_row).into_iter();
+    let span = |(text, tone): (String, Tone)| match text.trim() {
+        mark if !mark.is_empty() && mark == view.search_term() && tone == Tone::Marker => {
+            Span::styled(text, match_style(theme))
         }
+        _ => Span::styled(text, style_of(theme, tone)),
+    };
+    parts.map(span).collect()
+}
+
+fn row_spans(
+    theme: &Theme,
+    view: &TextView,
+    styled: &Styled,
+    range: Range<usize>,
+) -> Vec<Span<'static>> {
+    let text = &styled.text;
+    let parts = if view.log.is_none() && !is_journal(&view.about) {
+        yaml_parts(theme, text)
+    } else {
+        let parts = styled.parts.iter();
+        parts
+            .map(|(part, tone)| (part.clone(), style_of(theme, *tone)))
+            .collect()
+    };
+    // only the row is searched, with the text around it that a match may reach into
+    let reach = view.search_term().len();
+    let near = range.start.saturating_sub(reach)..text.len().min(range.end + reach);
+    let marks = literal_marks(
+        text.get(near.clone()).unwrap_or_default(),
+        view.search_term(),
+    );
+    let shift = |mark: Range<usize>| mark.start + near.start..mark.end + near.start;
+    let marks: Vec<Range<usize>> = marks.into_iter().map(shift).collect();
+    piece(theme, text, range, &parts, &marks)
+}
+
+fn style_of(theme: &Theme, tone: Tone) -> Style {
+    match tone {
+        Tone::Text => theme.text(),
+        Tone::Dim => theme.dim(),
+        Tone::Warning => theme.warning(),
+        Tone::Error => theme.broken().remove_modifier(Modifier::BOLD),
+        Tone::Marker => theme.accent().remove_modifier(Modifier::BOLD),
     }
 }
 
@@ -213,49 +258,6 @@ fn piece(
         spans.extend(marked(inside, &marks, *style, match_style(theme)));
     }
     spans
-}
-
-/// Styles a log line: the timestamp dim, and the rest by its severity.
-fn log_parts(theme: &Theme, text: &str) -> Vec<(Range<usize>, Style)> {
-    let time = text.find(' ').filter(|end| is_time(&text[..*end]));
-    let time = time.unwrap_or(0);
-    let style = match severity(&text[time..]) {
-        Some(Level::Critical) => theme.broken().remove_modifier(Modifier::BOLD),
-        Some(Level::Warning) => theme.warning(),
-        _ => theme.text(),
-    };
-    vec![(0..time, theme.dim()), (time..text.len(), style)]
-}
-
-/// Whether a word looks like `2025-11-25T14:00:42.123Z`, the timestamp that the API server prefixes
-/// to lines.
-fn is_time(word: &str) -> bool {
-    let bytes = word.as_bytes();
-    bytes.len() >= 20 && bytes[4] == b'-' && bytes[10] == b'T' && bytes[13] == b':'
-}
-
-/// Detects the severity of a log line from a level keyword or from klog's first letter.
-fn severity(text: &str) -> Option<Level> {
-    let words = text
-        .split(|c: char| !c.is_ascii_alphanumeric())
-        .filter(|word| !word.is_empty());
-    // the level, if any, is near the start of the line
-    for word in words.take(12) {
-        let klog = word.len() == 5 && word.bytes().skip(1).all(|byte| byte.is_ascii_digit());
-        match (word.bytes().next(), klog) {
-            (Some(b'E' | b'F'), true) => return Some(Level::Critical),
-            (Some(b'W'), true) => return Some(Level::Warning),
-            (Some(b'I'), true) => return None,
-            _ => {}
-        }
-        match word.to_ascii_lowercase().as_str() {
-            "error" | "err" | "fatal" | "panic" | "critical" => return Some(Level::Critical),
-            "warn" | "warning" => return Some(Level::Warning),
-            "info" | "debug" | "trace" | "notice" => return None,
-            _ => {}
-        }
-    }
-    None
 }
 
 /// Styles a YAML line: keys in the accent colour, comments and punctuation dim.
@@ -291,18 +293,6 @@ fn key_of(text: &str) -> Option<usize> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn severity_is_detected_from_a_log_line() {
-        assert_eq!(
-            severity("E1125 14:00:01 driver.go:12] refused"),
-            Some(Level::Critical)
-        );
-        assert_eq!(severity("I1125 14:00:01 retry after error"), None);
-        assert_eq!(severity("level=warn msg=\"slow\""), Some(Level::Warning));
-        assert_eq!(severity("{\"level\":\"error\"}"), Some(Level::Critical));
-        assert_eq!(severity("GET /errors 200"), None);
-    }
 
     #[test]
     fn keys_of_yaml_are_found() {

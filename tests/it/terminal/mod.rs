@@ -10,6 +10,7 @@ mod fix;
 mod forwards;
 mod interactive;
 mod journal;
+mod logs;
 mod matrix;
 mod resources;
 mod session;

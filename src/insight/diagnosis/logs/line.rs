@@ -149,7 +149,8 @@ fn is_exception(text: &str) -> bool {
         && (rest.is_empty() || [":", " (", " ["].iter().any(|s| rest.starts_with(s)))
 }
 
-fn level(text: &str) -> Option<Role> {
+/// Returns the level that a line states.
+pub(crate) fn level(text: &str) -> Option<Role> {
     if text.starts_with('{') {
         return json_level(text);
     }
@@ -172,18 +173,23 @@ fn level(text: &str) -> Option<Role> {
 }
 
 fn json_level(text: &str) -> Option<Role> {
-    const KEYS: [&str; 7] = [
+    const KEYS: [&str; 9] = [
         "\"level\":",
         "\"severity\":",
         "\"log.level\":",
         "\"levelname\":",
         "\"lvl\":",
         "\"@level\":",
+        "\"@l\":",
+        "\"Level\":",
         "\"s\":",
     ];
     let value = KEYS
         .iter()
-        .find_map(|key| Some(&text[text.find(key)? + key.len()..]))?;
+        .find_map(|key| Some(&text[text.find(key)? + key.len()..]));
+    let Some(value) = value else {
+        return implied_level(text);
+    };
     match first_word(value) {
         // pino and bunyan use multiples of ten, and MongoDB uses letters.
         "10" | "20" | "30" | "I" => Some(Role::Info),
@@ -192,6 +198,20 @@ fn json_level(text: &str) -> Option<Role> {
         "60" | "F" => Some(Role::Fatal),
         word => named_level(word),
     }
+}
+
+/// Returns the level of a JSON line from a logger that omits it: Serilog for information, and klog,
+/// which gives every line but an error a verbosity.
+fn implied_level(text: &str) -> Option<Role> {
+    if text.starts_with("{\"ts\":") && text.contains(",\"caller\":") && text.contains(",\"msg\":") {
+        let has_verbosity = text.contains(",\"v\":");
+        return Some(if has_verbosity {
+            Role::Info
+        } else {
+            Role::Error
+        });
+    }
+    text.starts_with("{\"@t\":").then_some(Role::Info)
 }
 
 fn first_word(text: &str) -> &str {
@@ -231,14 +251,25 @@ fn named_level(word: &str) -> Option<Role> {
         (
             Role::Info,
             &[
-                "info", "inf", "debug", "dbg", "dbug", "trace", "notice", "note",
+                "info",
+                "inf",
+                "debug",
+                "dbg",
+                "dbug",
+                "trace",
+                "notice",
+                "note",
+                "information",
+                "verbose",
             ],
         ),
         (Role::Warning, &["warn", "warning", "wrn"]),
         (Role::Error, &["error", "err", "erro", "severe", "fail"]),
         (
             Role::Fatal,
-            &["fatal", "fata", "ftl", "crit", "critical", "panic", "emerg"],
+            &[
+                "fatal", "fata", "ftl", "crit", "critical", "panic", "dpanic", "emerg",
+            ],
         ),
     ];
     let has = |names: &[&str]| names.iter().any(|name| name.eq_ignore_ascii_case(word));

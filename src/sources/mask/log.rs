@@ -1,0 +1,109 @@
+//! Masks the secrets in a log, line by line.
+
+use std::{borrow::Cow, sync::LazyLock};
+
+use regex::Regex;
+use serde_json::Value;
+
+use super::mask_text;
+use crate::domain::INLINE_MASK;
+
+/// Masks the lines of one log, in order.
+#[derive(Default)]
+pub(crate) struct LogMasker {
+    is_in_private_key: bool,
+}
+
+impl LogMasker {
+    /// Returns a line without secrets and without colour codes, which could separate a secret from
+    /// its name.
+    pub(crate) fn mask(&mut self, line: &str) -> String {
+        let line = without_colours(line);
+        if self.is_in_private_key && is_key_material(line.trim()) {
+            return INLINE_MASK.into();
+        }
+        self.is_in_private_key = line.contains("PRIVATE KEY")
+            && line.contains("-----BEGIN ")
+            && !line.contains("-----END ");
+        let unescaped = mask_escaped(&line);
+        mask_text(unescaped.as_deref().unwrap_or(&line)).into_owned()
+    }
+}
+
+/// Whether a line may be part of a PEM block: base64, a header or the blank line after the headers.
+fn is_key_material(line: &str) -> bool {
+    let is_base64 = |byte: u8| byte.is_ascii_alphanumeric() || b"+/=".contains(&byte);
+    line.bytes().all(is_base64) || line.starts_with("Proc-Type:") || line.starts_with("DEK-Info:")
+}
+
+fn without_colours(text: &str) -> Cow<'_, str> {
+    static COLOUR: LazyLock<Option<Regex>> =
+        LazyLock::new(|| Regex::new("\x1b\\[[0-9;:]*[mK]").ok());
+    match &*COLOUR {
+        Some(colour) => colour.replace_all(text, ""),
+        None => text.into(),
+    }
+}
+
+/// Masks the secrets that escapes hide in a JSON line, such as `?a=1\u0026key=…`. Returns `None` if
+/// there are none.
+fn mask_escaped(line: &str) -> Option<String> {
+    if !line.trim_start().starts_with('{') || !line.contains('\\') {
+        return None;
+    }
+    let mut value = serde_json::from_str(line).ok()?;
+    // written again, the names of fields have no needless escapes either
+    let has_changed = mask_strings(&mut value);
+    let written = value.to_string();
+    (has_changed || line.contains("\\u") && mask_text(&written) != written).then_some(written)
+}
+
+/// Returns whether a string was changed.
+fn mask_strings(value: &mut Value) -> bool {
+    let each = |changed, value| mask_strings(value) | changed;
+    match value {
+        Value::Object(fields) => fields.values_mut().fold(false, each),
+        Value::Array(items) => items.iter_mut().fold(false, each),
+        Value::String(text) => {
+            let masked = mask_text(&without_colours(text)).into_owned();
+            std::mem::replace(text, masked) != *text
+        }
+        _ => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn secrets_are_masked_however_they_are_written() {
+        for line in [
+            "connecting with password=Zx81kqPw",
+            "\x1b[36mpassword=\x1b[0mZx81kqPw",
+            r#"{"msg":"login","password":"Zx81kqPw"}"#,
+            r#"{"msg":"GET /?a=1\u0026key=Zx81kqPw"}"#,
+            r#"{"msg":"dial postgres:\/\/app:Zx81kqPw@db\/app"}"#,
+            r#"{"msg":"x","pass\u0077ord":"Zx81kqPw"}"#,
+        ] {
+            let masked = LogMasker::default().mask(line);
+            assert!(
+                masked.contains("***") && !masked.contains("Zx81"),
+                "{masked}"
+            );
+            let is_json = serde_json::from_str::<Value>(&masked).is_ok();
+            assert_eq!(is_json, line.starts_with('{'), "{masked}");
+        }
+        let harmless = r#"{"msg": "a \u003c b\nc", "n": 1.50}"#;
+        assert_eq!(LogMasker::default().mask(harmless), harmless);
+    }
+
+    #[test]
+    fn a_private_key_is_masked_across_lines() {
+        let mark = |word| format!("-----{word} PRIVATE KEY-----");
+        let (begin, end) = (mark("BEGIN"), mark("END"));
+        let mut masker = LogMasker::default();
+        let masked = [&*begin, "TUlJRQ", "QQ==", &*end, "ready"].map(|line| masker.mask(line));
+        assert_eq!(masked, [&*begin, "***", "***", &*end, "ready"]);
+    }
+}
