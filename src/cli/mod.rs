@@ -98,9 +98,6 @@ const LAB_THREADS: usize = 2;
 /// Runs the program and returns its exit code.
 #[must_use]
 pub fn main() -> std::process::ExitCode {
-    if let Some(code) = crate::tui::take_foreground_if_asked() {
-        return code;
-    }
     let matches = home::expand_paths(Cli::command()).try_get_matches();
     let cli = match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
         Ok(cli) => cli,

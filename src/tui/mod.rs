@@ -38,7 +38,6 @@ pub use msg::{ContextSwitch, Effect, Msg};
 pub use terminal::event_loop::{RunOptions, TerminalError, ThemePair, run};
 pub(crate) use terminal::{
     event_loop::run_linked,
-    foreground::take_foreground_if_asked,
     handover::{Handover, Pause, run_attached},
     link::{Link, Outlet},
 };

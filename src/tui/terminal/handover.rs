@@ -70,10 +70,10 @@ impl Loan {
     }
 
     /// Restores the saved state, and discards the input that the child did not read.
-    pub(super) async fn end(mut self) -> io::Result<()> {
+    pub(super) fn end(mut self) -> io::Result<()> {
         // after `bg`, the terminal belongs to the user's shell until `fg`
         if self.resumed.recv().now_or_never().is_none() {
-            foreground::reclaim(&self.tty).await?;
+            foreground::reclaim(&self.tty)?;
         }
         // the child shares these descriptors, and may have left them non-blocking
         ioctl_fionbio(io::stdin(), false).ok();
@@ -102,7 +102,7 @@ pub(crate) async fn run_attached(command: &mut Command) -> io::Result<ExitStatus
         _ = signals.wait_beside_child() => terminate(&mut child).await,
     }?;
     if let Some(loan) = loan
-        && loan.end().await.is_ok()
+        && loan.end().is_ok()
         && status.signal().is_some()
         && io::stdout().is_terminal()
     {

@@ -64,7 +64,7 @@ impl Lender<'_> {
                     drop(done);
                     // these fail if the terminal is closed
                     handover::terminate(&mut child).await.ok();
-                    loan.end().await.ok();
+                    loan.end().ok();
                     modes::reset();
                     return Ok(ControlFlow::Break(signal));
                 }
@@ -77,7 +77,7 @@ impl Lender<'_> {
             Pause::Always => true,
         });
         done.send(status).ok();
-        loan.end().await?;
+        loan.end()?;
         modes::reset();
         enable_raw_mode()?;
         let mut input = input::Terminal::listen()?;

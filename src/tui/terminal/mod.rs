@@ -3,7 +3,7 @@
 mod background;
 mod escape_sequence;
 pub(super) mod event_loop;
-pub(super) mod foreground;
+mod foreground;
 pub(super) mod handover;
 mod input;
 mod lend;
