@@ -12,6 +12,7 @@ use super::{
     diagnosis::{scan_state::ScanState, state::Guide},
     fix::state::Fix,
     forwards::state::Forward,
+    interactive::state::Interactive,
     keymap::Keymap,
     modal::{
         note_queue::NoteQueue,
@@ -121,10 +122,7 @@ pub struct App {
     pub(super) side_panel: bool,
     /// Rows that fit on the screen, for paging; set by the view's layout of the last frame.
     pub(super) page: usize,
-
-    // slot: logs
-    pub(super) interactive: super::interactive::state::Interactive,
-
+    pub(super) interactive: Interactive,
     /// The number of context switches so far.
     pub(super) context_switches: u64,
     /// The port-forwards, oldest first. They outlive a context switch.
@@ -214,10 +212,7 @@ impl App {
             sort_orders: BTreeMap::new(),
             side_panel: true,
             page: 20,
-
-            // slot: logs
-            interactive: Default::default(),
-
+            interactive: Interactive::default(),
             context_switches: 0,
             forwards: Vec::new(),
         }

@@ -8,8 +8,10 @@ use super::{
     edit::protocol::{EditReply, EditRequest},
     fix::protocol::{FixReply, FixRequest},
     forwards::protocol::{ForwardEvent, ForwardRequest},
+    interactive::protocol::{InteractiveReply, InteractiveRequest},
     msg::Effect,
     pager::logs::LogRequest,
+    resources::protocol::{ResourceReply, ResourceRequest},
     terminal::handover::Handover,
 };
 use crate::{
@@ -23,13 +25,12 @@ pub(crate) enum Request {
     Fix(FixRequest),
     /// Look up the files for the "Git way" lines of the dialog with this ID.
     GitWays(u64, Box<Inventory>, Vec<GitWay>),
-    Resources(super::ResourceRequest),
+    Resources(ResourceRequest),
     /// Read the objects of a change that the inventory lacks.
     Supplement(u64, Box<Inventory>, Vec<ObjectRef>),
     Edit(u64, EditRequest),
     Log(LogRequest),
-    Interactive(super::InteractiveRequest),
-
+    Interactive(InteractiveRequest),
     Forward(ForwardRequest),
 }
 
@@ -43,10 +44,7 @@ impl Request {
             Self::Supplement(id, ..) => Reply::Supplement(id, Err(reason.into())),
             Self::Edit(id, _) => Reply::Edit(id, EditReply::Failed(reason.into())),
             Self::Log(request) => Reply::LogRefused(request.id, reason.into()),
-            Self::Interactive(_) => {
-                Reply::Interactive(super::InteractiveReply::NotRun(reason.into()))
-            }
-
+            Self::Interactive(_) => Reply::Interactive(InteractiveReply::NotRun(reason.into())),
             Self::Forward(request) => {
                 let (id, event) = request.refuse(reason);
                 Reply::Forward(id, event)
@@ -60,13 +58,12 @@ pub(crate) enum Reply {
     Fix(FixReply),
     /// The texts of the "Git way" lines.
     GitWays(u64, Vec<String>),
-    Resources(super::ResourceReply),
+    Resources(ResourceReply),
     Supplement(u64, Result<Supplement, String>),
     Edit(u64, EditReply),
     /// The log with this ID is not read, for this reason.
     LogRefused(u64, String),
-    Interactive(super::InteractiveReply),
-
+    Interactive(InteractiveReply),
     /// An update that nothing requested, with the number of context switches before its source
     /// started.
     Monitoring(u64, MonitoringUpdate),

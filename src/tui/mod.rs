@@ -10,6 +10,7 @@ mod diagnosis;
 mod edit;
 mod fix;
 mod forwards;
+mod interactive;
 mod keymap;
 mod modal;
 mod msg;
@@ -17,6 +18,7 @@ mod navigation;
 mod overview;
 mod pager;
 mod policy;
+mod resources;
 mod selection;
 mod table;
 mod terminal;
@@ -30,11 +32,15 @@ pub use crate::text::{bytes, clean, seconds, wrap};
 pub use app::{App, StartMode};
 pub(crate) use channel::{Incoming, Outgoing, Reply, Request};
 pub use deprecated::*;
+pub(crate) use edit::protocol::{EditReply, EditRequest};
 pub(crate) use fix::protocol::{FixJob, FixReply, FixRequest, FixResult, Problem};
 pub(crate) use forwards::protocol::{ForwardEvent, ForwardRequest};
+pub(crate) use interactive::protocol::{InteractiveReply, InteractiveRequest, TerminalRun};
 pub use keymap::{KeyError, Keymap};
 pub(crate) use modal::note_queue::NOTED;
 pub use msg::{ContextSwitch, Effect, Msg};
+pub(crate) use pager::logs::{LOG_TAIL, LogRequest};
+pub(crate) use resources::protocol::{ResourceReply, ResourceRequest};
 pub use terminal::event_loop::{RunOptions, TerminalError, ThemePair, run};
 pub(crate) use terminal::{
     event_loop::run_linked,
@@ -44,13 +50,3 @@ pub(crate) use terminal::{
 pub use theme::{Background, Theme, ThemeError};
 pub use update::update;
 pub use view::view;
-
-mod resources;
-pub(crate) use resources::protocol::{ResourceReply, ResourceRequest};
-
-pub(crate) use edit::protocol::{EditReply, EditRequest};
-
-pub(crate) use pager::logs::{LOG_TAIL, LogRequest};
-
-mod interactive;
-pub(crate) use interactive::protocol::{InteractiveReply, InteractiveRequest, TerminalRun};

@@ -69,7 +69,6 @@ pub(super) fn on_reply(app: &mut App, reply: Reply) -> Vec<Effect> {
         Reply::Edit(id, reply) => edit::update::on_reply(app, id, reply),
         Reply::LogRefused(id, reason) => pager::logs::on_end(app, id, Some(reason)),
         Reply::Interactive(reply) => interactive::on_reply(app, reply),
-
         Reply::Monitoring(switches, update) if switches == app.context_switches => {
             app.inventory.apply_monitoring(update);
         }
@@ -294,13 +293,10 @@ fn perform(app: &mut App, act: Act) -> Vec<Effect> {
             return pager::update::copy(app);
         }
         Act::Save => return pager::update::save(app),
-
         Act::Delete => return delete::begin(app),
         Act::Edit => edit::update::begin(app),
-
         Act::Shell => interactive::open(app, Purpose::Shell),
         Act::Debug => interactive::open(app, Purpose::Debug),
-
         Act::PortForward => forwards::port_dialog::open(app),
         Act::UserCommand(index) => return user_commands::run(app, index),
         Act::Overview => navigation::close_screens(app),

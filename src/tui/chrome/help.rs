@@ -233,7 +233,7 @@ fn notes(app: &App, width: usize) -> Vec<Line<'static>> {
         ("/", "word  !word  column:value  -l label=value".to_owned()),
         (
             ":",
-            "ns NAME  ns all  ctx NAME  journal  pf  q, or a command such as oc …".to_owned(),
+            "ns NAME  ns all  ctx NAME  logs  journal  pf  q, or a command such as oc …".to_owned(),
         ),
         (
             ":",
