@@ -5,13 +5,10 @@ use serde_json::{Value, json};
 use tokio::task::block_in_place;
 
 use super::{
-    cluster::{Cluster, assets},
+    cluster::{Cluster, assets, unavailable},
     kubectl, populate,
 };
-use crate::support::{
-    pty::{Screen, flat},
-    skip::skip,
-};
+use crate::support::pty::{Screen, flat};
 
 const WIDGETS: &str = "/apis/test.example/v1/namespaces/media/widgets";
 
@@ -131,6 +128,6 @@ async fn every_resource_opens_with_the_rows_of_kubectl() {
     check_missing_permissions(&cluster);
     match kubectl(&cluster, &["api-resources", "--verbs=list", "-o", "name"]) {
         Some(resources) => block_in_place(|| check_every_resource(&cluster, &resources)),
-        None => skip("kubectl is not installed"),
+        None => unavailable("kubectl is not installed"),
     }
 }
