@@ -108,7 +108,7 @@ async fn live(ctx: &Ctx, with_monitoring: bool) -> Result<Snapshot, Exit> {
     let (tx, mut rx) = mpsc::channel(256);
     // the other backends are watched until this function returns
     let _others = backends::follow(ctx, &tx);
-    let source = kube::follow(kube_settings(ctx), tx).map_err(|err| {
+    let source = kube::follow_with(kube_settings(ctx), tx, kube::Preview::Nothing).map_err(|err| {
         complain!("redbutton: {err}");
         if matches!(err, ConnectError::NoKubeconfig) {
             complain!("Specify one with --kubeconfig, read a dump with --dump, or try the demo: redbutton --demo");

@@ -27,4 +27,5 @@ pub(crate) use other_kinds::FetchError;
 pub(crate) use reader::ReaderError;
 pub use reader::{KubeReader, LogQuery};
 pub use source::{KubeSource, follow};
+pub(crate) use source::{Preview, follow_with};
 pub(in crate::sources) use translate::Translator;

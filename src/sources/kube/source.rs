@@ -2,6 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
+use futures::future::OptionFuture;
 use tokio::{
     sync::{Notify, OnceCell, RwLock, mpsc, oneshot, watch},
     task::JoinSet,
@@ -55,6 +56,22 @@ pub fn follow(
     settings: KubeSettings,
     tx: mpsc::Sender<Update>,
 ) -> Result<KubeSource, ConnectError> {
+    follow_with(settings, tx, Preview::PodTable)
+}
+
+/// What is read before the objects, to have something to show while they load.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Preview {
+    PodTable,
+    Nothing,
+}
+
+/// Like [`follow`], with a choice of preview.
+pub(crate) fn follow_with(
+    settings: KubeSettings,
+    tx: mpsc::Sender<Update>,
+    preview: Preview,
+) -> Result<KubeSource, ConnectError> {
     let connection = kubeconfig::context(&settings)?;
     let log = StateLog::new(&SourceId::Kube);
     log.connecting(&connection.server, connection.auth_method());
@@ -96,7 +113,7 @@ pub fn follow(
         discovered: Arc::default(),
         apis_changed: reader.apis_changed.clone(),
     };
-    tasks.spawn(Arc::new(cluster).run());
+    tasks.spawn(Arc::new(cluster).run(preview));
     Ok(KubeSource {
         reader,
         context,
@@ -120,16 +137,18 @@ struct ClusterTasks {
 }
 
 impl ClusterTasks {
-    async fn run(self: Arc<Self>) {
+    async fn run(self: Arc<Self>, preview: Preview) {
         // The kubeconfig already identifies the cluster, whatever the server responds.
         self.tx
             .send(Update::Identity(self.initial_identity()))
             .await
             .ok();
         let mut tasks = JoinSet::new();
-        let (done, shown) = oneshot::channel();
-        tasks.spawn(self.clone().first_screen(done));
-        let shown = tokio::time::timeout(FIRST_SCREEN_TIMEOUT, shown);
+        let shown = OptionFuture::from((preview == Preview::PodTable).then(|| {
+            let (done, shown) = oneshot::channel();
+            tasks.spawn(self.clone().first_screen(done));
+            tokio::time::timeout(FIRST_SCREEN_TIMEOUT, shown)
+        }));
         let (served, _) = tokio::join!(self.first_discovery(), shown);
         let Some(served) = served else {
             return;
