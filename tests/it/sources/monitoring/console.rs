@@ -24,7 +24,10 @@ async fn alerts_leave_and_return_with_their_context() {
     screen.wait("DiskFailing");
     screen.send(":ctx viewer\r");
     screen.wait_until("the other context, scanned", |text| {
-        text.contains("redbutton viewer") && text.contains("Ingress forgejo")
+        // the footer is drawn last, so without this notice nothing of the previous frame is left
+        let is_switched =
+            text.contains("redbutton viewer") && !text.contains("switching to context");
+        is_switched && text.contains("Ingress forgejo")
     });
     assert!(!screen.text().contains("DiskFailing"), "{}", screen.text());
     screen.send(":ctx admin\r");
