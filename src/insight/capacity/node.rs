@@ -101,13 +101,16 @@ pub fn nodes(inventory: &Inventory, profile: &Profile) -> Vec<NodeCapacity> {
         .collect()
 }
 
+/// The reason of [`uncounted_pods`] that ends by itself.
+pub(crate) const PODS_LOADING: &str = "loading";
+
 /// Returns why the requests and pod counts of nodes are not known, to follow the word `pods`. They
 /// are known if all pods are.
 pub(crate) fn uncounted_pods(inventory: &Inventory) -> Option<&'static str> {
     Some(match inventory.freshness(Kind::Pod) {
         Freshness::Live(_) | Freshness::Stale { .. } => return None,
         _ if inventory.is_dump() => "not in the dump",
-        Freshness::Waiting | Freshness::Loading(..) => "loading",
+        Freshness::Waiting | Freshness::Loading(..) => PODS_LOADING,
         Freshness::Forbidden(_) => "forbidden",
         Freshness::Partial(..) => "partly forbidden",
         Freshness::Unreachable { .. } | Freshness::NotInstalled | Freshness::NotConfigured => {

@@ -60,17 +60,11 @@ pub(super) fn pane(app: &App, width: u16, limit: usize) -> Pane {
             lines.extend(condition_line(app, node));
         }
     }
-    match app.derived.uncounted_pods {
-        Some(reason) if !nodes.is_empty() => {
-            let text = format!("   requests not known: pods {reason}");
-            lines.push(PaneLine::plain(Line::styled(text, app.theme.dim())));
+    if app.derived.uncounted_pods.is_none() {
+        if nodes.len() > 1 {
+            lines.push(PaneLine::plain(sum(app, width)));
         }
-        _ => {
-            if nodes.len() > 1 {
-                lines.push(PaneLine::plain(sum(app, width)));
-            }
-            lines.extend(loss(app, width));
-        }
+        lines.extend(loss(app, width));
     }
     let history = sparklines(app, columns.names + 8, usize::from(columns.bar) + 7, width);
     let spare = history.len();
@@ -172,7 +166,8 @@ fn line(app: &App, node: &NodeCapacity, columns: &Columns) -> PaneLine {
     ];
     if let Some(reason) = app.derived.uncounted_pods {
         let room = 2 * (usize::from(columns.bar) + 6) + 1 + PODS;
-        spans.push(Span::styled(pad(reason, room, false), theme.dim()));
+        let text = format!("pods {reason}");
+        spans.push(Span::styled(pad(&text, room, false), theme.dim()));
     } else {
         spans.extend(share(app, &node.cpu, columns.bar));
         spans.push(Span::raw(" "));

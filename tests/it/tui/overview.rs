@@ -29,21 +29,21 @@ fn nodes_only(pods: Freshness) -> App {
 
 #[test]
 fn requests_are_not_shown_as_zero_while_pods_are_missing() {
-    for (pods, word) in [
-        (Freshness::Waiting, "loading"),
-        (Freshness::Loading(500, None), "loading"),
-        (Freshness::Forbidden(Denial::default()), "forbidden"),
+    for (pods, in_pane, in_table) in [
+        (Freshness::Waiting, "pods loading", "loading"),
+        (Freshness::Loading(500, None), "pods loading", "loading"),
+        (
+            Freshness::Forbidden(Denial::default()),
+            "pods forbidden",
+            "unknown",
+        ),
     ] {
         for (keys, width, height) in [("", 80, 24), ("", 120, 40), ("", 200, 50), ("1", 120, 30)] {
             let mut app = nodes_only(pods.clone());
             press(&mut app, keys);
             let shown = drawn(&mut app, width, height);
-            let expected = if keys.is_empty() {
-                format!("pods {word}")
-            } else {
-                word.into()
-            };
-            assert!(shown.contains(&expected), "{shown}");
+            let expected = if keys.is_empty() { in_pane } else { in_table };
+            assert!(shown.contains(expected), "{shown}");
             for wrong in [" 0%", " 0 %", "free", "0/250"] {
                 assert!(!shown.contains(wrong), "`{wrong}` in\n{shown}");
             }

@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     domain::{Conditions, Event, Key, Node},
-    insight::capacity::{Level, NodeCapacity, Share},
+    insight::capacity::{Level, NodeCapacity, PODS_LOADING, Share},
     text::bytes,
     tui::table::{
         data::TableData,
@@ -31,7 +31,8 @@ pub(super) fn of_pods<'a>(
     cell: impl Fn(&NodeCapacity) -> Cell<'a>,
 ) -> Cell<'a> {
     match (source.uncounted_pods, node_capacity(source, node)) {
-        (Some(reason), _) => Cell::number(reason, -1.0).level(Level::Off),
+        (Some(PODS_LOADING), _) => Cell::number(PODS_LOADING, -1.0).level(Level::Off),
+        (Some(_), _) => Cell::number("unknown", -1.0).level(Level::Off),
         (None, capacity) => capacity.map_or_else(Cell::no_number, cell),
     }
 }
