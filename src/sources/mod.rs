@@ -1,5 +1,6 @@
 //! Data sources: tasks that read from external systems, translate to domain types and send updates.
 
+mod age;
 pub mod argocd;
 pub mod dump;
 pub mod kube;

@@ -5,9 +5,9 @@ use serde_json::{Value, json};
 
 use super::{
     outline::{between, take_word},
-    times::{age, ago},
+    times::ago,
 };
-use crate::domain::Time;
+use crate::{domain::Time, sources::age::age};
 
 /// One event.
 #[derive(Debug, Default)]

@@ -4,9 +4,9 @@ use serde_json::{Map, Value, json};
 
 use super::{
     outline::{Entry, between, is_set, key_and_value, take_word},
-    times::{age, ago, date},
+    times::{ago, date},
 };
-use crate::domain::Time;
+use crate::{domain::Time, sources::age::age};
 
 /// The length of a date such as `Sat, 26 Dec 2026 12:43:39 +0000`.
 const DATE_LENGTH: usize = 31;

@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use jiff::SignedDuration;
 use serde::Deserialize;
 use serde_json::Value;
 
 use crate::{
     domain::{ApiKind, Meta, Time},
     inventory::{ColumnContent, ServerCell, ServerColumn, ServerRow},
+    sources::age::age,
     sources::{
         kube::{other_kinds::holds_credentials, translate::Translator, wire},
         mask::mask_cell,
@@ -159,7 +159,7 @@ impl RowDecoder {
             // The server rounds an age, so the timestamp is the better source.
             let created = meta.created.time();
             let created = created.filter(|_| column.name.eq_ignore_ascii_case("Age"));
-            if let Some(since) = created.or_else(|| now.checked_sub(duration(text)?).ok()) {
+            if let Some(since) = created.or_else(|| now.checked_sub(age(text)?).ok()) {
                 return ServerCell::Since(since);
             }
         }
@@ -178,25 +178,6 @@ fn printed(cell: &Value) -> String {
         Value::String(text) => text.clone(),
         other => other.to_string(),
     }
-}
-
-/// Parses an age as the server prints it, such as `45s`, `3h20m` or `2y10d`.
-fn duration(text: &str) -> Option<SignedDuration> {
-    let mut seconds = None;
-    for part in text.split_inclusive(|c: char| !c.is_ascii_digit()) {
-        let (number, unit) = part.split_at_checked(part.len() - 1)?;
-        let unit: i64 = match unit {
-            "s" => 1,
-            "m" => 60,
-            "h" => 3600,
-            "d" => 86_400,
-            "y" => 365 * 86_400,
-            _ => return None,
-        };
-        let part = i64::from(number.parse::<u32>().ok()?) * unit;
-        seconds = Some(part.saturating_add(seconds.unwrap_or(0)));
-    }
-    seconds.map(SignedDuration::from_secs)
 }
 
 #[cfg(test)]
