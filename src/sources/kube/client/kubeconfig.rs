@@ -1,6 +1,6 @@
 //! Builds a client from a kubeconfig, following the rules of kubectl.
 
-use std::{path::PathBuf, sync::Arc, time::Duration};
+use std::{path::PathBuf, sync::Arc};
 
 use kube::config::{AuthInfo, Cluster, Kubeconfig, KubeconfigError, NamedContext};
 
@@ -9,11 +9,8 @@ use super::{
     credentials::ClusterCredentials,
     error::{EntryError, LoginError},
     error_chain::error_chain,
-    exec_plugin,
+    exec_plugin, transport,
 };
-
-/// A server that does not accept a connection within this time counts as unreachable.
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// Selects the cluster and the data to read from it.
 #[derive(Clone, Debug, Default)]
@@ -285,7 +282,7 @@ impl Context {
         };
         Ok(Login {
             credentials: Arc::new(ClusterCredentials::of(&config, self.auth_method())),
-            client: client(config)?,
+            client: transport::client(&config).map_err(Box::new)?,
             expires,
         })
     }
@@ -463,11 +460,4 @@ fn in_cluster(settings: &KubeSettings) -> Result<Context, ConnectError> {
         server: server.trim_end_matches('/').to_owned(),
         from: ContextOrigin::Pod,
     })
-}
-
-fn client(mut config: kube::Config) -> Result<kube::Client, LoginError> {
-    config.connect_timeout = Some(CONNECT_TIMEOUT);
-    config.read_timeout = None;
-    config.default_retry = false;
-    kube::Client::try_from(config).map_err(|err| LoginError::Client(err.into()))
 }

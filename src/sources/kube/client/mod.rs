@@ -12,3 +12,4 @@ pub(super) mod http;
 pub(super) mod kubeconfig;
 mod proxy;
 pub(super) mod refresh;
+mod transport;

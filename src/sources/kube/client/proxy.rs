@@ -2,7 +2,9 @@
 
 use std::net::IpAddr;
 
+use base64::{Engine, engine::general_purpose::STANDARD};
 use http::Uri;
+use percent_encoding::percent_decode_str;
 
 use super::error::LoginError;
 use crate::domain::cidr::cidr_contains;
@@ -50,6 +52,13 @@ fn parse(setting: &'static str, url: &str) -> Result<Uri, LoginError> {
         .map_err(|source| LoginError::Proxy { setting, source })
 }
 
+/// Returns the `Proxy-Authorization` header for the user and password in a proxy's URL.
+pub(super) fn basic_authorization(proxy: &Uri) -> Option<String> {
+    let (credentials, _) = proxy.authority()?.as_str().rsplit_once('@')?;
+    let credentials: Vec<u8> = percent_decode_str(credentials).collect();
+    Some(format!("Basic {}", STANDARD.encode(credentials)))
+}
+
 fn ip_address(host: &str) -> Option<IpAddr> {
     host.parse().ok().map(|ip: IpAddr| ip.to_canonical())
 }
@@ -94,6 +103,14 @@ mod tests {
         };
         let selected = select(&server.parse().unwrap(), proxy_url, lookup).unwrap();
         selected.map(|url| url.to_string())
+    }
+
+    #[test]
+    fn credentials_in_the_url_are_decoded_for_the_header() {
+        let header = |url: &str| basic_authorization(&url.parse().unwrap());
+        let expected = format!("Basic {}", STANDARD.encode("me:p@ss"));
+        assert_eq!(header("http://me:p%40ss@proxy:3128"), Some(expected));
+        assert_eq!(header("http://proxy:3128"), None);
     }
 
     #[test]

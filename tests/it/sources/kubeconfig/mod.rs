@@ -4,6 +4,7 @@
 use crate::support::console;
 mod auth;
 mod list_fallback;
+mod proxies;
 mod tls_proxy;
 
 use std::{
@@ -18,11 +19,7 @@ use redbutton::{
     lab::{Options, Running, start},
     sources::kube::{KubeSettings, follow},
 };
-use tokio::{
-    io::{AsyncReadExt, AsyncWriteExt},
-    net::{TcpListener, TcpStream},
-    sync::mpsc,
-};
+use tokio::sync::mpsc;
 
 /// A running lab and the parts of its kubeconfig.
 struct KubeconfigFixture {
@@ -257,63 +254,6 @@ async fn errors_name_the_file_and_field() {
             .assert_rejected(&path, &["/wrong: ", expected])
             .await;
         assert!(!message.contains(&fixture.token), "{message}");
-    }
-}
-
-/// Starts a CONNECT proxy. Returns its URL and a channel that reports each request.
-async fn proxy() -> (String, mpsc::Receiver<String>) {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = format!("http://{}", listener.local_addr().unwrap());
-    let (tx, rx) = mpsc::channel(100);
-    tokio::spawn(async move {
-        while let Ok((mut client, _)) = listener.accept().await {
-            let tx = tx.clone();
-            tokio::spawn(async move {
-                let mut head = Vec::new();
-                while !head.ends_with(b"\r\n\r\n") {
-                    head.push(client.read_u8().await.unwrap());
-                }
-                let line = String::from_utf8_lossy(&head).into_owned();
-                let target = line.split(' ').nth(1).unwrap().to_owned();
-                let mut upstream = TcpStream::connect(&target).await.unwrap();
-                client.write_all(b"HTTP/1.1 200 OK\r\n\r\n").await.unwrap();
-                tx.send(line).await.ok();
-                tokio::io::copy_bidirectional(&mut client, &mut upstream)
-                    .await
-                    .ok();
-            });
-        }
-    });
-    (address, rx)
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn cluster_proxy_url_is_used() {
-    let fixture = KubeconfigFixture::start().await;
-    let (address, mut used) = proxy().await;
-    let kubeconfig = fixture.kubeconfig(
-        &format!("token: {}", fixture.token),
-        &format!(", proxy-url: {address}"),
-    );
-    fixture.assert_accepted(&kubeconfig).await;
-    assert!(used.recv().await.unwrap().starts_with("CONNECT 127.0.0.1:"));
-}
-
-#[tokio::test(flavor = "multi_thread")]
-async fn no_proxy_overrides_the_environment_but_not_proxy_url() {
-    let fixture = KubeconfigFixture::start().await;
-    let (address, mut used) = proxy().await;
-    for (cluster, is_proxied) in [
-        (String::new(), false),
-        (format!(", proxy-url: {address}"), true),
-    ] {
-        let kubeconfig = fixture.kubeconfig(&format!("token: {}", fixture.token), &cluster);
-        let mut command = fixture.command(&kubeconfig.display().to_string());
-        command.env("HTTPS_PROXY", address.replace("127.0.0.1", "localhost"));
-        command.env("NO_PROXY", "127.0.0.1,");
-        let text = output_text(&command.output().await.unwrap());
-        assert!(text.contains("as lab-admin"), "{text}");
-        assert_eq!(used.try_recv().is_ok(), is_proxied, "{cluster}");
     }
 }
 

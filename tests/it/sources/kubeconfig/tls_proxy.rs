@@ -61,9 +61,9 @@ impl Authority {
     }
 }
 
-/// Serves on 127.0.0.1 with a certificate signed by `authority` and returns the port. If `clients`
-/// is set, requires a client certificate signed by that CA.
-pub async fn serve(authority: &Authority, clients: Option<&Authority>, service: Router) -> u16 {
+/// Accepts TLS for 127.0.0.1 with a certificate signed by `authority`. If `clients` is set, requires
+/// a client certificate signed by that CA.
+pub fn acceptor(authority: &Authority, clients: Option<&Authority>) -> TlsAcceptor {
     let provider = Arc::new(aws_lc_rs::default_provider());
     let builder = ServerConfig::builder_with_provider(provider.clone())
         .with_safe_default_protocol_versions()
@@ -80,7 +80,12 @@ pub async fn serve(authority: &Authority, clients: Option<&Authority>, service: 
     let (certificate, key) = authority.sign("127.0.0.1");
     let key = PrivateKeyDer::Pkcs8(PrivatePkcs8KeyDer::from(key.serialize_der()));
     let config = builder.with_single_cert(vec![certificate.der().clone()], key);
-    let acceptor = TlsAcceptor::from(Arc::new(config.unwrap()));
+    TlsAcceptor::from(Arc::new(config.unwrap()))
+}
+
+/// Serves on 127.0.0.1 behind an [`acceptor`] and returns the port.
+pub async fn serve(authority: &Authority, clients: Option<&Authority>, service: Router) -> u16 {
+    let acceptor = acceptor(authority, clients);
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = listener.local_addr().unwrap().port();
     tokio::spawn(async move {
