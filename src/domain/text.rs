@@ -11,6 +11,20 @@ pub type Text = arcstr::ArcStr;
 /// A list owned by one object. Most are empty, and an empty list does not allocate.
 pub type List<T> = ThinVec<T>;
 
+/// Collects into a [`List`] without spare capacity. `collect` reserves room for at least four items,
+/// and most lists have one.
+pub(crate) trait CollectList: Iterator + Sized {
+    fn collect_list(self) -> List<Self::Item> {
+        let (at_least, at_most) = self.size_hint();
+        let mut list = List::with_capacity(at_most.unwrap_or(at_least));
+        list.extend(self);
+        list.shrink_to_fit();
+        list
+    }
+}
+
+impl<I: Iterator> CollectList for I {}
+
 /// An immutable list shared by equal objects.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub struct Shared<T>(Option<Arc<ThinVec<T>>>);
@@ -31,8 +45,7 @@ impl<T> Deref for Shared<T> {
 
 impl<T> FromIterator<T> for Shared<T> {
     fn from_iter<I: IntoIterator<Item = T>>(items: I) -> Self {
-        let mut list: ThinVec<T> = items.into_iter().collect();
-        list.shrink_to_fit();
+        let list = items.into_iter().collect_list();
         Self((!list.is_empty()).then(|| Arc::new(list)))
     }
 }
@@ -116,6 +129,12 @@ mod tests {
         drop((a, b));
         interner.sweep();
         assert!(interner.is_empty());
+    }
+
+    #[test]
+    fn a_collected_list_has_no_spare_capacity() {
+        assert_eq!((0..1).collect_list().capacity(), 1);
+        assert_eq!((0..9).filter(|n| n % 2 == 0).collect_list().capacity(), 5);
     }
 
     #[test]

@@ -36,7 +36,8 @@ impl<K: Hash + Eq + Clone> Index<K> {
 
     fn add(&mut self, value: K, key: &Key) {
         let keys = Arc::make_mut(&mut self.entries).entry(value).or_default();
-        if !keys.contains(key) {
+        // An object is removed before it is indexed again, so only it can have added its key last.
+        if keys.last() != Some(key) {
             keys.push(key.clone());
         }
     }

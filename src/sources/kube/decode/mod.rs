@@ -107,7 +107,8 @@ fn json<T: DeserializeOwned>(body: &[u8]) -> Result<T, WireError> {
     Ok(serde_json::from_str(std::str::from_utf8(body)?)?)
 }
 
-fn page(meta: Option<wire::ListMeta>, objects: Vec<Object>) -> Page {
+/// Returns the page with this metadata and these objects.
+pub(super) fn page(meta: Option<wire::ListMeta>, objects: Vec<Object>) -> Page {
     let meta = meta.unwrap_or_default();
     Page {
         objects,
@@ -124,6 +125,9 @@ pub(crate) fn object(
     form: BodyEncoding,
     body: &[u8],
 ) -> Result<Object, WireError> {
+    if kind == Kind::Pod && form == BodyEncoding::Protobuf {
+        return Ok(Object::Pod(Arc::new(translator.protobuf_pod(body)?)));
+    }
     match builtin_object(translator, kind, form, body)? {
         Some(object) => Ok(object),
         None => Ok(custom_object(translator, Some(kind), json(body)?)),
@@ -140,13 +144,10 @@ pub(crate) fn list(
     if let Some(page) = builtin_list(translator, kind, form, body)? {
         return Ok(page);
     }
-    let list: CustomList = json(body)?;
-    let objects = list
-        .items
-        .into_iter()
-        .map(|item| custom_object(translator, Some(kind), item))
-        .collect();
-    Ok(page(list.metadata, objects))
+    let list: CustomList<'_> = serde_json::from_slice(body)?;
+    let items = list.items.into_iter();
+    let objects = items.map(|item| object(translator, kind, form, item.get().as_bytes()));
+    Ok(page(list.metadata, objects.collect::<Result<_, _>>()?))
 }
 
 /// Returns the object names in a list of any built-in kind.
@@ -178,12 +179,13 @@ pub fn read_list(kind: Kind, protobuf: bool, body: Bytes) -> Result<Vec<Object>,
         .map_err(|err| err.to_string())
 }
 
+/// A list whose items are parsed one at a time, because a parsed item is ten times as large.
 #[derive(serde::Deserialize)]
-struct CustomList {
+struct CustomList<'a> {
     #[serde(default)]
     metadata: Option<wire::ListMeta>,
-    #[serde(default, deserialize_with = "wire::null")]
-    items: Vec<serde_json::Value>,
+    #[serde(borrow, default, deserialize_with = "wire::null")]
+    items: Vec<&'a serde_json::value::RawValue>,
 }
 
 /// Decodes an object that is only served as JSON. In some responses, list items do not carry their

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use super::{Extras, Translator, intern, timestamp, wire};
 use crate::domain::{
-    Condition, ConditionData, ConditionStatus, EXTRA_MARK, Key, Labels, Meta, Owner, Requirement,
-    Selector, Shared, Text,
+    CollectList, Condition, ConditionData, ConditionStatus, EXTRA_MARK, Key, Labels, Meta, Owner,
+    Requirement, Selector, Shared, Text,
 };
 
 /// Annotations longer than this are dropped: they are not meant for people to read.
@@ -87,7 +87,7 @@ impl Translator {
                 .match_expressions
                 .iter()
                 .map(|rule| self.requirement(&rule.key, &rule.operator, &rule.values))
-                .collect(),
+                .collect_list(),
             present: true,
         }
     }
@@ -129,18 +129,15 @@ impl Translator {
 /// Translates a list of conditions of any of the API's structurally identical types.
 macro_rules! conditions {
     ($translator:expr, $list:expr) => {
-        $list
-            .iter()
-            .map(|c| {
-                $translator.condition(
-                    &c.kind,
-                    &c.status,
-                    &c.reason,
-                    &c.message,
-                    c.last_transition_time,
-                )
-            })
-            .collect()
+        $crate::domain::CollectList::collect_list($list.iter().map(|c| {
+            $translator.condition(
+                &c.kind,
+                &c.status,
+                &c.reason,
+                &c.message,
+                c.last_transition_time,
+            )
+        }))
     };
 }
 pub(super) use conditions;

@@ -12,6 +12,7 @@ mod node;
 mod pod;
 mod podspec;
 mod podvolume;
+mod replica;
 mod scheduling;
 mod storage;
 mod workload;
@@ -29,8 +30,8 @@ pub(crate) use podspec::TOKEN_VOLUME;
 
 use super::wire;
 use crate::domain::{
-    self, ConditionData, Container, Interner, Labels, Owner, PodSpec, ResourceList, Shared, Text,
-    Which,
+    self, CollectList, ConditionData, Container, Interner, Labels, List, Owner, PodSpec,
+    ResourceList, Shared, Text, Which,
 };
 
 /// Translates the objects of one source and interns the values that they share.
@@ -44,6 +45,7 @@ pub(crate) struct Translator {
     owners: HashSet<Shared<Owner>>,
     conditions: HashSet<Arc<ConditionData>>,
     container_identities: HashSet<Arc<Which>>,
+    last_spec: Option<replica::LastSpec>,
 }
 
 impl Translator {
@@ -58,8 +60,9 @@ impl Translator {
         self.text(&domain::kind_name(kind, domain::group_of(api_version)))
     }
 
-    pub(crate) fn texts<L: FromIterator<Text>>(&mut self, texts: &[String]) -> L {
-        texts.iter().map(|text| self.strings.text(text)).collect()
+    pub(crate) fn texts<L: From<List<Text>>>(&mut self, texts: &[String]) -> L {
+        let interned = texts.iter().map(|text| self.strings.text(text));
+        interned.collect_list().into()
     }
 
     pub(crate) fn pairs(&mut self, map: &BTreeMap<String, String>) -> Labels {
@@ -89,17 +92,12 @@ impl Translator {
 
     /// Interns a pod template.
     pub(crate) fn template(&mut self, spec: PodSpec) -> Arc<PodSpec> {
-        let mut spec = spec;
-        spec.volumes.shrink_to_fit();
         intern(&mut self.templates, spec)
     }
 
     /// Interns a container. A template and its pods usually have equal containers, even though the
     /// server adds to other parts of the pod spec.
     fn shared_container(&mut self, container: Container) -> Arc<Container> {
-        let mut container = container;
-        container.mounts.shrink_to_fit();
-        container.env_from.shrink_to_fit();
         intern(&mut self.containers, container)
     }
 

@@ -2,7 +2,7 @@
 
 use super::{Translator, wire};
 use crate::domain::{
-    EndpointSlice, Ingress, List, NetworkPolicy, Peer, Service, ServicePort, Text,
+    CollectList, EndpointSlice, Ingress, List, NetworkPolicy, Peer, Service, ServicePort, Text,
 };
 
 impl Translator {
@@ -42,13 +42,13 @@ impl Translator {
                         &port.protocol
                     }),
                 })
-                .collect(),
+                .collect_list(),
             cluster_ip: self.text(&spec.cluster_ip),
             balancer: balancer
                 .ingress
                 .iter()
                 .map(|ingress| self.address(&ingress.ip, &ingress.hostname))
-                .collect(),
+                .collect_list(),
             external_name: self.text(&spec.external_name),
         }
     }

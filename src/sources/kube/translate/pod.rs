@@ -3,16 +3,24 @@
 use std::sync::Arc;
 
 use super::{Extras, Translator, intern, meta::conditions, timestamp, wire};
-use crate::domain::{ContainerState, ContainerStatus, Pod, PodSpec, Terminated, Which};
+use crate::domain::{
+    CollectList, ContainerState, ContainerStatus, Pod, PodSpec, Terminated, Which,
+};
 
 impl Translator {
     pub(crate) fn pod(&mut self, mut wire: wire::Pod) -> Pod {
         let mut spec = wire.spec.take().unwrap_or_default();
         let node = std::mem::take(&mut spec.node_name);
-        let extras = self.pod_extras(&spec);
-        let spec = self.pod_spec(spec);
-        let spec = self.template(spec);
+        let (spec, extras) = self.shared_pod_spec(spec);
         self.pod_with(wire, spec, extras, &node)
+    }
+
+    /// Translates and interns a pod's spec. Also returns the fields that are stored with the
+    /// metadata.
+    pub(super) fn shared_pod_spec(&mut self, wire: wire::PodSpec) -> (Arc<PodSpec>, Extras) {
+        let extras = self.pod_extras(&wire);
+        let spec = self.pod_spec(wire);
+        (self.template(spec), extras)
     }
 
     /// Translates a pod whose spec is already translated. `node` is empty for an unscheduled pod.
@@ -36,12 +44,12 @@ impl Translator {
                 .container_statuses
                 .iter()
                 .map(|container| self.container_status(container))
-                .collect(),
+                .collect_list(),
             init_statuses: status
                 .init_container_statuses
                 .iter()
                 .map(|container| self.container_status(container))
-                .collect(),
+                .collect_list(),
             ip: self.text(&status.pod_ip),
             qos: self.text(&status.qos_class),
         }

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use super::{Translator, wire};
 use crate::domain::{
-    Container, EnvFrom, EnvValue, EnvVar, HealthProbe, List, Mount, PodSpec, Port, ProbeAction,
-    Security, Text,
+    CollectList, Container, EnvFrom, EnvValue, EnvVar, HealthProbe, List, Mount, PodSpec, Port,
+    ProbeAction, Security, Text,
 };
 
 /// Name prefix of the token volume that the API server adds to every pod with a random suffix.
@@ -18,18 +18,18 @@ impl Translator {
                 .containers
                 .iter()
                 .map(|container| self.container(container))
-                .collect(),
+                .collect_list(),
             init_containers: wire
                 .init_containers
                 .iter()
                 .map(|container| self.container(container))
-                .collect(),
+                .collect_list(),
             volumes: wire
                 .volumes
                 .iter()
                 .filter(|volume| !volume.name.starts_with(TOKEN_VOLUME))
                 .map(|volume| self.volume_of_pod(volume))
-                .collect(),
+                .collect_list(),
             node_selector: self.node_selector(&wire),
             affinity: wire
                 .affinity
@@ -40,12 +40,12 @@ impl Translator {
                 .tolerations
                 .iter()
                 .map(|toleration| self.toleration(toleration))
-                .collect(),
+                .collect_list(),
             spread: wire
                 .topology_spread_constraints
                 .iter()
                 .map(|constraint| self.spread(constraint))
-                .collect(),
+                .collect_list(),
             service_account: self.text(&wire.service_account_name),
             scheduler: self.text(&wire.scheduler_name),
             priority_class: self.text(&wire.priority_class_name),
@@ -63,12 +63,12 @@ impl Translator {
                 .image_pull_secrets
                 .iter()
                 .map(|secret| self.text(&secret.name))
-                .collect(),
+                .collect_list(),
             gates: wire
                 .scheduling_gates
                 .iter()
                 .map(|gate| self.text(&gate.name))
-                .collect(),
+                .collect_list(),
             overhead: self.resources(&wire.overhead),
             runtime_class: self.text(&wire.runtime_class_name),
             grace_seconds: wire.termination_grace_period_seconds,
@@ -83,26 +83,30 @@ impl Translator {
             pull_policy: self.text(&wire.image_pull_policy),
             command: self.texts(&wire.command),
             args: self.texts(&wire.args),
-            env: wire.env.iter().map(|variable| self.env(variable)).collect(),
+            env: wire
+                .env
+                .iter()
+                .map(|variable| self.env(variable))
+                .collect_list(),
             env_from: wire
                 .env_from
                 .iter()
                 .filter_map(|source| self.env_from(source))
-                .collect(),
+                .collect_list(),
             requests: self.resources(&resources.requests),
             limits: self.resources(&resources.limits),
-            ports: wire.ports.iter().map(|port| self.port(port)).collect(),
+            ports: wire.ports.iter().map(|port| self.port(port)).collect_list(),
             mounts: wire
                 .volume_mounts
                 .iter()
                 .filter(|mount| !mount.name.starts_with(TOKEN_VOLUME))
                 .map(|mount| self.mount(mount))
-                .collect(),
+                .collect_list(),
             devices: wire
                 .volume_devices
                 .iter()
                 .map(|device| (self.text(&device.name), self.text(&device.device_path)))
-                .collect(),
+                .collect_list(),
             liveness: wire.liveness_probe.as_ref().map(|probe| self.probe(probe)),
             readiness: wire.readiness_probe.as_ref().map(|probe| self.probe(probe)),
             startup: wire.startup_probe.as_ref().map(|probe| self.probe(probe)),

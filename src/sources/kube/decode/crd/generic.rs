@@ -1,6 +1,6 @@
 //! Decodes the metadata and conditions of JSON objects, and objects that are kept as raw JSON.
 
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use super::Json;
 use crate::{
@@ -57,7 +57,26 @@ impl Translator {
             api_version,
             kind,
             conditions,
-            body: object,
+            body: compact(object),
         }
+    }
+}
+
+/// Removes the spare capacity that parsing leaves in objects and arrays: half of their memory.
+fn compact(value: Value) -> Value {
+    match value {
+        Value::Object(fields) => {
+            let mut exact = Map::with_capacity(fields.len());
+            for (name, value) in fields {
+                exact.insert(name, compact(value));
+            }
+            Value::Object(exact)
+        }
+        Value::Array(items) => {
+            let mut exact = Vec::with_capacity(items.len());
+            exact.extend(items.into_iter().map(compact));
+            Value::Array(exact)
+        }
+        scalar => scalar,
     }
 }
