@@ -22,7 +22,9 @@ use crate::{
         incidents::{self, Scan},
     },
     inventory::{Inventory, SourceId, SourceState},
-    sources::kube::{self, ConnectError, KubeReader, KubeSettings, KubeSource, LogQuery},
+    sources::kube::{
+        self, ConnectError, KubeReader, KubeSettings, KubeSource, ListSource, LogQuery,
+    },
 };
 
 /// Number of log lines to fetch, enough to see why a container died.
@@ -69,15 +71,16 @@ pub fn kube_settings(ctx: &Ctx) -> KubeSettings {
 pub async fn gather(ctx: &Ctx) -> Result<Snapshot, Exit> {
     match &ctx.globals.dump {
         Some(path) => from_dump(ctx, path),
-        None => live(ctx, false).await,
+        None => live(ctx, ListSource::Storage, false).await,
     }
 }
 
-/// Like [`gather`], with the alerts and the history of usage.
+/// Like [`gather`], with the alerts and the history of usage. The objects may come from the API
+/// server's watch cache, so the checks before a write use [`gather`].
 pub(crate) async fn gather_with_monitoring(ctx: &Ctx) -> Result<Snapshot, Exit> {
     match &ctx.globals.dump {
         Some(path) => from_dump(ctx, path),
-        None => live(ctx, true).await,
+        None => live(ctx, ListSource::WatchCache, true).await,
     }
 }
 
@@ -104,11 +107,11 @@ pub(crate) fn print_skipped(inventory: &Inventory) {
     }
 }
 
-async fn live(ctx: &Ctx, with_monitoring: bool) -> Result<Snapshot, Exit> {
+async fn live(ctx: &Ctx, lists: ListSource, with_monitoring: bool) -> Result<Snapshot, Exit> {
     let (tx, mut rx) = mpsc::channel(256);
     // the other backends are watched until this function returns
     let _others = backends::follow(ctx, &tx);
-    let source = kube::follow_with(kube_settings(ctx), tx, kube::Preview::Nothing).map_err(|err| {
+    let source = kube::follow_with(kube_settings(ctx), tx, kube::Preview::Nothing, lists).map_err(|err| {
         complain!("redbutton: {err}");
         if matches!(err, ConnectError::NoKubeconfig) {
             complain!("Specify one with --kubeconfig, read a dump with --dump, or try the demo: redbutton --demo");

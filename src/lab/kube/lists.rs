@@ -43,7 +43,12 @@ fn resume_point(
 /// Handles a list request. Objects are serialized in place, because copying ten thousand of them
 /// would take longer than the response itself.
 pub fn list(lab: &Lab, request: &KubeRequest, form: Encoding) -> Response {
-    let limit: usize = request.param("limit").parse().unwrap_or(0);
+    // The watch cache does not paginate. It holds every kind but events.
+    let is_cached = request.param("resourceVersion") == "0" && request.kind.kind != "Event";
+    let limit: usize = match request.param("limit").parse() {
+        Ok(limit) if !is_cached => limit,
+        _ => 0,
+    };
     let (version, after) = match resume_point(lab, request) {
         Ok(page) => page,
         Err(failure) => return *failure,

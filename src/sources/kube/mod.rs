@@ -29,3 +29,4 @@ pub use reader::{KubeReader, LogQuery};
 pub use source::{KubeSource, follow};
 pub(crate) use source::{Preview, follow_with};
 pub(in crate::sources) use translate::Translator;
+pub(crate) use watch::ListSource;

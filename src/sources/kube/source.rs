@@ -22,7 +22,7 @@ use super::{
     other_kinds::OtherKinds,
     reader::KubeReader,
     translate::SharedTranslator,
-    watch::{PartialAccess, Watcher, pod_table},
+    watch::{ListSource, PartialAccess, Watcher, pod_table},
 };
 use crate::{
     domain::{Freshness, Kind, Text, Time},
@@ -56,7 +56,7 @@ pub fn follow(
     settings: KubeSettings,
     tx: mpsc::Sender<Update>,
 ) -> Result<KubeSource, ConnectError> {
-    follow_with(settings, tx, Preview::PodTable)
+    follow_with(settings, tx, Preview::PodTable, ListSource::WatchCache)
 }
 
 /// What is read before the objects, to have something to show while they load.
@@ -66,11 +66,12 @@ pub(crate) enum Preview {
     Nothing,
 }
 
-/// Like [`follow`], with a choice of preview.
+/// Like [`follow`], with a choice of preview and of the source of the first lists.
 pub(crate) fn follow_with(
     settings: KubeSettings,
     tx: mpsc::Sender<Update>,
     preview: Preview,
+    first_list: ListSource,
 ) -> Result<KubeSource, ConnectError> {
     let connection = kubeconfig::context(&settings)?;
     let log = StateLog::new(&SourceId::Kube);
@@ -103,6 +104,7 @@ pub(crate) fn follow_with(
     tasks.spawn(health_checker.run(log));
     let cluster = ClusterTasks {
         settings,
+        first_list,
         connection,
         getter,
         tx,
@@ -123,6 +125,7 @@ pub(crate) fn follow_with(
 
 struct ClusterTasks {
     settings: KubeSettings,
+    first_list: ListSource,
     connection: Context,
     getter: Getter,
     tx: mpsc::Sender<Update>,
@@ -349,6 +352,7 @@ impl ClusterTasks {
             kind,
             path,
             namespace,
+            first_list: self.first_list,
             tx: self.tx.clone(),
             health: self.health.clone(),
             live,

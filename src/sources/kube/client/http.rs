@@ -1,6 +1,7 @@
 //! Read-only requests to the API server, and their errors.
 
 use std::{
+    pin::Pin,
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -10,7 +11,7 @@ use http::{Method, Request, Response, StatusCode, header};
 use http_body_util::BodyExt;
 use kube::client::Body;
 use prost::Message;
-use tokio::sync::watch;
+use tokio::{sync::watch, time::Sleep};
 
 use super::{error_chain::error_chain, kubeconfig::Login};
 use crate::{
@@ -20,6 +21,8 @@ use crate::{
 
 /// Maximum time to wait for the response headers.
 pub(in crate::sources::kube) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
+/// Maximum time to wait for the whole body of a response that is not a stream.
+const BODY_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// Protobuf where the server has it, JSON otherwise.
 pub(in crate::sources::kube) const PROTOBUF: &str =
@@ -286,21 +289,40 @@ async fn for_each_chunk(
     response: Response<Body>,
     mut on_chunk: impl FnMut(&[u8]) -> Result<(), ReadError>,
 ) -> Result<(), ReadError> {
-    let mut body = response.into_body();
-    let cut_off = |err: kube::Error| {
-        ReadError::Transport(format!("the response was truncated: {}", error_chain(&err)).into())
-    };
-    let read = async {
-        while let Some(frame) = body.frame().await {
-            if let Ok(part) = frame.map_err(cut_off)?.into_data() {
-                on_chunk(&part)?;
-            }
+    let mut body = BodyChunks::of(response);
+    while let Some(chunk) = body.next().await? {
+        on_chunk(&chunk)?;
+    }
+    Ok(())
+}
+
+/// A response body that has an end, and must reach it within [`BODY_TIMEOUT`].
+pub(in crate::sources::kube) struct BodyChunks {
+    body: Body,
+    deadline: Pin<Box<Sleep>>,
+}
+
+impl BodyChunks {
+    pub(in crate::sources::kube) fn of(response: Response<Body>) -> Self {
+        Self {
+            body: response.into_body(),
+            deadline: Box::pin(tokio::time::sleep(BODY_TIMEOUT)),
         }
-        Ok(())
-    };
-    tokio::time::timeout(Duration::from_secs(120), read)
-        .await
-        .map_err(|_| ReadError::Transport("the response did not complete within 120 s".into()))?
+    }
+
+    /// Returns the next chunk, or `None` at the end.
+    pub(in crate::sources::kube) async fn next(&mut self) -> Result<Option<Bytes>, ReadError> {
+        let reason = tokio::select! {
+            frame = self.body.frame() => match frame.transpose() {
+                Ok(frame) => return Ok(frame.map(|frame| frame.into_data().unwrap_or_default())),
+                Err(err) => format!("the response was truncated: {}", error_chain(&err)),
+            },
+            () = &mut self.deadline => {
+                format!("the response did not complete within {} s", BODY_TIMEOUT.as_secs())
+            }
+        };
+        Err(ReadError::Transport(reason.into()))
+    }
 }
 
 /// Encodes a value, such as a continue token, for use in a URL query.

@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// A larger frame is corrupt: the server's limit on object size is far lower.
-const MAX_FRAME_BYTES: usize = 64 * 1024 * 1024;
+pub(super) const MAX_FRAME_BYTES: usize = 64 * 1024 * 1024;
 const INITIAL_END: &str = "k8s.io/initial-events-end";
 
 /// One decoded watch event.
@@ -205,7 +205,7 @@ mod tests {
         let err = frames.next(&mut Translator::default()).unwrap_err();
         assert_eq!(
             err.to_string(),
-            "a watch frame of 4294967295 bytes is too large"
+            "an object of 4294967295 bytes is too large"
         );
     }
 

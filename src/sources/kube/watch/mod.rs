@@ -5,6 +5,7 @@
 
 mod events;
 mod frames;
+mod list_decoder;
 mod paged_list;
 pub(super) mod pod_table;
 mod retry_log;
@@ -32,17 +33,15 @@ use events::WatchProgress;
 use frames::FrameDecoder;
 use retry_log::RetryLog;
 use stall::{StallDetector, StallEvent};
+pub(crate) use state::ListSource;
 pub(super) use state::{PartialAccess, Watcher};
-use state::{WatchEnd, WatchState, end_for_stall};
+use state::{STALL_TIMEOUT, WatchEnd, WatchState};
 
 /// Initial delay between attempts. It doubles after each failure.
 const INITIAL_BACKOFF: Duration = Duration::from_millis(250);
 /// Maximum delay between attempts, so that watching resumes within ten seconds after a server
 /// recovers.
 const MAX_BACKOFF: Duration = Duration::from_secs(6);
-/// Initial and maximum time to wait for a response after an unresponsive server recovers.
-const STALL_TIMEOUT: Duration = Duration::from_secs(5);
-const MAX_STALL_TIMEOUT: Duration = Duration::from_secs(80);
 /// A streaming list larger than this leaves up to 500 kB of buffers in its connection, so the watch
 /// continues on a new one.
 const LARGE_LIST_BYTES: usize = 64 * 1024;
@@ -345,9 +344,6 @@ impl Watcher {
                 false => Err(WatchEnd::Shutdown),
             };
         }
-        if stall == StallEvent::Unanswered {
-            state.stall_timeout = (state.stall_timeout * 2).min(MAX_STALL_TIMEOUT);
-        }
-        end_for_stall(stall).map_or(Ok(()), Err)
+        state.on_stall(stall)
     }
 }

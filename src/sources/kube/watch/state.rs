@@ -17,6 +17,19 @@ use crate::{
     },
 };
 
+/// Initial and maximum time to wait for a response after an unresponsive server recovers.
+pub(super) const STALL_TIMEOUT: Duration = Duration::from_secs(5);
+const MAX_STALL_TIMEOUT: Duration = Duration::from_secs(80);
+
+/// Where an API server without streaming lists takes the objects of a list from.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum ListSource {
+    /// Its watch cache, which informers use too. That takes half the time, but may lag behind etcd.
+    WatchCache,
+    /// A consistent read.
+    Storage,
+}
+
 /// Watches one kind and sends its changes to the inventory.
 pub(in crate::sources::kube) struct Watcher {
     pub getter: Getter,
@@ -25,6 +38,7 @@ pub(in crate::sources::kube) struct Watcher {
     pub path: String,
     /// Namespace, or `None` for all namespaces.
     pub namespace: Option<Text>,
+    pub first_list: ListSource,
     pub tx: mpsc::Sender<Update>,
     pub health: watch::Receiver<Health>,
     /// Builds the freshness to report while the watch is live.
@@ -77,16 +91,19 @@ pub(super) struct WatchState {
     pub log: RetryLog,
 }
 
-/// Returns the end of the watch that a stall event causes, or `None` if the watch continues.
-pub(super) fn end_for_stall(stall: StallEvent) -> Option<WatchEnd> {
-    match stall {
-        StallEvent::Lost(err) => Some(WatchEnd::Failed(err)),
-        StallEvent::Unanswered => {
-            let reason = "the server responds to other requests, but not to this one";
-            Some(WatchEnd::Failed(ReadError::Transport(reason.into())))
+impl WatchState {
+    /// Returns the end of the request if a stall event causes one.
+    pub(super) fn on_stall(&mut self, stall: StallEvent) -> Result<(), WatchEnd> {
+        match stall {
+            StallEvent::Lost(err) => Err(WatchEnd::Failed(err)),
+            StallEvent::Unanswered => {
+                self.stall_timeout = (self.stall_timeout * 2).min(MAX_STALL_TIMEOUT);
+                let reason = "the server responds to other requests, but not to this one";
+                Err(WatchEnd::Failed(ReadError::Transport(reason.into())))
+            }
+            StallEvent::Recovered => Err(WatchEnd::Resume),
+            StallEvent::Shutdown => Err(WatchEnd::Shutdown),
+            StallEvent::Silent(_) => Ok(()),
         }
-        StallEvent::Recovered => Some(WatchEnd::Resume),
-        StallEvent::Shutdown => Some(WatchEnd::Shutdown),
-        StallEvent::Silent(_) => None,
     }
 }

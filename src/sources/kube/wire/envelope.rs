@@ -6,7 +6,7 @@ use serde::Deserialize;
 use super::*;
 
 /// The four bytes before every protobuf body.
-const MAGIC: &[u8; 4] = b"k8s\0";
+pub(crate) const MAGIC: &[u8; 4] = b"k8s\0";
 
 /// A list of one kind.
 #[derive(Clone, PartialEq, Message, Deserialize)]
@@ -70,9 +70,15 @@ pub(crate) enum WireError {
     /// The body is not in the Kubernetes protobuf format.
     #[error("the body lacks the Kubernetes protobuf prefix")]
     NoMagic,
-    /// A watch frame declares this implausible length.
-    #[error("a watch frame of {0} bytes is too large")]
+    /// A watch frame or a list item declares this implausible length.
+    #[error("an object of {0} bytes is too large")]
     FrameTooLarge(usize),
+    /// The protobuf has fields that no list has.
+    #[error("the body is not a list")]
+    NotAList,
+    /// The body ends before the list does.
+    #[error("the list is truncated")]
+    TruncatedList,
     /// Invalid protobuf.
     #[error("invalid protobuf: {0}")]
     Protobuf(#[from] prost::DecodeError),

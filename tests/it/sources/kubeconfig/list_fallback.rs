@@ -1,9 +1,9 @@
 //! Clusters where watches do not work: a user who may only list, and a proxy that closes every
 //! stream.
 
-use std::sync::{
-    Arc,
-    atomic::{AtomicUsize, Ordering},
+use std::{
+    path::PathBuf,
+    sync::{Arc, Mutex},
 };
 
 use axum::{
@@ -27,8 +27,9 @@ const REQUEST_LIMIT: usize = 20;
 /// A console connected to the lab through a proxy that answers every watch request itself.
 struct NoWatchFixture {
     console: Console,
-    /// Number of requests for pods in all namespaces.
-    pod_requests: Arc<AtomicUsize>,
+    /// The queries of the requests for pods in all namespaces.
+    pod_queries: Arc<Mutex<Vec<String>>>,
+    kubeconfig: PathBuf,
     fixture: KubeconfigFixture,
 }
 
@@ -36,15 +37,15 @@ impl NoWatchFixture {
     async fn open(watch: fn() -> Response) -> Self {
         let fixture = KubeconfigFixture::start().await;
         let authority = tls_proxy::Authority::new("servers");
-        let pod_requests = Arc::new(AtomicUsize::new(0));
-        let counter = pod_requests.clone();
+        let pod_queries = Arc::<Mutex<Vec<String>>>::default();
+        let recorded = pod_queries.clone();
         let (address, pem) = fixture.server_and_ca();
         let proxy = tls_proxy::auth_proxy(address, &pem, fixture.token.clone(), None);
         let proxy = proxy.layer(from_fn(move |request: Request, next: Next| {
-            if request.uri().path() == "/api/v1/pods" {
-                counter.fetch_add(1, Ordering::Relaxed);
-            }
             let query = request.uri().query().unwrap_or_default();
+            if request.uri().path() == "/api/v1/pods" {
+                recorded.lock().unwrap().push(query.into());
+            }
             let is_watch = query.contains("watch=1");
             async move {
                 if is_watch {
@@ -54,8 +55,9 @@ impl NoWatchFixture {
             }
         }));
         let port = tls_proxy::serve(&authority, None, proxy).await;
+        let kubeconfig = fixture.for_port(port, &authority, "token: any");
         let settings = KubeSettings {
-            kubeconfig: Some(fixture.for_port(port, &authority, "token: any")),
+            kubeconfig: Some(kubeconfig.clone()),
             ..KubeSettings::default()
         };
         let console = Console::spawn(SourceId::Kube, |tx| {
@@ -67,7 +69,8 @@ impl NoWatchFixture {
         });
         Self {
             console,
-            pod_requests,
+            pod_queries,
+            kubeconfig,
             fixture,
         }
     }
@@ -87,7 +90,16 @@ impl NoWatchFixture {
     }
 
     fn pod_requests(&self) -> usize {
-        self.pod_requests.load(Ordering::Relaxed)
+        self.pod_queries.lock().unwrap().len()
+    }
+
+    /// Returns, for each list of the pods so far, whether it asked for the watch cache.
+    fn take_lists(&self) -> Vec<bool> {
+        let queries = std::mem::take(&mut *self.pod_queries.lock().unwrap());
+        let lists = queries.iter().filter(|query| query.starts_with("limit="));
+        lists
+            .map(|query| query.ends_with("&resourceVersion=0"))
+            .collect()
     }
 }
 
@@ -126,6 +138,43 @@ async fn user_with_list_but_not_watch_permission_sees_rows() {
         "{} requests",
         lab.pod_requests()
     );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn only_the_first_list_of_a_reader_comes_from_the_watch_cache() {
+    let mut lab = NoWatchFixture::open(|| StatusCode::FORBIDDEN.into_response()).await;
+    lab.until("listed", is_listed).await;
+    assert_eq!(lab.take_lists(), [true]);
+    lab.fixture.running.fail("500", 3);
+    lab.until("stale", is_stale).await;
+    lab.until("listed again", is_listed).await;
+    let later = lab.take_lists();
+    assert!(!later.is_empty() && !later.contains(&true), "{later:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_check_before_a_deletion_reads_consistently() {
+    let mut lab = NoWatchFixture::open(|| StatusCode::FORBIDDEN.into_response()).await;
+    lab.until("listed", is_listed).await;
+    lab.take_lists();
+    let mut command = tokio::process::Command::new(env!("CARGO_BIN_EXE_redbutton"));
+    command
+        .args([
+            "run",
+            "--explain",
+            "--impact",
+            "--",
+            "oc",
+            "delete",
+            "pvc",
+            "data",
+        ])
+        .env_clear()
+        .env("HOME", lab.fixture.folder.path())
+        .env("KUBECONFIG", &lab.kubeconfig);
+    let output = command.output().await.unwrap();
+    let lists = lab.take_lists();
+    assert!(!lists.is_empty() && !lists.contains(&true), "{output:?}");
 }
 
 /// Asserts that polling replaces short-lived watches, and that the number of requests stays
