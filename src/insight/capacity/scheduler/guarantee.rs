@@ -48,6 +48,7 @@ impl fmt::Display for Risk {
 }
 
 /// Incoming pods with the same request.
+#[derive(Clone)]
 struct Group<'a> {
     request: Rc<Request<'a>>,
     count: i64,
@@ -124,10 +125,17 @@ fn reachable_nodes<'a>(simulation: &Simulation<'_, 'a>, request: &Request<'a>) -
     (0..simulation.open.len()).map(reaches).collect()
 }
 
+/// The pods of all groups that request the same amounts and reach the same nodes.
+type Size<'a> = Group<'a>;
+
 /// All pods that compete for nodes.
 struct Contest<'c, 's, 'a> {
     simulation: &'c Simulation<'s, 'a>,
     groups: Vec<Group<'a>>,
+    /// Far fewer than there are groups, because most workloads request one of a few sizes.
+    sizes: Vec<Size<'a>>,
+    /// By group: its position in `sizes`.
+    size_of: Vec<usize>,
     /// One pod of each group.
     index: PodIndex<'a>,
     /// By node and resource: the total requests of all pods that could be scheduled there.
@@ -158,8 +166,21 @@ impl<'c, 's, 'a> Contest<'c, 's, 'a> {
                 total[*resource] += *amount as f64 * group.count as f64;
             }
         }
+        let mut sizes: Vec<Size<'a>> = Vec::new();
+        let mut positions = FxHashMap::default();
+        let size_of = groups.iter().map(|group| {
+            let size = (&group.request.amounts, &group.reaches);
+            let at = *positions.entry(size).or_insert(sizes.len());
+            match sizes.get_mut(at) {
+                Some(size) => size.count += group.count,
+                None => sizes.push(group.clone()),
+            }
+            at
+        });
         Self {
             simulation,
+            size_of: size_of.collect(),
+            sizes,
             index: groups.iter().map(|group| group.request.pod).collect(),
             groups,
             demand,
@@ -236,10 +257,20 @@ impl<'p, 's, 'a> Proof<'p, 's, 'a> {
         (self.contest.groups[group].count - i64::from(group == self.own)).max(0)
     }
 
-    fn rivals(&self) -> impl Iterator<Item = (usize, &'p Group<'a>, i64)> {
-        let groups = self.contest.groups.iter().enumerate();
-        let groups = groups.map(|(at, group)| (at, group, self.rivals_in(at)));
-        groups.filter(|(_, _, count)| *count > 0)
+    /// Returns each size with its number of rivals, not counting the exclusive ones.
+    fn rivals_by_size(&self) -> impl Iterator<Item = (&'p Size<'a>, i64)> {
+        let Contest {
+            groups,
+            sizes,
+            size_of,
+            ..
+        } = self.contest;
+        let mut counts: Vec<i64> = sizes.iter().map(|size| size.count).collect();
+        counts[size_of[self.own]] -= groups[self.own].count - self.rivals_in(self.own);
+        for group in &self.exclusive {
+            counts[size_of[*group]] -= self.rivals_in(*group);
+        }
+        sizes.iter().zip(counts).filter(|(_, count)| *count > 0)
     }
 
     /// Runs the proof. `certain` holds the groups that are already proven.
@@ -474,11 +505,10 @@ impl<'p, 's, 'a> Proof<'p, 's, 'a> {
         }) {
             return true;
         }
-        let rivals = self.rivals().filter(|(at, rival, _)| {
-            !self.exclusive.contains(at) && nodes.iter().any(|(node, _)| rival.reaches[*node])
-        });
-        let rivals: Vec<_> = rivals
-            .map(|(_, rival, count)| (&rival.request.amounts, count as f64))
+        let rivals: Vec<_> = self
+            .rivals_by_size()
+            .filter(|(rival, _)| nodes.iter().any(|(node, _)| rival.reaches[*node]))
+            .map(|(rival, count)| (&rival.request.amounts, count as f64))
             .collect();
         let width = self.contest.simulation.snapshot.resources.len();
         let (mut step, mut largest) = (vec![0; width], vec![1; width]);

@@ -1,6 +1,6 @@
 //! Schedules pods one after the other: filtering, scoring and preemption.
 
-use std::{cmp::Reverse, collections::VecDeque, ptr, rc::Rc, sync::Arc};
+use std::{cmp::Reverse, collections::VecDeque, ptr, rc::Rc};
 
 use super::{
     Incoming, Refusal, Simulation,
@@ -92,8 +92,7 @@ impl<'a> Simulation<'_, 'a> {
         });
         let preempted = preempted.collect();
         self.release(node, &request.amounts, -1);
-        self.placed.push((incoming.clone(), node));
-        self.index.push(incoming.pod);
+        self.place(incoming.clone(), node);
         Ok((node, preempted))
     }
 
@@ -122,12 +121,6 @@ impl<'a> Simulation<'_, 'a> {
         scoring: Scoring,
         feasible: impl Iterator<Item = usize>,
     ) -> Option<usize> {
-        let mut replicas = vec![0_usize; self.open.len()];
-        for (other, node) in &self.placed {
-            if Arc::ptr_eq(&other.pod.spec, &request.pod.spec) {
-                replicas[*node] += 1;
-            }
-        }
         let score = |at: usize| {
             let node = self.snapshot.nodes[at];
             let all = [
@@ -143,9 +136,10 @@ impl<'a> Simulation<'_, 'a> {
             let preference = preferences
                 .filter(|(_, term)| term.accepts(node))
                 .map(|(weight, _)| i64::from(*weight));
+            let replicas = self.new_replicas(request.pod, at);
             match scoring {
-                Scoring::Preferred => (Reverse(preference.sum()), replicas[at], -left),
-                Scoring::Spread => (Reverse(0), replicas[at], -left),
+                Scoring::Preferred => (Reverse(preference.sum()), replicas, -left),
+                Scoring::Spread => (Reverse(0), replicas, -left),
                 Scoring::Pack => (Reverse(0), 0, left),
             }
         };

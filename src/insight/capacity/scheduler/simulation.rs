@@ -1,14 +1,14 @@
 //! The state of a simulated cluster: free resources, cordoned nodes, and removed and new pods.
 
-use std::ptr;
+use std::{ptr, sync::Arc};
 
-use rustc_hash::FxHashSet;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::{
     Incoming, Snapshot, pod_index::PodIndex, prefilter::amounts, request::Request,
     snapshot::accepts_pods, topology::Topology,
 };
-use crate::domain::{Pod, Taint};
+use crate::domain::{Pod, PodSpec, Taint};
 
 /// The state of a cluster as pods are removed and scheduled.
 #[derive(Clone)]
@@ -22,7 +22,9 @@ pub struct Simulation<'s, 'a> {
     /// New pods with their nodes.
     pub(super) placed: Vec<(Incoming<'a>, usize)>,
     /// An index of the pods in `placed`, in the same order.
-    pub(super) index: PodIndex<'a>,
+    index: PodIndex<'a>,
+    /// The number of pods in `placed`, by spec and node.
+    replicas: FxHashMap<(*const PodSpec, usize), usize>,
 }
 
 impl<'s, 'a> Simulation<'s, 'a> {
@@ -38,6 +40,7 @@ impl<'s, 'a> Simulation<'s, 'a> {
             removed: FxHashSet::default(),
             placed: Vec::new(),
             index: PodIndex::default(),
+            replicas: FxHashMap::default(),
         }
     }
 
@@ -46,8 +49,27 @@ impl<'s, 'a> Simulation<'s, 'a> {
         &self.placed
     }
 
+    /// Records a new pod on a node.
+    pub(super) fn place(&mut self, incoming: Incoming<'a>, node: usize) {
+        let spec = Arc::as_ptr(&incoming.pod.spec);
+        *self.replicas.entry((spec, node)).or_default() += 1;
+        self.index.push(incoming.pod);
+        self.placed.push((incoming, node));
+    }
+
+    /// Returns the number of new pods on a node that have the same spec as `pod`.
+    pub(super) fn new_replicas(&self, pod: &Pod, node: usize) -> usize {
+        let count = self.replicas.get(&(Arc::as_ptr(&pod.spec), node));
+        count.copied().unwrap_or(0)
+    }
+
+    /// Rebuilds the indexes after pods were removed from `placed`.
     pub(super) fn reindex(&mut self) {
-        self.index = self.placed.iter().map(|(new, _)| new.pod).collect();
+        self.index = PodIndex::default();
+        self.replicas.clear();
+        for (incoming, node) in std::mem::take(&mut self.placed) {
+            self.place(incoming, node);
+        }
     }
 
     /// Cordons a node, and removes and returns the pods that were placed on it. The node still

@@ -120,13 +120,15 @@ pub(crate) fn in_spec(spec: &PodSpec) -> Vec<Address> {
     for container in spec.all_containers() {
         let mut add = |setting: &str, value: &str| {
             let upper = setting.to_uppercase().replace('-', "_");
-            if NO_DESTINATION
-                .iter()
-                .any(|word| has_excluding_keyword(&upper, word))
+            let bare = HOST_SETTINGS.iter().any(|end| upper.ends_with(end));
+            // Most settings hold no address, and searching their names is the slow part.
+            if !bare && !value.contains(':')
+                || NO_DESTINATION
+                    .iter()
+                    .any(|word| has_excluding_keyword(&upper, word))
             {
                 return;
             }
-            let bare = HOST_SETTINGS.iter().any(|end| upper.ends_with(end));
             for (host, port) in value.split([',', ' ']).filter_map(|word| parse(word, bare)) {
                 all.push(Address {
                     container: container.name.clone(),
@@ -154,9 +156,11 @@ pub(crate) fn in_spec(spec: &PodSpec) -> Vec<Address> {
 /// Whether a setting name contains a keyword that rules it out as an address. Service addresses are
 /// exempt: `USER_SERVICE_ADDR` is not a user name.
 fn has_excluding_keyword(name: &str, keyword: &str) -> bool {
-    let is_service_address = name.contains("SERVICE")
-        || name.ends_with("_ADDR") && !matches!(keyword, "LISTEN" | "BIND" | "ADVERTISE");
-    !is_service_address && name.contains(keyword)
+    let is_service_address = || {
+        name.contains("SERVICE")
+            || name.ends_with("_ADDR") && !matches!(keyword, "LISTEN" | "BIND" | "ADVERTISE")
+    };
+    name.contains(keyword) && !is_service_address()
 }
 
 /// Returns the port from the companion variable, such as `DB_PORT` for `DB_HOST`.
