@@ -12,13 +12,13 @@ use crate::{
     domain::{ContainerState, LogBook, LogKey, Object, ObjectRef, Profile, Time},
     insight::{
         diagnosis::{DiagnosisInput, Runbooks, diagnose},
-        incidents::{Cache, Scan},
+        incidents::{Cache, SharedScan},
     },
     inventory::Inventory,
     journal::History,
     runtime::{context::Ctx, journal, snapshot::fetch_logs},
     sources::kube::KubeReader,
-    tui::Msg,
+    tui::{Incoming, Reply},
 };
 
 /// Time after which the history is read again, because changes made in the console add to it.
@@ -104,7 +104,7 @@ impl Scanner {
     }
 
     /// Runs a scan on a blocking thread. Returns it with the time it took.
-    async fn scan(&mut self, request: &Arc<ScanRequest>) -> (Scan, Duration) {
+    async fn scan(&mut self, request: &Arc<ScanRequest>) -> (SharedScan, Duration) {
         let request = request.clone();
         let (logs, mut cache) = (self.logs.clone(), std::mem::take(&mut self.cache));
         let unlisted = self.unlisted.clone();
@@ -149,7 +149,7 @@ async fn fetch_unlisted(reader: Option<&KubeReader>, request: &ScanRequest) -> V
 }
 
 /// Diagnoses objects in a copy of the inventory, so that looking at one opens no incident.
-fn add_unlisted(scan: &mut Scan, input: &DiagnosisInput<'_>, objects: Vec<Object>) {
+fn add_unlisted(scan: &mut SharedScan, input: &DiagnosisInput<'_>, objects: Vec<Object>) {
     for object in objects {
         let (subject, mut inventory) = (object.reference(), input.inventory.clone());
         inventory.put(object);
@@ -159,13 +159,13 @@ fn add_unlisted(scan: &mut Scan, input: &DiagnosisInput<'_>, objects: Vec<Object
         };
         if let Some(diagnosis) = diagnose(&input, &subject) {
             scan.unknown.retain(|unknown| *unknown != subject);
-            scan.diagnoses.insert(subject, diagnosis);
+            scan.diagnoses.insert(subject, Arc::new(diagnosis));
         }
     }
 }
 
 /// Adds "seen before" to the diagnoses that are on the screen.
-fn add_history(scan: &mut Scan, request: &ScanRequest) {
+fn add_history(scan: &mut SharedScan, request: &ScanRequest) {
     for subject in &request.also {
         let began = scan
             .incident_of(subject)
@@ -175,6 +175,7 @@ fn add_history(scan: &mut Scan, request: &ScanRequest) {
             .get_mut(subject)
             .filter(|diagnosis| diagnosis.fault)
         {
+            let diagnosis = Arc::make_mut(diagnosis);
             journal::add_history(&request.history, diagnosis, began, request.now);
         }
     }
@@ -188,6 +189,8 @@ pub(super) struct ScanRequest {
     pub runbooks: Arc<Runbooks>,
     pub profile: Profile,
     pub history: Arc<History>,
+    /// The number of context switches so far.
+    pub switches: u64,
 }
 
 /// Caches the history for "seen before" and reloads it periodically.
@@ -215,8 +218,13 @@ pub(super) async fn run_scan(
     scanner: Arc<tokio::sync::Mutex<Scanner>>,
     request: ScanRequest,
     reader: Option<KubeReader>,
-    tx: mpsc::Sender<Msg>,
+    ui: mpsc::Sender<Incoming>,
 ) {
+    let switches = request.switches;
+    let show = async |scan, took| {
+        let reply = Reply::Scanned(switches, Box::new(scan), took);
+        ui.send(Incoming::Reply(reply)).await.ok();
+    };
     let mut scanner = scanner.lock().await;
     let request = Arc::new(request);
     scanner.unlisted = fetch_unlisted(reader.as_ref(), &request).await;
@@ -243,9 +251,7 @@ pub(super) async fn run_scan(
         {
             let mut fetching = std::pin::pin!(scanner.fetch(reader, &request.inventory, keys));
             if tokio::time::timeout(LOG_WAIT, &mut fetching).await.is_err() {
-                tx.send(Msg::Surveyed(Box::new(scan.clone()), took))
-                    .await
-                    .ok();
+                show(scan.clone(), took).await;
                 fetching.await;
             }
         }
@@ -254,5 +260,6 @@ pub(super) async fn run_scan(
         }
         (scan, took) = scanner.scan(&request).await;
     }
-    tx.send(Msg::Surveyed(Box::new(scan), took)).await.ok();
+    request.runbooks.release_scratch();
+    show(scan, took).await;
 }

@@ -278,6 +278,7 @@ impl Worker {
                 let (runbooks, profile) = (self.runbooks.clone(), self.ctx.profile.clone());
                 let scanner = self.session.scanner.clone();
                 let history = self.history.history(&self.ctx);
+                let (switches, ui) = (self.switches, self.replies.clone());
                 self.session.read(async move {
                     let request = ScanRequest {
                         inventory,
@@ -286,8 +287,9 @@ impl Worker {
                         runbooks: runbooks.await,
                         profile,
                         history,
+                        switches,
                     };
-                    run_scan(scanner, request, reader, tx).await;
+                    run_scan(scanner, request, reader, ui).await;
                 });
             }
             Effect::Judge {

@@ -1,6 +1,7 @@
 //! Loads the bundled runbooks and the user's own.
 
 use std::{
+    fmt::Display,
     path::{Path, PathBuf},
     sync::Arc,
 };
@@ -57,10 +58,7 @@ pub type LazyRunbooks = Shared<BoxFuture<'static, Arc<Runbooks>>>;
 /// # Errors
 /// [`Exit::Config`] after the reason was printed.
 pub fn load_lazily(ctx: &Ctx) -> Result<LazyRunbooks, Exit> {
-    let own = load_user_runbooks(&ctx.paths.runbooks()).map_err(|err| {
-        complain!("redbutton: {err}");
-        Exit::Config
-    })?;
+    let own = load_user_runbooks(&ctx.paths.runbooks()).map_err(print_error)?;
     let read = move || {
         let bundled = bundled_runbooks().unwrap_or_else(|err| {
             tracing::error!("{err}");
@@ -97,8 +95,18 @@ fn files(folder: &Path) -> Vec<PathBuf> {
 /// # Errors
 /// [`Exit::Config`] after the reason was printed.
 pub fn of(ctx: &Ctx) -> Result<Runbooks, Exit> {
-    load(&ctx.paths.runbooks()).map_err(|err| {
-        complain!("redbutton: {err}");
-        Exit::Config
-    })
+    load(&ctx.paths.runbooks()).map_err(print_error)
+}
+
+/// Like [`of`], but starts at once on another thread, so that the cluster can be read meanwhile. An
+/// error is printed only when the result is awaited.
+pub(crate) fn in_background(ctx: &Ctx) -> impl Future<Output = Result<Runbooks, Exit>> + use<> {
+    let folder = ctx.paths.runbooks();
+    let loading = tokio::task::spawn_blocking(move || load(&folder).inspect(Runbooks::prepare));
+    async { loading.await.map_err(print_error)?.map_err(print_error) }
+}
+
+fn print_error(err: impl Display) -> Exit {
+    complain!("redbutton: {err}");
+    Exit::Config
 }

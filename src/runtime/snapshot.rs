@@ -1,7 +1,7 @@
 //! Takes a snapshot for non-interactive commands: from a dump, or from a live cluster once the
 //! initial lists are complete.
 
-use std::time::Duration;
+use std::{panic::resume_unwind, time::Duration};
 
 use futures::StreamExt;
 use tokio::sync::{mpsc, oneshot};
@@ -18,6 +18,7 @@ use super::{
 use crate::{
     domain::{Freshness, Kind, LogBook, LogKey, ObjectRef, Time},
     insight::{
+        capacity::scan_losses,
         diagnosis::{Diagnosis, DiagnosisInput, Runbooks, diagnose},
         incidents::{self, Scan},
     },
@@ -279,14 +280,24 @@ pub async fn diagnose_with_logs(
 
 /// Scans the cluster for incidents, fetching the logs that the scan requests.
 pub async fn scan_with_logs(ctx: &Ctx, snapshot: &mut Snapshot, runbooks: &Runbooks) -> Scan {
-    let mut cache = incidents::Cache::default();
-    let mut scan = cache.scan(&input(ctx, snapshot, runbooks), &[]);
+    let inventory = snapshot.inventory.clone();
+    let losses = tokio::task::spawn_blocking(move || scan_losses(&inventory));
+    let mut cache = incidents::Cache::parallel();
+    let mut scan_now = |snapshot: &Snapshot| {
+        let input = input(ctx, snapshot, runbooks);
+        cache.digest_logs(&input);
+        cache.scan_without_losses(&input, &[])
+    };
+    let mut scan = scan_now(snapshot);
     for _ in 1..ROUNDS {
-        let wanted: Vec<LogKey> = scan.wanted();
-        if !snapshot.fetch_logs(&wanted).await {
+        if !snapshot.fetch_logs(&scan.wanted()).await {
             break;
         }
-        scan = cache.scan(&input(ctx, snapshot, runbooks), &[]);
+        scan = scan_now(snapshot);
     }
-    scan
+    // Without the cache, the diagnoses need not be copied.
+    drop(cache);
+    let losses = losses.await;
+    scan.losses = losses.unwrap_or_else(|err| resume_unwind(err.into_panic()));
+    scan.into()
 }

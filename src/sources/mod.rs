@@ -6,7 +6,6 @@ pub mod dump;
 pub mod kube;
 pub(crate) mod mask;
 pub(crate) mod monitoring;
-mod par_map;
 pub mod probe;
 pub mod proxmox;
 mod state_log;

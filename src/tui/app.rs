@@ -30,7 +30,7 @@ use crate::{
         alerts::Alerts,
         backup::CachedGaps,
         capacity,
-        incidents::Scan,
+        incidents::SharedScan,
         symptoms::{Symptom, symptoms},
         timeline::{TimedChange, timeline},
         trends::{self, FillForecast},
@@ -407,7 +407,7 @@ impl App {
     }
 
     /// Stores the result of a scan.
-    pub(super) fn set_scan(&mut self, scan: Scan) {
+    pub(super) fn set_scan(&mut self, scan: SharedScan) {
         self.scans.found = Some(scan);
         self.link_alerts();
         self.derived.generation += 1;

@@ -4,6 +4,8 @@
 //! A reply carries the ID of its request. A context switch discards the state that waits for that
 //! ID, so a late reply about the previous context finds no receiver.
 
+use std::time::Duration;
+
 use super::{
     edit::protocol::{EditReply, EditRequest},
     fix::protocol::{FixReply, FixRequest},
@@ -16,6 +18,7 @@ use super::{
 };
 use crate::{
     domain::ObjectRef,
+    insight::incidents::SharedScan,
     inventory::{Inventory, MonitoringUpdate, Supplement},
     redbutton::GitWay,
 };
@@ -67,8 +70,17 @@ pub(crate) enum Reply {
     /// An update that nothing requested, with the number of context switches before its source
     /// started.
     Monitoring(u64, MonitoringUpdate),
+    /// The result of [`Effect::Survey`] and the time it took, after this number of context switches.
+    Scanned(u64, Box<SharedScan>, Duration),
     /// A change of the port-forward with this ID.
     Forward(u64, ForwardEvent),
+}
+
+impl Reply {
+    /// Whether the user is waiting for it, so that it is drawn at once like a key press.
+    pub(crate) const fn is_awaited(&self) -> bool {
+        !matches!(self, Self::Monitoring(..) | Self::Scanned(..))
+    }
 }
 
 /// What the UI sends to the console. One queue carries both, so they keep their order.

@@ -72,8 +72,11 @@ pub(super) fn on_reply(app: &mut App, reply: Reply) -> Vec<Effect> {
         Reply::Monitoring(switches, update) if switches == app.context_switches => {
             app.inventory.apply_monitoring(update);
         }
+        Reply::Scanned(switches, scan, took) if switches == app.context_switches => {
+            apply_scan(app, *scan, took);
+        }
         // replies and messages have separate queues, so this one was overtaken by a switch
-        Reply::Monitoring(..) => {}
+        Reply::Monitoring(..) | Reply::Scanned(..) => {}
         Reply::Forward(id, event) => forwards::on_event(app, id, event),
     }
     Vec::new()
@@ -134,7 +137,7 @@ fn step(app: &mut App, msg: Msg) -> Vec<Effect> {
             fix::update::observe(app);
             return effects;
         }
-        Msg::Surveyed(scan, took) => apply_scan(app, *scan, took),
+        Msg::Surveyed(scan, took) => apply_scan(app, (*scan).into(), took),
         Msg::Judged(judgement, namespace) => {
             policy::on_checked(app, *judgement, namespace.as_deref())
         }

@@ -32,7 +32,7 @@ use rules::{fallback, pod, proxmox::guest, quota, workload};
 
 pub use deprecated::*;
 pub(crate) use engine::{
-    inputs::{Inputs, Stamp},
+    inputs::{Inputs, Stamp, recompute_delay},
     memo::Memo,
 };
 pub use input::DiagnosisInput;

@@ -10,19 +10,20 @@ use crate::{
     insight::{
         alerts::AlertIncidents,
         capacity::{Loss, scan_losses},
-        diagnosis::{Diagnosis, DiagnosisInput, Inputs, Memo, Stamp, diagnose_sharing},
+        diagnosis::{
+            Diagnosis, DiagnosisInput, Inputs, Memo, Stamp, diagnose_sharing, recompute_delay,
+        },
     },
+    par_map::par_map,
 };
 
-/// Seconds to cache the node loss simulations while only pods change. They are costly because they
-/// reschedule every pod.
-const LOSSES_TTL_SECS: i64 = 60;
 /// Bytes of a digested log that are kept as text.
 const RETAINED_LOG_BYTES: usize = 2048;
 
 /// State shared by consecutive scans of one inventory.
 #[derive(Debug, Default)]
 pub(crate) struct Cache {
+    is_parallel: bool,
     memo: Arc<Memo>,
     subjects: FxHashMap<ObjectRef, CachedDiagnosis>,
     sweeps: FxHashMap<Text, Sweep>,
@@ -61,6 +62,13 @@ struct Sweep {
     stamp: Stamp,
 }
 
+/// A sweep with the diagnoses that it adds to the cache.
+struct NewSweep {
+    sweep: Sweep,
+    diagnoses: Vec<(ObjectRef, CachedDiagnosis)>,
+    computed: usize,
+}
+
 #[derive(Debug)]
 struct CachedLosses {
     losses: Vec<Loss>,
@@ -78,22 +86,73 @@ pub(super) fn is_notable(diagnosis: &Diagnosis) -> bool {
 }
 
 impl Cache {
-    /// Returns the diagnosis of an object, or `None` if the object is unknown.
-    pub(super) fn diagnosis(
-        &mut self,
+    /// Creates a cache whose scans use all cores. The console's scans leave them to the UI.
+    pub(crate) fn parallel() -> Self {
+        Self {
+            is_parallel: true,
+            ..Self::default()
+        }
+    }
+
+    fn map<Job: Send, Done: Send>(
+        &self,
+        jobs: Vec<Job>,
+        work: impl Fn(Job) -> Done + Sync,
+    ) -> Vec<Done> {
+        if self.is_parallel {
+            par_map(&mut (), jobs, |(), job| work(job))
+        } else {
+            jobs.into_iter().map(work).collect()
+        }
+    }
+
+    fn has_current(&self, case: &DiagnosisInput<'_>, subject: &ObjectRef) -> bool {
+        let cached = self.subjects.get(subject);
+        cached.is_some_and(|cached| cached.used || cached.is_current(case))
+    }
+
+    /// Returns the cache entry for a new diagnosis.
+    fn entry(
+        &self,
         case: &DiagnosisInput<'_>,
         subject: &ObjectRef,
-    ) -> Option<Arc<Diagnosis>> {
-        if let Some(cached) = self
-            .subjects
-            .get_mut(subject)
-            .filter(|cached| cached.used || cached.is_current(case))
-        {
-            cached.used = true;
-            return cached.diagnosis.clone();
+        (diagnosis, inputs): (Option<Diagnosis>, Inputs),
+    ) -> CachedDiagnosis {
+        let previous = self.subjects.get(subject);
+        let previous = previous.and_then(|cached| cached.diagnosis.as_ref());
+        let diagnosis = diagnosis.as_ref().map(|new| match previous {
+            // The console still shows the previous one, so a copy would double the memory.
+            Some(previous) if **previous == *new => previous.clone(),
+            // A clone has no spare capacity.
+            _ => Arc::new(new.clone()),
+        });
+        CachedDiagnosis {
+            diagnosis,
+            stamp: inputs.stamp(case),
+            used: true,
         }
-        let (diagnosis, inputs) = self.compute(case, subject);
-        self.store(case, subject, diagnosis, inputs)
+    }
+
+    /// Returns the diagnosis of each object, or `None` if the object is unknown.
+    pub(super) fn diagnoses(
+        &mut self,
+        case: &DiagnosisInput<'_>,
+        subjects: &[&ObjectRef],
+    ) -> Vec<Option<Arc<Diagnosis>>> {
+        let all = subjects.iter().copied();
+        let outdated = all.filter(|subject| !self.has_current(case, subject));
+        let computed = self.map(outdated.collect(), |subject| {
+            let found = diagnose_sharing(case, subject, &self.memo);
+            (subject.clone(), self.entry(case, subject, found))
+        });
+        self.computed += computed.len();
+        self.subjects.extend(computed);
+        let take = |subject: &&ObjectRef| {
+            let cached = self.subjects.get_mut(*subject)?;
+            cached.used = true;
+            cached.diagnosis.clone()
+        };
+        subjects.iter().map(take).collect()
     }
 
     /// Computes a diagnosis, bypassing the cache.
@@ -101,78 +160,73 @@ impl Cache {
         &mut self,
         case: &DiagnosisInput<'_>,
         subject: &ObjectRef,
-    ) -> (Option<Diagnosis>, Inputs) {
+    ) -> Option<Diagnosis> {
         self.computed += 1;
-        diagnose_sharing(case, subject, &self.memo)
-    }
-
-    fn store(
-        &mut self,
-        case: &DiagnosisInput<'_>,
-        subject: &ObjectRef,
-        diagnosis: Option<Diagnosis>,
-        inputs: Inputs,
-    ) -> Option<Arc<Diagnosis>> {
-        let diagnosis = diagnosis.map(Arc::new);
-        let cached = CachedDiagnosis {
-            diagnosis: diagnosis.clone(),
-            stamp: inputs.stamp(case),
-            used: true,
-        };
-        self.subjects.insert(subject.clone(), cached);
-        diagnosis
+        diagnose_sharing(case, subject, &self.memo).0
     }
 
     /// Checks every object in the namespaces that changed. Returns the objects that need their own
     /// diagnosis.
     pub(super) fn sweep(&mut self, case: &DiagnosisInput<'_>) -> Vec<ObjectRef> {
-        let mut notable = Vec::new();
-        for namespace in candidates::namespaces(case.inventory) {
-            let cached = self
-                .sweeps
-                .remove(&namespace)
-                .filter(|sweep| sweep.stamp.is_current(case, false));
-            let sweep = cached.unwrap_or_else(|| self.sweep_namespace(case, &namespace));
-            notable.extend(sweep.notable.iter().cloned());
-            self.sweeps.insert(namespace, sweep);
+        let namespaces = candidates::namespaces(case.inventory);
+        let outdated = namespaces.iter().filter(|namespace| {
+            let cached = self.sweeps.get(*namespace);
+            !cached.is_some_and(|sweep| sweep.stamp.is_current(case, false))
+        });
+        let swept = self.map(outdated.collect(), |namespace| {
+            (namespace.clone(), self.sweep_namespace(case, namespace))
+        });
+        for (namespace, swept) in swept {
+            self.computed += swept.computed;
+            self.subjects.extend(swept.diagnoses);
+            self.sweeps.insert(namespace, swept.sweep);
         }
-        notable
+        let sweeps = namespaces.iter().filter_map(|name| self.sweeps.get(name));
+        sweeps.flat_map(|sweep| &sweep.notable).cloned().collect()
     }
 
-    fn sweep_namespace(&mut self, case: &DiagnosisInput<'_>, namespace: &str) -> Sweep {
+    fn sweep_namespace(&self, case: &DiagnosisInput<'_>, namespace: &str) -> NewSweep {
         let (mut notable, mut other_inputs) = (Vec::new(), Inputs::default());
+        let (mut diagnoses, mut computed) = (Vec::new(), 0);
         other_inputs.add_namespace(namespace);
         for subject in candidates::subjects(case.inventory, namespace) {
-            if self
-                .subjects
-                .get(&subject)
-                .is_some_and(|cached| cached.used || cached.is_current(case))
-            {
+            if self.has_current(case, &subject) {
                 notable.push(subject);
                 continue;
             }
-            let (diagnosis, inputs) = self.compute(case, &subject);
+            computed += 1;
+            let (diagnosis, inputs) = diagnose_sharing(case, &subject, &self.memo);
             if inputs.is_cluster_wide() || diagnosis.as_ref().is_some_and(is_notable) {
-                self.store(case, &subject, diagnosis, inputs);
+                let cached = self.entry(case, &subject, (diagnosis, inputs));
+                diagnoses.push((subject.clone(), cached));
                 notable.push(subject);
             } else {
                 other_inputs.add(&inputs);
             }
         }
-        Sweep {
-            notable,
-            stamp: other_inputs.stamp(case),
+        let stamp = other_inputs.stamp(case);
+        NewSweep {
+            sweep: Sweep { notable, stamp },
+            diagnoses,
+            computed,
         }
     }
 
-    /// Returns the simulated effect of losing each node.
+    /// Digests all logs at once. Otherwise the first diagnosis that searches them would, while the
+    /// other threads wait.
+    pub(crate) fn digest_logs(&self, case: &DiagnosisInput<'_>) {
+        let keys = case.logs.iter().map(|(key, _)| key);
+        self.map(keys.collect(), |key| self.memo.digest(case, key));
+    }
+
+    /// Returns the simulated effect of losing each node. It is costly, because it reschedules every
+    /// pod.
     pub(super) fn losses(&mut self, case: &DiagnosisInput<'_>) -> Vec<Loss> {
         let versions = (case.inventory.facts(), case.inventory.shared_changes());
         let is_valid = |cached: &CachedLosses| {
-            let recent =
-                (0..LOSSES_TTL_SECS).contains(&case.now.duration_since(cached.at).as_secs());
-            let is_large = case.inventory.pods.len() > 1000;
-            cached.versions == versions || is_large && recent && cached.versions.1 == versions.1
+            let age = case.now.duration_since(cached.at).as_secs();
+            let is_recent = (0..recompute_delay(case.inventory)).contains(&age);
+            cached.versions == versions || is_recent && cached.versions.1 == versions.1
         };
         let cached = self.losses.take().filter(is_valid);
         let cached = cached.unwrap_or_else(|| CachedLosses {
@@ -261,6 +315,34 @@ mod tests {
             "{} after {all}",
             cache.computed
         );
+    }
+
+    #[test]
+    fn an_unchanged_diagnosis_is_stored_once() {
+        let (mut lab, mut cache) = (lab(), Cache::default());
+        let before = cache.scan(&case(&lab), &[]);
+        let subject = before.diagnoses.keys().find(|object| object.kind == "Pod");
+        let (subject, computed) = (subject.unwrap(), cache.computed);
+        let pod = lab.0.inventory.object(subject).unwrap();
+        lab.0
+            .inventory
+            .apply(Update::Changes(vec![Change::Put(pod)]));
+        let after = cache.scan(&case(&lab), &[]);
+        assert!(cache.computed > computed);
+        assert!(Arc::ptr_eq(
+            &before.diagnoses[subject],
+            &after.diagnoses[subject]
+        ));
+    }
+
+    #[test]
+    fn a_parallel_scan_equals_a_sequential_one() {
+        let lab = lab();
+        let parallel = Cache::parallel().scan(&case(&lab), &[]);
+        let sequential = Cache::default().scan(&case(&lab), &[]);
+        assert!(!sequential.incidents.is_empty());
+        assert_eq!(parallel.incidents, sequential.incidents);
+        assert_eq!(parallel.diagnoses, sequential.diagnoses);
     }
 
     #[test]

@@ -1,10 +1,14 @@
 //! Scans the cluster: checks every object, diagnoses those that fail, and merges equal causes into
 //! one incident.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    borrow::Borrow,
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use super::{
-    Incident,
+    Incident, SharedScan,
     cache::{Cache, is_notable},
     grouping::IncidentBuilder,
 };
@@ -42,26 +46,7 @@ impl Scan {
     /// incident first.
     #[must_use]
     pub fn wanted(&self) -> Vec<LogKey> {
-        let leading = self
-            .incidents
-            .iter()
-            .filter_map(|incident| self.diagnoses.get(&incident.subject));
-        let affected: BTreeSet<&ObjectRef> =
-            self.incidents.iter().flat_map(Incident::held_up).collect();
-        let others = self
-            .diagnoses
-            .values()
-            .filter(|diagnosis| !affected.contains(&diagnosis.subject));
-        let mut seen = BTreeSet::new();
-        let all = leading.chain(others).flat_map(|diagnosis| {
-            let mut containers = BTreeSet::new();
-            // replicas fail the same way, and their names differ only after the last dash
-            diagnosis.wanted.iter().filter(move |key| {
-                let workload = key.pod.rsplit_once('-').map_or(&*key.pod, |(stem, _)| stem);
-                containers.insert((&key.namespace, workload, &key.container, key.previous))
-            })
-        });
-        all.filter(|key| seen.insert(*key)).cloned().collect()
+        wanted_logs(&self.incidents, &self.diagnoses)
     }
 
     /// Returns the incident whose root is `object`, or else one that affects it.
@@ -69,6 +54,31 @@ impl Scan {
     pub fn incident_of(&self, object: &ObjectRef) -> Option<&Incident> {
         incident_of(&self.incidents, object)
     }
+}
+
+pub(super) fn wanted_logs(
+    incidents: &[Incident],
+    diagnoses: &BTreeMap<ObjectRef, impl Borrow<Diagnosis>>,
+) -> Vec<LogKey> {
+    let leading = incidents
+        .iter()
+        .filter_map(|incident| diagnoses.get(&incident.subject))
+        .map(Borrow::borrow);
+    let affected: BTreeSet<&ObjectRef> = incidents.iter().flat_map(Incident::held_up).collect();
+    let others = diagnoses
+        .values()
+        .map(Borrow::borrow)
+        .filter(|diagnosis| !affected.contains(&diagnosis.subject));
+    let mut seen = BTreeSet::new();
+    let all = leading.chain(others).flat_map(|diagnosis| {
+        let mut containers = BTreeSet::new();
+        // replicas fail the same way, and their names differ only after the last dash
+        diagnosis.wanted.iter().filter(move |key| {
+            let workload = key.pod.rsplit_once('-').map_or(&*key.pod, |(stem, _)| stem);
+            containers.insert((&key.namespace, workload, &key.container, key.previous))
+        })
+    });
+    all.filter(|key| seen.insert(*key)).cloned().collect()
 }
 
 /// Returns the incident among `incidents` whose root is `object`, or else one that affects it. An
@@ -93,33 +103,27 @@ pub fn survey(case: &DiagnosisInput<'_>) -> Scan {
 /// their own.
 #[must_use]
 pub fn survey_with(case: &DiagnosisInput<'_>, also: &[ObjectRef]) -> Scan {
-    Cache::default().scan(case, also)
+    let scan = Cache::default().scan(case, also);
+    scan.into()
 }
 
 impl Cache {
     /// Runs a scan that diagnoses only what changed since the previous one.
-    pub(crate) fn scan(&mut self, case: &DiagnosisInput<'_>, also: &[ObjectRef]) -> Scan {
-        let mut examined: Vec<_> = symptom_subjects(case)
-            .into_iter()
-            .map(|symptom| (self.diagnosis(case, &symptom.object), symptom))
-            .collect();
-        let symptomatic: BTreeSet<ObjectRef> = examined
-            .iter()
-            .map(|(_, symptom)| symptom.object.clone())
-            .collect();
-        for object in self
-            .sweep(case)
-            .into_iter()
-            .filter(|object| !symptomatic.contains(object))
-        {
-            if let Some(found) = self
-                .diagnosis(case, &object)
-                .filter(|found| is_notable(found))
-            {
-                examined.push((Some(found.clone()), symptom_from_diagnosis(object, &found)));
-            }
+    pub(crate) fn scan(&mut self, case: &DiagnosisInput<'_>, also: &[ObjectRef]) -> SharedScan {
+        SharedScan {
+            losses: self.losses(case),
+            ..self.scan_without_losses(case, also)
         }
-        let mut out = Scan::default();
+    }
+
+    /// Like [`Self::scan`], but does not simulate the loss of nodes.
+    pub(crate) fn scan_without_losses(
+        &mut self,
+        case: &DiagnosisInput<'_>,
+        also: &[ObjectRef],
+    ) -> SharedScan {
+        let examined = self.examine(case);
+        let mut out = SharedScan::default();
         let mut builder = IncidentBuilder::new(
             case.inventory,
             examined.iter().map(|(_, symptom)| &symptom.object),
@@ -134,19 +138,38 @@ impl Cache {
                 _ => builder.add_unexplained(&symptom),
             }
             out.diagnoses
-                .extend(found.map(|found| (symptom.object, (*found).clone())));
+                .extend(found.map(|found| (symptom.object, found)));
         }
         out.incidents = builder.finish();
         self.alerts.add_to(&mut out.incidents, case.inventory);
-        out.losses = self.losses(case);
         for object in also {
-            match self.compute(case, object).0 {
-                Some(found) => drop(out.diagnoses.insert(object.clone(), found)),
+            match self.compute(case, object) {
+                Some(found) => drop(out.diagnoses.insert(object.clone(), Arc::new(found))),
                 None => out.unknown.push(object.clone()),
             }
         }
         self.finish(case);
         out
+    }
+
+    /// Diagnoses the objects that have a symptom, and those whose diagnosis reveals one.
+    fn examine(&mut self, case: &DiagnosisInput<'_>) -> Vec<(Option<Arc<Diagnosis>>, Symptom)> {
+        let symptoms = symptom_subjects(case);
+        let symptomatic: Vec<_> = symptoms.iter().map(|symptom| &symptom.object).collect();
+        let found = self.diagnoses(case, &symptomatic);
+        let symptomatic = BTreeSet::from_iter(symptomatic);
+        let mut others = self.sweep(case);
+        others.retain(|object| !symptomatic.contains(object));
+        let revealed = self.diagnoses(case, &Vec::from_iter(&others));
+        let revealed = revealed
+            .into_iter()
+            .zip(others)
+            .filter_map(|(found, object)| {
+                let found = found.filter(|found| is_notable(found))?;
+                let symptom = symptom_from_diagnosis(object, &found);
+                Some((Some(found), symptom))
+            });
+        found.into_iter().zip(symptoms).chain(revealed).collect()
     }
 }
 

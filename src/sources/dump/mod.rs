@@ -29,7 +29,7 @@ use crate::{
     inventory::{
         FiringAlerts, Inventory, MonitoringUpdate, SourceId, SourceState, SourceStatus, Update,
     },
-    sources::par_map::par_map,
+    par_map::par_map,
 };
 
 pub use capture_extras::CaptureExtras;

@@ -10,7 +10,7 @@ use crate::{
     domain::{Freshness, Kind, Object, ObjectRef, Time},
     insight::{
         diagnosis::Diagnosis,
-        incidents::{Incident, Scan},
+        incidents::{Incident, SharedScan},
         timeline::{TimedChange, suspect, timeline},
     },
     inventory::Inventory,
@@ -113,7 +113,7 @@ pub(crate) fn scan_if_due(app: &mut App) -> Vec<Effect> {
 }
 
 /// Applies the result of a scan that took `took`, and tracks the incidents that have disappeared.
-pub(crate) fn apply_scan(app: &mut App, scan: Scan, took: Duration) {
+pub(crate) fn apply_scan(app: &mut App, scan: SharedScan, took: Duration) {
     app.scans.running = false;
     app.scans.took = took;
     track_absent(app, &scan);
@@ -172,7 +172,7 @@ pub(crate) fn open_timeline(app: &mut App) -> Vec<Effect> {
 
 /// Records the incidents that the scan no longer found. An incident that returns counts as never
 /// resolved.
-fn track_absent(app: &mut App, scan: &Scan) {
+fn track_absent(app: &mut App, scan: &SharedScan) {
     let is_open = |id: &str| scan.incidents.iter().any(|incident| &*incident.id == id);
     let is_gone = |old: &Incident| !is_open(&old.id) && !continues_as_other_incident(scan, old);
     let scans = &mut app.scans;
@@ -250,7 +250,7 @@ fn waits_for_pods(app: &App, incident: &Incident) -> bool {
 
 /// Whether the problem persists but is now reported as another incident. Reading a log can move a
 /// problem to its root cause, and a failed pod is replaced by a new one.
-fn continues_as_other_incident(scan: &Scan, old: &Incident) -> bool {
+fn continues_as_other_incident(scan: &SharedScan, old: &Incident) -> bool {
     let has_fault = |object: &ObjectRef| {
         scan.diagnoses
             .get(object)

@@ -4,7 +4,7 @@ use std::{sync::Arc, time::Duration};
 
 use crate::{
     domain::{Text, Time},
-    insight::incidents::{Incident, Scan},
+    insight::incidents::{Incident, SharedScan},
     inventory::FiringAlerts,
 };
 
@@ -12,7 +12,7 @@ use crate::{
 #[derive(Default)]
 pub(crate) struct ScanState {
     /// Result of the last scan; `None` before the first one.
-    pub found: Option<Scan>,
+    pub found: Option<SharedScan>,
     /// Recently resolved incidents, newest first.
     pub closed: Vec<ResolvedIncident>,
     /// Incidents that recent scans no longer found, but that are not yet resolved.

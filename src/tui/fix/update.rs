@@ -52,7 +52,7 @@ fn selected(app: &App) -> Option<Fix> {
     let scan = app.scans.found.as_ref()?;
     let (diagnosis, index) = match app.stack.last() {
         Some(Screen::Guide(guide)) => (guide.diagnosis.as_ref()?, guide.cause),
-        _ => (scan.diagnoses.get(&current(app)?)?, 0),
+        _ => (&**scan.diagnoses.get(&current(app)?)?, 0),
     };
     let cause = diagnosis.causes.get(index)?;
     let find = |test: &dyn Fn(&Incident) -> bool| scan.incidents.iter().find(|one| test(one));

@@ -10,7 +10,7 @@ use crate::{
     domain::{self, Freshness, Kind, ObjectRef, Time},
     insight::{
         capacity::Level,
-        incidents::{Incident, Scan, Severity},
+        incidents::{Incident, Severity, SharedScan},
         symptoms::Symptom,
     },
     text::{age, clean, width as cells, wrap},
@@ -57,7 +57,7 @@ pub(super) fn pane(app: &App, width: u16, limit: usize, show_fixes: bool) -> Pan
 }
 
 /// Returns the incidents in the selected namespace, or all incidents if none is selected.
-fn incidents<'a>(app: &'a App, survey: &'a Scan) -> impl Iterator<Item = &'a Incident> {
+fn incidents<'a>(app: &'a App, survey: &'a SharedScan) -> impl Iterator<Item = &'a Incident> {
     let all = survey.incidents.iter();
     all.filter(|incident| concerns(incident, app.namespace.as_deref()))
 }
@@ -138,7 +138,7 @@ fn resolved_line(app: &App, width: usize) -> Option<Line<'static>> {
 /// Renders the incidents, each with the objects that it blocks.
 fn incident_lines(
     app: &App,
-    survey: &Scan,
+    survey: &SharedScan,
     (width, limit): (usize, usize),
     show_fixes: bool,
 ) -> Vec<PaneLine> {
@@ -208,7 +208,7 @@ fn title(
 
 /// Renders the second line: what an incident blocks, or else its evidence, and its cause with the
 /// certainty.
-fn detail_line(app: &App, survey: &Scan, incident: &Incident, width: usize) -> Line<'static> {
+fn detail_line(app: &App, survey: &SharedScan, incident: &Incident, width: usize) -> Line<'static> {
     let blocked = incident.holds_up_words();
     let owner = evidence_owner(survey, incident);
     let left = match (blocked.as_str(), &incident.evidence) {
@@ -248,7 +248,7 @@ fn with_alert_count(app: &App, incident: &Incident, text: String) -> String {
 
 /// Returns the name of the Kubernetes object that an incident's evidence is about, as a prefix.
 /// Empty if that is the incident's own object.
-fn evidence_owner(survey: &Scan, incident: &Incident) -> String {
+fn evidence_owner(survey: &SharedScan, incident: &Incident) -> String {
     let cause = survey
         .diagnoses
         .get(&incident.subject)
@@ -266,7 +266,12 @@ fn evidence_owner(survey: &Scan, incident: &Incident) -> String {
 }
 
 /// Renders the first step of the fix.
-fn fix_line(app: &App, survey: &Scan, incident: &Incident, width: usize) -> Option<Line<'static>> {
+fn fix_line(
+    app: &App,
+    survey: &SharedScan,
+    incident: &Incident,
+    width: usize,
+) -> Option<Line<'static>> {
     let fix = &survey.diagnoses.get(&incident.subject)?.first()?.fix;
     let text = format!("{}→ {}", " ".repeat(INDENT + 2), clean(&fix.summary));
     let left = vec![Span::styled(text, app.theme.dim())];

@@ -128,7 +128,10 @@ pub(crate) async fn run_linked(
             }
             Some(incoming) = link.incoming.recv() => {
                 match incoming {
-                    Incoming::Reply(reply) => link.reply(&mut app, reply),
+                    Incoming::Reply(reply) => {
+                        at_once |= reply.is_awaited();
+                        link.reply(&mut app, reply);
+                    }
                     Incoming::Handover(handover) => {
                         input.stop().await;
                         let lender = Lender {
@@ -145,10 +148,10 @@ pub(crate) async fn run_linked(
                         // the window may have another size, and nothing of the last frame is left
                         execute!(io::stdout(), Clear(ClearType::All))?;
                         terminal = Terminal::new(CrosstermBackend::new(io::stdout()))?;
-                        pressed = Instant::now();
+                        (pressed, at_once) = (Instant::now(), true);
                     }
                 }
-                (dirty, at_once) = (true, true);
+                dirty = true;
                 None
             }
             msg = link.messages.recv() => match msg {

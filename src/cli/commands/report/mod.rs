@@ -46,6 +46,7 @@ pub enum ReportForm {
 
 /// Runs the command.
 pub async fn run(args: &ReportArgs, ctx: &Ctx) -> Exit {
+    let runbooks = runbooks::in_background(ctx);
     let mut snapshot = match gather_with_monitoring(ctx).await {
         Ok(snapshot) => snapshot,
         Err(exit) => {
@@ -56,7 +57,7 @@ pub async fn run(args: &ReportArgs, ctx: &Ctx) -> Exit {
             return exit;
         }
     };
-    let runbooks = match runbooks::of(ctx) {
+    let runbooks = match runbooks.await {
         Ok(books) => books,
         Err(exit) => return exit,
     };

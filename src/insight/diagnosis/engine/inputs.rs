@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use crate::{
     domain::{Text, Time},
     insight::diagnosis::DiagnosisInput,
+    inventory::Inventory,
 };
 
 /// Maximum lifetime of a cached result, in seconds. A rule may have searched for an object that did
@@ -104,14 +105,8 @@ impl Stamp {
     /// Whether the cached result is still valid. `is_fault` is whether the result reports a fault.
     pub(crate) fn is_current(&self, case: &DiagnosisInput<'_>, is_fault: bool) -> bool {
         let age = case.now.duration_since(self.at).as_secs();
-        // Delay recomputation: a large cluster always changes somewhere, and a known fault always
-        // has recent timestamps.
-        let pods = i64::try_from(case.inventory.pods.len()).unwrap_or(i64::MAX);
-        let delay = if pods > LARGE_CLUSTER_PODS {
-            (pods / PODS_PER_DELAY_SECOND).min(MAX_LIFETIME)
-        } else {
-            0
-        };
+        let delay = recompute_delay(case.inventory);
+        // A known fault always has recent timestamps, so it is delayed too.
         let lifetime = if is_fault {
             self.inputs.lifetime.max(delay)
         } else {
@@ -122,6 +117,17 @@ impl Stamp {
         (0..lifetime).contains(&age)
             && !cluster_changed
             && self.inputs.local_version(case) == self.local
+    }
+}
+
+/// Returns the seconds for which a result that depends on the whole cluster is kept despite
+/// changes. A large cluster always changes somewhere.
+pub(crate) fn recompute_delay(inventory: &Inventory) -> i64 {
+    let pods = i64::try_from(inventory.pods.len()).unwrap_or(i64::MAX);
+    if pods > LARGE_CLUSTER_PODS {
+        (pods / PODS_PER_DELAY_SECOND).min(MAX_LIFETIME)
+    } else {
+        0
     }
 }
 

@@ -42,15 +42,14 @@ impl Memo {
     /// Returns the digest of a fetched log.
     pub(crate) fn digest(&self, case: &DiagnosisInput<'_>, key: &LogKey) -> Option<Arc<Digest>> {
         let (text, hash) = case.logs.hashed(key)?;
-        let mut digests = locked(&self.digests);
-        if let Some((_, digest)) = digests
+        if let Some((_, digest)) = locked(&self.digests)
             .get(key)
             .filter(|(cached_hash, _)| *cached_hash == hash)
         {
             return Some(digest.clone());
         }
         let digest = Arc::new(Digest::of(text, case.runbooks));
-        digests.insert(key.clone(), (hash, digest.clone()));
+        locked(&self.digests).insert(key.clone(), (hash, digest.clone()));
         Some(digest)
     }
 

@@ -150,6 +150,19 @@ impl Runbooks {
         self.edits.get(id).map_or(&[], Vec::as_slice)
     }
 
+    /// Does the work that the first match would otherwise begin with.
+    pub(crate) fn prepare(&self) {
+        self.prefilter.prepare();
+    }
+
+    /// Frees the memory that the patterns search in, several megabytes after a scan of many logs.
+    pub(crate) fn release_scratch(&self) {
+        for pattern in self.all.iter().flat_map(|runbook| &runbook.patterns) {
+            pattern.text.release_scratch();
+            pattern.not.iter().for_each(LazyRegex::release_scratch);
+        }
+    }
+
     /// Iterates over all runbooks in file order.
     pub fn iter(&self) -> impl Iterator<Item = &Runbook> {
         self.all.iter()

@@ -51,9 +51,19 @@ impl Prefilter {
         }
     }
 
+    /// Builds the automaton, if it was not built yet.
+    pub(crate) fn prepare(&self) {
+        self.index();
+    }
+
+    fn index(&self) -> Option<&LiteralIndex> {
+        let build = || LiteralIndex::new(&self.patterns);
+        self.built.get_or_init(build).as_ref()
+    }
+
     /// Returns the indices of the patterns that may match, in order.
     pub(crate) fn passing(&self, text: &str) -> Vec<usize> {
-        let Some(built) = self.built.get_or_init(|| LiteralIndex::new(&self.patterns)) else {
+        let Some(built) = self.index() else {
             return (0..self.patterns.len()).collect();
         };
         let matches = built.literals.find_overlapping_iter(text);

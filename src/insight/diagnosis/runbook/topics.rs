@@ -1,19 +1,25 @@
 //! The signal topics that a runbook pattern applies to.
 
+use std::sync::Arc;
+
 use regex_automata::{meta, util::syntax};
 
 use crate::insight::diagnosis::runbook::confirm::Confirmation;
 
 /// The scope of a pattern: the signal topics that it applies to, and the conditions on their
 /// objects.
-///
-/// Topics are a few ASCII words, so the regex is built without Unicode and without the engines that
-/// speed up long texts. That takes a hundredth of the memory.
 #[derive(Clone, Debug)]
 pub struct Topics {
-    topics: meta::Regex,
+    topics: Matcher,
     /// Conditions that the objects must meet for a match to be confirmed.
     pub(crate) confirm: Confirmation,
+}
+
+#[derive(Clone, Debug)]
+enum Matcher {
+    /// Whole topics and prefixes that end in `.*`, separated by `|`.
+    Names(Arc<str>),
+    Regex(Arc<meta::Regex>),
 }
 
 impl Topics {
@@ -22,24 +28,44 @@ impl Topics {
     /// # Errors
     /// Returns the error message if the regex is invalid.
     pub fn new(expression: &str) -> Result<Self, String> {
-        let anchored = format!("^(?:{expression})$");
-        regex_syntax::parse(&anchored).map_err(|err| err.to_string())?;
-        meta::Regex::builder()
-            .configure(meta::Config::new().onepass(false).dfa(false).hybrid(false))
-            .syntax(syntax::Config::new().unicode(false).utf8(false))
-            .build(&anchored)
-            .map(|topics| Self {
-                topics,
-                confirm: Confirmation::default(),
-            })
-            .map_err(|err| err.to_string())
+        let is_plain = |name: &str| {
+            let mut letters = name.strip_suffix(".*").unwrap_or(name).chars();
+            letters.all(|c| c.is_ascii_alphanumeric() || ":-_".contains(c))
+        };
+        let topics = if expression.split('|').all(is_plain) {
+            Matcher::Names(expression.into())
+        } else {
+            Matcher::Regex(Arc::new(compile(expression)?))
+        };
+        Ok(Self {
+            topics,
+            confirm: Confirmation::default(),
+        })
     }
 
     /// Whether a topic matches.
     #[must_use]
     pub fn has(&self, topic: &str) -> bool {
-        self.topics.is_match(topic)
+        match &self.topics {
+            Matcher::Names(names) => names.split('|').any(|name| {
+                let prefix = name.strip_suffix(".*");
+                prefix.map_or(name == topic, |prefix| topic.starts_with(prefix))
+            }),
+            Matcher::Regex(regex) => regex.is_match(topic),
+        }
     }
+}
+
+/// Topics are a few ASCII words, so the regex is built without Unicode and without the engines that
+/// speed up long texts. That takes a hundredth of the memory.
+fn compile(expression: &str) -> Result<meta::Regex, String> {
+    let anchored = format!("^(?:{expression})$");
+    regex_syntax::parse(&anchored).map_err(|err| err.to_string())?;
+    meta::Regex::builder()
+        .configure(meta::Config::new().onepass(false).dfa(false).hybrid(false))
+        .syntax(syntax::Config::new().unicode(false).utf8(false))
+        .build(&anchored)
+        .map_err(|err| err.to_string())
 }
 
 #[cfg(test)]
@@ -58,6 +84,9 @@ mod tests {
         ] {
             assert_eq!(topics.has(topic), expected, "{topic}");
         }
+        let plain = Topics::new("log:app|event:Failed|ended:.*").unwrap();
+        assert!(plain.has("ended:Error") && !plain.has("importer-ended:Error"));
+        assert!(plain.has("event:Failed") && !plain.has("event:Fail") && !plain.has("log:app2"));
         assert!(Topics::new("log:(").unwrap_err().contains("unclosed group"));
     }
 }

@@ -7,7 +7,7 @@ use std::{
 };
 
 use super::limits::too_large;
-use crate::sources::par_map::par_map;
+use crate::par_map::par_map;
 
 /// Number of bytes that decide what a file is.
 const HEAD_BYTES: u64 = 16 << 10;

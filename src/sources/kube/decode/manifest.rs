@@ -11,10 +11,8 @@ use serde_json::value::RawValue;
 use super::{BodyEncoding, spec_cache::PodSpecCache};
 use crate::{
     domain::{Kind, Object, group_of, kind_name},
-    sources::{
-        kube::{decode, translate::Translator, wire},
-        par_map::par_map,
-    },
+    par_map::par_map,
+    sources::kube::{decode, translate::Translator, wire},
 };
 
 /// Number of list items per parallel chunk. Fewer items are not worth a thread.

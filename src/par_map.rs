@@ -9,7 +9,7 @@ use std::{
 /// Runs `work` on each job in parallel and returns the results in order. Each thread takes the next
 /// job when it is free, because jobs differ widely in size. The calling thread uses `state`, and
 /// every other thread creates its own.
-pub(super) fn par_map<Tools: Default, Job: Send, Done: Send>(
+pub(crate) fn par_map<Tools: Default, Job: Send, Done: Send>(
     state: &mut Tools,
     jobs: Vec<Job>,
     work: impl Fn(&mut Tools, Job) -> Done + Sync,

@@ -1,0 +1,56 @@
+//! The result of a scan in the form that the console keeps.
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use super::{Incident, Scan, incident_of, scan::wanted_logs};
+use crate::{
+    domain::{LogKey, ObjectRef},
+    insight::{capacity::Loss, diagnosis::Diagnosis},
+};
+
+/// A [`Scan`] that shares its diagnoses with the cache. Copying them takes megabytes on a large
+/// cluster, in every scan.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct SharedScan {
+    pub incidents: Vec<Incident>,
+    pub diagnoses: BTreeMap<ObjectRef, Arc<Diagnosis>>,
+    pub losses: Vec<Loss>,
+    pub unknown: Vec<ObjectRef>,
+}
+
+impl SharedScan {
+    /// See [`Scan::wanted`].
+    pub(crate) fn wanted(&self) -> Vec<LogKey> {
+        wanted_logs(&self.incidents, &self.diagnoses)
+    }
+
+    /// See [`Scan::incident_of`].
+    pub(crate) fn incident_of(&self, object: &ObjectRef) -> Option<&Incident> {
+        incident_of(&self.incidents, object)
+    }
+}
+
+impl From<Scan> for SharedScan {
+    fn from(scan: Scan) -> Self {
+        let diagnoses = scan.diagnoses.into_iter();
+        Self {
+            incidents: scan.incidents,
+            diagnoses: diagnoses.map(|(at, found)| (at, Arc::new(found))).collect(),
+            losses: scan.losses,
+            unknown: scan.unknown,
+        }
+    }
+}
+
+impl From<SharedScan> for Scan {
+    fn from(scan: SharedScan) -> Self {
+        let diagnoses = scan.diagnoses.into_iter();
+        let diagnoses = diagnoses.map(|(at, found)| (at, Arc::unwrap_or_clone(found)));
+        Self {
+            incidents: scan.incidents,
+            diagnoses: diagnoses.collect(),
+            losses: scan.losses,
+            unknown: scan.unknown,
+        }
+    }
+}
