@@ -99,8 +99,14 @@ impl Ctx {
             complain!("redbutton: {message}");
             Exit::Config
         };
-        let config = config::load(&config_file, globals.config.is_some())
+        let (config, sections) = config::load_all(&config_file, globals.config.is_some())
             .map_err(|err| complain(err.to_string()))?;
+        if sections != Sections::default() && !config_file.is_file() {
+            return Err(complain(format!(
+                "{}: [prometheus], [alertmanager], [[repository]] and [[command]] cannot be read from a pipe: expected a regular file",
+                config_file.display()
+            )));
+        }
         let profile = profile(globals, &config).map_err(|err| complain(err.to_string()))?;
         Ok(Self {
             globals: globals.clone(),

@@ -1,4 +1,4 @@
-//! Dumps on standard input.
+//! Dumps and configuration on standard input.
 
 use std::process::{Command, Stdio};
 
@@ -64,4 +64,15 @@ fn the_console_gets_keys_after_a_piped_dump() {
     screen.send(":pods\r");
     screen.wait("RESTARTS");
     screen.wait("web-0");
+}
+
+#[test]
+fn a_piped_configuration_is_refused_if_a_section_would_be_lost() {
+    let dump = folder(&[("pod.yaml", pod_yaml("web-0").as_bytes())]);
+    let dump = dump.path().to_str().unwrap();
+    let arguments = ["diagnose", "--config", "/dev/stdin", "--dump", dump];
+    let printed = piped(&arguments, b"read-only = true\n");
+    assert!(printed.contains("Read 1 object"), "{printed}");
+    let printed = piped(&arguments, b"[prometheus]\nenabled = false\n");
+    assert!(printed.contains("cannot be read from a pipe"), "{printed}");
 }
