@@ -10,14 +10,16 @@ use std::{
 };
 
 use portable_pty::{CommandBuilder, MasterPty, PtySize, native_pty_system};
+use redbutton::{domain::Kind, sources::kube::read_list};
 
 use crate::{
     NODES, PODS,
-    cluster::{JSON, client, get},
+    cluster::{JSON, PROTOBUF, client, get},
     results::{ResultTable, median, percentile},
 };
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_redbutton");
+const ALL_PODS: &str = "/api/v1/pods?resourceVersion=0";
 const TIMEOUT: Duration = Duration::from_secs(240);
 /// Duration of the idle CPU measurement.
 const IDLE: Duration = Duration::from_secs(60);
@@ -38,7 +40,7 @@ pub fn measure(table: &mut ResultTable) {
     let lab = Lab::start(folder.path(), (PODS, NODES), 0);
     let json = whole_list(folder.path());
     table.time("(all pods as one JSON list, by a plain client)", json, None);
-    let (first, full) = start(folder.path());
+    let (first, full) = start(folder.path(), PODS);
     table.time("start to first frame", first, Some(50));
     table.time("start to the full pod table", full, None);
     table.number(
@@ -125,13 +127,22 @@ pub fn real(table: &mut ResultTable) {
         "×",
         Some(1.5),
     );
+    let pods = pod_count(folder.path());
+    let (_, full) = start(folder.path(), pods);
+    table.time("start to the full pod table", full, None);
+    table.number(
+        "the same, as a share of the JSON list",
+        full.as_secs_f64() / list.as_secs_f64(),
+        "×",
+        Some(0.2),
+    );
     let mut console = Console::open(folder.path());
     console.watch(SETTLED);
     table.number(
         "CPU, idle, overview",
         console.load(IDLE),
         "% of a core",
-        Some(1.0),
+        Some(if pods < PODS { 0.5 } else { 1.0 }),
     );
     table.number(
         "resident memory",
@@ -208,28 +219,40 @@ impl Drop for Lab {
     }
 }
 
-/// Returns the time that a plain client needs to list all pods.
-fn whole_list(folder: &Path) -> Duration {
+/// Runs `work` with a plain client.
+fn with_client<T>(folder: &Path, work: impl AsyncFnOnce(kube::Client) -> T) -> T {
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let kubeconfig = kube::config::Kubeconfig::read_from(folder.join("kubeconfig")).unwrap();
-    runtime.block_on(async {
-        let client = client(kubeconfig).await;
+    runtime.block_on(async { work(client(kubeconfig).await).await })
+}
+
+/// Returns the time that a plain client needs to list all pods, uncompressed, from the server's
+/// watch cache.
+fn whole_list(folder: &Path) -> Duration {
+    with_client(folder, async |client| {
         get(&client, "/version", JSON).await;
         let began = Instant::now();
-        assert!(get(&client, "/api/v1/pods", JSON).await.len() > PODS);
+        assert!(get(&client, ALL_PODS, JSON).await.len() > PODS);
         began.elapsed()
     })
 }
 
+fn pod_count(folder: &Path) -> usize {
+    let body = with_client(folder, async |client| {
+        get(&client, ALL_PODS, PROTOBUF).await
+    });
+    read_list(Kind::Pod, true, body).unwrap().len()
+}
+
 /// Returns the times to the first frame and to the full pod table, each the median of five starts.
-fn start(folder: &Path) -> (Duration, Duration) {
+fn start(folder: &Path, pods: usize) -> (Duration, Duration) {
     let mut first = Vec::new();
     let mut full = Vec::new();
     for _ in 0..5 {
         let mut console = Console::open(folder);
         console.wait("redbutton");
         first.push(console.began.elapsed());
-        console.open_pods(PODS);
+        console.open_pods(pods);
         full.push(console.began.elapsed());
     }
     (percentile(&mut first, 50), percentile(&mut full, 50))
