@@ -125,25 +125,23 @@ impl<T> List<T> {
     /// Reloads the objects. Unchanged objects keep their level, filter results and sort key.
     fn reload(&mut self, source: &TableData<'_>) {
         let spec = self.spec;
-        let before = std::mem::take(&mut self.entries);
+        let mut before = std::mem::take(&mut self.entries).into_iter();
         let old_matches = std::mem::take(&mut self.matches);
         let mut keys = std::mem::take(&mut self.keys);
         self.entries.reserve(before.len() + 16);
         self.matches.reserve(before.len() + 16);
         let mut at = 0;
         (spec.each)(source, self.view, &mut |object| {
-            let ahead = before.get(at..).unwrap_or_default().iter().take(LOOKAHEAD);
-            let existing = ahead
-                .enumerate()
-                .find(|(_, entry)| Arc::ptr_eq(&entry.object, object))
-                .map(|(steps, _)| at + steps);
-            let level = existing
-                .filter(|_| spec.cacheable)
-                .and_then(|index| Some(before.get(index)?.level));
-            self.entries.push(Entry {
-                level: level.unwrap_or_else(|| (spec.level)(source, object)),
+            let mut ahead = before.as_slice().iter().take(LOOKAHEAD);
+            let steps = ahead.position(|entry| Arc::ptr_eq(&entry.object, object));
+            let existing = steps.map(|steps| at + steps);
+            // Moving an entry does not touch its object, which is rarely in the CPU's cache.
+            let kept = steps.and_then(|steps| before.nth(steps));
+            let kept = kept.filter(|_| spec.cacheable);
+            self.entries.push(kept.unwrap_or_else(|| Entry {
+                level: (spec.level)(source, object),
                 object: object.clone(),
-            });
+            }));
             let cache = existing.and_then(|index| old_matches.get(index).copied());
             self.matches.push(cache.unwrap_or_default());
             if !keys.is_empty() {
