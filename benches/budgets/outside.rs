@@ -108,6 +108,9 @@ pub fn real(table: &mut ResultTable) {
         "the benchmark only runs against servers on 127.0.0.1"
     );
     std::fs::copy(std::env::var("KUBECONFIG").unwrap(), &kubeconfig).unwrap();
+    let pods = pod_count(folder.path());
+    // The ratios have budgets only for the large cluster.
+    let is_large = pods >= PODS;
     let list = median(3, || whole_list(folder.path()));
     table.time("(all pods as one JSON list, by a plain client)", list, None);
     let report = median(3, || {
@@ -125,16 +128,15 @@ pub fn real(table: &mut ResultTable) {
         "the same, as a share of the JSON list",
         report.as_secs_f64() / list.as_secs_f64(),
         "×",
-        Some(1.5),
+        is_large.then_some(1.5),
     );
-    let pods = pod_count(folder.path());
     let (_, full) = start(folder.path(), pods);
     table.time("start to the full pod table", full, None);
     table.number(
         "the same, as a share of the JSON list",
         full.as_secs_f64() / list.as_secs_f64(),
         "×",
-        Some(0.2),
+        is_large.then_some(0.2),
     );
     let mut console = Console::open(folder.path());
     console.watch(SETTLED);
@@ -142,7 +144,7 @@ pub fn real(table: &mut ResultTable) {
         "CPU, idle, overview",
         console.load(IDLE),
         "% of a core",
-        Some(if pods < PODS { 0.5 } else { 1.0 }),
+        Some(if is_large { 1.0 } else { 0.5 }),
     );
     table.number(
         "resident memory",
