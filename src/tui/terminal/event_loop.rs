@@ -156,7 +156,12 @@ pub(crate) async fn run_linked(
             }
             msg = link.messages.recv() => match msg {
                 Some(msg) => {
+                    let had_pods = !app.inventory.pod_rows.is_empty();
                     dirty |= link.burst(&mut app, msg);
+                    // the user is waiting for the first rows, so they end the pause between frames
+                    if !had_pods && !app.inventory.pod_rows.is_empty() {
+                        pace.next = Instant::now();
+                    }
                     None
                 }
                 None => return Ok(None),
