@@ -1,6 +1,6 @@
 //! Table filters: `word`, `!word`, `column:value` and `-l selector`.
 
-use std::ops::Range;
+use std::{cell::OnceCell, ops::Range};
 
 use nucleo_matcher::{
     Config, Matcher, Utf32Str,
@@ -52,6 +52,46 @@ pub(crate) trait Searchable {
     /// Whether the text of the cell in `column` satisfies `predicate`.
     fn cell(&self, column: usize, predicate: &mut dyn FnMut(&str) -> bool) -> bool;
     fn labels(&self) -> Option<&Labels>;
+    /// The place in which the row's search text is kept, unless its cells change by themselves.
+    fn search_text(&self) -> Option<&OnceCell<SearchText>> {
+        None
+    }
+}
+
+/// The cells that a bare word searches, in lower case. Building them follows several pointers per
+/// cell, which is too slow to repeat for every row on every key.
+#[derive(Debug)]
+pub(crate) struct SearchText {
+    /// The name columns, then the others. A space ends each cell, and no word contains one.
+    text: Box<str>,
+    names_end: usize,
+}
+
+impl SearchText {
+    fn new(columns: &[Column], row: &impl Searchable) -> Self {
+        let append = |text: &mut String, names: bool| {
+            for at in searched(columns, names) {
+                row.cell(at, &mut |cell| {
+                    text.push_str(&cell.to_lowercase());
+                    text.push(' ');
+                    true
+                });
+            }
+        };
+        let mut text = String::new();
+        append(&mut text, true);
+        let names_end = text.len();
+        append(&mut text, false);
+        Self {
+            text: text.into(),
+            names_end,
+        }
+    }
+
+    fn contains(&self, names: bool, word: &str) -> bool {
+        let (in_names, in_others) = self.text.split_at(self.names_end);
+        if names { in_names } else { in_others }.contains(word)
+    }
 }
 
 /// Cached filter results for one row: bit sets of the terms that were tested and of those that
@@ -264,11 +304,17 @@ fn position(columns: &[Column], name: &str) -> Option<usize> {
 /// Whether a word occurs in the name columns of a row or, if `names` is false, in its other
 /// searchable columns.
 fn has_word_in(columns: &[Column], row: &impl Searchable, names: bool, word: &str) -> bool {
-    let mut searched = columns
-        .iter()
-        .enumerate()
-        .filter(|(_, column)| column.is_searched() && column.names == names);
-    searched.any(|(at, _)| row.cell(at, &mut |text| contains(text, word)))
+    match row.search_text() {
+        Some(kept) => kept
+            .get_or_init(|| SearchText::new(columns, row))
+            .contains(names, word),
+        None => searched(columns, names).any(|at| row.cell(at, &mut |text| contains(text, word))),
+    }
+}
+
+/// Returns the indices of the searchable columns that are, or are not, name columns.
+fn searched(columns: &[Column], names: bool) -> impl Iterator<Item = usize> {
+    (0..columns.len()).filter(move |at| columns[*at].is_searched() && columns[*at].names == names)
 }
 
 fn passes(term: &Term, columns: &[Column], row: &impl Searchable, matcher: &mut Matcher) -> bool {

@@ -1,11 +1,11 @@
 //! The rows of a table, in display order. Entries are light and share the inventory's objects;
 //! cells are built only when needed.
 
-use std::{any::Any, cmp::Ordering, sync::Arc};
+use std::{any::Any, cell::OnceCell, cmp::Ordering, sync::Arc};
 
 use super::{
     data::TableData,
-    filter::{Filter, MatchCache, Searchable},
+    filter::{Filter, MatchCache, SearchText, Searchable},
     id::TableId,
     spec::{Cell, CellAt, Column, Fields, SortKey, TableSpec},
 };
@@ -76,6 +76,8 @@ pub(super) struct List<T: 'static> {
     entries: Vec<Entry<T>>,
     /// Filter results for each entry, valid while the entry and the filter are unchanged.
     matches: Vec<MatchCache>,
+    /// Search text of each entry, computed on demand. Empty until a filter is used.
+    texts: Vec<OnceCell<SearchText>>,
     /// Sort key of each entry, computed on demand. Empty if there is no sort column.
     keys: Vec<Option<SortKey>>,
     /// The filter text and stamp for which `matches` is valid.
@@ -102,6 +104,7 @@ impl<T> List<T> {
             view,
             entries: Vec::new(),
             matches: Vec::new(),
+            texts: Vec::new(),
             keys: Vec::new(),
             matches_for: None,
             keys_for: None,
@@ -122,12 +125,15 @@ impl<T> List<T> {
         self.entries.get(index)
     }
 
-    /// Reloads the objects. Unchanged objects keep their level, filter results and sort key.
+    /// Reloads the objects. Unchanged objects keep their level, filter results, search text and sort
+    /// key.
     fn reload(&mut self, source: &TableData<'_>) {
         let spec = self.spec;
         let mut before = std::mem::take(&mut self.entries).into_iter();
         let old_matches = std::mem::take(&mut self.matches);
         let mut keys = std::mem::take(&mut self.keys);
+        let mut texts = std::mem::take(&mut self.texts);
+        self.texts.reserve(texts.len());
         self.entries.reserve(before.len() + 16);
         self.matches.reserve(before.len() + 16);
         let mut at = 0;
@@ -144,6 +150,10 @@ impl<T> List<T> {
             }));
             let cache = existing.and_then(|index| old_matches.get(index).copied());
             self.matches.push(cache.unwrap_or_default());
+            if !texts.is_empty() {
+                let text = existing.and_then(|index| texts.get_mut(index).map(std::mem::take));
+                self.texts.push(text.unwrap_or_default());
+            }
             if !keys.is_empty() {
                 let key = existing.and_then(|index| keys.get_mut(index)?.take());
                 self.keys.push(key);
@@ -258,7 +268,7 @@ impl<T> List<T> {
     }
 
     fn is_in(&self, entry: &Entry<T>, namespace: Option<&str>) -> bool {
-        is_in(namespace, (self.spec.accessors.namespace)(&entry.object))
+        namespace.is_none() || is_in(namespace, (self.spec.accessors.namespace)(&entry.object))
     }
 
     /// Returns the index of the first shown entry that matches `predicate`.
@@ -276,6 +286,7 @@ struct FilterRow<'l, 's, T: 'static> {
     labels: for<'a> fn(&'a T) -> Option<&'a Labels>,
     object: &'l T,
     source: &'l TableData<'s>,
+    text: Option<&'l OnceCell<SearchText>>,
 }
 
 impl<T> Searchable for FilterRow<'_, '_, T> {
@@ -287,6 +298,10 @@ impl<T> Searchable for FilterRow<'_, '_, T> {
     fn labels(&self) -> Option<&Labels> {
         (self.labels)(self.object)
     }
+
+    fn search_text(&self) -> Option<&OnceCell<SearchText>> {
+        self.text
+    }
 }
 
 impl<T: Send + Sync> Listing for List<T> {
@@ -295,6 +310,9 @@ impl<T: Send + Sync> Listing for List<T> {
         let stamp = (source.now, source.inventory.amounts());
         let columns = self.columns();
         self.invalidate_matches(filter, &columns, stamp);
+        if self.spec.cacheable && !filter.text.is_empty() {
+            self.texts.resize_with(self.entries.len(), OnceCell::new);
+        }
         let (entries, fields, spec) = (&self.entries, &self.fields, self.spec);
         let mut shown: Vec<u32> = (0_u32..)
             .zip(entries)
@@ -313,6 +331,7 @@ impl<T: Send + Sync> Listing for List<T> {
             labels: spec.accessors.labels,
             object: &*entries[at as usize].object,
             source,
+            text: self.texts.get(at as usize),
         });
         self.shown = shown;
         self.sort(source, filter, options, stamp);
