@@ -8,17 +8,13 @@ use tokio::{
     time::{Instant, timeout_at},
 };
 
+use super::lines::Lines;
 use crate::{
     domain::{LogBook, LogKey, Time},
-    sources::{
-        kube::{KubeReader, LogQuery},
-        mask::LogMasker,
-    },
+    sources::kube::{KubeReader, LogQuery},
     tui::Msg,
 };
 
-/// Maximum number of bytes of a line to keep.
-const MAX_LINE_BYTES: usize = 32 * 1024;
 /// Lines are sent to the UI once they have this size or have waited for [`BATCH_DELAY`].
 const BATCH_BYTES: usize = 8 * 1024;
 const BATCH_DELAY: Duration = Duration::from_millis(30);
@@ -111,57 +107,18 @@ async fn forward(
             Ok(None) => None,
         };
         // a line that a lost connection cut is left to the next connection
-        if error.is_none() && !lines.partial.is_empty() {
-            lines.end_line();
+        if error.is_none() {
+            lines.finish();
         }
         tx.send(Msg::LogPart(id, lines.ready)).await.ok();
         return error;
     }
 }
 
-/// Splits bytes into masked lines of limited length.
-#[derive(Default)]
-struct Lines {
-    ready: String,
-    partial: Vec<u8>,
-    /// Number of bytes that did not fit into `partial`.
-    cut: usize,
-    masker: LogMasker,
-}
-
-impl Lines {
-    fn push(&mut self, bytes: &[u8]) {
-        for piece in bytes.split_inclusive(|byte| *byte == b'\n') {
-            let text = piece.strip_suffix(b"\n").unwrap_or(piece);
-            let kept = text.len().min(MAX_LINE_BYTES - self.partial.len());
-            self.partial.extend(&text[..kept]);
-            self.cut += text.len() - kept;
-            if text.len() < piece.len() {
-                self.end_line();
-            }
-        }
-    }
-
-    fn end_line(&mut self) {
-        let line = String::from_utf8_lossy(&self.partial);
-        let line = line.trim_end_matches('\r');
-        let is_stamp = |word: &str| word.starts_with('2') && word.parse::<Time>().is_ok();
-        let stamp = line.split_once(' ').filter(|(word, _)| is_stamp(word));
-        let (stamp, text) = line.split_at(stamp.map_or(0, |(word, _)| word.len() + 1));
-        self.ready.push_str(stamp);
-        self.ready.push_str(&self.masker.mask(text));
-        if self.cut > 0 {
-            self.ready.push_str(&format!(" … {} more bytes", self.cut));
-        }
-        self.ready.push('\n');
-        self.partial.clear();
-        self.cut = 0;
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::console::lines::MAX_LINE_BYTES;
 
     async fn forwarded(chunks: Vec<Result<Vec<u8>, String>>) -> (String, Option<String>) {
         let (tx, mut rx) = mpsc::channel(100);

@@ -5,6 +5,7 @@ mod fix;
 mod forwards;
 mod interactive;
 pub(crate) mod keymap;
+mod lines;
 mod logs;
 mod objects;
 mod reads;

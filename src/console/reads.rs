@@ -2,6 +2,7 @@
 
 use tokio::sync::mpsc;
 
+use super::lines::Lines;
 use crate::{
     domain::{ObjectRef, Text},
     runtime::{backends, context::Ctx},
@@ -51,8 +52,10 @@ pub(super) async fn task_log(ctx: Ctx, id: u64, task: ObjectRef, tx: mpsc::Sende
         let settings = backends::proxmox_settings(&ctx, config)
             .await
             .map_err(|err| err.to_string())?;
+        let mut lines = Lines::default();
         proxmox::task_log(&settings, &task.key.name, |part| {
-            let tx = tx.clone();
+            lines.push(part.as_bytes());
+            let (tx, part) = (tx.clone(), std::mem::take(&mut lines.ready));
             async move { tx.send(Msg::LogPart(id, part)).await.is_ok() }
         })
         .await

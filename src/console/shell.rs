@@ -9,6 +9,7 @@ use tokio::{
     sync::mpsc,
 };
 
+use super::lines::Lines;
 use crate::{
     domain::Time,
     journal::{EntryKind, InFlight, Record},
@@ -228,8 +229,8 @@ impl Drop for ProcessGroup {
     }
 }
 
-/// Forwards output as it arrives and returns the first part of it. Both the channel and the pane's
-/// buffer are bounded.
+/// Forwards output line by line, with secrets masked, and returns the first part of it. Both the
+/// channel and the pane's buffer are bounded.
 async fn forward_output(
     id: u64,
     from: Option<impl AsyncRead + Unpin>,
@@ -241,29 +242,40 @@ async fn forward_output(
         return head;
     };
     let mut buffer = vec![0; 8 * 1024];
-    let mut pending = Vec::new();
-    while let Ok(count @ 1..) = from.read(&mut buffer).await {
-        pending.extend_from_slice(&buffer[..count]);
-        // a UTF-8 character may be split between two reads
-        let whole = match std::str::from_utf8(&pending) {
-            Err(err) if err.error_len().is_none() => err.valid_up_to(),
-            _ => pending.len(),
-        };
-        let text = String::from_utf8_lossy(&pending[..whole]).into_owned();
-        pending.drain(..whole);
+    let mut lines = Lines::default();
+    loop {
+        let count = from.read(&mut buffer).await.unwrap_or_default();
+        lines.push(&buffer[..count]);
+        if count == 0 {
+            lines.finish();
+        }
+        let text = std::mem::take(&mut lines.ready);
         if head.len() < MAX_HEAD {
             head.push_str(&text);
         }
-        if tx.send(Msg::LogPart(id, text)).await.is_err() {
-            break;
+        let is_closed = !text.is_empty() && tx.send(Msg::LogPart(id, text)).await.is_err();
+        if is_closed || count == 0 {
+            return head;
         }
     }
-    head
 }
 
 #[cfg(test)]
 mod tests {
-    use super::error_line;
+    use super::*;
+
+    #[tokio::test]
+    async fn output_is_masked_even_if_a_secret_spans_two_reads() {
+        let output = b"ok\npassword=Zx81".chain(&b"kqPw\nno line break"[..]);
+        let (tx, mut rx) = mpsc::channel(8);
+        let head = forward_output(1, Some(output), &tx).await;
+        let mut shown = String::new();
+        while let Ok(Msg::LogPart(1, part)) = rx.try_recv() {
+            shown.push_str(&part);
+        }
+        assert_eq!(shown, "ok\npassword=***\nno line break\n");
+        assert_eq!(head, shown);
+    }
 
     #[test]
     fn error_line_prefers_a_line_that_starts_with_error() {
