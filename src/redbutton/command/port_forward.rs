@@ -225,7 +225,7 @@ impl fmt::Display for PortForward {
     }
 }
 
-fn loopback(address: &str) -> Result<IpAddr, PortForwardError> {
+pub(super) fn loopback(address: &str) -> Result<IpAddr, PortForwardError> {
     match address.parse::<IpAddr>() {
         Ok(parsed) if parsed.is_loopback() => Ok(parsed),
         _ if address == "localhost" => Ok(LOOPBACK),

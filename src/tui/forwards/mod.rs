@@ -32,11 +32,12 @@ pub(super) fn is_possible(app: &App, object: &ObjectRef) -> bool {
 /// Starts a typed command in the background if it is a plain port-forward. Returns whether it is
 /// one.
 pub(super) fn start_typed(app: &mut App, judgement: &Judgement) -> bool {
-    if judgement.shell || !runs_freely(judgement) {
+    if judgement.shell {
         return false;
     }
     match PortForward::from_line(&judgement.line) {
         None => return false,
+        Some(Ok(_)) if !runs_freely(judgement) => return false,
         Some(_) if app.opening != StartMode::Live => app.notify(NOT_LIVE),
         Some(Ok(command)) => start(app, command),
         Some(Err(err)) => app.notify(err.to_string()),

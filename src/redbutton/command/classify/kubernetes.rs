@@ -13,6 +13,7 @@ use crate::redbutton::{
             invocation::Call,
             keywords::{self, Keyword},
         },
+        port_forward::loopback,
         verdict::{Part, Verdict, destructive, needs_confirmation, part},
         words::{base_name, joined},
     },
@@ -93,6 +94,9 @@ pub(super) fn adjust(call: &Call, found: Part) -> Part {
             needs_confirmation(command, "stops all of its pods", "--replicas=0").always_confirm()
         }
         "scale" if selects_many(call) && replicas(call).any(is_expanded) => found.always_confirm(),
+        "port-forward" | "proxy" if !listens_on_loopback(call) => {
+            needs_confirmation(command, "lets other machines connect", "--address").always_confirm()
+        }
         "label" | "annotate" | "set" if removes_key(call) => found.always_confirm(),
         _ => found,
     }
@@ -226,6 +230,11 @@ fn is_opaque_patch(call: &Call) -> bool {
     let is_readable = |patch: &str| !is_expanded(patch) && manifest::assignments(patch).is_some();
     SENSITIVE_KINDS.contains(&kind.trim_end_matches('s'))
         && !values(call, "-p", "--patch").any(is_readable)
+}
+
+fn listens_on_loopback(call: &Call) -> bool {
+    let mut addresses = values(call, "--address", "--address").flat_map(|list| list.split(','));
+    addresses.all(|address| loopback(address).is_ok())
 }
 
 fn replicas<'w>(call: &Call<'w>) -> impl Iterator<Item = &'w str> {
