@@ -1,6 +1,9 @@
 //! Reads the resource tree, diff and sync windows of one application on demand.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    fmt::Display,
+};
 
 use serde_json::Value;
 use similar::{ChangeTag, TextDiff};
@@ -60,7 +63,7 @@ pub async fn details(
         Err(err) => gaps.add("tree", &err),
     }
     match managed {
-        Ok(response) => out.differences = differences(&response),
+        Ok(response) => out.differences = differences(&response, &mut gaps),
         Err(err) => gaps.add("differences", &err),
     }
     match windows_response {
@@ -81,8 +84,8 @@ pub async fn details(
 struct Gaps(Vec<(String, Vec<&'static str>)>);
 
 impl Gaps {
-    fn add(&mut self, part: &'static str, err: &ArgoError) {
-        let message = err.to_string();
+    fn add(&mut self, part: &'static str, reason: &impl Display) {
+        let message = reason.to_string();
         match self.0.iter_mut().find(|(existing, _)| *existing == message) {
             Some((_, parts)) => parts.push(part),
             None => self.0.push((message, vec![part])),
@@ -168,13 +171,17 @@ fn tree_node(node: Json<'_>, depth: usize, orphaned: bool) -> TreeNode {
     }
 }
 
-fn differences(response: &Value) -> Vec<Difference> {
-    Json(response)
-        .list("items")
+fn differences(response: &Value, gaps: &mut Gaps) -> Vec<Difference> {
+    let items = Json(response).list("items");
+    let mut all = items
         .filter(|item| !item.flag("hook"))
-        .filter_map(difference)
-        .take(MAX_DIFFERENCES)
-        .collect()
+        .filter_map(difference);
+    let shown = all.by_ref().take(MAX_DIFFERENCES).collect();
+    if all.next().is_some() {
+        let limit = format!("only the first {MAX_DIFFERENCES} objects are shown");
+        gaps.add("further differences", &limit);
+    }
+    shown
 }
 
 fn difference(item: Json<'_>) -> Option<Difference> {
@@ -370,9 +377,29 @@ mod tests {
         );
     }
 
+    fn all_differences(response: &Value) -> Vec<Difference> {
+        let mut gaps = Gaps::default();
+        let found = differences(response, &mut gaps);
+        assert!(gaps.into_lines().is_empty());
+        found
+    }
+
+    #[test]
+    fn differences_beyond_the_limit_are_reported_as_not_read() {
+        let missing = serde_json::json!({"kind": "A", "name": "a", "targetState": "{}"});
+        let response = |count| serde_json::json!({"items": vec![&missing; count]});
+        assert_eq!(all_differences(&response(40)).len(), 40);
+        let mut gaps = Gaps::default();
+        assert_eq!(differences(&response(41), &mut gaps).len(), 40);
+        assert_eq!(
+            gaps.into_lines(),
+            ["further differences: only the first 40 objects are shown"]
+        );
+    }
+
     #[test]
     fn only_what_differs_is_shown_with_both_sides() {
-        let found = differences(&recorded(include_str!(
+        let found = all_differences(&recorded(include_str!(
             "../../../tests/fixtures/recordings/argocd/managed-out-of-sync.json"
         )));
         let names: Vec<&str> = found
@@ -399,7 +426,7 @@ mod tests {
 
     #[test]
     fn distinguishes_missing_and_extra_objects() {
-        let found = differences(&recorded(
+        let found = all_differences(&recorded(
             r#"{"items":[{"kind":"A","name":"gone","liveState":"null","targetState":"{\"kind\":\"A\"}"},{"kind":"A","name":"extra","liveState":"{\"kind\":\"A\"}","targetState":"null"},{"kind":"A","name":"same","liveState":"{\"kind\":\"A\"}","targetState":"{\"kind\":\"A\"}"}]}"#,
         ));
         let kinds: Vec<_> = found.iter().map(|difference| difference.kind).collect();
