@@ -77,10 +77,11 @@ fn check_storage(
     let Some(class) = all_classes.iter().find(|class| class.class == *name) else {
         let names: Vec<&str> = all_classes.iter().map(|class| &*class.class).collect();
         let (level, text) = if inventory.freshness(Kind::StorageClass).is_complete() {
-            let text = format!(
-                "StorageClass {name} not found; available: {}",
-                names.join(", ")
-            );
+            let available = match names.as_slice() {
+                [] => "none".into(),
+                names => names.join(", "),
+            };
+            let text = format!("StorageClass {name} not found; available: {available}");
             (Level::Critical, text)
         } else {
             (Level::Warning, "StorageClasses could not be read".into())

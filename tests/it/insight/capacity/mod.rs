@@ -181,6 +181,10 @@ fn taints_quotas_and_storage_class_capacity_are_considered() {
         Level::Critical,
         "StorageClass nfs not found; available: lvm",
     );
+    let mut without_classes = cluster.clone();
+    without_classes.classes = Default::default();
+    let answer = simulate(&without_classes, &neutral, "1/1Gi nfs/1Gi");
+    assert_reason(&answer, Level::Critical, "available: none");
     let mut request = WorkloadRequest::parse("2 x 1/1Gi", &neutral).unwrap();
     request.namespace = "a".into();
     let answer = what_if(&cluster, &neutral, &request);
