@@ -73,6 +73,11 @@ struct State {
     changes: VecDeque<Change>,
     /// Changes up to this version have been dropped from the history.
     compacted: u64,
+    /// The version of the last dropped change, by group and plural. As with the API server's watch
+    /// caches, changes to one kind do not expire the versions of another.
+    expired: BTreeMap<(&'static str, &'static str), u64>,
+    /// Versions before this one have expired for every kind.
+    expired_for_all: u64,
     created_count: u64,
     logs: BTreeMap<(String, String, String, bool), String>,
     /// Faults by kind and key. They are not visible in the objects.
@@ -96,6 +101,7 @@ impl Default for World {
         let state = State {
             version: 1000,
             compacted: 999,
+            expired_for_all: 999,
             ..State::default()
         };
         Self {
@@ -164,6 +170,7 @@ impl World {
         self.with(|state| {
             state.changes.clear();
             state.compacted = state.version;
+            state.expired_for_all = state.version;
         });
     }
 
@@ -368,6 +375,8 @@ impl State {
         while self.changes.len() > MAX_CHANGES {
             if let Some(oldest) = self.changes.pop_front() {
                 self.compacted = oldest.version;
+                self.expired
+                    .insert((oldest.group, oldest.plural), oldest.version);
             }
         }
     }
@@ -395,4 +404,23 @@ pub fn object_key(kind: &ServedKind, object: &Value) -> ObjectKey {
             .unwrap_or_default()
             .to_owned(),
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn changes_to_one_kind_do_not_expire_the_versions_of_another() {
+        let world = World::default();
+        let before = world.version();
+        for _ in 0..=MAX_CHANGES {
+            let object = json!({"kind": "ConfigMap", "metadata": {"namespace": "a", "name": format!("n{}", world.version())}});
+            world.create(object, "").unwrap();
+        }
+        let is_expired = |kind| world.since(of_kind(kind).unwrap(), before).is_none();
+        assert!(is_expired("ConfigMap") && !is_expired("Service"));
+        world.compact();
+        assert!(is_expired("Service"));
+    }
 }

@@ -12,7 +12,7 @@ use axum::{
 };
 use jiff::Timestamp;
 use serde_json::{Value, json};
-use tokio::sync::mpsc;
+use tokio::{sync::mpsc, time::Instant};
 
 use super::{
     kinds::ServedKind,
@@ -192,7 +192,9 @@ async fn follow(lab: &Lab, request: &KubeRequest, tx: &Sender, from: Option<u64>
             version
         }
     };
+    let mut next_bookmark = Instant::now() + BOOKMARK;
     loop {
+        let seen = lab.world.version();
         let Some(changes) = lab.world.since(request.kind, at) else {
             // A client that receives this error lists again.
             send(
@@ -210,10 +212,11 @@ async fn follow(lab: &Lab, request: &KubeRequest, tx: &Sender, from: Option<u64>
                 return;
             }
         }
+        at = at.max(seen);
         tokio::select! {
             changed = updates.changed() => if changed.is_err() { return },
-            () = tokio::time::sleep(BOOKMARK) => {
-                at = at.max(lab.world.version());
+            () = tokio::time::sleep_until(next_bookmark) => {
+                next_bookmark = Instant::now() + BOOKMARK;
                 if request.flag("allowWatchBookmarks") && !bookmark(tx, request, at, false).await {
                     return;
                 }

@@ -112,7 +112,8 @@ impl World {
     #[must_use]
     pub fn since(&self, kind: &ServedKind, version: u64) -> Option<Vec<Change>> {
         self.with(|state| {
-            if version < state.compacted {
+            let expired = state.expired.get(&(kind.group, kind.plural));
+            if version < state.expired_for_all || expired.is_some_and(|last| version < *last) {
                 return None;
             }
             // Versions only increase, so older changes can be skipped.
