@@ -29,8 +29,6 @@ pub(super) struct WatchProgress {
     pub(super) stream: bool,
     /// Keys seen in the streaming list.
     pub(super) seen: BTreeSet<Key>,
-    /// Size of the streaming list, in bytes.
-    pub(super) streamed_bytes: usize,
     /// Whether the server has yet to confirm that it resumes from the requested version.
     pub(super) unconfirmed: bool,
     started: Instant,
@@ -43,7 +41,6 @@ impl WatchProgress {
             frames,
             stream,
             seen: BTreeSet::new(),
-            streamed_bytes: 0,
             unconfirmed,
             started: Instant::now(),
         }

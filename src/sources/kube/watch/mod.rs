@@ -12,7 +12,7 @@ mod retry_log;
 mod stall;
 mod state;
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use http_body_util::BodyExt;
 use kube::client::Body;
@@ -42,9 +42,9 @@ const INITIAL_BACKOFF: Duration = Duration::from_millis(250);
 /// Maximum delay between attempts, so that watching resumes within ten seconds after a server
 /// recovers.
 const MAX_BACKOFF: Duration = Duration::from_secs(6);
-/// A streaming list larger than this leaves up to 500 kB of buffers in its connection, so the watch
-/// continues on a new one.
-const LARGE_LIST_BYTES: usize = 64 * 1024;
+/// If a resource version expires again within this time, the next list waits. Otherwise a server
+/// whose history is shorter than a list takes would be listed without a pause.
+const MIN_EXPIRY_INTERVAL: Duration = Duration::from_secs(30);
 /// Server-side timeout of a watch. The next watch resumes from the same resource version.
 const WATCH_SECONDS: u64 = 290;
 /// A resumed watch counts as live after this long without an event. An error inside the stream
@@ -73,6 +73,7 @@ impl Watcher {
             log: RetryLog::new(self.kind, self.namespace.clone()),
         };
         let mut backoff = INITIAL_BACKOFF;
+        let mut expired_at: Option<Instant> = None;
         loop {
             let err = match self.list_and_watch(&mut state).await {
                 WatchEnd::Shutdown => return None,
@@ -100,7 +101,11 @@ impl Watcher {
                 WatchEnd::Failed(ReadError::Gone) => {
                     state.log.restart("the resource version is too old");
                     state.version.clear();
-                    continue;
+                    let before = expired_at.replace(Instant::now());
+                    if before.is_none_or(|at| at.elapsed() > MIN_EXPIRY_INTERVAL) {
+                        continue;
+                    }
+                    ReadError::Gone
                 }
                 WatchEnd::Failed(err @ (ReadError::Forbidden(..) | ReadError::NotFound(_))) => {
                     return Some(err);
@@ -317,15 +322,9 @@ impl Watcher {
             };
             self.getter.mark_received();
             let Ok(part) = part.into_data() else { continue };
-            if !state.listed {
-                progress.streamed_bytes += part.len();
-            }
             self.handle_chunk(state, &mut progress, &part).await?;
             if detector.reset() && state.listed {
                 self.report_live(state).await?;
-            }
-            if progress.streamed_bytes > LARGE_LIST_BYTES && state.listed {
-                return Ok(WatchEnd::Resume);
             }
         }
     }

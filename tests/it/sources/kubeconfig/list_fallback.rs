@@ -1,5 +1,5 @@
-//! Clusters where watches do not work: a user who may only list, and a proxy that closes every
-//! stream.
+//! Clusters where watches do not work: a user who may only list, a proxy that closes every stream,
+//! and resource versions that keep expiring.
 
 use std::{
     path::PathBuf,
@@ -209,4 +209,16 @@ async fn watches_that_are_reset_fall_back_to_polling() {
     };
     // The retries finish before the first list, so the data is never stale.
     assert_falls_back_to_polling(&mut NoWatchFixture::open(broken).await).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn versions_that_keep_expiring_are_retried_with_a_backoff() {
+    let mut lab = NoWatchFixture::open(|| StatusCode::GONE.into_response()).await;
+    let waits = |console: &Console| match console.inventory.freshness(Kind::Pod) {
+        Freshness::Unreachable { why, retry } => why.contains("too old") && retry.is_some(),
+        _ => false,
+    };
+    lab.until("waiting to retry", waits).await;
+    let requests = lab.pod_requests();
+    assert!(requests < REQUEST_LIMIT, "{requests} requests");
 }
