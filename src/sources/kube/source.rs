@@ -242,7 +242,7 @@ impl ClusterTasks {
 
     /// Fetches the table of all pods. Errors are ignored because the watch reports them.
     async fn first_screen(self: Arc<Self>, done: oneshot::Sender<()>) {
-        if let Ok(rows) = pod_table::pod_rows(&self.getter).await {
+        if let Ok(rows) = pod_table::pod_rows(&self.getter, &self.translator).await {
             self.tx.send(Update::PodRows(rows)).await.ok();
         }
         done.send(()).ok();

@@ -17,10 +17,11 @@ use serde_json::Value;
 use tokio_util::io::{StreamReader, SyncIoBridge};
 
 use crate::{
-    domain::{Interner, Key, PodRow, Text},
+    domain::{Key, PodRow, Text},
     sources::kube::{
         client::http::{Getter, PROTOBUF, ReadError},
         decode,
+        translate::{SharedTranslator, Translator},
         wire::null,
     },
 };
@@ -33,11 +34,15 @@ const CONCURRENT_REQUESTS: usize = 6;
 /// Size of the read buffer, in bytes.
 const BUFFER_BYTES: usize = 64 * 1024;
 
-/// Fetches the table of all pods.
-pub(in crate::sources::kube) async fn pod_rows(getter: &Getter) -> Result<Vec<PodRow>, ReadError> {
+/// Fetches the table of all pods. Its strings are interned by `translator`, so that the pods reuse
+/// them. Freed with the rows, they would leave gaps all over the heap.
+pub(in crate::sources::kube) async fn pod_rows(
+    getter: &Getter,
+    translator: &SharedTranslator,
+) -> Result<Vec<PodRow>, ReadError> {
     match namespaces(getter).await {
-        Ok(names) => by_namespace(getter, names).await,
-        Err(ReadError::Forbidden(..)) => with_metadata(getter).await,
+        Ok(names) => by_namespace(getter, names, translator).await,
+        Err(ReadError::Forbidden(..)) => with_metadata(getter, translator.clone()).await,
         Err(err) => Err(err),
     }
 }
@@ -49,7 +54,11 @@ async fn namespaces(getter: &Getter) -> Result<Vec<String>, ReadError> {
     Ok(decode::names(form, body)?)
 }
 
-async fn by_namespace(getter: &Getter, names: Vec<String>) -> Result<Vec<PodRow>, ReadError> {
+async fn by_namespace(
+    getter: &Getter,
+    names: Vec<String>,
+    translator: &SharedTranslator,
+) -> Result<Vec<PodRow>, ReadError> {
     let mut tables = stream::iter(names)
         .map(|namespace| async move {
             let path =
@@ -58,13 +67,12 @@ async fn by_namespace(getter: &Getter, names: Vec<String>) -> Result<Vec<PodRow>
             Ok::<_, ReadError>((namespace, body))
         })
         .buffered(CONCURRENT_REQUESTS);
-    let mut shared = Interner::new();
     let mut rows = Vec::new();
     while let Some((namespace, body)) = tables.try_next().await? {
-        let namespace = shared.text(&namespace);
+        let namespace = translator.with(|strings| strings.text(&namespace));
         let table = Table {
             namespace: Some(&namespace),
-            names: &mut shared,
+            translator,
             rows: &mut rows,
         };
         read(table, &mut serde_json::Deserializer::from_slice(&body))?;
@@ -72,7 +80,10 @@ async fn by_namespace(getter: &Getter, names: Vec<String>) -> Result<Vec<PodRow>
     Ok(rows)
 }
 
-async fn with_metadata(getter: &Getter) -> Result<Vec<PodRow>, ReadError> {
+async fn with_metadata(
+    getter: &Getter,
+    translator: SharedTranslator,
+) -> Result<Vec<PodRow>, ReadError> {
     let (_, response) = getter
         .open(
             "/api/v1/pods?includeObject=Metadata&resourceVersion=0",
@@ -86,7 +97,10 @@ async fn with_metadata(getter: &Getter) -> Result<Vec<PodRow>, ReadError> {
     let bytes = SyncIoBridge::new(StreamReader::new(Box::pin(stream)));
     tokio::task::spawn_blocking(move || {
         let bytes = BufReader::with_capacity(BUFFER_BYTES, bytes);
-        read_with_metadata(&mut serde_json::Deserializer::from_reader(bytes))
+        read_with_metadata(
+            &mut serde_json::Deserializer::from_reader(bytes),
+            &translator,
+        )
     })
     .await
     .map_err(|err| ReadError::Unreadable(err.to_string().into()))?
@@ -95,11 +109,12 @@ async fn with_metadata(getter: &Getter) -> Result<Vec<PodRow>, ReadError> {
 /// Reads a table whose rows include their namespace.
 fn read_with_metadata<'de, R: serde_json::de::Read<'de>>(
     from: &mut serde_json::Deserializer<R>,
+    translator: &SharedTranslator,
 ) -> Result<Vec<PodRow>, ReadError> {
     let mut rows = Vec::new();
     let table = Table {
         namespace: None,
-        names: &mut Interner::new(),
+        translator,
         rows: &mut rows,
     };
     read(table, from)?;
@@ -119,7 +134,7 @@ fn read<'de, R: serde_json::de::Read<'de>>(
 struct Table<'t> {
     /// The namespace of all rows, if the rows do not include it.
     namespace: Option<&'t Text>,
-    names: &'t mut Interner,
+    translator: &'t SharedTranslator,
     rows: &'t mut Vec<PodRow>,
 }
 
@@ -211,27 +226,24 @@ impl ColumnIndexes {
 }
 
 impl Table<'_> {
-    fn row(&mut self, columns: ColumnIndexes, row: &Row) -> PodRow {
+    fn row(&self, columns: ColumnIndexes, row: &Row, strings: &mut Translator) -> PodRow {
         let meta = &row.object.metadata;
         let namespace = match self.namespace {
             Some(namespace) => namespace.clone(),
-            None => self.names.text(&meta.namespace),
+            None => strings.text(&meta.namespace),
         };
+        let name = Some(strings.text(&meta.name)).filter(|name| !name.is_empty());
         let mut cell = |index: Option<usize>| -> Text {
             match index.and_then(|index| row.cells.get(index)) {
-                Some(Value::String(text)) => self.names.text(text),
-                Some(Value::Null) | None => self.names.text(""),
-                Some(other) => self.names.text(&other.to_string()),
+                Some(Value::String(text)) => strings.text(text),
+                Some(Value::Null) | None => Text::new(),
+                Some(other) => strings.text(&other.to_string()),
             }
         };
         PodRow {
             pod: Key {
                 namespace,
-                name: if meta.name.is_empty() {
-                    cell(columns.name)
-                } else {
-                    meta.name.as_str().into()
-                },
+                name: name.unwrap_or_else(|| cell(columns.name)),
             },
             ready: cell(columns.ready),
             status: cell(columns.status),
@@ -267,7 +279,10 @@ impl<'de> Visitor<'de> for Rows<'_, '_> {
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut rows: A) -> Result<(), A::Error> {
         while let Some(row) = rows.next_element::<Row>()? {
-            let row = self.1.row(self.0, &row);
+            let row = self
+                .1
+                .translator
+                .with(|strings| self.1.row(self.0, &row, strings));
             self.1.rows.push(row);
         }
         Ok(())
@@ -279,7 +294,8 @@ mod tests {
     use super::*;
 
     fn rows(body: &str) -> Vec<PodRow> {
-        read_with_metadata(&mut serde_json::Deserializer::from_str(body)).unwrap()
+        let mut body = serde_json::Deserializer::from_str(body);
+        read_with_metadata(&mut body, &SharedTranslator::default()).unwrap()
     }
 
     fn recording() -> String {
@@ -312,7 +328,7 @@ mod tests {
         let mut bare = Vec::new();
         let reader = Table {
             namespace: Some(&namespace),
-            names: &mut Interner::new(),
+            translator: &SharedTranslator::default(),
             rows: &mut bare,
         };
         read(
@@ -326,6 +342,16 @@ mod tests {
             assert_eq!(&*bare.pod.namespace, "somewhere");
             assert_eq!(bare.node, whole.node);
         }
+    }
+
+    #[test]
+    fn rows_share_their_names_with_the_pods() {
+        let (translator, table) = (SharedTranslator::default(), recording());
+        let mut body = serde_json::Deserializer::from_str(&table);
+        let rows = read_with_metadata(&mut body, &translator).unwrap();
+        let name = &rows[0].pod.name;
+        let of_pod = translator.with(|strings| strings.text(name));
+        assert!(Text::ptr_eq(name, &of_pod));
     }
 
     #[test]
