@@ -1,13 +1,107 @@
 //! All objects of one kind, sorted by namespace and name.
 
-use std::{cmp::Ordering, sync::Arc};
+use std::{cmp::Ordering, hash::BuildHasher, sync::Arc};
+
+use rustc_hash::FxBuildHasher;
 
 use crate::domain::{HasMeta, Key};
 
 /// Maximum number of objects in a part. A part that grows beyond this is split in half.
 const MAX_PART_LEN: usize = 128;
 
-type Part<T> = Arc<Vec<Arc<T>>>;
+/// Consecutive objects of a table. A search reads the objects as little as possible, because they
+/// are rarely in the CPU's cache.
+#[derive(Debug)]
+struct Part<T> {
+    /// The key of the last object.
+    last: Key,
+    rows: Arc<Rows<T>>,
+}
+
+#[derive(Debug)]
+struct Rows<T> {
+    objects: Vec<Arc<T>>,
+    /// The [`tag`] of each object.
+    tags: Vec<u8>,
+}
+
+impl<T> Clone for Part<T> {
+    fn clone(&self) -> Self {
+        Self {
+            last: self.last.clone(),
+            rows: self.rows.clone(),
+        }
+    }
+}
+
+impl<T> Clone for Rows<T> {
+    fn clone(&self) -> Self {
+        Self {
+            objects: self.objects.clone(),
+            tags: self.tags.clone(),
+        }
+    }
+}
+
+impl<T: HasMeta> Part<T> {
+    fn of(object: Arc<T>) -> Self {
+        let last = object.meta().key.clone();
+        let rows = Arc::new(Rows {
+            tags: vec![tag(&last.namespace, &last.name)],
+            objects: vec![object],
+        });
+        Self { last, rows }
+    }
+
+    fn position(&self, namespace: &str, name: &str) -> Option<usize> {
+        let Rows { objects, tags } = &*self.rows;
+        memchr::memchr_iter(tag(namespace, name), tags)
+            .find(|at| compare(&objects[*at].meta().key, namespace, name).is_eq())
+    }
+
+    /// Returns the number of objects that are sorted before a key.
+    fn count_before(&self, namespace: &str, name: &str) -> usize {
+        let objects = &self.rows.objects;
+        objects.partition_point(|object| compare(&object.meta().key, namespace, name).is_lt())
+    }
+
+    fn edit<R>(&mut self, edit: impl FnOnce(&mut Rows<T>) -> R) -> R {
+        let result = edit(Arc::make_mut(&mut self.rows));
+        if let Some(last) = self.rows.objects.last() {
+            self.last = last.meta().key.clone();
+        }
+        result
+    }
+
+    /// Moves the second half of the objects to a new part.
+    fn split(&mut self) -> Self {
+        let last = self.last.clone();
+        let rows = self.edit(|rows| {
+            let second = Rows {
+                objects: rows.objects.split_off(MAX_PART_LEN / 2),
+                tags: rows.tags.split_off(MAX_PART_LEN / 2),
+            };
+            rows.objects.shrink_to_fit();
+            rows.tags.shrink_to_fit();
+            Arc::new(second)
+        });
+        Self { last, rows }
+    }
+}
+
+/// Hashes a key to one byte, which rules out nearly all other objects of a part.
+fn tag(namespace: &str, name: &str) -> u8 {
+    FxBuildHasher.hash_one((namespace, name)).to_le_bytes()[0]
+}
+
+fn compare(key: &Key, namespace: &str, name: &str) -> Ordering {
+    // Objects from one source share their namespace strings.
+    if std::ptr::eq(&*key.namespace, namespace) {
+        key.name.as_str().cmp(name)
+    } else {
+        (&*key.namespace, &*key.name).cmp(&(namespace, name))
+    }
+}
 
 /// Objects of one kind, keyed by their own metadata. Cloning is cheap: clones share the data, and a
 /// change copies only the part that contains the changed object.
@@ -34,64 +128,52 @@ impl<T> Table<T> {
     }
 }
 
-/// The position of an object, or the position at which it would be inserted.
-struct TablePosition {
-    part: usize,
-    index: usize,
-    found: bool,
-}
-
-fn compare<T: HasMeta>(object: &T, namespace: &str, name: &str) -> Ordering {
-    let key = &object.meta().key;
-    // Objects from one source share their namespace strings.
-    let shared = std::ptr::eq(&*key.namespace, namespace);
-    if shared {
-        key.name.as_str().cmp(name)
-    } else {
-        (&*key.namespace, &*key.name).cmp(&(namespace, name))
-    }
-}
-
 impl<T: HasMeta> Table<T> {
     /// Inserts an object and returns the one it replaces.
     pub fn put(&mut self, object: Arc<T>) -> Option<Arc<T>> {
-        let key = &object.meta().key;
-        let position = self.locate(&key.namespace, &key.name);
+        let Key { namespace, name } = &object.meta().key;
+        let nth = self.part_of(namespace, name);
         let parts = Arc::make_mut(&mut self.parts);
-        if position.found {
-            let part = Arc::make_mut(&mut parts[position.part]);
-            return Some(std::mem::replace(&mut part[position.index], object));
+        let is_last = nth == parts.len();
+        if let Some(part) = parts.get_mut(nth)
+            && let Some(at) = part.position(namespace, name)
+        {
+            let rows = Arc::make_mut(&mut part.rows);
+            return Some(std::mem::replace(&mut rows.objects[at], object));
         }
         self.len += 1;
-        if position.part == parts.len()
-            || (position.index == MAX_PART_LEN && position.part + 1 == parts.len())
-        {
+        let has_room = |part: &Part<T>| part.rows.objects.len() < MAX_PART_LEN;
+        if is_last && !parts.last().is_some_and(has_room) {
             // Lists arrive sorted, so start a new part and leave the last one full.
-            parts.push(Arc::new(vec![object]));
+            parts.push(Part::of(object));
             return None;
         }
-        let part = Arc::make_mut(&mut parts[position.part]);
-        part.insert(position.index, object);
-        if part.len() > MAX_PART_LEN {
-            let second = part.split_off(MAX_PART_LEN / 2);
-            part.shrink_to_fit();
-            parts.insert(position.part + 1, Arc::new(second));
+        let nth = nth - usize::from(is_last);
+        let part = &mut parts[nth];
+        let (at, tag) = (part.count_before(namespace, name), tag(namespace, name));
+        part.edit(|rows| {
+            rows.objects.insert(at, object);
+            rows.tags.insert(at, tag);
+        });
+        if part.rows.objects.len() > MAX_PART_LEN {
+            let second = part.split();
+            parts.insert(nth + 1, second);
         }
         None
     }
 
     /// Removes and returns an object.
     pub fn remove(&mut self, key: &Key) -> Option<Arc<T>> {
-        let position = self.locate(&key.namespace, &key.name);
-        if !position.found {
-            return None;
-        }
+        let nth = self.part_of(&key.namespace, &key.name);
+        let at = self.parts.get(nth)?.position(&key.namespace, &key.name)?;
         self.len -= 1;
         let parts = Arc::make_mut(&mut self.parts);
-        let part = Arc::make_mut(&mut parts[position.part]);
-        let object = part.remove(position.index);
-        if part.is_empty() {
-            parts.remove(position.part);
+        let object = parts[nth].edit(|rows| {
+            rows.tags.remove(at);
+            rows.objects.remove(at)
+        });
+        if parts[nth].rows.objects.is_empty() {
+            parts.remove(nth);
         }
         Some(object)
     }
@@ -105,41 +187,30 @@ impl<T: HasMeta> Table<T> {
     /// Returns the object with the given namespace and name.
     #[must_use]
     pub fn find(&self, namespace: &str, name: &str) -> Option<&Arc<T>> {
-        let position = self.locate(namespace, name);
-        position
-            .found
-            .then(|| &self.parts[position.part][position.index])
+        let part = self.parts.get(self.part_of(namespace, name))?;
+        Some(&part.rows.objects[part.position(namespace, name)?])
     }
 
-    fn locate(&self, namespace: &str, name: &str) -> TablePosition {
-        // Find the first part whose last object is not less than the key, or else the last part.
-        let part = self.parts.partition_point(|part| {
-            part.last()
-                .is_some_and(|last| compare(&**last, namespace, name) == Ordering::Less)
-        });
-        let part = part.min(self.parts.len().saturating_sub(1));
-        let found = self.parts.get(part).map_or(Err(0), |objects| {
-            objects.binary_search_by(|object| compare(&**object, namespace, name))
-        });
-        TablePosition {
-            part,
-            index: found.unwrap_or_else(|at| at),
-            found: found.is_ok(),
-        }
+    /// Returns the index of the first part that does not end before a key, or the number of parts.
+    fn part_of(&self, namespace: &str, name: &str) -> usize {
+        self.parts
+            .partition_point(|part| compare(&part.last, namespace, name).is_lt())
     }
 
     /// Iterates over all objects, sorted by namespace and name.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = &Arc<T>> {
-        self.parts.iter().flat_map(|part| part.iter())
+        self.parts.iter().flat_map(|part| part.rows.objects.iter())
     }
 
     /// Iterates over the objects of one namespace, sorted by name.
     pub fn in_namespace<'a>(&'a self, namespace: &'a str) -> impl Iterator<Item = &'a Arc<T>> {
-        let from = self.locate(namespace, "");
-        self.parts[from.part.min(self.parts.len())..]
+        let parts = &self.parts[self.part_of(namespace, "")..];
+        let first = parts.first();
+        let skipped = first.map_or(0, |part| part.count_before(namespace, ""));
+        parts
             .iter()
             .enumerate()
-            .flat_map(move |(nth, part)| &part[if nth == 0 { from.index } else { 0 }..])
+            .flat_map(move |(nth, part)| &part.rows.objects[if nth == 0 { skipped } else { 0 }..])
             .take_while(move |object| *object.meta().key.namespace == *namespace)
     }
 
@@ -205,9 +276,26 @@ mod tests {
                 let expected = map.values().filter(|object| *object.meta.key.namespace == *namespace);
                 prop_assert!(table.in_namespace(&namespace).eq(expected));
             }
-            prop_assert!(map.keys().all(|key| table.get(key).is_some()));
+            for key in (0..600).map(|number| object(number, 0).meta.key.clone()) {
+                prop_assert_eq!(table.get(&key), map.get(&key));
+            }
             prop_assert!(before.is_empty());
         }
+    }
+
+    #[test]
+    fn objects_that_arrive_sorted_fill_their_parts() {
+        let mut table = Table::default();
+        let objects: Vec<_> = (0..300).map(|nth| object(nth * 7, 1)).collect();
+        for object in &objects {
+            table.put(object.clone());
+        }
+        assert_eq!(table.parts.len(), objects.len().div_ceil(MAX_PART_LEN));
+        assert!(
+            objects
+                .iter()
+                .all(|object| table.get(&object.meta.key) == Some(object))
+        );
     }
 
     #[test]
