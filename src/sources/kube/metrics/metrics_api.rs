@@ -1,5 +1,5 @@
 //! Streaming parser for metrics.k8s.io lists. The list of all pods is megabytes long and is fetched
-//! every 15 seconds.
+//! at least once a minute.
 
 use std::borrow::Cow;
 

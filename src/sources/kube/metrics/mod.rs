@@ -26,7 +26,7 @@ use metrics_api::{MetricsItem, MetricsParser, Usage};
 const MIN_METRICS_INTERVAL: Duration = Duration::from_secs(15);
 /// The poll interval grows by this much per pod, once that exceeds the minimum. Metrics for 10,000
 /// pods take much of 0.1 s of CPU time and change little.
-const INTERVAL_PER_POD: Duration = Duration::from_millis(3);
+const INTERVAL_PER_POD: Duration = Duration::from_millis(6);
 /// Upper limit of the poll interval, regardless of the number of pods.
 const MAX_METRICS_INTERVAL: Duration = Duration::from_secs(60);
 const KUBELET_INTERVAL: Duration = Duration::from_secs(60);
