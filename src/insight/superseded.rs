@@ -19,11 +19,10 @@ pub(crate) fn pod(inventory: &Inventory, pod: &Pod) -> bool {
         }
         Some(owner) if matches!(&*owner.kind, "ReplicaSet" | "DaemonSet") => {
             // an eviction stays relevant for as long as its event exists
-            let is_recent = !inventory.events_about("Pod", &pod.meta).is_empty();
-            let workload = inventory.object(&inventory.workload_of(&pod.reference()));
-            !is_recent
-                && pod.reason != "Evicted"
-                && matches!(workload, Some(Object::Workload(controller)) if controller.ready >= controller.desired)
+            let workload = || inventory.object(&inventory.workload_of(&pod.reference()));
+            pod.reason != "Evicted"
+                && inventory.events_about("Pod", &pod.meta).is_empty()
+                && matches!(workload(), Some(Object::Workload(controller)) if controller.ready >= controller.desired)
         }
         // OpenShift's installer and pruner pods are retried under another name
         _ => inventory.pods.in_namespace(namespace).any(|other| {

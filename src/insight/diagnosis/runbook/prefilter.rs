@@ -39,8 +39,8 @@ struct LiteralIndex {
 enum Requirement {
     Nothing,
     Literal { id: usize, length: usize },
-    All(Vec<Requirement>),
-    Any(Vec<Requirement>),
+    All(Box<[Requirement]>),
+    Any(Box<[Requirement]>),
 }
 
 impl Prefilter {
@@ -191,7 +191,10 @@ impl Literals {
             }
         }
         all.extend(self.literal(&mut run));
-        Requirement::All(all)
+        match <[Requirement; 1]>::try_from(all) {
+            Ok([only]) => only,
+            Err(all) => Requirement::All(all.into()),
+        }
     }
 
     /// Ends a run of letters.

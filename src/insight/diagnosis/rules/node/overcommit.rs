@@ -80,13 +80,15 @@ fn share(requests: &RequestTotals, load: &NodeCapacity) -> f64 {
 /// The pods of a node, largest requests first.
 fn by_requests(cx: &Context<'_>, load: &NodeCapacity) -> Vec<Arc<Pod>> {
     let pods = cx.inventory().pods_on(&load.node);
-    let mut pods: Vec<_> = pods.filter(|pod| !pod.is_finished()).cloned().collect();
-    pods.sort_by(|a, b| {
-        let weight = |pod: &Pod| share(&RequestTotals::of(pod), load);
-        let heavier = weight(b).total_cmp(&weight(a));
-        heavier.then_with(|| a.meta.key.cmp(&b.meta.key))
+    let mut pods: Vec<_> = pods
+        .filter(|pod| !pod.is_finished())
+        .map(|pod| (share(&RequestTotals::of(pod), load), pod))
+        .collect();
+    pods.sort_by(|(a_share, a), (b_share, b)| {
+        let larger = b_share.total_cmp(a_share);
+        larger.then_with(|| a.meta.key.cmp(&b.meta.key))
     });
-    pods
+    pods.into_iter().map(|(_, pod)| pod.clone()).collect()
 }
 
 /// A pod's requests and usage, as evidence.
