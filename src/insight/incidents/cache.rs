@@ -267,9 +267,11 @@ impl Cache {
 mod tests {
     use std::path::Path;
 
+    use jiff::SignedDuration;
+
     use super::*;
     use crate::{
-        domain::{Kind, Object, Profile},
+        domain::{Key, Kind, Object, Pod, Profile},
         insight::{
             diagnosis::{Runbooks, bundled_runbooks},
             incidents::survey,
@@ -333,6 +335,38 @@ mod tests {
             &before.diagnoses[subject],
             &after.diagnoses[subject]
         ));
+    }
+
+    #[test]
+    fn a_starting_pod_is_diagnosed_again_when_a_grace_period_ends() {
+        let (mut lab, mut cache) = (lab(), Cache::default());
+        let start = lab.0.now;
+        let mut pod = Pod {
+            node: Some("node1".into()),
+            phase: "Pending".into(),
+            ..Pod::default()
+        };
+        pod.meta.key = Key::new("quiet", "starting");
+        pod.meta.created = Some(start).into();
+        let subject = pod.reference();
+        lab.0.inventory.put(Object::Pod(pod.into()));
+        let mut diagnose_after = |seconds| {
+            lab.0.now = start + SignedDuration::from_secs(seconds);
+            let found = cache.diagnoses(&case(&lab), &[&subject]).remove(0);
+            cache.finish(&case(&lab));
+            (found.unwrap().fault, cache.computed)
+        };
+        assert_eq!(diagnose_after(0), (false, 1));
+        assert_eq!(diagnose_after(89), (false, 1));
+        assert_eq!(diagnose_after(90), (false, 2));
+        // no result is kept for more than five minutes
+        assert_eq!(diagnose_after(389), (false, 2));
+        assert_eq!(diagnose_after(390), (false, 3));
+        assert_eq!(diagnose_after(600), (false, 3));
+        assert_eq!(diagnose_after(601), (true, 4));
+        // the description of the fault states its age
+        assert_eq!(diagnose_after(750), (true, 4));
+        assert_eq!(diagnose_after(751), (true, 5));
     }
 
     #[test]

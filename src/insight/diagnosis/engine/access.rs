@@ -21,7 +21,20 @@ impl Context<'_> {
         self.inputs.borrow_mut().add_cluster();
     }
 
-    /// Returns the seconds elapsed since a time.
+    /// Whether less than `seconds` have elapsed since a time.
+    pub fn is_newer_than(&self, since: Time, seconds: i64) -> bool {
+        let age = self.case.now.duration_since(since).as_secs();
+        self.inputs.borrow_mut().add_threshold(age, seconds);
+        age < seconds
+    }
+
+    /// Whether more than `seconds` have elapsed since a time.
+    pub fn is_older_than(&self, since: Time, seconds: i64) -> bool {
+        !self.is_newer_than(since, seconds.saturating_add(1))
+    }
+
+    /// Returns the seconds elapsed since a time, for a message. Comparing with
+    /// [`Self::is_newer_than`] or [`Self::is_older_than`] lets a result be cached for longer.
     pub fn age(&self, since: Time) -> i64 {
         let age = self.case.now.duration_since(since).as_secs();
         self.inputs.borrow_mut().add_age(age);

@@ -11,7 +11,7 @@ use crate::{
 /// Maximum lifetime of a cached result, in seconds. A rule may have searched for an object that did
 /// not exist yet.
 const MAX_LIFETIME: i64 = 300;
-/// Minimum lifetime of a cached result whose inputs have not changed, in seconds.
+/// Minimum lifetime of a cached result that states an age, in seconds.
 const MIN_LIFETIME: i64 = 10;
 /// In a cluster with more pods than this, changes outside the namespaces that a diagnosis read are
 /// noticed after a delay.
@@ -27,6 +27,8 @@ pub(crate) struct Inputs {
     cluster: bool,
     /// Seconds after which time alone may change the result.
     lifetime: i64,
+    /// Seconds after which the description of a fault, such as "Pending for 2m", is out of date.
+    description_lifetime: i64,
 }
 
 impl Default for Inputs {
@@ -35,6 +37,7 @@ impl Default for Inputs {
             namespaces: BTreeSet::new(),
             cluster: false,
             lifetime: MAX_LIFETIME,
+            description_lifetime: MAX_LIFETIME,
         }
     }
 }
@@ -50,10 +53,17 @@ impl Inputs {
         self.cluster = true;
     }
 
-    /// Records that a rule compared an age with a threshold. The result is cached for a quarter of
-    /// that age, which bounds how late a crossed threshold is noticed.
-    pub(crate) fn add_age(&mut self, seconds: i64) {
-        self.lifetime = self.lifetime.min((seconds / 4).max(MIN_LIFETIME));
+    /// Records that the result states an age.
+    pub(crate) fn add_age(&mut self, age: i64) {
+        self.lifetime = self.lifetime.min(age_lifetime(age));
+    }
+
+    /// Records that the result may change when an age reaches a threshold.
+    pub(crate) fn add_threshold(&mut self, age: i64, threshold: i64) {
+        if age < threshold {
+            self.lifetime = self.lifetime.min(threshold.saturating_sub(age));
+        }
+        self.description_lifetime = self.description_lifetime.min(age_lifetime(age));
     }
 
     pub(crate) fn add(&mut self, other: &Self) {
@@ -63,6 +73,7 @@ impl Inputs {
             .for_each(|namespace| self.add_namespace(namespace));
         self.cluster |= other.cluster;
         self.lifetime = self.lifetime.min(other.lifetime);
+        self.description_lifetime = self.description_lifetime.min(other.description_lifetime);
     }
 
     pub(crate) const fn is_cluster_wide(&self) -> bool {
@@ -107,11 +118,10 @@ impl Stamp {
         let age = case.now.duration_since(self.at).as_secs();
         let delay = recompute_delay(case.inventory);
         // A known fault always has recent timestamps, so it is delayed too.
-        let lifetime = if is_fault {
-            self.inputs.lifetime.max(delay)
-        } else {
-            self.inputs.lifetime
-        };
+        let mut lifetime = self.inputs.lifetime;
+        if is_fault {
+            lifetime = lifetime.min(self.inputs.description_lifetime).max(delay);
+        }
         let cluster_changed =
             self.inputs.cluster && age >= delay && cluster_version(case) != self.cluster;
         (0..lifetime).contains(&age)
@@ -129,6 +139,11 @@ pub(crate) fn recompute_delay(inventory: &Inventory) -> i64 {
     } else {
         0
     }
+}
+
+/// Returns the seconds for which a stated age is accurate enough: a quarter of it.
+fn age_lifetime(age: i64) -> i64 {
+    (age / 4).max(MIN_LIFETIME)
 }
 
 fn cluster_version(case: &DiagnosisInput<'_>) -> u64 {

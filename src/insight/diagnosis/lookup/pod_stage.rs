@@ -50,10 +50,9 @@ pub(crate) enum Stage {
 
 /// Returns the stage of a pod.
 pub(crate) fn stage(cx: &Context<'_>, pod: &Pod) -> Stage {
-    let age = |since: Option<_>| since.map_or(i64::MAX, |since| cx.age(since));
     if let Some(since) = pod.meta.deleting.time() {
         let grace = pod.spec.grace_seconds.unwrap_or(30);
-        return if cx.age(since) > grace + GRACE_SECONDS {
+        return if cx.is_older_than(since, grace + GRACE_SECONDS) {
             Stage::Stuck
         } else {
             Stage::Healthy
@@ -69,7 +68,8 @@ pub(crate) fn stage(cx: &Context<'_>, pod: &Pod) -> Stage {
             Stage::Failed
         };
     }
-    let is_new = age(pod.meta.created.time()) < GRACE_SECONDS;
+    let created = pod.meta.created.time();
+    let is_new = created.is_some_and(|created| cx.is_newer_than(created, GRACE_SECONDS));
     if pod.node.is_none() {
         return if is_new && awaits_scheduler(cx, pod) {
             Stage::WithinGrace
@@ -103,7 +103,8 @@ pub(crate) fn stage(cx: &Context<'_>, pod: &Pod) -> Stage {
     match (started, ready) {
         (_, true) => Stage::Healthy,
         (true, false)
-            if running_since(pod).is_some_and(|since| cx.age(since) < startup_allowance(pod))
+            if running_since(pod)
+                .is_some_and(|since| cx.is_newer_than(since, startup_allowance(pod)))
                 && !keeps_failing_readiness(cx, pod) =>
         {
             Stage::WithinGrace
@@ -139,7 +140,7 @@ fn is_pulling(cx: &Context<'_>, pod: &Pod) -> bool {
             &*event.reason == "Pulling"
                 && event
                     .last
-                    .is_some_and(|since| cx.age(since) < MAX_PULL_SECONDS)
+                    .is_some_and(|since| cx.is_newer_than(since, MAX_PULL_SECONDS))
         })
 }
 
@@ -222,24 +223,25 @@ pub(crate) fn flaps(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> bo
     let Some(end) = last.finished else {
         return false;
     };
-    let uptime = cx.age(end);
+    let ended_within = |seconds| cx.is_newer_than(end, seconds);
     let lived = last
         .started
         .map(|start| end.duration_since(start).as_secs());
     let is_short = lived.is_some_and(|seconds| seconds < FLAPPING_SECONDS);
     match (status.restarts, lived) {
         (_, _) if last.reason == "OOMKilled" => {
-            uptime
-                < lived.map_or(FLAPPING_SECONDS, |lived| {
-                    (2 * lived).clamp(FLAPPING_SECONDS, 86_400)
-                })
+            ended_within(lived.map_or(FLAPPING_SECONDS, |lived| {
+                (2 * lived).clamp(FLAPPING_SECONDS, 86_400)
+            }))
         }
-        (2, _) => last.exit_code != 0 && is_short && uptime < lived.unwrap_or_default().max(30),
-        (_, None) => last.exit_code != 0 && uptime < FLAPPING_SECONDS,
+        (2, _) => {
+            last.exit_code != 0 && is_short && ended_within(lived.unwrap_or_default().max(30))
+        }
+        (_, None) => last.exit_code != 0 && ended_within(FLAPPING_SECONDS),
         (_, Some(lived)) if last.exit_code != 0 => {
-            lived < 86_400 && uptime < (2 * lived).max(MAX_BACKOFF_SECONDS)
+            lived < 86_400 && ended_within((2 * lived).max(MAX_BACKOFF_SECONDS))
         }
-        (_, Some(_)) => is_main(pod, &status.name) && is_short && uptime < FLAPPING_SECONDS,
+        (_, Some(_)) => is_main(pod, &status.name) && is_short && ended_within(FLAPPING_SECONDS),
     }
 }
 
@@ -265,7 +267,7 @@ fn awaits_scheduler(cx: &Context<'_>, pod: &Pod) -> bool {
                 .meta
                 .created
                 .time()
-                .is_some_and(|at| cx.age(at) < SCHEDULER_DELAY);
+                .is_some_and(|at| cx.is_newer_than(at, SCHEDULER_DELAY));
     };
     let mut claims = pod
         .claims()
@@ -283,7 +285,7 @@ fn awaits_scheduler(cx: &Context<'_>, pod: &Pod) -> bool {
                         .meta
                         .created
                         .time()
-                        .is_some_and(|at| cx.age(at) > SCHEDULER_DELAY))
+                        .is_some_and(|at| cx.is_older_than(at, SCHEDULER_DELAY)))
     };
     (message.contains("unbound immediate") || message.contains("waiting for ephemeral volume"))
         && !claims.any(is_failing)

@@ -117,7 +117,7 @@ pub(crate) fn fail_permanently(cx: &Context<'_>, pod: &Pod, status: &ContainerSt
             let within = |event: Option<&Event>, seconds: i64| {
                 event
                     .and_then(|event| event.last)
-                    .is_some_and(|at| cx.age(at) < seconds)
+                    .is_some_and(|at| cx.is_newer_than(at, seconds))
             };
             let kills = failure.name != "readiness"
                 && status.restarts > 0

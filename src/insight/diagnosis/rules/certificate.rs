@@ -31,7 +31,7 @@ pub(crate) fn is_being_issued(cx: &Context<'_>, object: &Custom) -> bool {
         .condition("Issuing")
         .filter(|condition| condition.status == ConditionStatus::True)
         .and_then(|condition: &Condition| condition.since.time());
-    let Some(since) = issuing.filter(|since| cx.age(*since) < ISSUANCE_GRACE) else {
+    let Some(since) = issuing.filter(|since| cx.is_newer_than(*since, ISSUANCE_GRACE)) else {
         return false;
     };
     let attempts = object.at("status.failedIssuanceAttempts");
@@ -39,14 +39,14 @@ pub(crate) fn is_being_issued(cx: &Context<'_>, object: &Custom) -> bool {
     let failed = children(cx, object)
         .iter()
         .any(|child| status::has_failed(child) || has_error(child));
-    !failed_before && !failed && expiry_problem(cx, object).is_none() && cx.age(since) >= 0
+    !failed_before && !failed && expiry_problem(cx, object).is_none() && !cx.is_newer_than(since, 0)
 }
 
 /// Whether a Certificate never got a status and the cert-manager controller has a fault.
 pub(crate) fn is_unattended(cx: &mut Context<'_>, object: &Custom) -> bool {
     let created = object.meta.created.time();
     if !object.conditions.is_empty()
-        || created.is_none_or(|created| cx.age(created) <= ISSUANCE_GRACE)
+        || created.is_none_or(|created| !cx.is_older_than(created, ISSUANCE_GRACE))
     {
         return false;
     }

@@ -86,7 +86,7 @@ fn stuck_terminating(cx: &mut Context<'_>, object: &Object) -> bool {
     let late = meta
         .deleting
         .time()
-        .is_some_and(|since| cx.age(since) >= DELETION_GRACE);
+        .is_some_and(|since| !cx.is_newer_than(since, DELETION_GRACE));
     if !late {
         return false;
     }

@@ -22,7 +22,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, namespace: &Arc<Namespace>) -> bool 
         .meta
         .deleting
         .time()
-        .is_some_and(|since| cx.age(since) >= DELETION_GRACE);
+        .is_some_and(|since| !cx.is_newer_than(since, DELETION_GRACE));
     let name = namespace.meta.name();
     cx.expect(
         !terminating,

@@ -45,7 +45,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, workload: &Workload) -> bool {
             .meta
             .created
             .time()
-            .is_some_and(|at| cx.age(at) > OBSERVATION_GRACE);
+            .is_some_and(|at| cx.is_older_than(at, OBSERVATION_GRACE));
     if workload.observed_generation == 0 && !fault {
         return false;
     }

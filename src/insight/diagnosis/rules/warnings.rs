@@ -23,7 +23,7 @@ pub(crate) fn examine(
     let is_current = |event: &Event| {
         event.warning
             && event.count >= MIN_OCCURRENCES
-            && event.last.is_some_and(|at| cx.age(at) < RECENT)
+            && event.last.is_some_and(|at| cx.is_newer_than(at, RECENT))
     };
     let Some(newest) = events.iter().rfind(|event| is_current(event)) else {
         return false;

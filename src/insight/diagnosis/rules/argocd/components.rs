@@ -92,7 +92,7 @@ fn oom_killed(cx: &mut Context<'_>, server: &Pod) {
 /// Examines the application controller if an Application was not reconciled for long. Returns
 /// whether the controller is down.
 pub(crate) fn controller(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
-    let Some(reconciled) = app.reconciled.filter(|at| cx.age(*at) > STALE) else {
+    let Some(reconciled) = app.reconciled.filter(|at| cx.is_older_than(*at, STALE)) else {
         return false;
     };
     let inventory = cx.inventory();

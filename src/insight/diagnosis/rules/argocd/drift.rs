@@ -181,7 +181,7 @@ pub(crate) fn last_writer(
     workload: &Workload,
     only: Option<&str>,
 ) -> Option<Write> {
-    let is_recent = |at| cx.case.now.duration_since(at).as_secs() <= RECENT;
+    let is_recent = |at| !cx.is_older_than(at, RECENT);
     // On a tie the first wins: the manager that scales may also own parts of the template from
     // earlier.
     let newest = |writer: &FieldWriter<'_>| std::cmp::Reverse(writer.at);

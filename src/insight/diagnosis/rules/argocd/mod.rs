@@ -130,7 +130,7 @@ fn health(cx: &mut Context<'_>, app: &App, outdated: bool) -> bool {
 /// Reports an Application that is stuck in deletion. Returns whether it is stuck.
 fn deletion(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
     let deleted = app.meta.deleting.time();
-    if deleted.is_none_or(|since| cx.age(since) < DELETION_GRACE) {
+    if deleted.is_none_or(|since| cx.is_newer_than(since, DELETION_GRACE)) {
         return false;
     }
     let finalizers: Vec<&str> = app
@@ -268,8 +268,10 @@ fn check_stalled(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
     {
         return false;
     }
-    let lasts =
-        |since: Option<Time>, seconds: i64| since.map(|at| cx.age(at)).filter(|age| *age > seconds);
+    let lasts = |since: Option<Time>, seconds: i64| {
+        let since = since.filter(|at| cx.is_older_than(*at, seconds));
+        since.map(|at| cx.age(at))
+    };
     if app.health == Health::Progressing
         && let Some(age) = lasts(app.health_since, LONGEST_ROLLOUT)
     {

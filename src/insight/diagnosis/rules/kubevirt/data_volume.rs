@@ -88,7 +88,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, volume: &Arc<DataVolume>) -> bool {
 fn is_late(cx: &Context<'_>, volume: &DataVolume) -> bool {
     let created = volume.meta.created.time();
     volume.phase.ends_with("Scheduled")
-        && created.is_some_and(|created| cx.age(created) > START_GRACE)
+        && created.is_some_and(|created| cx.is_older_than(created, START_GRACE))
 }
 
 /// Whether a PVC waits for a failing import. It binds only afterwards, so its provisioner is not at

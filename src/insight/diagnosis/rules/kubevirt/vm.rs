@@ -162,7 +162,8 @@ pub(crate) fn examine_vmi(cx: &mut Context<'_>, vmi: &Arc<Vmi>) -> bool {
 /// Whether the launcher pod started long ago and the VM still does not run.
 fn is_late(cx: &Context<'_>, vmi: &Vmi) -> bool {
     let created = vmi.meta.created.time();
-    &*vmi.phase == "Scheduled" && created.is_some_and(|created| cx.age(created) > START_GRACE)
+    &*vmi.phase == "Scheduled"
+        && created.is_some_and(|created| cx.is_older_than(created, START_GRACE))
 }
 
 /// Examines the launcher pods: their scheduling, and their logs for I/O errors.
@@ -211,7 +212,7 @@ fn unscheduled_without_pod(cx: &mut Context<'_>, vmi: &Vmi) {
         .meta
         .created
         .time()
-        .is_some_and(|created| cx.age(created) > START_GRACE);
+        .is_some_and(|created| cx.is_older_than(created, START_GRACE));
     if let Some(condition) = condition.filter(|condition| &*condition.reason == "Unschedulable")
         && is_old
         && workloads::launcher_pods(cx, vmi).is_empty()
@@ -309,7 +310,7 @@ fn agent(cx: &mut Context<'_>, vmi: &Vmi, object: &ObjectRef) -> bool {
     let old = vmi
         .running_since
         .or(vmi.meta.created.time())
-        .is_some_and(|since| cx.age(since) > AGENT_GRACE);
+        .is_some_and(|since| cx.is_older_than(since, AGENT_GRACE));
     cx.expect(
         connected,
         "the guest agent is connected",

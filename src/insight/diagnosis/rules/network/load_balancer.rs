@@ -39,7 +39,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, service: &Service) -> bool {
             .meta
             .created
             .time()
-            .is_none_or(|at| cx.age(at) < GRACE)
+            .is_none_or(|at| cx.is_newer_than(at, GRACE))
     {
         return false;
     }

@@ -355,7 +355,7 @@ fn missing_class(cx: &mut Context<'_>, ingress: &Ingress, object: &ObjectRef) ->
         .meta
         .created
         .time()
-        .is_some_and(|at| cx.age(at) > ADDRESS_GRACE);
+        .is_some_and(|at| cx.is_older_than(at, ADDRESS_GRACE));
     if ingress.class.is_empty()
         && is_settled
         && !names.is_empty()
@@ -400,7 +400,7 @@ fn missing_address(cx: &mut Context<'_>, ingress: &Ingress, object: &ObjectRef) 
             .meta
             .created
             .time()
-            .is_none_or(|at| cx.age(at) < ADDRESS_GRACE)
+            .is_none_or(|at| cx.is_newer_than(at, ADDRESS_GRACE))
     {
         return false;
     }

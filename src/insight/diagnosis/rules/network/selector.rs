@@ -268,7 +268,7 @@ fn was_just_scaled(cx: &Context<'_>, stopped: &Workload) -> bool {
     let events = cx.events(stopped.kind.kind().as_str(), stopped);
     events
         .iter()
-        .any(|event| event.last.is_some_and(|at| cx.age(at) < 3600))
+        .any(|event| event.last.is_some_and(|at| cx.is_newer_than(at, 3600)))
 }
 
 fn starts_on_demand(cx: &Context<'_>, stopped: &Workload) -> bool {

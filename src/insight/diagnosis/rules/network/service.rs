@@ -133,7 +133,7 @@ fn stale_slices(cx: &mut Context<'_>, service: &Service, pods: &[Arc<Pod>]) -> b
     else {
         return false;
     };
-    let settled = |at: Option<Time>| at.is_some_and(|at| cx.age(at) > SLICE_DELAY);
+    let settled = |at: Option<Time>| at.is_some_and(|at| cx.is_older_than(at, SLICE_DELAY));
     let ready = pods.iter().find(|pod| {
         let since = pod
             .conditions

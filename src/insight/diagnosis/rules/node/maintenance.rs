@@ -126,7 +126,7 @@ fn is_long(cx: &Context<'_>, node: &Node) -> bool {
     let mut taints = node.taints.iter();
     let cordon = taints.find(|taint| &*taint.key == "node.kubernetes.io/unschedulable");
     let since = cordon.and_then(|taint| taint.since);
-    since.is_some_and(|since| cx.age(since) > LONG_DRAIN)
+    since.is_some_and(|since| cx.is_older_than(since, LONG_DRAIN))
 }
 
 /// Reports pods that cannot be evicted, usually because a PDB allows no disruption.
@@ -168,7 +168,7 @@ fn virt_handler(cx: &mut Context<'_>, node: &Node) -> bool {
     let handler = handler.clone();
     let heartbeat = node.meta.annotations.get("kubevirt.io/heartbeat");
     let last: Option<Time> = heartbeat.and_then(|time| time.parse().ok());
-    let hung = last.is_some_and(|last| cx.age(last) > HEARTBEAT)
+    let hung = last.is_some_and(|last| cx.is_older_than(last, HEARTBEAT))
         || pod_stage::stage(cx, &handler) != Stage::Healthy;
     cx.expect(
         !hung,

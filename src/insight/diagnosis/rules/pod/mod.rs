@@ -83,7 +83,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) -> bool {
             .meta
             .created
             .time()
-            .is_none_or(|created| cx.age(created) > START_GRACE)
+            .is_none_or(|created| cx.is_older_than(created, START_GRACE))
 }
 
 /// Examines the scheduling of a pod that has no node yet and is too new to count as failing.

@@ -124,7 +124,7 @@ fn share(cx: &Context<'_>, pod: &Pod, container: &Container) -> Option<f64> {
     let share = *monitoring.history.as_ref()?.throttling.get(&key)?;
     let is_recent = match monitoring.prometheus.as_ref().map(|status| &status.state) {
         Some(SourceState::Stale { since, .. }) => {
-            cx.age(*since) < i64::from(THROTTLING_MINUTES) * 60
+            cx.is_newer_than(*since, i64::from(THROTTLING_MINUTES) * 60)
         }
         Some(SourceState::Unreachable { .. } | SourceState::Refused { .. }) => false,
         _ => true,

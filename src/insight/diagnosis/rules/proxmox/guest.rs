@@ -241,7 +241,7 @@ fn lock(cx: &mut Context<'_>, subject: &ObjectRef, guest: &Guest, state: &PveSta
         .iter()
         .any(|task| task.node == guest.node && task.ended.is_none());
     let since = tasks_of(guest, state).find_map(|task| task.ended.or(task.started));
-    let fresh = since.is_some_and(|at| cx.age(at) < STALE_LOCK);
+    let fresh = since.is_some_and(|at| cx.is_newer_than(at, STALE_LOCK));
     cx.expect(
         task_running || fresh,
         "the lock belongs to a running or recent task",

@@ -410,7 +410,7 @@ fn no_response(
         .meta
         .created
         .time()
-        .is_some_and(|created| cx.age(created) > 300);
+        .is_some_and(|created| cx.is_older_than(created, 300));
     if old {
         cx.report(
             "provisioner-not-running",

@@ -27,7 +27,7 @@ const PROVISIONER: &str = "the provisioner was not checked";
 /// Examines a PVC. Returns whether it has a fault.
 pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim) -> bool {
     if let Some(since) = claim.meta.deleting.time() {
-        let fresh = cx.age(since) < DELETION_GRACE;
+        let fresh = cx.is_newer_than(since, DELETION_GRACE);
         cx.expect(
             fresh,
             "the PVC's deletion has just started",
@@ -50,7 +50,7 @@ fn is_new(cx: &Context<'_>, claim: &Claim) -> bool {
         .meta
         .created
         .time()
-        .is_some_and(|created| cx.age(created) < 30)
+        .is_some_and(|created| cx.is_newer_than(created, 30))
 }
 
 /// Examines an unbound PVC. Returns whether that is a fault.

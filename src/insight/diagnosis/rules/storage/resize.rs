@@ -108,7 +108,7 @@ fn has_just_started(cx: &Context<'_>, claim: &Claim) -> bool {
         .iter()
         .filter(|event| &*event.reason == "ExternalExpanding");
     let since = requests.filter_map(|event| event.first).min();
-    since.is_some_and(|since| cx.age(since) < RESIZE_GRACE)
+    since.is_some_and(|since| cx.is_newer_than(since, RESIZE_GRACE))
         && !events
             .iter()
             .any(|event| event.reason.contains("ResizeFailed"))
