@@ -192,14 +192,14 @@ impl Inventory {
             .apps_by_object
             .get(&(Text::from(plain), object_key));
         let mut apps: Vec<&Arc<App>> = listed.iter().filter_map(|key| self.apps.get(key)).collect();
-        apps.retain(|app| {
-            let mut resources = app.resources.iter();
-            group.is_empty()
-                || resources.any(|resource| {
-                    (&*resource.group, &*resource.kind, &resource.name)
-                        == (group, plain, meta.name())
-                })
-        });
+        let is_object = |resource: &AppResource| {
+            (&*resource.kind, &resource.name) == (plain, meta.name())
+                && match group {
+                    "" => kind_name(plain, &resource.group) == plain,
+                    group => resource.group == group,
+                }
+        };
+        apps.retain(|app| app.resources.iter().any(is_object));
         // Sort the first instance first, because the others may belong to another cluster.
         apps.sort_by_key(|app| app.namespace_there() != &**app.meta.namespace());
         if apps.is_empty()
@@ -333,6 +333,33 @@ mod tests {
         // The same application, read from an additional instance.
         app.meta.key = Key::new("argocd@second", "web");
         assert_eq!(inventory.self_heals(&app), 4);
+    }
+
+    #[test]
+    fn an_app_does_not_manage_a_kind_of_the_same_name_in_another_group() {
+        let meta = Meta {
+            key: Key::new("shop", "web"),
+            ..Meta::default()
+        };
+        let managed_kinds = |group: &str| {
+            let resource = AppResource {
+                group: group.into(),
+                kind: "Service".into(),
+                namespace: "shop".into(),
+                name: "web".into(),
+                ..AppResource::default()
+            };
+            let app = App {
+                resources: [resource].into_iter().collect(),
+                ..App::default()
+            };
+            let mut inventory = Inventory::new();
+            inventory.put(Object::App(app.into()));
+            ["Service", "Service.serving.knative.dev"]
+                .map(|kind| !inventory.apps_managing(kind, &meta).is_empty())
+        };
+        assert_eq!(managed_kinds(""), [true, false]);
+        assert_eq!(managed_kinds("serving.knative.dev"), [false, true]);
     }
 
     #[test]
