@@ -19,6 +19,8 @@ mod par_map;
 pub mod redbutton;
 mod runtime;
 pub mod sources;
+#[cfg(test)]
+mod tests;
 mod text;
 mod text_file;
 pub mod tui;

@@ -309,19 +309,14 @@ fn write_int(number: u32, value: i64, out: &mut Vec<u8>) {
 
 #[cfg(test)]
 mod tests {
-    use std::{fmt::Debug, path::Path};
+    use std::fmt::Debug;
 
     use prost::Message;
     use regex::Regex;
 
     use super::*;
     use crate::lab::kube::kinds::KINDS;
-
-    fn recording(name: &str) -> Vec<u8> {
-        let folder =
-            Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/recordings/protobuf");
-        std::fs::read(folder.join(name)).unwrap()
-    }
+    use crate::tests::recording;
 
     /// Returns the message inside a body.
     fn raw(body: &[u8]) -> Vec<u8> {

@@ -214,15 +214,8 @@ pub(crate) fn custom_object(
 
 #[cfg(test)]
 mod tests {
-    use std::path::Path;
-
     use super::*;
-
-    fn recording(name: &str) -> Bytes {
-        let folder =
-            Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/recordings/protobuf");
-        std::fs::read(folder.join(name)).unwrap().into()
-    }
+    use crate::tests::recording;
 
     /// The recordings contain each list in JSON and in protobuf. Both must decode to the same
     /// objects.
@@ -246,7 +239,9 @@ mod tests {
                 &recording(&format!("{name}.json")),
             )
             .unwrap();
-            let raw = wire::unwrap(recording(&format!("{name}.pb"))).unwrap().raw;
+            let raw = wire::unwrap(recording(&format!("{name}.pb")).into())
+                .unwrap()
+                .raw;
             let from_protobuf = list(&mut translator, kind, BodyEncoding::Protobuf, &raw).unwrap();
             assert!(!from_json.objects.is_empty(), "{name}");
             assert_eq!(
@@ -268,7 +263,7 @@ mod tests {
 
     #[test]
     fn secrets_are_read_as_names_only() {
-        let raw = wire::unwrap(recording("secrets-partial-metadata.pb"))
+        let raw = wire::unwrap(recording("secrets-partial-metadata.pb").into())
             .unwrap()
             .raw;
         let page = list(

@@ -165,15 +165,7 @@ impl FrameDecoder {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    fn recording(name: &str) -> Vec<u8> {
-        std::fs::read(
-            std::path::Path::new(env!("CARGO_MANIFEST_DIR"))
-                .join("tests/fixtures/recordings/protobuf")
-                .join(name),
-        )
-        .unwrap()
-    }
+    use crate::tests::recording;
 
     fn decode_all(kind: Kind, bytes: &[u8], step: usize) -> Vec<Frame> {
         let mut frames = FrameDecoder::new(kind, BodyEncoding::Protobuf);

@@ -168,15 +168,8 @@ fn header(bytes: &[u8]) -> Result<Option<Header>, WireError> {
 
 #[cfg(test)]
 mod tests {
-    use std::path::Path;
-
     use super::*;
-
-    fn recording(name: &str) -> Vec<u8> {
-        let folder =
-            Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/recordings/protobuf");
-        std::fs::read(folder.join(name)).unwrap()
-    }
+    use crate::tests::recording;
 
     fn decode_pods(encoding: BodyEncoding, body: &[u8], step: usize) -> Result<Page, WireError> {
         let mut decoder = ListDecoder::new(Kind::Pod, encoding);
