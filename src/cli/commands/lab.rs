@@ -37,7 +37,7 @@ pub struct ServeArgs {
     /// second)
     #[arg(long, value_name = "SIZES")]
     scale: Option<Scale>,
-    /// Faults to inject at startup (default: all; use none for a healthy lab)
+    /// Faults to inject at startup (default: all), or none
     #[arg(long = "fault", value_name = "NAME", value_delimiter = ',')]
     faults: Vec<String>,
     /// Random seed, for repeatable runs
