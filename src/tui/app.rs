@@ -1,6 +1,9 @@
 //! The state of the UI.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, OnceLock},
+};
 
 use super::{
     channel::Request,
@@ -31,7 +34,7 @@ use crate::{
         backup::CachedGaps,
         capacity,
         incidents::SharedScan,
-        symptoms::{Symptom, symptoms},
+        symptoms::Symptom,
         timeline::{TimedChange, timeline},
         trends::{self, FillForecast},
     },
@@ -146,7 +149,7 @@ pub(super) struct Derived {
     pub cluster: capacity::Cluster,
     /// Why `nodes` and `cluster` lack the requests of some pods.
     pub uncounted_pods: Option<&'static str>,
-    pub symptoms: Vec<Symptom>,
+    symptoms: OnceLock<Vec<Symptom>>,
     /// The entries of the open timeline. `changes_of` holds the inputs that they were computed
     /// from.
     pub changes: Vec<Arc<TimedChange>>,
@@ -349,7 +352,7 @@ impl App {
             self.derived.cluster =
                 capacity::cluster(&self.inventory, &self.profile, &self.derived.nodes);
             self.derived.uncounted_pods = capacity::uncounted_pods(&self.inventory);
-            self.derived.symptoms = symptoms(&self.inventory, &self.profile, self.now);
+            self.derived.symptoms.take();
             self.derived.classes = capacity::classes(&self.inventory, &self.profile);
             self.derived
                 .backups
@@ -431,7 +434,7 @@ impl App {
             incidents: scan.map_or(&[], |scan| &scan.incidents),
             alerts: (self.derived.alerts.as_ref()).map_or(&[], |alerts| &alerts.firing),
             resource: None,
-            symptoms: &self.derived.symptoms,
+            cached_symptoms: &self.derived.symptoms,
             changes: &self.derived.changes,
             namespace: self.namespace.as_deref(),
             findings: self

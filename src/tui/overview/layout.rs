@@ -90,7 +90,9 @@ fn column(
 ) -> PaneAreas {
     let need = |pane: &Pane| preferred_height(pane, area.width);
     let needed: u16 = panes.iter().map(|(_, pane)| need(pane)).sum();
-    if let Some((_, pane)) = panes.iter_mut().find(|(number, _)| *number == INCIDENTS) {
+    if needed < area.height
+        && let Some((_, pane)) = panes.iter_mut().find(|(number, _)| *number == INCIDENTS)
+    {
         let limit = object_limit(app, INCIDENTS, area.height);
         let with_fixes = incidents::pane(app, inside(&area), limit, true);
         if needed - need(pane) + need(&with_fixes) <= area.height {

@@ -36,7 +36,7 @@ pub(crate) fn namespace_of(object: &ObjectRef) -> &str {
 pub(crate) fn concerns(incident: &Incident, namespace: Option<&str>) -> bool {
     let roots = [&incident.subject, &incident.root].into_iter();
     let mut all = roots.chain(incident.held_up());
-    all.any(|object| is_in(namespace, namespace_of(object)))
+    namespace.is_none() || all.any(|object| is_in(namespace, namespace_of(object)))
 }
 
 pub(super) static INCIDENTS: TableSpec<Incident> = TableSpec {
@@ -129,7 +129,7 @@ pub(super) static SYMPTOMS: TableSpec<Symptom> = TableSpec {
         .rank(1),
     ],
     each: |source, _, row| {
-        for symptom in source.symptoms {
+        for symptom in source.symptoms() {
             row(&symptom.clone().into());
         }
     },
