@@ -9,6 +9,7 @@ mod log;
 mod masked;
 mod output;
 mod printed;
+mod screen;
 mod text;
 mod value;
 
@@ -20,6 +21,7 @@ pub(crate) use fields::mask_fields;
 pub(crate) use log::LogMasker;
 pub(crate) use masked::Masked;
 pub(crate) use output::OutputMasker;
+pub(crate) use screen::RowScanner;
 use serde_json::{Map, Value, json};
 pub(crate) use text::mask_text;
 

@@ -122,7 +122,7 @@ pub(super) fn secrets_in_message(text: &str) -> Vec<Range<usize>> {
     })
 }
 
-fn is_object_name(value: &str) -> bool {
+pub(super) fn is_object_name(value: &str) -> bool {
     let is_word = |part: &str| {
         let is_valid = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit();
         part.len() < SHORTEST_RANDOM_PART && part.bytes().all(is_valid)

@@ -40,6 +40,7 @@ use crate::{
     },
     inventory::{Inventory, Supplement},
     journal::{Record, Registry},
+    mask::RowScanner,
     redbutton::{Glass, ReadOnly, Rules},
 };
 
@@ -132,6 +133,7 @@ pub struct App {
     pub(super) context_switches: u64,
     /// The port-forwards, oldest first. They outlive a context switch.
     pub(super) forwards: Vec<Forward>,
+    pub(super) row_scanner: RowScanner,
 }
 
 /// A screen above the overview.
@@ -221,6 +223,7 @@ impl App {
             planned_with: Supplement::default(),
             context_switches: 0,
             forwards: Vec::new(),
+            row_scanner: RowScanner::default(),
         }
     }
 

@@ -12,6 +12,7 @@ mod fix;
 mod forwards;
 mod interactive;
 mod keymap;
+mod masked_frame;
 mod modal;
 mod msg;
 mod navigation;

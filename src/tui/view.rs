@@ -10,15 +10,28 @@ use ratatui::{
 use super::{
     app::{App, Screen, StartMode},
     chrome::{command_bar, empty_state, footer, header, help, picker, tray_view},
-    detail, diagnosis, fix, modal, overview, pager, table,
+    detail, diagnosis, fix,
+    masked_frame::MaskedFrame,
+    modal, overview, pager, table,
 };
 use crate::text::fit;
 
 /// Minimum screen size. A smaller screen shows only a notice.
 const MIN_SIZE: (u16, u16) = (40, 10);
 
-/// Draws the screen. Only positions that depend on the screen size are written back to `app`.
+/// Draws the screen, with its secrets masked. Only caches and positions that depend on the screen
+/// size are written back to `app`.
 pub fn view(app: &mut App, frame: &mut Frame<'_>) {
+    masked_view(app, frame);
+}
+
+/// Like [`view`], and returns the proof that the terminal asks for.
+pub(super) fn masked_view<'a>(app: &mut App, frame: &'a mut Frame<'_>) -> MaskedFrame<'a> {
+    draw(app, frame);
+    MaskedFrame::new(frame.buffer_mut(), &mut app.row_scanner)
+}
+
+fn draw(app: &mut App, frame: &mut Frame<'_>) {
     let area = frame.area();
     if area.width < MIN_SIZE.0 || area.height < MIN_SIZE.1 {
         frame.render_widget(

@@ -19,6 +19,8 @@ use crate::{
         detail::Detail,
         diagnosis::affected,
         interactive,
+        masked_frame::as_typed,
+        modal,
         msg::Effect,
         pager::logs::restart_log,
         selection::current,
@@ -184,6 +186,8 @@ pub(crate) fn containers_to_enter<'a>(
 
 /// Handles a key while a picker is open.
 pub(crate) fn key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
+    // the notice was about the previous key
+    app.notice = None;
     let Some(picker) = &mut app.picker else {
         return Vec::new();
     };
@@ -208,7 +212,7 @@ pub(crate) fn key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
             picker.text.push(letter);
             picker.cursor = 0;
         }
-        _ => {}
+        _ => modal::ignore_key(app),
     }
     Vec::new()
 }
@@ -273,7 +277,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let room = usize::from(inner.width).saturating_sub(3);
     let typed = Line::from(vec![
         Span::styled(" /", app.theme.accent()),
-        Span::styled(fit_end(&picker.text, room), app.theme.text()),
+        Span::styled(fit_end(&picker.text, room), as_typed(app.theme.text())),
         Span::styled("▏", app.theme.accent()),
     ]);
     frame.render_widget(typed, Rect { height: 1, ..inner });

@@ -7,17 +7,16 @@ use std::{
     time::Duration,
 };
 
-use base64::Engine;
 use crossterm::{
     event::{self, Event, KeyEventKind, MouseEventKind},
     execute,
     terminal::{Clear, ClearType},
 };
-use ratatui::{Terminal, backend::CrosstermBackend};
 use tokio::{sync::mpsc, time::Instant};
 
 use super::{
     background::{Filtered, QUERY, ResponseFilter},
+    display::{Display, copy},
     input,
     lend::Lender,
     link::{Link, Outlet},
@@ -26,13 +25,15 @@ use super::{
 };
 use crate::{
     domain::Time,
+    mask::Masked,
     tui::{
         app::App,
         channel::Incoming,
         modal::state::Modal,
         msg::{Effect, Msg},
         theme::Theme,
-        update, view,
+        update,
+        view::masked_view,
     },
 };
 
@@ -87,7 +88,7 @@ pub(crate) async fn run_linked(
     modes::guard_panics(std::mem::take(&mut options.log_file));
     let _guard = modes::Guard;
     modes::set_up(options.mouse)?;
-    let mut terminal = Terminal::new(CrosstermBackend::new(io::stdout()))?;
+    let mut display = Display::new()?;
     let mut input = input::Terminal::listen()?;
     let mut listener = ResponseFilter::new(options.grounds.is_some());
     if options.grounds.is_some() {
@@ -100,7 +101,7 @@ pub(crate) async fn run_linked(
     let (mut dirty, mut at_once) = (true, true);
     loop {
         if dirty && (at_once || Instant::now() >= pace.next) {
-            pace.draw(&mut app, &mut terminal, at_once)?;
+            pace.draw(&mut app, &mut display, at_once)?;
             (dirty, at_once) = (false, false);
         }
         let quiet_after = app.modal.as_mut().and_then(Modal::quiet_after);
@@ -147,7 +148,7 @@ pub(crate) async fn run_linked(
                         modes::set_up(options.mouse)?;
                         // the window may have another size, and nothing of the last frame is left
                         execute!(io::stdout(), Clear(ClearType::All))?;
-                        terminal = Terminal::new(CrosstermBackend::new(io::stdout()))?;
+                        display = Display::new()?;
                         (pressed, at_once) = (Instant::now(), true);
                     }
                 }
@@ -176,7 +177,7 @@ pub(crate) async fn run_linked(
         for effect in update(&mut app, msg) {
             match effect {
                 Effect::Quit => return Ok(None),
-                Effect::Copy(text) => copy(&text)?,
+                Effect::Copy(text) => copy(&Masked::printed(&text))?,
                 other => effects.push(other),
             }
         }
@@ -204,12 +205,7 @@ impl Pace {
         }
     }
 
-    fn draw(
-        &mut self,
-        app: &mut App,
-        terminal: &mut Terminal<CrosstermBackend<io::Stdout>>,
-        for_a_key: bool,
-    ) -> io::Result<()> {
+    fn draw(&mut self, app: &mut App, display: &mut Display, for_a_key: bool) -> io::Result<()> {
         let began = Instant::now();
         if app.is_blank() || (!for_a_key && began >= self.next_derive) {
             app.derive();
@@ -217,7 +213,7 @@ impl Pace {
         } else {
             app.refill();
         }
-        terminal.draw(|frame| view(app, frame))?;
+        display.draw(|frame| masked_view(app, frame))?;
         self.drawn = Instant::now();
         self.next = began + FRAME.max((self.drawn - began) * DRAW_PAUSE_FACTOR);
         Ok(())
@@ -290,12 +286,4 @@ fn to_msg(event: Event) -> Option<Msg> {
         }) => Msg::Scroll(-3),
         _ => return None,
     })
-}
-
-/// Copies text to the clipboard with OSC 52, which also works over ssh.
-fn copy(text: &str) -> io::Result<()> {
-    let encoded = base64::engine::general_purpose::STANDARD.encode(text);
-    let mut out = io::stdout();
-    write!(out, "\x1b]52;c;{encoded}\x07")?;
-    out.flush()
 }

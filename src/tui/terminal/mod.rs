@@ -1,6 +1,7 @@
 //! Terminal input and output, and the event loop.
 
 mod background;
+mod display;
 mod escape_sequence;
 pub(super) mod event_loop;
 mod foreground;

@@ -7,7 +7,7 @@ use ratatui::{
 
 use crate::{
     text::{clean, row, width},
-    tui::theme::Theme,
+    tui::{masked_frame::as_typed, theme::Theme},
 };
 
 /// Renders a prompt and its input, wrapped to `cells` cells so that all of the input is visible.
@@ -25,7 +25,7 @@ pub(in crate::tui) fn entry(
     let cursor = cursor.map(|nth| byte_offset(nth).unwrap_or(text.len()));
     let indent = " ".repeat(width(&head.content));
     let room = cells.saturating_sub(indent.len() + 1).max(1);
-    let plain = |from: usize, to: usize| Span::styled(text[from..to].to_owned(), style);
+    let plain = |from: usize, to: usize| Span::styled(text[from..to].to_owned(), as_typed(style));
     let mut head = Some(head);
     let mut lines = Vec::new();
     let mut from = 0;

@@ -15,7 +15,7 @@ use super::{
 use crate::{
     redbutton::{Tier, command::Verdict},
     text::{clean, fit},
-    tui::{app::App, modal::state::CommandDialog, theme::Theme},
+    tui::{app::App, masked_frame::as_typed, modal::state::CommandDialog, theme::Theme},
 };
 
 /// Draws the dialog over the screen.
@@ -34,7 +34,10 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, ask: &mut Comma
     let note = note.map(|note| (Some(("?", theme.warning())), note, theme.dim()));
     unknown.lines.extend(note);
     let parts = vec![
-        single_line("Command", (None, ask.judgement.line.clone(), bold)),
+        single_line(
+            "Command",
+            (None, ask.judgement.line.clone(), as_typed(bold)),
+        ),
         known,
         unknown,
         DialogSection {

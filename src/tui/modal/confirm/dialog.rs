@@ -12,7 +12,7 @@ use ratatui::{
 use crate::{
     redbutton::Tier,
     text::{clean, fit, pad, rows, width, wrap},
-    tui::{app::App, theme::Theme, widgets},
+    tui::{app::App, masked_frame::as_typed, theme::Theme, widgets},
 };
 
 /// Width of the column of section headings.
@@ -226,13 +226,13 @@ pub(crate) fn entry(
     let left = room.saturating_sub(width(&head) + 1);
     // reserve the rows, so that the buttons below do not move while the user types
     let rows = rows(&clean(expected), left);
-    let head = Span::styled(head, theme.accent());
+    let head = Span::styled(head, as_typed(theme.accent()));
     let mut typing = widgets::entry(theme, head, (typed, Some(usize::MAX)), style, room);
     if typed.is_empty() && !hint.is_empty() {
         typing[0].push_span(Span::styled(fit(&format!(" {hint}"), left), theme.dim()));
     }
     typing.resize(typing.len().max(rows), Line::raw(""));
     let prompt = lines.into_iter();
-    let prompt = prompt.map(|line| Line::styled(line, theme.accent()));
+    let prompt = prompt.map(|line| Line::from(Span::styled(line, as_typed(theme.accent()))));
     prompt.chain(typing).collect()
 }
