@@ -20,6 +20,7 @@ use crate::{
         keymap::action::{Act, KeyScope},
         modal::{
             confirm::command,
+            ignore_key,
             state::{EditDialog, Modal, NextCommand},
         },
         msg::Effect,
@@ -141,6 +142,8 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<EditDialog>) -> 
         && let Some(file) = dialog.file.take()
     {
         open_editor(app, &mut dialog, file);
+        app.modal = Some(Modal::Edit(dialog));
+        return Vec::new();
     }
     let copies = act == Some(Act::Copy);
     let effects = match (key.code, &dialog.next) {
@@ -152,7 +155,10 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<EditDialog>) -> 
             app.notify("copied the command");
             vec![Effect::Copy(line.clone())]
         }
-        _ => Vec::new(),
+        _ => {
+            ignore_key(app);
+            Vec::new()
+        }
     };
     app.modal = Some(Modal::Edit(dialog));
     effects

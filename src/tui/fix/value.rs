@@ -10,7 +10,10 @@ use crate::{
     text::{clean, wrap},
     tui::{
         app::App,
-        modal::state::{Modal, ValueDialog},
+        modal::{
+            state::{Modal, ValueDialog},
+            submits,
+        },
         widgets::text_area::Draft,
     },
 };
@@ -37,7 +40,7 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<ValueDialog>) {
             dialog.draft.text = TextArea::default();
         }
         // submitting changes only the preview, so any Enter does it
-        code if code == KeyCode::Enter || dialog.draft.press(key) => {
+        code if code == KeyCode::Enter || submits(app, &mut dialog.draft, key) => {
             match dialog.proposal.with_value(dialog.draft.line().trim()) {
                 Ok(proposal) => {
                     let job = FixJob::Prepare(Box::new(app.inventory.clone()), Box::new(proposal));

@@ -14,7 +14,7 @@ use crate::{
         app::App,
         channel::Request,
         keymap::action::{Act, KeyScope},
-        modal::state::Modal,
+        modal::{ignore_key, state::Modal},
         msg::Effect,
         widgets::key_hint::Key,
     },
@@ -48,7 +48,7 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, cursor: usize) -> Vec<Effect> {
         (_, Some(Act::Down)) => cursor += 1,
         (_, Some(Act::Top)) => cursor = 0,
         (_, Some(Act::Bottom)) => cursor = usize::MAX,
-        _ => {}
+        _ => ignore_key(app),
     }
     app.modal = Some(Modal::Forwards(cursor));
     effects
@@ -62,7 +62,7 @@ fn stop(app: &mut App, at: usize) {
             let request = ForwardRequest::Stop(forward.id);
             app.outbox.push(Request::Forward(request));
         }
-        None => {}
+        None => ignore_key(app),
     }
 }
 
@@ -70,6 +70,7 @@ fn stop(app: &mut App, at: usize) {
 fn restart(app: &mut App, at: usize) -> usize {
     let forward = app.forwards.get(at);
     let Some(failed) = forward.filter(|forward| forward.state == State::Failed) else {
+        app.notify("only a failed port-forward can be restarted");
         return at;
     };
     if failed.context != *app.inventory.identity.context {
@@ -83,7 +84,8 @@ fn restart(app: &mut App, at: usize) -> usize {
 }
 
 fn copy(app: &mut App, at: usize) -> Option<Effect> {
-    let address = app.forwards.get(at)?.addresses.first().cloned();
+    let forward = app.forwards.get(at);
+    let address = forward.and_then(|forward| forward.addresses.first().cloned());
     app.notify(match &address {
         Some(address) => format!("copied {address}"),
         None => "nothing was copied: this port-forward is not listening".into(),

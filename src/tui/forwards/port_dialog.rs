@@ -9,7 +9,7 @@ use crate::{
     text::pad,
     tui::{
         app::{App, StartMode},
-        modal::state::Modal,
+        modal::{ignore_key, state::Modal},
         selection::current,
         widgets::entry,
     },
@@ -82,7 +82,7 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<PortDialog>) {
         KeyCode::Backspace => drop(dialog.typed.pop()),
         KeyCode::Char('u') if is_control => dialog.typed.clear(),
         KeyCode::Char(letter) if !is_control => dialog.insert(&letter.to_string()),
-        _ => {}
+        _ => ignore_key(app),
     }
     app.modal = Some(Modal::Port(dialog));
 }

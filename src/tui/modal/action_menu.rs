@@ -82,7 +82,7 @@ impl Menu {
     }
 
     /// Changes the number in the selected entry, if it has one.
-    fn renumber(&mut self, app: &App, change: impl FnOnce(u32) -> u32) {
+    fn renumber(&mut self, app: &mut App, change: impl FnOnce(u32) -> u32) {
         // a batch only offers actions that mean the same for every object
         let alone = self.objects.len() == 1;
         let chosen = self.cursor.and_then(|at| self.entries.get_mut(at));
@@ -91,10 +91,12 @@ impl Menu {
         {
             let action = renumbered(entry.verb, change(current));
             *entry = MenuEntry::new(app, &app.inventory, &self.objects, action, self.exact);
+        } else {
+            super::ignore_key(app);
         }
     }
 
-    fn type_in(&mut self, app: &App, digit: char) {
+    fn type_in(&mut self, app: &mut App, digit: char) {
         if self.digits.len() < DIGITS {
             self.digits.push(digit);
         }
@@ -216,7 +218,7 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut menu: Box<Menu>) -> Vec<Effe
             Some(action) => return start_action(app, action, *menu),
             None => app.notify("nothing is selected: press ↓ to select the first entry"),
         },
-        _ => app.notify(super::UNBOUND_KEY),
+        _ => super::ignore_key(app),
     }
     app.modal = Some(Modal::Menu(menu));
     Vec::new()

@@ -148,10 +148,10 @@ pub(super) fn sync_key(app: &mut App, key: KeyEvent, mut form: Box<SyncForm>) ->
             if let Some(at) = OPTIONS.iter().position(|(key, ..)| *key == letter) {
                 form.toggle(at);
             } else {
-                app.notify(super::UNBOUND_KEY);
+                super::ignore_key(app);
             }
         }
-        _ => app.notify(super::UNBOUND_KEY),
+        _ => super::ignore_key(app),
     }
     app.modal = Some(Modal::Sync(form));
     Vec::new()
@@ -185,7 +185,7 @@ pub(super) fn rollback_key(
                 ActionRequest::new(Action::Rollback(id), vec![list.object]),
             );
         }
-        _ => app.notify(super::UNBOUND_KEY),
+        _ => super::ignore_key(app),
     }
     app.modal = Some(Modal::Rollback(list));
     Vec::new()

@@ -56,7 +56,7 @@ pub(super) fn glass_key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
         }
         KeyCode::Esc | KeyCode::Char('q') => Vec::new(),
         _ => {
-            app.notify(super::UNBOUND_KEY);
+            super::ignore_key(app);
             app.modal = Some(Modal::Glass);
             Vec::new()
         }
@@ -84,7 +84,7 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut reason: Box<ReasonDialog>) -
     if key.code == KeyCode::Esc {
         return Vec::new();
     }
-    if !reason.draft.press(key) {
+    if !super::submits(app, &mut reason.draft, key) {
         app.modal = Some(Modal::Reason(reason));
         return Vec::new();
     }

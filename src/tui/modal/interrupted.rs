@@ -17,14 +17,17 @@ use crate::{
 pub(crate) fn key(app: &mut App, key: KeyEvent, mut list: Box<InterruptedChanges>) -> Vec<Effect> {
     match key.code {
         KeyCode::Esc => return Vec::new(),
-        KeyCode::Char('r') if !list.checking && !list.all_recorded() => {
+        KeyCode::Char('r') if list.checking => app.notify("the recheck is still running"),
+        KeyCode::Char('r') if list.all_recorded() => app.notify("every outcome is recorded"),
+        KeyCode::Char('r') => {
             list.checking = true;
             let effect = Effect::Settle(list.intents.clone());
             app.modal = Some(Modal::Interrupted(list));
             return vec![effect];
         }
-        _ => app.modal = Some(Modal::Interrupted(list)),
+        _ => super::ignore_key(app),
     }
+    app.modal = Some(Modal::Interrupted(list));
     Vec::new()
 }
 

@@ -18,7 +18,15 @@ use std::time::Duration;
 
 use crossterm::event::{KeyCode, KeyEvent};
 
-use super::{app::App, edit, fix, forwards, msg::Effect, widgets::debounce::Debounce};
+use super::{
+    app::App,
+    edit, fix, forwards,
+    msg::Effect,
+    widgets::{
+        debounce::Debounce,
+        text_area::{Draft, Pressed},
+    },
+};
 use crate::redbutton::{DryRun, Plan};
 use confirm::{command, git, plan_dialog};
 use start::start_dry_run;
@@ -31,7 +39,21 @@ const QUIET: Duration = Duration::from_millis(500);
 const TEXT_QUIET: Duration = Duration::from_millis(40);
 
 /// The reason for ignoring a key that a dialog has no use for.
-pub(super) const UNBOUND_KEY: &str = "that key does nothing here";
+const UNBOUND_KEY: &str = "that key does nothing here";
+
+/// Tells the user that the open dialog has no use for the last key.
+pub(super) fn ignore_key(app: &mut App) {
+    app.notify(UNBOUND_KEY);
+}
+
+/// Passes a key to a dialog's text field, and returns whether it submits the text.
+pub(super) fn submits(app: &mut App, draft: &mut Draft, key: KeyEvent) -> bool {
+    let pressed = draft.press(key);
+    if pressed == Pressed::Ignored {
+        ignore_key(app);
+    }
+    pressed == Pressed::Submitted
+}
 
 /// Handles a key while a modal is open.
 pub(super) fn key(app: &mut App, key: KeyEvent) -> Vec<Effect> {

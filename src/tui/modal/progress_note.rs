@@ -72,8 +72,12 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut note: Box<Note>) -> Vec<Effe
         KeyCode::Esc => {}
         KeyCode::Tab | KeyCode::Down => show(app, note.cycle(false)),
         KeyCode::BackTab | KeyCode::Up => show(app, note.cycle(true)),
-        _ if note.draft.press(key) => return append(app, note),
-        _ => app.modal = Some(Modal::Note(note)),
+        _ => {
+            if super::submits(app, &mut note.draft, key) {
+                return append(app, note);
+            }
+            app.modal = Some(Modal::Note(note));
+        }
     }
     Vec::new()
 }

@@ -147,6 +147,11 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut form: Box<WhatIf>) -> Vec<Ef
     let plain = !(key.modifiers).intersects(KeyModifiers::CONTROL | KeyModifiers::ALT);
     match key.code {
         KeyCode::Esc | KeyCode::Enter => return Vec::new(),
+        KeyCode::Up | KeyCode::Down | KeyCode::PageUp | KeyCode::PageDown
+            if form.request(app).is_err() =>
+        {
+            app.notify("there is no number to change: correct the text, or press tab");
+        }
         KeyCode::Up => form.count(app, 1),
         KeyCode::Down => form.count(app, -1),
         KeyCode::PageUp => form.count(app, 10),
@@ -159,7 +164,7 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut form: Box<WhatIf>) -> Vec<Ef
         }
         KeyCode::Char('u') if !plain => form.text.clear(),
         KeyCode::Char(letter) if plain => form.type_letter(letter),
-        _ => {}
+        _ => super::ignore_key(app),
     }
     form.simulate(app, false);
     app.modal = Some(Modal::WhatIf(form));

@@ -17,23 +17,36 @@ pub(crate) struct Draft {
     pub debounce: Debounce,
 }
 
+/// What a key did to a [`Draft`].
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Pressed {
+    Submitted,
+    /// The text or the cursor has changed.
+    Edited,
+    Ignored,
+}
+
 impl Draft {
-    /// Handles a key and returns whether it submits the text. Ctrl-s and a deliberate Enter submit;
-    /// an Enter within a paste is a new line.
-    pub(crate) fn press(&mut self, key: KeyEvent) -> bool {
+    /// Handles a key. Ctrl-s and a deliberate Enter submit; an Enter within a paste is a new line.
+    pub(crate) fn press(&mut self, key: KeyEvent) -> Pressed {
         let steady = self.debounce.is_steady();
         self.debounce.pressed();
         let is_control = key.modifiers.contains(KeyModifiers::CONTROL);
         match key.code {
-            KeyCode::Char('s') if is_control => return true,
-            KeyCode::Enter if key.modifiers.is_empty() && steady => return true,
+            KeyCode::Char('s') if is_control => return Pressed::Submitted,
+            KeyCode::Enter if key.modifiers.is_empty() && steady => return Pressed::Submitted,
             // terminals send a line feed as ctrl-j
             KeyCode::Char('j') if key.modifiers == KeyModifiers::CONTROL => {
                 self.text.insert_newline();
             }
-            _ => drop(self.text.input(key)),
+            _ => {
+                let cursor = self.text.cursor();
+                if !self.text.input(key) && self.text.cursor() == cursor {
+                    return Pressed::Ignored;
+                }
+            }
         }
-        false
+        Pressed::Edited
     }
 
     /// Inserts pasted text. It never submits.

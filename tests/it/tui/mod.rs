@@ -2,6 +2,8 @@
 
 mod confirm;
 mod diagnosis;
+mod ignored_keys;
+mod masking;
 mod overview;
 mod panes;
 mod readme;
