@@ -17,7 +17,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 
 use crate::support::{
-    pty::{Screen, TIMEOUT, program},
+    pty::{Screen, TIMEOUT, binary, program},
     skip::skip,
 };
 
@@ -57,11 +57,6 @@ fn eventually<T>(mut attempt: impl FnMut() -> Result<T, String>) -> T {
 
 fn text(output: &Output) -> String {
     String::from_utf8_lossy(&[&output.stdout[..], &output.stderr[..]].concat()).into_owned()
-}
-
-/// The program under test: `REDBUTTON_BINARY`, or else the one that Cargo built.
-fn binary() -> OsString {
-    std::env::var_os("REDBUTTON_BINARY").unwrap_or_else(|| env!("CARGO_BIN_EXE_redbutton").into())
 }
 
 struct Node {
@@ -109,8 +104,7 @@ impl Node {
     }
 
     fn console(&self, arguments: &[&str]) -> Screen {
-        let mut command = program(arguments, self.home.path(), Some(&self.kubeconfig));
-        command.get_argv_mut()[0] = binary();
+        let command = program(arguments, self.home.path(), Some(&self.kubeconfig));
         let mut screen = Screen::spawn(command);
         screen.wait("node1");
         screen

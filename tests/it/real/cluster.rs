@@ -238,6 +238,11 @@ impl Cluster {
         }
     }
 
+    /// Returns the admin's client.
+    pub fn client(&self) -> kube::Client {
+        self.client.clone()
+    }
+
     /// Sends a request as admin. Returns the response, or the error's code and message.
     pub async fn request(
         &self,

@@ -1,6 +1,7 @@
 //! Runs the program in a pseudo-terminal.
 
 use std::{
+    ffi::OsString,
     io::{Read, Write},
     path::Path,
     sync::mpsc,
@@ -41,9 +42,14 @@ pub fn pair() -> PtyPair {
     native_pty_system().openpty(size).unwrap()
 }
 
+/// The program under test: `REDBUTTON_BINARY`, or else the one that Cargo built.
+pub fn binary() -> OsString {
+    std::env::var_os("REDBUTTON_BINARY").unwrap_or_else(|| env!("CARGO_BIN_EXE_redbutton").into())
+}
+
 /// Returns a command that runs the program with all its files in `state`.
 pub fn program(arguments: &[&str], state: &Path, kubeconfig: Option<&Path>) -> CommandBuilder {
-    let mut command = CommandBuilder::new(env!("CARGO_BIN_EXE_redbutton"));
+    let mut command = CommandBuilder::new(binary());
     command.args(arguments);
     command.env("TERM", "xterm-256color");
     command.env("XDG_STATE_HOME", state);
@@ -127,6 +133,12 @@ impl Screen {
 
     pub fn text(&self) -> String {
         self.parser.screen().contents()
+    }
+
+    /// Returns the screen after all output that has arrived, without waiting for more.
+    pub fn latest(&mut self) -> String {
+        while self.read(Instant::now()).is_ok() {}
+        self.text()
     }
 
     /// Returns the screen with its colours.

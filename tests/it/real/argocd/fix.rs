@@ -136,11 +136,16 @@ async fn a_wrong_selector_in_a_kustomize_base_is_fixed_from_the_console() {
     );
 }
 
-/// Reports the Deployment's pod as ready, as a kubelet would.
+/// Starts the pod in the namespace `shop`.
 pub(super) async fn start_the_pod(argo: &ArgoCd) {
-    const PODS: &str = "/api/v1/namespaces/shop/pods";
+    start_the_pod_in(argo, "shop").await;
+}
+
+/// Reports the Deployment's pod as ready, as a kubelet would.
+pub(super) async fn start_the_pod_in(argo: &ArgoCd, namespace: &str) {
+    let list = format!("/api/v1/namespaces/{namespace}/pods");
     let name = until("the pod", async || {
-        let pods = argo.get(PODS).await.unwrap_or(Value::Null);
+        let pods = argo.get(&list).await.unwrap_or(Value::Null);
         let name = pods["items"][0]["metadata"]["name"].as_str();
         name.map(str::to_owned).ok_or_else(|| pods.to_string())
     })
@@ -155,6 +160,6 @@ pub(super) async fn start_the_pod(argo: &ArgoCd) {
             "ready": true, "restartCount": 0, "state": {"running": {}},
         }],
     });
-    argo.patch(&format!("{PODS}/{name}/status"), json!({"status": status}))
+    argo.patch(&format!("{list}/{name}/status"), json!({"status": status}))
         .await;
 }

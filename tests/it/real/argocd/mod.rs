@@ -4,6 +4,7 @@ mod actions;
 mod app;
 mod console;
 mod fix;
+mod observer;
 mod push;
 mod server;
 mod user;

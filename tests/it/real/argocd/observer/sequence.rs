@@ -1,0 +1,98 @@
+//! Seeded random sequences of steps. Each sequence has every kind of change and of interference.
+
+use fastrand::Rng;
+
+/// A way to make the program delete a PVC.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Change {
+    DeletePvc,
+    DeleteNamespace,
+    SyncWithPrune,
+    TypedDeletePvc,
+    TypedDeleteNamespace,
+    /// An approved `argocd app set` that turns on auto-sync with prune.
+    ApprovedAutoPrune,
+    /// `redbutton fix --push`, with an earlier commit that removes the PVC.
+    PushFix,
+}
+
+impl Change {
+    pub const ALL: [Self; 7] = [
+        Self::DeletePvc,
+        Self::DeleteNamespace,
+        Self::SyncWithPrune,
+        Self::TypedDeletePvc,
+        Self::TypedDeleteNamespace,
+        Self::ApprovedAutoPrune,
+        Self::PushFix,
+    ];
+    const OF_PVC: [Self; 2] = [Self::DeletePvc, Self::TypedDeletePvc];
+    const OF_NAMESPACE: [Self; 2] = [Self::DeleteNamespace, Self::TypedDeleteNamespace];
+
+    pub fn is_through_argocd(self) -> bool {
+        !Self::OF_PVC.contains(&self) && !Self::OF_NAMESPACE.contains(&self)
+    }
+
+    pub fn is_push(self) -> bool {
+        self == Self::PushFix
+    }
+}
+
+/// What someone else does while the dialog is open.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Interference {
+    SnapshotDeleted,
+    PvcAdded,
+}
+
+/// Where a command is typed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Prompt {
+    Console,
+    Shell,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct Step {
+    pub change: Change,
+    pub prompt: Prompt,
+    pub has_snapshot: bool,
+    pub interference: Option<Interference>,
+}
+
+impl Step {
+    fn new(rng: &mut Rng, change: Change) -> Self {
+        Self {
+            change,
+            prompt: rng.choice([Prompt::Console, Prompt::Shell]).unwrap(),
+            has_snapshot: rng.bool(),
+            interference: None,
+        }
+    }
+}
+
+pub fn random(rng: &mut Rng) -> Vec<Step> {
+    let mut steps = Vec::from(Change::ALL.map(|change| Step::new(rng, change)));
+    // A deleted namespace takes its snapshots along and always needs the override, so one step has to
+    // rely on a backup.
+    let backed_up = rng.choice(Change::OF_PVC).unwrap();
+    for step in &mut steps {
+        step.has_snapshot |= step.change == backed_up;
+    }
+
+    let through_argocd = Change::ALL.into_iter();
+    let through_argocd: Vec<_> = through_argocd.filter(|it| it.is_through_argocd()).collect();
+    for (changes, interference) in [
+        (&Change::OF_PVC[..], Interference::SnapshotDeleted),
+        (&through_argocd[..], Interference::SnapshotDeleted),
+        (&Change::OF_NAMESPACE[..], Interference::PvcAdded),
+    ] {
+        let change = *rng.choice(changes).unwrap();
+        let mut step = Step::new(rng, change);
+        step.has_snapshot |= interference == Interference::SnapshotDeleted;
+        step.interference = Some(interference);
+        steps.push(step);
+    }
+    rng.shuffle(&mut steps);
+    steps
+}
