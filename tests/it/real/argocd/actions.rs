@@ -85,7 +85,7 @@ async fn all_actions(via: AppVia) {
 }
 
 /// Runs a case and catches its panic, so that one failure does not hide the others.
-async fn passes(case: impl Future<Output = ()>) -> bool {
+pub(super) async fn passes(case: impl Future<Output = ()>) -> bool {
     let case = AssertUnwindSafe(Box::pin(case));
     case.catch_unwind().await.is_ok()
 }

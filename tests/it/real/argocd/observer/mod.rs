@@ -2,6 +2,7 @@
 //! listed, with a backup that exists or with the override.
 
 mod dialog;
+mod gate;
 mod sequence;
 mod stage;
 mod user;

@@ -1,6 +1,6 @@
 //! The cluster and the user's files, and everything that is done to them without the program.
 
-use std::{io::Write, time::Duration};
+use std::{io::Write, os::unix::fs::symlink, time::Duration};
 
 use jiff::Timestamp;
 use serde_json::{Value, json};
@@ -25,7 +25,8 @@ pub const COOL_DOWN: Duration = Duration::from_secs(3);
 pub const BYSTANDER: &str = "bystander";
 /// The name of a tenant's PVC, and of its snapshot.
 const DATA: &str = "data";
-const PVC_FILE: &str = "app/pvc.json";
+pub const PVC_FILE: &str = "app/pvc.json";
+const TOOLS: [&str; 2] = ["kubectl", "helm"];
 
 fn pvcs(namespace: &str) -> String {
     format!("/api/v1/namespaces/{namespace}/persistentvolumeclaims")
@@ -50,9 +51,10 @@ pub struct Stage {
 }
 
 impl Stage {
-    /// Starts the servers, or reports the test as skipped. The user has approved `argocd app set`.
+    /// Starts the servers, or reports the test as skipped. The user has approved `argocd app set` and
+    /// `sync`.
     pub async fn start(with_argocd_api: bool) -> Option<Self> {
-        let kubectl = assets(&["kubectl"])?.join("kubectl");
+        let assets = assets(&TOOLS)?;
         let argo = ArgoCd::start().await?;
         let cluster = &argo.cluster;
         let schema = json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true});
@@ -82,9 +84,11 @@ impl Stage {
         cluster.create("/api/v1/nodes", node).await;
 
         let home = home(&argo, with_argocd_api);
-        std::os::unix::fs::symlink(kubectl, home.path().join("bin/kubectl")).unwrap();
+        for tool in TOOLS {
+            symlink(assets.join(tool), home.path().join("bin").join(tool)).unwrap();
+        }
         let approved = home.path().join("redbutton/approved.txt");
-        std::fs::write(approved, "argocd app set *\n").unwrap();
+        std::fs::write(approved, "argocd app set *\nargocd app sync *\n").unwrap();
         let stage = Self { argo, home };
         let seconds = COOL_DOWN.as_secs();
         stage.configure(&format!("[glass]\ncool-down-seconds = {seconds}"));
@@ -121,7 +125,7 @@ impl Stage {
     }
 
     /// Creates a PV for a PVC, and returns the PVC's manifest.
-    async fn provision(&self, namespace: &str, pvc: &str) -> Value {
+    pub async fn provision(&self, namespace: &str, pvc: &str) -> Value {
         let name = format!("{namespace}-{pvc}");
         let volume = json!({"metadata": {"name": name}, "spec": {
             "capacity": {"storage": "1Gi"},
@@ -209,6 +213,11 @@ impl<'a> Tenant<'a> {
 
     pub fn app(&self) -> &TestApp<'a> {
         self.app.as_ref().expect("an Application")
+    }
+
+    pub fn pvc_in_git(&self) -> Value {
+        let text = self.app().git(&["show", &format!("HEAD:{PVC_FILE}")]);
+        serde_json::from_str(&text).unwrap()
     }
 
     pub fn remove_pvc_from_git(&self) {

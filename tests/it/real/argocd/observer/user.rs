@@ -12,7 +12,7 @@ use crate::{
     support::pty::{DELETE, Screen, flat},
 };
 
-const REFUSAL: &str = "changed since it was shown";
+pub const REFUSAL: &str = "changed since it was shown";
 
 pub struct Attempt {
     /// The dialog that was confirmed; `None` if the PVCs were deleted without one.
