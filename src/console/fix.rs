@@ -8,11 +8,12 @@ use crate::{
     inventory::Inventory,
     redbutton::{
         GitWay,
+        command::Judgement,
         git::{self, GitChangeError, PreparedFix},
     },
     runtime::{
         context::Ctx,
-        fix::{FixError, FixSubject, Fixer},
+        fix::{FixError, FixSubject, Fixer, assess_command},
         git_way, journal,
         runbooks::LazyRunbooks,
     },
@@ -52,6 +53,18 @@ impl FixWorker {
     pub(super) async fn locate(self, id: u64, inventory: Box<Inventory>, ways: Vec<GitWay>) {
         let texts = git_way::describe(&self.ctx, self.reader.clone(), &inventory, &ways).await;
         self.reply(Reply::GitWays(id, texts)).await;
+    }
+
+    /// Replies with the assessment of the typed push of the dialog with this ID.
+    pub(super) async fn plan_push(
+        self,
+        id: u64,
+        inventory: Box<Inventory>,
+        judgement: Box<Judgement>,
+    ) {
+        let (reader, now) = (self.reader.clone(), self.ctx.now());
+        let found = assess_command(&self.ctx, reader, &inventory, &judgement, now).await;
+        self.reply(Reply::PushPlanned(id, Some(found))).await;
     }
 
     async fn reply(&self, reply: Reply) {

@@ -131,6 +131,9 @@ impl Worker {
             Request::GitWays(id, inventory, ways) => {
                 self.session.read(fixes.locate(id, inventory, ways))
             }
+            Request::PlanPush(id, inventory, judgement) => {
+                self.session.read(fixes.plan_push(id, inventory, judgement));
+            }
             Request::Resources(request) => {
                 let (reader, ui) = (self.session.reader(), self.replies.clone());
                 self.session

@@ -20,7 +20,10 @@ use crate::{
     domain::ObjectRef,
     insight::incidents::SharedScan,
     inventory::{Inventory, MonitoringUpdate, Supplement},
-    redbutton::GitWay,
+    redbutton::{
+        GitWay,
+        command::{Assessment, Judgement},
+    },
 };
 
 /// Work that the UI asks the console to do.
@@ -28,6 +31,8 @@ pub(crate) enum Request {
     Fix(FixRequest),
     /// Look up the files for the "Git way" lines of the dialog with this ID.
     GitWays(u64, Box<Inventory>, Vec<GitWay>),
+    /// Plan the typed push of the dialog with this ID.
+    PlanPush(u64, Box<Inventory>, Box<Judgement>),
     Resources(ResourceRequest),
     /// Read the objects of a change that the inventory lacks.
     Supplement(u64, Box<Inventory>, Vec<ObjectRef>),
@@ -43,6 +48,7 @@ impl Request {
         match self {
             Self::Fix(request) => Reply::Fix(request.refuse(reason)),
             Self::GitWays(id, ..) => Reply::GitWays(id, Vec::new()),
+            Self::PlanPush(id, ..) => Reply::PushPlanned(id, None),
             Self::Resources(request) => Reply::Resources(request.refuse(reason)),
             Self::Supplement(id, ..) => Reply::Supplement(id, Err(reason.into())),
             Self::Edit(id, _) => Reply::Edit(id, EditReply::Failed(reason.into())),
@@ -61,6 +67,8 @@ pub(crate) enum Reply {
     Fix(FixReply),
     /// The texts of the "Git way" lines.
     GitWays(u64, Vec<String>),
+    /// The assessment of a typed push; `None` if the request was refused.
+    PushPlanned(u64, Option<Assessment>),
     Resources(ResourceReply),
     Supplement(u64, Result<Supplement, String>),
     Edit(u64, EditReply),

@@ -64,6 +64,7 @@ pub(super) fn on_reply(app: &mut App, reply: Reply) -> Vec<Effect> {
     match reply {
         Reply::Fix(reply) => fix::update::on_reply(app, reply),
         Reply::GitWays(id, texts) => plan_dialog::on_git_ways(app, id, texts),
+        Reply::PushPlanned(id, found) => return command::on_push_planned(app, id, found),
         Reply::Resources(reply) => super::resources::update::on_reply(app, reply),
         Reply::Supplement(id, result) => return delete::on_read(app, id, result),
         Reply::Edit(id, reply) => edit::update::on_reply(app, id, reply),

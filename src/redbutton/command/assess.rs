@@ -2,12 +2,12 @@
 //! The console, `redbutton run` and user commands all ask here.
 
 use super::{
-    Judgement, as_plan,
+    Judgement, Needs, as_plan,
     gate::{is_asked, typed_for},
     judge_line,
     to_plan::{
-        extent::{Reached, reached_by},
-        unplanned::{OVERRIDE, UNCHECKED_DATA, may_delete_unlisted_pvcs},
+        extent::reached_by,
+        unplanned::{UNCHECKED_DATA, may_delete_unlisted_pvcs},
     },
 };
 use crate::{
@@ -16,6 +16,7 @@ use crate::{
     journal::Registry,
     redbutton::{
         Action, DataAtRisk, ImpactLevel, ImpactLine, Plan, Refusal, Tier,
+        git::{ClusterState, TypedPush},
         model::data_effect::{DataChanged, DataEffect},
         planner::{impact::reach::plan_reach, replan::replan},
     },
@@ -29,25 +30,12 @@ pub(crate) enum Assessment {
 }
 
 /// The data that a command without a plan can delete.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub(crate) struct Reach {
     /// Why a command that usually has a plan has none.
-    pub refusal: Option<Refusal>,
-    pub impact: Vec<ImpactLine>,
-    data: DataEffect,
-}
-
-/// What a command needs before it runs.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Needs {
-    /// Whether a person must confirm it.
-    pub confirmation: bool,
-    /// The text to type; empty if there is none.
-    pub typed: String,
-    /// Whether that text overrides the backup rule.
-    pub is_override: bool,
-    /// Whether its confirmation may approve such commands for the future.
-    pub can_be_approved: bool,
+    refusal: Option<Refusal>,
+    /// What it can cause. This plan is never executed.
+    effect: Plan,
 }
 
 impl Assessment {
@@ -55,12 +43,39 @@ impl Assessment {
     pub(crate) fn reads_cluster(judgement: &Judgement) -> bool {
         let (nothing, profile) = (Inventory::new(), Profile::default());
         as_plan(judgement, &nothing, &profile, Time::UNIX_EPOCH).is_some()
-            || matches!(reached_by(judgement), Some(Reached::Here(..)))
+            || !reached_by(judgement, &nothing).here.is_empty()
     }
 
     /// The assessment of a command about which nothing is known but its verdict.
     pub(crate) fn unknown() -> Self {
-        Self::Unplanned(Box::default())
+        Self::unplanned(
+            None,
+            Plan::new(Action::Delete { alone: false }, String::new()),
+        )
+    }
+
+    fn unplanned(refusal: Option<Refusal>, mut effect: Plan) -> Self {
+        // only the dialog of a plan counts down
+        effect.cool_down_seconds = 0;
+        Self::Unplanned(Box::new(Reach { refusal, effect }))
+    }
+
+    /// Whether a command may delete data, however mild its tier is.
+    pub(crate) fn may_reach_data(judgement: &Judgement) -> bool {
+        let reached = reached_by(judgement, &Inventory::new());
+        reached.anywhere || !reached.here.is_empty()
+    }
+
+    /// Whether the command is a push that reaches data, and [`Self::of_push`] may narrow that down.
+    pub(crate) fn depends_on_git(&self, judgement: &Judgement) -> bool {
+        typed_push(judgement).is_some() && self.data().reaches_data()
+    }
+
+    /// Plans the syncs that a push causes, as for the push of a fix. It asks the remote and renders
+    /// manifests. Returns `None` if what is pushed cannot be found out.
+    pub(crate) async fn of_push(judgement: &Judgement, cluster: &ClusterState) -> Option<Self> {
+        let syncs = typed_push(judgement)?.plan(cluster).await?;
+        Some(Self::unplanned(None, syncs))
     }
 
     /// Plans a command, or else finds the data within its reach.
@@ -75,26 +90,18 @@ impl Assessment {
             Some(Err(refusal)) => Some(refusal),
             None => None,
         };
-        let mut reach = Plan::new(Action::Delete { alone: false }, String::new());
-        let mut is_unchecked = may_delete_unlisted_pvcs(judgement);
-        match reached_by(judgement) {
+        let mut reached = reached_by(judgement, inventory);
+        if refusal.is_some() {
             // a deletion whose objects were looked up, and do not exist
-            Some(Reached::Here(extent, _)) if refusal.is_some() && extent.is_any_object() => {}
-            Some(Reached::Here(extent, arguments)) => {
-                reach = plan_reach(&extent, &arguments, inventory, profile, now);
-            }
-            Some(Reached::Anywhere) => is_unchecked = true,
-            None => {}
+            reached.here.retain(|(extent, _)| !extent.is_any_object());
         }
+        let mut reach = plan_reach(&reached.here, inventory, profile, now);
+        let is_unchecked = reached.anywhere || may_delete_unlisted_pvcs(judgement);
         if is_unchecked {
             reach.require_override(DataAtRisk::Lost);
             reach.add_impact(ImpactLevel::Unknown, UNCHECKED_DATA);
         }
-        Self::Unplanned(Box::new(Reach {
-            refusal,
-            data: DataEffect::of(&reach),
-            impact: reach.impact,
-        }))
+        Self::unplanned(refusal, reach)
     }
 
     pub(crate) fn plan(&self) -> Option<&Plan> {
@@ -104,11 +111,15 @@ impl Assessment {
         }
     }
 
-    pub(crate) fn impact(&self) -> &[ImpactLine] {
+    fn effect(&self) -> &Plan {
         match self {
-            Self::Planned(plan) => &plan.impact,
-            Self::Unplanned(reach) => &reach.impact,
+            Self::Planned(plan) => plan,
+            Self::Unplanned(reach) => &reach.effect,
         }
+    }
+
+    pub(crate) fn impact(&self) -> &[ImpactLine] {
+        &self.effect().impact
     }
 
     /// Why a command that usually has a plan has none.
@@ -120,26 +131,12 @@ impl Assessment {
     }
 
     pub(crate) fn data(&self) -> DataEffect {
-        match self {
-            Self::Planned(plan) => DataEffect::of(plan),
-            Self::Unplanned(reach) => reach.data.clone(),
-        }
+        DataEffect::of(self.effect())
     }
 
-    /// Decides what the command needs. An approval covers it only if it reaches no data.
+    /// Decides what the command needs.
     pub(crate) fn needs(&self, judgement: &Judgement) -> Needs {
-        let data = self.data();
-        let typed = match self.plan().map(Plan::typed) {
-            Some(typed) if !typed.is_empty() => typed,
-            None if data.needs_override() => OVERRIDE.to_owned(),
-            _ => typed_for(judgement),
-        };
-        Needs {
-            confirmation: is_asked(judgement) || data.reaches_data(),
-            typed,
-            is_override: data.needs_override(),
-            can_be_approved: !data.reaches_data(),
-        }
+        Needs::of(self.effect(), !is_asked(judgement), typed_for(judgement))
     }
 
     /// Whether [`Self::needs`] is final only after a preflight: the newest commit and its manifests may
@@ -148,22 +145,14 @@ impl Assessment {
         judgement.tier > Tier::Nudge && self.plan().is_some_and(|plan| plan.verb.deploys())
     }
 
-    /// Assesses the command again, right before it runs.
-    pub(crate) fn check_again(
-        &self,
-        judgement: &Judgement,
-        inventory: &Inventory,
-        profile: &Profile,
-        now: Time,
-    ) -> Result<(), DataChanged> {
-        match self {
-            Self::Planned(plan) => check_plan_again(plan, inventory, profile, now),
-            Self::Unplanned(reach) => {
-                let current = Self::of(judgement, inventory, profile, now);
-                reach.data.compare(&current.data())
-            }
-        }
+    /// Compares the volumes that were shown, and their backups, with those of a later assessment.
+    pub(crate) fn compare(&self, current: &Self) -> Result<(), DataChanged> {
+        self.data().compare(&current.data())
     }
+}
+
+fn typed_push(judgement: &Judgement) -> Option<TypedPush> {
+    TypedPush::parse(&judgement.line).filter(|_| !judgement.shell)
 }
 
 /// Plans any change again, right before it is sent, and compares the volumes that it deletes and their

@@ -4,7 +4,9 @@ use super::{Assessment, Judgement, Verdict, to_plan::unplanned};
 use crate::{
     domain::Time,
     journal::{EntryKind, Record},
-    redbutton::{Confirmed, GateError, Glass, ImpactLine, Plan, Tier, exec::audit},
+    redbutton::{
+        Confirmed, GateError, Glass, ImpactLine, Plan, Tier, exec::audit, gate::needs::OVERRIDE,
+    },
 };
 
 /// A command that is cleared to run. Only [`clear`] and a confirmed plan create one, and running it
@@ -145,7 +147,7 @@ impl Cleared {
 #[must_use]
 pub fn typed_for(judgement: &Judgement) -> String {
     if unplanned::may_delete_unlisted_pvcs(judgement) {
-        unplanned::OVERRIDE.to_owned()
+        OVERRIDE.to_owned()
     } else if judgement.verdict == Verdict::Destructive {
         judgement
             .matched

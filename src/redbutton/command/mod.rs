@@ -19,7 +19,8 @@ mod tools;
 mod verdict;
 mod words;
 
-pub(crate) use assess::{Assessment, Needs, check_plan_again};
+pub(crate) use super::gate::needs::Needs;
+pub(crate) use assess::{Assessment, check_plan_again};
 pub(crate) use catalog::terminal::TerminalUse;
 pub use classify::{judge_line, judge_words};
 pub use gate::{Cleared, clear, is_asked, objection, runs_freely, typed_for};

@@ -1,5 +1,6 @@
 //! Confirmation: the only way from a plan to a [`Confirmed`]. Each step consumes the one before it.
 
+use super::needs::Needs;
 use crate::{
     domain::Time,
     redbutton::{DryRun, Glass, Plan, Tier},
@@ -101,12 +102,7 @@ impl Preflighted {
         if let DryRun::Refused(message) = &self.dry_run {
             return Some(GateError::DryRun(message.clone()));
         }
-        let cooling = self.plan.cool_down() - now.duration_since(self.shown_at).as_secs();
-        if cooling > 0 {
-            return Some(GateError::CoolDown(cooling));
-        }
-        let wanted = self.plan.typed();
-        (typed != wanted).then_some(GateError::Typed(wanted))
+        Needs::of(&self.plan, false, String::new()).objection(typed, self.shown_at, now)
     }
 }
 

@@ -2,4 +2,5 @@
 
 pub(super) mod confirm;
 pub(super) mod glass;
+pub(super) mod needs;
 pub(super) mod tier_overrides;

@@ -59,7 +59,7 @@ async fn run(
 ) -> Result<GitOutcome, GitChangeError> {
     let commit = match step {
         Step::Push(push, shown) => {
-            let current = syncs::plan(&push, &fix, cluster).await?;
+            let current = syncs::of_fix(&push, &fix, cluster).await?;
             DataEffect::of(&shown).compare(&DataEffect::of(&current))?;
             return send(*push).await;
         }

@@ -5,7 +5,10 @@ use super::{ClusterState, GitChange, GitChangeError, PreparedFix, plan::Step, pu
 use crate::{
     domain::{Time, redacted},
     journal::{EntryKind, Record},
-    redbutton::{DataAtRisk, GateError, Glass, ImpactLine, ReadOnly, Rules, Tier, exec::audit},
+    redbutton::{
+        Action, GateError, Glass, ImpactLine, Plan, ReadOnly, Rules, SyncOptions, Tier,
+        exec::audit, gate::needs::Needs,
+    },
 };
 
 /// The settings that decide whether, and how, a checkout may be changed.
@@ -24,10 +27,7 @@ pub(crate) struct GitPlan {
     fix: PreparedFix,
     context: String,
     tier: Tier,
-    cool_down: i64,
-    typed: String,
-    /// Whether `typed` overrides the backup rule.
-    overrides: bool,
+    needs: Needs,
 }
 
 /// A confirmed change. Executing it consumes it.
@@ -58,31 +58,25 @@ impl GitGate {
             GitChange::Commit => Step::Commit,
             GitChange::Push => {
                 let push = Push::read(&fix.patch.location).await?;
-                let syncs = syncs::plan(&push, fix, cluster).await?;
+                let syncs = syncs::of_fix(&push, fix, cluster).await?;
                 Step::Push(push.into(), syncs.into())
             }
         };
         let caused = step.syncs().map_or(Tier::Observe, |syncs| syncs.tier);
         let tier = self.rules.tier_of(change.name(), change.tier()).max(caused);
-        let deleting = step.syncs().filter(|syncs| !syncs.targets.is_empty());
-        let overrides = deleting.is_some_and(|syncs| syncs.unsaved > DataAtRisk::Nothing);
-        let typed = match deleting {
-            Some(syncs) => syncs.typed(),
-            None if tier >= Tier::Destroy => fix.proposal.object.key.name.to_string(),
-            None => String::new(),
+        let no_sync = || Plan::new(Action::Sync(SyncOptions::APPLY), self.context.clone());
+        let effect = Plan {
+            tier,
+            cool_down_seconds: self.rules.cool_down(),
+            ..step.syncs().cloned().unwrap_or_else(no_sync)
         };
+        let name = (tier >= Tier::Destroy).then(|| fix.proposal.object.key.name.to_string());
         Ok(GitPlan {
             step,
             fix: fix.clone(),
             context: self.context.clone(),
             tier,
-            cool_down: if overrides || tier == Tier::Catastrophe {
-                self.rules.cool_down()
-            } else {
-                0
-            },
-            typed,
-            overrides,
+            needs: Needs::of(&effect, false, name.unwrap_or_default()),
         })
     }
 }
@@ -114,7 +108,7 @@ impl GitPlan {
 
     /// The text to type to confirm it; empty if none is needed.
     pub(crate) fn typed(&self) -> &str {
-        &self.typed
+        &self.needs.typed
     }
 
     /// Returns the reason why a plan that is shown since `shown` cannot be confirmed now, if any.
@@ -128,11 +122,7 @@ impl GitPlan {
         if self.tier > Tier::Nudge && glass.open_for(&self.context, now).is_none() {
             return Some(GateError::Glass);
         }
-        let cooling = self.cool_down - now.duration_since(shown).as_secs();
-        if cooling > 0 {
-            return Some(GateError::CoolDown(cooling));
-        }
-        (typed != self.typed()).then(|| GateError::Typed(self.typed().into()))
+        self.needs.objection(typed, shown, now)
     }
 
     /// Confirms the plan unless there is an [objection](Self::objection).
@@ -182,8 +172,8 @@ impl ConfirmedGit {
                 .map(|line| redacted(line.recorded()))
                 .collect(),
             dry_run: passed.join("; "),
-            overridden: if plan.overrides {
-                plan.typed.clone()
+            overridden: if plan.needs.is_override {
+                plan.needs.typed.clone()
             } else {
                 String::new()
             },

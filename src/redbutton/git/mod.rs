@@ -8,12 +8,14 @@ mod edit;
 mod error;
 mod execute;
 mod gate;
+mod generators;
 mod plan;
 mod prepared;
 mod push;
 mod syncs;
 #[cfg(test)]
 mod tests;
+mod typed;
 
 pub(crate) use edit::{AllowedEdit, EditOutcome};
 pub(crate) use error::GitChangeError;
@@ -22,3 +24,4 @@ pub(crate) use gate::{ConfirmedGit, GitGate, GitPlan};
 pub(crate) use plan::GitChange;
 pub(crate) use prepared::PreparedFix;
 pub(crate) use syncs::ClusterState;
+pub(super) use typed::TypedPush;

@@ -97,7 +97,7 @@ impl Step {
     /// What the change does, for the dialog and the journal.
     pub(super) fn impact(&self, fix: &PreparedFix) -> Vec<ImpactLine> {
         let mut lines = match self {
-            Self::Push(push, syncs) => push_impact(push, syncs),
+            Self::Push(push, syncs) => push_impact(std::slice::from_ref(&**push), syncs),
             Self::Write => local_impact(fix, "writes", "nothing is committed or pushed"),
             Self::Commit => local_impact(fix, "commits", "nothing is pushed"),
         };
@@ -131,16 +131,20 @@ fn local_impact(fix: &PreparedFix, verb: &str, limit: &str) -> Vec<ImpactLine> {
     lines
 }
 
-fn push_impact(push: &Push, syncs: &Plan) -> Vec<ImpactLine> {
-    let (level, count) = match push.commits.len() {
-        1 => (ImpactLevel::Plain, "1 commit".into()),
-        count => (ImpactLevel::Caution, format!("{count} commits")),
-    };
-    let urls = push.urls.join(" and ");
-    let heading = format!("pushes {count} to branch {} of {urls}", push.branch.name);
-    let mut lines = vec![ImpactLine::new(level, heading)];
+/// Describes pushes: their branches, the syncs that they cause, and their commits.
+pub(super) fn push_impact(pushes: &[Push], syncs: &Plan) -> Vec<ImpactLine> {
+    let mut lines = Vec::new();
+    for push in pushes {
+        let (level, count) = match push.commits.len() {
+            1 => (ImpactLevel::Plain, "1 commit".into()),
+            count => (ImpactLevel::Caution, format!("{count} commits")),
+        };
+        let urls = push.urls.join(" and ");
+        let heading = format!("pushes {count} to branch {} of {urls}", push.branch.name);
+        lines.push(ImpactLine::new(level, heading));
+    }
     lines.extend(syncs.impact.iter().cloned());
-    for commit in &push.commits {
+    for commit in pushes.iter().flat_map(|push| &push.commits) {
         lines.push(plain(&commit.title));
         for (level, verb, files) in [
             (ImpactLevel::Caution, "deletes", &commit.deleted),

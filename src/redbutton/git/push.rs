@@ -9,7 +9,7 @@ use super::GitChangeError;
 use crate::gitops::{Branch, Checkout, GitError, Location, git, without_credentials};
 
 /// The time in which the remote must list its branches.
-const LIST_TIMEOUT: Duration = Duration::from_secs(20);
+pub(super) const LIST_TIMEOUT: Duration = Duration::from_secs(20);
 /// The time after which the outcome of a push is unknown.
 const PUSH_TIMEOUT: Duration = Duration::from_secs(120);
 
@@ -21,8 +21,8 @@ pub(super) struct Push {
     /// The remote's push URLs, without credentials.
     pub urls: Vec<String>,
     pub branch: Branch,
-    /// The commit that the remote branch is at.
-    base: String,
+    /// The commit that the remote branch is at; empty for a new branch.
+    pub base: String,
     /// The commit that it moves to.
     pub head: String,
     /// Newest first.
@@ -62,7 +62,7 @@ impl Push {
         if git::run(root, &["merge-base", "--is-ancestor", &base, &head]).is_err() {
             return Err(GitChangeError::Behind(name));
         }
-        let commits = commits(root, &format!("{base}..{head}"))?;
+        let commits = commits(root, &base, &head)?;
         let urls = git::run(
             root,
             &["remote", "get-url", "--push", "--all", "--", &remote],
@@ -83,6 +83,35 @@ impl Push {
             remote,
             branch,
             base,
+            head,
+        })
+    }
+
+    /// Describes a branch that Git's dry run moves from the commit `base` to the revision `source`.
+    pub(super) async fn reported(
+        checkout: &Checkout,
+        url: &str,
+        branch: &str,
+        base: &str,
+        source: &str,
+    ) -> Result<Self, GitChangeError> {
+        let (root, url) = (checkout.root(), without_credentials(url));
+        let commit = format!("{source}^{{commit}}");
+        let head = git::run(root, &["rev-parse", "--verify", &commit])?;
+        let head = head.trim().to_owned();
+        let remote = checkout.remote_for(&url)?.unwrap_or_else(|| url.clone());
+        let default = remote_branch(root, &remote, "HEAD").await.ok();
+        Ok(Self {
+            root: root.into(),
+            urls: vec![url.clone()],
+            commits: commits(root, base, &head)?,
+            remote,
+            branch: Branch {
+                urls: vec![url],
+                name: branch.into(),
+                is_default: default.is_none_or(|(name, _)| name == branch),
+            },
+            base: base.into(),
             head,
         })
     }
@@ -115,8 +144,9 @@ impl Push {
     }
 }
 
-/// Lists the commits of a range. For a merge, the files are those that differ from every parent.
-fn commits(root: &Path, range: &str) -> Result<Vec<PushedCommit>, GitError> {
+/// Lists the commits after `base`, or those that no remote has if it is empty. For a merge, the files are
+/// those that differ from every parent.
+fn commits(root: &Path, base: &str, head: &str) -> Result<Vec<PushedCommit>, GitError> {
     let log = [
         "-c",
         "core.quotePath=false",
@@ -126,7 +156,9 @@ fn commits(root: &Path, range: &str) -> Result<Vec<PushedCommit>, GitError> {
         "--name-status",
         "--no-renames",
         "-c",
-        range,
+        head,
+        "--not",
+        if base.is_empty() { "--remotes" } else { base },
         "--",
     ];
     let log = git::run(root, &log)?;

@@ -51,10 +51,9 @@ pub(in crate::redbutton) fn merge(impacts: &[ObjectImpact]) -> Vec<ImpactLine> {
         .map(|(first, members)| {
             let mut merged =
                 ImpactLine::new(first.weight, merged_text(first, &members, impacts.len()));
-            let volumes = members.iter().flat_map(|(_, fact)| &fact.volumes);
-            merged.volumes.extend(volumes.cloned());
-            let healers = members.iter().flat_map(|(_, fact)| &fact.self_heal_apps);
-            merged.self_heal_apps.extend(healers.cloned());
+            for (_, fact) in &members {
+                merged.absorb(fact);
+            }
             merged.git_way = first.git_way.clone();
             if let Some(way) = &mut merged.git_way {
                 let ways = members.iter().flat_map(|(_, fact)| &fact.git_way);

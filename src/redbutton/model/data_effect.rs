@@ -118,3 +118,43 @@ impl DataChanged {
             .collect()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{
+        insight::backup::BackupStatus,
+        redbutton::{Action, model::batch::ObjectImpact},
+    };
+
+    fn line_about(name: &str) -> ImpactLine {
+        ImpactLine::new(ImpactLevel::Plain, "the same text").with_volume(DeletedPvc {
+            pvc: Key::new("db", name),
+            uid: name.into(),
+            data: DataAtRisk::Lost,
+            backup: Coverage::new(BackupStatus::Proven, "a snapshot"),
+        })
+    }
+
+    #[test]
+    fn merging_and_sorting_lines_keeps_every_pvc() {
+        let mut plan = Plan::new(Action::DeleteClaim, String::new());
+        let impacts = ["a", "b"].map(|name| ObjectImpact {
+            name: name.into(),
+            facts: vec![line_about(name)],
+        });
+        plan.add_object_impacts(impacts.into());
+        plan.impact.extend(["c", "d"].map(line_about));
+        plan.sort();
+        assert_eq!(DataEffect::of(&plan).pvcs().count(), 4);
+    }
+
+    #[test]
+    fn a_pvc_whose_line_was_dropped_fails_the_second_plan() {
+        let mut plan = Plan::new(Action::DeleteClaim, String::new());
+        plan.impact.push(line_about("a"));
+        let current = DataEffect::of(&plan);
+        plan.impact.clear();
+        assert!(DataEffect::of(&plan).compare(&current).is_err());
+    }
+}

@@ -108,6 +108,14 @@ impl ImpactLine {
         self
     }
 
+    /// Takes over what another line records for the gate. Call it whenever this line replaces that one.
+    pub(super) fn absorb(&mut self, other: &Self) {
+        self.volumes.extend(other.volumes.iter().cloned());
+        self.self_heal_apps
+            .extend(other.self_heal_apps.iter().cloned());
+        self.resource = self.resource.take().or_else(|| other.resource.clone());
+    }
+
     /// Marks it as a line about the whole change.
     pub(in crate::redbutton) fn for_whole_change(self) -> Self {
         Self {

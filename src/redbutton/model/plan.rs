@@ -1,6 +1,6 @@
 //! The plan of a change: its action, targets and impact.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, hash_map::Entry};
 
 use super::{
     api_resource::ApiResource,
@@ -201,12 +201,20 @@ impl Plan {
                 .all(|fact| fact.weight < ImpactLevel::Loss)
     }
 
-    /// Puts the most severe lines first and drops duplicates.
+    /// Puts the most severe lines first and merges those with the same text.
     pub(in crate::redbutton) fn sort(&mut self) {
         self.impact
             .sort_by_key(|fact| std::cmp::Reverse(fact.weight));
-        let mut seen = HashSet::new();
-        self.impact.retain(|fact| seen.insert(fact.text.clone()));
+        let mut positions: HashMap<String, usize> = HashMap::new();
+        for line in std::mem::take(&mut self.impact) {
+            match positions.entry(line.text.clone()) {
+                Entry::Occupied(first) => self.impact[*first.get()].absorb(&line),
+                Entry::Vacant(position) => {
+                    position.insert(self.impact.len());
+                    self.impact.push(line);
+                }
+            }
+        }
     }
 
     /// The pods that a drain evicts from the target at this index.

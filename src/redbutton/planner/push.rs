@@ -4,7 +4,10 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use serde_json::Value;
 
-use super::build;
+use super::{
+    build,
+    impact::reach::{Extent, plan_reach},
+};
 use crate::{
     domain::{
         App, AppResource, AppVia, Freshness, Health, Key, Kind, Object, ObjectRef, Profile,
@@ -84,6 +87,20 @@ impl<'a> PushPlanner<'a> {
         self.add_sync(compared, prune, preview);
         for resource in &changed {
             self.add_children(resource, manifest_of(app, resource, after));
+        }
+    }
+
+    /// Adds an ApplicationSet that may drop or redefine its Applications.
+    pub(in crate::redbutton) fn add_app_set(&mut self, set: ObjectRef, reason: &str) {
+        let name = set.key.name.to_string();
+        let text = format!("whether ApplicationSet {name} drops an Application: {reason}");
+        let extents = [(Extent::AppSets, vec![name])];
+        let reach = plan_reach(&extents, self.inventory, self.profile, self.now);
+        self.plan.add_impact(ImpactLevel::Unknown, text);
+        if reach.deletes_data() {
+            self.plan.raise_tier(Tier::Destroy);
+            self.add_target(set, reach.unsaved);
+            self.plan.impact.extend(reach.impact);
         }
     }
 

@@ -5,8 +5,13 @@ mod dry_run;
 mod error;
 mod manifests;
 mod peak;
+mod push;
 
-use std::{path::PathBuf, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::PathBuf,
+    sync::Arc,
+};
 
 use futures::{StreamExt, stream};
 use serde_json::Value;
@@ -33,6 +38,7 @@ use crate::{
     sources::kube::KubeReader,
 };
 pub(crate) use error::FixError;
+pub(crate) use push::assess_command;
 
 /// The number of Applications that are read at once.
 const CONCURRENT_READS: usize = 8;
@@ -188,22 +194,37 @@ impl Fixer {
             return ClusterState::unread();
         }
         let automatic = inventory.apps.iter().filter(|app| app.auto_sync.is_some());
-        let reads = automatic.map(|app| self.application(inventory, app.reference()));
-        let reads = stream::iter(reads.collect::<Vec<_>>()).buffer_unordered(CONCURRENT_READS);
-        let applications: Vec<_> = reads.collect().await;
+        let automatic = automatic.map(|app| app.reference()).collect();
+        let sets = ClusterState::app_sets(inventory);
         ClusterState {
             inventory: inventory.clone(),
             profile: self.ctx.profile.clone(),
-            applications: applications.into_iter().flatten().collect(),
+            applications: self.readable(inventory, automatic).await,
+            sets: self.readable(inventory, sets).await,
             now,
         }
     }
 
-    /// Reads the manifest of an Application. The plan of a push says which ones could not be read.
-    async fn application(&self, inventory: &Inventory, app: ObjectRef) -> Option<(Key, Value)> {
-        let read = self.manifests(inventory, std::slice::from_ref(&app)).await;
-        let manifest = read.ok()?.remove(&app)?;
-        Some((app.key, manifest))
+    /// Reads the manifests that can be read. The plan of a push says which ones could not.
+    async fn readable(
+        &self,
+        inventory: &Inventory,
+        objects: BTreeSet<ObjectRef>,
+    ) -> BTreeMap<Key, Value> {
+        let reads = objects
+            .into_iter()
+            .map(|object| self.read(inventory, object));
+        let reads = stream::iter(reads.collect::<Vec<_>>()).buffer_unordered(CONCURRENT_READS);
+        let manifests: Vec<_> = reads.collect().await;
+        manifests.into_iter().flatten().collect()
+    }
+
+    async fn read(&self, inventory: &Inventory, object: ObjectRef) -> Option<(Key, Value)> {
+        let read = self
+            .manifests(inventory, std::slice::from_ref(&object))
+            .await;
+        let manifest = read.ok()?.remove(&object)?;
+        Some((object.key, manifest))
     }
 
     async fn live_object(

@@ -185,6 +185,16 @@ pub(crate) struct PlanDialog {
     pub answer: ConfirmInput,
 }
 
+/// The stages of the plan of a typed push. An ID is that of the request that is awaited.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum PushStage {
+    /// The dialog shows the whole reach until the plan arrives.
+    Planning(u64),
+    Planned,
+    /// It was confirmed, and runs if the second plan agrees.
+    Confirmed(u64),
+}
+
 /// The confirmation dialog for a typed command whose impact has not been computed.
 pub(crate) struct CommandDialog {
     /// The command line and its classification.
@@ -203,6 +213,8 @@ pub(crate) struct CommandDialog {
     pub pattern: Option<String>,
     /// Whether the user chose to allow the pattern.
     pub learn: bool,
+    /// How far the plan of a typed push is. `None` if the command is assessed by its reach.
+    pub push: Option<PushStage>,
     /// The ID of the search for the file of the object that the command edits.
     pub file_search: Option<u64>,
     /// Where to make the same change in Git.

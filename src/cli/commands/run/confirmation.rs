@@ -9,10 +9,11 @@ use crate::{
     inventory::Inventory,
     redbutton::{
         DataChanged, DryRun, ImpactLevel, ImpactLine, Plan, Refusal, Rules, Stop, Target,
-        command::{Assessment, Judgement, Needs, Verdict},
+        command::{Assessment, Judgement, Needs, Verdict, check_plan_again},
     },
     runtime::{
         context::Ctx,
+        fix::assess_command,
         git_way,
         print::complain,
         snapshot::gather,
@@ -82,7 +83,8 @@ pub(super) async fn assess(
     };
     let nothing = Inventory::new();
     let inventory = snapshot.as_ref().map_or(&nothing, |read| &read.inventory);
-    let found = Assessment::of(judgement, inventory, &ctx.profile, ctx.now());
+    let reader = snapshot.as_ref().and_then(|read| read.reader());
+    let found = assess_command(ctx, reader, inventory, judgement, ctx.now()).await;
     if let Some(refusal @ Refusal::Elsewhere(..)) = found.refusal() {
         return Err(refusal.clone().into());
     }
@@ -142,10 +144,16 @@ impl CommandImpact {
         judgement: &Judgement,
     ) -> Result<(), AssessError> {
         if self.needs.confirmation && Assessment::reads_cluster(judgement) {
-            let read = gather(ctx).await;
-            let inventory = read.map_or_else(|_| Inventory::new(), |read| read.inventory);
-            self.assessment
-                .check_again(judgement, &inventory, &ctx.profile, ctx.now())?;
+            let read = gather(ctx).await.ok();
+            let reader = read.as_ref().and_then(|read| read.reader());
+            let inventory = read.map_or_else(Inventory::new, |read| read.inventory);
+            let (shown, now) = (&self.assessment, ctx.now());
+            match shown.plan() {
+                Some(plan) => check_plan_again(plan, &inventory, &ctx.profile, now)?,
+                None => {
+                    shown.compare(&assess_command(ctx, reader, &inventory, judgement, now).await)?
+                }
+            }
         }
         if let Some(plan) = self.assessment.plan() {
             Writer::recheck(ctx, plan).await?;
@@ -199,7 +207,7 @@ pub(super) fn confirm(judgement: &Judgement, impact: &CommandImpact) -> Result<(
     if std::io::stdin().lock().read_line(&mut answer).is_err() || answer.trim() != required {
         return Err(ConfirmError::Cancelled);
     }
-    let min_seconds = impact.assessment.plan().map_or(0, Plan::cool_down);
+    let min_seconds = impact.needs.cool_down;
     if shown.elapsed().as_secs() < min_seconds.unsigned_abs() {
         return Err(ConfirmError::TooFast { min_seconds });
     }

@@ -15,6 +15,7 @@ use crate::{
     runtime::{
         context::Ctx,
         exit::Exit,
+        fix::assess_command,
         initial_sync::is_kube_unavailable,
         print::{complain, say},
         snapshot::gather,
@@ -68,7 +69,9 @@ impl Impact {
             return (Self::of(judgement, &assessment, true), Exit::Healthy);
         }
         let has_plan = as_plan(judgement, &empty, &ctx.profile, ctx.now()).is_some();
-        let (mut inventory, now, exit) = match gather(ctx).await {
+        let read = gather(ctx).await;
+        let reader = read.as_ref().ok().and_then(|read| read.reader());
+        let (mut inventory, now, exit) = match read {
             Ok(snapshot) if is_kube_unavailable(&snapshot.inventory) => {
                 complain!(
                     "redbutton: {}",
@@ -86,7 +89,7 @@ impl Impact {
         if let Some(namespace) = &ctx.globals.namespace {
             Arc::make_mut(&mut inventory.identity).namespace = namespace.as_str().into();
         }
-        let assessment = Assessment::of(judgement, &inventory, &ctx.profile, now);
+        let assessment = assess_command(ctx, reader, &inventory, judgement, now).await;
         let mut impact = Self::of(judgement, &assessment, exit == Exit::Healthy);
         let gap = inventory.dump_gap();
         impact

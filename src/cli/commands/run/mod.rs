@@ -12,7 +12,8 @@ use crate::{
     redbutton::{
         Tier,
         command::{
-            Judgement, Verdict, guard_shell, is_asked, judge_line, judge_words, terminal_use,
+            Assessment, Judgement, Verdict, guard_shell, is_asked, judge_line, judge_words,
+            terminal_use,
         },
     },
     runtime::{
@@ -119,7 +120,10 @@ async fn authorize(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Result<C
         complain!("redbutton: read-only: {line} is not run ({reason})");
         return Err(Exit::Critical);
     }
-    if !is_asked(judgement) && judgement.tier <= Tier::Nudge {
+    if !is_asked(judgement)
+        && judgement.tier <= Tier::Nudge
+        && !Assessment::may_reach_data(judgement)
+    {
         return Ok(Confirmation::default());
     }
     if is_asked(judgement) {

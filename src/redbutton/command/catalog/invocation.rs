@@ -51,6 +51,21 @@ impl<'w> Call<'w> {
         }
     }
 
+    /// The values of a flag: `--patch X`, `--patch=X`, `-p X`, `-p=X` and `-pX`.
+    pub(in crate::redbutton::command) fn values(
+        &self,
+        short: &str,
+        long: &str,
+    ) -> impl Iterator<Item = &'w str> {
+        self.flags.iter().filter_map(move |flag| {
+            if flag.name() == short || flag.name() == long {
+                flag.value()
+            } else {
+                flag.letters().and(flag.text.strip_prefix(short))
+            }
+        })
+    }
+
     /// Whether the verb is unknown.
     pub(in crate::redbutton::command) fn has_unknown_verb(&self) -> bool {
         let is_unlisted =

@@ -142,7 +142,7 @@ fn writes_stdin(call: &Call) -> bool {
     let files = [("-f", "--filename"), ("--patch-file", "--patch-file")];
     let mut files = files
         .into_iter()
-        .flat_map(|(short, long)| values(call, short, long));
+        .flat_map(|(short, long)| call.values(short, long));
     matches!(
         call.verb.as_str(),
         "apply" | "create" | "replace" | "patch" | "auth reconcile"
@@ -167,7 +167,8 @@ fn hazard(call: &Call) -> Option<Hazard> {
         ("scale", _) => {
             (scales_to_zero(call) && selects_many(call)).then_some(Hazard::ScaleManyToZero)
         }
-        ("patch", _) => values(call, "-p", "--patch")
+        ("patch", _) => call
+            .values("-p", "--patch")
             .filter_map(manifest::assignments)
             .flatten()
             .find_map(|assignment| sets_hazard(call, &assignment)),
@@ -202,9 +203,9 @@ fn grants_cluster_admin(call: &Call) -> bool {
             let adds_role = |word: &&str| word.starts_with("add-") && word.contains("role-to-");
             call.words.contains(&CLUSTER_ADMIN) && call.words.iter().any(adds_role)
         }
-        ["create", ..] => {
-            values(call, "--clusterrole", "--clusterrole").any(|role| role == CLUSTER_ADMIN)
-        }
+        ["create", ..] => call
+            .values("--clusterrole", "--clusterrole")
+            .any(|role| role == CLUSTER_ADMIN),
         // all ClusterRoleBindings include the one for cluster-admin
         ["set", "subject", kind, ..] => {
             names_cluster_admin(call) || (kind.starts_with("cluster") && is_set(call, "--all"))
@@ -229,16 +230,18 @@ fn is_opaque_patch(call: &Call) -> bool {
         .to_lowercase();
     let is_readable = |patch: &str| !is_expanded(patch) && manifest::assignments(patch).is_some();
     SENSITIVE_KINDS.contains(&kind.trim_end_matches('s'))
-        && !values(call, "-p", "--patch").any(is_readable)
+        && !call.values("-p", "--patch").any(is_readable)
 }
 
 fn listens_on_loopback(call: &Call) -> bool {
-    let mut addresses = values(call, "--address", "--address").flat_map(|list| list.split(','));
+    let mut addresses = call
+        .values("--address", "--address")
+        .flat_map(|list| list.split(','));
     addresses.all(|address| loopback(address).is_ok())
 }
 
 fn replicas<'w>(call: &Call<'w>) -> impl Iterator<Item = &'w str> {
-    values(call, "--replicas", "--replicas")
+    call.values("--replicas", "--replicas")
 }
 
 fn scales_to_zero(call: &Call) -> bool {
@@ -249,11 +252,11 @@ fn scales_to_zero(call: &Call) -> bool {
 /// that another command lists.
 fn selects_many(call: &Call) -> bool {
     let is_listed = |word: &&str| ["$(", "`", "{}"].iter().any(|mark| word.contains(mark));
-    let has_file = values(call, "-f", "--filename").next().is_some();
+    let has_file = call.values("-f", "--filename").next().is_some();
     let objects = &call.words[1..];
     let is_named = objects.len() > 1 || objects.iter().any(|word| word.contains('/'));
     is_set(call, "--all")
-        || values(call, "-l", "--selector").next().is_some()
+        || call.values("-l", "--selector").next().is_some()
         || objects.iter().any(is_listed)
         || !(is_named || has_file || objects.iter().any(|word| is_expanded(word)))
 }
@@ -302,15 +305,4 @@ fn is_set(call: &Call, name: &str) -> bool {
     };
     let mut flags = call.flags.iter();
     flags.any(|flag| flag.name() == name && is_on(flag))
-}
-
-/// The values of a flag: `--patch X`, `--patch=X`, `-p X`, `-p=X` and `-pX`.
-fn values<'w>(call: &Call<'w>, short: &str, long: &str) -> impl Iterator<Item = &'w str> {
-    call.flags.iter().filter_map(move |flag| {
-        if flag.name() == short || flag.name() == long {
-            flag.value()
-        } else {
-            flag.letters().and(flag.text.strip_prefix(short))
-        }
-    })
 }

@@ -1,14 +1,19 @@
 //! Finds what a command can reach where its effect on PVCs depends on files, a chart or a repository.
 
-use super::unplanned::may_delete_pvcs;
+use super::{
+    changes::{self, Input},
+    unplanned::may_delete_pvcs,
+};
 use crate::{
     domain::Kind,
+    inventory::Inventory,
     redbutton::{
         Tier,
         command::{
             Judgement, Part, Verdict, Word,
             catalog::{find_tool, flags::Flag, invocation::Call},
-            words::base_name,
+            lex,
+            words::{base_name, joined, strip_syntax},
         },
         planner::impact::reach::Extent,
     },
@@ -38,50 +43,115 @@ const DEPLOY_NOTHING: [&str; 9] = [
     "-N",
 ];
 
-/// Where a command may delete data.
-pub(in crate::redbutton::command) enum Reached {
-    /// In an extent of this cluster. Holds the command's positional arguments too.
-    Here(Extent, Vec<String>),
-    /// In a place that cannot be told from the line.
-    Anywhere,
+/// Where a line may delete data.
+#[derive(Default)]
+pub(in crate::redbutton::command) struct Reached {
+    /// Extents of this cluster, each with the positional arguments that may name its objects.
+    pub here: Vec<(Extent, Vec<String>)>,
+    /// Whether it may also do so in a place that cannot be told from the line.
+    pub anywhere: bool,
 }
 
-/// Returns where a line may delete data, if it can at all.
-pub(in crate::redbutton::command) fn reached_by(judgement: &Judgement) -> Option<Reached> {
-    let changing = judgement
-        .parts
-        .iter()
-        .filter(|part| part.tier > Tier::Nudge);
-    let mut reaching = changing.filter_map(|part| Some((part, reached_by_part(part)?)));
-    let (part, reached) = reaching.next()?;
-    // a wrapper such as `ssh` or `env` may lead to another cluster
-    let runs_directly = program(&part.command) == program(&judgement.line);
-    let is_known = runs_directly && !judgement.is_interpreted() && reaching.next().is_none();
-    Some(if is_known { reached } else { Reached::Anywhere })
+/// Returns where a line may delete data.
+pub(in crate::redbutton::command) fn reached_by(
+    judgement: &Judgement,
+    inventory: &Inventory,
+) -> Reached {
+    let parts = judgement.parts.iter();
+    let changing: Vec<&Part> = parts.filter(|part| part.tier > Tier::Observe).collect();
+    let mut reached = Reached::default();
+    for part in &changing {
+        // a wrapper such as `ssh` or `env` may lead to another cluster
+        let runs_directly = program(&part.command) == program(&judgement.line);
+        let is_here = runs_directly && !judgement.is_interpreted() && changing.len() == 1;
+        add_part(&mut reached, judgement, part, is_here, inventory);
+    }
+    reached
 }
 
 fn program(command: &str) -> Option<&str> {
     command.split_whitespace().next().map(base_name)
 }
 
-fn reached_by_part(part: &Part) -> Option<Reached> {
-    let name = program(&part.command)?;
-    let arguments = part.command.split_whitespace().skip(1);
-    let arguments: Vec<Word> = arguments.map(Word::plain).collect();
-    let call = Call::parse(find_tool(name)?, name, &arguments);
+/// Returns the words of a part and its standard input. A part inside a wrapper has lost its quotes.
+fn words_of(judgement: &Judgement, part: &Part) -> (Vec<Word>, Option<String>) {
+    let mut commands = lex(&judgement.line).commands;
+    commands.retain(|simple| joined(strip_syntax(&simple.words)) == part.command);
+    match commands.as_slice() {
+        [simple] => (strip_syntax(&simple.words).to_vec(), simple.input.clone()),
+        _ => (
+            part.command.split_whitespace().map(Word::plain).collect(),
+            None,
+        ),
+    }
+}
+
+fn add_part(
+    reached: &mut Reached,
+    judgement: &Judgement,
+    part: &Part,
+    is_here: bool,
+    inventory: &Inventory,
+) {
+    let (words, stdin) = words_of(judgement, part);
+    let Some((first, arguments)) = words.split_first() else {
+        return;
+    };
+    let name = base_name(&first.text);
+    let Some(tool) = find_tool(name) else { return };
+    let call = Call::parse(tool, name, arguments);
+    // wherever it runs, a push reaches this cluster
+    if moves_branch(&call) {
+        reached.here.push((Extent::Push, Vec::new()));
+        return;
+    }
+    if part.tier <= Tier::Nudge {
+        return;
+    }
+    let is_here = is_here && !has_flag(&call, &OTHER_SERVER) && !has_flag(&call, &["-s"]);
+    let is_kubectl = tool.names.iter().any(|name| name == "kubectl");
     let extent = match name {
         "helm" => of_helm(&call),
         "argocd" => of_argocd(&call, &part.command),
         "velero" => of_velero(&call),
-        "kubectl" | "oc" => of_kubectl(&call, part),
+        _ if is_kubectl => of_kubectl(&call, part),
         _ => None,
-    }?;
-    if has_flag(&call, &OTHER_SERVER) || has_flag(&call, &["-s"]) {
-        return Some(Reached::Anywhere);
-    }
+    };
     let names = call.words.iter().skip(call.verb.split(' ').count());
-    let names = names.map(|name| (*name).to_owned());
-    Some(Reached::Here(extent, names.collect()))
+    // the arguments of `argocd appset create` are files
+    let names = names.filter(|_| extent != Some(Extent::AppSets));
+    let names: Vec<String> = names.map(|name| (*name).to_owned()).collect();
+    let extents = match extent {
+        Some(extent) => vec![(extent, names)],
+        None if is_kubectl => {
+            let input = Input {
+                stdin: stdin.as_deref(),
+                reads_local_files: !judgement.shell
+                    && judgement.parts.len() == 1
+                    && program(&judgement.line) == Some(name),
+                is_expanded: judgement.shell || program(&judgement.line) != Some(name),
+            };
+            // what exists in this cluster says nothing about another
+            let nothing = Inventory::new();
+            changes::reached(&call, input, if is_here { inventory } else { &nothing })
+        }
+        None => Vec::new(),
+    };
+    if is_here {
+        reached.here.extend(extents);
+    } else {
+        reached.anywhere |= !extents.is_empty();
+    }
+}
+
+/// Whether a command moves a branch of a remote repository.
+fn moves_branch(call: &Call) -> bool {
+    matches!(
+        (call.name, call.words.as_slice()),
+        ("git", ["push" | "send-pack", ..] | ["subtree", "push", ..])
+            | ("gh", ["pr", "merge", ..] | ["repo", "sync", ..])
+            | ("glab" | "tea", ["mr" | "pr" | "pulls", "merge", ..])
+    ) || (call.name == "git" && call.dynamic_verb)
 }
 
 fn of_helm(call: &Call) -> Option<Extent> {
@@ -103,6 +173,9 @@ fn of_argocd(call: &Call, command: &str) -> Option<Extent> {
         let is_manual = matches!(flag.value().or(flag.next), Some("none" | "manual"));
         DEPLOY_NOTHING.contains(&flag.name()) || (flag.name() == "--sync-policy" && is_manual)
     };
+    if call.words.starts_with(&["appset", "create"]) {
+        return has_flag(call, &["--upsert"]).then_some(Extent::AppSets);
+    }
     let may_start_sync = match call.verb.strip_prefix("app ")? {
         "set" if call.flags.iter().all(deploys_nothing) => return None,
         "create" if !has_flag(call, &["--upsert"]) => return None,
@@ -126,14 +199,6 @@ fn of_kubectl(call: &Call, part: &Part) -> Option<Extent> {
         .get(1)
         .and_then(|word| word.split(['/', '.']).next());
     let is_about = |wanted: Kind| kind.and_then(Kind::typed) == Some(wanted);
-    let is_edit = call.verb == "edit";
-    let may_set = |field: &str| {
-        let is_in_patch = command.contains(field) || has_flag(call, &["--patch-file"]);
-        is_edit || (call.verb == "patch" && is_in_patch)
-    };
-    // the classifier has found a reclaim policy other than Retain in a patch or a manifest
-    let sets_policy = part.matched == "Delete";
-    let edits_unseen = is_edit || has_flag(call, &["--patch-file"]);
     if part.verdict == Verdict::Destructive && may_delete_pvcs(command) {
         let namespace = namespace(call).filter(|_| !has_flag(call, &["-A", "--all-namespaces"]));
         // `-n` does not limit the deletion of a namespace or a PV
@@ -141,26 +206,21 @@ fn of_kubectl(call: &Call, part: &Part) -> Option<Extent> {
         Some(Extent::Objects {
             namespace: namespace.filter(|_| !is_cluster_scoped),
         })
-    } else if (is_about(Kind::Volume) && edits_unseen)
-        || (sets_policy && (is_about(Kind::Volume) || kind.is_none()))
-    {
-        Some(Extent::ReclaimPolicy)
-    } else if is_about(Kind::StatefulSet) && (call.verb == "scale" || may_set("replicas")) {
-        Some(Extent::StatefulSets)
-    } else if is_about(Kind::App) && (may_set("spec") || may_set("operation")) {
-        let may_start_sync = is_edit || mentions_sync(command);
-        Some(Extent::Apps { may_start_sync })
+    } else if is_about(Kind::StatefulSet) && call.verb == "scale" {
+        Some(Extent::StatefulSets {
+            may_set_policy: false,
+        })
     } else {
         None
     }
 }
 
-fn has_flag(call: &Call, names: &[&str]) -> bool {
+pub(super) fn has_flag(call: &Call, names: &[&str]) -> bool {
     call.flags.iter().any(|flag| names.contains(&flag.name()))
 }
 
 /// The value of the last `-n` or `--namespace`.
-fn namespace(call: &Call) -> Option<String> {
+pub(super) fn namespace(call: &Call) -> Option<String> {
     let value = call.flags.iter().rev().find_map(|flag| match flag.name() {
         "-n" | "--namespace" => flag.value(),
         _ => flag.text.strip_prefix("-n"),

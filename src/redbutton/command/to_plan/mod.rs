@@ -1,6 +1,7 @@
 //! Turns a typed command into a plan, so that it gets the same impact and confirmation.
 
 mod argocd;
+mod changes;
 pub(super) mod extent;
 mod kubectl;
 mod kubectl_args;

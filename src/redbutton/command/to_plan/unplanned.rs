@@ -7,9 +7,7 @@ use crate::{
     redbutton::command::{Judgement, Verdict},
 };
 
-/// The text that confirms such a command.
-pub(in crate::redbutton::command) const OVERRIDE: &str = "delete without a backup";
-/// The warning in its confirmation dialog.
+/// The warning in the confirmation dialog of such a command.
 pub(in crate::redbutton::command) const UNCHECKED_DATA: &str =
     "it may delete PVCs, and which ones cannot be checked for this command";
 
@@ -63,17 +61,19 @@ pub(super) fn may_delete_pvcs(command: &str) -> bool {
     }
 }
 
+/// Whether a word names a kind that holds no data.
+pub(super) fn is_stateless(word: &str) -> bool {
+    Kind::typed(word).is_some_and(|kind| {
+        (kind.resource().builtin || kind == Kind::Route)
+            && !matches!(
+                kind,
+                Kind::Claim | Kind::Volume | Kind::Namespace | Kind::StatefulSet
+            )
+    })
+}
+
 /// Whether the arguments of `delete` begin with kinds that hold no data, and name no others.
 fn names_only_stateless_kinds(arguments: &[&str]) -> bool {
-    let is_stateless = |word: &str| {
-        Kind::typed(word).is_some_and(|kind| {
-            (kind.resource().builtin || kind == Kind::Route)
-                && !matches!(
-                    kind,
-                    Kind::Claim | Kind::Volume | Kind::Namespace | Kind::StatefulSet
-                )
-        })
-    };
     let mut resources = arguments
         .iter()
         .filter(|word| !word.starts_with('-') && !word.contains('='));

@@ -12,12 +12,16 @@ use super::{
     ownership::Deletion,
 };
 use crate::{
-    domain::{Claim, Kind, Meta, ObjectRef, Profile, Time, WorkloadKind, counted},
+    domain::{
+        App, AppSource, AppVia, Claim, Freshness, Kind, Meta, ObjectRef, Profile, Time,
+        WorkloadKind, counted,
+    },
     insight::backup::{self, Backups},
     inventory::Inventory,
     redbutton::{Action, DataAtRisk, ImpactLevel, Plan},
 };
 
+pub(in crate::redbutton) const APP_SET: &str = "ApplicationSet";
 const HELM_RELEASE: &str = "meta.helm.sh/release-name";
 
 /// The objects that a command can change.
@@ -30,8 +34,16 @@ pub(in crate::redbutton) enum Extent {
     /// The resources of Argo CD Applications. Unless the command starts a sync, only auto-sync deploys
     /// what it changes.
     Apps { may_start_sync: bool },
-    /// The replicas of StatefulSets.
-    StatefulSets,
+    /// The resources of the Applications that ApplicationSets generate.
+    AppSets,
+    /// The resources of the Applications that any push to Git may change.
+    Push,
+    /// The replicas of StatefulSets, and possibly their PVC retention policy.
+    StatefulSets { may_set_policy: bool },
+    /// An object and whatever depends on it.
+    Dependents(ObjectRef),
+    /// Any field of any object.
+    Anything,
     /// The reclaim policy of PVs.
     ReclaimPolicy,
     /// Velero Backups.
@@ -44,17 +56,15 @@ impl Extent {
     }
 }
 
-/// Returns a plan without targets that has the data within an extent. `arguments` are the command's
+/// Returns a plan without targets that has the data within some extents. Each comes with the command's
 /// positional arguments, among which are the names of its objects.
 pub(in crate::redbutton) fn plan_reach(
-    extent: &Extent,
-    arguments: &[String],
+    extents: &[(Extent, Vec<String>)],
     inventory: &Inventory,
     profile: &Profile,
     now: Time,
 ) -> Plan {
     let mut out = Plan::new(Action::Delete { alone: false }, String::new());
-    let plan = &mut out;
     let cx = &ImpactContext {
         inventory,
         profile,
@@ -63,6 +73,14 @@ pub(in crate::redbutton) fn plan_reach(
         deletion: &Deletion::of(inventory, &[]),
         dependent_pvcs: &[],
     };
+    for (extent, arguments) in extents {
+        of_extent(&mut out, cx, extent, arguments);
+    }
+    out.sort();
+    out
+}
+
+fn of_extent(plan: &mut Plan, cx: &ImpactContext<'_>, extent: &Extent, arguments: &[String]) {
     match extent {
         Extent::Objects { namespace } => {
             let namespace = namespace.as_deref();
@@ -72,12 +90,16 @@ pub(in crate::redbutton) fn plan_reach(
         }
         Extent::Release { namespace } => of_release(plan, cx, namespace.as_deref(), arguments),
         Extent::Apps { may_start_sync } => of_apps(plan, cx, *may_start_sync, arguments),
-        Extent::StatefulSets => of_stateful_sets(plan, cx, arguments),
+        Extent::AppSets => of_app_sets(plan, cx, arguments),
+        Extent::Push => of_push(plan, cx),
+        Extent::StatefulSets { may_set_policy } => {
+            of_stateful_sets(plan, cx, *may_set_policy, arguments)
+        }
+        Extent::Dependents(object) => of_dependents(plan, cx, object),
+        Extent::Anything => of_anything(plan, cx),
         Extent::ReclaimPolicy => of_reclaim_policy(plan, cx, arguments),
         Extent::Backups => of_backups(plan, cx, arguments),
     }
-    out.sort();
-    out
 }
 
 fn is_named(name: &str, arguments: &[String]) -> bool {
@@ -151,20 +173,103 @@ fn of_apps(plan: &mut Plan, cx: &ImpactContext<'_>, may_start_sync: bool, argume
     if apps.is_empty() {
         cascade::of_unread(plan, "it names no Argo CD application that was read");
     }
-    for app in apps {
-        if may_start_sync || app.auto_sync.is_some() {
-            argocd::of_unknown_change(plan, cx, app);
+    let synced = apps.into_iter().map(|app| &**app);
+    let synced = synced.filter(|app| may_start_sync || app.auto_sync.is_some());
+    of_app_trees(plan, cx, synced.collect());
+}
+
+/// The ApplicationSet that generates an Application.
+pub(in crate::redbutton) fn app_set_of(app: &App) -> Option<ObjectRef> {
+    let mut owners = app.meta.owners.iter();
+    let owner = owners.find(|owner| &*owner.kind == APP_SET)?;
+    Some(ObjectRef::new(APP_SET, app.namespace_there(), &owner.name))
+}
+
+/// Adds the data of Applications, and of those that they define at any depth.
+fn of_app_trees<'a>(plan: &mut Plan, cx: &ImpactContext<'a>, mut apps: Vec<&'a App>) {
+    let mut seen = BTreeSet::new();
+    while let Some(app) = apps.pop() {
+        if !seen.insert(&app.meta.key) {
+            continue;
+        }
+        argocd::of_unknown_change(plan, cx, app);
+        let defining = app.resources.iter();
+        for resource in defining.filter(|it| matches!(&*it.kind, "Application" | APP_SET)) {
+            let all = cx.inventory.apps.iter().map(|child| &**child);
+            apps.extend(all.filter(|child| match &*resource.kind {
+                APP_SET => app_set_of(child).is_some_and(|set| set.key.name == resource.name),
+                _ => child.meta.key.name == resource.name,
+            }));
         }
     }
 }
 
-fn of_stateful_sets(plan: &mut Plan, cx: &ImpactContext<'_>, arguments: &[String]) {
+/// Adds the data of the Applications that `is_reached` selects among all.
+fn of_any_app(plan: &mut Plan, cx: &ImpactContext<'_>, is_reached: impl Fn(&App) -> bool) {
+    let (apps, freshness) = (&cx.inventory.apps, cx.inventory.freshness(Kind::App));
+    let is_listed = freshness.is_complete() || matches!(freshness, Freshness::NotInstalled);
+    if !is_listed && apps.iter().all(|app| app.via != AppVia::Api) {
+        cascade::of_unread(plan, "not all Argo CD Applications were read");
+    }
+    let apps = apps.iter().map(|app| &**app);
+    of_app_trees(plan, cx, apps.filter(|app| is_reached(app)).collect());
+}
+
+/// An Application that its ApplicationSet drops is deleted with its resources.
+fn of_app_sets(plan: &mut Plan, cx: &ImpactContext<'_>, names: &[String]) {
+    of_any_app(plan, cx, |app| {
+        app_set_of(app).is_some_and(|set| names.is_empty() || is_named(&set.key.name, names))
+    });
+}
+
+/// The branch is not known, so only a chart from a registry or a pinned commit is out of reach.
+fn of_push(plan: &mut Plan, cx: &ImpactContext<'_>) {
+    let may_move = |source: &AppSource| {
+        let revision = &source.revision;
+        let is_commit = revision.len() >= 40 && revision.bytes().all(|it| it.is_ascii_hexdigit());
+        source.chart.is_empty() && !is_commit
+    };
+    of_any_app(plan, cx, |app| {
+        app_set_of(app).is_some() || (app.auto_sync.is_some() && app.sources.iter().any(may_move))
+    });
+    if plan.deletes_data() {
+        let text = "which branch it pushes to: any Application that follows Git may deploy it";
+        plan.add_impact(ImpactLevel::Unknown, text);
+    }
+}
+
+fn of_dependents(plan: &mut Plan, cx: &ImpactContext<'_>, object: &ObjectRef) {
+    let reason = format!(
+        "a change of {} can have it, or what it owns, deleted",
+        object.short()
+    );
+    argocd::of_possible(plan, &reason, |plan| {
+        cascade::of_deleted(plan, cx, std::slice::from_ref(object));
+    });
+}
+
+fn of_anything(plan: &mut Plan, cx: &ImpactContext<'_>) {
+    of_pvcs(plan, cx, None, |_| true);
+    of_reclaim_policy(plan, cx, &[]);
+    of_any_app(plan, cx, |app| !app.deploys_beside_itself());
+    if plan.deletes_data() {
+        let text = "which objects it changes: its manifests cannot be read here";
+        plan.add_impact(ImpactLevel::Unknown, text);
+    }
+}
+
+fn of_stateful_sets(
+    plan: &mut Plan,
+    cx: &ImpactContext<'_>,
+    may_set_policy: bool,
+    arguments: &[String],
+) {
     if !cx.inventory.is_listed(Kind::StatefulSet.as_str()) {
         return cascade::of_unread(plan, "StatefulSets were not read");
     }
     let sets = cx.inventory.workloads(WorkloadKind::StatefulSet).iter();
     let mut sets = named_or_all(sets, |set| &set.meta, arguments);
-    sets.retain(|set| set.drops_claims);
+    sets.retain(|set| may_set_policy || set.drops_claims);
     if !sets.is_empty() {
         of_pvcs(plan, cx, None, |pvc| {
             sets.iter().any(|set| {

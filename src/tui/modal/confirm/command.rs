@@ -28,7 +28,7 @@ use crate::{
         },
         modal::{
             start::{ask_reason, is_glass_key, start_dry_run},
-            state::{CommandDialog, Modal, PendingAction},
+            state::{CommandDialog, Modal, PendingAction, PushStage},
         },
         msg::Effect,
         pager::state::{LogState, TextView},
@@ -56,6 +56,9 @@ impl CommandDialog {
 
 /// Pseudo kind that identifies a pane with command output.
 const OUTPUT_KIND: &str = "Command";
+
+/// The note in the dialog of a push while its plan is awaited.
+const PLANNING: &str = "asking Git what is pushed …";
 
 /// Whether a text pane shows the output of a command.
 pub(crate) fn is_output(about: &ObjectRef) -> bool {
@@ -173,7 +176,10 @@ pub(crate) fn ask(app: &mut App, line: &str) -> Vec<Effect> {
     };
     let pattern = learnable(line, &app.registry).filter(|_| needs.can_be_approved);
     let file_search = edit::update::find_for_command(app, &judgement);
+    let is_push = assessment.depends_on_git(&judgement);
+    let push = is_push.then(|| PushStage::Planning(plan_push(app, &judgement)));
     app.modal = Some(Modal::Command(Box::new(CommandDialog {
+        push,
         pattern,
         learn: false,
         judgement,
@@ -181,10 +187,54 @@ pub(crate) fn ask(app: &mut App, line: &str) -> Vec<Effect> {
         needs,
         impact,
         answer: ConfirmInput::default(),
-        impact_note,
+        impact_note: if is_push {
+            PLANNING.into()
+        } else {
+            impact_note
+        },
         file_search,
         git_way: None,
     })));
+    Vec::new()
+}
+
+/// Requests the plan of a typed push. Returns the ID of the request.
+fn plan_push(app: &mut App, judgement: &Judgement) -> u64 {
+    let (id, inventory) = (app.next_id(), Box::new(app.inventory.clone()));
+    let request = Request::PlanPush(id, inventory, Box::new(judgement.clone()));
+    app.outbox.push(request);
+    id
+}
+
+/// Shows the plan of a typed push, or runs the push if this is its second plan or it is approved and
+/// deletes no data.
+pub(crate) fn on_push_planned(app: &mut App, id: u64, found: Option<Assessment>) -> Vec<Effect> {
+    let awaited = [PushStage::Planning(id), PushStage::Confirmed(id)].map(Some);
+    let modal = app
+        .modal
+        .take_if(|modal| matches!(modal, Modal::Command(dialog) if awaited.contains(&dialog.push)));
+    let Some(Modal::Command(mut dialog)) = modal else {
+        return Vec::new();
+    };
+    let Some(found) = found else {
+        app.notify("not run: the push could not be planned");
+        return Vec::new();
+    };
+    let stage = dialog.push.replace(PushStage::Planned);
+    dialog.impact_note.clear();
+    if stage == Some(PushStage::Confirmed(id)) {
+        return confirm(app, dialog, Some(found));
+    }
+    dialog.needs = found.needs(&dialog.judgement);
+    if !dialog.needs.confirmation {
+        return run_without_confirmation(app, &dialog.judgement, &found);
+    }
+    let pattern = learnable(&dialog.judgement.line, &app.registry);
+    dialog.pattern = pattern.filter(|_| dialog.needs.can_be_approved);
+    dialog.impact = found.impact().to_vec();
+    dialog.assessment = found;
+    dialog.answer = ConfirmInput::default();
+    app.modal = Some(Modal::Command(dialog));
     Vec::new()
 }
 
@@ -221,7 +271,7 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<CommandDialog>) 
             app.notify("cancelled: nothing was run");
             return Vec::new();
         }
-        KeyOutcome::Confirm => return confirm(app, dialog),
+        KeyOutcome::Confirm => return confirm(app, dialog, None),
         KeyOutcome::Pending => {
             if learns && dialog.pattern.is_some() && dialog.answer.debounce.accepts_keys() {
                 dialog.learn = !dialog.learn;
@@ -233,7 +283,13 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<CommandDialog>) 
     Vec::new()
 }
 
-fn confirm(app: &mut App, mut dialog: Box<CommandDialog>) -> Vec<Effect> {
+/// Runs a confirmed command if its second assessment agrees. That of a planned push arrives later, as
+/// `current`.
+fn confirm(
+    app: &mut App,
+    mut dialog: Box<CommandDialog>,
+    current: Option<Assessment>,
+) -> Vec<Effect> {
     let context = app.inventory.identity.context.to_string();
     let typed = &dialog.answer.typed;
     let (judgement, assessment) = (&dialog.judgement, &dialog.assessment);
@@ -243,8 +299,22 @@ fn confirm(app: &mut App, mut dialog: Box<CommandDialog>) -> Vec<Effect> {
         app.modal = Some(Modal::Command(dialog));
         return Vec::new();
     };
-    let inventory = inventory_for_commands(app);
-    if let Err(changed) = assessment.check_again(judgement, &inventory, &app.profile, app.now) {
+    let current = match (current, dialog.push) {
+        (Some(current), _) => current,
+        (None, None | Some(PushStage::Planning(_))) => Assessment::of(
+            judgement,
+            &inventory_for_commands(app),
+            &app.profile,
+            app.now,
+        ),
+        (None, Some(PushStage::Planned | PushStage::Confirmed(_))) => {
+            dialog.push = Some(PushStage::Confirmed(plan_push(app, judgement)));
+            dialog.impact_note = PLANNING.into();
+            app.modal = Some(Modal::Command(dialog));
+            return Vec::new();
+        }
+    };
+    if let Err(changed) = assessment.compare(&current) {
         dialog.impact = changed.lines();
         dialog.impact_note = "cancel and type the command again".into();
         dialog.answer = ConfirmInput::default();

@@ -117,7 +117,11 @@ fn of_contents(
 }
 
 /// Adds deletions that are possible but not certain, and their `reason`, if they would reach any data.
-pub(super) fn of_possible(plan: &mut Plan, reason: &str, add_deletions: impl FnOnce(&mut Plan)) {
+pub(in crate::redbutton::planner::impact) fn of_possible(
+    plan: &mut Plan,
+    reason: &str,
+    add_deletions: impl FnOnce(&mut Plan),
+) {
     let (tier, existing_lines) = (plan.tier, plan.impact.len());
     let pvcs = plan.deleted_pvcs().count();
     add_deletions(plan);

@@ -12,6 +12,7 @@ use crate::{
         planner::argocd::names,
     },
 };
+pub(super) use deletion::of_possible;
 use deploy::{Deploy, differs};
 
 /// Adds the impact of a plan on an application, which is the last of its targets so far.

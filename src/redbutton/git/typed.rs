@@ -1,0 +1,128 @@
+//! Plans a typed `git push`. Git's own dry run says which branches it moves, because that depends on
+//! the configuration of the checkout.
+
+use std::{collections::BTreeSet, env, path::PathBuf};
+
+use super::{
+    ClusterState,
+    plan::push_impact,
+    push::{LIST_TIMEOUT, Push},
+    syncs,
+};
+use crate::{
+    domain::ObjectRef,
+    gitops::{Checkout, git},
+    redbutton::Plan,
+};
+
+/// Flags that only select refs, and so are safe in a dry run that nobody has confirmed.
+const SELECT_REFS: [&str; 11] = [
+    "--all",
+    "--atomic",
+    "--branches",
+    "--follow-tags",
+    "--force",
+    "--force-if-includes",
+    "--force-with-lease",
+    "--no-follow-tags",
+    "--set-upstream",
+    "-f",
+    "-u",
+];
+/// Flags that do not change what is pushed.
+const NEUTRAL: [&str; 5] = ["--no-verify", "--quiet", "--verbose", "-q", "-v"];
+
+/// A `git push` that can be tried with a dry run.
+pub(in crate::redbutton) struct TypedPush {
+    directory: PathBuf,
+    arguments: Vec<String>,
+}
+
+impl TypedPush {
+    /// Parses `git [-C DIR] push …`. Returns `None` for an argument that may run a program.
+    pub(in crate::redbutton) fn parse(line: &str) -> Option<Self> {
+        let mut words = shlex::split(line)?.into_iter();
+        words.next().filter(|program| program == "git")?;
+        let mut directory = PathBuf::from(".");
+        loop {
+            match words.next()?.as_str() {
+                "-C" => directory.push(words.next()?),
+                "push" => break,
+                _ => return None,
+            }
+        }
+        let arguments: Vec<String> = words
+            .filter(|word| !NEUTRAL.contains(&word.as_str()))
+            .collect();
+        let is_safe = |word: &String| {
+            SELECT_REFS.contains(&word.as_str()) || !(word.starts_with('-') || word.contains("::"))
+        };
+        arguments.iter().all(is_safe).then_some(Self {
+            directory,
+            arguments,
+        })
+    }
+
+    /// Plans the syncs that it causes. Returns `None` if what it pushes cannot be found out.
+    pub(in crate::redbutton) async fn plan(&self, cluster: &ClusterState) -> Option<Plan> {
+        let mut pushes = self.dry_run().await?;
+        for push in &mut pushes {
+            let aliases = aliases(push, cluster);
+            push.branch.urls.extend(aliases);
+        }
+        let name = pushes.first().map_or("HEAD", |push| &push.branch.name);
+        let branch = ObjectRef::new("Branch", "", name);
+        let mut plan = syncs::plan(&pushes, &branch, None, cluster).await.ok()?;
+        plan.impact = push_impact(&pushes, &plan);
+        Some(plan)
+    }
+
+    /// Returns one push for each branch that moves.
+    async fn dry_run(&self) -> Option<Vec<Push>> {
+        let checkout = Checkout::open(&self.directory).ok()?;
+        // the typed command may push submodules, or use another repository than this dry run
+        if checkout.root().join(".gitmodules").exists() || env::var_os("GIT_DIR").is_some() {
+            return None;
+        }
+        let mut arguments = vec!["push", "--dry-run", "--porcelain", "--no-verify"];
+        arguments.extend(self.arguments.iter().map(String::as_str));
+        let report = git::run_remote(&self.directory, &arguments, LIST_TIMEOUT).await;
+        let report = report.ok()?;
+        let (mut url, mut pushes) = (None, Vec::new());
+        for line in report.lines() {
+            url = line.strip_prefix("To ").or(url);
+            let fields: Vec<&str> = line.split('\t').collect();
+            let [flag, refs, summary] = fields[..] else {
+                continue;
+            };
+            let (source, destination) = refs.rsplit_once(':')?;
+            let base = match flag {
+                "=" => continue,
+                "*" => "",
+                " " | "+" => summary.split_once("..")?.0,
+                _ => return None,
+            };
+            // a new tag may match the version range of an Application
+            let branch = destination.strip_prefix("refs/heads/")?;
+            let push = Push::reported(&checkout, url?, branch, base, source).await;
+            pushes.push(push.ok()?);
+        }
+        url.map(|_| pushes)
+    }
+}
+
+/// Argo CD may know the repository by another URL. Returns the URLs of the Applications that it has
+/// compared with a commit of this checkout.
+fn aliases(push: &Push, cluster: &ClusterState) -> Vec<String> {
+    let mut compared = BTreeSet::new();
+    for app in cluster.inventory.apps.iter() {
+        let urls = app.sources.iter().map(|source| &*source.repo);
+        compared.extend(urls.zip(app.revision.split(',').map(str::trim)));
+    }
+    let is_here = |commit: &str| {
+        commit.bytes().all(|byte| byte.is_ascii_hexdigit())
+            && git::run(&push.root, &["cat-file", "-e", commit]).is_ok()
+    };
+    let known = compared.into_iter().filter(|(_, commit)| is_here(commit));
+    known.map(|(url, _)| url.to_owned()).collect()
+}
