@@ -26,10 +26,22 @@ fn mask_lines(text: &str) -> Cow<'_, str> {
 /// Masks each part on its own, so that no mask replaces a delimiter.
 fn mask_between<'a>(text: &'a str, delimiters: &[char]) -> Cow<'a, str> {
     let (mut found, mut end) = (Vec::new(), 0);
+    // The indentation of the `secretKeyRef` or `configMapKeyRef` that the part belongs to.
+    let mut reference: Option<usize> = None;
     for part in text.split(delimiters) {
         // An indented sentence is not a field of a YAML document.
         let content = part.trim_start();
-        let content = content.strip_prefix("- ").unwrap_or(content);
+        let depth = part.len() - content.len();
+        reference = match content.trim_end().ends_with("KeyRef:") {
+            true => Some(depth),
+            false => reference.filter(|outer| depth > *outer),
+        };
+        let content = content.strip_prefix("- ").unwrap_or(content).trim_start();
+        // A mask in the name of a key would be applied to a cluster.
+        let key_name = content
+            .strip_prefix("key: ")
+            .filter(|_| reference.is_some());
+        let content = key_name.unwrap_or(content);
         let start = end + part.len() - content.len();
         let secrets = secrets_in_message(content).into_iter();
         found.extend(secrets.map(|secret| start + secret.start..start + secret.end));

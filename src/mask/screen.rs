@@ -83,6 +83,10 @@ fn is_certain(before: &str, value: &str) -> bool {
     if VALUE_MASK.starts_with(value) || value.starts_with("${") || value.starts_with('<') {
         return false;
     }
+    // In a manifest, the field `key` names a key of a Secret or a label.
+    if before.trim_matches(['-', ' ', '"', ':']) == "key" && before.contains(':') {
+        return false;
+    }
     let previous = before.strip_suffix(' ');
     match previous.and_then(|before| before.rsplit(' ').next()) {
         None => true,

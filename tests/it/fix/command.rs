@@ -123,6 +123,26 @@ fn by_default_it_prints_a_diff_that_git_applies_and_changes_nothing() {
 }
 
 #[test]
+fn the_diff_in_json_applies_with_secrets_and_their_look_alikes_beside_the_change() {
+    for neighbour in [
+        "password: CANARYf1",
+        "key: auth0ClientSecret",
+        "secretKey: API_KEY",
+    ] {
+        let service = SERVICE.replace("spec:", &format!("  annotations:\n    {neighbour}\nspec:"));
+        let Some(repository) = Repository::with_files(&[(FILE, service.as_str())]) else {
+            return;
+        };
+        deploy(&repository, &["web"]);
+        let run = repository.fix(&["svc/web", "-o", "json"]);
+        assert!(run.code == 0 && !run.stdout.contains("CANARY"), "{run:#?}");
+        let report: Value = serde_json::from_str(&run.stdout).unwrap();
+        repository.apply(report["fix"]["diff"].as_str().unwrap());
+        assert_eq!(repository.read(FILE), service.replace("wbe", "web"));
+    }
+}
+
+#[test]
 fn json_has_the_patch_or_the_reason() {
     let Some(repository) = broken() else { return };
     let report = |args: &[&str]| {

@@ -5,5 +5,6 @@ mod deployed;
 mod edits;
 mod findings;
 mod lab;
-pub mod repository;
+pub mod printed;
+mod repository;
 mod unapplied;

@@ -49,6 +49,7 @@ fn names_identifiers_and_cut_sentences_stay() {
         "uid=1 password: (not",
         "PASSWORD=${DB_PASS…",
         "secret=db1creds key=tls.crt",
+        "- key: auth0ClientSecret",
         &digest,
     ] {
         update(&mut app, Msg::Notice(text.into()));
