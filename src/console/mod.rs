@@ -10,6 +10,7 @@ mod lines;
 mod login;
 mod logs;
 mod objects;
+mod operation;
 mod reads;
 mod resources;
 mod save;

@@ -9,6 +9,7 @@ use super::{
     forwards::Forwards,
     logs,
     objects::ObjectWorker,
+    operation::OperationWorker,
     reads,
     save::save,
     scan::{HistoryCache, ScanRequest, run_scan},
@@ -24,7 +25,9 @@ use crate::{
     },
     sources::config_data::SecretAccess,
     sources::kube::LogQuery,
-    tui::{Effect, Incoming, LOG_TAIL, LogRequest, Msg, Outgoing, Reply, Request},
+    tui::{
+        Effect, Incoming, LOG_TAIL, LogRequest, Msg, OperationRequest, Outgoing, Reply, Request,
+    },
 };
 
 /// The response to work that was requested before a context switch.
@@ -147,6 +150,7 @@ impl Worker {
                 let work = self.objects().edit(id, request);
                 self.session.read(work);
             }
+            Request::Operation(id, request) => self.serve_operation(id, request),
             Request::Log(request) => self.read_log(&request),
             Request::Interactive(request) => {
                 let worker = super::interactive::InteractiveWorker {
@@ -160,6 +164,24 @@ impl Worker {
             Request::Forward(request) => {
                 self.forwards
                     .serve(request, &self.ctx, self.replies.clone())
+            }
+        }
+    }
+
+    fn serve_operation(&mut self, id: u64, request: OperationRequest) {
+        let worker = OperationWorker {
+            id,
+            ctx: self.ctx.clone(),
+            tx: self.tx.clone(),
+            ui: self.replies.clone(),
+        };
+        match request {
+            OperationRequest::DryRun(plan) => self.session.read(worker.dry_run(plan)),
+            OperationRequest::Execute(confirmed, who) => {
+                let stop = Stop::default();
+                let task = tokio::spawn(worker.execute(confirmed, who, stop.clone()));
+                self.changes.retain(|_, (task, _)| !task.is_finished());
+                self.changes.insert(id, (task, stop));
             }
         }
     }

@@ -48,6 +48,7 @@ mod gate;
 pub(crate) mod git;
 mod model;
 pub(crate) mod new_files;
+pub(crate) mod operation;
 mod planner;
 
 pub use deprecated::*;
@@ -55,6 +56,7 @@ pub use exec::argocd::ArgoWriter;
 pub(crate) use exec::audit::NotRecorded;
 pub use exec::kube::KubeWriter;
 pub(crate) use exec::kube::fix_dry_run::{FixDryRun, ManifestChange};
+pub(crate) use exec::operation::OperationWriter;
 pub use exec::proxmox::PveWriter;
 pub use exec::recover::{Readers, Settled, recover};
 pub use gate::confirm::{Confirmed, GateError, Preflighted};

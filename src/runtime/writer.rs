@@ -7,7 +7,10 @@ use super::{
 };
 use crate::{
     journal::Journal,
-    redbutton::{ArgoWriter, Confirmed, DryRun, KubeWriter, Outcome, Plan, PveWriter, Stop},
+    redbutton::{
+        ArgoWriter, Confirmed, DryRun, KubeWriter, OperationWriter, Outcome, Plan, PveWriter, Stop,
+        Target, operation::OperationPlan,
+    },
     sources::kube::{ConnectError, KubeSettings},
 };
 
@@ -63,37 +66,12 @@ impl Writer {
                 .map_err(WriterError::Connect)?;
             return Ok(Self::Argo(Box::new(writer.until(stop))));
         }
-        let guest = plan
-            .targets
-            .first()
-            .filter(|target| target.object.is_guest());
-        let Some(guest) = guest else {
-            // the kubeconfig's current context may have changed since the plan was shown
-            let settings = KubeSettings {
-                context: Some(plan.context.clone()),
-                ..kube_settings(ctx)
-            };
-            let writer = KubeWriter::connect_with(&settings, ctx.logins()).await?;
-            return Ok(Self::Kube(Box::new(writer.until(stop))));
-        };
-        let host = &*guest.object.key.namespace;
-        // each installation has its own token, so all selected guests must be in the same one
-        if plan
-            .targets
-            .iter()
-            .any(|target| &*target.object.key.namespace != host)
-        {
-            return Err(WriterError::SeveralInstallations);
-        }
-        let config = ctx
-            .config
-            .proxmox
-            .iter()
-            .find(|config| config.name == host)
-            .ok_or_else(|| WriterError::NotConfigured(host.into()))?;
-        let settings = proxmox_settings(ctx, config).await?;
-        let writer = PveWriter::connect(&settings).map_err(WriterError::Connect)?;
-        Ok(Self::Pve(writer.until(stop)))
+        Ok(
+            match for_targets(ctx, &plan.context, &plan.targets, stop).await? {
+                OperationWriter::Kube(writer) => Self::Kube(writer),
+                OperationWriter::Pve(writer) => Self::Pve(writer),
+            },
+        )
     }
 
     /// Dry-runs a plan and adds the findings to it.
@@ -138,4 +116,48 @@ impl Writer {
             Self::Argo(writer) => writer.execute(confirmed, journal, who, on_progress).await,
         }
     }
+}
+
+/// Connects the writer for a private action. It stops when `stop` is triggered.
+pub(crate) async fn operation_writer(
+    ctx: &Ctx,
+    plan: &OperationPlan,
+    stop: Stop,
+) -> Result<OperationWriter, WriterError> {
+    for_targets(ctx, plan.context(), plan.targets(), stop).await
+}
+
+/// Connects to the Proxmox VE installation of the targets if they are guests, or else to the cluster.
+async fn for_targets(
+    ctx: &Ctx,
+    context: &str,
+    targets: &[Target],
+    stop: Stop,
+) -> Result<OperationWriter, WriterError> {
+    let Some(guest) = targets.first().filter(|target| target.object.is_guest()) else {
+        // the kubeconfig's current context may have changed since the plan was shown
+        let settings = KubeSettings {
+            context: Some(context.to_owned()),
+            ..kube_settings(ctx)
+        };
+        let writer = KubeWriter::connect_with(&settings, ctx.logins()).await?;
+        return Ok(OperationWriter::Kube(Box::new(writer.until(stop))));
+    };
+    let host = &*guest.object.key.namespace;
+    // each installation has its own token, so all selected guests must be in the same one
+    if targets
+        .iter()
+        .any(|target| &*target.object.key.namespace != host)
+    {
+        return Err(WriterError::SeveralInstallations);
+    }
+    let config = ctx
+        .config
+        .proxmox
+        .iter()
+        .find(|config| config.name == host)
+        .ok_or_else(|| WriterError::NotConfigured(host.into()))?;
+    let settings = proxmox_settings(ctx, config).await?;
+    let writer = PveWriter::connect(&settings).map_err(WriterError::Connect)?;
+    Ok(OperationWriter::Pve(writer.until(stop)))
 }

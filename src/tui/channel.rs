@@ -11,6 +11,7 @@ use super::{
     fix::protocol::{FixReply, FixRequest},
     forwards::protocol::{ForwardEvent, ForwardRequest},
     interactive::protocol::{InteractiveReply, InteractiveRequest},
+    modal::operation::protocol::{OperationReply, OperationRequest},
     msg::Effect,
     pager::logs::LogRequest,
     resources::protocol::{ResourceReply, ResourceRequest},
@@ -37,6 +38,7 @@ pub(crate) enum Request {
     /// Read the objects of a change that the inventory lacks.
     Supplement(u64, Box<Inventory>, Vec<ObjectRef>),
     Edit(u64, EditRequest),
+    Operation(u64, OperationRequest),
     Log(LogRequest),
     Interactive(InteractiveRequest),
     Forward(ForwardRequest),
@@ -52,6 +54,7 @@ impl Request {
             Self::Resources(request) => Reply::Resources(request.refuse(reason)),
             Self::Supplement(id, ..) => Reply::Supplement(id, Err(reason.into())),
             Self::Edit(id, _) => Reply::Edit(id, EditReply::Failed(reason.into())),
+            Self::Operation(id, request) => Reply::Operation(id, request.refuse(reason)),
             Self::Log(request) => Reply::LogRefused(request.id, reason.into()),
             Self::Interactive(_) => Reply::Interactive(InteractiveReply::NotRun(reason.into())),
             Self::Forward(request) => {
@@ -72,6 +75,7 @@ pub(crate) enum Reply {
     Resources(ResourceReply),
     Supplement(u64, Result<Supplement, String>),
     Edit(u64, EditReply),
+    Operation(u64, OperationReply),
     /// The log with this ID is not read, for this reason.
     LogRefused(u64, String),
     Interactive(InteractiveReply),

@@ -41,6 +41,7 @@ pub(crate) use interactive::protocol::{
 };
 pub use keymap::{KeyError, Keymap};
 pub(crate) use modal::note_queue::NOTED;
+pub(crate) use modal::operation::protocol::{OperationReply, OperationRequest};
 pub use msg::{ContextSwitch, Effect, Msg};
 pub(crate) use pager::logs::{LOG_TAIL, LogRequest};
 pub(crate) use resources::protocol::{ResourceReply, ResourceRequest};

@@ -18,7 +18,7 @@ use super::{
     modal::{
         self, action_menu, break_glass,
         confirm::{command, plan_dialog},
-        delete, interrupted, progress_note,
+        delete, interrupted, operation, progress_note,
         state::AfterReading,
         what_if,
     },
@@ -43,6 +43,7 @@ pub fn update(app: &mut App, msg: Msg) -> Vec<Effect> {
     let mut effects = step(app, msg);
     if tick {
         effects.extend(pager::logs::sync(app));
+        effects.extend(operation::backup::await_proof(app));
     }
     if app.modal.is_some() && !had_modal {
         // a dialog that opens by itself takes the keyboard, so nothing may cover it
@@ -68,6 +69,7 @@ pub(super) fn on_reply(app: &mut App, reply: Reply) -> Vec<Effect> {
         Reply::Resources(reply) => super::resources::update::on_reply(app, reply),
         Reply::Supplement(id, result) => return delete::on_read(app, id, result),
         Reply::Edit(id, reply) => edit::update::on_reply(app, id, reply),
+        Reply::Operation(id, reply) => return operation::on_reply(app, id, reply),
         Reply::LogRefused(id, reason) => pager::logs::on_end(app, id, Some(reason)),
         Reply::Interactive(reply) => interactive::on_reply(app, reply),
         Reply::Monitoring(switches, update) if switches == app.context_switches => {

@@ -12,11 +12,13 @@ mod records;
 mod snapshots;
 mod velero;
 mod volume_policy;
+mod ways;
 
 pub(crate) use check::Backups;
 pub(crate) use coverage::{BackupStatus, Coverage};
 pub(crate) use gaps::{CachedGaps, Gaps};
 pub use velero::{all, began, ended, expired, phase};
+pub(crate) use ways::{NoWay, file_backup, snapshot_class};
 
 use crate::{
     domain::{Claim, Custom, Kind, Text, Time},

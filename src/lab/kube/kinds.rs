@@ -277,6 +277,15 @@ pub const KINDS: &[ServedKind] = &[
     kind(
         "snapshot.storage.k8s.io",
         "v1",
+        "volumesnapshotclasses",
+        "VolumeSnapshotClass",
+        &["vsclass", "vsclasses"],
+        false,
+        &[],
+    ),
+    kind(
+        "snapshot.storage.k8s.io",
+        "v1",
         "volumesnapshots",
         "VolumeSnapshot",
         &["vs"],

@@ -30,6 +30,8 @@ pub(super) struct Guest {
     /// The guest's state in the HA manager, if it is an HA resource.
     pub ha: Option<&'static str>,
     pub snapshots: Vec<Snapshot>,
+    /// The storage and the time of each backup made since the lab started.
+    pub backups: Vec<(String, i64)>,
 }
 
 /// A snapshot.
@@ -282,6 +284,7 @@ pub(super) fn all(now: i64, cluster: bool) -> Vec<Guest> {
         // All guests except the temporary test VM start on boot.
         onboot: id != 220,
         ha: None,
+        backups: Vec::new(),
         snapshots: vec![Snapshot {
             name: "pre-upgrade".into(),
             at: now - DAY,

@@ -172,6 +172,10 @@ impl Host {
             .find(|guest| guest.node == node && guest.kind == kind && guest.id.to_string() == id)
     }
 
+    pub(super) fn guests(&self) -> &[Guest] {
+        &self.guests
+    }
+
     /// Starts a task and returns its UPID.
     pub(super) fn start_task(
         &mut self,

@@ -257,13 +257,37 @@ fn route_node(
         ["status"] if reads => plain(node::status(request.release)),
         ["tasks"] if reads => Ok(host.tasks(request)),
         ["tasks", upid, leaf] if reads => host.task(request, upid, leaf),
-        ["storage", below @ ..] if reads => plain(storage::route(request, below)?),
+        ["storage", below @ ..] if reads => plain(storage::route(request, host.guests(), below)?),
+        ["vzdump"] if request.method == Method::POST => plain(vzdump(host, request)?),
         [kind @ ("lxc" | "qemu")] if reads => plain(host.list(request, node.name, kind)),
         [kind @ ("lxc" | "qemu"), id, below @ ..] => {
             plain(route_guest(host, request, kind, id, below)?)
         }
         other => Err(PveError::not_implemented(request.method, other)),
     }
+}
+
+/// Starts the backup of one guest.
+fn vzdump(host: &mut Host, request: &PveRequest<'_>) -> PveResult {
+    let id = request.parameter("vmid").unwrap_or_default();
+    let name = request.parameter("storage").unwrap_or("local");
+    let action = GuestAction::Backup(name.to_owned());
+    action.check(request)?;
+    request.require(&format!("/vms/{id}"), action.privilege())?;
+    storage::accept_backup(request, name)?;
+    let found = ["lxc", "qemu"]
+        .into_iter()
+        .find_map(|kind| host.guest(LOCAL_NODE, kind, id));
+    // A guest of another host is skipped without a task.
+    let Some(id) = found.map(|guest| guest.id) else {
+        return Ok(json!("OK"));
+    };
+    Ok(json!(host.start_task(
+        id,
+        action,
+        &request.login.user,
+        request.now
+    )))
 }
 
 /// Checks the privilege first, so that a client without it cannot learn whether the guest exists.

@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::{
+    guest::Guest,
     node::Node,
     request::PveRequest,
     response::{PveError, PveResult},
@@ -106,7 +107,7 @@ pub(super) fn rows(request: &PveRequest<'_>, nodes: &[Node]) -> Vec<Value> {
 }
 
 /// Handles `/nodes/N/storage` and the routes below it.
-pub(super) fn route(request: &PveRequest<'_>, rest: &[&str]) -> PveResult {
+pub(super) fn route(request: &PveRequest<'_>, guests: &[Guest], rest: &[&str]) -> PveResult {
     match rest {
         [] => {
             let visible = storages(request).filter(|storage| storage.is_visible(request));
@@ -130,7 +131,7 @@ pub(super) fn route(request: &PveRequest<'_>, rest: &[&str]) -> PveResult {
             }
             Ok(row)
         }
-        [name, "content"] => content(request, name),
+        [name, "content"] => content(request, guests, name),
         _ => Err(PveError::not_implemented(request.method, rest)),
     }
 }
@@ -139,8 +140,24 @@ fn find(request: &PveRequest<'_>, name: &str) -> Option<&'static Storage> {
     storages(request).find(|storage| storage.name == name)
 }
 
+/// Fails unless the client may write a backup to the storage.
+pub(super) fn accept_backup(request: &PveRequest<'_>, name: &str) -> Result<(), PveError> {
+    request.require(&format!("/storage/{name}"), "Datastore.AllocateSpace")?;
+    match find(request, name) {
+        Some(storage) if storage.content.contains("backup") => Ok(()),
+        Some(_) => Err(PveError::new(
+            500,
+            format!("can't use storage '{name}' for backups - wrong content type"),
+        )),
+        None => Err(PveError::new(
+            500,
+            format!("storage '{name}' does not exist"),
+        )),
+    }
+}
+
 /// Lists a storage's content. Rows that the client may not see are silently omitted.
-fn content(request: &PveRequest<'_>, name: &str) -> PveResult {
+fn content(request: &PveRequest<'_>, guests: &[Guest], name: &str) -> PveResult {
     let acl_path = format!("/storage/{name}");
     request.require(&acl_path, "Datastore.Audit")?;
     if find(request, name).is_none() {
@@ -156,8 +173,16 @@ fn content(request: &PveRequest<'_>, name: &str) -> PveResult {
             .parameter("vmid")
             .is_none_or(|id| id.parse::<u32>().is_ok_and(|id| row["vmid"] == id))
     };
+    let made = guests.iter().flat_map(|guest| {
+        let here = guest
+            .backups
+            .iter()
+            .filter(move |(storage, _)| storage == name);
+        here.map(move |(_, at)| archive(name, guest.id, guest.kind, *at))
+    });
     Ok(backups(name, request)
         .into_iter()
+        .chain(made)
         .filter(|(_, row)| wanted(row))
         .filter(|(id, _)| {
             all || (request.may(&acl_path, "Datastore.AllocateSpace")
@@ -192,13 +217,19 @@ fn backups(storage: &str, request: &PveRequest<'_>) -> Vec<(u32, Value)> {
     ]
     .into_iter()
     .filter(|(id, ..)| !bad.contains_key(id))
-    .map(|(id, kind, at)| {
-        let name = jiff::Timestamp::from_second(at)
-            .unwrap_or_default()
-            .strftime("%Y_%m_%d-%H_%M_%S")
-            .to_string();
-        let extension = if kind == "lxc" { "tar.zst" } else { "vma.zst" };
-        (id, json!({"volid": format!("{storage}:backup/vzdump-{kind}-{id}-{name}.{extension}"), "content": "backup", "format": extension, "subtype": kind, "vmid": id, "size": 812_345_678, "ctime": at}))
-    })
+    .map(|(id, kind, at)| archive(storage, id, kind, at))
     .collect()
+}
+
+/// Returns a guest's ID and the row of its vzdump archive.
+fn archive(storage: &str, id: u32, kind: &str, at: i64) -> (u32, Value) {
+    let name = jiff::Timestamp::from_second(at)
+        .unwrap_or_default()
+        .strftime("%Y_%m_%d-%H_%M_%S")
+        .to_string();
+    let extension = if kind == "lxc" { "tar.zst" } else { "vma.zst" };
+    (
+        id,
+        json!({"volid": format!("{storage}:backup/vzdump-{kind}-{id}-{name}.{extension}"), "content": "backup", "format": extension, "subtype": kind, "vmid": id, "size": 812_345_678, "ctime": at}),
+    )
 }

@@ -21,8 +21,13 @@ pub(super) enum GuestAction {
     Reboot,
     Resume,
     Snapshot(String),
-    Rollback { name: String, start: bool },
+    Rollback {
+        name: String,
+        start: bool,
+    },
     DeleteSnapshot(String),
+    /// A backup to this storage.
+    Backup(String),
 }
 
 impl GuestAction {
@@ -33,6 +38,7 @@ impl GuestAction {
                 "VM.PowerMgmt"
             }
             Self::Snapshot(_) | Self::Rollback { .. } | Self::DeleteSnapshot(_) => "VM.Snapshot",
+            Self::Backup(_) => "VM.Backup",
         }
     }
 
@@ -47,6 +53,7 @@ impl GuestAction {
             Self::Snapshot(_) => "snapshot",
             Self::Rollback { .. } => "rollback",
             Self::DeleteSnapshot(_) => "delsnapshot",
+            Self::Backup(_) => "vzdump",
         }
     }
 
@@ -74,6 +81,7 @@ impl GuestAction {
             Self::Snapshot(_) => Some("snapshot"),
             Self::Rollback { .. } => Some("rollback"),
             Self::DeleteSnapshot(_) => Some("snapshot-delete"),
+            Self::Backup(_) => Some("backup"),
             _ => None,
         }
     }
@@ -88,6 +96,9 @@ impl GuestAction {
             Self::Resume => request.allow_parameters(&[]),
             Self::Rollback { .. } => request.allow_parameters(&["start"]),
             Self::DeleteSnapshot(_) => request.allow_parameters(&["force"]),
+            Self::Backup(_) => {
+                request.allow_parameters(&["vmid", "storage", "mode", "compress", "remove"])
+            }
             Self::Snapshot(name) => {
                 request.allow_parameters(&["snapname", "description", "vmstate"])?;
                 if request.parameter("snapname").is_none() {
@@ -145,6 +156,11 @@ impl GuestAction {
             return (guest.ha == Some("error"))
                 .then(|| "command 'ha-manager' failed: exit code 255".into());
         }
+        if matches!(self, Self::Backup(_)) {
+            // The reason is only in the task's log.
+            return (guest.lock.is_some() || guest.frozen == Some("io-error"))
+                .then(|| "job errors".into());
+        }
         let has_snapshot =
             |name: &str| guest.snapshots.iter().any(|snapshot| snapshot.name == name);
         let wakes = guest.is_hibernated() && matches!(self, Self::Start | Self::Resume);
@@ -172,7 +188,10 @@ impl GuestAction {
     /// Applies the action's effect to the guest.
     fn apply(&self, guest: &mut Guest, now: i64) {
         guest.ha = self.ha_request(guest).or(guest.ha);
-        if !matches!(self, Self::Snapshot(_) | Self::DeleteSnapshot(_)) {
+        if !matches!(
+            self,
+            Self::Snapshot(_) | Self::DeleteSnapshot(_) | Self::Backup(_)
+        ) {
             guest.frozen = None;
         }
         if guest.is_hibernated() {
@@ -187,6 +206,7 @@ impl GuestAction {
                 at: now,
                 vmstate: false,
             }),
+            Self::Backup(storage) => guest.backups.push((storage.clone(), now)),
             Self::DeleteSnapshot(name) => guest.snapshots.retain(|snapshot| snapshot.name != *name),
             // The guest is stopped first, and stays stopped unless the snapshot includes memory or
             // `start` is set.
@@ -257,6 +277,7 @@ impl Task {
         let kind = match action.ha_request(guest) {
             Some("started") => "hastart".to_owned(),
             Some(_) => "hastop".to_owned(),
+            None if matches!(action, GuestAction::Backup(_)) => action.task_type().to_owned(),
             None => format!("{family}{}", action.task_type()),
         };
         let guest_id = guest.id.to_string();

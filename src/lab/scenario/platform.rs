@@ -134,6 +134,16 @@ fn classes(world: &World, at: Timestamp) {
         class("lvms-vg1", "topolvm.io", "Immediate", false),
         at,
     );
+    for (name, driver) in [
+        ("truenas-nfs", "org.democratic-csi.truenas-nfs"),
+        ("lvms-vg1", "topolvm.io"),
+    ] {
+        put(
+            world,
+            json!({"kind": "VolumeSnapshotClass", "metadata": {"name": name}, "driver": driver, "deletionPolicy": "Delete"}),
+            at,
+        );
+    }
     for name in [
         "org.democratic-csi.truenas-nfs",
         "org.democratic-csi.truenas-iscsi",

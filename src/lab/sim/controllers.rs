@@ -21,6 +21,8 @@ pub fn tick(world: &World, at: Timestamp) {
     super::kubevirt::tick(world, at);
     super::migrate::tick(world, at);
     super::jobs::tick(world, at);
+    super::snapshots::tick(world, at);
+    super::velero::tick(world, at);
     for kind in ["Deployment", "StatefulSet", "DaemonSet"] {
         for workload in world.all(kind) {
             reconcile(world, kind, &workload, at);

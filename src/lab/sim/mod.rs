@@ -10,3 +10,5 @@ pub(super) mod launcher;
 pub(super) mod migrate;
 pub(super) mod provision;
 pub(super) mod schedule;
+mod snapshots;
+pub(super) mod velero;

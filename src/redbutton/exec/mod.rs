@@ -5,6 +5,7 @@ pub(super) mod audit;
 mod batch;
 mod http;
 pub(super) mod kube;
+pub(super) mod operation;
 pub(super) mod proxmox;
 pub(super) mod recover;
 mod request_log;

@@ -6,6 +6,7 @@ use crate::redbutton::{
     Action, Plan, Tier,
     git::GitChange,
     model::{plan::COOL_DOWN, spec::CONFIGURABLE},
+    operation::Operation,
 };
 
 /// Raised tiers by the name of the action, and the cool-down.
@@ -91,7 +92,11 @@ fn configurable() -> impl Iterator<Item = (&'static str, Tier)> {
     let actions = CONFIGURABLE
         .iter()
         .map(|action| (action.name(), action.tier()));
-    actions.chain(GitChange::CONFIGURABLE.map(|change| (change.name(), change.tier())))
+    let operations = Operation::ALL.iter();
+    let operations = operations.map(|operation| (operation.name, operation.built_in_tier));
+    actions
+        .chain(operations)
+        .chain(GitChange::CONFIGURABLE.map(|change| (change.name(), change.tier())))
 }
 
 #[cfg(test)]

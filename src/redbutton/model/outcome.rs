@@ -83,8 +83,12 @@ pub(in crate::redbutton) struct Tally<'p> {
 
 impl<'p> Tally<'p> {
     pub(in crate::redbutton) const fn new(plan: &'p Plan) -> Self {
+        Self::of(plan.targets.as_slice())
+    }
+
+    pub(in crate::redbutton) const fn of(targets: &'p [Target]) -> Self {
         Self {
-            targets: plan.targets.as_slice(),
+            targets,
             done: Vec::new(),
             any_blocked: false,
         }

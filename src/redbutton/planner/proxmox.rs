@@ -179,7 +179,11 @@ fn applicable(verb: Action, guest: &Guest, object: &ObjectRef) -> Result<GuestAc
 
 /// Returns the target for a guest. The user types its name to confirm, unless another guest has the
 /// same name.
-fn target(inventory: &Inventory, guest: &Guest, object: &ObjectRef) -> Target {
+pub(in crate::redbutton) fn target(
+    inventory: &Inventory,
+    guest: &Guest,
+    object: &ObjectRef,
+) -> Target {
     let uid = format!("/nodes/{}/{}/{}", guest.node, guest.kind.as_str(), guest.id);
     let version = Guest::standing(&guest.status, &guest.lock);
     let mut target = Target::new(object.clone(), uid, version);

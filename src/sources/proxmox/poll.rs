@@ -79,6 +79,9 @@ pub(super) async fn poll(client: &Client, cache: &mut PollCache) -> Result<PveSt
         state = resources(client).await?;
     }
     state.tasks = tasks(client, &state, &permissions).await?;
+    if cache.has_new_backup(&state.tasks) {
+        read_details(client, cache, &state, &permissions).await?;
+    }
     cache.backup_tasks.add_to(client, &mut state).await;
     state.version = cache.version.clone();
     state.cluster = cache.cluster.0.clone();
@@ -105,6 +108,14 @@ async fn resources(client: &Client) -> Result<PveState, PveError> {
 }
 
 impl PollCache {
+    /// Whether a backup task has ended since the last poll, so that the lists of backups are outdated.
+    fn has_new_backup(&self, tasks: &[PveTask]) -> bool {
+        self.ended.as_ref().is_some_and(|seen| {
+            let mut backups = tasks.iter().filter(|task| task.is_ended_backup());
+            backups.any(|task| !seen.contains_key(&task.upid))
+        })
+    }
+
     /// Adds the cached details to a guest. The row of a guest with unknown status contains only its
     /// ID, so its last known name and size are used.
     fn apply_to(&mut self, guest: &mut Guest) {

@@ -62,6 +62,11 @@ impl Tray {
             0 | 1 => first.to_owned(),
             more => format!("{first} and {} more", more - 1),
         };
+        self.begin_titled(id, command, now);
+    }
+
+    /// Adds a change that was just confirmed, with the text that stands for it.
+    pub(crate) fn begin_titled(&mut self, id: u64, command: String, now: Time) {
         self.entries.push(TrayEntry {
             id,
             command,
@@ -98,6 +103,14 @@ impl Tray {
     pub(crate) fn progress(&mut self, id: u64, message: String) {
         if let Some(State::Running(current)) = self.state(id) {
             *current = message;
+        }
+    }
+
+    /// Returns the progress message of a running change.
+    pub(crate) fn progress_of(&self, id: u64) -> Option<&str> {
+        match &self.entries.iter().find(|entry| entry.id == id)?.state {
+            State::Running(message) => Some(message),
+            State::Ended(..) => None,
         }
     }
 

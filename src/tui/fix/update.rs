@@ -144,7 +144,7 @@ pub(crate) fn on_reply(app: &mut App, FixReply { id, result }: FixReply) {
             } else if let Some(prepared) = &fix.prepared {
                 fix.push = commit;
                 app.notes
-                    .begin_fix(id, &prepared.proposal.summary, &fix.reason);
+                    .begin_task(id, &prepared.proposal.summary, &fix.reason);
                 observe(app);
             }
         }

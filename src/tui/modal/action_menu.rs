@@ -4,14 +4,14 @@ use crossterm::event::{KeyCode, KeyEvent};
 use ratatui::text::{Line, Span};
 
 use super::{
-    argocd_forms,
+    argocd_forms, operation,
     start::request_action,
-    state::{ActionRequest, Menu, MenuEntry, Modal},
+    state::{ActionRequest, Menu, MenuAction, MenuEntry, Modal},
 };
 use crate::{
     domain::ObjectRef,
     inventory::{Inventory, Supplement},
-    redbutton::{Action, Refusal, Tier, plan},
+    redbutton::{Action, Refusal, Tier, operation::Operation, plan},
     text::{clean, pad, width},
     tui::{app::App, msg::Effect},
 };
@@ -48,9 +48,24 @@ impl MenuEntry {
             Err(_) => Some(app.rules.tier(action)),
         };
         Self {
-            verb: action,
+            action: MenuAction::Released(action),
             label,
             tier,
+        }
+    }
+
+    fn private(app: &App, operation: &'static Operation) -> Self {
+        Self {
+            action: MenuAction::Private(operation),
+            label: operation.label.into(),
+            tier: Some(operation.tier(&app.rules)),
+        }
+    }
+
+    const fn verb(&self) -> Option<Action> {
+        match self.action {
+            MenuAction::Released(action) => Some(action),
+            MenuAction::Private(_) => None,
         }
     }
 }
@@ -87,9 +102,10 @@ impl Menu {
         let alone = self.objects.len() == 1;
         let chosen = self.cursor.and_then(|at| self.entries.get_mut(at));
         if let Some(entry) = chosen.filter(|_| alone)
-            && let Some(current) = number(entry.verb)
+            && let Some(verb) = entry.verb()
+            && let Some(current) = number(verb)
         {
-            let action = renumbered(entry.verb, change(current));
+            let action = renumbered(verb, change(current));
             *entry = MenuEntry::new(app, &app.inventory, &self.objects, action, self.exact);
         } else {
             super::ignore_key(app);
@@ -115,7 +131,7 @@ impl Menu {
             Some(_) => ("enter", "review"),
             None => ("enter", "show instructions"),
         });
-        let number = chosen.and_then(|entry| number(entry.verb));
+        let number = chosen.and_then(MenuEntry::verb).and_then(number);
         let number = number.filter(|_| self.objects.len() == 1);
         let mut keys: Vec<_> = enter.into_iter().collect();
         keys.push(("↑↓", "choose"));
@@ -140,8 +156,11 @@ pub(crate) fn open(app: &mut App, objects: Vec<ObjectRef>, supplement: Supplemen
             Some(common) => common_actions(common, &supported),
         });
     }
+    let has_operations = Operation::for_objects(&objects).next().is_some();
     match verbs {
-        Some(verbs) if !verbs.is_empty() => show(app, objects, supplement, &verbs, false),
+        Some(verbs) if !verbs.is_empty() || has_operations => {
+            show(app, objects, supplement, &verbs, false)
+        }
         _ => app.notify("no actions are available for this selection"),
     }
 }
@@ -172,7 +191,9 @@ fn show(
     let entries = verbs.iter();
     let entries = entries.map(|action| MenuEntry::new(app, &inventory, &objects, *action, exact));
     let mut entries: Vec<MenuEntry> = entries.collect();
-    let deletes = |entry: &MenuEntry| matches!(entry.verb, Action::Delete { .. });
+    let operations = Operation::for_objects(&objects);
+    entries.extend(operations.map(|operation| MenuEntry::private(app, operation)));
+    let deletes = |entry: &MenuEntry| matches!(entry.verb(), Some(Action::Delete { .. }));
     entries.sort_by_key(|entry| (entry.tier.is_none(), deletes(entry), entry.tier));
     let first = entries.first().and_then(|entry| entry.tier);
     app.modal = Some(Modal::Menu(Box::new(Menu {
@@ -214,8 +235,12 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut menu: Box<Menu>) -> Vec<Effe
         KeyCode::Home | KeyCode::Char('g') => menu.select(0),
         KeyCode::End | KeyCode::Char('G') => menu.select(usize::MAX),
         KeyCode::Esc | KeyCode::Char('q') => return Vec::new(),
-        KeyCode::Enter => match menu.chosen().map(|entry| entry.verb) {
-            Some(action) => return start_action(app, action, *menu),
+        KeyCode::Enter => match menu.chosen().map(|entry| entry.action) {
+            Some(MenuAction::Released(action)) => return start_action(app, action, *menu),
+            Some(MenuAction::Private(private)) => {
+                operation::begin(app, private, &menu.objects);
+                return Vec::new();
+            }
             None => app.notify("nothing is selected: press ↓ to select the first entry"),
         },
         _ => super::ignore_key(app),

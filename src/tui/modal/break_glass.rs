@@ -5,6 +5,7 @@ use ratatui::text::Line;
 
 use super::{
     confirm::{command, git},
+    operation,
     start::{ask_reason, is_glass_key, request_action, start_dry_run},
     state::{Modal, PendingAction, ReasonDialog},
 };
@@ -103,6 +104,7 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut reason: Box<ReasonDialog>) -
         Some(PendingAction::Plan(plan)) => effects.extend(start_dry_run(app, *plan)),
         Some(PendingAction::Command(line)) => effects.extend(command::ask(app, &line)),
         Some(PendingAction::Git(fix, plan)) => git::open(app, fix, plan),
+        Some(PendingAction::Operation(dialog)) => operation::resume(app, *dialog),
         None => {}
     }
     effects

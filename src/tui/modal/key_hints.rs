@@ -1,6 +1,6 @@
 //! Key hints for dialogs. While a dialog is open, the last line of the screen shows only these.
 
-use super::state::Modal;
+use super::{operation, state::Modal};
 use crate::tui::{app::App, edit, forwards, keymap::action::Act, widgets::key_hint::Key};
 
 /// Hints for a confirmation dialog that needs no typed text.
@@ -81,6 +81,7 @@ fn hints<'a>(app: &'a App, modal: &Modal) -> Vec<Key<'a>> {
             ("↑↓", "choose"),
             ("esc", "cancel"),
         ],
+        Modal::Operation(dialog) => return owned(&operation::view::hints(app, dialog)),
         Modal::Edit(dialog) => return edit::view::hints(app, dialog),
         Modal::Waiting(_) | Modal::Reading(_) => &[("esc", "cancel: nothing was changed")],
         Modal::Confirm(ask) if ask.behind_glass(app).is_some() => return behind_glass(app),

@@ -8,6 +8,7 @@ pub(super) mod delete;
 pub(super) mod interrupted;
 pub(super) mod key_hints;
 pub(super) mod note_queue;
+pub(super) mod operation;
 pub(super) mod progress_note;
 pub(super) mod start;
 pub(super) mod state;
@@ -80,6 +81,7 @@ pub(super) fn key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
         Modal::Edit(dialog) => edit::update::key(app, key, dialog),
         Modal::Confirm(ask) => plan_dialog::key(app, key, ask),
         Modal::Command(ask) => command::key(app, key, ask),
+        Modal::Operation(dialog) => operation::key(app, key, *dialog),
         Modal::Git(ask) => {
             git::key(app, key, ask);
             Vec::new()
@@ -126,6 +128,10 @@ impl Modal {
             Self::Confirm(ask) => Some((&mut ask.answer.debounce, QUIET)),
             Self::Command(ask) => Some((&mut ask.answer.debounce, QUIET)),
             Self::Git(ask) => Some((&mut ask.answer.debounce, QUIET)),
+            Self::Operation(dialog) => match dialog.debounce() {
+                Some(debounce) => Some((debounce, QUIET)),
+                None => None,
+            },
             Self::Reason(reason) => Some((&mut reason.draft.debounce, TEXT_QUIET)),
             Self::Note(note) => Some((&mut note.draft.debounce, TEXT_QUIET)),
             _ => None,

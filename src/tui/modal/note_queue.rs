@@ -69,8 +69,8 @@ impl NoteQueue {
         }
     }
 
-    /// Adds a pushed fix.
-    pub(crate) fn begin_fix(&mut self, id: u64, task: &str, reason: &str) {
+    /// Adds a pushed fix or a private action.
+    pub(crate) fn begin_task(&mut self, id: u64, task: &str, reason: &str) {
         self.changes.push(Change {
             id,
             // the first ` - ` of an entry ends its task

@@ -2,7 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use super::{confirm::input::ConfirmInput, note_queue::Proposal};
+use super::{
+    confirm::input::ConfirmInput, note_queue::Proposal, operation::state::OperationDialog,
+};
 use crate::{
     domain::{AppResource, Deployed, ObjectRef, Time, edit},
     gitops::ManifestFile,
@@ -13,6 +15,7 @@ use crate::{
         Action, ImpactLine, Plan, Preflighted, Settled, SyncOptions, Tier,
         command::{Assessment, Judgement, Needs},
         git::GitPlan,
+        operation::Operation,
     },
     tui::{forwards::state::PortDialog, widgets::text_area::Draft},
 };
@@ -41,6 +44,8 @@ pub(crate) enum Modal {
     Command(Box<CommandDialog>),
     /// The confirmation of a commit or a push.
     Git(Box<GitDialog>),
+    /// Any stage of a private action.
+    Operation(Box<OperationDialog>),
     /// The value of a fix.
     Value(Box<ValueDialog>),
     /// The port to forward.
@@ -65,6 +70,8 @@ pub(crate) enum PendingAction {
     Command(String),
     /// A commit or a push for the fix with this ID.
     Git(u64, Box<GitPlan>),
+    /// A private action, before its dry run.
+    Operation(Box<OperationDialog>),
 }
 
 /// An action that the user requested, and its targets.
@@ -137,9 +144,16 @@ pub(crate) struct Menu {
     pub(super) digits: String,
 }
 
+/// What a menu entry starts.
+#[derive(Clone, Copy)]
+pub(super) enum MenuAction {
+    Released(Action),
+    Private(&'static Operation),
+}
+
 /// One action in the menu.
 pub(super) struct MenuEntry {
-    pub(super) verb: Action,
+    pub(super) action: MenuAction,
     pub(super) label: String,
     /// Risk tier, as the confirmation dialog will show it. `None` if the action must be done
     /// elsewhere.

@@ -10,7 +10,7 @@ use ratatui::{
 use super::{
     action_menu, argocd_forms, break_glass,
     confirm::{command_view, dialog::dialog_width, git, plan_view},
-    interrupted, progress_note,
+    interrupted, operation, progress_note,
     state::Modal,
     what_if,
 };
@@ -33,6 +33,9 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, modal: &mut Mod
         Modal::Confirm(ask) => return plan_view::draw(frame, area, app, ask),
         Modal::Command(ask) => return command_view::draw(frame, area, app, ask),
         Modal::Git(ask) => return git::draw(frame, area, app, ask),
+        Modal::Operation(dialog) if dialog.is_confirmation() => {
+            return operation::view::draw_confirmation(frame, area, app, dialog);
+        }
         _ => {}
     }
     let width = dialog_width(area, MAX_WIDTH);
@@ -62,6 +65,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, modal: &mut Mod
                 room,
             )
         }
+        Modal::Operation(dialog) => operation::view::lines(app, dialog, room),
         Modal::Edit(dialog) => edit::view::lines(app, dialog, room),
         Modal::Confirm(_) | Modal::Command(_) | Modal::Git(_) => return,
         Modal::Value(dialog) => (

@@ -12,7 +12,7 @@ use crate::support::pty::{DELETE, ESC, Screen, flat};
 const JSON: &str = "application/json";
 const MAPS: &str = "/api/v1/namespaces/media/configmaps";
 
-fn console(cluster: &Cluster, user: &str) -> (Screen, tempfile::TempDir) {
+pub(super) fn console(cluster: &Cluster, user: &str) -> (Screen, tempfile::TempDir) {
     let (state, kubeconfig) = (
         tempfile::tempdir().unwrap(),
         cluster.folder.path().join("kubeconfig"),
@@ -29,7 +29,7 @@ fn console(cluster: &Cluster, user: &str) -> (Screen, tempfile::TempDir) {
 }
 
 /// Opens the confirmation for one row of a table, and waits for lines of it.
-fn review(screen: &mut Screen, list: &str, name: &str, lines: &[&str]) {
+pub(super) fn review(screen: &mut Screen, list: &str, name: &str, lines: &[&str]) {
     block_in_place(|| {
         screen.row(list, name);
         screen.send(DELETE);

@@ -4,6 +4,7 @@
 
 use crate::support::actions;
 mod argocd;
+mod backup;
 mod cascade;
 mod cluster;
 mod delete;

@@ -3,6 +3,7 @@
 
 use crate::support::pty;
 mod actions;
+mod backup;
 mod canary;
 mod delete;
 mod edit;

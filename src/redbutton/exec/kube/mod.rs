@@ -8,6 +8,7 @@ mod create;
 mod deletion;
 mod drain;
 pub(in crate::redbutton) mod fix_dry_run;
+mod operation;
 pub(super) mod readiness;
 mod replacement;
 mod request;

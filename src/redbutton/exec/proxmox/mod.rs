@@ -3,6 +3,7 @@
 mod checks;
 mod client;
 mod error;
+mod operation;
 mod request;
 
 use std::time::Duration;
@@ -155,13 +156,18 @@ impl PveWriter {
     }
 
     /// Waits for a task to end. Failed reads are retried.
-    async fn wait_for_task(&self, upid: &str, on_progress: ProgressFn<'_>) -> TaskEnd {
+    async fn wait_for_task(
+        &self,
+        upid: &str,
+        timeout: Duration,
+        on_progress: ProgressFn<'_>,
+    ) -> TaskEnd {
         // the UPID names the node that runs the task
         let node = upid.split(':').nth(1).unwrap_or_default();
         let path = format!("/nodes/{node}/tasks/{upid}");
         let started = tokio::time::Instant::now();
         let mut last_read = started;
-        while started.elapsed() < TASK_TIMEOUT {
+        while started.elapsed() < timeout {
             let state = match self.client.get(&format!("{path}/status")).await {
                 Ok(state) => state,
                 Err(err) => {
@@ -192,7 +198,7 @@ impl PveWriter {
         }
         TaskEnd::Unknown(format!(
             "its task is still running after {} s",
-            TASK_TIMEOUT.as_secs()
+            timeout.as_secs()
         ))
     }
 
@@ -259,7 +265,7 @@ impl Executor for PveWriter {
                 return WaitResult::Unknown(format!("the response was lost ({err}); now {now}"));
             }
         };
-        match self.wait_for_task(&upid, on_progress).await {
+        match self.wait_for_task(&upid, TASK_TIMEOUT, on_progress).await {
             TaskEnd::Succeeded => {
                 let verified = async {
                     let state = self

@@ -2,8 +2,8 @@
 
 use crate::domain::{ApiKind, Kind, ReadState};
 
-/// Kinds that diagnosis and VM sizes need on every cluster, by plural and group.
-const ESSENTIAL: [&str; 7] = [
+/// Kinds that diagnosis, VM sizes and backups need on every cluster, by plural and group.
+const ESSENTIAL: [&str; 8] = [
     "apiservices.apiregistration.k8s.io",
     "ingressclasses.networking.k8s.io",
     "mutatingwebhookconfigurations.admissionregistration.k8s.io",
@@ -11,6 +11,7 @@ const ESSENTIAL: [&str; 7] = [
     "validatingwebhookconfigurations.admissionregistration.k8s.io",
     "virtualmachineclusterinstancetypes.instancetype.kubevirt.io",
     "virtualmachineinstancetypes.instancetype.kubevirt.io",
+    "volumesnapshotclasses.snapshot.storage.k8s.io",
 ];
 
 /// Velero's records of copied volumes. They are evidence of a backup and have no status

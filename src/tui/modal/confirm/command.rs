@@ -27,6 +27,7 @@ use crate::{
             protocol::{InspectionRun, InteractiveRequest, TerminalRun},
         },
         modal::{
+            operation::backup,
             start::{ask_reason, is_glass_key, start_dry_run},
             state::{CommandDialog, Modal, PendingAction, PushStage},
         },
@@ -259,6 +260,12 @@ pub(crate) fn run_if_approved(app: &mut App, plan: &Plan, dry_run: &DryRun) -> O
 pub(crate) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<CommandDialog>) -> Vec<Effect> {
     if is_glass_key(app, key) && dialog.is_behind_glass(app) {
         ask_reason(app, Some(PendingAction::Command(dialog.judgement.line)));
+        return Vec::new();
+    }
+    if backup::is_key(key)
+        && let Some(missing) = dialog.missing_backups()
+    {
+        backup::for_command(app, dialog.judgement.line, missing);
         return Vec::new();
     }
     let requirements = Requirements {

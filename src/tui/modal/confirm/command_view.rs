@@ -15,7 +15,12 @@ use super::{
 use crate::{
     redbutton::{Tier, command::Verdict},
     text::{clean, fit},
-    tui::{app::App, masked_frame::as_typed, modal::state::CommandDialog, theme::Theme},
+    tui::{
+        app::App,
+        masked_frame::as_typed,
+        modal::{operation::backup, state::CommandDialog},
+        theme::Theme,
+    },
 };
 
 /// Draws the dialog over the screen.
@@ -103,7 +108,11 @@ fn foot(app: &App, ask: &CommandDialog, room: usize) -> Vec<Line<'static>> {
         let typed = (&*answer.typed, "the confirmation word");
         lines.extend(dialog::entry(theme, expected, typed, room));
     }
-    lines.push(dialog::buttons(theme, answer.proceed));
+    let mut buttons = dialog::buttons(theme, answer.proceed);
+    if ask.missing_backups().is_some() {
+        buttons.spans.extend(backup::hint(theme));
+    }
+    lines.push(buttons);
     let gate_error = ask.objection(app);
     let (status, style) = answer.status_line(theme, false, gate_error);
     lines.push(Line::styled(fit(&status, room), style));

@@ -28,7 +28,7 @@ const MAX_COVERED_ROWS: usize = 2;
 
 /// Heading of the section that says where a change applies. This section stays visible while the
 /// rest scrolls.
-pub(super) const SCOPE: &str = "Scope";
+pub(in crate::tui::modal) const SCOPE: &str = "Scope";
 
 /// Maximum number of lines for the scope to stay pinned. More would take space from the impact.
 const MAX_PINNED_LINES: usize = 2;
@@ -190,7 +190,7 @@ pub(crate) fn wrapped(app: &App, part: DialogSection, room: usize) -> Vec<Line<'
 }
 
 /// Renders the Cancel and Proceed buttons.
-pub(super) fn buttons(theme: &Theme, proceed: bool) -> Line<'static> {
+pub(in crate::tui::modal) fn buttons(theme: &Theme, proceed: bool) -> Line<'static> {
     let button = |text: &str, focus: bool, style: Style| {
         let style = if focus { style } else { theme.dim() };
         Span::styled(format!("[ {text} ]"), style)

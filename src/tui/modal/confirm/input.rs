@@ -83,7 +83,7 @@ impl ConfirmInput {
     }
 
     /// Records that a safety check rejected `y`.
-    pub(super) fn refused(&mut self) {
+    pub(in crate::tui::modal) fn refused(&mut self) {
         self.ignored_key = Some(IgnoredKey::Yes);
     }
 

@@ -15,6 +15,7 @@ use crate::{
         app::App,
         channel::Request,
         modal::{
+            operation::backup,
             start::{ask_reason, is_glass_key},
             state::{Modal, PendingAction, PlanDialog},
         },
@@ -77,6 +78,12 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<PlanDialog>) -> 
     {
         let plan = Box::new(plan.clone());
         ask_reason(app, Some(PendingAction::Plan(plan)));
+        return Vec::new();
+    }
+    if backup::is_key(key)
+        && let Some(missing) = dialog.missing_backups(app)
+    {
+        backup::for_plan(app, &dialog, missing);
         return Vec::new();
     }
     let requirements = Requirements {

@@ -1,12 +1,20 @@
 //! Draws the confirmation dialog for a plan: the commands and their impact.
 
-use ratatui::{Frame, layout::Rect, style::Modifier, text::Line};
+use ratatui::{
+    Frame,
+    layout::Rect,
+    style::{Modifier, Style},
+    text::Line,
+};
 
 use super::dialog::{self, DialogSection, HEADING_WIDTH, MarkedLine};
 use crate::{
     redbutton::{AffectedObject, DryRun, ImpactLevel, ImpactLine, Plan, Target},
     text::{fit, pad, width},
-    tui::{app::App, modal::state::PlanDialog},
+    tui::{
+        app::App,
+        modal::{operation::backup, state::PlanDialog},
+    },
 };
 
 /// Draws the dialog over the screen.
@@ -65,7 +73,10 @@ fn commands(app: &App, plan: &Plan) -> DialogSection {
 }
 
 /// Returns the sections for what a change does, and for what could not be checked.
-pub(super) fn impact_sections(app: &App, impact: &[ImpactLine]) -> [DialogSection; 2] {
+pub(in crate::tui::modal) fn impact_sections(
+    app: &App,
+    impact: &[ImpactLine],
+) -> [DialogSection; 2] {
     let is_known = |weight| {
         matches!(
             weight,
@@ -122,15 +133,20 @@ fn scope(app: &App, plan: &Plan) -> DialogSection {
     }
 }
 
-fn dry_run(app: &App, plan: &Plan, result: &DryRun) -> DialogSection {
+/// Returns the symbol for the result of a dry run.
+pub(in crate::tui::modal) fn dry_run_mark(app: &App, result: &DryRun) -> (&'static str, Style) {
     let theme = &app.theme;
-    let mark = match result {
+    match result {
         DryRun::Passed => ("●", theme.good()),
         DryRun::Partly(_) => ("▲", theme.warning()),
         DryRun::Refused(_) => ("✖", theme.broken()),
         DryRun::None => ("·", theme.dim()),
         DryRun::Unknown(_) => ("?", theme.warning()),
-    };
+    }
+}
+
+fn dry_run(app: &App, plan: &Plan, result: &DryRun) -> DialogSection {
+    let (theme, mark) = (&app.theme, dry_run_mark(app, result));
     DialogSection {
         head: "Dry run",
         lines: vec![(Some(mark), result.describe_for(plan.verb), theme.text())],
@@ -205,7 +221,11 @@ fn foot(app: &App, ask: &PlanDialog, room: usize) -> Vec<Line<'static>> {
         lines.extend(dialog::entry(theme, &expected, typed, room));
     }
     if !ask.is_refused() {
-        lines.push(dialog::buttons(theme, answer.proceed));
+        let mut buttons = dialog::buttons(theme, answer.proceed);
+        if ask.missing_backups(app).is_some() {
+            buttons.spans.extend(backup::hint(theme));
+        }
+        lines.push(buttons);
     }
     let gate_error = preflighted.objection(&app.glass, &answer.typed, app.now);
     let (status, style) = answer.status_line(theme, ask.is_low_risk(), gate_error);

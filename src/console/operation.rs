@@ -1,0 +1,60 @@
+//! Dry-runs and executes the private actions that the UI asks for.
+
+use tokio::sync::mpsc;
+
+use crate::{
+    redbutton::{
+        DryRun, OperationWriter, Outcome, Stop,
+        operation::{ConfirmedOperation, OperationPlan},
+    },
+    runtime::{context::Ctx, journal, writer::operation_writer},
+    tui::{Incoming, Msg, OperationReply, Reply},
+};
+
+/// Serves the requests for one dialog.
+pub(super) struct OperationWorker {
+    pub id: u64,
+    pub ctx: Ctx,
+    pub tx: mpsc::Sender<Msg>,
+    pub ui: mpsc::Sender<Incoming>,
+}
+
+impl OperationWorker {
+    pub(super) async fn dry_run(self, plan: Box<OperationPlan>) {
+        let result = match operation_writer(&self.ctx, &plan, Stop::default()).await {
+            Ok(writer) => writer.dry_run(&plan).await,
+            Err(err) => DryRun::Unknown(err.to_string()),
+        };
+        self.reply(OperationReply::Checked(result)).await;
+    }
+
+    pub(super) async fn execute(self, confirmed: Box<ConfirmedOperation>, who: String, stop: Stop) {
+        let outcome = self.outcome(*confirmed, &who, stop).await;
+        self.reply(OperationReply::Ended(outcome)).await;
+    }
+
+    async fn outcome(
+        &self,
+        confirmed: ConfirmedOperation,
+        who: &str,
+        stop: Stop,
+    ) -> Result<Outcome, String> {
+        let writer = operation_writer(&self.ctx, confirmed.plan(), stop)
+            .await
+            .map_err(|err| format!("nothing was done: {err}"))?;
+        let (id, tx) = (self.id, self.tx.clone());
+        // if the UI's queue is full, drop this message; the next one replaces it
+        let on_progress = move |message: String| drop(tx.try_send(Msg::Progress(id, message)));
+        let journal = journal::of(&self.ctx);
+        let outcome = writer.execute(confirmed, &journal, who, &on_progress).await;
+        if matches!(writer, OperationWriter::Pve(_)) {
+            self.ctx.guests_changed.send_replace(());
+        }
+        outcome.map_err(|err| err.to_string())
+    }
+
+    async fn reply(&self, reply: OperationReply) {
+        let reply = Incoming::Reply(Reply::Operation(self.id, reply));
+        self.ui.send(reply).await.ok();
+    }
+}

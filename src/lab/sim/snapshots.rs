@@ -1,0 +1,61 @@
+//! The simulated CSI snapshot controller. Like the real one, it retries a failed snapshot forever.
+
+use jiff::Timestamp;
+use serde_json::{Value, json};
+
+use crate::lab::{
+    objects::{stamp, text},
+    world::World,
+};
+
+/// Seconds that a driver needs for a snapshot.
+const SNAPSHOT_SECONDS: i64 = 2;
+
+/// Runs one step for each VolumeSnapshot that is not ready.
+pub fn tick(world: &World, at: Timestamp) {
+    let is_open = |snapshot: &Value| snapshot["status"]["readyToUse"] != true;
+    for snapshot in world.matching("VolumeSnapshot", is_open) {
+        let created = text(&snapshot, "/metadata/creationTimestamp").parse::<Timestamp>();
+        let is_due =
+            created.is_ok_and(|then| at.as_second() - then.as_second() >= SNAPSHOT_SECONDS);
+        let content = format!("snapcontent-{}", text(&snapshot, "/metadata/uid"));
+        let status = match source(world, &snapshot) {
+            Err(message) if snapshot["status"]["error"]["message"] == message => continue,
+            Err(message) => {
+                json!({"readyToUse": false, "error": {"message": message, "time": stamp(at)}})
+            }
+            Ok(pvc) if is_due => {
+                json!({"boundVolumeSnapshotContentName": content, "readyToUse": true, "creationTime": stamp(at), "restoreSize": pvc["status"]["capacity"]["storage"]})
+            }
+            Ok(_) => json!({"boundVolumeSnapshotContentName": content, "readyToUse": false}),
+        };
+        let namespace = text(&snapshot, "/metadata/namespace");
+        let name = text(&snapshot, "/metadata/name");
+        world.edit("VolumeSnapshot", namespace, name, |stored| {
+            stored["status"] = status;
+        });
+    }
+}
+
+/// Returns the PVC of a snapshot, or the error that keeps it from being taken.
+fn source(world: &World, snapshot: &Value) -> Result<Value, String> {
+    let name = text(snapshot, "/spec/source/persistentVolumeClaimName");
+    let class = text(snapshot, "/spec/volumeSnapshotClassName");
+    if world.find("VolumeSnapshotClass", "", class).is_none() {
+        return Err(format!(
+            "Failed to get snapshot class: \"{class}\" not found"
+        ));
+    }
+    let pvc = world
+        .find(
+            "PersistentVolumeClaim",
+            text(snapshot, "/metadata/namespace"),
+            name,
+        )
+        .ok_or_else(|| format!("Failed to create snapshot content: PVC \"{name}\" not found"))?;
+    let storage = world.find("StorageClass", "", text(&pvc, "/spec/storageClassName"));
+    match storage.and_then(|storage| world.fault(&storage)) {
+        Some(_) => Err("Failed to check and update snapshot content: failed to take snapshot of the volume: rpc error: code = DeadlineExceeded desc = context deadline exceeded".into()),
+        None => Ok(pvc),
+    }
+}

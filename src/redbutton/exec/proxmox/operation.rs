@@ -1,0 +1,63 @@
+//! Starts the Proxmox VE task of a private action, and follows it.
+
+use reqwest::Method;
+
+use super::{PveWriter, TaskEnd};
+use crate::redbutton::{
+    DryRun, Target,
+    exec::operation::STEP_TIMEOUT,
+    model::outcome::{ProgressFn, WaitResult},
+    operation::step::PveTaskStart,
+};
+
+impl PveWriter {
+    /// Checks the guest's state and the privileges. If those cannot be read, the request decides.
+    pub(in crate::redbutton::exec) async fn check_task(
+        &self,
+        target: &Target,
+        task: &PveTaskStart,
+    ) -> DryRun {
+        if let Some(err) = self.state_mismatch(target).await {
+            return DryRun::Refused(err);
+        }
+        for (acl_path, privilege) in &task.privileges {
+            let path = format!("/access/permissions?path={acl_path}");
+            if let Ok(granted) = self.client.get(&path).await
+                && granted[acl_path.as_str()][*privilege].is_null()
+            {
+                let account = self.client.account_kind();
+                return DryRun::Refused(format!("the {account} lacks {privilege} on {acl_path}"));
+            }
+        }
+        DryRun::None
+    }
+
+    pub(in crate::redbutton::exec) async fn run_task(
+        &self,
+        target: &Target,
+        task: &PveTaskStart,
+        on_progress: ProgressFn<'_>,
+    ) -> WaitResult {
+        if self.stop.is_requested() {
+            return WaitResult::Stopped("it was not started".into());
+        }
+        if let Some(err) = self.state_mismatch(target).await {
+            return WaitResult::Failed(format!("{err}; nothing was done"));
+        }
+        let upid = match self.client.send(Method::POST, &task.path, &task.form).await {
+            Ok(upid) => upid.as_str().unwrap_or_default().to_owned(),
+            Err(err) if !err.may_have_applied() => return WaitResult::Failed(err.to_string()),
+            Err(err) => return WaitResult::Unknown(format!("the response was lost ({err})")),
+        };
+        // vzdump answers "OK" if the guest is not on that host
+        if !upid.starts_with("UPID:") {
+            return WaitResult::Failed("the host started no task".into());
+        }
+        match self.wait_for_task(&upid, STEP_TIMEOUT, on_progress).await {
+            TaskEnd::Succeeded => WaitResult::Reached(task.done.clone()),
+            TaskEnd::Failed(err) => WaitResult::Failed(format!("{err} (task {upid})")),
+            TaskEnd::Unknown(err) if self.stop.is_requested() => WaitResult::Stopped(err),
+            TaskEnd::Unknown(err) => WaitResult::Unknown(format!("{err} (task {upid})")),
+        }
+    }
+}

@@ -1,0 +1,90 @@
+//! "Back up now": the way out of a deletion whose backup is missing.
+
+pub(super) mod guest;
+pub(super) mod pvc;
+
+use super::Operation;
+use crate::{
+    domain::{GuestBackup, Kind, ObjectRef, Profile, Text, Time},
+    insight::backup::{BackupStatus, Backups},
+    inventory::Inventory,
+    redbutton::{DataAtRisk, Plan, command::Assessment, model::data_effect::DeletedPvc},
+};
+
+/// The PVCs or guests for which a change needs the override, because they have no proven backup.
+#[derive(Clone, Debug)]
+pub(crate) struct MissingBackups {
+    /// The operation that backs them up.
+    pub operation: &'static Operation,
+    pub objects: Vec<ObjectRef>,
+    /// The namespaces that the change deletes, with their VolumeSnapshots.
+    pub deleted_namespaces: Vec<Text>,
+}
+
+impl MissingBackups {
+    pub(crate) fn of_plan(plan: &Plan, inventory: &Inventory) -> Option<Self> {
+        if plan.unsaved == DataAtRisk::Nothing {
+            return None;
+        }
+        let targets = || plan.targets.iter().map(|target| &target.object);
+        let lacks_backup = |object: &&ObjectRef| {
+            let guest = inventory.guest(object);
+            guest.is_some_and(|guest| !matches!(guest.backup_status(), GuestBackup::Usable(_)))
+        };
+        let guests: Vec<ObjectRef> = targets().filter(lacks_backup).cloned().collect();
+        if !guests.is_empty() {
+            return Some(Self {
+                operation: Operation::BACK_UP_GUEST,
+                objects: guests,
+                deleted_namespaces: Vec::new(),
+            });
+        }
+        let namespaces =
+            targets().filter(|object| matches!(&*object.kind, "Namespace" | "Project"));
+        let namespaces = namespaces.map(|object| object.key.name.clone()).collect();
+        Self::of_pvcs(plan.deleted_pvcs(), namespaces)
+    }
+
+    /// Those of a typed command that has no plan.
+    pub(crate) fn of_command(assessment: &Assessment) -> Option<Self> {
+        let data = assessment.data();
+        Self::of_pvcs(data.pvcs(), Vec::new())
+    }
+
+    fn of_pvcs<'a>(
+        pvcs: impl Iterator<Item = &'a DeletedPvc>,
+        deleted_namespaces: Vec<Text>,
+    ) -> Option<Self> {
+        let unsaved = pvcs.filter(|pvc| {
+            pvc.data > DataAtRisk::Nothing && pvc.backup.status != BackupStatus::Proven
+        });
+        let objects: Vec<ObjectRef> = unsaved.map(|pvc| Kind::Claim.at(&pvc.pvc)).collect();
+        (!objects.is_empty()).then_some(Self {
+            operation: Operation::BACK_UP_PVC,
+            objects,
+            deleted_namespaces,
+        })
+    }
+
+    /// Describes the first object whose backup is still not proven.
+    pub(crate) fn first_unproven(
+        &self,
+        inventory: &Inventory,
+        profile: &Profile,
+        now: Time,
+    ) -> Option<String> {
+        let backups = Backups::new(inventory, profile.backup_max_age_days, now);
+        self.objects.iter().find_map(|object| {
+            let reason = if let Some(guest) = inventory.guest(object) {
+                guest::unproven(guest)?
+            } else if let Some(pvc) = inventory.claims.get(&object.key) {
+                let backup = backups
+                    .check_after(pvc, &|key| self.deleted_namespaces.contains(&key.namespace));
+                (backup.status != BackupStatus::Proven).then_some(backup.reason)?
+            } else {
+                "it no longer exists".to_owned()
+            };
+            Some(format!("{}: {reason}", object.short()))
+        })
+    }
+}

@@ -1,0 +1,136 @@
+//! Backs up a PVC with a VolumeSnapshot or a Velero Backup.
+
+use serde_json::{Value, json};
+
+use crate::{
+    domain::{Claim, Kind, ObjectRef},
+    insight::backup::{NoWay, file_backup, snapshot_class},
+    redbutton::{
+        ImpactLevel, ImpactLine, Refusal, Target,
+        operation::step::{Inputs, Progress, Step, Ways, create},
+    },
+};
+
+const SNAPSHOT: &str = "VolumeSnapshot";
+const VELERO: &str = "Velero Backup";
+const NOT_QUIESCED: &str =
+    "applications keep running: data that they have not written to disk is not in the copy";
+
+pub(in crate::redbutton::operation) fn ways(inputs: &Inputs<'_>, object: &ObjectRef) -> Ways {
+    let Some(pvc) = inputs.inventory.claims.get(&object.key) else {
+        return vec![Err(Refusal::Gone(object.clone()).to_string())];
+    };
+    vec![
+        snapshot(inputs, pvc).map_err(|err| format!("no {SNAPSHOT}: {err}")),
+        velero(inputs, pvc).map_err(|err| format!("no {VELERO}: {err}")),
+    ]
+}
+
+fn target(pvc: &Claim) -> Target {
+    let meta = &pvc.meta;
+    Target::new(
+        Kind::Claim.at(&meta.key),
+        &*meta.uid,
+        &*meta.resource_version,
+    )
+}
+
+fn snapshot(inputs: &Inputs<'_>, pvc: &Claim) -> Result<Step, NoWay> {
+    let key = &pvc.meta.key;
+    let must_outlive = inputs.deleted_namespaces.contains(&key.namespace);
+    let class = snapshot_class(inputs.inventory, pvc, must_outlive)?;
+    let class = &**class.meta.name();
+    let spec = json!({
+        "volumeSnapshotClassName": class,
+        "source": {"persistentVolumeClaimName": &*key.name},
+    });
+    let place = (&*key.namespace, &*key.name);
+    let (command, call) = create(
+        inputs,
+        Kind::VolumeSnapshot,
+        place,
+        &spec,
+        snapshot_progress,
+    );
+    let impact = vec![
+        ImpactLine::new(
+            ImpactLevel::Plain,
+            format!("takes a snapshot of PVC {key} with the class {class}"),
+        ),
+        ImpactLine::new(
+            ImpactLevel::Caution,
+            "a snapshot is usually in the same storage as its volume, and uses space until it is deleted",
+        ),
+        ImpactLine::new(ImpactLevel::Plain, NOT_QUIESCED),
+    ];
+    Ok(Step {
+        way: SNAPSHOT.into(),
+        target: target(pvc),
+        command,
+        impact,
+        call,
+    })
+}
+
+fn snapshot_progress(snapshot: &Value) -> Progress {
+    let status = &snapshot["status"];
+    match status["error"]["message"].as_str() {
+        _ if status["readyToUse"] == true => Progress::Done("is ready to use".into()),
+        Some(message) => Progress::Retrying(format!("is not ready: {message}")),
+        None if status.is_null() => Progress::Running("waits for the snapshot controller".into()),
+        None => Progress::Running("is not ready yet".into()),
+    }
+}
+
+fn velero(inputs: &Inputs<'_>, pvc: &Claim) -> Result<Step, NoWay> {
+    let backup = file_backup(inputs.inventory, pvc)?;
+    let (key, pod, location) = (&pvc.meta.key, &backup.pod, &backup.location.meta);
+    let place = (location.namespace().as_str(), pod.as_str());
+    let (command, call) = create(inputs, Kind::Backup, place, &backup.spec, velero_progress);
+    let others = if backup.spec["labelSelector"].is_null() {
+        "the rest of its namespace, because the pod has no labels"
+    } else {
+        "the pod's other volumes, and whatever else has its labels"
+    };
+    let impact = vec![
+        ImpactLine::new(
+            ImpactLevel::Plain,
+            format!(
+                "copies the files of PVC {key} through pod {pod} to the storage location {}",
+                location.name()
+            ),
+        ),
+        ImpactLine::new(ImpactLevel::Plain, format!("also copies {others}")),
+        ImpactLine::new(
+            ImpactLevel::Caution,
+            "Velero deletes the Backup after its default TTL, usually 30 days",
+        ),
+        ImpactLine::new(ImpactLevel::Plain, NOT_QUIESCED),
+        ImpactLine::new(
+            ImpactLevel::Unknown,
+            "Velero's node agent, which copies the files, was not checked",
+        ),
+    ];
+    Ok(Step {
+        way: VELERO.into(),
+        target: target(pvc),
+        command,
+        impact,
+        call,
+    })
+}
+
+fn velero_progress(backup: &Value) -> Progress {
+    let status = &backup["status"];
+    match status["phase"].as_str().unwrap_or("New") {
+        "Completed" => Progress::Done("is Completed".into()),
+        phase @ ("Failed" | "FailedValidation" | "PartiallyFailed" | "Deleting") => {
+            let errors = status["validationErrors"].as_array().into_iter().flatten();
+            let mut reasons = errors.chain([&status["failureReason"]]);
+            let reason = reasons.find_map(Value::as_str);
+            let reason = reason.unwrap_or("`velero backup logs` has the details");
+            Progress::Failed(format!("is {phase}: {reason}"))
+        }
+        phase => Progress::Running(format!("is {phase}")),
+    }
+}

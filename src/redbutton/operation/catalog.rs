@@ -1,0 +1,59 @@
+//! The definition of each private action.
+
+use super::{
+    backup,
+    step::{Inputs, Ways},
+};
+use crate::{
+    domain::ObjectRef,
+    redbutton::{Rules, Tier},
+};
+
+/// A private action.
+#[derive(Debug)]
+pub(crate) struct Operation {
+    /// Its name in the configuration and in the log.
+    pub(in crate::redbutton) name: &'static str,
+    /// Its entry in the menu.
+    pub label: &'static str,
+    /// The tier unless the configuration raises it.
+    pub(in crate::redbutton) built_in_tier: Tier,
+    /// The kinds in whose menu it is.
+    kinds: &'static [&'static str],
+    /// Plans it for one object.
+    pub(super) ways: fn(&Inputs<'_>, &ObjectRef) -> Ways,
+}
+
+impl Operation {
+    pub(super) const BACK_UP_PVC: &'static Self = &Self {
+        name: "claim.backup",
+        label: "back up now",
+        built_in_tier: Tier::Disrupt,
+        kinds: &["PersistentVolumeClaim"],
+        ways: backup::pvc::ways,
+    };
+
+    pub(super) const BACK_UP_GUEST: &'static Self = &Self {
+        name: "guest.backup",
+        label: "back up now",
+        built_in_tier: Tier::Disrupt,
+        kinds: &["lxc", "qemu"],
+        ways: backup::guest::ways,
+    };
+
+    pub(in crate::redbutton) const ALL: &'static [&'static Self] =
+        &[Self::BACK_UP_PVC, Self::BACK_UP_GUEST];
+
+    /// The operations that all of these objects offer.
+    pub(crate) fn for_objects(objects: &[ObjectRef]) -> impl Iterator<Item = &'static Self> {
+        Self::ALL.iter().copied().filter(move |operation| {
+            let mut objects = objects.iter();
+            objects.all(|object| operation.kinds.contains(&&*object.kind))
+        })
+    }
+
+    /// Its tier under the configured rules.
+    pub(crate) fn tier(&self, rules: &Rules) -> Tier {
+        rules.tier_of(self.name, self.built_in_tier)
+    }
+}

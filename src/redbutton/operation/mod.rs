@@ -1,0 +1,12 @@
+//! Private actions. The released [`Action`](super::Action) cannot gain variants, so every later
+//! action is an [`Operation`]: a row in `catalog.rs` with a function that returns its request as
+//! data. The menu, the dialog, the gate, the writers and the journal are the same for all of them.
+
+pub(crate) mod backup;
+mod catalog;
+mod gate;
+pub(super) mod step;
+
+pub(crate) use catalog::Operation;
+pub(crate) use gate::{ConfirmedOperation, Offers, OperationPlan};
+pub(crate) use step::Inputs;

@@ -1,0 +1,106 @@
+//! What an operation does to one object, as data.
+
+use serde_json::Value;
+
+use crate::{
+    domain::{Kind, Text},
+    inventory::Inventory,
+    redbutton::{ImpactLine, Target},
+    text::shell_word,
+};
+
+/// What an operation is planned from.
+pub(crate) struct Inputs<'a> {
+    pub inventory: &'a Inventory,
+    /// The namespaces that the user is about to delete.
+    pub deleted_namespaces: &'a [Text],
+}
+
+/// The ways to perform an operation on one object, best first. An error says why a way is not
+/// possible.
+pub(super) type Ways = Vec<Result<Step, String>>;
+
+/// One way to perform an operation on one object.
+#[derive(Clone, Debug)]
+pub(in crate::redbutton) struct Step {
+    /// The name of the way. The steps of several objects that share it form one plan.
+    pub way: String,
+    /// The object. It is compared with the server's right before the request.
+    pub target: Target,
+    /// The equivalent command. Steps that share it are sent once.
+    pub command: String,
+    pub impact: Vec<ImpactLine>,
+    pub call: Call,
+}
+
+/// The request of a step.
+#[derive(Clone, Debug)]
+pub(in crate::redbutton) enum Call {
+    Kube(KubeWrite),
+    Proxmox(PveTaskStart),
+}
+
+/// A POST that creates an object, or a merge PATCH of one.
+#[derive(Clone, Debug)]
+pub(in crate::redbutton) struct KubeWrite {
+    pub method: &'static str,
+    pub path: String,
+    pub body: Value,
+    /// Reads the progress from the object that was created or patched.
+    pub progress: fn(&Value) -> Progress,
+}
+
+/// A POST that starts a Proxmox VE task.
+#[derive(Clone, Debug)]
+pub(in crate::redbutton) struct PveTaskStart {
+    pub path: String,
+    pub form: Vec<(&'static str, String)>,
+    /// The ACL paths, each with the privilege that is needed on it.
+    pub privileges: Vec<(String, &'static str)>,
+    /// The outcome if the task succeeds.
+    pub done: String,
+}
+
+/// The state of an object that a step waits for, worded to follow its name.
+pub(in crate::redbutton) enum Progress {
+    Running(String),
+    /// An error that its controller may still overcome. It is a failure if it lasts.
+    Retrying(String),
+    Done(String),
+    Failed(String),
+}
+
+/// Returns the command and the request that create an object whose name starts with `stem`.
+pub(super) fn create(
+    inputs: &Inputs<'_>,
+    kind: Kind,
+    (namespace, stem): (&str, &str),
+    spec: &Value,
+    progress: fn(&Value) -> Progress,
+) -> (String, Call) {
+    // the server appends five characters, and Velero copies the name into a label of at most 63
+    const MAX_STEM: usize = 50;
+    let stem: String = stem.chars().take(MAX_STEM).collect();
+    let prefix = format!("{}-", stem.trim_end_matches(['-', '.']));
+    let resource = kind.resource();
+    let api_version = format!("{}/{}", resource.group, resource.version);
+    let body = serde_json::json!({
+        "apiVersion": api_version,
+        "kind": resource.kind,
+        "metadata": {"namespace": namespace, "generateName": prefix},
+        "spec": spec,
+    });
+    let on_openshift = !inputs.inventory.identity.openshift.is_empty();
+    let tool = if on_openshift { "oc" } else { "kubectl" };
+    let command = format!("{tool} create -f - <<< {}", shell_word(&body.to_string()));
+    let write = KubeWrite {
+        method: "POST",
+        path: format!(
+            "/apis/{api_version}/namespaces/{namespace}/{}",
+            resource.plural
+        ),
+        body,
+        progress,
+    };
+    (command, Call::Kube(write))
+}

@@ -1,0 +1,145 @@
+//! Leaves the confirmation of a change to make the backups that it lacks, and returns once they are
+//! proven.
+
+use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
+use ratatui::text::Span;
+
+use super::{
+    offer,
+    state::{Detour, LeftChange, Stage},
+};
+use crate::{
+    redbutton::{
+        Action, Outcome,
+        command::{Assessment, judge_line},
+        operation::backup::MissingBackups,
+    },
+    tui::{
+        app::App,
+        modal::{
+            confirm::command,
+            delete,
+            start::request_action,
+            state::{ActionRequest, AfterReading, CommandDialog, Modal, PlanDialog},
+        },
+        msg::Effect,
+        theme::Theme,
+    },
+};
+
+/// Seconds after the end of a backup within which the inventory must prove it.
+const PROOF_SECONDS: i64 = 90;
+
+/// Whether it is the key for "back up now". Letters go to the typed override, and tmux takes ctrl-b.
+pub(in crate::tui::modal) fn is_key(key: KeyEvent) -> bool {
+    key.code == KeyCode::Char('n') && key.modifiers == KeyModifiers::CONTROL
+}
+
+/// The hint beside the buttons of a confirmation.
+pub(in crate::tui::modal) fn hint(theme: &Theme) -> [Span<'static>; 2] {
+    [
+        Span::styled("    ctrl-n ", theme.accent()),
+        Span::styled("back up now", theme.text()),
+    ]
+}
+
+impl PlanDialog {
+    pub(in crate::tui::modal) fn missing_backups(&self, app: &App) -> Option<MissingBackups> {
+        MissingBackups::of_plan(self.preflighted.plan(), &app.inventory)
+            .filter(|_| !self.is_refused())
+    }
+}
+
+impl CommandDialog {
+    pub(in crate::tui::modal) fn missing_backups(&self) -> Option<MissingBackups> {
+        MissingBackups::of_command(&self.assessment)
+    }
+}
+
+/// Offers the backups that a plan lacks.
+pub(in crate::tui::modal) fn for_plan(app: &mut App, dialog: &PlanDialog, missing: MissingBackups) {
+    let plan = dialog.preflighted.plan();
+    // the preflight may have rewritten the plan's command
+    let change = match app.interactive.launches.last() {
+        Some(launch) if plan.runs_as_typed => LeftChange::Command(launch.judgement.line.clone()),
+        _ => {
+            let objects = plan.targets.iter().map(|target| target.object.clone());
+            LeftChange::Action(plan.verb, objects.collect(), plan.apps.resources.clone())
+        }
+    };
+    leave(app, change, missing);
+}
+
+/// Offers the backups that a typed command lacks.
+pub(in crate::tui::modal) fn for_command(app: &mut App, line: String, missing: MissingBackups) {
+    leave(app, LeftChange::Command(line), missing);
+}
+
+fn leave(app: &mut App, change: LeftChange, missing: MissingBackups) {
+    let (operation, objects) = (missing.operation, missing.objects.clone());
+    offer(app, operation, &objects, Some(Detour { change, missing }));
+}
+
+/// Plans the change again and opens its confirmation. It never runs without one.
+pub(super) fn return_to(app: &mut App, change: LeftChange) -> Vec<Effect> {
+    match change {
+        LeftChange::Action(Action::Delete { .. }, objects, _) => {
+            delete::read_then(app, objects, AfterReading::Delete)
+        }
+        LeftChange::Action(action, objects, resources) => {
+            let request = ActionRequest {
+                resources,
+                ..ActionRequest::new(action, objects)
+            };
+            request_action(app, request)
+        }
+        LeftChange::Command(line) => {
+            let judgement = judge_line(&line, &app.registry);
+            let inventory = command::inventory_for_commands(app);
+            let assessment = Assessment::of(&judgement, &inventory, &app.profile, app.now);
+            if assessment.needs(&judgement).confirmation {
+                return command::ask(app, &line);
+            }
+            app.notify(
+                "the command was not run: it no longer needs a confirmation, so enter it again",
+            );
+            Vec::new()
+        }
+    }
+}
+
+/// Handles the end of the operation with this ID, if the user still waits for it.
+pub(super) fn on_ended(app: &mut App, id: u64, outcome: &Result<Outcome, String>) -> Vec<Effect> {
+    if let Some(Modal::Operation(dialog)) = &mut app.modal
+        && matches!(dialog.stage, Stage::Running(awaited) if awaited == id)
+    {
+        dialog.stage = match outcome {
+            Ok(Outcome::Done(_)) => Stage::Proving(app.now, String::new()),
+            Ok(outcome) => Stage::Failed(outcome.describe()),
+            Err(err) => Stage::Failed(err.clone()),
+        };
+    }
+    await_proof(app)
+}
+
+/// Returns to the change if the inventory now proves its backups.
+pub(crate) fn await_proof(app: &mut App) -> Vec<Effect> {
+    let Some(Modal::Operation(dialog)) = &mut app.modal else {
+        return Vec::new();
+    };
+    let (&Stage::Proving(ended, _), Some(detour)) = (&dialog.stage, &dialog.detour) else {
+        return Vec::new();
+    };
+    let missing = &detour.missing;
+    if let Some(reason) = missing.first_unproven(&app.inventory, &app.profile, app.now) {
+        dialog.stage = if app.now.duration_since(ended).as_secs() < PROOF_SECONDS {
+            Stage::Proving(ended, reason)
+        } else {
+            Stage::Failed(format!("it has ended, but is not proven: {reason}"))
+        };
+        return Vec::new();
+    }
+    let detour = dialog.detour.take();
+    app.modal = None;
+    detour.map_or_else(Vec::new, |detour| return_to(app, detour.change))
+}
