@@ -10,13 +10,13 @@ use crate::{
     real::{
         argocd::{
             app::{TestApp, config_map},
-            console::{home, start},
+            console::home,
             fix::{DEPLOYMENT, SERVICE, start_the_pod_in},
             server::ArgoCd,
         },
         cluster::{assets, until},
     },
-    support::pty::Screen,
+    support::pty::{Screen, program},
 };
 
 /// The shortest cool-down that the configuration accepts.
@@ -26,6 +26,11 @@ pub const BYSTANDER: &str = "bystander";
 /// The name of a tenant's PVC, and of its snapshot.
 const DATA: &str = "data";
 pub const PVC_FILE: &str = "app/pvc.json";
+/// The Service `web`, whose selector `redbutton fix` corrects.
+const FAULTY_SERVICE: [(&str, &str); 2] = [
+    ("app/service.yaml", SERVICE),
+    ("app/deployment.yaml", DEPLOYMENT),
+];
 const TOOLS: [&str; 2] = ["kubectl", "helm"];
 
 fn pvcs(namespace: &str) -> String {
@@ -105,7 +110,13 @@ impl Stage {
 
     /// Starts the program in a terminal that is high enough for a whole dialog.
     pub fn program(&self, arguments: &[&str]) -> Screen {
-        let mut screen = start(&self.argo, self.home.path(), arguments);
+        let home = self.home.path();
+        let kubeconfig = self.argo.cluster.folder.path().join("kubeconfig");
+        let mut command = program(arguments, home, Some(&kubeconfig));
+        // With a shared journal, it would first ask about what an earlier console left unfinished.
+        let state = tempfile::tempdir_in(home).unwrap().keep();
+        command.env("XDG_STATE_HOME", state);
+        let mut screen = Screen::spawn(command);
         screen.resize(60, 160);
         screen
     }
@@ -151,7 +162,11 @@ impl<'a> Tenant<'a> {
     /// A tenant whose PVC the step would delete.
     pub async fn for_step(stage: &'a Stage, number: usize, step: &Step) -> Self {
         let name = format!("team{number:02}");
-        let tenant = if step.change.is_through_argocd() {
+        let tenant = if step.change == Change::PushFix {
+            let tenant = Self::deployed_with(stage, &name, &FAULTY_SERVICE).await;
+            start_the_pod_in(&stage.argo, &name).await;
+            tenant
+        } else if step.change.is_through_argocd() {
             Self::deployed(stage, &name).await
         } else {
             Self::plain(stage, &name).await
@@ -165,9 +180,6 @@ impl<'a> Tenant<'a> {
         } else if step.change.is_through_argocd() {
             tenant.remove_pvc_from_git();
             tenant.app().refresh().await;
-        }
-        if step.change == Change::PushFix {
-            start_the_pod_in(&stage.argo, &name).await;
         }
         tenant
     }
@@ -186,16 +198,16 @@ impl<'a> Tenant<'a> {
         tenant
     }
 
-    /// A tenant with a synced Application and a checkout. Its Service `web` has a selector to fix.
+    /// A tenant with a synced Application and a checkout.
     pub async fn deployed(stage: &'a Stage, name: &str) -> Self {
+        Self::deployed_with(stage, name, &[]).await
+    }
+
+    async fn deployed_with(stage: &'a Stage, name: &str, more_files: &[(&str, &str)]) -> Self {
         let pvc = stage.provision(name, DATA).await.to_string();
         let keep = config_map("keep", "1").to_string();
-        let files = [
-            (PVC_FILE, pvc.as_str()),
-            ("app/keep.json", keep.as_str()),
-            ("app/service.yaml", SERVICE),
-            ("app/deployment.yaml", DEPLOYMENT),
-        ];
+        let files = [(PVC_FILE, pvc.as_str()), ("app/keep.json", keep.as_str())];
+        let files = [&files[..], more_files].concat();
         let app = TestApp::with_files(&stage.argo, name, "app", &files).await;
         app.git(&["branch", "--quiet", "--set-upstream-to=origin/main"]);
         let (url, checkout) = (app.git(&["remote", "get-url", "origin"]), app.checkout());
