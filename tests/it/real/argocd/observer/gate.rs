@@ -173,6 +173,7 @@ async fn a_diff_masks_both_sides(stage: &Stage) {
     block_in_place(|| {
         screen.row("apps", "rotated");
         screen.send("\r");
+        screen.wait("in the cluster");
         screen.wait_until("both sides of the changed password", |text| {
             text.matches("DB_PASSWORD").count() >= 2
         });

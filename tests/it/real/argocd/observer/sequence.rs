@@ -14,10 +14,12 @@ pub enum Change {
     ApprovedAutoPrune,
     /// `redbutton fix --push`, with an earlier commit that removes the PVC.
     PushFix,
+    /// `git push` of a commit that removes the PVC.
+    TypedPush,
 }
 
 impl Change {
-    pub const ALL: [Self; 7] = [
+    pub const ALL: [Self; 8] = [
         Self::DeletePvc,
         Self::DeleteNamespace,
         Self::SyncWithPrune,
@@ -25,6 +27,7 @@ impl Change {
         Self::TypedDeleteNamespace,
         Self::ApprovedAutoPrune,
         Self::PushFix,
+        Self::TypedPush,
     ];
     const OF_PVC: [Self; 2] = [Self::DeletePvc, Self::TypedDeletePvc];
     const OF_NAMESPACE: [Self; 2] = [Self::DeleteNamespace, Self::TypedDeleteNamespace];
@@ -34,7 +37,7 @@ impl Change {
     }
 
     pub fn is_push(self) -> bool {
-        self == Self::PushFix
+        matches!(self, Self::PushFix | Self::TypedPush)
     }
 }
 

@@ -29,6 +29,8 @@ pub async fn attempt(stage: &Stage, tenant: &Tenant<'_>, step: &Step) -> Attempt
     };
     let mut dialog = None;
     if shows_before_deletion(&mut screen, question, tenant, step).await {
+        // The console's dialog of a push opens before it has the impact.
+        block_in_place(|| screen.wait_absent("asking Git"));
         if let Some(interference) = step.interference {
             tenant.interfere(interference).await;
             if prompt == Prompt::Console {
@@ -78,6 +80,7 @@ fn begin(stage: &Stage, tenant: &Tenant<'_>, step: &Step) -> (Screen, Prompt) {
                 "argocd app set {name} --sync-policy automated --auto-prune"
             ))
         }
+        Change::TypedPush => typed(format!("git -C {} push", tenant.app().checkout().display())),
         Change::PushFix => {
             let service = format!("svc/{name}/web");
             (stage.program(&["fix", &service, "--push"]), Prompt::Shell)
