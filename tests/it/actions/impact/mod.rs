@@ -5,9 +5,11 @@ use crate::support::{render, screen};
 mod argocd;
 mod backups;
 mod cascade;
+mod changes;
 mod commands;
 mod confirmation;
 mod explain;
+mod pushes;
 mod reach;
 
 use std::time::Duration;

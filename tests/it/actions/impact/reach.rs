@@ -198,10 +198,16 @@ fn an_approval_does_not_cover_a_command_that_reaches_data() {
 
 #[test]
 fn an_approved_command_does_not_run_if_its_reach_cannot_be_read() {
-    let output = run_approved("helm upgrade *", &["run", "--", "helm upgrade x ./chart"]);
-    let stderr = String::from_utf8_lossy(&output.stderr);
-    assert!(stderr.contains("which no approval covers"), "{stderr}");
-    assert_eq!(output.status.code(), Some(2));
+    for (pattern, command) in [
+        ("helm upgrade *", "helm upgrade x ./chart"),
+        ("git push *", "git push origin main"),
+        ("kubectl apply *", "kubectl apply -k overlay"),
+    ] {
+        let output = run_approved(pattern, &["run", "--", command]);
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        assert!(stderr.contains("which no approval covers"), "{stderr}");
+        assert_eq!(output.status.code(), Some(2));
+    }
 }
 
 #[test]

@@ -1,0 +1,161 @@
+//! A typed `git push` is planned by the syncs that it causes, or else by its reach.
+
+use std::{fs, path::PathBuf, process::Command};
+
+use serde_json::{Value, json};
+
+use super::{
+    changes::generated,
+    explain::Objects,
+    reach::{application, volume},
+};
+
+const PVC: &str =
+    "apiVersion: v1\nkind: PersistentVolumeClaim\nmetadata: {name: data, namespace: db}\n";
+
+/// A checkout with the manifest of the PVC `db/data`, and its remote.
+struct Repository(tempfile::TempDir);
+
+impl Repository {
+    fn new() -> Self {
+        let repository = Self(tempfile::tempdir().unwrap());
+        fs::create_dir_all(repository.checkout().join("apps/db")).unwrap();
+        repository.git(&["init", "-q", "--bare", "-b", "main", &repository.url()]);
+        repository.git(&["init", "-q", "-b", "main"]);
+        repository.git(&["remote", "add", "origin", &repository.url()]);
+        repository.write("apps/db/pvc.yaml", PVC);
+        repository.write("apps/db/README", "");
+        repository.commit();
+        repository.git(&["push", "-qu", "origin", "main"]);
+        repository
+    }
+
+    fn checkout(&self) -> PathBuf {
+        self.0.path().join("checkout")
+    }
+
+    fn url(&self) -> String {
+        self.0.path().join("origin.git").display().to_string()
+    }
+
+    fn git(&self, arguments: &[&str]) -> String {
+        let output = Command::new("git")
+            .args(["-c", "user.name=Test", "-c", "user.email=test@example.com"])
+            .args(arguments)
+            .env("GIT_CONFIG_GLOBAL", "/dev/null")
+            .current_dir(self.checkout())
+            .output()
+            .unwrap();
+        assert!(output.status.success(), "{output:?}");
+        String::from_utf8(output.stdout).unwrap().trim().into()
+    }
+
+    fn write(&self, file: &str, contents: &str) {
+        fs::write(self.checkout().join(file), contents).unwrap();
+    }
+
+    fn commit(&self) {
+        self.git(&["add", "--all"]);
+        self.git(&["commit", "-qm", "Change"]);
+    }
+
+    fn remove(&self, path: &str) {
+        self.git(&["rm", "-qr", path]);
+        self.commit();
+    }
+
+    /// A cluster in which an Application with auto-prune follows `main` of the repository at `url`.
+    fn followed_as(&self, url: &str) -> Objects {
+        let mut objects = volume();
+        let app = application(&json!({"automated": {"prune": true}}), true);
+        objects.0.push(app);
+        let source = json!({"repoURL": url, "path": "apps/db", "targetRevision": "main"});
+        let sync = json!({"status": "Synced", "revision": self.git(&["rev-parse", "origin/main"])});
+        let fields = json!({"spec": {"source": source}, "status": {"sync": sync}});
+        objects.patch("Application", fields)
+    }
+
+    fn explain(&self, objects: &Objects, arguments: &str) -> Value {
+        let checkout = self.checkout();
+        objects.explain(&format!("git -C {} push {arguments}", checkout.display()))
+    }
+}
+
+fn assert_reaches(explained: &Value, is_reached: bool) {
+    let found = (
+        explained["override_required"] == true,
+        explained["volumes"][0]["pvc"] == "db/data",
+    );
+    assert_eq!(found, (is_reached, is_reached), "{explained}");
+}
+
+#[test]
+fn a_push_needs_the_override_only_if_its_sync_deletes_a_pvc() {
+    let repository = Repository::new();
+    let objects = repository.followed_as(&repository.url());
+    repository.write("apps/db/README", "changed");
+    repository.commit();
+    assert_reaches(&repository.explain(&objects, ""), false);
+
+    repository.remove("apps/db/pvc.yaml");
+    let explained = repository.explain(&objects, "");
+    assert_reaches(&explained, true);
+    let impact = explained["impact"].to_string();
+    assert!(impact.contains("it deletes apps/db/pvc.yaml"), "{impact}");
+    assert_reaches(&repository.explain(&objects, "origin HEAD:other"), false);
+    assert_reaches(&repository.explain(&objects, "--dry-run"), false);
+    let aliased = repository.followed_as("http://git.svc/apps.git");
+    assert_reaches(&repository.explain(&aliased, ""), true);
+
+    let pushed = repository.git(&["ls-remote", "origin"]);
+    assert!(!pushed.contains(&repository.git(&["rev-parse", "HEAD"])));
+}
+
+#[test]
+fn git_says_which_branch_a_push_moves() {
+    let repository = Repository::new();
+    let objects = repository.followed_as(&repository.url());
+    repository.git(&["switch", "-qc", "feature", "--track", "origin/main"]);
+    repository.remove("apps/db/pvc.yaml");
+    assert_reaches(&repository.explain(&objects, "origin feature"), false);
+    repository.git(&["config", "push.default", "upstream"]);
+    assert_reaches(&repository.explain(&objects, "origin feature"), true);
+}
+
+#[test]
+fn a_push_that_cannot_be_planned_reaches_every_application_with_auto_sync() {
+    let repository = Repository::new();
+    let objects = repository.followed_as(&repository.url());
+    assert_reaches(&repository.explain(&objects, "absent main"), true);
+    let mut manual = volume();
+    manual.0.push(application(&json!({}), true));
+    for line in [
+        "sh -c 'git push'",
+        "git commit -am fix && git push origin other",
+        "ssh host git push",
+        "git push --receive-pack=other",
+        "gh pr merge 1",
+    ] {
+        assert_reaches(&objects.explain(line), true);
+        assert_reaches(&manual.explain(line), false);
+    }
+}
+
+#[test]
+fn a_push_that_removes_a_directory_makes_an_application_set_drop_its_application() {
+    let repository = Repository::new();
+    let git = json!({"repoURL": repository.url(), "revision": "HEAD", "directories": [{"path": "apps/*"}]});
+    let spec = json!({"spec": {"generators": [{"matrix": {"generators": [{"git": git}]}}]}});
+    let objects = generated().add(
+        "argoproj.io/v1alpha1",
+        "ApplicationSet",
+        "argocd/apps",
+        spec,
+    );
+    repository.remove("apps/db/README");
+    assert_reaches(&repository.explain(&objects, ""), false);
+    // without its generators, nothing is ruled out
+    assert_reaches(&repository.explain(&generated(), ""), true);
+    repository.remove("apps/db");
+    assert_reaches(&repository.explain(&objects, ""), true);
+}
