@@ -16,6 +16,7 @@ mod journal;
 mod logs;
 mod matrix;
 mod resources;
+mod second_plan;
 mod session;
 mod user_commands;
 

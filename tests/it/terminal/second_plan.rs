@@ -1,0 +1,73 @@
+//! Typed commands are assessed again between their confirmation and their start.
+
+use std::{path::Path, process::Command};
+
+use serde_json::json;
+
+use super::Session;
+use crate::support::pty::flat;
+
+#[test]
+fn run_starts_nothing_if_a_pvc_appears_during_the_prompt() {
+    let session = Session::open("");
+    let marker = session.state.path().join("started");
+    session.script("helm", &format!("touch '{}'", marker.display()));
+    let prompt = || {
+        let mut shell = session.command(&["run", "--", "helm upgrade x ./chart -n media"]);
+        shell.wait("Type delete without a backup to run it");
+        shell
+    };
+    let mut shell = prompt();
+    let spec = json!({"volumeName": "later", "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}});
+    let pvc = json!({"metadata": {"name": "later"}, "spec": spec});
+    session.create("/api/v1/namespaces/media/persistentvolumeclaims", pvc);
+    shell.send("delete without a backup\r");
+    let difference = "PVC media/later was not shown";
+    shell.wait_until(difference, |text| flat(text).contains(difference));
+    assert_eq!(shell.end().0, 2);
+    assert!(!marker.exists());
+
+    let mut shell = prompt();
+    shell.send("delete without a backup\r");
+    assert_eq!(shell.end().0, 0);
+    assert!(marker.exists());
+}
+
+fn git(folder: &Path, arguments: &str) -> String {
+    let output = Command::new("git")
+        .args(["-c", "user.name=Test", "-c", "user.email=test@example.com"])
+        .args(arguments.split(' '))
+        .env("GIT_CONFIG_GLOBAL", "/dev/null")
+        .current_dir(folder)
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{output:?}");
+    String::from_utf8(output.stdout).unwrap()
+}
+
+#[test]
+fn the_console_asks_git_again_before_a_planned_push() {
+    let mut session = Session::open("");
+    let folder = tempfile::tempdir().unwrap();
+    let root = folder.path();
+    git(root, "init -q -b main");
+    git(root, "init -q --bare remote.git");
+    git(root, "remote add notes remote.git");
+    git(root, "commit -q --allow-empty -m Start");
+    let screen = &mut session.screen;
+    screen.break_glass("a test");
+    let line = format!(":!git -C {} push notes main\r", root.display());
+    screen.send(&line);
+    screen.wait("pushes 1 commit to branch main");
+    // without its remote, the push is judged by its whole reach
+    git(root, "remote rename notes other");
+    screen.make_ready();
+    screen.send("y");
+    screen.wait("nothing was sent: it changed since it was shown");
+
+    git(root, "remote rename other notes");
+    assert_eq!(git(root, "ls-remote notes"), "");
+    screen.proceed();
+    screen.wait("[exit status");
+    assert!(git(root, "ls-remote notes").contains("refs/heads/main"));
+}
