@@ -5,7 +5,7 @@ use std::{path::Path, process::Command};
 use serde_json::json;
 
 use super::Session;
-use crate::support::pty::flat;
+use crate::support::{pty::flat, world::World};
 
 #[test]
 fn run_starts_nothing_if_a_pvc_appears_during_the_prompt() {
@@ -47,7 +47,10 @@ fn git(folder: &Path, arguments: &str) -> String {
 
 #[test]
 fn the_console_asks_git_again_before_a_planned_push() {
-    let mut session = Session::open("");
+    let always_ask = |world: &World| {
+        std::fs::write(world.folder.path().join("approved.txt"), "? git push *").unwrap();
+    };
+    let mut session = Session::with_setup(always_ask, "", &[]);
     let folder = tempfile::tempdir().unwrap();
     let root = folder.path();
     git(root, "init -q -b main");
