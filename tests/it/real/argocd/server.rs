@@ -1,6 +1,7 @@
 //! A real Argo CD (Redis, repo server, API server and controller) on a real control plane.
 
 use std::{
+    os::unix::fs::PermissionsExt,
     path::{Path, PathBuf},
     process::Command,
 };
@@ -72,6 +73,8 @@ impl ArgoCd {
             };
             let token = argocd::token(&self.settings_with(credentials)).await?;
             std::fs::write(self.token_file(), token.expose_secret()).unwrap();
+            // The program refuses a token that others can read.
+            std::fs::set_permissions(self.token_file(), PermissionsExt::from_mode(0o600)).unwrap();
             Ok(())
         })
         .await;

@@ -31,6 +31,7 @@ async fn no_pvc_is_deleted_without_a_backup_or_the_override() {
     let Some(stage) = Stage::start(rng.bool()).await else {
         return;
     };
+    println!("with Argo CD's API: {}", stage.with_argocd_api);
     let mut observer = Observer::start(&stage).await;
     let tenants = steps.iter().enumerate();
     let tenants = tenants.map(|(number, step)| Tenant::for_step(&stage, number, step));

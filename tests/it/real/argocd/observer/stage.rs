@@ -53,6 +53,8 @@ fn pvc_manifest(name: &str, volume: &str) -> Value {
 pub struct Stage {
     pub argo: ArgoCd,
     pub home: tempfile::TempDir,
+    /// Whether the program uses Argo CD's API, or only Kubernetes.
+    pub with_argocd_api: bool,
 }
 
 impl Stage {
@@ -94,7 +96,11 @@ impl Stage {
         }
         let approved = home.path().join("redbutton/approved.txt");
         std::fs::write(approved, "argocd app set *\nargocd app sync *\n").unwrap();
-        let stage = Self { argo, home };
+        let stage = Self {
+            argo,
+            home,
+            with_argocd_api,
+        };
         let seconds = COOL_DOWN.as_secs();
         stage.configure(&format!("[glass]\ncool-down-seconds = {seconds}"));
         let bystander = Tenant::plain(&stage, BYSTANDER).await;

@@ -92,6 +92,9 @@ fn begin(stage: &Stage, tenant: &Tenant<'_>, step: &Step) -> (Screen, Prompt) {
 pub fn console(stage: &Stage) -> Screen {
     let mut screen = stage.program(&[]);
     screen.wait("nodes ready");
+    if stage.with_argocd_api {
+        screen.wait("argo ●");
+    }
     screen.row("pvc", BYSTANDER);
     screen.wait("VolumeSnapshot");
     screen.break_glass("a test");
