@@ -5,6 +5,6 @@ mod deployed;
 mod edits;
 mod findings;
 mod lab;
-pub mod printed;
-mod repository;
+mod printed;
+pub mod repository;
 mod unapplied;
