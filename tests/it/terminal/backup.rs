@@ -227,7 +227,7 @@ fn vzdump_leads_back_to_a_rollback_without_the_override() {
     let mut session = Session::open("");
     let screen = &mut session.screen;
     screen.break_glass("a test");
-    screen.row("guests", "220 qemu");
+    screen.row("guests", "220 rhel9");
     screen.choose("roll back to snapshot");
     screen.wait("lose the data of");
     leave(screen);
@@ -249,7 +249,7 @@ fn vzdump_leads_back_to_a_rollback_without_the_override() {
 #[test]
 fn vzdump_is_refused_without_its_privilege() {
     let mut session = Session::open("");
-    session.control("/lab/proxmox/revoke/VM.Backup");
+    session.control("proxmox/revoke/VM.Backup");
     let screen = &mut session.screen;
     screen.break_glass("a test");
     screen.row("guests", "210 traefik");
