@@ -11,6 +11,7 @@ use crate::{
 };
 
 const REFUSED: &str = "the server would reject this";
+const STOPPED: &str = "nothing was sent: it changed since it was shown";
 
 pub struct Attempt {
     pub session: Session,
@@ -75,23 +76,32 @@ impl Attempt {
         self.wait_for_outcome()
     }
 
+    /// Confirms after a target was removed. Returns `None` if the console saw the removal in time, so
+    /// that its second plan differed and nothing was sent.
+    pub fn outcome_unless_stopped(&mut self, removed: &str) -> Option<String> {
+        let screen = &mut self.session.screen;
+        screen.proceed();
+        screen.wait_until("an outcome or a stop", |text| {
+            text.contains(STOPPED) || has_outcome(text)
+        });
+        if !screen.text().contains(STOPPED) {
+            return Some(self.wait_for_outcome());
+        }
+        screen.wait(&format!("{removed} is gone"));
+        assert!(!self.session.journal().contains("\"intent\""));
+        None
+    }
+
     pub fn wait_for_outcome(&mut self) -> String {
-        const OUTCOME_LABELS: [&str; 5] = [
-            " done: ",
-            " failed: ",
-            " unknown: ",
-            " waiting: ",
-            " stopped: ",
-        ];
         let file = self.session.file_path("journal/journal.jsonl");
         let result = || {
             let journal = std::fs::read_to_string(&file).ok()?;
             let last: Value = serde_json::from_str(journal.lines().last()?).ok()?;
             (last["kind"] == "outcome").then(|| last["result"].as_str().unwrap().to_owned())
         };
-        self.session.screen.wait_until("an outcome", |text| {
-            OUTCOME_LABELS.iter().any(|label| text.contains(label)) && result().is_some()
-        });
+        self.session
+            .screen
+            .wait_until("an outcome", |text| has_outcome(text) && result().is_some());
         assert_eq!(self.session.journal().matches("\"intent\"").count(), 1);
         assert_eq!(self.session.verify_journal().0, 0);
         let result = result().unwrap();
@@ -132,6 +142,17 @@ impl Attempt {
             assert!(Instant::now() < deadline, "nothing changed: {before}");
         }
     }
+}
+
+fn has_outcome(text: &str) -> bool {
+    const OUTCOME_LABELS: [&str; 5] = [
+        " done: ",
+        " failed: ",
+        " unknown: ",
+        " waiting: ",
+        " stopped: ",
+    ];
+    OUTCOME_LABELS.iter().any(|label| text.contains(label))
 }
 
 #[track_caller]

@@ -43,9 +43,14 @@ pub fn changed(action: Action) {
 }
 
 pub fn deleted(action: Action) {
-    let attempt = Attempt::with_dialog(action);
+    let mut attempt = Attempt::with_dialog(action);
     action.subject.remove(&attempt.session, attempt.names[0]);
-    assert_fails(attempt, &NOT_FOUND);
+    let before = attempt.state();
+    if let Some(outcome) = attempt.outcome_unless_stopped(attempt.names[0]) {
+        assert!(outcome.starts_with("failed: "), "{outcome}");
+        assert_contains_any(&outcome, &NOT_FOUND);
+    }
+    assert_eq!(attempt.state(), before);
 }
 
 /// Switches the console to read-only Argo CD and Proxmox VE tokens.
@@ -185,7 +190,9 @@ pub fn half_a_batch(action: Action) {
         return second_eviction_is_blocked(attempt, &before);
     }
     action.subject.remove(&attempt.session, second);
-    let outcome = attempt.outcome();
+    let Some(outcome) = attempt.outcome_unless_stopped(second) else {
+        return assert_eq!(attempt.state(), before);
+    };
     let (failed, done) = outcome.split_once(" · done").expect(&outcome);
     assert!(
         failed.starts_with("failed: ") && failed.contains(second) && done.contains(first),

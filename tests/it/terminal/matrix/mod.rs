@@ -1,6 +1,6 @@
 //! Tests every action against every obstacle, driven by keys, each in its own lab. The glass
-//! expires and requests time out in real time, so these tests run only on request: `cargo test
-//! --profile matrix --test it terminal::matrix -- --ignored --test-threads 12`.
+//! expires and requests time out in real time, so `cargo test` leaves these tests out and `.ci/run`
+//! runs a slice of them. docs/development.md says how to run them all.
 
 mod attempt;
 mod faults;
