@@ -11,6 +11,8 @@ const PROSE: &str =
 /// Parts of a sentence that reports a failure, in which a colon introduces the reason.
 const FAILURES: &str =
     "fail err invalid cannot can't unable could missing wrong bad denied expired required";
+/// Tags of images that are not versions, as in `vault-token:latest`.
+const MOVING_TAGS: &str = "latest stable main edge nightly";
 /// Schemes that precede the credential in an `Authorization` header.
 const SCHEMES: &str = "bearer basic token apikey negotiate";
 
@@ -72,7 +74,8 @@ fn in_sentence(text: &str, before: &str, start: usize) -> Option<Range<usize>> {
         return None;
     }
     let is_version = |c: char| c.is_ascii_digit() || ".v".contains(c);
-    if value.len() < 6 && value.chars().all(is_version) {
+    let is_tag = text.get(..start)?.ends_with(':') && has_word(MOVING_TAGS, value);
+    if is_tag || (value.len() < 6 && value.chars().all(is_version)) {
         return None;
     }
     let sentence = before.chars().rev().take_while(|c| *c != '\n').take(200);
