@@ -62,11 +62,14 @@ fn the_console_asks_git_again_before_a_planned_push() {
     let line = format!(":!git -C {} push notes main\r", root.display());
     screen.send(&line);
     screen.wait("pushes 1 commit to branch main");
+    // the rest of the frame still has the dialog of its whole reach
+    screen.wait_absent("delete without a backup");
     // without its remote, the push is judged by its whole reach
     git(root, "remote rename notes other");
     screen.make_ready();
     screen.send("y");
     screen.wait("nothing was sent: it changed since it was shown");
+    screen.wait_absent("press y to confirm");
 
     git(root, "remote rename other notes");
     assert_eq!(git(root, "ls-remote notes"), "");

@@ -201,7 +201,7 @@ fn an_approved_command_does_not_run_if_its_reach_cannot_be_read() {
     for (pattern, command) in [
         ("helm upgrade *", "helm upgrade x ./chart"),
         ("git push *", "git push origin main"),
-        ("kubectl apply *", "kubectl apply -k overlay"),
+        ("kubectl replace *", "kubectl replace -k overlay"),
     ] {
         let output = run_approved(pattern, &["run", "--", command]);
         let stderr = String::from_utf8_lossy(&output.stderr);
