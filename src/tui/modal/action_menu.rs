@@ -191,10 +191,11 @@ fn show(
     let entries = verbs.iter();
     let entries = entries.map(|action| MenuEntry::new(app, &inventory, &objects, *action, exact));
     let mut entries: Vec<MenuEntry> = entries.collect();
-    let operations = Operation::for_objects(&objects);
-    entries.extend(operations.map(|operation| MenuEntry::private(app, operation)));
     let deletes = |entry: &MenuEntry| matches!(entry.verb(), Some(Action::Delete { .. }));
     entries.sort_by_key(|entry| (entry.tier.is_none(), deletes(entry), entry.tier));
+    // these come last, so that the keys that lead to a released action stay the same
+    let operations = Operation::for_objects(&objects);
+    entries.extend(operations.map(|operation| MenuEntry::private(app, operation)));
     let first = entries.first().and_then(|entry| entry.tier);
     app.modal = Some(Modal::Menu(Box::new(Menu {
         objects,

@@ -134,7 +134,7 @@ pub(crate) enum NextCommand {
 pub(crate) struct Menu {
     pub(super) objects: Vec<ObjectRef>,
     pub(super) supplement: Supplement,
-    /// Sorted by risk, lowest first, and then the deletion of the object.
+    /// Sorted by risk, lowest first, then the deletion of the object, then the private actions.
     pub(super) entries: Vec<MenuEntry>,
     /// Starts as `None` if the menu offers only destructive actions.
     pub(super) cursor: Option<usize>,
