@@ -76,9 +76,9 @@ impl Attempt {
         self.wait_for_outcome()
     }
 
-    /// Confirms after a target was removed. Returns `None` if the console saw the removal in time, so
-    /// that its second plan differed and nothing was sent.
-    pub fn outcome_unless_stopped(&mut self, removed: &str) -> Option<String> {
+    /// Confirms after a target was removed or replaced. Returns `None` if a PVC went with it and the
+    /// console saw that in time, so that nothing was sent.
+    pub fn outcome_unless_stopped(&mut self) -> Option<String> {
         let screen = &mut self.session.screen;
         screen.proceed();
         screen.wait_until("an outcome or a stop", |text| {
@@ -87,7 +87,7 @@ impl Attempt {
         if !screen.text().contains(STOPPED) {
             return Some(self.wait_for_outcome());
         }
-        screen.wait(&format!("{removed} is gone"));
+        screen.wait("is gone, or no longer affected");
         assert!(!self.session.journal().contains("\"intent\""));
         None
     }

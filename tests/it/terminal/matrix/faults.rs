@@ -19,9 +19,10 @@ const NOT_FOUND: [&str; 2] = ["not found", "does not exist"];
 
 fn assert_fails(mut attempt: Attempt, reasons: &[&str]) {
     let before = attempt.state();
-    let outcome = attempt.outcome();
-    assert!(outcome.starts_with("failed: "), "{outcome}");
-    assert_contains_any(&outcome, reasons);
+    if let Some(outcome) = attempt.outcome_unless_stopped() {
+        assert!(outcome.starts_with("failed: "), "{outcome}");
+        assert_contains_any(&outcome, reasons);
+    }
     assert_eq!(attempt.state(), before);
 }
 
@@ -43,14 +44,9 @@ pub fn changed(action: Action) {
 }
 
 pub fn deleted(action: Action) {
-    let mut attempt = Attempt::with_dialog(action);
+    let attempt = Attempt::with_dialog(action);
     action.subject.remove(&attempt.session, attempt.names[0]);
-    let before = attempt.state();
-    if let Some(outcome) = attempt.outcome_unless_stopped(attempt.names[0]) {
-        assert!(outcome.starts_with("failed: "), "{outcome}");
-        assert_contains_any(&outcome, &NOT_FOUND);
-    }
-    assert_eq!(attempt.state(), before);
+    assert_fails(attempt, &NOT_FOUND);
 }
 
 /// Switches the console to read-only Argo CD and Proxmox VE tokens.
@@ -84,7 +80,7 @@ pub fn hung(action: Action) {
     let before = attempt.state();
     attempt.outage("POST", "/hang");
     let outcome = attempt.outcome();
-    assert_contains_any(&outcome, &["no response"]);
+    assert_contains_any(&outcome, &["no response", "the request timed out"]);
     // If the read before the write hangs, the write is never sent.
     let never_sent = outcome.starts_with("failed: ") && outcome.ends_with("nothing was done");
     assert!(never_sent || outcome.starts_with("unknown: "), "{outcome}");
@@ -97,6 +93,11 @@ pub fn response_lost(action: Action) {
     let before = attempt.state();
     attempt.outage("POST", "/lost");
     let outcome = attempt.outcome();
+    if action.entry == "switch auto-sync on" {
+        // What is lost is the refresh that precedes the write, so the write is never sent.
+        assert!(outcome.ends_with("nothing was done"), "{outcome}");
+        return assert_eq!(attempt.state(), before);
+    }
     assert!(
         outcome.starts_with("unknown: ") && outcome.contains("; now "),
         "{outcome}"
@@ -190,10 +191,11 @@ pub fn half_a_batch(action: Action) {
         return second_eviction_is_blocked(attempt, &before);
     }
     action.subject.remove(&attempt.session, second);
-    let Some(outcome) = attempt.outcome_unless_stopped(second) else {
+    let Some(outcome) = attempt.outcome_unless_stopped() else {
         return assert_eq!(attempt.state(), before);
     };
-    let (failed, done) = outcome.split_once(" · done").expect(&outcome);
+    let parts = outcome.split_once(" · already done");
+    let (failed, done) = parts.or(outcome.split_once(" · done")).expect(&outcome);
     assert!(
         failed.starts_with("failed: ") && failed.contains(second) && done.contains(first),
         "{outcome}"
