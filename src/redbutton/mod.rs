@@ -50,6 +50,7 @@ mod model;
 pub(crate) mod new_files;
 pub(crate) mod operation;
 mod planner;
+pub(crate) mod requests;
 
 pub use deprecated::*;
 pub use exec::argocd::ArgoWriter;

@@ -22,6 +22,7 @@ mod once_map;
 pub(crate) mod policy;
 mod policy_inputs;
 pub(crate) mod print;
+pub(crate) mod requests;
 pub(crate) mod runbooks;
 pub(crate) mod snapshot;
 pub(crate) mod subprocess;

@@ -17,7 +17,9 @@ mod wire;
 pub use client::kubeconfig::{
     ConnectError, KubeSettings, KubeconfigRef, context_name, contexts, pointer,
 };
-pub(crate) use client::{exec_plugin::TerminalRequest, logins::Logins, refresh::connect};
+pub(crate) use client::{
+    exec_plugin::TerminalRequest, kubeconfig::context, logins::Logins, refresh::connect,
+};
 pub(in crate::sources) use decode::crd::Json;
 pub(crate) use decode::manifest::{Manifest, ManifestReader, SplitList, each_manifest};
 pub use decode::read_list;

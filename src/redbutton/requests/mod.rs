@@ -1,0 +1,17 @@
+//! Requests for a change from another process, such as the MCP server.
+//!
+//! A request only asks. It travels over a Unix socket to a running console, where it waits until the
+//! user takes it through the same plan, glass and confirmation as any other change. No message of the
+//! protocol confirms anything.
+
+mod client;
+mod directory;
+mod listener;
+mod model;
+mod ticket;
+mod wire;
+
+pub(crate) use client::send;
+pub(crate) use listener::Listener;
+pub(crate) use model::{ActionName, Change, ChangeRequest, Origin, RequestOutcome, Submission};
+pub(crate) use ticket::{Arrival, Ticket};

@@ -1,0 +1,49 @@
+//! Asks the user of a running console to make a change.
+
+use std::path::PathBuf;
+
+use super::{context::Ctx, snapshot::kube_settings};
+pub(crate) use crate::redbutton::requests::{Change, ChangeRequest, RequestOutcome};
+use crate::{
+    redbutton::requests::{Origin, Submission, send},
+    sources::kube,
+};
+
+/// Returns the directory with the sockets of the running consoles.
+pub(crate) fn socket_directory(ctx: &Ctx) -> PathBuf {
+    ctx.paths.state.join("consoles")
+}
+
+/// Sends a request in the name of `client` to a console on the context of `ctx`, and waits for its
+/// outcome. Dropping the future withdraws the request.
+///
+/// A caller that runs for long must name its context in `ctx`, because the kubeconfig's current
+/// context can change.
+pub(crate) async fn submit(ctx: &Ctx, client: &str, request: ChangeRequest) -> RequestOutcome {
+    match origin(ctx, client) {
+        Ok(origin) => send(&socket_directory(ctx), &Submission { origin, request }).await,
+        Err(reason) => RequestOutcome::Refused(reason),
+    }
+}
+
+/// Returns the origin of a request, or the reason why this process cannot request a change.
+fn origin(ctx: &Ctx, client: &str) -> Result<Origin, String> {
+    if let Some(reason) = ctx.read_only("") {
+        return Err(reason.to_string());
+    }
+    if ctx.globals.demo {
+        return Err("no console is running on this demo: each --demo has a lab of its own".into());
+    }
+    // the error may quote the kubeconfig
+    let context = kube::context(&kube_settings(ctx))
+        .map_err(|_| "the context cannot be read from the kubeconfig: run `redbutton doctor`")?;
+    if let Some(reason) = ctx.read_only(&context.name) {
+        return Err(reason.to_string());
+    }
+    Ok(Origin {
+        client: client.into(),
+        context: context.name,
+        server: context.server,
+        namespace: context.namespace,
+    })
+}
