@@ -6,6 +6,7 @@
 
 mod causes;
 mod findings;
+mod given;
 mod mounts;
 mod no_fix;
 mod probe_handler;
@@ -27,8 +28,10 @@ pub(crate) use causes::{
     peak::{Peak, peak_query},
 };
 pub(crate) use findings::for_finding;
+pub(crate) use given::{FieldValue, for_values};
 pub(crate) use no_fix::NoFix;
 pub(crate) use resources::check_resources;
+pub(crate) use target::declared_object;
 pub(crate) use value::ValueError;
 
 /// Everything that a fix is derived from.

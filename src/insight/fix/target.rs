@@ -26,7 +26,7 @@ const WORKLOADS: [&str; 8] = [
 ];
 
 /// Returns the top workload of a pod, ReplicaSet or Job. Any other object is returned unchanged.
-pub(super) fn declared_object(inventory: &Inventory, object: &ObjectRef) -> ObjectRef {
+pub(crate) fn declared_object(inventory: &Inventory, object: &ObjectRef) -> ObjectRef {
     let mut top = object.clone();
     // The longest chain is pod, Job, CronJob. The limit guards against a cycle of owners.
     for _ in 0..3 {
@@ -73,8 +73,17 @@ pub(super) struct Target {
 impl Target {
     /// Reads the manifest of an object, or of its top workload.
     pub fn of(input: &FixInput<'_>, object: &ObjectRef) -> Result<Self, NoFix> {
-        let object = declared_object(input.inventory, object);
-        let Some(manifest) = (input.manifest)(&object) else {
+        Self::read(input.inventory, input.manifest, object)
+    }
+
+    /// Like [`Self::of`], for a fix that is derived from no cause.
+    pub fn read(
+        inventory: &Inventory,
+        manifest: &dyn Fn(&ObjectRef) -> Option<Value>,
+        object: &ObjectRef,
+    ) -> Result<Self, NoFix> {
+        let object = declared_object(inventory, object);
+        let Some(manifest) = manifest(&object) else {
             return Err(NoFix::Unreadable(object));
         };
         let owners = items(&manifest["metadata"]["ownerReferences"]);

@@ -27,7 +27,7 @@ use crate::{
     gitops::{self, Checkouts, Location, SourceError, Target},
     insight::{
         diagnosis::{Diagnosis, Runbooks},
-        fix::{self, FixInput},
+        fix::{self, FieldValue, FixInput},
         policy::Finding,
     },
     inventory::Inventory,
@@ -127,6 +127,25 @@ impl Fixer {
             }
             FixSubject::Finding(finding) => fix::for_finding(&input, finding),
         }?)
+    }
+
+    /// Proposes given field values for an object, or for the workload that generates it.
+    pub(crate) async fn propose_values(
+        &self,
+        inventory: &Inventory,
+        object: &ObjectRef,
+        values: &[FieldValue],
+        reason: &str,
+    ) -> Result<Proposal, FixError> {
+        if &*object.kind == "Secret" {
+            return Err(FixError::Secret);
+        }
+        let declared = [fix::declared_object(inventory, object)];
+        let manifests = self.manifests(inventory, &declared).await?;
+        let manifest = |object: &ObjectRef| manifests.get(object).cloned();
+        Ok(fix::for_values(
+            inventory, &manifest, object, values, reason,
+        )?)
     }
 
     /// Turns a proposal into a patch for its checkout, and checks it.
