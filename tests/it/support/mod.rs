@@ -5,6 +5,7 @@ pub mod argocd;
 pub mod console;
 pub mod dump;
 pub mod lines;
+pub mod mcp;
 pub mod mock_server;
 pub mod monitoring;
 pub mod picture;
