@@ -10,13 +10,17 @@ use tokio::{
 use super::{logs::LogSource, scan::Scanner};
 use crate::{
     config::ProfileError,
-    domain::LogBook,
-    inventory::Update,
+    domain::{LogBook, Time},
+    inventory::{Inventory, Update},
     journal::Record,
     redbutton::Glass,
     runtime::{
-        approvals::approved, backends, context::Ctx, file_error::FileError, journal,
-        snapshot::kube_settings,
+        approvals::approved,
+        backends,
+        context::Ctx,
+        file_error::FileError,
+        journal,
+        snapshot::{Snapshot, kube_settings},
     },
     sources::kube::{self, ConnectError, KubeReader, KubeSource, ListSource, Preview},
     tui::{ContextSwitch, Msg},
@@ -150,6 +154,12 @@ impl Session {
     pub(super) fn log_source(&self) -> LogSource {
         let dump = || LogSource::Dump(self.dump_logs.clone());
         self.reader().map_or_else(dump, LogSource::Cluster)
+    }
+
+    /// Returns a snapshot of the UI's inventory that reads further logs and objects from this
+    /// context.
+    pub(super) fn snapshot(&self, inventory: Inventory, now: Time) -> Snapshot {
+        Snapshot::of(inventory, (*self.dump_logs).clone(), self.reader(), now)
     }
 
     /// Returns a reader for the cluster, if there is one.

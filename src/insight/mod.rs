@@ -8,6 +8,7 @@ pub(crate) mod certainty;
 mod deprecated;
 pub mod diagnosis;
 mod drift;
+pub(crate) mod evidence;
 pub(crate) mod fix;
 pub mod incidents;
 mod level;

@@ -67,7 +67,12 @@ fn batch<'a>(logs: impl Iterator<Item = (&'a LogKey, LogSize)>, reads: &Reads) -
     }
 }
 
-fn input<'a>(ctx: &'a Ctx, snapshot: &'a Snapshot, runbooks: &'a Runbooks) -> DiagnosisInput<'a> {
+/// Returns what a diagnosis reads.
+pub(super) fn input<'a>(
+    ctx: &'a Ctx,
+    snapshot: &'a Snapshot,
+    runbooks: &'a Runbooks,
+) -> DiagnosisInput<'a> {
     DiagnosisInput {
         inventory: &snapshot.inventory,
         logs: &snapshot.logs,

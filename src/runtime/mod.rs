@@ -6,6 +6,7 @@ pub(crate) mod backends;
 pub(crate) mod cleared;
 pub(crate) mod context;
 pub(crate) mod dump_input;
+pub(crate) mod evidence;
 pub(crate) mod exit;
 pub(crate) mod fetcher;
 pub(crate) mod file_error;

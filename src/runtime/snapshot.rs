@@ -39,7 +39,9 @@ pub struct Snapshot {
     pub now: Time,
     /// The files of a checkout, if the dump is one.
     pub(crate) manifests: Option<Manifests>,
-    live: Option<KubeSource>,
+    reader: Option<KubeReader>,
+    /// The source that was started for this snapshot. It stops when it is dropped.
+    _source: Option<KubeSource>,
     secrets: SecretAccess,
 }
 
@@ -98,7 +100,8 @@ fn from_dump(ctx: &Ctx, path: &std::path::Path, secrets: &SecretAccess) -> Resul
         logs: dump.logs,
         now: ctx.globals.now.unwrap_or(dump.now),
         manifests,
-        live: None,
+        reader: None,
+        _source: None,
         secrets: secrets.clone(),
     })
 }
@@ -156,16 +159,36 @@ async fn live(ctx: &Ctx, lists: ListSource, with_monitoring: bool) -> Result<Sna
         logs: LogBook::new(),
         now: ctx.now(),
         manifests: None,
-        live: Some(source),
+        reader: Some(source.reader.clone()),
+        _source: Some(source),
         secrets: SecretAccess::NamesOnly,
     })
 }
 
 impl Snapshot {
+    /// Takes a snapshot of an inventory that the caller keeps up to date. Without a reader, `logs`
+    /// are all the logs that there are.
+    pub(crate) const fn of(
+        inventory: Inventory,
+        logs: LogBook,
+        reader: Option<KubeReader>,
+        now: Time,
+    ) -> Self {
+        Self {
+            inventory,
+            logs,
+            now,
+            manifests: None,
+            reader,
+            _source: None,
+            secrets: SecretAccess::NamesOnly,
+        }
+    }
+
     /// Returns a reader for the live cluster, if there is one.
     #[must_use]
     pub fn reader(&self) -> Option<KubeReader> {
-        self.live.as_ref().map(|source| source.reader.clone())
+        self.reader.clone()
     }
 
     /// Returns the exit code for a result. Files of a dump that could not be read outrank every
@@ -226,7 +249,7 @@ impl Snapshot {
 
     /// Whether the objects come from a cluster, from which more can be read.
     pub(super) const fn is_live(&self) -> bool {
-        self.live.is_some()
+        self.reader.is_some()
     }
 
     /// Fetches the parts of a batch that are missing. Returns whether any were added.

@@ -5,6 +5,7 @@ pub(super) mod capacity;
 pub(super) mod dump;
 pub(super) mod forecasts;
 pub(super) mod format;
-pub(super) mod markdown;
 pub(super) mod scope;
 pub(super) mod table;
+
+pub(super) use crate::text::markdown;

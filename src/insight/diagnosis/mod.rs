@@ -44,7 +44,10 @@ pub(crate) use engine::{
     memo::Memo,
 };
 pub use input::DiagnosisInput;
-pub(crate) use logs::line::{Role, level, role};
+pub(crate) use logs::{
+    excerpt::excerpt,
+    line::{Role, level, role},
+};
 pub(crate) use lookup::similar::is_typo;
 pub(crate) use reads::{Reads, add_unread, ready_logs, unread_ready_workloads};
 pub(crate) use review::Review;
@@ -60,6 +63,7 @@ pub(crate) use runbook::{
 };
 pub use runbook::{lazy_regex::LazyRegex, topics::Topics};
 pub(crate) use spec::ports::{is_auxiliary as is_auxiliary_port, target as target_port};
+pub(crate) use types::reference as serialize_reference;
 pub use types::{Cause, Check, CheckResult, Diagnosis, Evidence, Fix, Origin, Via};
 
 /// Causes that are reported even without a fault, because the state may be intentional.

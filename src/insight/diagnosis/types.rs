@@ -201,7 +201,10 @@ impl Diagnosis {
 }
 
 /// Serializes an object as `{"kind", "namespace", "name"}`.
-fn reference<S: Serializer>(object: &ObjectRef, serializer: S) -> Result<S::Ok, S::Error> {
+pub(crate) fn reference<S: Serializer>(
+    object: &ObjectRef,
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
     let mut out = serializer.serialize_struct("ObjectRef", 3)?;
     out.serialize_field("kind", &*object.kind)?;
     out.serialize_field("namespace", &*object.key.namespace)?;

@@ -1,11 +1,8 @@
 //! The reasons why there is no patch.
 
 use crate::{
-    domain::ObjectRef,
-    gitops::SourceError,
-    insight::fix::NoFix,
-    runtime::backends::CredentialsError,
-    sources::{argocd::ArgoError, dump::DumpError, kube::ReaderError},
+    domain::ObjectRef, gitops::SourceError, insight::fix::NoFix,
+    runtime::manifests::whole::ReadFailure, sources::dump::DumpError,
 };
 
 /// The reason why a problem has no patch.
@@ -43,15 +40,4 @@ impl From<SourceError> for FixError {
     fn from(err: SourceError) -> Self {
         Self::Source(err.into())
     }
-}
-
-/// The reason why a manifest cannot be read from a server.
-#[derive(Debug, thiserror::Error)]
-pub(crate) enum ReadFailure {
-    #[error(transparent)]
-    Kube(#[from] ReaderError),
-    #[error(transparent)]
-    Argo(#[from] ArgoError),
-    #[error(transparent)]
-    Credentials(#[from] CredentialsError),
 }

@@ -2,6 +2,7 @@
 
 mod manifest;
 mod policy;
+pub(super) mod whole;
 
 use std::{
     collections::BTreeMap,

@@ -22,7 +22,7 @@ use crate::{
 
 /// The fatal error is within this many lines of the end: enough for a Spring Boot trace with all its
 /// causes.
-const FATAL_LINES: usize = 1000;
+pub(super) const FATAL_LINES: usize = 1000;
 /// Maximum number of distinct lines kept per log. The newest are kept.
 const MAX_ENTRIES: usize = 40;
 /// Maximum number of distinct lines without an error that are matched against the runbooks.

@@ -5,6 +5,7 @@ mod access;
 pub(crate) mod clock;
 pub(crate) mod digest;
 pub(crate) mod error_text;
+pub(crate) mod excerpt;
 pub(crate) mod fatal;
 mod formats;
 pub(crate) mod line;

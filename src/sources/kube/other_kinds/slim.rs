@@ -18,7 +18,7 @@ const RECORD_SPEC: [&str; 4] = ["pod", "volume", "sourceNamespace", "sourcePVC"]
 const RECORD_STATUS: [&str; 3] = ["phase", "message", "completionTimestamp"];
 
 /// Masks possible secrets in an object of any kind.
-pub(in crate::sources::kube) fn without_secrets(kind: &ApiKind, object: &mut Value) {
+pub(crate) fn without_secrets(kind: &ApiKind, object: &mut Value) {
     // List items and partial objects do not carry their own kind.
     if let Some(fields) = object.as_object_mut() {
         if selection::holds_credentials(kind) {

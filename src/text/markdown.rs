@@ -1,6 +1,6 @@
 //! Puts text from a cluster into Markdown so that it stays text.
 
-use crate::text::clean;
+use super::clean;
 
 /// Escapes text for a paragraph, a heading, a list item or a table cell. The result is one line.
 ///

@@ -1,0 +1,87 @@
+//! Shares the size limit among the drafts.
+//!
+//! Each draft is offered in a few sizes. The offers are accepted by the draft's distance from the
+//! subject, and a larger size counts as further away. So a long log of the subject cannot push out
+//! the object that it complains about.
+
+use super::{
+    Piece,
+    draft::{ALLOWANCES, Draft},
+};
+use crate::text::clean;
+
+/// Maximum size of the evidence in bytes, as Markdown and as JSON.
+const MAX_BYTES: usize = 60_000;
+/// Room for the list of what was left out.
+const LEFT_OUT_BYTES: usize = 2_500;
+/// Room for the heading and the preface.
+const FRAME_BYTES: usize = 1_500;
+/// The indentation and the comma that a piece gains inside the whole JSON document.
+const NESTING_BYTES: usize = 50;
+/// The distance that each larger size adds.
+const SIZE_STEP: u32 = 3;
+
+/// A draft in the size that was accepted.
+struct Accepted {
+    piece: Piece,
+    bytes: usize,
+    cut_lines: usize,
+}
+
+/// Returns the pieces, the closest first, and what was left out.
+pub(super) fn fit(mut drafts: Vec<Draft>) -> (Vec<Piece>, Vec<String>) {
+    drafts.retain(|draft| !draft.lines.is_empty());
+    drafts.sort_by_key(|draft| draft.distance);
+    let mut offers = Vec::new();
+    for (index, draft) in drafts.iter().enumerate() {
+        for (step, allowance) in (0..).zip(ALLOWANCES) {
+            offers.push((draft.distance + step * SIZE_STEP, allowance, index));
+        }
+    }
+    offers.sort_unstable();
+    let mut accepted: Vec<Option<Accepted>> = drafts.iter().map(|_| None).collect();
+    let mut room = MAX_BYTES - LEFT_OUT_BYTES - FRAME_BYTES;
+    for (_, allowance, index) in offers {
+        let (piece, cut_lines) = drafts[index].cut(allowance);
+        let bytes = size(&piece);
+        let freed = accepted[index].as_ref().map_or(0, |old| old.bytes);
+        if let Some(rest) = (room + freed).checked_sub(bytes) {
+            room = rest;
+            accepted[index] = Some(Accepted {
+                piece,
+                bytes,
+                cut_lines,
+            });
+        }
+    }
+    let left_out = left_out(&drafts, &accepted);
+    let pieces = accepted.into_iter().flatten().map(|done| done.piece);
+    (pieces.collect(), left_out)
+}
+
+/// Returns the size of a piece in the larger of the two formats.
+fn size(piece: &Piece) -> usize {
+    let json = serde_json::to_string_pretty(piece).map_or(0, |json| json.len());
+    json.max(piece.markdown().len()) + NESTING_BYTES
+}
+
+fn left_out(drafts: &[Draft], accepted: &[Option<Accepted>]) -> Vec<String> {
+    let describe = |(draft, accepted): (&Draft, &Option<Accepted>)| {
+        let (id, all) = (clean(&draft.id), draft.lines.len());
+        match accepted.as_ref().map(|accepted| accepted.cut_lines) {
+            Some(0) => None,
+            Some(cut) => Some(format!("{id}: {cut} of {all} lines")),
+            None => Some(format!("{id}: all")),
+        }
+    };
+    let mut notes: Vec<String> = drafts.iter().zip(accepted).filter_map(describe).collect();
+    let mut bytes = 0;
+    let fits = |note: &&String| {
+        bytes += serde_json::Value::from(note.as_str()).to_string().len() + "    ,\n".len();
+        bytes <= LEFT_OUT_BYTES
+    };
+    let listed = notes.iter().take_while(fits).count();
+    let more = notes.split_off(listed).len();
+    notes.extend((more > 0).then(|| format!("and {more} more, further from the subject")));
+    notes
+}

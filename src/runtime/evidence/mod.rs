@@ -1,0 +1,113 @@
+//! Reads what the evidence for a fault needs, from the cluster or from a dump.
+
+mod manifests;
+
+use super::{
+    context::Ctx,
+    fetcher::{self, Batch},
+    investigate,
+    snapshot::Snapshot,
+};
+use crate::{
+    domain::{Key, Kind, LogBook, LogKey, LogSize, Lookup, ObjectRef, Text},
+    insight::{
+        diagnosis::Runbooks,
+        evidence::{self, Evidence, Piece},
+    },
+    sources::config_data::SecretAccess,
+};
+
+/// The reason why a single piece cannot be read.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum PieceError {
+    #[error("{} does not exist", .0.short())]
+    Absent(ObjectRef),
+    #[error("cannot read {}: {reason}", object.short())]
+    NotRead { object: ObjectRef, reason: Text },
+    #[error("pod {pod} has no container {container}; it has {}", known.join(", "))]
+    NoContainer {
+        pod: Key,
+        container: Text,
+        known: Vec<String>,
+    },
+    #[error("cannot read the log of {}/{}/{}: {reason}", key.namespace, key.pod, key.container)]
+    NoLog { key: LogKey, reason: Text },
+}
+
+/// Collects the evidence for an object. Returns `None` if the object is unknown.
+pub(crate) async fn collect(
+    ctx: &Ctx,
+    snapshot: &mut Snapshot,
+    runbooks: &Runbooks,
+    object: &ObjectRef,
+) -> Option<Evidence> {
+    let diagnosis = investigate::diagnose_object(ctx, snapshot, runbooks, object).await?;
+    let causes = diagnosis.causes.iter().map(|cause| cause.object.clone());
+    let objects = causes.chain([diagnosis.subject.clone()]).collect();
+    let manifests = manifests::read(ctx, snapshot, objects).await;
+    let input = investigate::input(ctx, snapshot, runbooks);
+    Some(evidence::assemble(&input, &diagnosis, &manifests))
+}
+
+/// Reads one object as a masked piece of at most 16 kB. Of a Secret it has only the keys.
+pub(crate) async fn manifest(
+    ctx: &Ctx,
+    snapshot: &Snapshot,
+    object: &ObjectRef,
+) -> Result<Piece, PieceError> {
+    let mut answers = manifests::read(ctx, snapshot, vec![object.clone()]).await;
+    let object = object.clone();
+    match answers.remove(&object) {
+        Some(Lookup::Found(manifest)) => Ok(evidence::manifest_piece(&object, &manifest)),
+        Some(Lookup::NotRead(reason)) => Err(PieceError::NotRead { object, reason }),
+        Some(Lookup::Absent) | None => Err(PieceError::Absent(object)),
+    }
+}
+
+/// Reads one container's log as a masked piece of at most 16 kB: its templates, its fatal trace and
+/// both its ends.
+pub(crate) async fn log(snapshot: &Snapshot, key: &LogKey) -> Result<Piece, PieceError> {
+    let mut fetched = LogBook::new();
+    let logs = match snapshot.reader() {
+        None => &snapshot.logs,
+        Some(reader) => {
+            check_container(snapshot, key)?;
+            let batch = Batch {
+                logs: vec![(key.clone(), LogSize::Recent)],
+                details: Vec::new(),
+            };
+            let answers = fetcher::fetch(&reader, &SecretAccess::NamesOnly, batch).await;
+            for (key, _, log) in answers.logs {
+                fetched.put_log(key, log);
+            }
+            &fetched
+        }
+    };
+    evidence::log_piece(logs, key).ok_or_else(|| {
+        let reason = logs.at(key).and_then(Result::err);
+        PieceError::NoLog {
+            key: key.clone(),
+            reason: reason.unwrap_or("the dump does not have it").into(),
+        }
+    })
+}
+
+/// Checks that a log belongs to a known container, because its names become part of a URL.
+fn check_container(snapshot: &Snapshot, key: &LogKey) -> Result<(), PieceError> {
+    let object = ObjectRef::new("Pod", &key.namespace, &key.pod);
+    let inventory = &snapshot.inventory;
+    let pod = match inventory.look_up(Kind::Pod, &inventory.pods, &object.key) {
+        Lookup::Found(pod) => pod,
+        Lookup::Absent => return Err(PieceError::Absent(object)),
+        Lookup::NotRead(reason) => return Err(PieceError::NotRead { object, reason }),
+    };
+    let names = || pod.spec.all_containers().map(|container| &container.name);
+    if names().any(|name| *name == key.container) {
+        return Ok(());
+    }
+    Err(PieceError::NoContainer {
+        pod: object.key,
+        container: key.container.clone(),
+        known: names().map(ToString::to_string).collect(),
+    })
+}

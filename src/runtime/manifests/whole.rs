@@ -1,0 +1,109 @@
+//! Reads whole manifests, of which the inventory keeps only some fields. They are not masked.
+
+use std::{collections::BTreeMap, path::Path};
+
+use serde_json::Value;
+
+use crate::{
+    domain::{ApiKind, AppVia, Kind, ObjectRef, namespace_there},
+    inventory::Inventory,
+    runtime::{
+        backends::{CredentialsError, argo_settings},
+        context::Ctx,
+    },
+    sources::{
+        argocd::{self, ArgoError},
+        dump,
+        kube::{KubeReader, ReaderError},
+    },
+};
+
+/// The reason why a manifest cannot be read from a server.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum ReadFailure {
+    #[error(transparent)]
+    Kube(#[from] ReaderError),
+    #[error(transparent)]
+    Argo(#[from] ArgoError),
+    #[error(transparent)]
+    Credentials(#[from] CredentialsError),
+}
+
+/// Reads an Application from the Argo CD instance that reports it, which may be in another
+/// cluster, and any other object from the API server.
+pub(crate) async fn read_live(
+    ctx: &Ctx,
+    reader: Option<&KubeReader>,
+    inventory: &Inventory,
+    object: &ObjectRef,
+) -> Result<Option<Value>, ReadFailure> {
+    let app = inventory.apps.get(&object.key);
+    let app = app.filter(|app| app.via == AppVia::Api && app.reference() == *object);
+    let mut instances = ctx.config.argocd.iter();
+    let instance = app.and_then(|app| instances.find(|config| config.name == *app.instance));
+    match (app.zip(instance), reader) {
+        (Some((app, config)), _) => {
+            let settings = argo_settings(ctx, config).await?;
+            Ok(Some(argocd::manifest(&settings, app).await?))
+        }
+        (None, Some(reader)) => Ok(reader.find_json(object).await?),
+        (None, None) => Ok(None),
+    }
+}
+
+/// Reads the manifests in one pass over a dump.
+pub(crate) fn from_dump(
+    path: &Path,
+    objects: &[ObjectRef],
+) -> Result<BTreeMap<ObjectRef, Value>, dump::DumpError> {
+    let kinds: Vec<&str> = objects
+        .iter()
+        .map(|object| kind_and_group(object).0)
+        .collect();
+    let mut manifests = BTreeMap::new();
+    dump::manifests(path, &kinds, &mut |kind, text| {
+        let may_be = |object: &&ObjectRef| {
+            kind_and_group(object).0 == kind && text.contains(&*object.key.name)
+        };
+        for object in objects.iter().filter(may_be) {
+            let manifest = serde_json::from_str(text).ok();
+            let manifest = manifest.filter(|manifest| is_manifest_of(object, manifest));
+            manifests.extend(manifest.map(|manifest| (object.clone(), manifest)));
+        }
+    })?;
+    Ok(manifests)
+}
+
+/// Returns the kind as manifests write it, and its API group if the reference determines it.
+fn kind_and_group(object: &ObjectRef) -> (&str, Option<&str>) {
+    match (object.kind.split_once('.'), Kind::parse(&object.kind)) {
+        (Some((kind, group)), _) => (kind, Some(group)),
+        (None, known) => (&object.kind, known.map(|kind| kind.resource().group)),
+    }
+}
+
+fn is_manifest_of(object: &ObjectRef, manifest: &Value) -> bool {
+    let metadata = &manifest["metadata"];
+    let api_version = manifest["apiVersion"].as_str();
+    let group = api_version.map(|version| version.split_once('/').map_or("", |(group, _)| group));
+    metadata["name"] == *object.key.name
+        && metadata["namespace"].as_str().unwrap_or_default() == namespace_there(&object.key)
+        && group
+            .zip(kind_and_group(object).1)
+            .is_none_or(|(found, wanted)| found == wanted)
+}
+
+/// Adds `kind` and `apiVersion`, which list items and the Argo CD API leave out.
+pub(crate) fn add_type(object: &ObjectRef, manifest: &mut Value) {
+    let Some(fields) = manifest.as_object_mut() else {
+        return;
+    };
+    fields
+        .entry("kind")
+        .or_insert(kind_and_group(object).0.into());
+    if let Some(kind) = Kind::parse(&object.kind) {
+        fields
+            .entry("apiVersion")
+            .or_insert(ApiKind::of(kind).api_version().into());
+    }
+}
