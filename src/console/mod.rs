@@ -12,6 +12,7 @@ mod logs;
 mod objects;
 mod operation;
 mod reads;
+mod requests;
 mod resources;
 mod save;
 mod scan;
@@ -86,6 +87,7 @@ pub(crate) async fn run(args: &ConsoleArgs, ctx: &Ctx, secrets: &SecretAccess) -
     // the first login has the terminal before the console takes it
     session.wait_for_plugin().await;
     login::lend_terminal(ctx.logins(), replies.clone());
+    let listener = requests::listen(ctx, replies.clone()).await;
     let worker = worker::Worker::new(ctx.clone(), tx, replies, session, runbooks)
         .with_secrets(secrets.clone());
     let worker = tokio::spawn(worker.work(effects_rx));
@@ -102,6 +104,9 @@ pub(crate) async fn run(args: &ConsoleArgs, ctx: &Ctx, secrets: &SecretAccess) -
     };
     let result = run_linked(app, link, options).await;
     worker.abort();
+    if let Some(listener) = listener {
+        listener.close().await;
+    }
     match result {
         Ok(None) => Exit::Healthy,
         Ok(Some(signal)) => {

@@ -24,6 +24,7 @@ use super::{
     overview::content::PaneArea,
     pager::state::TextView,
     policy::state::{PolicyInput, PolicyResult},
+    requests::state::Requests,
     table::{data::TableData, id::TableId, rows::is_in, state::TableScreen},
     theme::Theme,
 };
@@ -133,6 +134,8 @@ pub struct App {
     pub(super) context_switches: u64,
     /// The port-forwards, oldest first. They outlive a context switch.
     pub(super) forwards: Vec<Forward>,
+    /// The changes that other programs have requested.
+    pub(super) requests: Requests,
     pub(super) row_scanner: RowScanner,
 }
 
@@ -223,6 +226,7 @@ impl App {
             planned_with: Supplement::default(),
             context_switches: 0,
             forwards: Vec::new(),
+            requests: Requests::default(),
             row_scanner: RowScanner::default(),
         }
     }
@@ -302,7 +306,10 @@ impl App {
         let glass = self
             .glass
             .open_for(&self.inventory.identity.context, self.now);
-        self.modal.is_some() || self.tray.running_count() > 0 || glass.is_some()
+        self.modal.is_some()
+            || self.tray.running_count() > 0
+            || glass.is_some()
+            || !self.requests.is_empty()
     }
 
     /// Closes everything that would be drawn over a dialog: the picker, the help and the input

@@ -24,6 +24,7 @@ use crate::{
     redbutton::{
         GitWay,
         command::{Assessment, Judgement},
+        requests::Arrival,
     },
 };
 
@@ -86,12 +87,17 @@ pub(crate) enum Reply {
     Scanned(u64, Box<SharedScan>, Duration),
     /// A change of the port-forward with this ID.
     Forward(u64, ForwardEvent),
+    /// Another program requests a change.
+    ChangeRequested(Box<Arrival>),
 }
 
 impl Reply {
     /// Whether the user is waiting for it, so that it is drawn at once like a key press.
     pub(crate) const fn is_awaited(&self) -> bool {
-        !matches!(self, Self::Monitoring(..) | Self::Scanned(..))
+        !matches!(
+            self,
+            Self::Monitoring(..) | Self::Scanned(..) | Self::ChangeRequested(_)
+        )
     }
 }
 

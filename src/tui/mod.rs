@@ -19,6 +19,7 @@ mod navigation;
 mod overview;
 mod pager;
 mod policy;
+mod requests;
 mod resources;
 mod selection;
 mod table;

@@ -25,7 +25,7 @@ use super::{
     msg::{ContextSwitch, Effect, Msg},
     navigation::{self, key_scope, quit},
     pager::{self, logs::logs},
-    policy,
+    policy, requests,
     selection::marked_or_current,
     table::{self, id::TableId},
     user_commands,
@@ -40,6 +40,7 @@ pub fn update(app: &mut App, msg: Msg) -> Vec<Effect> {
     let tick = matches!(msg, Msg::Tick(_));
     let shown = pager::logs::logs_shown(app);
     let had_modal = app.modal.is_some();
+    requests::observe(app, &msg);
     let mut effects = step(app, msg);
     if tick {
         effects.extend(pager::logs::sync(app));
@@ -57,6 +58,7 @@ pub fn update(app: &mut App, msg: Msg) -> Vec<Effect> {
     super::resources::update::follow_screen(app, tick);
     effects.extend(request_app_details(app, tick));
     effects.extend(policy::check_if_due(app, tick));
+    requests::settle(app, &effects);
     effects
 }
 
@@ -81,6 +83,7 @@ pub(super) fn on_reply(app: &mut App, reply: Reply) -> Vec<Effect> {
         // replies and messages have separate queues, so this one was overtaken by a switch
         Reply::Monitoring(..) | Reply::Scanned(..) => {}
         Reply::Forward(id, event) => forwards::on_event(app, id, event),
+        Reply::ChangeRequested(arrival) => requests::on_arrival(app, *arrival),
     }
     Vec::new()
 }

@@ -9,7 +9,7 @@ use tokio::{
     net::{UnixListener, UnixStream},
     sync::{mpsc, oneshot},
     task::{JoinHandle, JoinSet},
-    time::{sleep, sleep_until, timeout},
+    time::{Instant, sleep, sleep_until, timeout},
 };
 
 use super::{
@@ -129,15 +129,14 @@ async fn follow(
         started = &mut receipt.start => started.is_ok(),
         () = sleep_until(receipt.deadline) => {
             receipt.start.close();
-            if receipt.start.try_recv().is_err() {
-                let message = "the user did not confirm it in time: nothing was changed";
-                return Ok(RequestOutcome::Expired(message.into()));
-            }
-            true
+            receipt.start.try_recv().is_ok()
         }
     };
     if has_started {
         connection.send(&Answer::Started).await?;
+    } else if Instant::now() >= receipt.deadline {
+        let message = "the user did not confirm it in time: nothing was changed";
+        return Ok(RequestOutcome::Expired(message.into()));
     }
     let outcome = tokio::select! {
         outcome = &mut receipt.outcome => outcome,

@@ -8,10 +8,12 @@ mod client;
 mod directory;
 mod listener;
 mod model;
+mod resolve;
 mod ticket;
 mod wire;
 
 pub(crate) use client::send;
 pub(crate) use listener::Listener;
-pub(crate) use model::{ActionName, Change, ChangeRequest, Origin, RequestOutcome, Submission};
+pub(crate) use model::{Change, ChangeRequest, Origin, RequestOutcome, Submission};
+pub(crate) use resolve::{ResolvedChange, Resolver};
 pub(crate) use ticket::{Arrival, Ticket};

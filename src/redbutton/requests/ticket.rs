@@ -3,6 +3,8 @@
 //! The confirmation races with the expiry and the withdrawal. One channel decides the race: either
 //! [`Ticket::start`] succeeds and the client waits for the outcome, or it fails and nothing may be sent.
 
+use std::time::Duration;
+
 use tokio::{sync::oneshot, time::Instant};
 
 use super::{
@@ -77,12 +79,17 @@ impl Arrival {
 impl Ticket {
     /// Whether the request has expired or was withdrawn before it started.
     pub(crate) fn has_lapsed(&self) -> bool {
-        self.start.as_ref().is_some_and(oneshot::Sender::is_closed)
+        let start = self.start.as_ref();
+        start.is_some_and(|start| start.is_closed() || self.is_overdue())
     }
 
     /// Whether its time is up.
     pub(crate) fn is_overdue(&self) -> bool {
         Instant::now() >= self.deadline
+    }
+
+    pub(crate) fn time_left(&self) -> Duration {
+        self.deadline.saturating_duration_since(Instant::now())
     }
 
     pub(crate) const fn has_started(&self) -> bool {
@@ -92,7 +99,7 @@ impl Ticket {
     /// Claims the request for a confirmed change. If this returns `false`, the change must not be made.
     #[must_use]
     pub(crate) fn start(&mut self) -> bool {
-        if !self.has_started() && self.is_overdue() {
+        if self.has_lapsed() {
             return false;
         }
         let is_claimed = self.start.take().is_none_or(|start| start.send(()).is_ok());

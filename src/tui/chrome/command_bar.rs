@@ -25,6 +25,7 @@ use crate::{
         msg::Effect,
         navigation::{quit, zoom},
         pager::{journal, logs},
+        requests,
         resources::{
             names,
             open::{is_table_line, open},
@@ -40,7 +41,9 @@ use crate::{
 /// Maximum number of commands in the history.
 const HISTORY: usize = 100;
 /// Command-bar words that do not open a table.
-const COMMANDS: [&str; 7] = ["ns", "ctx", "logs", "journal", "forwards", "help", "quit"];
+const COMMANDS: [&str; 8] = [
+    "ns", "ctx", "logs", "journal", "forwards", "requests", "help", "quit",
+];
 
 /// Opens the input line.
 pub(crate) fn begin(app: &mut App, kind: InputKind) {
@@ -306,6 +309,7 @@ fn command(app: &mut App, line: &str) -> Vec<Effect> {
         ("logs" | "log", _) => return logs::command::run(app, rest),
         ("journal", _) => return journal::open(app, None),
         ("forwards" | "pf", _) => forwards::list::open(app),
+        ("requests", _) => requests::list::open(app),
         ("ns" | "namespace", "") => picker::namespaces(app),
         ("ns" | "namespace", "all" | "*") => set_namespace(app, None),
         ("ns" | "namespace", name) => named_namespace(app, name),

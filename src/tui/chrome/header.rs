@@ -15,7 +15,7 @@ use crate::{
     text::{age, fit, width as cells},
     tui::{
         app::{App, StartMode},
-        forwards, overview,
+        forwards, overview, requests,
         table::kinds::destination_namespace,
     },
 };
@@ -246,7 +246,10 @@ fn parts(app: &App, long: bool) -> Vec<Part> {
             theme.accent(),
         )
     });
-    let mut parts: Vec<Part> = chosen.into_iter().collect();
+    let mut parts: Vec<Part> = chosen
+        .into_iter()
+        .chain(requests::view::count(app))
+        .collect();
     parts.extend([
         (
             format!("✖ {} broken", figure(broken)),

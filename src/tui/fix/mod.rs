@@ -4,6 +4,7 @@
 mod diff;
 pub(super) mod keys;
 pub(super) mod protocol;
+pub(super) mod requested;
 pub(super) mod state;
 mod steps;
 #[cfg(test)]

@@ -6,7 +6,7 @@ use super::{
     steps, watch,
 };
 use crate::{
-    insight::incidents::Incident,
+    insight::{diagnosis::Diagnosis, incidents::Incident},
     redbutton::{
         Outcome,
         git::{ConfirmedGit, GitChange, GitOutcome},
@@ -16,7 +16,7 @@ use crate::{
         channel::Request,
         keymap::action::Act,
         modal::confirm::git,
-        policy,
+        policy, requests,
         selection::current,
     },
 };
@@ -27,12 +27,22 @@ pub(crate) fn open(app: &mut App) {
         let key = app.keys.key(Act::Diagnose);
         return app.notify(format!("no cause or finding to fix here: {key} diagnoses"));
     };
+    if let Some(id) = under_way(app, &fix) {
+        return app.stack.push(Screen::Fix(id));
+    }
+    begin(app, fix);
+}
+
+/// Returns the ID of a fix for the same problem that is under way.
+pub(super) fn under_way(app: &App, fix: &Fix) -> Option<u64> {
     let mut known = app.fixes.iter();
     let known =
         known.find(|(_, known)| known.is_under_way() && known.problem.is_same(&fix.problem));
-    if let Some((id, _)) = known {
-        return app.stack.push(Screen::Fix(*id));
-    }
+    known.map(|(id, _)| *id)
+}
+
+/// Shows a new fix and requests its patch. Returns its ID.
+pub(super) fn begin(app: &mut App, fix: Fix) -> u64 {
     let id = app.next_id();
     let job = FixJob::Propose(
         Box::new(app.inventory.clone()),
@@ -42,6 +52,7 @@ pub(crate) fn open(app: &mut App) {
     app.fixes.insert(id, fix);
     app.stack.push(Screen::Fix(id));
     start(app, id, Work::Preparing, job);
+    id
 }
 
 fn selected(app: &App) -> Option<Fix> {
@@ -54,7 +65,12 @@ fn selected(app: &App) -> Option<Fix> {
         Some(Screen::Guide(guide)) => (guide.diagnosis.as_ref()?, guide.cause),
         _ => (&**scan.diagnoses.get(&current(app)?)?, 0),
     };
-    let cause = diagnosis.causes.get(index)?;
+    of_cause(app, diagnosis, index)
+}
+
+/// Returns the fix for one cause of a diagnosis.
+pub(super) fn of_cause(app: &App, diagnosis: &Diagnosis, index: usize) -> Option<Fix> {
+    let (scan, cause) = (app.scans.found.as_ref()?, diagnosis.causes.get(index)?);
     let find = |test: &dyn Fn(&Incident) -> bool| scan.incidents.iter().find(|one| test(one));
     let incident = find(&|one| one.root == cause.object && *one.cause == *cause.id)
         .or_else(|| find(&|one| one.subject == diagnosis.subject))
@@ -91,8 +107,10 @@ pub(super) fn start(app: &mut App, id: u64, work: Work, job: FixJob) {
 
 /// Requests a confirmed commit or push.
 pub(crate) fn execute(app: &mut App, id: u64, change: GitChange, confirmed: ConfirmedGit) {
-    let identity = &app.inventory.identity;
-    let (who, inventory) = (identity.user.to_string(), Box::new(app.inventory.clone()));
+    let Some(who) = requests::claim_fix(app, id) else {
+        return;
+    };
+    let (identity, inventory) = (&app.inventory.identity, Box::new(app.inventory.clone()));
     let job = FixJob::Execute(Box::new(confirmed), who, inventory, app.now);
     if let Some(fix) = app.fixes.get_mut(&id) {
         fix.reason = app.glass.reason_for(&identity.context, app.now).into();

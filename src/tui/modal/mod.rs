@@ -23,6 +23,7 @@ use super::{
     app::App,
     edit, fix, forwards,
     msg::Effect,
+    requests,
     widgets::{
         debounce::Debounce,
         text_area::{Draft, Pressed},
@@ -95,6 +96,7 @@ pub(super) fn key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
             Vec::new()
         }
         Modal::Forwards(cursor) => forwards::list::key(app, key, cursor),
+        Modal::Requests(dialog) => requests::list::key(app, key, dialog),
         Modal::Interrupted(list) => interrupted::key(app, key, list),
         Modal::Note(note) => progress_note::key(app, key, note),
         Modal::WhatIf(form) => what_if::key(app, key, form),

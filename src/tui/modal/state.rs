@@ -17,7 +17,7 @@ use crate::{
         git::GitPlan,
         operation::Operation,
     },
-    tui::{forwards::state::PortDialog, widgets::text_area::Draft},
+    tui::{forwards::state::PortDialog, requests::state::RequestDialog, widgets::text_area::Draft},
 };
 
 /// The dialog that is open over the screen.
@@ -52,6 +52,8 @@ pub(crate) enum Modal {
     Port(Box<PortDialog>),
     /// The list of port-forwards, with its cursor.
     Forwards(usize),
+    /// The changes that other programs have requested.
+    Requests(RequestDialog),
     /// Changes whose outcome was never recorded.
     Interrupted(Box<InterruptedChanges>),
     /// An entry for PROGRESS.md.

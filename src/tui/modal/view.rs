@@ -19,7 +19,7 @@ use crate::{
     text::{clean, fit},
     tui::{
         app::App,
-        edit, fix, forwards,
+        edit, fix, forwards, requests,
         widgets::{centred, panel},
     },
 };
@@ -74,6 +74,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, modal: &mut Mod
         ),
         Modal::Port(dialog) => forwards::port_dialog::lines(app, dialog, room, height),
         Modal::Forwards(cursor) => forwards::list::lines(app, *cursor, room, height),
+        Modal::Requests(dialog) => requests::view::lines(app, dialog, room, height),
         Modal::Interrupted(list) => (
             "outcome unknown".into(),
             interrupted::lines(app, list, room, height),

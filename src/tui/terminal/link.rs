@@ -6,6 +6,7 @@ use crate::tui::{
     app::App,
     channel::{Incoming, Outgoing, Reply},
     msg::{Effect, Msg},
+    requests,
     update::{on_reply, update},
 };
 
@@ -51,6 +52,7 @@ impl Link {
     /// Handles a reply.
     pub(super) fn reply(&self, app: &mut App, reply: Reply) {
         let effects = on_reply(app, reply);
+        requests::settle(app, &effects);
         self.send(app, effects);
     }
 

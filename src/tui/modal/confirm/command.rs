@@ -14,8 +14,8 @@ use crate::{
     redbutton::{
         DryRun, GateError, Plan, Refusal,
         command::{
-            Assessment, Cleared, Judgement, TerminalUse, Verdict, clear_assessed, judge_line,
-            judge_words, learnable, objection_to_text, runs_freely,
+            Assessment, Cleared, Judgement, Needs, TerminalUse, Verdict, clear_assessed,
+            judge_line, judge_words, learnable, objection_to_text, runs_freely,
         },
     },
     tui::{
@@ -33,6 +33,7 @@ use crate::{
         },
         msg::Effect,
         pager::state::{LogState, TextView},
+        requests,
     },
 };
 
@@ -72,20 +73,29 @@ pub(crate) fn is_running(screen: &Screen) -> bool {
         if is_output(&view.about) && view.log.as_ref().is_some_and(|log| !log.ended))
 }
 
-/// Returns the inventory as a typed command sees it: its default namespace is the selected one.
+/// Returns the namespace of a command that names none: that of its request, or the selected one.
+fn default_namespace(app: &App) -> Option<&str> {
+    app.requests.namespace().or(app.namespace.as_deref())
+}
+
+/// Returns the inventory as a typed command sees it, with its default namespace.
 pub(crate) fn inventory_for_commands(app: &App) -> Inventory {
     let mut inventory = app.inventory.clone();
-    if let Some(namespace) = &app.namespace {
-        Arc::make_mut(&mut inventory.identity).namespace = namespace.as_str().into();
+    if let Some(namespace) = default_namespace(app) {
+        Arc::make_mut(&mut inventory.identity).namespace = namespace.into();
     }
     inventory
 }
 
 /// Returns the end of the scope line of a typed command.
 pub(super) fn namespace_note(app: &App) -> String {
-    let selected = app.namespace.as_deref();
-    selected.map_or_else(String::new, |namespace| {
-        format!("; without -n, it uses the selected namespace {namespace}")
+    let whose = if app.requests.is_open() {
+        "client's"
+    } else {
+        "selected"
+    };
+    default_namespace(app).map_or_else(String::new, |namespace| {
+        format!("; without -n, it uses the {whose} namespace {namespace}")
     })
 }
 
@@ -134,6 +144,10 @@ fn run_without_confirmation(
     judgement: &Judgement,
     assessment: &Assessment,
 ) -> Vec<Effect> {
+    if app.requests.is_open() {
+        app.notify("not run: a requested command needs a confirmation");
+        return Vec::new();
+    }
     let context = app.inventory.identity.context.to_string();
     match clear_assessed(judgement, assessment, &app.glass, &context, "", app.now) {
         Ok(cleared) => run(app, cleared),
@@ -175,7 +189,7 @@ pub(crate) fn ask(app: &mut App, line: &str) -> Vec<Effect> {
         None if is_shell => "what you type in the shell is neither checked nor journalled".into(),
         None => "impact unknown: the command runs as typed".into(),
     };
-    let pattern = learnable(line, &app.registry).filter(|_| needs.can_be_approved);
+    let pattern = approvable_pattern(app, line, &needs);
     let file_search = edit::update::find_for_command(app, &judgement);
     let is_push = assessment.depends_on_git(&judgement);
     let push = is_push.then(|| PushStage::Planning(plan_push(app, &judgement)));
@@ -197,6 +211,11 @@ pub(crate) fn ask(app: &mut App, line: &str) -> Vec<Effect> {
         git_way: None,
     })));
     Vec::new()
+}
+
+/// Returns the pattern that the dialog offers to approve. That of a request offers none.
+fn approvable_pattern(app: &App, line: &str, needs: &Needs) -> Option<String> {
+    learnable(line, &app.registry).filter(|_| needs.can_be_approved && !app.requests.is_open())
 }
 
 /// Requests the plan of a typed push. Returns the ID of the request.
@@ -230,8 +249,7 @@ pub(crate) fn on_push_planned(app: &mut App, id: u64, found: Option<Assessment>)
     if !dialog.needs.confirmation {
         return run_without_confirmation(app, &dialog.judgement, &found);
     }
-    let pattern = learnable(&dialog.judgement.line, &app.registry);
-    dialog.pattern = pattern.filter(|_| dialog.needs.can_be_approved);
+    dialog.pattern = approvable_pattern(app, &dialog.judgement.line, &dialog.needs);
     dialog.impact = found.impact().to_vec();
     dialog.assessment = found;
     dialog.answer = ConfirmInput::default();
@@ -349,8 +367,11 @@ fn learn(app: &mut App, pattern: String) -> Effect {
 
 /// Runs the command that has passed the gate, in the terminal, in a new pane or for a diagnosis.
 pub(crate) fn run(app: &mut App, cleared: Cleared) -> Vec<Effect> {
-    let cleared = cleared.in_namespace(app.namespace.clone());
-    let who = app.inventory.identity.user.to_string();
+    let cleared = cleared.in_namespace(default_namespace(app).map(str::to_owned));
+    let id = app.next_id();
+    let Some(who) = requests::claim(app, id) else {
+        return Vec::new();
+    };
     let mut launch = app.interactive.launches.pop();
     if let Some((subject, inspection)) = launch.as_mut().and_then(|it| it.inspection.take()) {
         app.notify(format!("checking inside {} …", inspection.container));
@@ -365,7 +386,6 @@ pub(crate) fn run(app: &mut App, cleared: Cleared) -> Vec<Effect> {
             .push(Request::Interactive(InteractiveRequest::Inspect(run)));
         return Vec::new();
     }
-    let id = app.next_id();
     app.notes.begin_command(id, &cleared);
     if let Some(terminal) = launch.as_ref().and_then(|launch| launch.terminal) {
         app.interactive.running = launch;

@@ -19,6 +19,7 @@ use crate::{
         app::App,
         masked_frame::as_typed,
         modal::{operation::backup, state::CommandDialog},
+        requests,
         theme::Theme,
     },
 };
@@ -43,6 +44,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, ask: &mut Comma
             "Command",
             (None, ask.judgement.line.clone(), as_typed(bold)),
         ),
+        requests::view::section(app, None),
         known,
         unknown,
         DialogSection {

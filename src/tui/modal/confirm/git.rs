@@ -18,6 +18,7 @@ use crate::{
             start::{ask_reason, is_glass_key},
             state::{GitDialog, Modal, PendingAction},
         },
+        requests,
     },
 };
 
@@ -91,6 +92,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, ask: &mut GitDi
             theme.text().add_modifier(Modifier::BOLD),
         ),
         single("Command", plan.command(), theme.text()),
+        requests::view::section(app, Some(ask.fix)),
     ];
     parts.extend(impact_sections(app, &plan.impact()));
     let content = (parts, foot(app, ask, dialog::text_width(area)));

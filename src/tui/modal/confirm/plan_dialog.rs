@@ -20,6 +20,7 @@ use crate::{
             state::{Modal, PendingAction, PlanDialog},
         },
         msg::Effect,
+        requests,
     },
 };
 
@@ -114,7 +115,7 @@ fn confirm(app: &mut App, dialog: PlanDialog) -> Vec<Effect> {
     match preflighted.confirm(&app.glass, &answer.typed, app.now) {
         Ok(confirmed) => match check_again(app, confirmed.plan()) {
             Ok(()) if confirmed.plan().runs_as_typed => command::run(app, confirmed.into()),
-            Ok(()) => vec![execute(confirmed, app)],
+            Ok(()) => Vec::from_iter(execute(confirmed, app)),
             Err(changed) => {
                 show_difference(app, confirmed.plan(), &changed);
                 Vec::new()
@@ -157,14 +158,15 @@ fn show_difference(app: &mut App, shown: &Plan, changed: &DataChanged) {
     })));
 }
 
-fn execute(confirmed: Confirmed, app: &mut App) -> Effect {
+fn execute(confirmed: Confirmed, app: &mut App) -> Option<Effect> {
     let id = app.next_id();
+    let who = requests::claim(app, id)?;
     app.tray.begin(id, confirmed.plan(), app.now);
     app.notes
         .begin_plan(id, confirmed.plan(), confirmed.reason());
-    Effect::Execute {
+    Some(Effect::Execute {
         id,
         confirmed: Box::new(confirmed),
-        who: app.inventory.identity.user.to_string(),
-    }
+        who,
+    })
 }

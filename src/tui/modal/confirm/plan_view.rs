@@ -14,6 +14,7 @@ use crate::{
     tui::{
         app::App,
         modal::{operation::backup, state::PlanDialog},
+        requests,
     },
 };
 
@@ -29,6 +30,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, ask: &mut PlanD
     }
     let parts = vec![
         commands(app, plan),
+        requests::view::section(app, None),
         impact,
         unknown,
         checked,

@@ -1,0 +1,205 @@
+//! Follows a request from its opening to its outcome.
+
+use super::state::{PendingRequest, RequestDialog, Stage};
+use crate::{
+    redbutton::{
+        DryRun, Outcome,
+        requests::{RequestOutcome, ResolvedChange},
+    },
+    tui::{
+        app::App,
+        fix::requested,
+        interactive::launch::Launch,
+        modal::{
+            confirm::command,
+            delete,
+            start::request_action,
+            state::{ActionRequest, AfterReading, Modal},
+        },
+        msg::{Effect, Msg},
+    },
+};
+
+/// Starts the steps that lead to the confirmation of a waiting request.
+pub(super) fn open(app: &mut App, id: u64) -> Vec<Effect> {
+    let mut requests = app.requests.all.iter_mut();
+    let Some(request) = requests.find(|request| request.id == id) else {
+        return Vec::new();
+    };
+    request.stage = Stage::Open;
+    match request.change.clone() {
+        ResolvedChange::Deletion(object) => {
+            delete::read_then(app, vec![object], AfterReading::Delete)
+        }
+        ResolvedChange::Action(action, object) => {
+            request_action(app, ActionRequest::new(action, vec![object]))
+        }
+        ResolvedChange::Command(judgement) => {
+            let line = judgement.line.clone();
+            app.interactive.launches = vec![Launch::new(judgement, false)];
+            command::ask(app, &line)
+        }
+        ResolvedChange::Fix(object, cause) => {
+            match requested::open(app, &object, cause.as_deref()) {
+                Ok(fix) => {
+                    if let Some(request) = app.requests.at_mut(Stage::Open) {
+                        request.stage = Stage::Fixing(fix);
+                    }
+                }
+                Err(err) => app.notify(err.to_string()),
+            }
+            Vec::new()
+        }
+    }
+}
+
+/// Returns the journal's `who` for the change with this ID, which was just confirmed. `None` means
+/// that its request has lapsed, and that the change must not be made.
+pub(crate) fn claim(app: &mut App, id: u64) -> Option<String> {
+    advance(app, Stage::Open, Stage::Running(id))
+}
+
+/// Like [`claim`], for a commit or a push of the fix with this ID.
+pub(crate) fn claim_fix(app: &mut App, id: u64) -> Option<String> {
+    advance(app, Stage::Fixing(id), Stage::Fixing(id))
+}
+
+fn advance(app: &mut App, from: Stage, to: Stage) -> Option<String> {
+    let user = app.inventory.identity.user.to_string();
+    let Some(request) = app.requests.at_mut(from) else {
+        return Some(user);
+    };
+    if !request.ticket.start() {
+        return None;
+    }
+    request.stage = to;
+    let who = format!("{user} (requested by {})", request.client);
+    Some(who.trim_start().into())
+}
+
+/// Ends the requests that a message decides. It is called before the message is applied.
+pub(crate) fn observe(app: &mut App, msg: &Msg) {
+    match msg {
+        Msg::Outcome(id, Ok(outcome)) => {
+            let running = app.requests.at(Stage::Running(*id));
+            let is_command =
+                running.is_some_and(|it| matches!(it.change, ResolvedChange::Command(_)));
+            let outcome = match outcome {
+                // a command can print anything, including the value of a Secret
+                Outcome::Failed(_) if is_command => {
+                    RequestOutcome::Failed("the command failed: the user sees its output".into())
+                }
+                other => other.clone().into(),
+            };
+            finish(app, Stage::Running(*id), outcome);
+        }
+        Msg::Outcome(id, Err(reason)) | Msg::LogEnd(id, Some(reason)) => {
+            finish(
+                app,
+                Stage::Running(*id),
+                RequestOutcome::Failed(reason.clone()),
+            );
+        }
+        // a command that the user typed earlier takes the place of the dialog
+        Msg::ToolFound(_) => {
+            if let Some(request) = app.requests.at_mut(Stage::Open) {
+                request.stage = Stage::Waiting;
+                app.modal = None;
+            }
+        }
+        Msg::Fresh(next) => {
+            let reason = format!("the user switched the console to context {}", next.context);
+            while let Some(request) = app.requests.take(|it| !it.ticket.has_started()) {
+                request
+                    .ticket
+                    .finish(RequestOutcome::Refused(reason.clone()));
+            }
+        }
+        _ => {}
+    }
+}
+
+fn finish(app: &mut App, stage: Stage, outcome: RequestOutcome) {
+    if let Some(request) = app.requests.take(|request| request.stage == stage) {
+        request.ticket.finish(outcome);
+    }
+}
+
+/// Ends the requests that have lapsed, or that the user has left. It is called after every message
+/// and reply, so that a later dialog is never taken for that of a request.
+pub(crate) fn settle(app: &mut App, effects: &[Effect]) {
+    for mut request in std::mem::take(&mut app.requests.all) {
+        if request.ticket.has_lapsed() {
+            on_lapse(app, &request);
+            continue;
+        }
+        if let (Stage::Open, Some(Modal::Confirm(dialog))) = (request.stage, &app.modal)
+            && let DryRun::Refused(reason) = dialog.preflighted.dry_run()
+        {
+            request.objection = Some(reason.clone());
+        }
+        match outcome(app, &request, effects) {
+            Some(outcome) => request.ticket.finish(outcome),
+            None => app.requests.all.push(request),
+        }
+    }
+}
+
+/// Returns the outcome of a request if it has ended without a message.
+fn outcome(app: &App, request: &PendingRequest, effects: &[Effect]) -> Option<RequestOutcome> {
+    match request.stage {
+        Stage::Waiting => None,
+        Stage::Open if app.modal.as_ref().is_some_and(leads_to_change) => None,
+        Stage::Open => {
+            let notice = app.notice.as_ref().map(|(text, _)| text);
+            let reason = request.objection.as_ref().or(notice);
+            let reason = reason.map_or("cancelled", String::as_str);
+            Some(RequestOutcome::Refused(format!(
+                "the user opened it and did not confirm it: {reason}"
+            )))
+        }
+        Stage::Running(id) => {
+            let stops = |effect: &Effect| matches!(effect, Effect::StopLog(log) if *log == id);
+            effects.iter().any(stops).then(|| {
+                let message = "the user stopped the command; changes made so far are not undone";
+                RequestOutcome::Unfinished(message.into())
+            })
+        }
+        Stage::Fixing(id) => requested::outcome(app, id, &request.ticket),
+    }
+}
+
+/// Whether a dialog is one of the steps between the list and the change.
+const fn leads_to_change(modal: &Modal) -> bool {
+    matches!(
+        modal,
+        Modal::Reading(_)
+            | Modal::Reason(_)
+            | Modal::Waiting(_)
+            | Modal::Confirm(_)
+            | Modal::Command(_)
+            | Modal::Operation(_)
+    )
+}
+
+/// Closes whatever could still confirm a request that has expired or was withdrawn.
+fn on_lapse(app: &mut App, request: &PendingRequest) {
+    let is_shown = match request.stage {
+        Stage::Waiting | Stage::Running(_) => false,
+        Stage::Open => true,
+        Stage::Fixing(id) => requested::close(app, id),
+    };
+    if is_shown {
+        let what = if request.ticket.is_overdue() {
+            "has expired"
+        } else {
+            "was withdrawn"
+        };
+        let text = format!(
+            "The request of {} {what}, so this change was not made.",
+            request.client
+        );
+        app.close_overlays();
+        app.modal = Some(Modal::Requests(RequestDialog::Lapsed(text)));
+    }
+}
