@@ -5,6 +5,7 @@ use tokio::sync::mpsc;
 use super::editor::{self, EditorError};
 use crate::{
     config::ConfigError,
+    domain::{Time, edit::Proposal},
     inventory::Inventory,
     redbutton::{
         GitWay,
@@ -78,12 +79,8 @@ impl FixWorker {
     async fn run(&self, job: FixJob) -> Result<FixResult, JobError> {
         let prepared = match job {
             FixJob::Propose(inventory, problem, now) => {
-                let subject = match problem {
-                    Problem::Cause(diagnosis, index) => FixSubject::Cause(diagnosis, index),
-                    Problem::Finding(finding) => FixSubject::Finding(Box::new((*finding).clone())),
-                };
-                let (fixer, runbooks) = (self.fixer()?, self.runbooks.clone().await);
-                let proposal = fixer.propose(&inventory, &runbooks, &subject, now).await?;
+                let fixer = self.fixer()?;
+                let proposal = self.propose(&fixer, &inventory, problem, now).await?;
                 fixer.prepare(&inventory, proposal).await?
             }
             FixJob::Prepare(inventory, proposal) => {
@@ -103,6 +100,26 @@ impl FixWorker {
             }
         };
         Ok(FixResult::Prepared(Box::new(prepared)))
+    }
+
+    async fn propose(
+        &self,
+        fixer: &Fixer,
+        inventory: &Inventory,
+        problem: Problem,
+        now: Time,
+    ) -> Result<Proposal, FixError> {
+        let subject = match problem {
+            Problem::Cause(diagnosis, index) => FixSubject::Cause(diagnosis, index),
+            Problem::Finding(finding) => FixSubject::Finding(Box::new((*finding).clone())),
+            Problem::Values(object, values, reason) => {
+                return fixer
+                    .propose_values(inventory, &object, &values, &reason)
+                    .await;
+            }
+        };
+        let runbooks = self.runbooks.clone().await;
+        fixer.propose(inventory, &runbooks, &subject, now).await
     }
 
     /// Lets the user edit a copy of the patched file. The checkout stays as it is.

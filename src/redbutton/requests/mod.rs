@@ -15,5 +15,5 @@ mod wire;
 pub(crate) use client::send;
 pub(crate) use listener::Listener;
 pub(crate) use model::{Change, ChangeRequest, Origin, RequestOutcome, Submission};
-pub(crate) use resolve::{ResolvedChange, Resolver};
+pub(crate) use resolve::{RequestedFix, ResolvedChange, Resolver};
 pub(crate) use ticket::{Arrival, Ticket};

@@ -6,6 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::{
+    insight::fix::FieldValue,
     mask::Masked,
     redbutton::Outcome,
     text::{clean, fit},
@@ -16,6 +17,8 @@ const DEFAULT_TIMEOUT: u32 = 300;
 const MAX_TIMEOUT: u32 = 1800;
 /// Maximum length of each text in a request, in characters.
 const MAX_TEXT: usize = 1000;
+/// Maximum size of the values of a fix, in bytes of JSON.
+const MAX_VALUES: usize = 16 * 1024;
 /// Maximum length of a client's name, in characters.
 const MAX_CLIENT: usize = 40;
 /// Maximum width of an outcome's message.
@@ -54,13 +57,16 @@ pub(crate) enum Change {
         /// The command, on one line.
         command: String,
     },
-    /// A fix in Git for a diagnosed cause. The user commits and pushes it.
+    /// A fix in Git, for a diagnosed cause or with given values. The user commits and pushes it.
     Fix {
-        /// The object that was diagnosed, as kind/namespace/name.
+        /// The object, as kind/namespace/name.
         subject: String,
         /// The ID of the cause. The default is the likeliest cause.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         cause: Option<String>,
+        /// Values for fields of the object, instead of a cause.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        values: Vec<FieldValue>,
     },
 }
 
@@ -103,6 +109,10 @@ pub(super) enum InvalidRequest {
     Length(&'static str),
     #[error("field `timeout_seconds`: expected 1 to {MAX_TIMEOUT}")]
     Timeout,
+    #[error("field `values`: expected at most {MAX_VALUES} bytes")]
+    Values,
+    #[error("expected either `cause` or `values`")]
+    CauseAndValues,
 }
 
 impl ChangeRequest {
@@ -116,7 +126,17 @@ impl ChangeRequest {
         match &self.change {
             Change::Action { subject, .. } => texts.push(("subject", subject)),
             Change::Command { command } => texts.push(("command", command)),
-            Change::Fix { subject, cause } => {
+            Change::Fix {
+                subject,
+                cause,
+                values,
+            } => {
+                if cause.is_some() && !values.is_empty() {
+                    return Err(InvalidRequest::CauseAndValues);
+                }
+                if !serde_json::to_vec(values).is_ok_and(|json| json.len() <= MAX_VALUES) {
+                    return Err(InvalidRequest::Values);
+                }
                 texts.push(("subject", subject));
                 texts.extend(cause.iter().map(|cause| ("cause", cause)));
             }

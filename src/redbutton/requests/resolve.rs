@@ -3,6 +3,7 @@
 use super::model::{ActionName, Change};
 use crate::{
     domain::{ObjectRef, Profile, Subject, SubjectError, Time, join_truncated, namespace_there},
+    insight::fix::FieldValue,
     inventory::Inventory,
     journal::Registry,
     redbutton::{
@@ -24,8 +25,16 @@ pub(crate) enum ResolvedChange {
     Action(Action, ObjectRef),
     /// Its verdict is never [`Verdict::Allowed`].
     Command(Judgement),
-    /// An object and the ID of one of its causes.
-    Fix(ObjectRef, Option<String>),
+    Fix(RequestedFix),
+}
+
+/// A fix with the given values or, if there are none, for a cause.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct RequestedFix {
+    pub object: ObjectRef,
+    /// The ID of a cause. `None` is the likeliest one.
+    pub cause: Option<String>,
+    pub values: Vec<FieldValue>,
 }
 
 /// The reason why a request cannot be shown to the user.
@@ -62,9 +71,15 @@ impl Resolver<'_> {
     pub(crate) fn resolve(&self, change: &Change) -> Result<ResolvedChange, ResolveError> {
         match change {
             Change::Command { command } => self.command(command.trim()),
-            Change::Fix { subject, cause } => {
-                Ok(ResolvedChange::Fix(self.object(subject)?, cause.clone()))
-            }
+            Change::Fix {
+                subject,
+                cause,
+                values,
+            } => Ok(ResolvedChange::Fix(RequestedFix {
+                object: self.object(subject)?,
+                cause: cause.clone(),
+                values: values.clone(),
+            })),
             Change::Action {
                 subject,
                 action,
@@ -197,7 +212,7 @@ impl ResolvedChange {
             Self::Deletion(object) => format!("delete {}", object.short()),
             Self::Action(action, object) => format!("{}: {}", object.short(), action.describe()),
             Self::Command(judgement) => format!("$ {}", judgement.line),
-            Self::Fix(object, _) => format!("fix {} in Git", object.short()),
+            Self::Fix(fix) => format!("fix {} in Git", fix.object.short()),
         }
     }
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::{
     domain::{ObjectRef, Time, edit::Proposal},
-    insight::{diagnosis::Diagnosis, policy::Finding},
+    insight::{diagnosis::Diagnosis, fix::FieldValue, policy::Finding},
     inventory::Inventory,
     redbutton::git::{ConfirmedGit, GitChange, GitGate, GitOutcome, GitPlan, PreparedFix},
 };
@@ -15,6 +15,8 @@ pub(crate) enum Problem {
     /// A diagnosis, and the index of one of its causes.
     Cause(Box<Diagnosis>, usize),
     Finding(Arc<Finding>),
+    /// Given values for fields of an object, and the reason for them.
+    Values(ObjectRef, Vec<FieldValue>, String),
 }
 
 impl Problem {
@@ -28,6 +30,7 @@ impl Problem {
                     .clone()
             }
             Self::Finding(finding) => finding.object.object(),
+            Self::Values(object, ..) => object.clone(),
         }
     }
 
@@ -39,6 +42,7 @@ impl Problem {
                 causes.is_some_and(|(a, b)| (&a.id, &a.object) == (&b.id, &b.object))
             }
             (Self::Finding(a), Self::Finding(b)) => (&a.id, &a.object) == (&b.id, &b.object),
+            (Self::Values(a, first, _), Self::Values(b, second, _)) => (a, first) == (b, second),
             _ => false,
         }
     }

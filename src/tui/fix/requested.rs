@@ -1,12 +1,13 @@
 //! A fix that another program has requested.
 
 use super::{
+    protocol::Problem,
     state::Fix,
-    update::{begin, of_cause, under_way},
+    update::{begin, incident_of, of_cause, under_way},
 };
 use crate::{
     domain::ObjectRef,
-    redbutton::requests::{RequestOutcome, Ticket},
+    redbutton::requests::{RequestOutcome, RequestedFix, Ticket},
     tui::app::{App, Screen},
 };
 
@@ -17,12 +18,33 @@ pub(crate) enum NoFix {
     NoDiagnosis(String),
     #[error("field `cause`: expected one of {0}")]
     UnknownCause(String),
-    #[error("a fix for this cause is already committed")]
+    #[error("this fix is already committed")]
     UnderWay,
 }
 
+/// Returns the fix that a request asks for.
+pub(crate) fn find(app: &App, wanted: &RequestedFix, reason: &str) -> Result<Fix, NoFix> {
+    let object = &wanted.object;
+    let fix = if wanted.values.is_empty() {
+        for_cause(app, object, wanted.cause.as_deref())?
+    } else {
+        let problem = Problem::Values(object.clone(), wanted.values.clone(), reason.into());
+        let title = format!("requested values for {}", object.short());
+        let incident = app
+            .scans
+            .found
+            .as_ref()
+            .and_then(|scan| incident_of(scan, object));
+        Fix::new(title, problem, incident.cloned())
+    };
+    match under_way(app, &fix) {
+        Some(_) => Err(NoFix::UnderWay),
+        None => Ok(fix),
+    }
+}
+
 /// Returns the fix for the cause with this ID, or for the likeliest cause.
-pub(crate) fn find(app: &App, object: &ObjectRef, cause: Option<&str>) -> Result<Fix, NoFix> {
+fn for_cause(app: &App, object: &ObjectRef, cause: Option<&str>) -> Result<Fix, NoFix> {
     let no_diagnosis = || NoFix::NoDiagnosis(object.short());
     let scan = app.scans.found.as_ref();
     let diagnosis = scan.and_then(|scan| scan.diagnoses.get(object));
@@ -31,16 +53,12 @@ pub(crate) fn find(app: &App, object: &ObjectRef, cause: Option<&str>) -> Result
     let ids: Vec<&str> = diagnosis.causes.iter().map(|cause| &*cause.id).collect();
     let index = cause.map_or(Some(0), |cause| ids.iter().position(|id| *id == cause));
     let index = index.ok_or_else(|| NoFix::UnknownCause(ids.join(", ")))?;
-    let fix = of_cause(app, diagnosis, index).ok_or_else(no_diagnosis)?;
-    match under_way(app, &fix) {
-        Some(_) => Err(NoFix::UnderWay),
-        None => Ok(fix),
-    }
+    of_cause(app, diagnosis, index).ok_or_else(no_diagnosis)
 }
 
 /// Opens the screen of a fix, and returns its ID.
-pub(crate) fn open(app: &mut App, object: &ObjectRef, cause: Option<&str>) -> Result<u64, NoFix> {
-    let fix = find(app, object, cause)?;
+pub(crate) fn open(app: &mut App, wanted: &RequestedFix, reason: &str) -> Result<u64, NoFix> {
+    let fix = find(app, wanted, reason)?;
     Ok(begin(app, fix))
 }
 

@@ -73,8 +73,8 @@ fn admit(app: &App, change: &Change) -> Result<ResolvedChange, String> {
     if pending.iter().any(|request| request.change == change) {
         return Err("the same change has already been requested: wait for its outcome".into());
     }
-    if let ResolvedChange::Fix(object, cause) = &change {
-        fix::requested::find(app, object, cause.as_deref()).map_err(|err| err.to_string())?;
+    if let ResolvedChange::Fix(wanted) = &change {
+        fix::requested::find(app, wanted, "").map_err(|err| err.to_string())?;
     }
     Ok(change)
 }

@@ -39,8 +39,9 @@ pub(super) fn open(app: &mut App, id: u64) -> Vec<Effect> {
             app.interactive.launches = vec![Launch::new(judgement, false)];
             command::ask(app, &line)
         }
-        ResolvedChange::Fix(object, cause) => {
-            match requested::open(app, &object, cause.as_deref()) {
+        ResolvedChange::Fix(wanted) => {
+            let reason = request.reason.clone();
+            match requested::open(app, &wanted, &reason) {
                 Ok(fix) => {
                     if let Some(request) = app.requests.at_mut(Stage::Open) {
                         request.stage = Stage::Fixing(fix);
