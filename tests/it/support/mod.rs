@@ -12,6 +12,7 @@ pub mod picture;
 pub mod proxmox;
 pub mod pty;
 pub mod render;
+pub mod requests;
 pub mod runbooks;
 pub mod screen;
 pub mod skip;

@@ -15,6 +15,7 @@ mod interactive;
 mod journal;
 mod logs;
 mod matrix;
+mod requests;
 mod resources;
 mod second_plan;
 mod session;

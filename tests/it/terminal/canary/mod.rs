@@ -30,7 +30,7 @@ impl Leaks {
             for entry in fs::read_dir(path).unwrap() {
                 self.search_files(&entry.unwrap().path());
             }
-        } else {
+        } else if path.extension().is_none_or(|extension| extension != "sock") {
             let text = String::from_utf8_lossy(&fs::read(path).unwrap()).into_owned();
             self.search(&path.display().to_string(), &text);
         }
