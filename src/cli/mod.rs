@@ -22,8 +22,8 @@ use crate::{
     sources::config_data::SecretAccess,
 };
 use commands::{
-    advise, capacity, capture, completions, config, diagnose, doctor, fix, journal, lab, new,
-    policy, report, run, runbooks, timeline,
+    advise, capacity, capture, completions, config, diagnose, doctor, evidence, fix, journal, lab,
+    new, policy, report, run, runbooks, timeline,
 };
 
 /// A terminal console for SREs who run OpenShift, Argo CD, KubeVirt and Proxmox.
@@ -58,6 +58,8 @@ enum Command {
     Policy(policy::PolicyArgs),
     /// Find the cause of a problem, with evidence and a fix
     Diagnose(diagnose::DiagnoseArgs),
+    /// Print all that is known about one fault, masked, for a colleague or a model
+    Evidence(evidence::EvidenceArgs),
     /// Print the fix for a problem as a patch for your Git repository, or commit it
     Fix(fix::FixArgs),
     /// Run a command through the gate, or only classify it; approved commands run without the glass
@@ -204,6 +206,7 @@ async fn run_command(mut cli: Cli) -> Result<Exit, Exit> {
         Some(Command::Report(args)) => report::run(args, &ctx()?).await,
         Some(Command::Policy(args)) => policy::run(args, &ctx()?).await,
         Some(Command::Diagnose(args)) => diagnose::run(args, &ctx()?, &secrets).await,
+        Some(Command::Evidence(args)) => evidence::run(args, &ctx()?).await?,
         Some(Command::Fix(args)) => fix::run(args, &ctx()?, &secrets).await,
         Some(Command::Capacity(args)) => capacity::run(args, &ctx()?).await,
         Some(Command::Advise(args)) => advise::run(args, &ctx()?).await,

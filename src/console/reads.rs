@@ -1,13 +1,15 @@
-//! Reads requested by the UI: YAML, task logs and Argo CD application details.
+//! Reads requested by the UI: YAML, evidence, task logs and Argo CD application details.
 
 use tokio::sync::mpsc;
 
 use super::lines::Lines;
 use crate::{
     domain::{ObjectRef, Text},
-    runtime::{backends, context::Ctx},
+    runtime::{
+        backends, context::Ctx, evidence::collect, runbooks::LazyRunbooks, snapshot::Snapshot,
+    },
     sources::{argocd, kube::KubeReader, proxmox},
-    tui::Msg,
+    tui::{Incoming, Msg, Reply},
 };
 
 pub(super) const NO_CLUSTER: &str = "not connected to a live cluster";
@@ -18,6 +20,21 @@ pub(super) async fn yaml(reader: Option<KubeReader>, object: ObjectRef, tx: mpsc
         None => Err(NO_CLUSTER.into()),
     };
     tx.send(Msg::Yaml(object, result)).await.ok();
+}
+
+pub(super) async fn evidence(
+    ctx: Ctx,
+    mut snapshot: Snapshot,
+    runbooks: LazyRunbooks,
+    object: ObjectRef,
+    ui: mpsc::Sender<Incoming>,
+) {
+    let runbooks = runbooks.await;
+    let found = collect(&ctx, &mut snapshot, &runbooks, &object).await;
+    let result = found
+        .map(Box::new)
+        .ok_or_else(|| format!("{} has no diagnosis", object.short()));
+    ui.send(Incoming::Reply(Reply::Evidence(result))).await.ok();
 }
 
 pub(super) async fn app_details(

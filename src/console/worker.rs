@@ -137,6 +137,14 @@ impl Worker {
             Request::PlanPush(id, inventory, judgement) => {
                 self.session.read(fixes.plan_push(id, inventory, judgement));
             }
+            Request::Evidence(inventory, object, now) => {
+                let snapshot = self.session.snapshot(*inventory, now);
+                let FixWorker {
+                    ctx, runbooks, ui, ..
+                } = fixes;
+                self.session
+                    .read(super::reads::evidence(ctx, snapshot, runbooks, object, ui));
+            }
             Request::Resources(request) => {
                 let (reader, ui) = (self.session.reader(), self.replies.clone());
                 self.session

@@ -18,8 +18,8 @@ use super::{
     terminal::handover::Handover,
 };
 use crate::{
-    domain::ObjectRef,
-    insight::incidents::SharedScan,
+    domain::{ObjectRef, Time},
+    insight::{evidence::Evidence, incidents::SharedScan},
     inventory::{Inventory, MonitoringUpdate, Supplement},
     redbutton::{
         GitWay,
@@ -35,6 +35,8 @@ pub(crate) enum Request {
     GitWays(u64, Box<Inventory>, Vec<GitWay>),
     /// Plan the typed push of the dialog with this ID.
     PlanPush(u64, Box<Inventory>, Box<Judgement>),
+    /// Collect the evidence for an object, at this time.
+    Evidence(Box<Inventory>, ObjectRef, Time),
     Resources(ResourceRequest),
     /// Read the objects of a change that the inventory lacks.
     Supplement(u64, Box<Inventory>, Vec<ObjectRef>),
@@ -52,6 +54,7 @@ impl Request {
             Self::Fix(request) => Reply::Fix(request.refuse(reason)),
             Self::GitWays(id, ..) => Reply::GitWays(id, Vec::new()),
             Self::PlanPush(id, ..) => Reply::PushPlanned(id, None),
+            Self::Evidence(..) => Reply::Evidence(Err(reason.into())),
             Self::Resources(request) => Reply::Resources(request.refuse(reason)),
             Self::Supplement(id, ..) => Reply::Supplement(id, Err(reason.into())),
             Self::Edit(id, _) => Reply::Edit(id, EditReply::Failed(reason.into())),
@@ -73,6 +76,7 @@ pub(crate) enum Reply {
     GitWays(u64, Vec<String>),
     /// The assessment of a typed push; `None` if the request was refused.
     PushPlanned(u64, Option<Assessment>),
+    Evidence(Result<Box<Evidence>, String>),
     Resources(ResourceReply),
     Supplement(u64, Result<Supplement, String>),
     Edit(u64, EditReply),

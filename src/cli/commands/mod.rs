@@ -7,6 +7,7 @@ pub(super) mod completions;
 pub(super) mod config;
 pub(super) mod diagnose;
 pub(super) mod doctor;
+pub(super) mod evidence;
 pub(super) mod fix;
 pub(super) mod journal;
 pub(super) mod lab;

@@ -5,7 +5,7 @@
 //! the object graph. Diagnosis is a pure function of the inventory, the logs and the time.
 //!
 //! Each layer imports only those before it: `runbook`, `logs` and `spec`; `engine`; `lookup`; `compare`;
-//! `rules`; `passes`; `reads`, `review` and `inside`. Rules call each other recursively, as from a pod to its PVC to the provisioner's pod.
+//! `rules`; `passes`; `reads`, `review`, `inside` and `trail`. Rules call each other recursively, as from a pod to its PVC to the provisioner's pod.
 
 pub(crate) mod causes;
 pub(crate) mod compare;
@@ -22,6 +22,7 @@ mod review;
 mod rules;
 mod runbook;
 mod spec;
+pub(crate) mod trail;
 mod types;
 
 use std::sync::Arc;

@@ -5,17 +5,22 @@ mod manifests;
 use super::{
     context::Ctx,
     fetcher::{self, Batch},
-    investigate,
+    investigate::{self, input},
+    journal,
     snapshot::Snapshot,
 };
 use crate::{
     domain::{Key, Kind, LogBook, LogKey, LogSize, Lookup, ObjectRef, Text},
     insight::{
         diagnosis::Runbooks,
-        evidence::{self, Evidence, Piece},
+        evidence::{self, Collector, Evidence, Piece},
     },
     sources::config_data::SecretAccess,
 };
+
+/// Maximum number of rounds of reading. A pod names a PVC, which names a StorageClass, which names
+/// a driver, whose pod names its ConfigMap.
+const ROUNDS: usize = 6;
 
 /// The reason why a single piece cannot be read.
 #[derive(Debug, thiserror::Error)]
@@ -42,11 +47,24 @@ pub(crate) async fn collect(
     object: &ObjectRef,
 ) -> Option<Evidence> {
     let diagnosis = investigate::diagnose_object(ctx, snapshot, runbooks, object).await?;
-    let causes = diagnosis.causes.iter().map(|cause| cause.object.clone());
-    let objects = causes.chain([diagnosis.subject.clone()]).collect();
-    let manifests = manifests::read(ctx, snapshot, objects).await;
-    let input = investigate::input(ctx, snapshot, runbooks);
-    Some(evidence::assemble(&input, &diagnosis, &manifests))
+    let mut collector = Collector::new(&input(ctx, snapshot, runbooks), diagnosis);
+    for _ in 0..ROUNDS {
+        let wanted = collector.wanted(&input(ctx, snapshot, runbooks));
+        let logs = wanted.logs.into_iter().map(|key| (key, LogSize::Recent));
+        let batch = Batch {
+            logs: logs.collect(),
+            details: Vec::new(),
+        };
+        if !snapshot.fetch(batch).await && wanted.manifests.is_empty() {
+            break;
+        }
+        collector.add(manifests::read(ctx, snapshot, wanted.manifests).await);
+    }
+    let actions = match snapshot.reader() {
+        Some(reader) => journal::actions(ctx, reader.context()),
+        None => Vec::new(),
+    };
+    Some(collector.finish(&input(ctx, snapshot, runbooks), &actions))
 }
 
 /// Reads one object as a masked piece of at most 16 kB. Of a Secret it has only the keys.

@@ -105,13 +105,14 @@ const GROUPS: [(&[&str], &str); 9] = [
 ];
 
 /// Descriptions of the keys in the guided view.
-const GUIDE: [(Act, &str); 12] = [
+const GUIDE: [(Act, &str); 13] = [
     (Act::Fix, "fix in Git"),
     (Act::NextPane, "evidence and fix, or the checks"),
     (Act::Down, "next cause"),
     (Act::Up, "previous cause"),
     (Act::Right, "scroll"),
     (Act::Container, "copy the next command"),
+    (Act::Evidence, "copy the evidence"),
     (Act::Order, "go to what it blocks"),
     (Act::Logs, "log with the evidence"),
     (Act::Inside, "check inside the container"),

@@ -97,6 +97,7 @@ const fn needs_object(act: Act) -> bool {
             | Act::PortForward
             | Act::Mark
             | Act::Copy
+            | Act::Evidence
             | Act::Edit
             | Act::Delete
     )

@@ -2,6 +2,7 @@
 
 pub(super) mod affected;
 mod checks;
+pub(super) mod copy;
 pub(super) mod evidence;
 mod healthy;
 mod parts;

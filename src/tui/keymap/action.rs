@@ -35,6 +35,8 @@ pub(crate) enum Act {
     SearchPrevious,
     Save,
     Copy,
+    /// Copy the evidence for an object.
+    Evidence,
     Diagnose,
     Fix,
     FixValue,

@@ -382,6 +382,13 @@ pub(super) const BINDINGS: &[Binding] = &[
         "copy the name or line",
     ),
     entry(
+        Act::Evidence,
+        KeyScope::Lists,
+        "copy-evidence",
+        &["C"],
+        "copy the evidence",
+    ),
+    entry(
         Act::Mark,
         KeyScope::Lists,
         "mark",

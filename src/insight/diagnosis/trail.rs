@@ -1,0 +1,76 @@
+//! The work behind a diagnosis, for a reader who wants to judge for themselves.
+
+use std::sync::Arc;
+
+use super::{
+    DiagnosisInput,
+    compare::{admission, difference::Difference, node, revision},
+    engine::context::Context,
+};
+use crate::domain::{Node, Object, ObjectRef, Pod, join_truncated};
+
+/// Maximum number of peers that are named.
+const MAX_PEERS: usize = 3;
+
+/// Returns every object that the rules examine for a subject, including those that they find healthy.
+pub(crate) fn examined(case: &DiagnosisInput<'_>, subject: &ObjectRef) -> Vec<ObjectRef> {
+    let mut cx = Context::new(*case, &Arc::default());
+    if let Some(object) = super::find(case.inventory, subject) {
+        super::diagnose_object(&mut cx, &object);
+    }
+    cx.seen().cloned().collect()
+}
+
+/// Returns how a pod or a node differs from what works, one line for each difference.
+pub(crate) fn differences(case: &DiagnosisInput<'_>, object: &Object) -> Vec<String> {
+    match object {
+        Object::Pod(pod) => of_pod(case, pod),
+        Object::Node(own) => of_node(case, own, &node::healthy_peers(case.inventory, own)),
+        _ => Vec::new(),
+    }
+}
+
+fn of_pod(case: &DiagnosisInput<'_>, pod: &Pod) -> Vec<String> {
+    let inventory = case.inventory;
+    let admitted = admission::changes(inventory, pod).unwrap_or_default();
+    let mut lines = labelled("compared with its template", &admitted);
+    if pod.is_ready() {
+        return lines;
+    }
+    if let Some(rollout) = revision::suspect(&Context::new(*case, &Arc::default()), pod) {
+        let state = match rollout.baseline_is_ready {
+            true => "has a ready pod",
+            false => "came before it",
+        };
+        let (new, old) = (rollout.number, rollout.baseline);
+        let label = format!("revision {new} compared with revision {old}, which {state}");
+        lines.extend(labelled(&label, &rollout.differences));
+    }
+    if let Some(own) = pod
+        .node
+        .as_ref()
+        .and_then(|name| inventory.nodes.find("", name))
+    {
+        let hosts = node::hosts_of_ready_replicas(inventory, pod);
+        if !hosts.is_empty() {
+            lines.push(format!("its replicas are ready on {}", names(&hosts)));
+        }
+        lines.extend(of_node(case, own, &hosts));
+    }
+    lines
+}
+
+fn of_node(case: &DiagnosisInput<'_>, own: &Node, peers: &[&Node]) -> Vec<String> {
+    let label = format!("node {} compared with {}", own.meta.name(), names(peers));
+    labelled(&label, &node::differences(case.inventory, own, peers))
+}
+
+fn names(nodes: &[&Node]) -> String {
+    let names: Vec<&str> = nodes.iter().map(|node| node.meta.name().as_str()).collect();
+    join_truncated(&names, MAX_PEERS)
+}
+
+fn labelled(label: &str, differences: &[Difference]) -> Vec<String> {
+    let line = |difference: &Difference| format!("{label}: {difference}");
+    differences.iter().map(line).collect()
+}

@@ -1,0 +1,162 @@
+//! The drafts of what the program found out: causes, checks, changes, alerts and incidents.
+
+use super::{
+    draft::{Draft, Line},
+    related::Related,
+};
+use crate::{
+    domain::ObjectRef,
+    insight::{
+        alerts::{Alerts, LinkedAlert},
+        diagnosis::{CheckResult, Diagnosis, DiagnosisInput},
+        incidents::Incident,
+        timeline::{self, TimedChange},
+    },
+    inventory::Inventory,
+};
+
+/// Returns the state of the subject, each cause, and the checks.
+pub(super) fn diagnosis(inventory: &Inventory, diagnosis: &Diagnosis) -> Vec<Draft> {
+    let state = format!("{}: {}", diagnosis.subject.short(), diagnosis.state);
+    let state = [state.as_str()]
+        .into_iter()
+        .chain(diagnosis.verdict(inventory));
+    let state = state.map(|line| Line::message(line, 0)).collect();
+    let mut drafts = vec![Draft::text("state", "State of the subject", 0, state)];
+    for (nth, cause) in (0..).zip(&diagnosis.causes) {
+        let mut lines = vec![
+            Line::message(&cause.title, 0),
+            Line::message(&format!("object: {}", cause.object.short()), 0),
+        ];
+        lines.extend(cause.evidence.iter().map(|found| {
+            Line::message(
+                &format!("{}{}: {}", found.side(), found.reference, found.quote),
+                1,
+            )
+        }));
+        lines.push(Line::message(&format!("why: {}", cause.why), 2));
+        let steps = cause.fix.steps.iter().filter(|_| nth == 0);
+        lines.extend(steps.map(|step| Line::message(&format!("step: {step}"), 3)));
+        let id = format!("cause:{}:{}", cause.id, cause.object.short());
+        let noun = if diagnosis.fault { "Cause" } else { "Note" };
+        let title = format!("{noun} {} of the rules ({})", nth + 1, cause.certainty());
+        drafts.push(Draft {
+            object: Some(cause.object.clone()),
+            ..Draft::text(&id, &title, 2 * nth, lines)
+        });
+    }
+    let checks = diagnosis.checks.iter().map(|check| {
+        let (result, rank) = match check.result {
+            CheckResult::Fail => ("failed", 0),
+            CheckResult::Unknown => ("unknown", 1),
+            CheckResult::Pass => ("passed", 2),
+            CheckResult::Skipped => ("skipped", 3),
+        };
+        Line::message(
+            &format!("{result}: {}: {}", check.title, check.detail),
+            rank,
+        )
+    });
+    drafts.push(Draft::text(
+        "checks",
+        "Checks of the rules",
+        1,
+        checks.collect(),
+    ));
+    drafts
+}
+
+/// Returns what changed around the subject and the object of its first cause.
+pub(super) fn changes(
+    input: &DiagnosisInput<'_>,
+    diagnosis: &Diagnosis,
+    actions: &[TimedChange],
+) -> Draft {
+    let of = |object: &ObjectRef| timeline::timeline(input.inventory, Some(object), actions);
+    let own = of(&diagnosis.subject);
+    let suspect = timeline::suspect(&own).map(|suspect| Line::message(&suspect.describe(), 0));
+    let others = diagnosis
+        .first()
+        .into_iter()
+        .flat_map(|cause| of(&cause.object));
+    let describe = |change: TimedChange| {
+        let (kind, object) = (change.kind.word(), change.object.short());
+        let text = format!("{:.0} {kind} {object}: {}", change.at, change.what);
+        (text, if change.kind.is_symptom() { 2 } else { 1 })
+    };
+    let mut changes: Vec<(String, u8)> = own.into_iter().chain(others).map(describe).collect();
+    changes.sort_unstable();
+    changes.dedup();
+    let lines = changes
+        .iter()
+        .rev()
+        .map(|(text, rank)| Line::message(text, *rank));
+    let lines = suspect.into_iter().chain(lines).collect();
+    Draft::text("changes", "What changed, the newest first", 2, lines)
+}
+
+/// Returns the incidents and the firing alerts that involve a related object, the closest first.
+pub(super) fn incidents_and_alerts(
+    inventory: &Inventory,
+    incidents: &[Incident],
+    related: &[Related],
+) -> [Draft; 2] {
+    let distance = |object: &ObjectRef| {
+        let found = related.iter().find(|found| found.object == *object)?;
+        u8::try_from(found.distance).ok()
+    };
+    let incident_lines = incidents.iter().filter_map(|incident| {
+        let objects = incident
+            .held_up()
+            .chain([&incident.root, &incident.subject]);
+        let rank = objects.filter_map(distance).min()?;
+        let since = incident.since.map(|since| format!(", since {since:.0}"));
+        let (root, since) = (incident.root.short(), since.unwrap_or_default());
+        let text = format!("{} ({root}{since}): {}", incident.title, incident.evidence);
+        Some((rank, text))
+    });
+    let linked = Alerts::link(inventory, incidents);
+    let firing = linked.iter().flat_map(|linked| &linked.firing);
+    let alert_lines =
+        firing.filter_map(|linked| Some((distance(linked.object.as_ref()?)?, alert(linked))));
+    let ranked = |mut lines: Vec<(u8, String)>| {
+        lines.sort_by_key(|(rank, _)| *rank);
+        lines
+            .iter()
+            .map(|(rank, text)| Line::message(text, *rank))
+            .collect::<Vec<_>>()
+    };
+    [
+        Draft::text(
+            "incidents",
+            "Incidents of these objects",
+            3,
+            ranked(incident_lines.collect()),
+        ),
+        Draft::text(
+            "alerts",
+            "Firing alerts of these objects",
+            2,
+            ranked(alert_lines.collect()),
+        ),
+    ]
+}
+
+fn alert(linked: &LinkedAlert) -> String {
+    let alert = &linked.alert;
+    let object = linked
+        .object
+        .as_ref()
+        .map(ObjectRef::short)
+        .unwrap_or_default();
+    let since = alert
+        .since
+        .map(|since| format!(" since {since:.0}"))
+        .unwrap_or_default();
+    let text = alert.description().or(alert.summary()).unwrap_or_default();
+    format!(
+        "{} ({}) on {object}{since}: {text}",
+        alert.name(),
+        linked.severity.as_str()
+    )
+}

@@ -1,0 +1,48 @@
+//! The key that copies the evidence for an object to the clipboard.
+
+use crate::{
+    domain::counted,
+    insight::evidence::Evidence,
+    tui::{
+        app::{App, Screen},
+        channel::Request,
+        msg::Effect,
+        selection::current,
+    },
+};
+
+/// Starts collecting the evidence for the subject of the diagnosis, or else for the selected object.
+pub(crate) fn request(app: &mut App) {
+    let object = match app.stack.last() {
+        Some(Screen::Guide(guide)) => Some(guide.subject.clone()),
+        _ => current(app),
+    };
+    let Some(object) = object else {
+        return app.notify("select an object to copy its evidence");
+    };
+    app.notify(format!("collecting the evidence for {}", object.short()));
+    let inventory = Box::new(app.inventory.clone());
+    app.outbox
+        .push(Request::Evidence(inventory, object, app.now));
+}
+
+/// Copies the evidence that was collected.
+pub(crate) fn on_reply(app: &mut App, result: Result<Box<Evidence>, String>) -> Vec<Effect> {
+    match result {
+        Ok(evidence) => {
+            let (subject, text) = (evidence.subject.short(), evidence.markdown());
+            let (pieces, size) = (
+                counted(evidence.pieces.len(), "piece"),
+                text.len().div_ceil(1000),
+            );
+            app.notify(format!(
+                "copied the evidence for {subject}: {pieces}, {size} kB"
+            ));
+            vec![Effect::Copy(text)]
+        }
+        Err(reason) => {
+            app.notify(format!("no evidence was copied: {reason}"));
+            Vec::new()
+        }
+    }
+}
