@@ -294,9 +294,11 @@ fn only_redbutton_writes_to_a_server() {
         r"Method::(POST|PUT|PATCH|DELETE)|\.(post|patch|delete)\(|\.put\(\s*(&?format!|&?url|&?path)",
     )
     .unwrap();
-    // access reviews and logins are POST requests that change nothing
-    let harmless =
-        Regex::new(r"(?i)selfsubject|self_subject|/session|access/ticket|token_endpoint").unwrap();
+    // access reviews, logins and questions to a model are POST requests that change nothing
+    let harmless = Regex::new(
+        r"(?i)selfsubject|self_subject|/session|access/ticket|token_endpoint|chat_endpoint",
+    )
+    .unwrap();
     let mut violations = Vec::new();
     // the lab is a server: it handles these methods
     for file in files_outside(&["redbutton", "lab"]) {

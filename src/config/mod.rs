@@ -1,5 +1,6 @@
 //! File schema, defaults, profiles, validation with line numbers, secret references.
 
+mod assistant;
 mod commands;
 mod load;
 mod locate;
@@ -14,6 +15,7 @@ mod template;
 mod validate;
 mod values;
 
+pub(crate) use assistant::AssistantConfig;
 pub use load::{ConfigError, load, parse};
 pub(crate) use load::{load_all, parse_all, read_text};
 pub use locate::error_at;

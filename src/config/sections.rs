@@ -8,7 +8,7 @@ use schemars::{JsonSchema, Schema};
 use serde::Deserialize;
 
 use super::{
-    Config, Field, Invalid, MonitoringConfig,
+    AssistantConfig, Config, Field, Invalid, MonitoringConfig,
     commands::{self, CommandConfig},
     expand,
 };
@@ -27,6 +27,8 @@ pub(crate) struct Sections {
     pub alertmanager: Option<MonitoringConfig>,
     /// The user's own commands, on keys.
     pub command: Vec<CommandConfig>,
+    /// The language model for `diagnose --ask` and the console.
+    pub assistant: Option<AssistantConfig>,
 }
 
 /// A local checkout of a Git repository.
@@ -49,7 +51,13 @@ impl RepositoryConfig {
 
 impl Sections {
     /// The top-level keys that belong to this struct.
-    pub(super) const NAMES: [&str; 4] = ["repository", "prometheus", "alertmanager", "command"];
+    pub(super) const NAMES: [&str; 5] = [
+        "repository",
+        "prometheus",
+        "alertmanager",
+        "command",
+        "assistant",
+    ];
 
     /// Returns `[prometheus]` and `[alertmanager]` with their names, as far as the file has them.
     pub(crate) fn monitoring(&self) -> impl Iterator<Item = (&'static str, &MonitoringConfig)> {
@@ -72,6 +80,9 @@ impl Sections {
             section.validate(&Field::top(name))?;
         }
         self.commands()?;
+        if let Some(assistant) = &self.assistant {
+            assistant.validate(&Field::top("assistant"))?;
+        }
         for (at, entry) in self.repository.iter().enumerate() {
             let mut earlier = self.repository.iter().take(at);
             let (key, why) = if entry.url.trim().is_empty() {

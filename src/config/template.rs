@@ -76,6 +76,18 @@ pub const TEMPLATE: &str = r##"# Configuration of redbutton. Every setting is op
 #: url = "https://git.example.com/lab/gitops.git"
 #: checkout = "~/gitops"
 
+# A language model for `redbutton diagnose SUBJECT --ask` and the console. Masked evidence is sent to it only
+# when you ask, and the first question is shown to you before it is sent.
+#: [assistant]
+#: url = "http://127.0.0.1:11434/v1"
+#: model = "qwen3:14b"
+# If the server needs an API key: token = { env = "MODEL_API_KEY" }
+# Or, in place of url and model, a program that reads standard input: command = ["llm", "-m", "NAME"]
+#: timeout = "3m"
+# Lower this for a model with a small context. The model can ask for more reading until its last round.
+#: max-evidence-kb = 60
+#: max-rounds = 3
+
 # Break-glass: how long changes stay enabled, and the delay before confirming a batch or data loss.
 #: [glass]
 #: minutes = 15

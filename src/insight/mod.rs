@@ -17,6 +17,7 @@ mod renewal;
 pub(crate) mod scaffold;
 mod status;
 mod storage_path;
+pub(crate) mod suggestion;
 mod superseded;
 pub mod symptoms;
 pub mod timeline;

@@ -2,6 +2,7 @@
 //! the local stores.
 
 pub(crate) mod approvals;
+pub(crate) mod assistant;
 pub(crate) mod backends;
 pub(crate) mod cleared;
 pub(crate) mod context;

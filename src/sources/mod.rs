@@ -2,6 +2,7 @@
 
 mod age;
 pub mod argocd;
+pub(crate) mod assistant;
 pub(crate) mod config_data;
 pub mod dump;
 pub mod kube;

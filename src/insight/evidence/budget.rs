@@ -11,9 +11,9 @@ use super::{
 use crate::text::clean;
 
 /// Maximum size of the evidence in bytes, as Markdown and as JSON.
-const MAX_BYTES: usize = 60_000;
-/// Room for the list of what was left out.
-const LEFT_OUT_BYTES: usize = 2_500;
+pub(crate) const MAX_BYTES: usize = 60_000;
+/// The list of what was left out has this fraction of the room.
+const LEFT_OUT_DIVISOR: usize = 24;
 /// Room for the heading and the preface.
 const FRAME_BYTES: usize = 1_500;
 /// The indentation and the comma that a piece gains inside the whole JSON document.
@@ -29,7 +29,7 @@ struct Accepted {
 }
 
 /// Returns the pieces, the closest first, and what was left out.
-pub(super) fn fit(mut drafts: Vec<Draft>) -> (Vec<Piece>, Vec<String>) {
+pub(super) fn fit(mut drafts: Vec<Draft>, max_bytes: usize) -> (Vec<Piece>, Vec<String>) {
     drafts.retain(|draft| !draft.lines.is_empty());
     drafts.sort_by_key(|draft| draft.distance);
     let mut offers = Vec::new();
@@ -40,7 +40,8 @@ pub(super) fn fit(mut drafts: Vec<Draft>) -> (Vec<Piece>, Vec<String>) {
     }
     offers.sort_unstable();
     let mut accepted: Vec<Option<Accepted>> = drafts.iter().map(|_| None).collect();
-    let mut room = MAX_BYTES - LEFT_OUT_BYTES - FRAME_BYTES;
+    let list_bytes = max_bytes / LEFT_OUT_DIVISOR;
+    let mut room = max_bytes.saturating_sub(list_bytes + FRAME_BYTES);
     for (_, allowance, index) in offers {
         let (piece, cut_lines) = drafts[index].cut(allowance);
         let bytes = size(&piece);
@@ -54,7 +55,7 @@ pub(super) fn fit(mut drafts: Vec<Draft>) -> (Vec<Piece>, Vec<String>) {
             });
         }
     }
-    let left_out = left_out(&drafts, &accepted);
+    let left_out = left_out(&drafts, &accepted, list_bytes);
     let pieces = accepted.into_iter().flatten().map(|done| done.piece);
     (pieces.collect(), left_out)
 }
@@ -65,7 +66,7 @@ fn size(piece: &Piece) -> usize {
     json.max(piece.markdown().len()) + NESTING_BYTES
 }
 
-fn left_out(drafts: &[Draft], accepted: &[Option<Accepted>]) -> Vec<String> {
+fn left_out(drafts: &[Draft], accepted: &[Option<Accepted>], max_bytes: usize) -> Vec<String> {
     let describe = |(draft, accepted): (&Draft, &Option<Accepted>)| {
         let (id, all) = (clean(&draft.id), draft.lines.len());
         match accepted.as_ref().map(|accepted| accepted.cut_lines) {
@@ -78,7 +79,7 @@ fn left_out(drafts: &[Draft], accepted: &[Option<Accepted>]) -> Vec<String> {
     let mut bytes = 0;
     let fits = |note: &&String| {
         bytes += serde_json::Value::from(note.as_str()).to_string().len() + "    ,\n".len();
-        bytes <= LEFT_OUT_BYTES
+        bytes <= max_bytes
     };
     let listed = notes.iter().take_while(fits).count();
     let more = notes.split_off(listed).len();

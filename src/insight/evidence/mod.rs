@@ -25,6 +25,7 @@ use super::{
 use crate::domain::{LogBook, LogKey, Lookup, ObjectRef};
 use related::Search;
 
+pub(crate) use budget::MAX_BYTES;
 pub(crate) use piece::{Evidence, Format, Piece};
 
 /// Maximum number of pods whose logs are read, besides those that the diagnosis read.
@@ -81,8 +82,13 @@ impl Collector {
         }
     }
 
-    /// Returns the evidence. `actions` are the changes in the journal.
-    pub(crate) fn finish(self, input: &DiagnosisInput<'_>, actions: &[TimedChange]) -> Evidence {
+    /// Returns evidence of at most `max_bytes`. `actions` are the changes in the journal.
+    pub(crate) fn finish(
+        self,
+        input: &DiagnosisInput<'_>,
+        actions: &[TimedChange],
+        max_bytes: usize,
+    ) -> Evidence {
         let (diagnosis, manifests) = (&self.diagnosis, &self.manifests);
         let related = self.search.run(input, manifests);
         let mut drafts = findings::diagnosis(input.inventory, diagnosis);
@@ -109,7 +115,7 @@ impl Collector {
         }
         let title = "Known cluster-scoped objects";
         drafts.push(coverage::names("names", title, 5, self.search.members("")));
-        let (pieces, left_out) = budget::fit(drafts);
+        let (pieces, left_out) = budget::fit(drafts, max_bytes);
         Evidence {
             subject: self.diagnosis.subject,
             at: input.now,

@@ -46,6 +46,17 @@ pub(crate) async fn collect(
     runbooks: &Runbooks,
     object: &ObjectRef,
 ) -> Option<Evidence> {
+    collect_within(ctx, snapshot, runbooks, object, evidence::MAX_BYTES).await
+}
+
+/// Like [`collect`], with another limit of the size.
+pub(crate) async fn collect_within(
+    ctx: &Ctx,
+    snapshot: &mut Snapshot,
+    runbooks: &Runbooks,
+    object: &ObjectRef,
+    max_bytes: usize,
+) -> Option<Evidence> {
     let diagnosis = investigate::diagnose_object(ctx, snapshot, runbooks, object).await?;
     let mut collector = Collector::new(&input(ctx, snapshot, runbooks), diagnosis);
     for _ in 0..ROUNDS {
@@ -64,7 +75,7 @@ pub(crate) async fn collect(
         Some(reader) => journal::actions(ctx, reader.context()),
         None => Vec::new(),
     };
-    Some(collector.finish(&input(ctx, snapshot, runbooks), &actions))
+    Some(collector.finish(&input(ctx, snapshot, runbooks), &actions, max_bytes))
 }
 
 /// Reads one object as a masked piece of at most 16 kB. Of a Secret it has only the keys.

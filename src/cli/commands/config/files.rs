@@ -38,6 +38,11 @@ pub(super) fn unusable(config: &Config, sections: &Sections) -> Vec<Invalid> {
         found.extend(secret(entry.at("password"), section.password.as_ref()));
         found.extend(authority(entry.at("ca-file"), section.ca_file.as_deref()));
     }
+    if let Some(section) = &sections.assistant {
+        let entry = Field::top("assistant");
+        found.extend(secret(entry.at("token"), section.token.as_ref()));
+        found.extend(authority(entry.at("ca-file"), section.ca_file.as_deref()));
+    }
     // the journal's files are created when they are first written, so they may be missing
     let (journal, field) = (&config.journal, Field::top("journal"));
     let mut report = |key: &str, path: &Path, error: Option<std::io::Error>| {

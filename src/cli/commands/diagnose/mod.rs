@@ -1,6 +1,8 @@
 //! `redbutton diagnose`: finds the cause of one object's problem, or lists all incidents.
 
+mod ask;
 mod inside;
+mod suggestion;
 mod ticket;
 mod unread_logs;
 
@@ -53,6 +55,13 @@ pub struct DiagnoseArgs {
     /// --read-only
     #[arg(long, requires = "subject")]
     inside: bool,
+    /// Also send the subject's masked evidence to the model of the configuration, and print its checked
+    /// suggestion. The diagnosis and the exit code stay the same
+    #[arg(long, requires = "subject")]
+    ask: bool,
+    /// Agree to the first question to this model, which is still printed, without being asked
+    #[arg(long, requires = "ask")]
+    yes: bool,
     /// Output format
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Text)]
     output: OutputFormat,
@@ -111,7 +120,12 @@ async fn diagnose_subject(
     match args.output {
         OutputFormat::Json => {
             let firing = firing.as_deref().map(alerts::list_json);
-            print_json(with_alerts(diagnosis_json(&diagnosis), firing), inventory);
+            let mut output = with_alerts(diagnosis_json(&diagnosis), firing);
+            if args.ask {
+                let asked = ask::ask(ctx, snapshot, runbooks, &object, args.yes).await;
+                ask::add_json(&mut output, &asked);
+            }
+            print_json(output, &snapshot.inventory);
         }
         OutputFormat::Text => {
             let hint = fix_hint(ctx, snapshot, runbooks, &diagnosis).await;
@@ -123,6 +137,11 @@ async fn diagnose_subject(
                 say!("\nFiring alerts\n   {}", alert_lines.join("\n   "));
             }
             dump::print_text(inventory);
+            if args.ask
+                && let Ok(found) = ask::ask(ctx, snapshot, runbooks, &object, args.yes).await
+            {
+                say!("\n{}", suggestion::text(&found));
+            }
         }
         OutputFormat::Markdown => {
             say!("{}", ticket::diagnosis(&diagnosis, inventory).trim_end());
@@ -133,6 +152,11 @@ async fn diagnose_subject(
                 );
             }
             dump::print_markdown(inventory);
+            if args.ask
+                && let Ok(found) = ask::ask(ctx, snapshot, runbooks, &object, args.yes).await
+            {
+                say!("\n{}", suggestion::section(&found).trim_end());
+            }
         }
     }
     if diagnosis.fault {

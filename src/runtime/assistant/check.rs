@@ -1,0 +1,233 @@
+//! Puts each claim of an answer through its check. Nothing is run or written.
+
+use crate::{
+    domain::ObjectRef,
+    gitops::SourceError,
+    insight::{
+        evidence::Evidence,
+        fix::{FieldValue, NoFix},
+        suggestion::{
+            Answer, AnsweredEdit, Command, Edit, EditStatus, NamedObject, ObjectStatus, Risk, Step,
+            Suggestion, check_quote, find_object,
+        },
+    },
+    journal::Registry,
+    redbutton::{
+        command::{Verdict, judge_line, runs_freely},
+        git::PreparedFix,
+    },
+    runtime::{
+        approvals,
+        context::Ctx,
+        evidence::{self, PieceError},
+        fix::{FixError, Fixer},
+        snapshot::Snapshot,
+    },
+    text::clean,
+};
+
+/// Checks an answer against the evidence that the model was given, and against the cluster.
+pub(super) async fn suggestion(
+    ctx: &Ctx,
+    snapshot: &Snapshot,
+    model: &str,
+    answer: Answer,
+    evidence: Evidence,
+    notes: Vec<String>,
+) -> Suggestion {
+    let subject = evidence.subject.clone();
+    let quotes = answer.quotes.iter();
+    let quotes = quotes.map(|quote| check_quote(&evidence, &quote.id, &quote.text));
+    let quotes = quotes.collect();
+    // Without the user's list, fewer commands count as harmless.
+    let registry = approvals::approved(ctx).unwrap_or_default();
+    let steps = answer.steps.into_iter().filter_map(|answered| {
+        let (text, line) = answered.into_parts();
+        step(&text, &line, &registry)
+    });
+    let steps = steps.collect();
+    let cause = answer.cause.trim().to_owned();
+    let reason = format!("Suggested by a model ({model}): {}", clean(&cause));
+    let mut edits = Vec::new();
+    for (object, values) in by_object(snapshot, &subject, answer.edits) {
+        edits.push(edit(ctx, snapshot, object, &values, &reason).await);
+    }
+    Suggestion {
+        object: object(ctx, snapshot, &subject, &answer.object).await,
+        subject,
+        model: model.into(),
+        cause,
+        explanation: answer.explanation.trim().into(),
+        quotes,
+        steps,
+        edits,
+        notes,
+        evidence,
+    }
+}
+
+/// Finds an object in the inventory, or else reads it, because not every kind is listed.
+async fn object(ctx: &Ctx, snapshot: &Snapshot, subject: &ObjectRef, name: &str) -> NamedObject {
+    let mut named = find_object(&snapshot.inventory, subject, name);
+    if let Some(object) = &named.reference
+        && matches!(named.status, ObjectStatus::NotChecked { .. })
+    {
+        match evidence::manifest(ctx, snapshot, object).await {
+            Ok(_) => named.status = ObjectStatus::Exists,
+            Err(PieceError::Absent(_)) if snapshot.is_live() => named.status = ObjectStatus::Absent,
+            Err(_) => {}
+        }
+    }
+    named
+}
+
+fn step(text: &str, line: &str, registry: &Registry) -> Option<Step> {
+    // What is classified is what the user sees.
+    let lines: Vec<_> = line.trim().lines().map(clean).collect();
+    let command = (!lines.is_empty()).then(|| command(lines.join("\n"), registry));
+    let text = text.trim().to_owned();
+    (command.is_some() || !text.is_empty()).then_some(Step { text, command })
+}
+
+fn command(line: String, registry: &Registry) -> Command {
+    let judgement = judge_line(&line, registry);
+    let risk = match judgement.verdict {
+        Verdict::Destructive => Risk::Destructive,
+        _ if runs_freely(&judgement) => Risk::ReadOnly,
+        _ => Risk::Change,
+    };
+    let reason = match (risk, judgement.verdict) {
+        (Risk::Change, Verdict::Allowed) if judgement.is_interpreted() => {
+            "a shell expands it".into()
+        }
+        _ => judgement.why,
+    };
+    Command { line, risk, reason }
+}
+
+/// Groups the edits, so that those of one object are checked together.
+fn by_object(
+    snapshot: &Snapshot,
+    subject: &ObjectRef,
+    edits: Vec<AnsweredEdit>,
+) -> Vec<(NamedObject, Vec<FieldValue>)> {
+    let mut groups: Vec<(NamedObject, Vec<FieldValue>)> = Vec::new();
+    for AnsweredEdit {
+        object,
+        path,
+        value,
+    } in edits
+    {
+        let object = find_object(&snapshot.inventory, subject, &object);
+        let value = FieldValue { path, value };
+        match groups.iter_mut().find(|(other, _)| *other == object) {
+            Some((_, values)) => values.push(value),
+            None => groups.push((object, vec![value])),
+        }
+    }
+    groups
+}
+
+async fn edit(
+    ctx: &Ctx,
+    snapshot: &Snapshot,
+    named: NamedObject,
+    values: &[FieldValue],
+    reason: &str,
+) -> Edit {
+    let describe = |FieldValue { path, value }: &FieldValue| match value.is_null() {
+        true => format!("remove {path}"),
+        false => format!("set {path} to {value}"),
+    };
+    let unchecked = Edit {
+        object: named.name.clone(),
+        changes: values.iter().map(describe).collect(),
+        proposal: None,
+        status: EditStatus::Rejected {
+            reason: named.status.label(),
+        },
+    };
+    let Some(object) = named
+        .reference
+        .filter(|_| named.status != ObjectStatus::Absent)
+    else {
+        return unchecked;
+    };
+    let fixer = match Fixer::new(ctx, snapshot.reader(), None) {
+        Ok(fixer) => fixer,
+        Err(err) => {
+            let reason = err.to_string();
+            let status = EditStatus::NotChecked { reason };
+            return Edit {
+                status,
+                ..unchecked
+            };
+        }
+    };
+    let inventory = &snapshot.inventory;
+    let proposal = match fixer
+        .propose_values(inventory, &object, values, reason)
+        .await
+    {
+        Ok(proposal) => proposal,
+        Err(err) => {
+            let status = failed(&err);
+            return Edit {
+                status,
+                ..unchecked
+            };
+        }
+    };
+    let prepared = fixer.prepare(inventory, proposal.clone()).await;
+    let status = prepared.map_or_else(|err| failed(&err), |fix| passed(&fix));
+    Edit {
+        object: proposal.object.short(),
+        proposal: (!matches!(status, EditStatus::Rejected { .. })).then_some(proposal),
+        status,
+        ..unchecked
+    }
+}
+
+fn passed(
+    PreparedFix {
+        proposal, patch, ..
+    }: &PreparedFix,
+) -> EditStatus {
+    let checks = patch.checks.iter().map(|check| {
+        let label = if check.ran { "Passed" } else { "Not run" };
+        format!("{label}: {}: {}", check.name, check.detail)
+    });
+    let notes = proposal.notes.iter().chain(&patch.notes);
+    let notes = notes.map(|note| format!("Note: {note}"));
+    let blockers = patch.blockers.iter().map(|why| format!("Blocked: {why}"));
+    EditStatus::Passed {
+        diff: patch.diff(),
+        checks: checks.chain(notes).chain(blockers).collect(),
+    }
+}
+
+/// Tells an edit that a check rejects from one whose checks lack an input.
+fn failed(err: &FixError) -> EditStatus {
+    let lacks_input = match err {
+        FixError::Source(source) => matches!(
+            **source,
+            SourceError::Git(_)
+                | SourceError::NoCheckout { .. }
+                | SourceError::ConfiguredCheckout(_)
+                | SourceError::NotFound { .. }
+                | SourceError::Read { .. }
+                | SourceError::Copy(_)
+        ),
+        FixError::NoFix(NoFix::Unreadable(_))
+        | FixError::NoManifest(_)
+        | FixError::Unreadable { .. }
+        | FixError::Dump(_)
+        | FixError::Task(_) => true,
+        _ => false,
+    };
+    let reason = err.to_string();
+    match lacks_input {
+        true => EditStatus::NotChecked { reason },
+        false => EditStatus::Rejected { reason },
+    }
+}
