@@ -1,7 +1,7 @@
 //! Takes a snapshot for non-interactive commands: from a dump, or from a live cluster once the
 //! initial lists are complete.
 
-use std::time::Duration;
+use std::{sync::Mutex, time::Duration};
 
 use tokio::sync::{mpsc, oneshot};
 
@@ -37,8 +37,8 @@ pub struct Snapshot {
     pub logs: LogBook,
     /// The time to treat as the current time.
     pub now: Time,
-    /// The files of a checkout, if the dump is one.
-    pub(crate) manifests: Option<Manifests>,
+    /// The files of a checkout, if the dump is one. The mutex lets tasks share a snapshot.
+    pub(crate) manifests: Option<Mutex<Manifests>>,
     reader: Option<KubeReader>,
     /// The source that was started for this snapshot. It stops when it is dropped.
     _source: Option<KubeSource>,
@@ -99,7 +99,7 @@ fn from_dump(ctx: &Ctx, path: &std::path::Path, secrets: &SecretAccess) -> Resul
         inventory: dump.inventory,
         logs: dump.logs,
         now: ctx.globals.now.unwrap_or(dump.now),
-        manifests,
+        manifests: manifests.map(Mutex::new),
         reader: None,
         _source: None,
         secrets: secrets.clone(),

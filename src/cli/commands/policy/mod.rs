@@ -2,6 +2,8 @@
 
 mod print;
 
+use std::sync::PoisonError;
+
 use clap::Args;
 
 use crate::{
@@ -34,7 +36,10 @@ pub async fn run(args: &PolicyArgs, ctx: &Ctx) -> Exit {
     let namespace = ctx.globals.namespace.clone();
     let (reader, now) = (snapshot.reader(), snapshot.now);
     let located = match &snapshot.manifests {
-        Some(manifests) => evaluate_manifests(ctx, manifests, namespace.as_deref(), now),
+        Some(manifests) => {
+            let manifests = manifests.lock().unwrap_or_else(PoisonError::into_inner);
+            evaluate_manifests(ctx, &manifests, namespace.as_deref(), now)
+        }
         None => Located {
             judgement: evaluate(ctx, snapshot.inventory.clone(), reader, namespace, now).await,
             sources: Vec::new(),

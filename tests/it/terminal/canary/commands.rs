@@ -20,6 +20,7 @@ const PATCH: &str = r#"kubectl patch secret leaky -p '{"stringData":{"password":
 fn runs(name: &str, command: &clap::Command) -> &'static [&'static [&'static str]] {
     match name {
         "diagnose" | "timeline" => &[&[], &[POD], &[APP]],
+        "evidence" => &[&[POD], &[APP]],
         "fix" => &[&[POD]],
         "advise" => &[&["ingress", "svc/homer/homer"]],
         "capture" => &[&["capture"]],
