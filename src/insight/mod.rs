@@ -7,6 +7,7 @@ pub mod capacity;
 pub(crate) mod certainty;
 mod deprecated;
 pub mod diagnosis;
+pub(crate) mod draft;
 mod drift;
 pub(crate) mod evidence;
 pub(crate) mod fix;

@@ -3,6 +3,7 @@
 
 mod check;
 mod consent;
+pub(crate) mod draft;
 mod error;
 mod model;
 mod reading;
