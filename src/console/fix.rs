@@ -112,6 +112,7 @@ impl FixWorker {
         let subject = match problem {
             Problem::Cause(diagnosis, index) => FixSubject::Cause(diagnosis, index),
             Problem::Finding(finding) => FixSubject::Finding(Box::new((*finding).clone())),
+            Problem::Suggested(proposal) => return Ok(*proposal),
             Problem::Values(object, values, reason) => {
                 return fixer
                     .propose_values(inventory, &object, &values, &reason)

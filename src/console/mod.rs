@@ -1,5 +1,6 @@
 //! The console runtime: connects the sources to the UI and runs the UI's effects.
 
+mod assistant;
 mod editor;
 mod evidence;
 mod fix;

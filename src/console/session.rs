@@ -145,6 +145,11 @@ impl Session {
         Ok(ctx)
     }
 
+    /// Forgets the scans so far, whose diagnoses and digests of logs depend on the runbooks.
+    pub(super) fn reset_scanner(&mut self) {
+        self.scanner = Arc::new(Mutex::new(Scanner::new((*self.dump_logs).clone())));
+    }
+
     /// Returns the name of the context.
     pub(super) fn context(&self) -> &str {
         self.kube.as_ref().map_or("", |kube| &kube.context)

@@ -2,9 +2,11 @@
 
 use std::collections::HashMap;
 
+use futures::FutureExt;
 use tokio::{sync::mpsc, task::JoinHandle};
 
 use super::{
+    assistant::{QuestionWorker, Questions},
     fix::FixWorker,
     forwards::Forwards,
     logs,
@@ -26,7 +28,8 @@ use crate::{
     sources::config_data::SecretAccess,
     sources::kube::LogQuery,
     tui::{
-        Effect, Incoming, LOG_TAIL, LogRequest, Msg, OperationRequest, Outgoing, Reply, Request,
+        AssistantRequest, Effect, Incoming, LOG_TAIL, LogRequest, Msg, OperationRequest, Outgoing,
+        Reply, Request,
     },
 };
 
@@ -49,6 +52,7 @@ pub(super) struct Worker {
     /// Started changes and their stop handles, by ID.
     changes: HashMap<u64, (JoinHandle<()>, Stop)>,
     forwards: Forwards,
+    questions: Questions,
     progress_log: Option<Result<ProgressLog, ProgressLogError>>,
     history: HistoryCache,
     secrets: SecretAccess,
@@ -74,6 +78,7 @@ impl Worker {
             logs: HashMap::new(),
             changes: HashMap::new(),
             forwards: Forwards::default(),
+            questions: Questions::default(),
             history: HistoryCache::default(),
             secrets: SecretAccess::NamesOnly,
         }
@@ -130,6 +135,7 @@ impl Worker {
         match request {
             // a context switch must not interrupt a write
             Request::Fix(request) if request.is_write() => drop(tokio::spawn(fixes.serve(request))),
+            Request::Assistant(id, request) => self.serve_question(id, request),
             Request::Fix(request) => self.session.read(fixes.serve(request)),
             Request::GitWays(id, inventory, ways) => {
                 self.session.read(fixes.locate(id, inventory, ways))
@@ -172,6 +178,29 @@ impl Worker {
             Request::Forward(request) => {
                 self.forwards
                     .serve(request, &self.ctx, self.replies.clone())
+            }
+        }
+    }
+
+    fn serve_question(&mut self, id: u64, request: AssistantRequest) {
+        match request {
+            AssistantRequest::Ask(inventory, subject, now) => {
+                let worker = QuestionWorker {
+                    id,
+                    ctx: self.ctx.clone(),
+                    runbooks: self.runbooks.clone(),
+                    ui: self.replies.clone(),
+                };
+                let snapshot = self.session.snapshot(*inventory, now);
+                let task = self.questions.open(worker, snapshot, subject);
+                self.session.read(task);
+            }
+            AssistantRequest::Consent => self.questions.signal(id, |signals| &signals.consent),
+            AssistantRequest::Learn => self.questions.signal(id, |signals| &signals.learn),
+            AssistantRequest::Close => self.questions.close(id),
+            AssistantRequest::Adopt(runbooks) => {
+                self.runbooks = std::future::ready(runbooks).boxed().shared();
+                self.session.reset_scanner();
             }
         }
     }

@@ -6,6 +6,7 @@ use std::{
 };
 
 use super::{
+    assistant::state::Question,
     channel::Request,
     chrome::{
         state::{Input, Picker},
@@ -117,6 +118,8 @@ pub struct App {
     pub(super) scans: ScanState,
     /// The fixes that are shown, and those that are committed and still followed, by ID.
     pub(super) fixes: BTreeMap<u64, Fix>,
+    /// The questions to the assistant, by ID.
+    pub(super) questions: BTreeMap<u64, Question>,
     /// The policy findings, while they are shown.
     pub(super) policy_results: Option<PolicyResult>,
     /// The scope of the policy check that is running.
@@ -147,6 +150,8 @@ pub(super) enum Screen {
     Guide(Box<Guide>),
     /// The fix with this ID.
     Fix(u64),
+    /// The question to the assistant with this ID.
+    Assistant(u64),
 }
 
 /// Data that is periodically computed from the inventory.
@@ -217,6 +222,7 @@ impl App {
             glass_minutes: 15,
             scans: ScanState::default(),
             fixes: BTreeMap::new(),
+            questions: BTreeMap::new(),
             policy_results: None,
             running_policy_check: None,
             sort_orders: BTreeMap::new(),
@@ -310,6 +316,7 @@ impl App {
             || self.tray.running_count() > 0
             || glass.is_some()
             || !self.requests.is_empty()
+            || self.questions.values().any(Question::is_running)
     }
 
     /// Closes everything that would be drawn over a dialog: the picker, the help and the input

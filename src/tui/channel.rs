@@ -7,6 +7,7 @@
 use std::time::Duration;
 
 use super::{
+    assistant::protocol::{AssistantReply, AssistantRequest},
     edit::protocol::{EditReply, EditRequest},
     fix::protocol::{FixReply, FixRequest},
     forwards::protocol::{ForwardEvent, ForwardRequest},
@@ -30,6 +31,8 @@ use crate::{
 
 /// Work that the UI asks the console to do.
 pub(crate) enum Request {
+    /// A request about the question with this ID.
+    Assistant(u64, AssistantRequest),
     Fix(FixRequest),
     /// Look up the files for the "Git way" lines of the dialog with this ID.
     GitWays(u64, Box<Inventory>, Vec<GitWay>),
@@ -51,6 +54,7 @@ impl Request {
     /// Returns the reply that ends the request without running it.
     pub(crate) fn refuse(self, reason: &str) -> Reply {
         match self {
+            Self::Assistant(id, _) => Reply::Assistant(id, AssistantReply::Failed(reason.into())),
             Self::Fix(request) => Reply::Fix(request.refuse(reason)),
             Self::GitWays(id, ..) => Reply::GitWays(id, Vec::new()),
             Self::PlanPush(id, ..) => Reply::PushPlanned(id, None),
@@ -71,6 +75,7 @@ impl Request {
 
 /// A result of a [`Request`].
 pub(crate) enum Reply {
+    Assistant(u64, AssistantReply),
     Fix(FixReply),
     /// The texts of the "Git way" lines.
     GitWays(u64, Vec<String>),

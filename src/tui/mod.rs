@@ -2,6 +2,7 @@
 
 mod alerts;
 mod app;
+mod assistant;
 mod channel;
 mod chrome;
 mod deprecated;
@@ -32,6 +33,7 @@ mod widgets;
 
 pub use crate::text::{bytes, clean, seconds, wrap};
 pub use app::{App, StartMode};
+pub(crate) use assistant::protocol::{AssistantReply, AssistantRequest, Disclosure, SavedDraft};
 pub(crate) use channel::{Incoming, Outgoing, Reply, Request};
 pub use deprecated::*;
 pub(crate) use edit::protocol::{EditReply, EditRequest};

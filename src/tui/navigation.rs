@@ -67,6 +67,11 @@ pub(super) fn move_cursor(app: &mut App, by: isize) {
             guide.offset = guide.offset.saturating_add_signed(by / 2);
         }
         Some(Screen::Guide(guide)) => guide.move_selection(by),
+        Some(Screen::Assistant(id)) => {
+            if let Some(question) = app.questions.get_mut(id) {
+                question.offset = question.offset.saturating_add_signed(by);
+            }
+        }
         Some(Screen::Fix(id)) => {
             if let Some(fix) = app.fixes.get_mut(id) {
                 fix.offset = fix.offset.saturating_add_signed(by);
@@ -244,6 +249,7 @@ pub(super) fn key_scope(app: &App) -> KeyScope {
         Some(Screen::Text(_)) => KeyScope::Texts,
         Some(Screen::Guide(_)) => KeyScope::Guide,
         Some(Screen::Fix(_)) => KeyScope::Fix,
+        Some(Screen::Assistant(_)) => KeyScope::Assistant,
         _ => KeyScope::Lists,
     }
 }

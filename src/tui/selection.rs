@@ -22,6 +22,7 @@ pub(crate) fn current(app: &App) -> Option<ObjectRef> {
             )
         }
         Some(Screen::Text(view)) => Some(view.about.clone()),
+        Some(Screen::Assistant(id)) => app.questions.get(id).map(|question| question.object()),
         Some(Screen::Fix(id)) => app.fixes.get(id).map(|fix| fix.object()),
         Some(Screen::Guide(guide)) => Some(
             guide

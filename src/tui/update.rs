@@ -5,6 +5,7 @@ use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use super::{
     alerts,
     app::{App, Derived, PANES, Screen},
+    assistant,
     channel::Reply,
     chrome::{command_bar, help, picker, state::InputKind},
     detail::{argocd::status_key, line::DetailLine},
@@ -65,6 +66,7 @@ pub fn update(app: &mut App, msg: Msg) -> Vec<Effect> {
 /// Applies a reply to the state and returns the resulting effects.
 pub(super) fn on_reply(app: &mut App, reply: Reply) -> Vec<Effect> {
     match reply {
+        Reply::Assistant(id, reply) => assistant::update::on_reply(app, id, reply),
         Reply::Fix(reply) => fix::update::on_reply(app, reply),
         Reply::GitWays(id, texts) => plan_dialog::on_git_ways(app, id, texts),
         Reply::PushPlanned(id, found) => return command::on_push_planned(app, id, found),
@@ -142,6 +144,7 @@ fn step(app: &mut App, msg: Msg) -> Vec<Effect> {
             what_if::refresh(app);
             let effects = scan_if_due(app);
             fix::update::observe(app);
+            assistant::update::observe(app);
             return effects;
         }
         Msg::Surveyed(scan, took) => apply_scan(app, (*scan).into(), took),
@@ -209,6 +212,7 @@ fn switch_context(app: &mut App, next: ContextSwitch) -> Vec<Effect> {
     app.scans = ScanState::default();
     app.actions.clear();
     app.fixes.clear();
+    app.questions.clear();
     app.modal = None;
     app.close_overlays();
     app.notify(format!("context {}", next.context));
@@ -255,6 +259,9 @@ fn on_key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
 
 fn perform(app: &mut App, act: Act) -> Vec<Effect> {
     if let Some(effects) = alerts::keys::perform(app, act) {
+        return effects;
+    }
+    if let Some(effects) = assistant::keys::perform(app, act) {
         return effects;
     }
     let page = isize::try_from(app.page.max(2) - 1).unwrap_or(20);

@@ -65,7 +65,7 @@ pub(crate) fn begin_filter(app: &mut App) {
     match app.stack.last() {
         Some(Screen::Text(_)) => begin(app, InputKind::Search),
         Some(Screen::Table(_)) => begin(app, InputKind::Filter),
-        Some(Screen::Detail(_) | Screen::Guide(_) | Screen::Fix(_)) => {}
+        Some(Screen::Detail(_) | Screen::Guide(_) | Screen::Fix(_) | Screen::Assistant(_)) => {}
         None => {
             zoom(app, app.pane);
             begin(app, InputKind::Filter);

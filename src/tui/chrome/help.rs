@@ -105,8 +105,9 @@ const GROUPS: [(&[&str], &str); 9] = [
 ];
 
 /// Descriptions of the keys in the guided view.
-const GUIDE: [(Act, &str); 13] = [
+const GUIDE: &[(Act, &str)] = &[
     (Act::Fix, "fix in Git"),
+    (Act::Ask, "ask the assistant"),
     (Act::NextPane, "evidence and fix, or the checks"),
     (Act::Down, "next cause"),
     (Act::Up, "previous cause"),
@@ -119,6 +120,17 @@ const GUIDE: [(Act, &str); 13] = [
     (Act::Timeline, "what changed, and when"),
     (Act::Change, "actions on the cause"),
     (Act::WhatIf, "what if: would it fit?"),
+];
+
+/// Descriptions of the keys on the assistant's screen.
+const ASSISTANT: &[(Act, &str)] = &[
+    (Act::AskSend, "send what is shown"),
+    (Act::AskCancel, "cancel the question"),
+    (Act::Ask, "ask again"),
+    (Act::Fix, "its edits as a fix in Git"),
+    (Act::NextPane, "next command"),
+    (Act::AskRun, "put it in the command bar"),
+    (Act::Learn, "save as a draft runbook"),
 ];
 
 /// One entry of the help.
@@ -141,8 +153,12 @@ fn keys(app: &App, cells: usize) -> Vec<Line<'static>> {
     let texts = ("In logs and text views", entries_for(KeyScope::Texts));
     let sections = match key_scope(app) {
         KeyScope::Guide => vec![
-            ("In the guided view", in_guide(app)),
-            ("Everywhere", everywhere(&GUIDE)),
+            ("In the guided view", described(app, GUIDE)),
+            ("Everywhere", everywhere(GUIDE)),
+        ],
+        KeyScope::Assistant => vec![
+            ("With the assistant", described(app, ASSISTANT)),
+            ("Everywhere", everywhere(&[])),
         ],
         KeyScope::Fix => vec![
             ("On the fix screen", entries_for(KeyScope::Fix)),
@@ -176,8 +192,8 @@ fn of_user(app: &App) -> Vec<Entry> {
     entries.collect()
 }
 
-fn in_guide(app: &App) -> Vec<Entry> {
-    let entries = GUIDE.iter().map(|(act, description)| Entry {
+fn described(app: &App, keys: &[(Act, &str)]) -> Vec<Entry> {
+    let entries = keys.iter().map(|(act, description)| Entry {
         keys: short(app.keys.key(*act)),
         description: (*description).into(),
         group: None,

@@ -2,11 +2,12 @@
 
 use crate::{
     domain::{Kind, ObjectRef},
-    insight::alerts::is_alert,
+    insight::{alerts::is_alert, certainty::Certainty, diagnosis::Cause},
     redbutton::Action,
     tui::{
         alerts,
         app::{App, Screen},
+        assistant,
         diagnosis::{affected, state::Guide},
         fix, forwards,
         interactive::{self, state::Purpose},
@@ -64,11 +65,15 @@ pub(crate) fn hints(app: &App) -> Vec<Hint> {
                 Act::Right => guide.scrolls,
                 Act::Order => !affected::blocked_objects(app).is_empty(),
                 Act::Container => guide.has_command(),
+                Act::Ask => guide.current().is_some_and(is_unconfirmed),
                 Act::Inside => interactive::can_inspect(app, &guide.subject),
                 Act::Change => current(app).is_some_and(|object| can_change(app, &object)),
                 Act::Logs => guide.log_evidence().is_some() || logs::selection_has_log(app),
                 _ => true,
             })
+            .collect(),
+        Some(Screen::Assistant(_)) => all
+            .filter(|(act, _)| assistant::keys::applies(app, *act))
             .collect(),
         Some(Screen::Fix(_)) => all
             .filter(|(act, _)| fix::keys::applies(app, *act))
@@ -82,12 +87,17 @@ pub(crate) fn hints(app: &App) -> Vec<Hint> {
     }
 }
 
+fn is_unconfirmed(cause: &Cause) -> bool {
+    cause.certainty() != Certainty::Confirmed.as_str()
+}
+
 const fn needs_object(act: Act) -> bool {
     matches!(
         act,
         Act::Open
             | Act::Diagnose
             | Act::Fix
+            | Act::Ask
             | Act::Change
             | Act::Timeline
             | Act::Yaml
@@ -173,6 +183,7 @@ const INCIDENTS: &[Hint] = &[
     (Act::Side, "details"),
     (Act::Yaml, "yaml"),
     (Act::Logs, "logs"),
+    (Act::Ask, "ask"),
     (Act::Back, "back"),
     (Act::Help, "keys"),
 ];
@@ -254,6 +265,17 @@ const FIX: &[Hint] = &[
     (Act::Back, "back"),
     (Act::Help, "keys"),
 ];
+const ASSISTANT: &[Hint] = &[
+    (Act::AskSend, "send"),
+    (Act::AskCancel, "cancel"),
+    (Act::Learn, "save runbook"),
+    (Act::Fix, "fix"),
+    (Act::AskRun, "command"),
+    (Act::NextPane, "next"),
+    (Act::Ask, "ask again"),
+    (Act::Back, "back"),
+    (Act::Help, "keys"),
+];
 
 fn of_screen(top: Option<&Screen>) -> &'static [Hint] {
     match top {
@@ -272,6 +294,7 @@ fn of_screen(top: Option<&Screen>) -> &'static [Hint] {
         Some(Screen::Text(_)) => TEXT,
         Some(Screen::Guide(guide)) => of_guide(guide),
         Some(Screen::Fix(_)) => FIX,
+        Some(Screen::Assistant(_)) => ASSISTANT,
     }
 }
 
@@ -294,6 +317,7 @@ const ALERT: &[Hint] = &[
 ];
 const ONE_CAUSE: &[Hint] = &[
     (Act::Fix, "fix"),
+    (Act::Ask, "ask"),
     (Act::Container, "copy command"),
     (Act::NextPane, "checks"),
     (Act::Order, "blocked"),
@@ -307,6 +331,7 @@ const ONE_CAUSE: &[Hint] = &[
 ];
 const SEVERAL_CAUSES: &[Hint] = &[
     (Act::Fix, "fix"),
+    (Act::Ask, "ask"),
     (Act::Container, "copy command"),
     (Act::NextPane, "checks"),
     (Act::Order, "blocked"),

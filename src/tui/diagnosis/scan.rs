@@ -261,13 +261,27 @@ fn continues_as_other_incident(scan: &SharedScan, old: &Incident) -> bool {
 }
 
 /// Whether two incidents, from different scans, report the same problem.
-pub(crate) fn is_same_problem(old: &Incident, new: &Incident) -> bool {
+fn is_same_problem(old: &Incident, new: &Incident) -> bool {
     if old.is_alert() || new.is_alert() {
         return old.id == new.id;
     }
     let title_pattern =
         |incident: &Incident| incident.title.replace(|c: char| c.is_ascii_digit(), "");
     new.root == old.root || new.subject == old.subject || title_pattern(new) == title_pattern(old)
+}
+
+/// Returns whether the incident is resolved, if that is known. An incident can continue under
+/// another ID, which then replaces it.
+pub(crate) fn follow_incident(incident: &mut Option<Incident>, app: &App) -> Option<bool> {
+    let (old, scan) = incident.as_ref().zip(app.scans.found.as_ref())?;
+    let same = scan.incidents.iter().find(|new| new.id == old.id);
+    let same = same.or_else(|| scan.incidents.iter().find(|new| is_same_problem(old, new)));
+    if let Some(open) = same {
+        *incident = Some(open.clone());
+        return Some(false);
+    }
+    let mut resolved = app.scans.closed.iter();
+    resolved.any(|closed| closed.id == old.id).then_some(true)
 }
 
 /// Opens the guided view of the selected object.

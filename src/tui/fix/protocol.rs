@@ -17,6 +17,8 @@ pub(crate) enum Problem {
     Finding(Arc<Finding>),
     /// Given values for fields of an object, and the reason for them.
     Values(ObjectRef, Vec<FieldValue>, String),
+    /// Whatever the edits that a model suggests are meant to fix.
+    Suggested(Box<Proposal>),
 }
 
 impl Problem {
@@ -31,6 +33,7 @@ impl Problem {
             }
             Self::Finding(finding) => finding.object.object(),
             Self::Values(object, ..) => object.clone(),
+            Self::Suggested(proposal) => proposal.object.clone(),
         }
     }
 
@@ -43,6 +46,7 @@ impl Problem {
             }
             (Self::Finding(a), Self::Finding(b)) => (&a.id, &a.object) == (&b.id, &b.object),
             (Self::Values(a, first, _), Self::Values(b, second, _)) => (a, first) == (b, second),
+            (Self::Suggested(a), Self::Suggested(b)) => a == b,
             _ => false,
         }
     }

@@ -6,7 +6,7 @@ use super::{
     steps, watch,
 };
 use crate::{
-    domain::ObjectRef,
+    domain::{ObjectRef, edit::Proposal},
     insight::{
         diagnosis::Diagnosis,
         incidents::{Incident, SharedScan},
@@ -31,6 +31,17 @@ pub(crate) fn open(app: &mut App) {
         let key = app.keys.key(Act::Diagnose);
         return app.notify(format!("no cause or finding to fix here: {key} diagnoses"));
     };
+    resume_or_begin(app, fix);
+}
+
+/// Opens the fix for edits that a model suggests for an incident.
+pub(crate) fn open_suggested(app: &mut App, proposal: Proposal, incident: Option<Incident>) {
+    let title = format!("the model's edit of {}", proposal.object.short());
+    let problem = Problem::Suggested(Box::new(proposal));
+    resume_or_begin(app, Fix::new(title, problem, incident));
+}
+
+fn resume_or_begin(app: &mut App, fix: Fix) {
     if let Some(id) = under_way(app, &fix) {
         return app.stack.push(Screen::Fix(id));
     }

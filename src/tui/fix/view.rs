@@ -93,7 +93,7 @@ fn draw_patch(frame: &mut Frame<'_>, area: Rect, app: &App, fix: &Fix) -> usize 
 }
 
 /// Renders lines under a heading, one cell from the border.
-fn section(
+pub(crate) fn section(
     app: &App,
     head: &'static str,
     lines: Vec<MarkedLine>,

@@ -6,8 +6,8 @@ use super::{
 };
 use crate::{
     domain::{App as Application, Phase, SyncStatus, short_revision},
-    insight::{incidents::Incident, policy::Finding},
-    tui::{app::App, diagnosis::scan::is_same_problem},
+    insight::policy::Finding,
+    tui::{app::App, diagnosis::scan::follow_incident},
 };
 
 /// Returns how far Argo CD has got with a commit.
@@ -42,24 +42,12 @@ pub(super) fn observe(fix: &mut Fix, app: &App) {
         fix.rollout = application.map_or(Rollout::Unknown, |found| rollout(found, commit));
     }
     let is_resolved = match &fix.problem {
-        Problem::Cause(..) | Problem::Values(..) => follow_incident(&mut fix.incident, app),
+        Problem::Cause(..) | Problem::Values(..) | Problem::Suggested(_) => {
+            follow_incident(&mut fix.incident, app)
+        }
         Problem::Finding(finding) => is_finding_gone(finding, app),
     };
     fix.is_resolved = is_resolved.unwrap_or(fix.is_resolved);
-}
-
-/// Returns whether the incident is resolved, if that is known. An incident can continue under
-/// another ID, which then replaces it.
-fn follow_incident(incident: &mut Option<Incident>, app: &App) -> Option<bool> {
-    let (old, scan) = incident.as_ref().zip(app.scans.found.as_ref())?;
-    let same = scan.incidents.iter().find(|new| new.id == old.id);
-    let same = same.or_else(|| scan.incidents.iter().find(|new| is_same_problem(old, new)));
-    if let Some(open) = same {
-        *incident = Some(open.clone());
-        return Some(false);
-    }
-    let mut resolved = app.scans.closed.iter();
-    resolved.any(|closed| closed.id == old.id).then_some(true)
 }
 
 /// Returns whether the latest policy run lacks the finding, if a run has covered its object.

@@ -45,6 +45,11 @@ pub(crate) enum Act {
     FixPush,
     FixRefresh,
     FixSync,
+    Ask,
+    AskSend,
+    AskCancel,
+    AskRun,
+    Learn,
     Timeline,
     WhatIf,
     Policy,
@@ -80,6 +85,8 @@ pub(crate) enum KeyScope {
     Guide,
     /// The fix screen.
     Fix,
+    /// The assistant's screen: its own bindings, then the list bindings.
+    Assistant,
 }
 
 impl KeyScope {

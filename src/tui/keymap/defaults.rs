@@ -189,6 +189,20 @@ pub(super) const BINDINGS: &[Binding] = &[
     ),
     entry(Act::Fix, KeyScope::Lists, "fix", &["f"], "fix in Git"),
     entry(
+        Act::Ask,
+        KeyScope::Lists,
+        "ask",
+        &["A"],
+        "ask the assistant",
+    ),
+    entry(
+        Act::Learn,
+        KeyScope::Lists,
+        "learn",
+        &["K"],
+        "keep its answer: runbook",
+    ),
+    entry(
         Act::Timeline,
         KeyScope::Lists,
         "timeline",
@@ -430,5 +444,26 @@ pub(super) const BINDINGS: &[Binding] = &[
         "fix-sync",
         &["s"],
         "sync the app",
+    ),
+    entry(
+        Act::AskSend,
+        KeyScope::Assistant,
+        "ask-send",
+        &["S"],
+        "send what is shown",
+    ),
+    entry(
+        Act::AskCancel,
+        KeyScope::Assistant,
+        "ask-cancel",
+        &["c"],
+        "cancel the question",
+    ),
+    entry(
+        Act::AskRun,
+        KeyScope::Assistant,
+        "ask-run",
+        &["r"],
+        "command to the command bar",
     ),
 ];

@@ -9,7 +9,7 @@ use crate::tui::app::Screen;
 /// `s` a shell where nothing sorts.
 pub(in crate::tui) fn on_screen(screen: Option<&Screen>, key: KeyEvent, bound: Act) -> Act {
     match (key.code, bound, screen) {
-        (_, _, Some(Screen::Text(_) | Screen::Fix(_))) => bound,
+        (_, _, Some(Screen::Text(_) | Screen::Fix(_) | Screen::Assistant(_))) => bound,
         (KeyCode::Char('l'), Act::Right, None | Some(Screen::Guide(_))) => bound,
         (KeyCode::Char('l'), Act::Right, _) => Act::Logs,
         (KeyCode::Char('s'), Act::Sort, None | Some(Screen::Detail(_) | Screen::Guide(_))) => {

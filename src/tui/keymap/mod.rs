@@ -109,6 +109,7 @@ impl Keymap {
             KeyScope::Guide => at(KeyScope::Lists)
                 .or_else(|| at(KeyScope::Guide))
                 .or_else(|| at(KeyScope::Texts)),
+            KeyScope::Assistant => at(KeyScope::Assistant).or_else(|| at(KeyScope::Lists)),
             place => at(place),
         };
         here.map(|(_, act)| *act)

@@ -3,6 +3,7 @@
 
 use crate::support::pty;
 mod actions;
+mod ask;
 mod backup;
 mod canary;
 mod delete;

@@ -1,0 +1,51 @@
+//! The requests of the assistant's screen, and their replies.
+
+use std::{path::PathBuf, sync::Arc};
+
+use crate::{
+    domain::{ObjectRef, Time},
+    insight::{diagnosis::Runbooks, draft::Draft, suggestion::Suggestion},
+    inventory::Inventory,
+};
+
+/// A request about one question.
+pub(crate) enum AssistantRequest {
+    /// Collect the evidence for an object and ask about it.
+    Ask(Box<Inventory>, ObjectRef, Time),
+    /// The user agrees to send what was shown.
+    Consent,
+    /// Save the suggestion as a draft runbook.
+    Learn,
+    /// Stop, and forget the evidence.
+    Close,
+    /// Diagnose with these runbooks from now on.
+    Adopt(Arc<Runbooks>),
+}
+
+/// What has happened to a question.
+pub(crate) enum AssistantReply {
+    NotConfigured {
+        config_file: PathBuf,
+    },
+    /// Nothing is sent until [`AssistantRequest::Consent`].
+    NeedsConsent(Disclosure),
+    Progress(String),
+    Answered(Box<Suggestion>),
+    Failed(String),
+    Saved(Box<SavedDraft>, Arc<Runbooks>),
+    NotSaved(String),
+}
+
+/// What would be sent, and where.
+pub(crate) struct Disclosure {
+    pub destination: String,
+    /// What else the user agrees to.
+    pub terms: String,
+    pub message: String,
+}
+
+/// A draft runbook and its file.
+pub(crate) struct SavedDraft {
+    pub draft: Draft,
+    pub file: PathBuf,
+}
