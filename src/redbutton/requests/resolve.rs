@@ -207,10 +207,14 @@ impl ActionName {
 
 impl ResolvedChange {
     /// Describes the change in the console's words.
-    pub(crate) fn describe(&self) -> String {
+    pub(crate) fn describe(&self, inventory: &Inventory, now: Time) -> String {
         match self {
             Self::Deletion(object) => format!("delete {}", object.short()),
-            Self::Action(action, object) => format!("{}: {}", object.short(), action.describe()),
+            Self::Action(action, object) => {
+                let guest = inventory.guest(object);
+                let words = guest.map_or_else(|| action.describe(), |it| action.words_for(it, now));
+                format!("{}: {words}", object.short())
+            }
             Self::Command(judgement) => format!("$ {}", judgement.line),
             Self::Fix(fix) => format!("fix {} in Git", fix.object.short()),
         }

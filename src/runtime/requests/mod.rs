@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use super::{context::Ctx, snapshot::kube_settings};
-pub(crate) use crate::redbutton::requests::{Change, ChangeRequest, RequestOutcome};
+pub(crate) use crate::redbutton::requests::{ChangeRequest, RequestOutcome};
 use crate::{
     redbutton::requests::{Origin, Submission, send},
     sources::kube,

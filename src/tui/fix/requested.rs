@@ -3,7 +3,7 @@
 use super::{
     protocol::Problem,
     state::Fix,
-    update::{begin, incident_of, of_cause, under_way},
+    update::{begin, of_cause, under_way},
 };
 use crate::{
     domain::ObjectRef,
@@ -34,7 +34,7 @@ pub(crate) fn find(app: &App, wanted: &RequestedFix, reason: &str) -> Result<Fix
             .scans
             .found
             .as_ref()
-            .and_then(|scan| incident_of(scan, object));
+            .and_then(|scan| scan.incident_of(object));
         Fix::new(title, problem, incident.cloned())
     };
     match under_way(app, &fix) {

@@ -7,10 +7,7 @@ use super::{
 };
 use crate::{
     domain::{ObjectRef, edit::Proposal},
-    insight::{
-        diagnosis::Diagnosis,
-        incidents::{Incident, SharedScan},
-    },
+    insight::{diagnosis::Diagnosis, incidents::Incident},
     redbutton::{
         Outcome,
         git::{ConfirmedGit, GitChange, GitOutcome},
@@ -86,23 +83,16 @@ fn selected(app: &App) -> Option<Fix> {
 /// Returns the fix for one cause of a diagnosis.
 pub(super) fn of_cause(app: &App, diagnosis: &Diagnosis, index: usize) -> Option<Fix> {
     let (scan, cause) = (app.scans.found.as_ref()?, diagnosis.causes.get(index)?);
-    let mut incidents = scan.incidents.iter();
-    let incident = incidents
-        .find(|one| one.root == cause.object && *one.cause == *cause.id)
-        .or_else(|| incident_of(scan, &diagnosis.subject));
+    let find = |test: &dyn Fn(&Incident) -> bool| scan.incidents.iter().find(|one| test(one));
+    let incident = find(&|one| one.root == cause.object && *one.cause == *cause.id)
+        .or_else(|| find(&|one| one.subject == diagnosis.subject))
+        .or_else(|| find(&|one| one.held_up().any(|object| *object == diagnosis.subject)));
     let problem = Problem::Cause(Box::new(diagnosis.clone()), index);
     Some(Fix::new(
         cause.title.to_string(),
         problem,
         incident.cloned(),
     ))
-}
-
-/// Returns the incident that is about an object, or else one that blocks it.
-pub(super) fn incident_of<'a>(scan: &'a SharedScan, object: &ObjectRef) -> Option<&'a Incident> {
-    let find = |test: &dyn Fn(&Incident) -> bool| scan.incidents.iter().find(|one| test(one));
-    find(&|one| one.subject == *object)
-        .or_else(|| find(&|one| one.held_up().any(|blocked| blocked == object)))
 }
 
 /// Returns the fix on the screen, with its ID.

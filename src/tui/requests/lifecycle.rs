@@ -156,7 +156,7 @@ fn outcome(app: &App, request: &PendingRequest, effects: &[Effect]) -> Option<Re
             let reason = request.objection.as_ref().or(notice);
             let reason = reason.map_or("cancelled", String::as_str);
             Some(RequestOutcome::Refused(format!(
-                "the user opened it and did not confirm it: {reason}"
+                "the user opened it and did not confirm it ({reason})"
             )))
         }
         Stage::Running(id) => {

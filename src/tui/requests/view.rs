@@ -94,7 +94,8 @@ fn entry(
         Some(_) => ('▶', theme.selected()),
         None => (' ', theme.text()),
     };
-    let change = Masked::command(&request.change.describe()).into_string();
+    let change = request.change.describe(&app.inventory, app.now);
+    let change = Masked::command(&change).into_string();
     let change = fit(&format!(" {mark} {}", clean(&change)), room);
     let left = seconds(request.ticket.time_left().as_secs());
     let origin = format!("   from {} · expires in {left}", request.client);
