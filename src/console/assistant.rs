@@ -11,7 +11,6 @@ use crate::{
     runtime::{
         assistant::{AskError, Assistant, draft},
         context::Ctx,
-        evidence,
         runbooks::LazyRunbooks,
         snapshot::Snapshot,
     },
@@ -120,8 +119,10 @@ impl QuestionWorker {
     ) -> Result<Suggestion, QuestionError> {
         let assistant = Assistant::configured(&self.ctx)?;
         let runbooks = self.runbooks.clone().await;
-        let evidence = evidence::collect(&self.ctx, snapshot, &runbooks, &subject).await;
-        let question = assistant.question(evidence.ok_or(QuestionError::Unknown(subject))?);
+        let question = assistant
+            .question(&self.ctx, snapshot, &runbooks, &subject)
+            .await;
+        let question = question.ok_or(QuestionError::Unknown(subject))?;
         if !assistant.has_consent() {
             let disclosure = Disclosure {
                 destination: assistant.destination(),
