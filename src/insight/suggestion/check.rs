@@ -54,6 +54,11 @@ pub(crate) fn find_object(inventory: &Inventory, subject: &ObjectRef, name: &str
         return no_reference("expected kind/namespace/name");
     };
     let namespace = typed.namespace.as_deref().unwrap_or(&subject.key.namespace);
+    // The names become segments of a URL.
+    let is_odd = |part: &str| matches!(part, "." | "..") || part.contains(['?', '#', '%']);
+    if is_odd(namespace) || is_odd(&typed.name) {
+        return no_reference("not a valid name");
+    }
     let kinds = inventory.kinds_matching(&typed.kind);
     let candidates = kinds.iter().map(|kind| {
         let is_cluster_scoped = inventory.api_kind(kind).is_some_and(|api| !api.namespaced);

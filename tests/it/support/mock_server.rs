@@ -7,7 +7,7 @@ use std::{
 
 use rustls::{ServerConfig, crypto::aws_lc_rs, pki_types::PrivatePkcs8KeyDer};
 use tokio::{
-    io::{AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt, BufReader},
+    io::{AsyncBufReadExt, AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, BufReader},
     net::TcpListener,
     task::JoinSet,
 };
@@ -35,7 +35,7 @@ pub struct MockServer {
 }
 
 impl MockServer {
-    /// Starts a plain HTTP server. `respond` gets the request line and the headers.
+    /// Starts a plain HTTP server. `respond` gets the request line, the headers and the body.
     pub async fn start(respond: impl Fn(&str) -> Response + Send + Sync + 'static) -> Self {
         Self::listen(None, String::new(), Arc::new(respond)).await
     }
@@ -106,6 +106,12 @@ async fn serve(
             return Ok(());
         }
     }
+    let headers = request.to_lowercase();
+    let mut lines = headers.lines();
+    let length = lines.find_map(|line| line.strip_prefix("content-length: ")?.parse().ok());
+    let mut sent = vec![0; length.unwrap_or(0)];
+    stream.read_exact(&mut sent).await?;
+    request += &String::from_utf8_lossy(&sent);
     let (status, header, body) = match respond(&request) {
         Response::Status(status, body) => (status, String::new(), body),
         Response::Redirect(url) => (307, format!("location: {url}\r\n"), String::new()),

@@ -7,6 +7,7 @@ pub mod dump;
 pub mod lines;
 pub mod mcp;
 pub mod mock_server;
+pub mod model;
 pub mod monitoring;
 pub mod picture;
 pub mod proxmox;

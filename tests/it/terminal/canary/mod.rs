@@ -2,6 +2,7 @@
 //!
 //! Each test also looks for the text around a secret, so that it fails if a source is not shown.
 
+mod ask;
 mod commands;
 mod console;
 mod sources;

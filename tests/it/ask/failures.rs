@@ -1,0 +1,141 @@
+//! A slow, refusing or garbled model gives a clear message and leaves the diagnosis as it was.
+
+use std::{
+    io::{BufRead, BufReader, Read},
+    process::{Command, Stdio},
+};
+
+use rustix::process::{Pid, Signal, kill_process};
+use serde_json::{Value, json};
+
+use super::{Home, good_answer, scripted};
+use crate::support::{
+    mock_server::Response,
+    model::{ScriptedModel, says},
+};
+
+#[track_caller]
+fn assert_fails(home: &Home, plain: &str, expected: &str) {
+    let run = home.diagnose(&["--ask", "--yes"]);
+    assert_eq!((run.code, &*run.stdout), (2, plain));
+    let message = run.stderr.lines().last().unwrap();
+    assert!(
+        message.contains(expected) && !message.contains("madeup-key"),
+        "{message}"
+    );
+}
+
+#[test]
+fn each_failure_of_a_server_is_explained_and_not_retried() {
+    let error =
+        |status, error: Value| Response::Status(status, json!({"error": error}).to_string());
+    let choice = |choice: Value| Response::Status(200, json!({"choices": [choice]}).to_string());
+    let elsewhere = ScriptedModel::start(vec![says(good_answer())]);
+    let context =
+        json!({"type": "exceed_context_size_error", "n_prompt_tokens": 9000, "n_ctx": 4096});
+    let cases = [
+        (
+            says("I cannot help."),
+            "did not answer in JSON; it wrote \"I cannot help.\"",
+        ),
+        (
+            says(r#"{"cause": "a", "quotes": ["#),
+            "not the JSON that was asked for",
+        ),
+        (says("{}"), "names no cause"),
+        (says("x".repeat(300_000)), "larger than 256 kB"),
+        (
+            error(429, json!({"message": "slow down"})),
+            "(HTTP 429): slow down",
+        ),
+        (error(401, "no".into()), "check `token`"),
+        (error(500, "bad madeup-key".into()), "HTTP 500: bad ***"),
+        (
+            error(400, context),
+            "9000 tokens, and the context holds 4096): lower `max-evidence-kb`",
+        ),
+        (
+            choice(json!({"message": {"content": "{"}, "finish_reason": "length"})),
+            "cut off",
+        ),
+        (
+            choice(json!({"message": {"refusal": "not this"}})),
+            "refused to answer: not this",
+        ),
+        (
+            Response::Status(200, "<html>".into()),
+            "not a chat completion",
+        ),
+        (Response::Redirect(elsewhere.server.url()), "not followed"),
+    ];
+    let (responses, messages): (Vec<_>, Vec<_>) = cases.into_iter().unzip();
+    let (model, home) = scripted(responses, "token = { env = 'KEY' }\n");
+    let plain = home.diagnose(&[]).stdout;
+    for expected in messages {
+        assert_fails(&home, &plain, expected);
+        assert_eq!(model.server.take_requests().len(), 1);
+    }
+    assert!(elsewhere.server.take_requests().is_empty());
+}
+
+#[test]
+fn a_slow_server_times_out() {
+    let (_model, home) = scripted(vec![Response::Hang], "timeout = '300ms'\n");
+    let output = home.ask();
+    let message = output["suggestion_error"].as_str().unwrap();
+    assert!(message.contains("did not answer within 300ms"), "{message}");
+    assert!(output["suggestion"].is_null() && output["causes"].is_array());
+}
+
+#[test]
+fn each_failure_of_a_command_is_explained() {
+    let home = Home::with_config("");
+    let plain = home.diagnose(&[]).stdout;
+    assert_fails(&home, &plain, "add an [assistant] section");
+    for (options, expected) in [
+        ("command = ['./missing']", "cannot run `./missing`"),
+        (
+            "command = ['sh', '-c', 'echo log in first >&2; exit 3']",
+            "3): log in first",
+        ),
+        ("command = ['true']", "answer is empty"),
+        ("command = ['yes']", "larger than"),
+        ("command = ['sleep', '60']\ntimeout = '300ms'", "timed out"),
+    ] {
+        home.write("config.toml", &format!("[assistant]\n{options}\n"));
+        assert_fails(&home, &plain, expected);
+    }
+}
+
+#[test]
+fn an_interrupt_ends_the_command_and_its_children() {
+    let script = "(echo started; exec sleep 60) > pipe & wait";
+    let home = Home::with_config(&format!(
+        "[assistant]\ncommand = ['sh', '-c', '{script}']\n"
+    ));
+    let pipe = home.0.path().join("pipe");
+    assert!(
+        Command::new("mkfifo")
+            .arg(&pipe)
+            .status()
+            .unwrap()
+            .success()
+    );
+    let mut command = home.command(&["--ask", "--yes", "-o", "json"]);
+    let child = command
+        .stdout(Stdio::piped())
+        .stderr(Stdio::null())
+        .spawn()
+        .unwrap();
+    let mut pipe = BufReader::new(std::fs::File::open(pipe).unwrap());
+    pipe.read_line(&mut String::new()).unwrap();
+    let started = std::time::Instant::now();
+    kill_process(Pid::from_child(&child), Signal::INT).unwrap();
+    let output = child.wait_with_output().unwrap();
+    // The pipe ends when its last writer does.
+    pipe.read_to_end(&mut Vec::new()).unwrap();
+    assert!(started.elapsed().as_secs() < 50);
+    assert_eq!(output.status.code(), Some(2));
+    let output: Value = serde_json::from_slice(&output.stdout).unwrap();
+    assert_eq!(output["suggestion_error"], "cancelled");
+}
