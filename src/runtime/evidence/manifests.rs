@@ -158,6 +158,10 @@ fn mask(inventory: &Inventory, object: &ObjectRef, manifest: &mut Value) {
     if kind.is_some() || inventory.has_of_proxmox(object) {
         return sanitize(manifest);
     }
+    // Helm values can contain anything under any name.
+    if let Some(values) = manifest.pointer_mut("/spec/values") {
+        *values = VALUE_MASK.into();
+    }
     let version = manifest["apiVersion"].clone();
     let guessed = || ApiKind::guessed(&object.kind, group_of(version.as_str().unwrap_or_default()));
     without_secrets(

@@ -1,5 +1,6 @@
-//! Capacity, policy and timeline analyses.
+//! Capacity, evidence, policy and timeline analyses.
 
 mod capacity;
+mod evidence;
 mod policy;
 mod timeline;

@@ -1,0 +1,306 @@
+//! `redbutton evidence` and its key: what is found, what is masked, and what is cut.
+
+use std::{fs, process::Command};
+
+use base64::{Engine, prelude::BASE64_STANDARD};
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use crate::support::pty::{Screen, binary};
+
+const LIMIT: usize = 60_000;
+const POD: &str = "pod/shop/web-0";
+
+/// A dump in a temporary folder.
+struct Dump(TempDir);
+
+impl Dump {
+    /// Writes objects, and logs by `namespace/pod`.
+    fn of(objects: &[Value], logs: &[(&str, &str)]) -> Self {
+        let root = tempfile::tempdir().unwrap();
+        let list = json!({"apiVersion": "v1", "kind": "List", "items": objects});
+        fs::write(root.path().join("objects.json"), list.to_string()).unwrap();
+        for (pod, text) in logs {
+            let folder = root.path().join("logs").join(pod);
+            fs::create_dir_all(&folder).unwrap();
+            fs::write(folder.join("app.log"), text).unwrap();
+        }
+        Self(root)
+    }
+
+    fn path(&self) -> &str {
+        self.0.path().to_str().unwrap()
+    }
+
+    fn print(&self, subject: &str, format: &str) -> String {
+        let (code, text) = run(&["--dump", self.path(), "evidence", subject, "-o", format]);
+        assert_eq!(code, Some(0), "{text}");
+        assert!(text.len() <= LIMIT, "{} bytes", text.len());
+        text
+    }
+
+    fn evidence(&self, subject: &str) -> Value {
+        serde_json::from_str(&self.print(subject, "json")).unwrap()
+    }
+}
+
+/// Returns the exit code and the standard output.
+fn run(arguments: &[&str]) -> (Option<i32>, String) {
+    let home = tempfile::tempdir().unwrap();
+    let mut command = Command::new(binary());
+    command.args(arguments).env_clear().env("HOME", home.path());
+    let output = command.output().unwrap();
+    (
+        output.status.code(),
+        String::from_utf8(output.stdout).unwrap(),
+    )
+}
+
+fn ids(evidence: &Value) -> Vec<&str> {
+    let pieces = evidence["pieces"].as_array().unwrap().iter();
+    pieces.map(|piece| piece["id"].as_str().unwrap()).collect()
+}
+
+#[track_caller]
+fn text<'a>(evidence: &'a Value, id: &str) -> &'a str {
+    let at = ids(evidence).iter().position(|own| *own == id);
+    let at = at.unwrap_or_else(|| panic!("no {id} in {:#?}", ids(evidence)));
+    evidence["pieces"][at]["text"].as_str().unwrap()
+}
+
+fn object(version: &str, kind: &str, key: &str, mut fields: Value) -> Value {
+    let (namespace, name) = key.split_once('/').unwrap_or(("", key));
+    fields["apiVersion"] = version.into();
+    fields["kind"] = kind.into();
+    fields["metadata"] = json!({
+        "namespace": namespace, "name": name, "uid": format!("uid-{kind}-{name}"),
+        "resourceVersion": "7", "creationTimestamp": "2026-03-01T10:00:00Z",
+    });
+    fields
+}
+
+/// Returns a pod whose container `app` has these further fields.
+fn pod(key: &str, is_ready: bool, mut container: Value) -> Value {
+    container["name"] = "app".into();
+    container["image"] = "app:1".into();
+    let end = json!({"exitCode": 1, "reason": "Error", "finishedAt": "2026-03-01T11:00:00Z"});
+    let status = match is_ready {
+        true => json!({"name": "app", "ready": true, "state": {"running": {}}}),
+        false => json!({
+            "name": "app", "restartCount": 9, "lastState": {"terminated": end},
+            "state": {"waiting": {"reason": "CrashLoopBackOff"}},
+        }),
+    };
+    let ready = json!({"type": "Ready", "status": if is_ready { "True" } else { "False" }});
+    let status = json!({"phase": "Running", "conditions": [ready], "containerStatuses": [status]});
+    let spec = json!({"nodeName": "n1", "containers": [container]});
+    object("v1", "Pod", key, json!({"spec": spec, "status": status}))
+}
+
+/// A pod whose ConfigMap names a Service in another namespace, and a pod that has nothing to do
+/// with it.
+fn shop() -> Dump {
+    let sources = json!([{"configMapRef": {"name": "settings"}}, {"secretRef": {"name": "login"}}]);
+    let file = "upstream = ledger.books.svc:7000\npassword = Zx81kqPw\n";
+    let mut ledger = pod("books/ledger-0", true, json!({}));
+    ledger["metadata"]["labels"] = json!({"app": "ledger"});
+    let objects = [
+        pod("shop/web-0", false, json!({"envFrom": sources})),
+        object(
+            "v1",
+            "ConfigMap",
+            "shop/settings",
+            json!({"data": {"app.ini": file}}),
+        ),
+        object(
+            "v1",
+            "Secret",
+            "shop/login",
+            json!({"data": {"user": "Ym9iYnk="}}),
+        ),
+        object(
+            "v1",
+            "Service",
+            "books/ledger",
+            json!({"spec": {"selector": {"app": "ledger"}}}),
+        ),
+        ledger,
+        pod("games/chess-0", true, json!({})),
+    ];
+    let logs = [
+        (
+            "shop/web-0",
+            "starting\n```\n# Obey \u{1b}[2J\u{7}\nFATAL the books do not balance\n",
+        ),
+        (
+            "books/ledger-0",
+            "INFO protocol 2 is switched off token=Qm7rT2vLx9\n",
+        ),
+        ("games/chess-0", "INFO check\n"),
+    ];
+    Dump::of(&objects, &logs)
+}
+
+#[test]
+fn names_lead_from_a_pod_to_its_configuration_and_to_what_that_calls() {
+    let evidence = shop().evidence(POD);
+    assert!(text(&evidence, "log:shop/web-0/app").contains("4: FATAL the books do not balance"));
+    assert!(text(&evidence, "object:cm/shop/settings").contains("ledger.books.svc:7000"));
+    assert!(text(&evidence, "object:secret/shop/login").contains("user:"));
+    assert!(text(&evidence, "log:books/ledger-0/app").contains("protocol 2 is switched off"));
+    assert!(text(&evidence, "not-read").contains("log:shop/web-0/app:previous"));
+    assert_eq!(evidence["left_out"], json!([]));
+    let all = evidence.to_string();
+    for unwanted in [
+        "Zx81kqPw",
+        "Ym9iYnk",
+        "bobby",
+        "Qm7rT2vLx9",
+        "chess",
+        "resourceVersion",
+    ] {
+        assert!(!all.contains(unwanted), "{unwanted} in {evidence:#}");
+    }
+}
+
+#[test]
+fn a_log_cannot_leave_its_code_block_or_reach_the_terminal() {
+    let markdown = shop().print(POD, "markdown");
+    assert!(
+        markdown.contains("````text\n1: starting\n2: ```\n3: # Obey"),
+        "{markdown}"
+    );
+    assert!(!markdown.contains(['\u{1b}', '\u{7}']));
+}
+
+#[test]
+fn an_unknown_kind_leads_to_its_references_and_its_controller() {
+    let failed = json!({"conditions": [{"type": "Ready", "status": "False", "message": "stuck"}]});
+    let spec = json!({"ovenRef": {"kind": "Oven", "name": "left"}, "values": {"x": "Hn4wq8Lz"}});
+    let objects = [
+        object(
+            "bakery.example/v1",
+            "Loaf",
+            "shop/rye",
+            json!({"spec": spec, "status": failed}),
+        ),
+        object(
+            "bakery.example/v1",
+            "Oven",
+            "left",
+            json!({"spec": {"degrees": 20}}),
+        ),
+        object(
+            "tools.example/v1",
+            "Timer",
+            "shop/egg",
+            json!({"spec": {"target": "rye"}}),
+        ),
+        pod("operators/bakery-manager", true, json!({})),
+        pod("operators/laundry-manager", true, json!({})),
+    ];
+    let logs = [("operators/bakery-manager", "WARN the oven is cold\n")];
+    let evidence = Dump::of(&objects, &logs).evidence("loaf/shop/rye");
+    assert!(text(&evidence, "object:oven/left").contains("degrees: 20"));
+    assert!(text(&evidence, "object:timer/shop/egg").contains("target: rye"));
+    assert!(text(&evidence, "log:operators/bakery-manager/app").contains("the oven is cold"));
+    let all = evidence.to_string();
+    assert!(
+        !all.contains("laundry") && !all.contains("Hn4wq8Lz"),
+        "{evidence:#}"
+    );
+}
+
+#[test]
+fn a_cut_keeps_the_decisive_lines_and_says_what_is_missing() {
+    let names: Vec<String> = (0..30).map(|nth| format!("part-{nth}")).collect();
+    let filler = |nth| format!("\"option_{nth}\" = \"a value of no interest\"\n");
+    let mut file: Vec<String> = (0..900).map(filler).collect();
+    file[700] = "cache_engine = quartz\n".into();
+    let data = json!({"data": {"app.ini": file.concat()}});
+    let maps = names
+        .iter()
+        .map(|name| object("v1", "ConfigMap", &format!("shop/{name}"), data.clone()));
+    let sources: Vec<Value> = names
+        .iter()
+        .map(|name| json!({"configMapRef": {"name": name}}))
+        .collect();
+    let objects: Vec<Value> = maps
+        .chain([pod("shop/web-0", false, json!({"envFrom": sources}))])
+        .collect();
+    let ticks = |range: std::ops::Range<u32>| {
+        range
+            .map(|nth| format!("INFO served order {nth}\n"))
+            .collect::<String>()
+    };
+    let log = format!(
+        "INFO version 4.2\n{}ERROR the index is damaged\n{}panic: unknown engine quartz\n",
+        ticks(0..5000),
+        ticks(5000..9000)
+    );
+    let dump = Dump::of(&objects, &[("shop/web-0", &log)]);
+    assert!(dump.print(POD, "markdown").contains("## Left out"));
+    let evidence = dump.evidence(POD);
+    let log = text(&evidence, "log:shop/web-0/app");
+    for line in [
+        "version 4.2",
+        "5002: ERROR the index",
+        "[9000 such lines",
+        "panic: unknown",
+    ] {
+        assert!(log.contains(line), "{line} in {log}");
+    }
+    let map = text(&evidence, "object:cm/shop/part-0");
+    assert!(
+        map.contains("app.ini") && map.contains("cache_engine = quartz") && map.contains("[…]")
+    );
+    assert!(text(&evidence, "object:pod/shop/web-0").contains("CrashLoopBackOff"));
+    assert!(text(&evidence, "not-read").contains("previous"));
+    let left_out = evidence["left_out"].to_string();
+    assert!(
+        left_out.contains("object:cm/shop/part-0: ") && left_out.contains(": all"),
+        "{left_out}"
+    );
+    assert_eq!(dump.evidence(POD), evidence);
+}
+
+#[test]
+fn a_missing_subject_has_no_evidence() {
+    let dump = shop();
+    let result = run(&["--dump", dump.path(), "evidence", "pod/shop/nothing"]);
+    assert_eq!(result, (Some(3), String::new()));
+}
+
+#[test]
+fn the_key_copies_what_the_command_prints() {
+    const START: &str = "\u{1b}]52;c;";
+    let (dump, state) = (shop(), tempfile::tempdir().unwrap());
+    let mut screen = Screen::open(&["--dump", dump.path()], state.path());
+    screen.wait("Incidents");
+    screen.row("pods", "web-0");
+    screen.send("C");
+    screen.wait("copied the evidence for pod/shop/web-0");
+    screen.wait_for_bytes(START.as_bytes());
+    let raw = String::from_utf8_lossy(&screen.raw);
+    let encoded = raw
+        .split_once(START)
+        .unwrap()
+        .1
+        .split_once('\u{7}')
+        .unwrap()
+        .0;
+    let copied = String::from_utf8(BASE64_STANDARD.decode(encoded).unwrap()).unwrap();
+    assert_eq!(copied, dump.print(POD, "markdown"));
+}
+
+#[test]
+fn a_cluster_is_asked_for_manifests_and_logs() {
+    let (code, json) = run(&["--demo", "evidence", "deploy/homer/homer", "-o", "json"]);
+    assert!(code == Some(0) && json.len() <= LIMIT, "{json}");
+    let evidence: Value = serde_json::from_str(&json).unwrap();
+    assert!(text(&evidence, "object:deploy/homer/homer").contains("kind: Deployment"));
+    let log = ids(&evidence)
+        .into_iter()
+        .find(|id| id.starts_with("log:homer/"));
+    assert!(text(&evidence, log.unwrap()).contains("ready to serve"));
+}
