@@ -97,12 +97,27 @@ fn mask_field(name: &str, value: &mut Value, is_below_secret: bool) {
             let is_message = ["message", "error", "reason"]
                 .iter()
                 .any(|keyword| lower.contains(keyword));
+            let is_secret = is_secret && (groups_secrets(name) || !is_service_address(text));
             if !is_message && (is_secret || text.trim_end().contains('\n')) {
                 *text = MASK.into();
             }
         }
         _ => {}
     }
+}
+
+/// Whether a text is only the URL of a Service: it has no user, path or query that could be a secret.
+fn is_service_address(text: &str) -> bool {
+    let Some(("http" | "https", authority)) = text.split_once("://") else {
+        return false;
+    };
+    let (host, port) = authority.split_once(':').unwrap_or((authority, "80"));
+    let is_host = host
+        .chars()
+        .all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || "-.".contains(c));
+    is_host
+        && port.parse::<u16>().is_ok()
+        && (host.ends_with(".svc") || host.ends_with(".svc.cluster.local"))
 }
 
 /// Masks all values in these map fields and keeps their keys.

@@ -79,7 +79,9 @@ fn prune(value: &mut Value) {
             fields.retain(|name, value| {
                 let is_default =
                     |(field, default): &(&str, &str)| name == field && value == default;
-                !(value.is_null()
+                // Another null may be the fault, such as a node without CSI drivers.
+                let is_unset_time = value.is_null() && name.contains("Time");
+                !(is_unset_time
                     || NOISE.contains(&name.as_str())
                     || DEFAULTS.iter().any(is_default))
             });

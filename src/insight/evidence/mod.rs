@@ -23,7 +23,7 @@ use super::{
     timeline::TimedChange,
 };
 use crate::domain::{LogBook, LogKey, Lookup, ObjectRef};
-use related::Search;
+use related::{MAX_OBJECTS, Search};
 
 pub(crate) use budget::MAX_BYTES;
 pub(crate) use piece::{Evidence, Format, Piece};

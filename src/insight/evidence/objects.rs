@@ -21,7 +21,7 @@ const CLOSE: u32 = 3;
 /// A shorter word or name is found in too many lines to mark one.
 const MIN_WORD_LEN: usize = 5;
 /// The distance that is added for a manifest which repeats the template of its workload.
-const COPY: u32 = 5;
+const COPY: u32 = 4;
 /// The distance of the warnings about other objects in the subject's namespace.
 const NEIGHBOURS: u32 = 5;
 
@@ -38,7 +38,7 @@ pub(super) fn drafts(
     let mut drafts = Vec::new();
     for found in related {
         if let Some(Lookup::Found(manifest)) = manifests.get(&found.object) {
-            drafts.push(of_manifest(found, manifest, &quoted));
+            drafts.push(of_manifest(input.inventory, found, manifest, &quoted));
         }
         let Some(object) = input.inventory.object(&found.object) else {
             continue;
@@ -81,10 +81,25 @@ pub(super) fn drafts(
     drafts
 }
 
-fn of_manifest(found: &Related, manifest: &Value, quoted: &BTreeSet<&str>) -> Draft {
+fn of_manifest(
+    inventory: &Inventory,
+    found: &Related,
+    manifest: &Value,
+    quoted: &BTreeSet<&str>,
+) -> Draft {
     let is_quoted = |line: &str| words(line).any(|word| quoted.contains(word));
-    let kind = Kind::parse(&found.object.kind);
-    let is_copy = found.distance > 0 && matches!(kind, Some(Kind::ReplicaSet | Kind::Revision));
+    let is_copy = match inventory.object(&found.object) {
+        Some(Object::Pod(pod)) => {
+            found.distance > 1 && pod.is_ready() && pod.meta.controller().is_some()
+        }
+        _ => {
+            found.distance > 0
+                && matches!(
+                    Kind::parse(&found.object.kind),
+                    Some(Kind::ReplicaSet | Kind::Revision)
+                )
+        }
+    };
     Draft {
         title: format!("Manifest ({})", found.reason),
         distance: found.distance + if is_copy { COPY } else { 0 },

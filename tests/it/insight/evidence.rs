@@ -176,7 +176,8 @@ fn a_log_cannot_leave_its_code_block_or_reach_the_terminal() {
 #[test]
 fn an_unknown_kind_leads_to_its_references_and_its_controller() {
     let failed = json!({"conditions": [{"type": "Ready", "status": "False", "message": "stuck"}]});
-    let spec = json!({"ovenRef": {"kind": "Oven", "name": "left"}, "values": {"x": "Hn4wq8Lz"}});
+    let spec = json!({"ovenRef": {"kind": "Oven", "name": "left"}, "values": {"x": "Hn4wq8Lz"},
+"credentials": {"from": "http://safe.vault.svc:80", "or": "http://safe.vault.svc/Hn4wq8Lz"}});
     let objects = [
         object(
             "bakery.example/v1",
@@ -196,12 +197,20 @@ fn an_unknown_kind_leads_to_its_references_and_its_controller() {
             "shop/egg",
             json!({"spec": {"target": "rye"}}),
         ),
+        object(
+            "bakery.example/v1",
+            "Licence",
+            "operators/main",
+            json!({"spec": {"release": "0.9"}}),
+        ),
         pod("operators/bakery-manager", true, json!({})),
         pod("operators/laundry-manager", true, json!({})),
     ];
     let logs = [("operators/bakery-manager", "WARN the oven is cold\n")];
     let evidence = Dump::of(&objects, &logs).evidence("loaf/shop/rye");
     assert!(text(&evidence, "object:oven/left").contains("degrees: 20"));
+    assert!(text(&evidence, "object:loaf/shop/rye").contains("safe.vault.svc:80"));
+    assert!(text(&evidence, "object:licence/operators/main").contains("0.9"));
     assert!(text(&evidence, "object:timer/shop/egg").contains("target: rye"));
     assert!(text(&evidence, "log:operators/bakery-manager/app").contains("the oven is cold"));
     let all = evidence.to_string();

@@ -10,6 +10,8 @@ use crate::domain::{Object, ObjectRef, group_of};
 
 /// Maximum number of workloads for one object: a controller, its node agent and a webhook.
 const MAX_CONTROLLERS: usize = 3;
+/// A kind with more objects than this holds work, not settings.
+const MAX_SETTINGS: usize = 2;
 /// Fields that name the program in charge.
 const FIELDS: [&str; 6] = [
     "/provisioner",
@@ -26,6 +28,22 @@ const COMMON: &str = "app apps cluster com controller csi default dev k8s kube k
 const PREFIX_LEN: usize = 5;
 
 impl Graph<'_> {
+    /// Adds the links to the rare objects of the same API group. Those configure the operator, and
+    /// often state its version.
+    pub(super) fn settings(&self, from: &ObjectRef, manifest: &Value, links: &mut Vec<Link>) {
+        let group = group_of(manifest["apiVersion"].as_str().unwrap_or_default());
+        if !group.contains('.') || group.ends_with(".k8s.io") {
+            return;
+        }
+        let tables = self.input.inventory.customs.values();
+        let rare = tables
+            .filter(|table| table.len() <= MAX_SETTINGS)
+            .flat_map(|table| table.iter());
+        let same =
+            rare.filter(|other| other.kind != from.kind && group_of(&other.api_version) == group);
+        links.extend(same.map(|other| Link::new(other.reference(), 3, "in the API group of")));
+    }
+
     /// Adds the links to the workloads whose names have the most in common with the actors.
     pub(super) fn controllers(&self, object: &Object, manifest: &Value, links: &mut Vec<Link>) {
         let events = self

@@ -76,8 +76,8 @@ impl Graph<'_> {
                 .iter()
                 .filter_map(|(name, value)| Some((name, value.as_str()?)))
         };
-        let qualifies = |name: &str| name == "kind" || name.to_lowercase().ends_with("namespace");
-        let qualifiers = texts().filter(|(name, _)| qualifies(name));
+        let is_namespace = |text: &str| !text.is_empty() && !self.index.members(text).is_empty();
+        let qualifiers = texts().filter(|(name, text)| *name == "kind" || is_namespace(text));
         let qualifiers: Vec<&str> = qualifiers.map(|(_, text)| text).collect();
         let qualifiers = qualifiers.join(" ");
         for (name, text) in

@@ -27,7 +27,13 @@ pub(super) use mentions::words;
 /// Objects that are further away do not belong to the fault.
 const MAX_DISTANCE: u32 = 7;
 /// Maximum number of objects. More never fit.
-const MAX_OBJECTS: usize = 60;
+pub(super) const MAX_OBJECTS: usize = 60;
+/// The kinds and names of objects that are the same in every namespace.
+const EVERYWHERE: [(&str, &str); 3] = [
+    ("ServiceAccount", "default"),
+    ("ConfigMap", "kube-root-ca.crt"),
+    ("ConfigMap", "openshift-service-ca.crt"),
+];
 /// Number of causes whose objects are followed.
 const CAUSES: usize = 3;
 /// Number of lines at the end of a log whose errors are searched for names.
@@ -160,7 +166,9 @@ impl Search {
             if next.distance > MAX_DISTANCE || found.len() == MAX_OBJECTS {
                 break;
             }
-            if found.iter().any(|known| known.object == next.object) {
+            let name = (next.object.kind.as_str(), next.object.key.name.as_str());
+            let is_filler = next.distance > 0 && EVERYWHERE.contains(&name);
+            if is_filler || found.iter().any(|known| known.object == next.object) {
                 continue;
             }
             let manifest = match manifests.get(&next.object) {
@@ -237,6 +245,7 @@ impl Graph<'_> {
         };
         self.structure(&object, &mut links);
         self.controllers(&object, manifest, &mut links);
+        self.settings(from, manifest, &mut links);
         let events = self
             .input
             .inventory
