@@ -115,7 +115,12 @@ impl Collector {
         }
         let title = "Known cluster-scoped objects";
         drafts.push(coverage::names("names", title, 5, self.search.members("")));
-        let (pieces, left_out) = budget::fit(drafts, max_bytes);
+        let (pieces, mut left_out) = budget::fit(drafts, max_bytes);
+        if related.len() == MAX_OBJECTS {
+            left_out.push(format!(
+                "any related object beyond the closest {MAX_OBJECTS}"
+            ));
+        }
         Evidence {
             subject: self.diagnosis.subject,
             at: input.now,

@@ -105,9 +105,14 @@ impl Graph<'_> {
                 found = self.of_kind(from, word);
             }
             if found.len() <= MAX_MATCHES {
+                // A node lends its name to objects of other kinds.
+                let is_node = found
+                    .iter()
+                    .any(|object| object.kind == Kind::Node.as_str());
                 let link = |object: &ObjectRef| {
                     let cost = match Kind::parse(&object.kind) {
-                        Some(Kind::Node | Kind::Namespace) => 3,
+                        Some(Kind::Namespace) => 3,
+                        _ if is_node => 3,
                         _ if is_typed => 1,
                         _ => 2,
                     };

@@ -8,7 +8,7 @@ mod index;
 mod mentions;
 mod structure;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
@@ -34,6 +34,10 @@ const EVERYWHERE: [(&str, &str); 3] = [
     ("ConfigMap", "kube-root-ca.crt"),
     ("ConfigMap", "openshift-service-ca.crt"),
 ];
+/// Number of links from one object to one kind that keep their cost.
+const CROWD: usize = 4;
+/// The cost that is added to the others.
+const CROWD_COST: u32 = 3;
 /// Number of causes whose objects are followed.
 const CAUSES: usize = 3;
 /// Number of lines at the end of a log whose errors are searched for names.
@@ -175,7 +179,9 @@ impl Search {
                 Some(Lookup::Found(manifest)) => manifest,
                 _ => &Value::Null,
             };
-            let links = graph.links(&next.object, manifest).into_iter();
+            let links = graph
+                .thinned(graph.links(&next.object, manifest))
+                .into_iter();
             queue.extend(links.map(|link| follow(link, &next.object, next.distance)));
             found.push(next);
         }
@@ -237,6 +243,23 @@ fn of_diagnosis(input: &DiagnosisInput<'_>, diagnosis: &Diagnosis) -> Vec<Relate
 }
 
 impl Graph<'_> {
+    /// Raises the cost of the links to a kind beyond the first few, which are those that fail. An
+    /// object that names dozens of others must not crowd out the rest.
+    fn thinned(&self, mut links: Vec<Link>) -> Vec<Link> {
+        links.sort_by_cached_key(|link| (!self.is_failing(&link.to), link.cost));
+        let mut seen = BTreeSet::new();
+        links.retain(|link| seen.insert(link.to.clone()));
+        let mut counts = BTreeMap::<Text, usize>::new();
+        for link in &mut links {
+            let count = counts.entry(link.to.kind.clone()).or_default();
+            *count += 1;
+            if *count > CROWD {
+                link.cost += CROWD_COST;
+            }
+        }
+        links
+    }
+
     fn links(&self, from: &ObjectRef, manifest: &Value) -> Vec<Link> {
         let mut links = Vec::new();
         self.in_manifest(from, manifest, &mut links);
