@@ -3,6 +3,7 @@
 mod commands;
 mod deprecated;
 mod home;
+mod journal_search;
 mod namespace;
 mod output;
 mod subject;

@@ -1,5 +1,6 @@
 //! Limits what a command lists to the namespace of `--namespace`.
 
+use super::subject::Unresolved;
 use crate::{
     domain::{Kind, ObjectRef, counted},
     insight::{
@@ -16,6 +17,11 @@ use crate::{
 /// [`Exit::Unreadable`] after the reason was printed, if nothing was read from that namespace: an
 /// empty list would pass for a healthy one.
 pub(super) fn selected(ctx: &Ctx, snapshot: &Snapshot) -> Result<Option<String>, Exit> {
+    resolve(ctx, snapshot).map_err(Unresolved::print)
+}
+
+/// Like [`selected`], but returns the reason.
+pub(super) fn resolve(ctx: &Ctx, snapshot: &Snapshot) -> Result<Option<String>, Unresolved> {
     let typed = ctx.globals.namespace.as_deref();
     let Some(namespace) = typed
         .filter(|typed| !typed.is_empty())
@@ -36,8 +42,8 @@ pub(super) fn selected(ctx: &Ctx, snapshot: &Snapshot) -> Result<Option<String>,
     let reason = reason
         .map(|reason| format!(": {reason}"))
         .unwrap_or_default();
-    complain!("redbutton: no namespace named {namespace} was found{reason}");
-    Err(Exit::Unreadable)
+    let reason = format!("no namespace named {namespace} was found{reason}");
+    Err(Unresolved::new(Exit::Unreadable, reason))
 }
 
 /// Whether an object is in a namespace. An Application counts for the namespace that it deploys to.

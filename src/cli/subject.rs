@@ -2,8 +2,13 @@
 
 use super::namespace::belongs_to;
 use crate::{
-    domain::{ApiKind, Key, ObjectRef, ReadState, Subject, Text, known_kind, namespace_there},
-    insight::diagnosis::{DiagnosisInput, diagnose},
+    domain::{
+        ApiKind, Key, Kind, ObjectRef, ReadState, Subject, Text, known_kind, namespace_there,
+    },
+    insight::{
+        capacity::NodeCapacity,
+        diagnosis::{DiagnosisInput, diagnose},
+    },
     inventory::Inventory,
     runtime::{
         context::Ctx, exit::Exit, initial_sync::is_kube_unavailable, print::complain, runbooks,
@@ -12,6 +17,29 @@ use crate::{
     sources::kube::FetchError,
     text::clean,
 };
+
+/// The reason why a name does not resolve.
+#[derive(Debug, thiserror::Error)]
+#[error("{}", reasons.join("\n"))]
+pub(super) struct Unresolved {
+    exit: Exit,
+    reasons: Vec<String>,
+}
+
+impl Unresolved {
+    pub(super) fn new(exit: Exit, reason: String) -> Self {
+        let reasons = vec![reason];
+        Self { exit, reasons }
+    }
+
+    /// Prints the reasons, and returns the exit code.
+    pub(super) fn print(self) -> Exit {
+        for reason in &self.reasons {
+            complain!("redbutton: {reason}");
+        }
+        self.exit
+    }
+}
 
 /// Parses a subject that is given as one argument, or as a kind and a name.
 ///
@@ -66,17 +94,28 @@ fn is_namespace(of_key: &str, typed: &str) -> bool {
 /// there is no such object, [`Exit::Config`] if the runbooks needed to find the unhealthy one
 /// cannot be read.
 pub async fn find(ctx: &Ctx, snapshot: &mut Snapshot, typed: &Subject) -> Result<ObjectRef, Exit> {
+    resolve(ctx, snapshot, typed)
+        .await
+        .map_err(Unresolved::print)
+}
+
+/// Like [`find`], but returns the reason.
+pub(super) async fn resolve(
+    ctx: &Ctx,
+    snapshot: &mut Snapshot,
+    typed: &Subject,
+) -> Result<ObjectRef, Unresolved> {
     let namespace = namespace_option(ctx, typed);
     let kinds = snapshot.inventory.kinds_matching(&typed.kind);
     let Some(likeliest) = kinds.first().cloned() else {
         return Err(unknown_kind(ctx, snapshot, &typed.kind));
     };
-    let mut found = Vec::new();
+    let (mut found, mut reasons) = (Vec::new(), Vec::new());
     for subject in spellings(typed, &kinds) {
         found = candidates(&snapshot.inventory, &subject, namespace);
         if found.is_empty() {
             if let Err(err) = fetch(snapshot, &subject, namespace).await {
-                complain!("redbutton: {} {}: {err}", subject.kind, subject.name);
+                reasons.push(format!("{} {}: {err}", subject.kind, subject.name));
             }
             found = candidates(&snapshot.inventory, &subject, namespace);
         }
@@ -86,10 +125,11 @@ pub async fn find(ctx: &Ctx, snapshot: &mut Snapshot, typed: &Subject) -> Result
     }
     let inventory = &snapshot.inventory;
     let index = if found.len() > 1 {
+        let runbooks = runbooks::load(&ctx.paths.runbooks());
         let input = DiagnosisInput {
             inventory,
             logs: &snapshot.logs,
-            runbooks: &runbooks::of(ctx)?,
+            runbooks: &runbooks.map_err(|err| Unresolved::new(Exit::Config, err.to_string()))?,
             profile: &ctx.profile,
             now: snapshot.now,
         };
@@ -110,15 +150,39 @@ pub async fn find(ctx: &Ctx, snapshot: &mut Snapshot, typed: &Subject) -> Result
             .map(|place| format!(" in {place}"))
             .unwrap_or_default();
         let hint = elsewhere.map(|object| format!("; there is {}", clean(&object.short())));
-        complain!(
-            "redbutton: no {likeliest} named {} was found{place}{}",
+        reasons.push(format!(
+            "no {likeliest} named {} was found{place}{}",
             typed.name,
             hint.unwrap_or_default()
+        ));
+        reasons.extend(
+            inventory
+                .dump_gap()
+                .map(|gap| format!("{gap}, and may hold it")),
         );
-        if let Some(gap) = inventory.dump_gap() {
-            complain!("redbutton: {gap}, and may hold it");
+        Unresolved {
+            exit: Exit::Unreadable,
+            reasons,
         }
-        Exit::Unreadable
+    })
+}
+
+/// Finds a node by its name or its label.
+pub(super) fn node<'n>(
+    nodes: &'n [NodeCapacity],
+    name: &str,
+) -> Result<&'n NodeCapacity, Unresolved> {
+    let name = match name.split_once('/') {
+        Some((kind, name)) if Kind::typed(kind) == Some(Kind::Node) => name,
+        _ => name,
+    };
+    let is_match = |node: &&NodeCapacity| {
+        node.node.eq_ignore_ascii_case(name) || node.label.eq_ignore_ascii_case(name)
+    };
+    nodes.iter().find(is_match).ok_or_else(|| {
+        let known: Vec<&str> = nodes.iter().map(|node| node.label.as_str()).collect();
+        let reason = format!("unknown node {name}; known nodes: {}", known.join(", "));
+        Unresolved::new(Exit::Unreadable, reason)
     })
 }
 
@@ -141,8 +205,8 @@ fn spellings(typed: &Subject, kinds: &[Text]) -> Vec<Subject> {
     all
 }
 
-/// Reports an unknown kind, or that the kinds could not be read.
-fn unknown_kind(ctx: &Ctx, snapshot: &Snapshot, word: &str) -> Exit {
+/// Says that a kind is unknown, or that the kinds could not be read.
+pub(super) fn unknown_kind(ctx: &Ctx, snapshot: &Snapshot, word: &str) -> Unresolved {
     let inventory = &snapshot.inventory;
     let is_discovered = inventory
         .discovered_kinds()
@@ -151,23 +215,24 @@ fn unknown_kind(ctx: &Ctx, snapshot: &Snapshot, word: &str) -> Exit {
         let reason = snapshot
             .unread(&[])
             .unwrap_or_else(|| "API discovery did not respond".into());
-        complain!("redbutton: cannot resolve kind `{word}`: {reason}");
-        return Exit::Unreadable;
+        let reason = format!("cannot resolve kind `{word}`: {reason}");
+        return Unresolved::new(Exit::Unreadable, reason);
     }
     let source = if ctx.globals.dump.is_some() {
         "dump"
     } else {
         "cluster"
     };
-    complain!(
-        "redbutton: this {source} has no kind `{word}`: expected a kind, its plural or its short name, such as pvc, deploy, app, vm or deployments.apps, or for Proxmox VE lxc, qemu, storage or pve-node"
+    let reason = format!(
+        "this {source} has no kind `{word}`: expected a kind, its plural or its short name, such as pvc, deploy, app, vm or deployments.apps, or for Proxmox VE lxc, qemu, storage or pve-node"
     );
     // a capitalised word is taken as a kind, so it gets the exit code of a missing object
-    if word.starts_with(char::is_uppercase) {
+    let exit = if word.starts_with(char::is_uppercase) {
         Exit::Unreadable
     } else {
         Exit::Usage
-    }
+    };
+    Unresolved::new(exit, reason)
 }
 
 /// Fetches the subject from the cluster if its kind has not been fully listed.
@@ -274,7 +339,7 @@ mod tests {
         Object::Claim(Arc::new(pvc))
     }
 
-    fn resolve(inventory: &Inventory, subject: &str, namespace: Option<&str>) -> String {
+    fn resolved(inventory: &Inventory, subject: &str, namespace: Option<&str>) -> String {
         let found = candidates(inventory, &subject.parse().unwrap(), namespace);
         let input = DiagnosisInput {
             inventory,
@@ -293,12 +358,12 @@ mod tests {
         for (namespace, phase) in [("a", "Bound"), ("b", "Lost"), ("c", "Bound")] {
             inventory.put(claim(namespace, phase));
         }
-        assert_eq!(resolve(&inventory, "pvc/data", None), "pvc/b/data");
-        assert_eq!(resolve(&inventory, "pvc/data", Some("c")), "pvc/c/data");
-        assert_eq!(resolve(&inventory, "pvc/data", Some("C")), "pvc/c/data");
-        assert_eq!(resolve(&inventory, "pvc/data", Some("d")), "");
-        assert_eq!(resolve(&inventory, "pvc/d/data", None), "");
+        assert_eq!(resolved(&inventory, "pvc/data", None), "pvc/b/data");
+        assert_eq!(resolved(&inventory, "pvc/data", Some("c")), "pvc/c/data");
+        assert_eq!(resolved(&inventory, "pvc/data", Some("C")), "pvc/c/data");
+        assert_eq!(resolved(&inventory, "pvc/data", Some("d")), "");
+        assert_eq!(resolved(&inventory, "pvc/d/data", None), "");
         inventory.put(claim("b", "Bound"));
-        assert_eq!(resolve(&inventory, "pvc/data", None), "pvc/a/data");
+        assert_eq!(resolved(&inventory, "pvc/data", None), "pvc/a/data");
     }
 }

@@ -5,7 +5,13 @@ use serde_json::json;
 
 use crate::cli::namespace;
 use crate::{
-    cli::{output::dump, subject},
+    cli::{
+        output::{
+            dump,
+            timeline::{change_line, suspect_line},
+        },
+        subject,
+    },
     domain::{Kind, Subject},
     insight::timeline::{Suspect, TimedChange, suspect, timeline},
     inventory::Inventory,
@@ -16,7 +22,6 @@ use crate::{
         print::{complain, say},
         snapshot::gather,
     },
-    text::clean,
 };
 
 /// Options of `timeline`.
@@ -103,20 +108,9 @@ fn print_json(changes: &[TimedChange], found: Option<&Suspect>, inventory: &Inve
 
 fn print_text(changes: &[TimedChange], found: Option<&Suspect>) {
     for change in changes {
-        say!(
-            "{}  {:9}  {}  {}",
-            change.at.strftime("%m-%d %H:%M:%S"),
-            change.kind.word(),
-            clean(&change.object.short()),
-            clean(&change.what)
-        );
+        say!("{}", change_line(change));
     }
     if let Some(found) = found {
-        say!(
-            "\nSuspect ({}): {}, {} before the first symptom",
-            crate::insight::certainty::Certainty::of(found.confidence).as_str(),
-            clean(&found.describe()),
-            crate::text::seconds(found.before.unsigned_abs())
-        );
+        say!("\n{}", suspect_line(found));
     }
 }

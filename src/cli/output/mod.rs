@@ -2,10 +2,14 @@
 
 pub(super) mod alerts;
 pub(super) mod capacity;
+pub(super) mod diagnosis;
 pub(super) mod dump;
 pub(super) mod forecasts;
 pub(super) mod format;
+pub(super) mod policy;
+pub(super) mod report;
 pub(super) mod scope;
 pub(super) mod table;
+pub(super) mod timeline;
 
 pub(super) use crate::text::markdown;

@@ -7,15 +7,18 @@ use clap::Args;
 use serde_json::Value;
 
 use crate::{
-    cli::output::{
-        capacity::{self as print, CapacityOverview},
-        dump,
-        forecasts::Forecasts,
-        format::OutputFormat,
-        markdown,
+    cli::{
+        output::{
+            capacity::{self as print, CapacityOverview},
+            dump,
+            forecasts::Forecasts,
+            format::OutputFormat,
+            markdown,
+        },
+        subject,
     },
     domain::{Kind, Text},
-    insight::capacity::{self, Forecast, Level, NodeCapacity, Verdict, WorkloadRequest},
+    insight::capacity::{self, Forecast, Level, Verdict, WorkloadRequest},
     runtime::{
         context::Ctx,
         exit::Exit,
@@ -131,20 +134,9 @@ fn simulate_workload(
 
 fn simulate_node_loss(format: OutputFormat, ctx: &Ctx, snapshot: &Snapshot, name: &str) -> Exit {
     let nodes = capacity::nodes(&snapshot.inventory, &ctx.profile);
-    let name = match name.split_once('/') {
-        Some((kind, name)) if Kind::typed(kind) == Some(Kind::Node) => name,
-        _ => name,
-    };
-    let is_match = |node: &&NodeCapacity| {
-        node.node.eq_ignore_ascii_case(name) || node.label.eq_ignore_ascii_case(name)
-    };
-    let Some(lost_node) = nodes.iter().find(is_match) else {
-        let known: Vec<&str> = nodes.iter().map(|node| node.label.as_str()).collect();
-        complain!(
-            "redbutton: unknown node {name}; known nodes: {}",
-            known.join(", ")
-        );
-        return Exit::Unreadable;
+    let lost_node = match subject::node(&nodes, name) {
+        Ok(node) => node,
+        Err(err) => return err.print(),
     };
     let forecast = Forecast::of_loss(&snapshot.inventory, &lost_node.node);
     let label = |node: &Text| {

@@ -2,9 +2,11 @@
 
 use std::fmt::Write;
 
-use super::{mark, prefix};
 use crate::{
-    cli::output::markdown::{block, code, text},
+    cli::output::{
+        diagnosis::{mark, prefix},
+        markdown::{block, code, text},
+    },
     insight::{diagnosis::Diagnosis, incidents::Incident},
     inventory::Inventory,
 };

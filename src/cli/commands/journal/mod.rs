@@ -1,10 +1,9 @@
 //! `redbutton journal`: searches the history, adds an entry, or verifies the hash chain.
 
-mod search;
-
 use clap::Subcommand;
 
 use crate::{
+    cli::journal_search,
     config,
     journal::{EntryKind, ProgressLog, Record, Verified},
     runtime::{
@@ -12,6 +11,7 @@ use crate::{
         exit::Exit,
         journal::{self, IN_PROGRESS},
         print::{complain, say},
+        runbooks,
     },
 };
 
@@ -38,7 +38,7 @@ pub enum JournalCommand {
 /// Runs the command.
 pub fn run(command: &JournalCommand, ctx: &Ctx) -> Exit {
     match command {
-        JournalCommand::Search { text } => search::run(ctx, &text.join(" ")),
+        JournalCommand::Search { text } => search(ctx, &text.join(" ")).unwrap_or_else(|exit| exit),
         JournalCommand::Add { task, description } => add(ctx, task, description),
         JournalCommand::Verify => verify(ctx),
     }
@@ -109,4 +109,22 @@ fn verify(ctx: &Ctx) -> Exit {
     } else {
         Exit::Warnings
     }
+}
+
+/// Prints the lines that contain all of the words.
+fn search(ctx: &Ctx, words: &str) -> Result<Exit, Exit> {
+    let matches = journal_search::find(ctx, &runbooks::of(ctx)?, words).map_err(|err| {
+        complain!("redbutton: {err}");
+        Exit::Unreadable
+    })?;
+    if let Some(err) = &matches.unread {
+        complain!("redbutton: {err}");
+    }
+    for line in &matches.lines {
+        say!("{line}");
+    }
+    if matches.lines.is_empty() {
+        say!("No matches.");
+    }
+    Ok(Exit::Healthy)
 }

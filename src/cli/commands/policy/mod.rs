@@ -1,13 +1,11 @@
 //! `redbutton policy`: checks the cluster against the policy rules.
 
-mod print;
-
 use std::sync::PoisonError;
 
 use clap::Args;
 
 use crate::{
-    cli::output::{dump, format::OutputFormat},
+    cli::output::{dump, format::OutputFormat, policy as print},
     insight::policy::{Judgement, Severity, Unjudged},
     runtime::{
         context::Ctx,

@@ -1,16 +1,17 @@
 //! `redbutton report`: prints the overview as text, JSON, Markdown, HTML or metrics, with exit codes
 //! for scripts.
 
-mod collect;
 mod exposition;
 mod html;
-mod print;
 mod prometheus;
 
 use clap::{Args, ValueEnum};
 
 use crate::{
-    cli::output::capacity::CapacityOverview,
+    cli::output::{
+        capacity::CapacityOverview,
+        report::{collect, print},
+    },
     insight::alerts::Alerts,
     runtime::{
         context::Ctx,

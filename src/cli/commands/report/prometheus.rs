@@ -3,8 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{collect::Report, exposition::Exposition};
+use super::exposition::Exposition;
 use crate::{
+    cli::output::report::collect::Report,
     domain::{Freshness, Health, Key, Kind, PoolKey, Profile, Store, SyncStatus, Time},
     insight::{
         backup::Gaps,

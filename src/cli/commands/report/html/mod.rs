@@ -7,9 +7,11 @@ mod systems;
 
 pub(super) use overview::Overview;
 
-use super::print::title;
 use crate::{
-    cli::output::capacity::{class_grid, loss_lines, mark, node_grid},
+    cli::output::{
+        capacity::{class_grid, loss_lines, mark, node_grid},
+        report::print::title,
+    },
     domain::{Key, counted},
     insight::{
         Level,

@@ -1,7 +1,7 @@
 //! The input of the HTML report.
 
 use crate::{
-    cli::{commands::report::collect::Report, output::capacity::CapacityOverview},
+    cli::output::{capacity::CapacityOverview, report::collect::Report},
     domain::{Profile, Time},
     insight::{alerts::Alerts, incidents::Scan},
     inventory::Inventory,

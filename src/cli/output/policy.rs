@@ -86,7 +86,7 @@ fn scores(judgement: &Judgement) -> Vec<(&str, u8)> {
     scores
 }
 
-pub(super) fn text(located: &Located) -> String {
+pub(crate) fn text(located: &Located) -> String {
     let judgement = &located.judgement;
     let mut out = format!("{}\n", counts(judgement));
     for group in groups(located) {
@@ -126,7 +126,7 @@ pub(super) fn text(located: &Located) -> String {
     out
 }
 
-pub(super) fn json(located: &Located) -> serde_json::Result<serde_json::Value> {
+pub(crate) fn json(located: &Located) -> serde_json::Result<serde_json::Value> {
     let mut report = serde_json::to_value(&located.judgement)?;
     for (nth, source) in located.sources.iter().enumerate() {
         if let Some(source) = source {
@@ -136,7 +136,7 @@ pub(super) fn json(located: &Located) -> serde_json::Result<serde_json::Value> {
     Ok(report)
 }
 
-pub(super) fn markdown(located: &Located) -> String {
+pub(crate) fn markdown(located: &Located) -> String {
     let judgement = &located.judgement;
     let mut out = format!("# Policy: {}\n", counts(judgement));
     for group in groups(located) {

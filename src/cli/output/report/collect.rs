@@ -23,7 +23,7 @@ use crate::{
 
 /// The overview at one time.
 #[derive(Debug, Serialize)]
-pub(super) struct Report {
+pub(crate) struct Report {
     pub time: Time,
     pub context: String,
     pub cluster: String,
@@ -62,7 +62,7 @@ pub(super) struct Report {
 
 /// A source and its state.
 #[derive(Debug, Serialize)]
-pub(super) struct Source {
+pub(crate) struct Source {
     pub name: String,
     pub state: &'static str,
     pub detail: String,
@@ -73,7 +73,7 @@ pub(super) struct Source {
 
 /// A node's figures, in cores and bytes.
 #[derive(Debug, Serialize)]
-pub(super) struct NodeLine {
+pub(crate) struct NodeLine {
     pub name: String,
     pub ready: bool,
     /// `ok`, `warning` or `critical`, by requests.
@@ -90,7 +90,7 @@ pub(super) struct NodeLine {
 
 /// (healthy, total) for each kind.
 #[derive(Debug, Default, Serialize)]
-pub(super) struct Counts {
+pub(crate) struct Counts {
     pub blades: (usize, usize),
     pub pods: (usize, usize),
     pub claims: (usize, usize),
@@ -101,7 +101,7 @@ pub(super) struct Counts {
 
 /// An incident.
 #[derive(Debug, Serialize)]
-pub(super) struct IncidentLine {
+pub(crate) struct IncidentLine {
     pub id: String,
     pub critical: bool,
     pub object: String,
@@ -125,13 +125,13 @@ pub(super) struct IncidentLine {
 
 impl Report {
     /// Returns the label of the count of ready nodes.
-    pub(super) fn nodes_ready_label(&self) -> String {
+    pub(crate) fn nodes_ready_label(&self) -> String {
         format!("{}s ready", self.node_noun)
     }
 
     /// Returns lines that say what was checked, then what was not checked and is not already in
     /// `unread`.
-    pub(super) fn coverage_lines(&self) -> Vec<String> {
+    pub(crate) fn coverage_lines(&self) -> Vec<String> {
         let incidents = self.troubles.len();
         let summary = match &self.namespace {
             Some(_) if self.scope.checked > 0 && self.scope.dump_gap.is_none() => format!(
@@ -152,7 +152,7 @@ impl Report {
     }
 
     /// Returns the exit code of the command.
-    pub(super) fn exit(&self) -> Exit {
+    pub(crate) fn exit(&self) -> Exit {
         let mut sources = self.sources.iter().filter(|source| source.is_required);
         let unread = self.is_blind
             || sources.any(|source| matches!(source.state, "unreachable" | "refused" | "stale"));
@@ -175,7 +175,7 @@ impl Report {
 }
 
 /// Builds the overview of the cluster, or of one namespace and the nodes.
-pub(super) fn report(
+pub(crate) fn report(
     snapshot: &Snapshot,
     ctx: &Ctx,
     scan: &Scan,
@@ -332,7 +332,7 @@ fn counts(inventory: &Inventory, nodes: &[capacity::NodeCapacity], only: Option<
 
 /// Returns the incidents in the console's order, limited to those that involve the selected
 /// namespace, if any.
-pub(super) fn selected<'a>(
+pub(crate) fn selected<'a>(
     inventory: &Inventory,
     scan: &'a Scan,
     alerts: Option<&Alerts>,

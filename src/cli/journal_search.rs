@@ -1,4 +1,4 @@
-//! `redbutton journal search`: searches the journal, PROGRESS.md and the runbooks.
+//! Searches the journal, PROGRESS.md and the runbooks.
 
 use std::{collections::BTreeMap, io::ErrorKind, sync::LazyLock};
 
@@ -6,31 +6,29 @@ use regex::Regex;
 
 use crate::{
     config,
-    insight::diagnosis::{Runbook, fill},
+    insight::diagnosis::{Runbook, Runbooks, fill},
     journal::search,
-    runtime::{
-        context::Ctx,
-        exit::Exit,
-        file_error::FileError,
-        journal,
-        print::{complain, say},
-        runbooks,
-    },
+    runtime::{context::Ctx, file_error::FileError, journal},
+    text::clean,
 };
 
 /// Matches a placeholder that [`fill`] could not resolve.
 static UNRESOLVED: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new("<[a-z_]+>").ok());
 
-/// Prints the lines that contain all of the words.
-pub(super) fn run(ctx: &Ctx, text: &str) -> Exit {
+/// The result of a search.
+pub(super) struct Matches {
+    /// Each matching line after the name of its source, safe to print.
+    pub lines: Vec<String>,
+    /// Why PROGRESS.md was not searched.
+    pub unread: Option<FileError>,
+}
+
+/// Finds the lines that contain all of the words.
+pub(super) fn find(ctx: &Ctx, runbooks: &Runbooks, words: &str) -> Result<Matches, FileError> {
     let journal = journal::of(ctx);
-    let entries = match journal.entries() {
-        Ok(entries) => entries,
-        Err(err) => {
-            complain!("redbutton: {}: {err}", journal.path().display());
-            return Exit::Unreadable;
-        }
-    };
+    let entries = journal
+        .entries()
+        .map_err(|err| FileError::new(journal.path(), err))?;
     let journal_lines: Vec<String> = entries
         .iter()
         .map(|record| {
@@ -46,33 +44,21 @@ pub(super) fn run(ctx: &Ctx, text: &str) -> Exit {
             present.join("  ").replace('\n', " ")
         })
         .collect();
-    let runbooks = match runbooks::of(ctx) {
-        Ok(books) => books,
-        Err(exit) => return exit,
-    };
     let runbook_lines: Vec<String> = runbooks.iter().map(line).collect();
-    let progress = match progress(ctx) {
-        Ok(text) => text,
-        Err(err) => {
-            complain!("redbutton: {err}");
-            String::new()
-        }
+    let (progress, unread) = match progress(ctx) {
+        Ok(text) => (text, None),
+        Err(err) => (String::new(), Some(err)),
     };
-    let mut found = 0;
-    for (source, lines) in [
+    let mut lines = Vec::new();
+    for (source, text) in [
         ("journal", journal_lines.join("\n")),
         ("PROGRESS.md", progress),
         ("runbook", runbook_lines.join("\n")),
     ] {
-        for hit in search(&lines, text) {
-            say!("{source:13}{}", crate::text::clean(hit));
-            found += 1;
-        }
+        let hits = search(&text, words).into_iter();
+        lines.extend(hits.map(|hit| format!("{source:13}{}", clean(hit))));
     }
-    if found == 0 {
-        say!("No matches.");
-    }
-    Exit::Healthy
+    Ok(Matches { lines, unread })
 }
 
 /// Reads PROGRESS.md. A missing file counts as empty.

@@ -15,7 +15,7 @@ fn gib(bytes: i64) -> f64 {
     bytes as f64 / GIB
 }
 
-pub(super) fn title(report: &Report) -> String {
+pub(crate) fn title(report: &Report) -> String {
     let mut line = report.context.clone();
     if !report.openshift.is_empty() {
         let _ = write!(line, " · OpenShift {}", report.openshift);
@@ -57,7 +57,7 @@ fn clean(text: &str) -> String {
         .collect()
 }
 
-pub(super) fn text(report: &Report) -> String {
+pub(crate) fn text(report: &Report) -> String {
     let mut out = String::new();
     let _ = writeln!(out, "{}", title(report));
     let summary = summary(report);
@@ -155,7 +155,7 @@ fn blocked(incident: &IncidentLine) -> String {
     clean(&format!(", blocks {}", incident.holds_up.join(", ")))
 }
 
-pub(super) fn markdown(report: &Report) -> String {
+pub(crate) fn markdown(report: &Report) -> String {
     let mut out = String::new();
     let _ = writeln!(
         out,

@@ -1,0 +1,84 @@
+//! A diagnosis as plain text.
+
+use crate::{
+    insight::diagnosis::{CheckResult, Diagnosis},
+    inventory::Inventory,
+};
+
+pub(crate) fn mark(result: CheckResult) -> &'static str {
+    match result {
+        CheckResult::Pass => "✔",
+        CheckResult::Fail => "✖",
+        CheckResult::Unknown => "?",
+        CheckResult::Skipped => "-",
+    }
+}
+
+/// Returns the prefix of a cause: its rank, or `Note:` if there is no fault.
+pub(crate) fn prefix(diagnosis: &Diagnosis, index: usize) -> String {
+    if diagnosis.fault {
+        format!("{}.", index + 1)
+    } else {
+        "Note:".into()
+    }
+}
+
+/// Formats a diagnosis as plain text.
+pub(crate) fn text(diagnosis: &Diagnosis, inventory: &Inventory, fix_hint: Option<&str>) -> String {
+    let clean = crate::text::clean;
+    let mut out = format!(
+        "{}  {}\n",
+        crate::text::clean(&diagnosis.subject.short()),
+        clean(&diagnosis.state)
+    );
+    if let Some(verdict) = diagnosis.verdict(inventory) {
+        out.push_str(&format!("{verdict}\n"));
+    }
+    for (index, cause) in diagnosis.causes.iter().enumerate() {
+        out.push_str(&format!(
+            "\n{} {}  ({})\n",
+            prefix(diagnosis, index),
+            clean(&cause.title),
+            cause.label()
+        ));
+        out.push_str(&format!(
+            "   fix at {}\n",
+            crate::text::clean(&cause.object.short())
+        ));
+        for evidence in cause.evidence.iter().take(if index == 0 { 6 } else { 2 }) {
+            out.push_str(&format!(
+                "   │ {}{}: \"{}\"\n",
+                evidence.side(),
+                clean(&evidence.reference),
+                clean(&evidence.quote)
+            ));
+        }
+        if index == 0 {
+            out.push_str(&format!("   why: {}\n", clean(&cause.why)));
+            for step in &cause.fix.steps {
+                out.push_str(&format!("   → {}\n", clean(step)));
+            }
+            if let Some(hint) = fix_hint {
+                out.push_str(&format!("   → {}\n", clean(hint)));
+            }
+            for line in &cause.fix.verify {
+                out.push_str(&format!("   $ {}\n", clean(line)));
+            }
+            for line in &cause.seen {
+                out.push_str(&format!("   seen before: {}\n", clean(line)));
+            }
+        }
+    }
+    if !diagnosis.checks.is_empty() {
+        out.push_str("\nChecks\n");
+        for check in &diagnosis.checks {
+            out.push_str(&format!(
+                "   {} {}  {}\n",
+                mark(check.result),
+                clean(&check.title),
+                clean(&check.detail)
+            ));
+        }
+    }
+    out
+}
