@@ -24,7 +24,7 @@ use crate::{
 };
 use commands::{
     advise, capacity, capture, completions, config, diagnose, doctor, evidence, fix, journal, lab,
-    new, policy, report, run, runbooks, timeline,
+    mcp, new, policy, report, run, runbooks, timeline,
 };
 
 /// A terminal console for SREs who run OpenShift, Argo CD, KubeVirt and Proxmox.
@@ -86,6 +86,11 @@ enum Command {
     Capture(capture::CaptureArgs),
     /// Show what changed, and which change came just before a problem
     Timeline(timeline::TimelineArgs),
+    /// Serve the Model Context Protocol on standard input and output, for an assistant
+    ///
+    /// Its tools read and diagnose. A change that the assistant requests waits for your confirmation
+    /// in a running console.
+    Mcp(mcp::McpArgs),
     /// Check connections and required permissions, and suggest fixes
     Doctor,
     /// Serve the simulated lab, for kubectl and for tests
@@ -186,6 +191,9 @@ async fn command(cli: Cli) -> Exit {
 
 /// Runs the subcommand or the console. Fails if its context cannot be loaded.
 async fn run_command(mut cli: Cli) -> Result<Exit, Exit> {
+    if matches!(cli.command, Some(Command::Mcp(_))) {
+        mcp::check_input(&cli.globals)?;
+    }
     let _spool = match &cli.command {
         // these read no dump, so they must not wait for one
         Some(
@@ -215,6 +223,7 @@ async fn run_command(mut cli: Cli) -> Result<Exit, Exit> {
         Some(Command::Capture(args)) => capture::run(args, &ctx()?, &secrets).await,
         Some(Command::Timeline(args)) => timeline::run(args, &ctx()?).await,
         Some(Command::Run(args)) => run::run(args, &ctx()?).await,
+        Some(Command::Mcp(args)) => mcp::run(args, &ctx()?, &secrets).await?,
         Some(Command::Doctor) => doctor::run(&ctx()?).await,
         Some(Command::Journal(command)) => journal::run(command, &ctx()?),
         Some(Command::Runbooks(command)) => runbooks::run(command, &ctx()?),

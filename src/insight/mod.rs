@@ -16,7 +16,7 @@ mod level;
 pub mod policy;
 mod renewal;
 pub(crate) mod scaffold;
-mod status;
+pub(crate) mod status;
 mod storage_path;
 pub(crate) mod suggestion;
 mod superseded;

@@ -1,6 +1,8 @@
 //! Takes a snapshot for non-interactive commands: from a dump, or from a live cluster once the
 //! initial lists are complete.
 
+mod follower;
+
 use std::{sync::Mutex, time::Duration};
 
 use tokio::sync::{mpsc, oneshot};
@@ -17,12 +19,13 @@ use super::{
 };
 use crate::{
     domain::{Freshness, Kind, LogBook, LogKey, LogSize, Time},
-    inventory::{Inventory, SourceId, SourceState},
+    inventory::{Inventory, SourceId, SourceState, Update},
     sources::{
         config_data::SecretAccess,
         kube::{self, ConnectError, KubeReader, KubeSettings, KubeSource, ListSource},
     },
 };
+pub(crate) use follower::Follower;
 
 /// Maximum number of logs that a command fetches per call.
 const MAX_LOGS: usize = 300;
@@ -114,17 +117,22 @@ pub(crate) fn print_skipped(inventory: &Inventory) {
     }
 }
 
-async fn live(ctx: &Ctx, lists: ListSource, with_monitoring: bool) -> Result<Snapshot, Exit> {
-    let (tx, mut rx) = mpsc::channel(256);
-    // the other backends are watched until this function returns
-    let _others = backends::follow(ctx, &tx);
-    let source = kube::follow_with(kube_settings(ctx), ctx.logins(), tx, kube::Preview::Nothing, lists).map_err(|err| {
+/// Starts the Kubernetes watches, or prints why there is no cluster to watch.
+fn connect(ctx: &Ctx, tx: mpsc::Sender<Update>, lists: ListSource) -> Result<KubeSource, Exit> {
+    kube::follow_with(kube_settings(ctx), ctx.logins(), tx, kube::Preview::Nothing, lists).map_err(|err| {
         complain!("redbutton: {err}");
         if matches!(err, ConnectError::NoKubeconfig) {
             complain!("Specify one with --kubeconfig, read a dump with --dump, or try the demo: redbutton --demo");
         }
         Exit::Unreadable
-    })?;
+    })
+}
+
+async fn live(ctx: &Ctx, lists: ListSource, with_monitoring: bool) -> Result<Snapshot, Exit> {
+    let (tx, mut rx) = mpsc::channel(256);
+    // the other backends are watched until this function returns
+    let _others = backends::follow(ctx, &tx);
+    let source = connect(ctx, tx, lists)?;
     // the time that the user takes to log in does not count against the lists
     source.wait_for_plugin().await;
     let (synced, grace) = oneshot::channel();
@@ -253,7 +261,7 @@ impl Snapshot {
     }
 
     /// Fetches the parts of a batch that are missing. Returns whether any were added.
-    pub(super) async fn fetch(&mut self, mut batch: Batch) -> bool {
+    pub(crate) async fn fetch(&mut self, mut batch: Batch) -> bool {
         let Some(reader) = self.reader() else {
             return false;
         };

@@ -10,6 +10,7 @@ mod diagnosis;
 mod fix;
 mod insight;
 mod lab;
+mod mcp;
 mod new;
 mod node;
 mod real;

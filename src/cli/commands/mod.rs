@@ -11,6 +11,7 @@ pub(super) mod evidence;
 pub(super) mod fix;
 pub(super) mod journal;
 pub(super) mod lab;
+pub(super) mod mcp;
 pub(super) mod new;
 pub(super) mod policy;
 pub(super) mod report;

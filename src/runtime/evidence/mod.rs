@@ -84,10 +84,20 @@ pub(crate) async fn manifest(
     snapshot: &Snapshot,
     object: &ObjectRef,
 ) -> Result<Piece, PieceError> {
+    let manifest = whole_manifest(ctx, snapshot, object).await?;
+    Ok(evidence::manifest_piece(object, &manifest))
+}
+
+/// Like [`manifest`], but leaves nothing out.
+pub(crate) async fn whole_manifest(
+    ctx: &Ctx,
+    snapshot: &Snapshot,
+    object: &ObjectRef,
+) -> Result<serde_json::Value, PieceError> {
     let mut answers = manifests::read(ctx, snapshot, vec![object.clone()]).await;
     let object = object.clone();
     match answers.remove(&object) {
-        Some(Lookup::Found(manifest)) => Ok(evidence::manifest_piece(&object, &manifest)),
+        Some(Lookup::Found(manifest)) => Ok(manifest),
         Some(Lookup::NotRead(reason)) => Err(PieceError::NotRead { object, reason }),
         Some(Lookup::Absent) | None => Err(PieceError::Absent(object)),
     }

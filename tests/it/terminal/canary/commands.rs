@@ -27,6 +27,8 @@ fn runs(name: &str, command: &clap::Command) -> &'static [&'static [&'static str
         "run" => &[&["--explain", PATCH]],
         "journal add" => &[&["rotated", "with --password CANARYr2"]],
         "journal search" => &[&["rotated"]],
+        // `mcp.rs` calls its tools.
+        "mcp" => &[],
         // These read no source.
         "completions" | "runbooks show" | "runbooks test" | "new app" | "new vm" => &[],
         _ if name.starts_with("lab ") => &[],

@@ -5,6 +5,7 @@
 mod ask;
 mod commands;
 mod console;
+mod mcp;
 mod sources;
 
 use std::{fs, path::Path};

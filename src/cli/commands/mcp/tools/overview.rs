@@ -1,0 +1,69 @@
+//! The tools that look at the whole cluster: `overview` and `policy`.
+
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+use super::{Call, ReadTool, ToolError};
+use crate::{
+    cli::output::{
+        policy,
+        report::{collect, print},
+    },
+    insight::alerts::Alerts,
+    runtime::{
+        investigate::{self, Depth},
+        manifests::Located,
+        policy::evaluate,
+    },
+};
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Overview {
+    /// Show only this namespace.
+    namespace: Option<String>,
+}
+
+impl ReadTool for Overview {
+    const NAME: &'static str = "overview";
+    const DESCRIPTION: &'static str = "Show what is wrong now: the incidents of the cluster, Argo \
+        CD, VMs and Proxmox VE with their alerts, the load of the nodes, and what could not be read.";
+
+    async fn run(self, call: &mut Call<'_>) -> Result<String, ToolError> {
+        call.select(self.namespace)?;
+        Ok(report(call, Depth::Quick).await)
+    }
+}
+
+/// Scans for incidents, and returns the report on the selected namespace.
+pub(super) async fn report(call: &mut Call<'_>, depth: Depth<'_>) -> String {
+    let runbooks = call.runbooks().await;
+    let scan = investigate::scan(&call.ctx, &mut call.snapshot, &runbooks, depth).await;
+    let (ctx, snapshot) = (&call.ctx, &call.snapshot);
+    let alerts = Alerts::link(&snapshot.inventory, &scan.incidents);
+    let (alerts, only) = (alerts.as_ref(), ctx.globals.namespace.as_deref());
+    let incidents = collect::selected(&snapshot.inventory, &scan, alerts, only);
+    print::text(&collect::report(snapshot, ctx, &scan, &incidents, alerts))
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Policy {
+    /// Check only this namespace.
+    namespace: Option<String>,
+}
+
+impl ReadTool for Policy {
+    const NAME: &'static str = "policy";
+    const DESCRIPTION: &'static str = "Check the objects against the profile's policy rules, such \
+        as missing limits, plaintext secrets and data without a backup. The worst findings come first.";
+
+    async fn run(self, call: &mut Call<'_>) -> Result<String, ToolError> {
+        let (namespace, snapshot) = (call.select(self.namespace)?, &call.snapshot);
+        let (inventory, reader) = (snapshot.inventory.clone(), snapshot.reader());
+        Ok(policy::text(&Located {
+            judgement: evaluate(&call.ctx, inventory, reader, namespace, snapshot.now).await,
+            sources: Vec::new(),
+        }))
+    }
+}
