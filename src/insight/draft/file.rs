@@ -8,7 +8,7 @@ use super::Lesson;
 use crate::{domain::Time, insight::diagnosis::confidence, mask::Masked, text::clean};
 
 const HEADER: &str = "# A draft from a model's suggestion. Review it, and edit it as you like.
-# Its match is at most \"likely\" until `confirm` has a condition that could refute it.
+# It is at most \"likely\" until `confirm` has a check that could refute it.
 ";
 
 #[derive(Serialize)]

@@ -3,7 +3,10 @@
 mod file;
 mod pattern;
 
-use std::collections::BTreeMap;
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+};
 
 use super::{
     diagnosis::{
@@ -75,7 +78,7 @@ pub(crate) enum DraftError {
     #[error("the suggestion has no verified quote to match")]
     NoQuote,
     #[error(
-        "no verified quote identifies the fault: a runbook needs a message of several words from a log, an event or a status"
+        "no verified quote identifies the fault: a runbook needs a message from a log, an event or a status that says more than that something fails"
     )]
     NoMessage,
     #[error("the draft failed its test: with it, the rules do not find this cause in the evidence")]
@@ -212,28 +215,34 @@ fn try_expression(
     }))
 }
 
-/// Returns the condition that limits a pattern: a log line to the program that wrote it, in any
-/// version, and anything else to the kind of object.
+/// Returns the condition that limits a pattern: to the program that it was found for, in any version,
+/// or else to the kind of object.
 fn scope(inventory: &Inventory, evidence: &Evidence) -> (&'static str, String) {
-    let container = evidence.log.as_ref().and_then(|log| {
-        let pod = inventory.pods.get(&evidence.object.key)?;
-        pod.spec.container(&log.container)
-    });
-    match container {
-        Some(container) => {
-            let repository = regex::escape(image_repository(&container.image));
-            ("image", format!("{repository}([:@].*)?"))
-        }
-        None => ("kind", regex::escape(&evidence.object.kind)),
-    }
+    let Evidence { object, log, .. } = evidence;
+    let pod = inventory.pods.get(&object.key);
+    let Some(pod) = pod.filter(|_| &*object.kind == "Pod") else {
+        return ("kind", regex::escape(&object.kind));
+    };
+    // an event or a status can be about any container
+    let containers = pod.spec.all_containers();
+    let images: BTreeSet<String> = containers
+        .filter(|container| {
+            log.as_ref()
+                .is_none_or(|log| log.container == container.name)
+        })
+        .map(|container| regex::escape(image_repository(&container.image)))
+        .collect();
+    let images = Vec::from_iter(images).join("|");
+    ("image", format!("({images})([:@].*)?"))
 }
 
-/// Keeps the strongest candidates, because any one of a runbook's patterns makes it match. Of lines
-/// that are no errors, it keeps only the first.
+/// Keeps the strongest candidates, because any one of a runbook's patterns makes it match. Unless
+/// they are errors in a log, it keeps only the longest.
 fn strongest(mut all: Vec<Candidate>) -> Vec<Candidate> {
     let best = all.iter().map(|candidate| candidate.strength).max();
     all.retain(|candidate| Some(candidate.strength) == best);
-    if best == Some(Strength::Line) {
+    if best != Some(Strength::Error) {
+        all.sort_by_key(|candidate| Reverse(candidate.pattern.text.len()));
         all.truncate(1);
     }
     all

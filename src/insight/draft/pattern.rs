@@ -5,9 +5,16 @@ const SEPARATORS: &str = "\"'`,;=()[]{}|";
 /// The words of a date.
 const CALENDAR: &str =
     "Mon Tue Wed Thu Fri Sat Sun Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec";
-/// An expression with fewer constant words, or fewer letters in them, would match other faults.
-const MIN_WORDS: usize = 3;
-const MIN_LETTERS: usize = 14;
+/// The words in which Kubernetes reports that something fails, whatever the cause is.
+const COMMON: &str = "a an and at availability back-off backoff been code connect connection \
+    container containers context crashloopbackoff deadline deployment dial does errimagepull error \
+    exceeded exit failed fatal for get has have http image imagepullbackoff in is job limit liveness \
+    message minimum not of out pod probe progressing pull pulling reached readiness ready reason \
+    refused replicaset restarting specified startup status statuscode tcp terminated the timed to \
+    unhealthy unready waiting warning with";
+/// An expression with fewer other words, or fewer letters in them, would match other faults.
+const MIN_WORDS: usize = 2;
+const MIN_LETTERS: usize = 12;
 /// Number of labels that may precede a message, as in `Warning Failed: message: …`.
 const MAX_LABELS: usize = 2;
 
@@ -44,8 +51,9 @@ fn expression(text: &str, names: &[&str]) -> Option<String> {
         .iter()
         .rposition(|part| matches!(part, Part::Word(_)))?;
     let parts = &parts[first..=last];
-    let words = parts.iter().filter(|part| letters(part) > 0).count();
-    let is_specific = words >= MIN_WORDS && parts.iter().map(letters).sum::<usize>() >= MIN_LETTERS;
+    let telling = parts.iter().filter(|part| !is_common(part)).map(letters);
+    let telling: Vec<usize> = telling.filter(|letters| *letters > 0).collect();
+    let is_specific = telling.len() >= MIN_WORDS && telling.iter().sum::<usize>() >= MIN_LETTERS;
     let render = |part: &Part<'_>| match part {
         Part::Word(text) | Part::Separator(text) => regex::escape(text),
         Part::Variable => r"\S+".into(),
@@ -71,6 +79,15 @@ fn parts<'a>(text: &'a str, names: &[&str]) -> Vec<Part<'a>> {
         }
     }
     parts
+}
+
+fn is_common(part: &Part<'_>) -> bool {
+    let Part::Word(word) = part else {
+        return false;
+    };
+    let bare = word.trim_end_matches([':', '.']);
+    let mut common = COMMON.split(' ');
+    common.any(|common| common.eq_ignore_ascii_case(bare))
 }
 
 fn is_variable(word: &str, names: &[&str]) -> bool {
@@ -117,6 +134,18 @@ mod tests {
     fn a_short_quote_gives_no_expression() {
         assert!(expressions("exit code 1", &[]).is_empty());
         assert!(expressions("12:00:01 10.0.0.1 ***", &[]).is_empty());
+    }
+
+    #[test]
+    fn a_report_that_fits_any_cause_gives_no_expression() {
+        for quote in [
+            "Warning BackOff: Back-off restarting failed container application in pod web-7d_shop",
+            "Back-off pulling image \"registry.example/library/server\"",
+            "Readiness probe failed: dial tcp 10.0.0.7:80: connect: connection refused",
+            "Deployment does not have minimum availability.",
+        ] {
+            assert!(expressions(quote, &[]).is_empty(), "{quote}");
+        }
     }
 
     #[test]

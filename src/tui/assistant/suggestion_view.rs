@@ -86,7 +86,7 @@ fn claims(theme: &Theme, suggestion: &Suggestion) -> [(&'static str, Vec<MarkedL
 
 /// Renders the result of a quote's check before its text, which could imitate any result.
 fn quote(theme: &Theme, quote: &Quote) -> [MarkedLine; 2] {
-    let status = format!("{}: {}", quote.status.label(), quote.id);
+    let status = format!("{} ({})", quote.status.label(), quote.id);
     let (status, style) = if quote.is_found() {
         (marked("●", theme.good(), status), theme.text())
     } else {

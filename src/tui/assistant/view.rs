@@ -152,6 +152,7 @@ pub(super) fn verbatim(text: &str, style: Style, room: usize) -> Vec<Line<'stati
             let part = row(rest, room.saturating_sub(2).max(1));
             out.push(Line::styled(format!(" {part}"), style));
             rest = &rest[part.len()..];
+            rest = rest.strip_prefix(' ').unwrap_or(rest);
             if rest.is_empty() {
                 break;
             }

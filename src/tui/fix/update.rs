@@ -6,7 +6,7 @@ use super::{
     steps, watch,
 };
 use crate::{
-    domain::{ObjectRef, edit::Proposal},
+    domain::edit::Proposal,
     insight::{diagnosis::Diagnosis, incidents::Incident},
     redbutton::{
         Outcome,

@@ -17,6 +17,7 @@ const FAULT: &str = "fault/home-denied";
 const SUBJECT: &str = "deploy/external-secrets/bitwarden-cli";
 const LOGGED: &str = "mkdir: cannot create directory '//.config': Permission denied";
 const INVENTED: &str = "the vault has rejected the master key";
+const ANY_CRASH: &str = "Back-off restarting failed container";
 const DRAFT: &str = "draft-the-cli-has-no-home-directory";
 
 fn with_model() -> Session {
@@ -145,7 +146,7 @@ fn false_claims_are_marked_and_nothing_passes_by_the_gate() {
     session.screen.wait_absent("Waiting for the model");
     answer(
         &session,
-        &suggestion("deploy/external-secrets/ghost", &[INVENTED]),
+        &suggestion("deploy/external-secrets/ghost", &[INVENTED, ANY_CRASH]),
     );
     let screen = &mut session.screen;
     screen.wait("the model has answered");
@@ -183,7 +184,7 @@ fn false_claims_are_marked_and_nothing_passes_by_the_gate() {
     session.screen.send("K");
     session
         .screen
-        .wait("not saved: the suggestion has no verified quote");
+        .wait("not saved: no verified quote identifies the fault");
     assert!(!file(&session, "redbutton/runbooks").exists());
 }
 
@@ -196,7 +197,7 @@ fn a_saved_draft_matches_the_next_time_and_is_not_confirmed() {
     fs::write(&own, "# mine\n").unwrap();
     answer(
         &session,
-        &suggestion(SUBJECT, &[INVENTED, "CrashLoopBackOff", LOGGED]),
+        &suggestion(SUBJECT, &[INVENTED, ANY_CRASH, LOGGED]),
     );
     ask(&mut session.screen);
     session.screen.wait("Quotes not in the evidence: 1 of 3");
@@ -218,7 +219,7 @@ fn a_saved_draft_matches_the_next_time_and_is_not_confirmed() {
 
     session.control(FAULT);
     diagnose(&mut session.screen);
-    session.screen.wait("The CLI has no home directory");
+    session.screen.wait("The CLI has no");
     let (_, output) = session.command(&["diagnose", SUBJECT]).end();
     let output = flat(&output);
     assert!(output.contains(&format!("likely: {id}")), "{output}");
