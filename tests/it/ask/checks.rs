@@ -102,7 +102,7 @@ fn edits_pass_the_checks_of_fix_and_are_not_written() {
     let edit = |object: &str, path: &str| json!({"object": object, "path": path, "value": "safe"});
     let edits = [
         edit("configmap/shop/settings", "data.MODE"),
-        edit("configmap/shop/unused", "metadata.name"),
+        edit("configmap/other/unused", "metadata.name"),
         edit("secret/shop/login", "data.password"),
         edit("pod/shop/ghost", "spec.hostname"),
     ];

@@ -18,18 +18,18 @@ const POD: &str = "pod/shop/web";
 const LOG_ID: &str = "log:shop/web/app";
 const LOG_LINE: &str = "FATAL: the option fast-mode was removed in release 2";
 
-/// A pod that crashes, its ConfigMap, and a ConfigMap that nothing uses.
+/// A pod that crashes, its ConfigMap, and a ConfigMap of another namespace.
 fn objects() -> [Value; 3] {
     let metadata = |name: &str| json!({"name": name, "namespace": "shop", "uid": name, "creationTimestamp": "2026-01-01T00:00:00Z"});
     let container = json!({"name": "app", "image": "web:2", "envFrom": [{"configMapRef": {"name": "settings"}}]});
     let status = json!({"name": "app", "ready": false, "restartCount": 5,
         "state": {"waiting": {"reason": "CrashLoopBackOff"}},
-        "lastState": {"terminated": {"exitCode": 1, "reason": "Error"}}});
+        "lastState": {"terminated": {"exitCode": 1, "reason": "Error", "finishedAt": "2026-01-02T00:00:00Z"}}});
     [
-        json!({"apiVersion": "v1", "kind": "Pod", "metadata": metadata("web"), "spec": {"containers": [container]},
+        json!({"apiVersion": "v1", "kind": "Pod", "metadata": metadata("web"), "spec": {"nodeName": "node2", "containers": [container]},
             "status": {"phase": "Running", "containerStatuses": [status]}}),
         json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata("settings"), "data": {"MODE": "fast-mode"}}),
-        json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata("unused"), "data": {"HINT": "only read on request"}}),
+        json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "unused", "namespace": "other"}, "data": {"HINT": "only read on request"}}),
     ]
 }
 

@@ -11,7 +11,7 @@ use crate::support::{
 const UNUSED: &str = "only read on request";
 
 fn request() -> Value {
-    json!({"read": [{"object": "cm/unused", "what": "manifest"}, {"object": "pod/shop/ghost", "what": "log"}]})
+    json!({"read": [{"object": "cm/other/unused", "what": "manifest"}, {"object": "pod/shop/ghost", "what": "log"}]})
 }
 
 #[test]
