@@ -155,7 +155,7 @@ fn of_proxmox(inventory: &Inventory, kind: &str) -> Option<Listing> {
         return None;
     }
     let (mut rows, mut gaps) = (Vec::new(), Vec::new());
-    for (installation, state) in &inventory.proxmox {
+    for (installation, state) in inventory.proxmox.iter() {
         let guests = state.guests.iter().map(|guest| {
             let state = format!("{} {} on {}", guest.name, guest.status, guest.node);
             (guest.kind.as_str(), guest.id.to_string(), state)
