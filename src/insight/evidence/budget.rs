@@ -19,7 +19,7 @@ const FRAME_BYTES: usize = 1_500;
 /// The indentation and the comma that a piece gains inside the whole JSON document.
 const NESTING_BYTES: usize = 50;
 /// The distance that each larger size adds.
-const SIZE_STEP: u32 = 3;
+const SIZE_STEP: u32 = 2;
 
 /// A draft in the size that was accepted.
 struct Accepted {

@@ -68,6 +68,11 @@ impl Draft {
         }
     }
 
+    /// Whether a line has one of the two best ranks, as the errors of a log do.
+    pub(super) fn has_decisive_line(&self) -> bool {
+        self.lines.iter().any(|line| line.rank <= 1)
+    }
+
     /// Returns the piece in its largest size.
     pub(super) fn largest(&self) -> Piece {
         self.cut(ALLOWANCES[ALLOWANCES.len() - 1]).0

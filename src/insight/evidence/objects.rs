@@ -176,10 +176,12 @@ fn logs(input: &DiagnosisInput<'_>, related: &[Related]) -> Vec<Draft> {
                 draft.title = format!("Previous log of container {}", key.container);
                 draft.lines = vec![Line::message("(the same as the current log)", 0)];
             }
-            drafts.push(Draft {
-                distance: found.distance,
-                ..draft
-            });
+            // Errors say more than a manifest, and a log without any says less.
+            let distance = match draft.has_decisive_line() || found.distance <= 1 {
+                true => found.distance.saturating_sub(1),
+                false => found.distance + 1,
+            };
+            drafts.push(Draft { distance, ..draft });
         }
     }
     drafts

@@ -139,7 +139,7 @@ impl Search {
             !namespace.is_empty() && found.is_some_and(|found| found.meta().owners.is_empty())
         };
         let members = self.members(namespace).iter().filter(is_unowned);
-        graph.sample(members.cloned(), 4, "in the namespace of", &mut links);
+        graph.sample(members.cloned(), 5, "in the namespace of", &mut links);
         if diagnosis.fault {
             for (scope, cost) in [(namespace.as_str(), 3), ("", 4)] {
                 let failing = self
