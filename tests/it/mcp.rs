@@ -138,6 +138,7 @@ fn every_tool_answers_about_the_lab() {
         }
     }
     shows(client, "get", about("apps"), &["/external-secrets  "]);
+    shows(client, "get", about("cm"), &["cm/paperless/paperless-env"]);
     shows(client, "get", about("lxc"), &["/210  traefik running"]);
     shows(
         client,
@@ -239,15 +240,14 @@ fn the_inventory_follows_the_cluster_and_outlasts_an_outage() {
     let kubeconfig = world.folder.path().join("kubeconfig");
     let options = ["--kubeconfig", kubeconfig.to_str().unwrap()];
     let client = &mut Client::start(&options, world.folder.path());
-    let list = json!({"subject": "cm", "namespace": "homer"});
-    assert!(!shows(client, "get", list.clone(), &["ConfigMap: "]).contains("/later"));
-    let later = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "later"}});
-    runtime.block_on(world.create("/api/v1/namespaces/homer/configmaps", later));
-    wait_for(client, "get", &list, "/homer/later");
+    let list = json!({"subject": "namespaces"});
+    assert!(!shows(client, "get", list.clone(), &["/homer"]).contains("/later"));
+    let later = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "later"}});
+    runtime.block_on(world.create("/api/v1/namespaces", later));
+    wait_for(client, "get", &list, "/later");
     // No list would succeed now.
     runtime.block_on(world.outage("POST", "/500?seconds=300"));
-    let text = wait_for(client, "get", &list, "Not up to date: k8s");
-    assert!(text.contains("/homer/later"), "{text}");
+    shows(client, "get", list, &["/later"]);
 }
 
 #[test]

@@ -2,14 +2,16 @@
 
 use schemars::JsonSchema;
 use serde::Deserialize;
+use serde_json::Value;
 
 use super::{Call, ReadTool, ToolError, call::LIST_NAMES};
 use crate::{
     cli::{namespace::concerns, subject::unknown_kind},
-    domain::{Conditions, Kind, Lookup, Object, ObjectRef, Text, counted},
+    domain::{ApiKind, Conditions, Kind, Lookup, Object, ObjectRef, Text, counted},
     insight::status,
     inventory::{DetailKey, Inventory},
     runtime::{evidence, fetcher::Batch, snapshot::Snapshot},
+    sources::kube::KubeReader,
     yaml,
 };
 
@@ -57,7 +59,11 @@ async fn list(
     word: &str,
     namespace: Option<String>,
 ) -> Result<String, ToolError> {
-    let kinds = call.snapshot.inventory.kinds_matching(word);
+    let mut kinds = call.snapshot.inventory.kinds_matching(word);
+    // a model also writes the plural of a short name, such as `pvcs`
+    if let Some(singular) = word.strip_suffix('s') {
+        kinds.extend(call.snapshot.inventory.kinds_matching(singular));
+    }
     let unknown = || ToolError::new(unknown_kind(&call.ctx, &call.snapshot, word), LIST_NAMES);
     let kind = kinds.first().ok_or_else(unknown)?;
     let Listing { mut rows, gap } = match of_proxmox(&call.snapshot.inventory, kind) {
@@ -80,6 +86,11 @@ async fn list(
 
 async fn of_cluster(snapshot: &mut Snapshot, kind: &Text, only: Option<&str>) -> Listing {
     let namespace = only.unwrap_or_default();
+    if let Some(kind @ (Kind::ConfigMap | Kind::Secret)) = Kind::parse(kind)
+        && let Some(reader) = snapshot.reader()
+    {
+        return names(&reader, kind, namespace).await;
+    }
     let is_stored = Kind::parse(kind).is_some() || snapshot.inventory.is_listed(kind);
     let mut gap =
         Kind::parse(kind).and_then(|kind| snapshot.inventory.why_not_read(kind, namespace));
@@ -112,6 +123,24 @@ async fn of_cluster(snapshot: &mut Snapshot, kind: &Text, only: Option<&str>) ->
         (object, state.unwrap_or_default())
     });
     let rows = rows.collect();
+    Listing { rows, gap }
+}
+
+/// Lists a kind that is not watched. Only the metadata is requested.
+async fn names(reader: &KubeReader, kind: Kind, namespace: &str) -> Listing {
+    let mut rows = Vec::new();
+    let visit = |page: &str| {
+        // the reader has checked that the page is JSON
+        let page: Value = serde_json::from_str(page).unwrap_or_default();
+        for item in page["items"].as_array().into_iter().flatten() {
+            let field = |name: &str| item["metadata"][name].as_str().unwrap_or_default();
+            let object = ObjectRef::new(kind.as_str(), field("namespace"), field("name"));
+            rows.push((object, String::new()));
+        }
+    };
+    let path = ApiKind::of(kind).path(namespace);
+    let result = reader.pages(&path, "", true, visit).await;
+    let gap = result.err().map(|reason| reason.as_str().into());
     Listing { rows, gap }
 }
 
