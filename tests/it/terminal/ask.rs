@@ -1,11 +1,16 @@
 //! "Ask" and "learn" in the console, with a script as the model.
 
-use std::{fs, path::PathBuf, process::Command};
+use std::{
+    fs,
+    path::PathBuf,
+    process::Command,
+    time::{Duration, Instant},
+};
 
 use serde_json::{Value, json};
 
 use super::Session;
-use crate::support::pty::{BREAK, ESC, Screen, flat};
+use crate::support::pty::{BREAK, ESC, Screen, TIMEOUT, flat};
 
 const CONFIG: &str = "[assistant]\ncommand = ['model']";
 /// Records the question, and answers once the file `answer` exists.
@@ -53,6 +58,18 @@ fn suggestion(object: &str, quotes: &[&str]) -> String {
         "edits": [{"object": SUBJECT, "path": "spec.replicas", "op": "set", "value": 2}],
     })
     .to_string()
+}
+
+/// Polls a condition that does not show on the screen.
+fn until(description: &str, condition: impl Fn() -> bool) {
+    let deadline = Instant::now() + TIMEOUT;
+    while !condition() {
+        assert!(
+            Instant::now() < deadline,
+            "gave up waiting for {description}"
+        );
+        std::thread::sleep(Duration::from_millis(20));
+    }
 }
 
 fn diagnose(screen: &mut Screen) {
@@ -106,9 +123,7 @@ fn nothing_is_sent_without_consent_and_a_question_can_be_cancelled() {
     let shown = session.screen.text();
     session.screen.send("S");
     session.screen.wait("Waiting for the model");
-    session
-        .screen
-        .wait_until("the question", |_| question.exists());
+    until("the question", || question.exists());
     let sent = fs::read_to_string(&question).unwrap();
     assert!(
         shown.contains(&format!("message, {} bytes", sent.len())),
@@ -119,7 +134,7 @@ fn nothing_is_sent_without_consent_and_a_question_can_be_cancelled() {
     let pid = fs::read_to_string(pid).unwrap();
     session.screen.send("c");
     session.screen.wait("cancelled: the diagnosis is as it was");
-    session.screen.wait_until("the end of the model", |_| {
+    until("the end of the model", || {
         let state = Command::new("ps")
             .args(["-o", "stat=", "-p", pid.trim()])
             .output();
