@@ -12,7 +12,6 @@ pub(crate) use self::{
     check::{check_quote, find_object},
     question::{MAX_READS_PER_ROUND, Question, follow_up},
 };
-use super::evidence::Evidence;
 use crate::domain::{ObjectRef, edit::Proposal};
 
 /// The heading under which a suggestion is always shown.
@@ -37,9 +36,6 @@ pub(crate) struct Suggestion {
     pub edits: Vec<Edit>,
     /// The program's own remarks, such as what else was read for the model.
     pub notes: Vec<String>,
-    /// All evidence that the model was given, in any round.
-    #[serde(skip)]
-    pub evidence: Evidence,
 }
 
 impl Suggestion {

@@ -32,12 +32,12 @@ pub(super) async fn suggestion(
     snapshot: &Snapshot,
     model: &str,
     answer: Answer,
-    evidence: Evidence,
+    evidence: &Evidence,
     notes: Vec<String>,
 ) -> Suggestion {
     let subject = evidence.subject.clone();
     let quotes = answer.quotes.iter();
-    let quotes = quotes.map(|quote| check_quote(&evidence, &quote.id, &quote.text));
+    let quotes = quotes.map(|quote| check_quote(evidence, &quote.id, &quote.text));
     let quotes = quotes.collect();
     // Without the user's list, fewer commands count as harmless.
     let registry = approvals::approved(ctx).unwrap_or_default();
@@ -62,7 +62,6 @@ pub(super) async fn suggestion(
         steps,
         edits,
         notes,
-        evidence,
     }
 }
 

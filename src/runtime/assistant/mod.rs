@@ -166,7 +166,7 @@ impl Assistant {
         let answer = conclusion.ok_or(AskError::NoConclusion(max_rounds))?;
         progress(Progress::Checking);
         let name = self.destination.name();
-        Ok(check::suggestion(ctx, snapshot, name, answer, evidence, notes).await)
+        Ok(check::suggestion(ctx, snapshot, name, answer, &evidence, notes).await)
     }
 
     /// Returns the model's reply, and the answer in it.
