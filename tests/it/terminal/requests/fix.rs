@@ -18,7 +18,10 @@ fn a_fix_is_done_when_the_user_has_pushed_it() {
     }
     let home = tempfile::tempdir().unwrap();
     let (state, folder) = (home.path(), home.path().join("lab"));
-    let mut lab = Screen::open(&["lab", "serve", "--dir", folder.to_str().unwrap()], state);
+    let mut lab = Screen::open(
+        &["lab", "serve", "--git", "--dir", folder.to_str().unwrap()],
+        state,
+    );
     lab.wait("checkout: ");
     let (config, kubeconfig) = (folder.join("config.toml"), folder.join("kubeconfig"));
     let options = ["--config", config.to_str().unwrap()];

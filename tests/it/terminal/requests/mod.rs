@@ -96,7 +96,7 @@ fn a_request_takes_no_key_and_passes_glass_and_confirmation() {
     let mut client = self::client(&session, &["--read-only"]);
     request(&mut client, scale(1));
     expect(&mut client, "refused", "started with --read-only");
-    assert_eq!(session.get(HOMER).unwrap()["spec"]["replicas"], 3);
+    assert_eq!(session.journal().matches("\"intent\"").count(), 2);
 }
 
 #[test]
