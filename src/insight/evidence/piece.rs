@@ -49,11 +49,6 @@ pub(crate) enum Format {
 }
 
 impl Evidence {
-    /// Returns the piece with this id.
-    pub(crate) fn piece(&self, id: &str) -> Option<&Piece> {
-        self.pieces.iter().find(|piece| piece.id == id)
-    }
-
     /// Formats the evidence as a document.
     pub(crate) fn markdown(&self) -> String {
         let subject = markdown::code(&self.subject.short());
