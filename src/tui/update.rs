@@ -45,6 +45,7 @@ pub fn update(app: &mut App, msg: Msg) -> Vec<Effect> {
     let mut effects = step(app, msg);
     if tick {
         effects.extend(pager::logs::sync(app));
+        operation::refresh_choice(app);
         effects.extend(operation::backup::await_proof(app));
     }
     if app.modal.is_some() && !had_modal {

@@ -28,6 +28,8 @@ pub(crate) enum NoWay {
     NotInstalled(&'static str),
     #[error("{0} could not be read")]
     Unread(&'static str),
+    #[error("{0} are still being read")]
+    Loading(&'static str),
     #[error("its PV is not a CSI volume")]
     NotCsi,
     #[error("no VolumeSnapshotClass has the driver {0}")]
@@ -147,6 +149,7 @@ fn require_read(inventory: &Inventory, kind: Kind, product: &'static str) -> Res
     match inventory.freshness(kind) {
         Freshness::Live(_) | Freshness::Partial(..) => Ok(()),
         Freshness::NotInstalled => Err(NoWay::NotInstalled(product)),
+        Freshness::Waiting | Freshness::Loading(..) => Err(NoWay::Loading(kind.resource().plural)),
         _ => Err(NoWay::Unread(kind.resource().plural)),
     }
 }

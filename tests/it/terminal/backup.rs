@@ -191,6 +191,21 @@ fn the_dialog_says_why_no_way_is_possible() {
 }
 
 #[test]
+fn the_open_dialog_follows_what_is_read_later() {
+    let mut session = Session::open("");
+    let spec = json!({"volumeName": "late", "resources": {"requests": {"storage": "1Gi"}}});
+    let pvc = json!({"metadata": {"name": "notes"}, "spec": spec});
+    session.create("/api/v1/namespaces/homer/persistentvolumeclaims", pvc);
+    session.screen.row("pvc", "homer notes");
+    session.screen.choose("back up now");
+    session.screen.wait("its PV could not be read");
+    let spec = json!({"nfs": {"server": "nas", "path": "/notes"}, "capacity": {"storage": "1Gi"}});
+    let pv = json!({"metadata": {"name": "late"}, "spec": spec});
+    session.create("/api/v1/persistentvolumes", pv);
+    session.screen.wait("its PV is not a CSI volume");
+}
+
+#[test]
 fn the_menu_entry_needs_the_glass_and_its_tier_can_be_raised() {
     let mut session = Session::open("[tiers]\n\"claim.backup\" = \"destroy\"\n");
     let screen = &mut session.screen;

@@ -17,7 +17,7 @@ use crate::{
     domain::ObjectRef,
     redbutton::{
         DryRun, GateError, Tier,
-        operation::{ConfirmedOperation, Inputs, Operation, OperationPlan},
+        operation::{ConfirmedOperation, Inputs, Offers, Operation, OperationPlan},
     },
     text::capitalized,
     tui::{app::App, channel::Request, msg::Effect, widgets::debounce::Debounce},
@@ -79,23 +79,61 @@ fn offer(
     if let Some(reason) = app.glass.seal() {
         return app.notify(reason.to_string());
     }
-    let inputs = Inputs {
-        inventory: &app.inventory,
-        deleted_namespaces: match &detour {
-            Some(detour) => &detour.missing.deleted_namespaces,
-            None => &[],
-        },
-    };
-    let mut offers = operation.offers(&inputs, objects, &app.rules);
+    let mut offers = offers(app, operation, objects, detour.as_ref());
     if offers.plans.len() == 1 && offers.obstacles.is_empty() {
         return check(app, offers.plans.remove(0), detour);
     }
     let choice = Choice {
-        title: operation.label,
+        operation,
+        objects: objects.to_vec(),
         offers,
         cursor: 0,
     };
     show(app, Stage::Choosing(choice), detour);
+}
+
+fn offers(
+    app: &App,
+    operation: &'static Operation,
+    objects: &[ObjectRef],
+    detour: Option<&Detour>,
+) -> Offers {
+    let inputs = Inputs {
+        inventory: &app.inventory,
+        deleted_namespaces: detour.map_or(&[], |detour| &detour.missing.deleted_namespaces),
+    };
+    operation.offers(&inputs, objects, &app.rules)
+}
+
+/// Plans an open choice again: a way becomes possible once the objects that it needs are read.
+/// The cursor stays on its way.
+pub(crate) fn refresh_choice(app: &mut App) {
+    let Some(Modal::Operation(dialog)) = &app.modal else {
+        return;
+    };
+    let Stage::Choosing(choice) = &dialog.stage else {
+        return;
+    };
+    let offers = offers(
+        app,
+        choice.operation,
+        &choice.objects,
+        dialog.detour.as_ref(),
+    );
+    let selected = choice
+        .offers
+        .plans
+        .get(choice.cursor)
+        .map(OperationPlan::way);
+    let cursor = offers
+        .plans
+        .iter()
+        .position(|plan| Some(plan.way()) == selected);
+    if let Some(Modal::Operation(dialog)) = &mut app.modal
+        && let Stage::Choosing(choice) = &mut dialog.stage
+    {
+        (choice.offers, choice.cursor) = (offers, cursor.unwrap_or(0));
+    }
 }
 
 /// Starts the dry run, after asking to break the glass if that is needed.

@@ -4,7 +4,7 @@ use crate::{
     domain::{AppResource, ObjectRef, Time},
     redbutton::{
         Action, DryRun,
-        operation::{Offers, OperationPlan, backup::MissingBackups},
+        operation::{Offers, Operation, OperationPlan, backup::MissingBackups},
     },
     tui::modal::confirm::input::ConfirmInput,
 };
@@ -31,7 +31,8 @@ pub(super) enum Stage {
 
 /// The ways to choose from.
 pub(super) struct Choice {
-    pub title: &'static str,
+    pub operation: &'static Operation,
+    pub objects: Vec<ObjectRef>,
     pub offers: Offers,
     pub cursor: usize,
 }

@@ -84,7 +84,7 @@ pub(in crate::tui::modal) fn lines(
         "Once the backup is proven, the change is planned again for you to confirm.";
     let theme = &app.theme;
     let (title, state, style, note) = match &dialog.stage {
-        Stage::Choosing(choice) => return (choice.title.into(), ways(app, choice, room)),
+        Stage::Choosing(choice) => return (choice.operation.label.into(), ways(app, choice, room)),
         Stage::Checking(_, plan) | Stage::Confirming(Review { plan, .. }) => {
             let state = format!("◌ dry run of {}", plan.title());
             ("waiting for server", state, theme.text(), "")
