@@ -16,7 +16,7 @@ use tokio::{sync::mpsc, time::Instant};
 
 use super::{
     background::{Filtered, QUERY, ResponseFilter},
-    display::{Display, copy},
+    display::Display,
     input,
     lend::Lender,
     link::{Link, Outlet},
@@ -25,7 +25,6 @@ use super::{
 };
 use crate::{
     domain::Time,
-    mask::Masked,
     tui::{
         app::App,
         channel::Incoming,
@@ -173,13 +172,9 @@ pub(crate) async fn run_linked(
         let Some(msg) = msg else { continue };
         let is_idle_tick = matches!(msg, Msg::Tick(_)) && pressed.elapsed() > IDLE_AFTER;
         dirty |= !is_idle_tick || app.counts_down() || pace.drawn.elapsed() >= IDLE_FRAME;
-        let mut effects = Vec::new();
-        for effect in update(&mut app, msg) {
-            match effect {
-                Effect::Quit => return Ok(None),
-                Effect::Copy(text) => copy(&Masked::printed(&text))?,
-                other => effects.push(other),
-            }
+        let effects = update(&mut app, msg);
+        if effects.iter().any(|effect| matches!(effect, Effect::Quit)) {
+            return Ok(None);
         }
         link.send(&mut app, effects);
     }

@@ -2,12 +2,16 @@
 
 use tokio::sync::mpsc;
 
-use crate::tui::{
-    app::App,
-    channel::{Incoming, Outgoing, Reply},
-    msg::{Effect, Msg},
-    requests,
-    update::{on_reply, update},
+use super::display::copy;
+use crate::{
+    mask::Masked,
+    tui::{
+        app::App,
+        channel::{Incoming, Outgoing, Reply},
+        msg::{Effect, Msg},
+        requests,
+        update::{on_reply, update},
+    },
 };
 
 /// Maximum number of messages to handle before checking the keyboard again.
@@ -28,8 +32,15 @@ pub(crate) enum Outlet {
 }
 
 impl Link {
-    /// Sends the effects of one update, followed by its requests.
-    pub(super) fn send(&self, app: &mut App, effects: Vec<Effect>) {
+    /// Sends the effects of one update, followed by its requests. Copies go to the terminal.
+    pub(super) fn send(&self, app: &mut App, mut effects: Vec<Effect>) {
+        for effect in effects.extract_if(.., |effect| matches!(effect, Effect::Copy(_))) {
+            if let Effect::Copy(text) = effect
+                && let Err(err) = copy(&Masked::printed(&text))
+            {
+                app.notify(format!("nothing was copied: {err}"));
+            }
+        }
         let requests = std::mem::take(&mut app.outbox);
         match &self.outgoing {
             Outlet::Console(console) => {
