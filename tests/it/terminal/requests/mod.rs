@@ -83,7 +83,8 @@ fn a_request_takes_no_key_and_passes_glass_and_confirmation() {
     request(&mut client, scale(1));
     expect(&mut client, "refused", "on context viewer, not on admin");
 
-    session.screen.send("q");
+    // `q` would not quit while the last change is still being followed.
+    session.screen.send("\u{3}");
     session.screen.end();
     request(&mut client, scale(1));
     expect(&mut client, "refused", "no console is running");
