@@ -105,8 +105,8 @@ fn offers(
     operation.offers(&inputs, objects, &app.rules)
 }
 
-/// Plans an open choice again: a way becomes possible once the objects that it needs are read.
-/// The cursor stays on its way.
+/// Updates the options of an open dialog, because one can become possible when more objects have
+/// been read. The selected option stays selected if it is still offered.
 pub(crate) fn refresh_choice(app: &mut App) {
     let Some(Modal::Operation(dialog)) = &app.modal else {
         return;
