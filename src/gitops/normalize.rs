@@ -6,9 +6,9 @@ use super::{
     compare::{covers, last_key, merge_key, same},
     draft::prefix,
     error::SourceError,
-    target::items,
+    target::{items, text},
 };
-use crate::domain::edit::{EditOp, FieldEdit, FieldPath, PathStep};
+use crate::domain::edit::{EditError, EditOp, FieldEdit, FieldPath, PathStep, replace_within};
 
 /// Addresses list items by their merge key, because their positions differ between the cluster, the
 /// base and the patches.
@@ -49,6 +49,19 @@ pub(super) fn needed(
                     rendered: &result,
                 };
                 manifests.split(&path, value, &mut parts);
+            }
+            // The rest of the string is Git's, which may differ from the cluster's.
+            EditOp::Replace { within, old, new } => {
+                let declared = current.map(text).unwrap_or_default();
+                let applied = replace_within(within, within, old, new).unwrap_or_default();
+                match replace_within(declared, within, old, new) {
+                    Some(replaced) => {
+                        let op = EditOp::Set(replaced.into());
+                        parts.push(FieldEdit { path, op });
+                    }
+                    None if declared.contains(&applied) => {}
+                    None => return Err(EditError::NoSuchText(path).into()),
+                }
             }
             EditOp::Remove if current.is_none() => {}
             EditOp::Append(item) if has_new_item(current, path.get(&live), item) => {}

@@ -2,7 +2,7 @@
 
 use serde_json::{Map, Value, json};
 
-use super::{EditOp, FieldEdit, FieldPath, PathStep};
+use super::{EditOp, FieldEdit, FieldPath, PathStep, replace_within};
 
 /// An edit that does not fit the shape of the manifest.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -13,6 +13,8 @@ pub(crate) enum EditError {
     NotAList(FieldPath),
     #[error("cannot change {0}: the list has no item at that position")]
     NoSuchItem(FieldPath),
+    #[error("cannot change {0}: it does not contain the text to replace")]
+    NoSuchText(FieldPath),
     #[error("cannot remove the whole manifest")]
     RemovesRoot,
 }
@@ -27,6 +29,13 @@ impl FieldEdit {
             EditOp::Append(item) => {
                 let list = self.path.get_or_create(&mut edited)?;
                 self.path.as_list(list)?.push(item.clone());
+            }
+            EditOp::Replace { within, old, new } => {
+                let field = self.path.get_or_create(&mut edited)?;
+                let text = replace_within(field.as_str().unwrap_or_default(), within, old, new);
+                *field = text
+                    .ok_or_else(|| EditError::NoSuchText(self.path.clone()))?
+                    .into();
             }
             EditOp::Remove => self.path.remove(&mut edited)?,
         }

@@ -2,12 +2,13 @@
 
 mod apply;
 mod parse;
+mod text;
 
 use std::fmt;
 
 use serde_json::Value;
 
-pub(crate) use self::{apply::EditError, parse::PathError};
+pub(crate) use self::{apply::EditError, parse::PathError, text::replace_within};
 use super::ObjectRef;
 
 /// A step from a value to one of its children.
@@ -94,6 +95,13 @@ pub(crate) enum EditOp {
     Remove,
     /// Adds an item to the end of a list, which is created if it is missing.
     Append(Value),
+    /// Replaces `old` by `new` wherever a string has the text `within`, which contains `old`. The
+    /// rest of the string stays as it is. `within` may hold a secret, so it is never shown.
+    Replace {
+        within: String,
+        old: String,
+        new: String,
+    },
 }
 
 /// A change to one field.

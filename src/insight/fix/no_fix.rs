@@ -1,6 +1,6 @@
 //! The reasons for which there is no patch.
 
-use crate::domain::ObjectRef;
+use crate::domain::{ObjectRef, edit::Proposal};
 
 /// Why no edit is proposed. The message may contain text from the cluster: sanitize it before
 /// display.
@@ -15,6 +15,12 @@ pub(crate) enum NoFix {
     /// The evidence does not single out one value. Holds what the user has to decide.
     #[error("{0}")]
     Undecided(String),
+    /// The evidence leaves several fixes, of which the user chooses one.
+    #[error("{question}")]
+    Choices {
+        question: String,
+        options: Vec<Proposal>,
+    },
     /// No edit is known for this kind of problem.
     #[error("no edit is known for {id}: {step}")]
     NoEdit { id: String, step: String },
@@ -29,6 +35,21 @@ pub(crate) enum NoFix {
 /// Returns [`NoFix::Undecided`].
 pub(super) fn undecided<T>(decision: impl Into<String>) -> Result<T, NoFix> {
     Err(NoFix::Undecided(decision.into()))
+}
+
+/// Returns the only option, or else asks the user the question.
+pub(super) fn choose(
+    question: impl Into<String>,
+    mut options: Vec<Proposal>,
+) -> Result<Proposal, NoFix> {
+    match options.len() {
+        0 => undecided(question),
+        1 => Ok(options.remove(0)),
+        _ => Err(NoFix::Choices {
+            question: question.into(),
+            options,
+        }),
+    }
 }
 
 /// Returns the only item, or `None` if there are none or several.

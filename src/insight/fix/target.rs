@@ -6,7 +6,7 @@ use super::{FixInput, NoFix};
 use crate::{
     domain::{
         ObjectRef, Quantity,
-        edit::{EditOp, FieldEdit, FieldPath, Proposal},
+        edit::{EditOp, FieldEdit, FieldPath, Proposal, replace_within},
     },
     inventory::Inventory,
 };
@@ -148,6 +148,9 @@ impl Target {
             EditOp::Set(value) => live != value,
             EditOp::Remove => !live.is_null(),
             EditOp::Append(value) => !items(live).contains(value),
+            EditOp::Replace { within, old, new } => {
+                old != new && replace_within(text(live), within, old, new).is_some()
+            }
         }
     }
 }
@@ -159,6 +162,13 @@ pub(super) fn set(path: FieldPath, value: impl Into<Value>) -> FieldEdit {
 
 pub(super) fn append(path: FieldPath, value: impl Into<Value>) -> FieldEdit {
     let op = EditOp::Append(value.into());
+    FieldEdit { path, op }
+}
+
+/// Replaces `old` by `new` wherever a string has the text `within`, which contains `old`.
+pub(super) fn replace(path: FieldPath, within: &str, old: &str, new: &str) -> FieldEdit {
+    let [within, old, new] = [within, old, new].map(str::to_owned);
+    let op = EditOp::Replace { within, old, new };
     FieldEdit { path, op }
 }
 

@@ -203,6 +203,10 @@ fn edit_json(edit: &FieldEdit) -> Value {
         EditOp::Set(value) => ("set", Some(value)),
         EditOp::Remove => ("remove", None),
         EditOp::Append(value) => ("append", Some(value)),
+        EditOp::Replace { old, new, .. } => {
+            let path = edit.path.to_string();
+            return json!({"path": path, "op": "replace", "old": old, "value": new});
+        }
     };
     json!({"path": edit.path.to_string(), "op": op, "value": value})
 }

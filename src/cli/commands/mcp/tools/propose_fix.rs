@@ -110,6 +110,7 @@ fn describe(proposal: &Proposal) -> String {
     let edit = |FieldEdit { path, op }: &FieldEdit| match op {
         EditOp::Set(_) => format!("Sets: {path}"),
         EditOp::Append(_) => format!("Appends to: {path}"),
+        EditOp::Replace { .. } => format!("Replaces text in: {path}"),
         EditOp::Remove => format!("Removes: {path}"),
     };
     let mut lines = vec![
