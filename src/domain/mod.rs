@@ -59,6 +59,7 @@ pub(crate) use monitoring::*;
 pub use object::*;
 pub use probe::*;
 pub use profile::*;
+pub(crate) use proxmox::ansible::*;
 pub(crate) use proxmox::backup::*;
 pub use proxmox::guest::*;
 pub(crate) use proxmox::state::*;

@@ -4,6 +4,7 @@
 //! `origin` finds the [`source::Source`] that renders the object. `build` writes each edit to a
 //! [`draft::Draft`] in memory, and `verify` compares what is rendered before and after.
 
+pub(crate) mod ansible;
 mod application;
 mod blockers;
 mod build;

@@ -27,6 +27,20 @@ async fn describe_one(
     inventory: &Inventory,
     way: &GitWay,
 ) -> String {
+    if way.fields.iter().any(|field| field.object.is_guest()) {
+        let guests = way
+            .fields
+            .iter()
+            .map(|field| field.object.clone())
+            .collect();
+        let places = match fixer {
+            Ok(fixer) => fixer.describe_guests(inventory, guests).await,
+            Err(_) => None,
+        };
+        return places.map_or_else(String::new, |places| {
+            way.instructions.replace("{}", &places)
+        });
+    }
     let (mut places, mut failure) = (Vec::new(), None);
     for field in way.fields.iter().take(MAX_OBJECTS) {
         let found = match fixer {

@@ -30,7 +30,7 @@ pub(crate) fn has_word(list: &str, word: &str) -> bool {
 }
 
 /// Normalizes `apiKey`, `api-key` and `API_KEY` to the same form: upper case, joined by `_`.
-fn normalize(name: &str) -> String {
+pub(crate) fn normalize(name: &str) -> String {
     let mut out = String::with_capacity(name.len() + 4);
     let mut before = '_';
     for c in name.chars() {

@@ -11,19 +11,24 @@ use serde::{Deserialize, de::IgnoredAny};
 use serde_json::Value;
 
 use super::{
+    plaintext::{Suspect, is_substituted},
     read_failure::{ReadGap, Reliable},
     secret_patterns,
 };
 use crate::{
-    domain::{Key, Text},
+    domain::{AnsibleSources, Key, Text},
     inventory::Inventory,
 };
 
 /// Facts from manifests. Values of Secrets and ConfigMaps are never among them.
 #[derive(Clone, Debug, Default)]
 pub struct Extras {
-    /// ConfigMap keys that hold a secret, each with its apparent type.
-    pub(super) suspects: BTreeMap<Key, Vec<(Text, &'static str)>>,
+    /// ConfigMap keys that may hold a secret.
+    pub(super) suspects: BTreeMap<Key, Vec<(Text, Suspect)>>,
+    /// Secrets whose values a plugin fills in or decrypts when it deploys them.
+    pub(super) templates: BTreeSet<Key>,
+    /// What Ansible says about the guests, if it was looked up.
+    pub(crate) ansible: Option<AnsibleSources>,
     /// Registries that the global pull secret has credentials for; `None` if it could not be read.
     pub(super) logins: Option<Vec<Text>>,
     /// CustomResourceDefinitions by name.
@@ -159,14 +164,9 @@ impl Extras {
         let suspects: Vec<_> = data
             .iter()
             .filter_map(|(name, value)| {
-                let by_name = || {
-                    secret_patterns::is_secret_name(name)
-                        && secret_patterns::may_be_secret(value)
-                        && !names_object(inventory, &key.namespace, value)
-                };
-                let secret_type = secret_patterns::looks_like(value)
-                    .or_else(|| by_name().then_some("a secret"))?;
-                Some((Text::from(name.as_str()), secret_type))
+                let by_name = || Suspect::by_name(inventory, &key.namespace, name, value);
+                let by_form = secret_patterns::looks_like(value).map(Suspect::Secret);
+                Some((Text::from(name.as_str()), by_form.or_else(by_name)?))
             })
             .collect();
         if !suspects.is_empty() {
@@ -177,6 +177,9 @@ impl Extras {
 
     fn secret(&mut self, manifest: &str) -> Result<(), serde_json::Error> {
         let key = key_of(manifest)?;
+        if is_template(&serde_json::from_str(manifest)?) {
+            self.templates.insert(key.clone());
+        }
         if (&*key.namespace, &*key.name) != Self::PULL_SECRET {
             return Ok(());
         }
@@ -246,6 +249,27 @@ fn key_of(manifest: &str) -> Result<Key, serde_json::Error> {
     Ok(Key::new(&head.metadata.namespace, &head.metadata.name))
 }
 
+/// Whether a Secret has placeholders for a plugin, and no secret of its own beside them.
+fn is_template(secret: &Value) -> bool {
+    let mut values = Vec::new();
+    for field in ["data", "stringData"] {
+        for (name, value) in secret[field].as_object().into_iter().flatten() {
+            let decoded = base64::engine::general_purpose::STANDARD.decode(text(value));
+            let decoded = decoded.ok().filter(|_| field == "data");
+            let decoded = decoded.map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
+            values.push((name, decoded.unwrap_or_else(|| text(value).into())));
+        }
+    }
+    let (filled, literal): (Vec<_>, Vec<_>) = values.iter().partition(|(_, value)| {
+        // the plugin's syntax is unmistakable, even within a file
+        is_substituted(value) || value.contains("<path:")
+    });
+    let is_secret = |(name, value): &(&String, String)| {
+        secret_patterns::is_secret(name, value) || secret_patterns::looks_generated(value)
+    };
+    !filled.is_empty() && !literal.into_iter().any(is_secret)
+}
+
 fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }
@@ -284,20 +308,4 @@ fn systems(labels: &Value) -> Vec<Text> {
             }
         })
         .collect()
-}
-
-/// Whether a value is the name of an object that a setting could refer to.
-pub(super) fn names_object(inventory: &Inventory, namespace: &str, value: &str) -> bool {
-    let customs = [
-        "ServiceAccount",
-        "SealedSecret",
-        "ExternalSecret",
-        "Certificate",
-    ];
-    inventory.secrets.find(namespace, value).is_some()
-        || inventory.config_maps.find(namespace, value).is_some()
-        || customs
-            .iter()
-            .filter_map(|kind| inventory.custom(kind))
-            .any(|table| table.find(namespace, value).is_some())
 }

@@ -14,6 +14,7 @@ mod mount_sidecars;
 mod needs_cluster;
 mod node_affinity;
 mod patch;
+mod plaintext;
 mod platform;
 mod pvc_users;
 mod read_failure;
@@ -131,6 +132,8 @@ pub fn judge(input: &Question<'_>) -> Judgement {
         described::withhold(inventory, &catalogue, &profile.policy.off, &mut findings);
     // these do not depend on what can be read in the cluster
     findings.extend(rules::guests::find(&cx));
+    let (drifted, uncompared) = rules::ansible::check(&cx);
+    findings.extend(drifted);
     findings.retain(|finding| !profile.policy.off.iter().any(|id| **id == *finding.id));
     if inventory.is_unapplied() {
         findings.retain(|finding| !needs_cluster::applies_to(&finding.id));
@@ -151,6 +154,7 @@ pub fn judge(input: &Question<'_>) -> Judgement {
     let mut not_judged = read_gaps.not_checked(&profile.policy.off);
     not_judged.extend(undescribed);
     not_judged.extend(rules::guests::not_checked(&cx));
+    not_judged.extend(uncompared);
     if inventory.is_unapplied() {
         not_judged.push(needs_cluster::not_checked(&profile.policy.off));
     }

@@ -6,7 +6,7 @@ use super::{
     api_resource::ApiResource,
     batch::{self, ObjectImpact},
     data_effect::DeletedPvc,
-    impact_line::GitWay,
+    impact_line::{GitField, GitWay},
 };
 use crate::{
     domain::ObjectRef,
@@ -84,17 +84,34 @@ impl Plan {
         }
     }
 
-    /// The lines about Git whose files can be looked up.
+    /// The lines about Git whose files can be looked up. The last one is about its guests, if it has
+    /// any: it is not part of the impact until Ansible is found to have them.
     pub(crate) fn git_ways(&self) -> Vec<GitWay> {
+        let guests = self.targets.iter().filter(|it| it.object.is_guest());
+        let fields = guests.map(|target| GitField {
+            object: target.object.clone(),
+            path: Default::default(),
+            sources: String::new(),
+        });
+        let ansible = GitWay {
+            instructions: "in Ansible: {}".into(),
+            fields: fields.collect(),
+        };
         let lines = self.impact.iter();
-        lines.filter_map(|line| line.git_way.clone()).collect()
+        let ways = lines.filter_map(|line| line.git_way.clone());
+        ways.chain(Some(ansible).filter(|way| !way.fields.is_empty()))
+            .collect()
     }
 
-    /// Replaces the text of each of [`Self::git_ways`].
+    /// Sets the text of each of [`Self::git_ways`]. That of the guests is empty if nothing was found.
     pub(crate) fn reword_git_ways(&mut self, texts: Vec<String>) {
+        let mut texts = texts.into_iter();
         let lines = self.impact.iter_mut().filter(|line| line.git_way.is_some());
-        for (line, text) in lines.zip(texts) {
+        for (line, text) in lines.zip(&mut texts) {
             line.text = text;
+        }
+        if let Some(text) = texts.find(|text| !text.is_empty()) {
+            self.add_impact(ImpactLevel::Git, text);
         }
     }
 

@@ -3,6 +3,7 @@
 mod application;
 mod dry_run;
 mod error;
+mod guests;
 mod manifests;
 mod peak;
 mod push;
@@ -103,6 +104,9 @@ impl Fixer {
         subject: &FixSubject,
         now: Time,
     ) -> Result<Proposal, FixError> {
+        if let Some(elsewhere) = self.fix_in_ansible(inventory, subject).await {
+            return Err(elsewhere.into());
+        }
         let objects = match subject {
             FixSubject::Cause(diagnosis, index) => {
                 let cause = diagnosis.causes.get(*index).ok_or(FixError::NoCause)?;

@@ -26,8 +26,13 @@ pub(crate) async fn find(
         location: None,
         explanation: Vec::new(),
     };
+    let fixer = Fixer::new(ctx, reader.clone(), None);
+    if let Ok(fixer) = &fixer
+        && object.is_guest()
+    {
+        return fixer.guest_file(&inventory, object).await;
+    }
     let chain = with_controllers(reader.as_ref(), &mut inventory, object).await;
-    let fixer = Fixer::new(ctx, reader, None);
     match (chain, fixer) {
         (Ok(chain), Ok(fixer)) => {
             let search = Search {

@@ -106,6 +106,10 @@ pub(super) fn starts_object(text: &str) -> bool {
 
 /// Decides from its first lines whether a file that is not named as JSON or YAML is worth reading.
 pub(super) fn may_hold_objects(origin: &Origin, head: &str) -> bool {
+    // A script may hold manifests that it fills in and applies.
+    if head.starts_with("#!") {
+        return false;
+    }
     // The entries of an audit log have a `kind` too.
     if head.contains("\"audit.k8s.io/") && head.contains("\"auditID\"") {
         return false;

@@ -123,6 +123,7 @@ fn works(app: &App, act: Act, object: &ObjectRef) -> bool {
         Act::PortForward => forwards::is_possible(app, object),
         // marking rows is only useful for changing them together
         Act::Change | Act::Mark => can_change(app, object),
+        Act::Edit if object.is_guest() => app.glass.seal().is_none(),
         Act::Edit | Act::Delete => {
             app.glass.seal().is_none() && app.inventory.api_kind(&object.kind).is_some()
         }

@@ -39,6 +39,10 @@ pub(super) fn outcome(
                 "Commit and push it. Argo CD app {} follows {}, and deploys it at its next sync.",
                 app.key.name, location.revision
             ),
+            None if file.object.is_guest() => {
+                let playbooks = file.explanation.join(" ");
+                format!("Commit and push it, and run its playbook, first with --check. {playbooks}")
+            }
             None => {
                 "Commit and push it, and apply it yourself: no known Argo CD app deploys it.".into()
             }

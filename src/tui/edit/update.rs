@@ -31,11 +31,13 @@ use crate::{
 /// Looks for the file of the object under the cursor.
 pub(crate) fn begin(app: &mut App) {
     let inventory = &app.inventory;
-    let is_kubernetes = |object: &ObjectRef| {
-        inventory.api_kind(&object.kind).is_some() || inventory.object(object).is_some()
+    let has_file = |object: &ObjectRef| {
+        object.is_guest()
+            || inventory.api_kind(&object.kind).is_some()
+            || inventory.object(object).is_some()
     };
-    let Some(object) = current(app).filter(is_kubernetes) else {
-        return app.notify("select a Kubernetes object to edit");
+    let Some(object) = current(app).filter(has_file) else {
+        return app.notify("select a Kubernetes object or a guest to edit");
     };
     let id = find(app, object.clone());
     app.modal = Some(Modal::Edit(Box::new(EditDialog {

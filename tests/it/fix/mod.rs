@@ -1,5 +1,6 @@
 //! `redbutton fix`, run against a dump and a temporary Git repository.
 
+pub mod ansible;
 mod command;
 mod deployed;
 mod edits;

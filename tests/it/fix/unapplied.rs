@@ -177,3 +177,61 @@ fn what_cannot_be_rendered_is_named() {
     assert!(!gaps.contains("templates/web.yaml"), "{gaps}");
     assert_eq!((code, &report["findings"]), (3, &json!([])));
 }
+
+#[test]
+fn scripts_are_not_manifests() {
+    let script = "#!/bin/sh\ncat <<END\napiVersion: v1\nkind: Namespace\nmetadata:\n  name: $1\nEND\necho done\n";
+    let (_, report) = Checkout::of(&[("shop/web.yaml", WEB), ("bin/create", script)]).policy();
+    assert!(!report.to_string().contains("bin/create"), "{report}");
+}
+
+#[test]
+fn placeholders_and_names_are_not_critical_leaks() {
+    let cases = [
+        ("API_KEY", "<path:kv/data/shop#key>", "none"),
+        ("API_KEY", "Bearer {{ .key }}", "none"),
+        ("DB_PASSWORD", "vault:kv/data/shop#db", "none"),
+        ("API_KEY", "not-needed", "low"),
+        ("API_KEY", "YOUR_OPENAI_KEY_HERE", "low"),
+        ("DB_PASSWORD", "changeme", "low"),
+        ("GIT_CREDENTIALS_SECRET", "deploy", "low"),
+        ("DB_SECRET", "db-credentials", "low"),
+        ("DB_PASSWORD", "do-not-tell-anyone", "critical"),
+        ("DB_PASSWORD", "<k9Zw4x7Qp>", "critical"),
+        ("JWT_SECRET", "my-super-secret", "critical"),
+        ("TLS_SECRET", "k9Zw4x7Qp", "critical"),
+    ];
+    let maps = cases.iter().enumerate().map(|(nth, (key, value, _))| {
+        let map = json!({"apiVersion": "v1", "kind": "ConfigMap",
+            "metadata": {"name": format!("case-{nth}")}, "data": {*key: value}});
+        format!("---\n{map}\n")
+    });
+    let (_, report) = Checkout::of(&[("maps.yaml", &maps.collect::<String>())]).policy();
+    let found = findings(&report, "secret-in-configmap");
+    for (nth, (key, value, expected)) in cases.into_iter().enumerate() {
+        let name = format!("case-{nth}");
+        let finding = found.iter().find(|it| it["object"]["name"] == name);
+        let severity = finding.map_or("none", |it| it["severity"].as_str().unwrap());
+        assert_eq!(severity, expected, "{key}: {value}");
+    }
+}
+
+#[test]
+fn a_secret_that_a_plugin_fills_in_is_managed() {
+    let secret = |name: &str, data: &str| {
+        format!("---\napiVersion: v1\nkind: Secret\nmetadata: {{name: {name}}}\n{data}\n")
+    };
+    let secrets = [
+        secret(
+            "inline",
+            "stringData: {user: shop, token: '<path:kv/data/shop#token>'}",
+        ),
+        // <token>
+        secret("encoded", "data: {token: PHRva2VuPg==}"),
+        secret("mixed", "stringData: {user: <user>, password: hunter2}"),
+    ];
+    let (_, report) = Checkout::of(&[("secrets.yaml", &secrets.concat())]).policy();
+    let found = findings(&report, "secret-unmanaged");
+    let names: Vec<&Value> = found.iter().map(|it| &it["object"]["name"]).collect();
+    assert_eq!(names, [&json!("mixed")]);
+}

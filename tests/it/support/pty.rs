@@ -62,7 +62,7 @@ pub fn program(arguments: &[&str], state: &Path, kubeconfig: Option<&Path>) -> C
         Some(file) => command.env("KUBECONFIG", file),
         None => command.env_remove("KUBECONFIG"),
     }
-    for name in ["COLORFGBG", "NO_COLOR"] {
+    for name in ["COLORFGBG", "NO_COLOR", "VISUAL", "EDITOR"] {
         command.env_remove(name);
     }
     command

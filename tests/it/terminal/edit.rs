@@ -4,7 +4,10 @@ use std::{os::unix::fs::PermissionsExt, path::Path};
 
 use super::Session;
 use crate::{
-    fix::repository::is_installed,
+    fix::{
+        ansible::PROJECT,
+        repository::{Repository, URL, is_installed},
+    },
     support::pty::{ESC, Screen, flat, program},
 };
 
@@ -92,4 +95,33 @@ fn without_a_file_the_setting_and_the_second_choice_are_shown() {
         text.contains("oc edit deploy homer -n homer")
             && flat(text).contains("Git way Argo CD can revert")
     });
+}
+
+#[test]
+fn a_guest_leads_to_its_inventory_entry_and_playbooks() {
+    let Some(repository) = Repository::with_files(&PROJECT) else {
+        return;
+    };
+    let checkout = repository.checkout();
+    let config = format!("[[repository]]\nurl = {URL:?}\ncheckout = {checkout:?}\n");
+    let mut session = Session::open(&config);
+    session.script("vi", r##"printf '# opened at %s\n' "$1" >> "$2""##);
+    let screen = &mut session.screen;
+    let shows = |screen: &mut Screen, expected: &str| {
+        screen.wait_until(expected, |text| flat(text).contains(expected));
+    };
+    screen.row("guests", "210 traefik");
+    screen.send("e");
+    shows(screen, "Commit and push it, and run its playbook");
+    shows(screen, "automation/playbooks/proxy.yaml:3");
+    shows(screen, "target=traefik");
+    assert!(!screen.text().contains("others.yaml"), "{}", screen.text());
+    let hosts = repository.read("automation/inventory/hosts.yaml");
+    assert!(hosts.ends_with("# opened at +5\n"), "{hosts}");
+    screen.send(ESC);
+    screen.wait_absent("edit again");
+
+    screen.break_glass("a test");
+    screen.choose("shut down");
+    shows(screen, "traefik in automation/inventory/hosts.yaml:5");
 }

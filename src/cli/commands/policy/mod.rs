@@ -1,6 +1,6 @@
 //! `redbutton policy`: checks the cluster against the policy rules.
 
-use std::sync::PoisonError;
+use std::{path::PathBuf, sync::PoisonError};
 
 use clap::Args;
 
@@ -11,7 +11,7 @@ use crate::{
         context::Ctx,
         exit::Exit,
         manifests::Located,
-        policy::{evaluate, evaluate_manifests},
+        policy::{evaluate_manifests, evaluate_with_repo},
         print::say,
         snapshot::gather,
     },
@@ -23,6 +23,9 @@ pub struct PolicyArgs {
     /// Output format
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Text)]
     output: OutputFormat,
+    /// Checkout with the Ansible inventory of the Proxmox VE guests [default: the configured ones]
+    #[arg(long, value_name = "DIR")]
+    repo: Option<PathBuf>,
 }
 
 /// Runs the command.
@@ -38,10 +41,13 @@ pub async fn run(args: &PolicyArgs, ctx: &Ctx) -> Exit {
             let manifests = manifests.lock().unwrap_or_else(PoisonError::into_inner);
             evaluate_manifests(ctx, &manifests, namespace.as_deref(), now)
         }
-        None => Located {
-            judgement: evaluate(ctx, snapshot.inventory.clone(), reader, namespace, now).await,
-            sources: Vec::new(),
-        },
+        None => {
+            let (inventory, repo) = (snapshot.inventory.clone(), args.repo.clone());
+            Located {
+                judgement: evaluate_with_repo(ctx, inventory, reader, namespace, repo, now).await,
+                sources: Vec::new(),
+            }
+        }
     };
     let text = match args.output {
         OutputFormat::Text => print::text(&located),

@@ -4,7 +4,7 @@ use jiff::SignedDuration;
 
 use super::storage::BACKUP_AGE;
 use crate::{
-    domain::{Guest, GuestBackup, ObjectRef},
+    domain::{Guest, GuestBackup},
     insight::policy::{
         Finding, Severity, Unjudged, context::PolicyContext, finding_builder::ownerless_finding,
     },
@@ -65,7 +65,7 @@ fn no_backup(cx: &PolicyContext<'_>, guest: &Guest) -> Option<Finding> {
         GuestBackup::Missing(defect) => GuestBackup::describe_missing(defect),
         GuestBackup::Usable(_) | GuestBackup::Unknown => return None,
     };
-    let object = ObjectRef::new(guest.kind.as_str(), &guest.host, &guest.id.to_string());
+    let object = guest.reference();
     let mut finding = ownerless_finding(RULE, Severity::High, object)
         .with_evidence(format!("backups of {}", guest.name), evidence);
     finding.why = "If the guest's disks are lost, there is no recent backup to restore.".into();

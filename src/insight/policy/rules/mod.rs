@@ -1,6 +1,7 @@
 //! The policy rules, one file for each family.
 
 mod access;
+pub(super) mod ansible;
 mod capacity;
 mod gitops;
 pub(super) mod guests;

@@ -5,9 +5,8 @@ use serde_json::json;
 use super::super::{
     Finding, Severity,
     context::PolicyContext,
-    extras::names_object,
+    plaintext::Suspect,
     platform::{is_cert_manager_secret, is_external_secret_target, secret_type},
-    secret_patterns::{is_secret_name, may_be_secret},
     workload::{ContainerKind, PolicyWorkload},
 };
 use crate::domain::{Conditions, ConfigObject, Container, Custom, EnvValue, Kind, Text};
@@ -49,9 +48,13 @@ fn unmanaged(cx: &PolicyContext<'_>, secret: &ConfigObject) -> Option<Finding> {
                 let by = by.to_lowercase();
                 by == "helm" || by.contains("operator")
             });
+    // Once deployed, only the annotation shows that argocd-vault-plugin filled in the values.
+    let is_from_plugin = cx.extras.templates.contains(&meta.key)
+        || (!cx.inventory.is_unapplied() && meta.annotations.has("avp.kubernetes.io/path"));
     if secret_type(cx, meta) != "Opaque"
         || !meta.owners.is_empty()
         || is_managed
+        || is_from_plugin
         || is_cert_manager_secret(cx, meta)
         || is_external_secret_target(cx, meta)
     {
@@ -74,36 +77,33 @@ fn literal(
     container: &Container,
 ) -> Option<Finding> {
     let namespace = &workload.meta.key.namespace;
-    let plaintext: Vec<&Text> = container
-        .env
-        .iter()
-        .filter(|variable| match &variable.value {
-            EnvValue::Literal(value) => {
-                is_secret_name(&variable.name)
-                    && may_be_secret(value)
-                    && !names_object(cx.inventory, namespace, value)
-            }
-            _ => false,
-        })
-        .map(|variable| &variable.name)
-        .collect();
-    if plaintext.is_empty() {
-        return None;
-    }
+    let suspects = container.env.iter().filter_map(|variable| {
+        let EnvValue::Literal(value) = &variable.value else {
+            return None;
+        };
+        let suspect = Suspect::by_name(cx.inventory, namespace, &variable.name, value)?;
+        Some((variable.name.clone(), suspect))
+    });
+    let suspects: Vec<_> = suspects.collect();
+    let (severity, plaintext) = worst(&suspects)?;
     let secret = format!("{}-secrets", workload.meta.key.name);
     let env: Vec<_> = plaintext
         .iter()
-        .map(|name| {
+        .map(|(name, _)| {
             let key = json!({"secretKeyRef": {"name": secret, "key": &***name}});
             json!({"name": &***name, "value": null, "valueFrom": key})
         })
         .collect();
     let mut finding = cx
-        .workload_finding("secret-in-env-literal", Severity::Critical, workload)
+        .workload_finding("secret-in-env-literal", severity, workload)
         .in_container(container);
-    for name in plaintext {
+    for (name, suspect) in plaintext {
         let at = workload.container_path(container_kind, container, &format!("env[{name}].value"));
-        finding = finding.with_evidence(at, "plaintext in the manifest (not shown)");
+        let quote = match suspect {
+            Suspect::Secret(_) => "plaintext in the manifest (not shown)".into(),
+            _ => format!("looks like {} (not shown)", suspect.describe()),
+        };
+        finding = finding.with_evidence(at, quote);
     }
     Some(finding.with_patch(workload.patch_container(
         container_kind,
@@ -113,16 +113,23 @@ fn literal(
 }
 
 fn in_config_map(cx: &PolicyContext<'_>, map: &ConfigObject) -> Option<Finding> {
-    let suspects = cx.extras.suspects.get(&map.meta.key)?;
+    let (severity, suspects) = worst(cx.extras.suspects.get(&map.meta.key)?)?;
     let kind = Kind::ConfigMap.as_str();
-    let mut finding = cx.finding("secret-in-configmap", Severity::Critical, kind, &map.meta);
-    for (key, secret_type) in suspects {
+    let mut finding = cx.finding("secret-in-configmap", severity, kind, &map.meta);
+    for (key, suspect) in suspects {
         finding = finding.with_evidence(
             format!("data[{key}]"),
-            format!("looks like {secret_type} (not shown)"),
+            format!("looks like {} (not shown)", suspect.describe()),
         );
     }
     Some(finding)
+}
+
+/// Returns the worst severity among named values, and the values that have it.
+fn worst(suspects: &[(Text, Suspect)]) -> Option<(Severity, Vec<&(Text, Suspect)>)> {
+    let severity = suspects.iter().map(|(_, it)| it.severity()).min()?;
+    let worst = suspects.iter().filter(|(_, it)| it.severity() == severity);
+    Some((severity, worst.collect()))
 }
 
 fn not_synced(

@@ -1,0 +1,137 @@
+//! A host of an inventory, and how it compares with a guest.
+
+use std::net::IpAddr;
+
+use super::{
+    files::Position,
+    sizes,
+    variable::{Meaning, Variable, scalar},
+};
+use crate::domain::{Guest, InventoryEntry};
+
+/// A host with the variables that are in effect for it.
+pub(super) struct Host {
+    pub name: String,
+    pub at: Position,
+    /// Its groups and their ancestors.
+    pub groups: Vec<String>,
+    /// The flattened variables, each with its precedence: a higher number wins.
+    pub variables: Vec<(usize, Variable)>,
+    identity: Identity,
+}
+
+/// The values by which a host or a play refers to a guest.
+#[derive(Default)]
+pub(super) struct Identity {
+    id: Option<u32>,
+    names: Vec<String>,
+    addresses: Vec<IpAddr>,
+    node: Option<String>,
+}
+
+/// What an identity has in common with a guest. Earlier fields weigh more.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Likeness {
+    id: bool,
+    name: bool,
+    address: bool,
+    /// It only decides between guests that are otherwise equally alike.
+    node: bool,
+}
+
+impl Identity {
+    /// Takes a value, if a variable of that meaning identifies a guest.
+    pub(super) fn add(&mut self, meaning: Meaning, value: &str) {
+        match meaning {
+            Meaning::Id => self.id = value.parse().ok().or(self.id),
+            Meaning::Node => self.node = Some(value.into()),
+            Meaning::Name | Meaning::Address => {
+                let address = value.split('/').next().unwrap_or(value);
+                match address.parse::<IpAddr>() {
+                    Ok(address) if address.is_loopback() => {}
+                    Ok(address) => self.addresses.push(address),
+                    Err(_) => self.names.push(value.into()),
+                }
+            }
+            Meaning::SizeName | Meaning::Size(..) => {}
+        }
+    }
+
+    /// Returns `None` if it shares neither the VMID, the name nor an address with the guest.
+    pub(super) fn likeness(&self, guest: &Guest) -> Option<Likeness> {
+        let mut addresses = guest.known_addresses().flat_map(str::parse::<IpAddr>);
+        let likeness = Likeness {
+            id: self.id == Some(guest.id),
+            name: self
+                .names
+                .iter()
+                .any(|name| is_same_name(name, &guest.name)),
+            address: addresses.any(|address| self.addresses.contains(&address)),
+            node: self.node.as_deref() == Some(&*guest.node),
+        };
+        (likeness.id || likeness.name || likeness.address).then_some(likeness)
+    }
+}
+
+/// Whether two host names are equal, apart from a domain that only one of them has.
+fn is_same_name(a: &str, b: &str) -> bool {
+    let is_short_for = |short: &str, long: &str| {
+        let label = long.split('.').next().unwrap_or(long);
+        short.eq_ignore_ascii_case(label)
+    };
+    !a.is_empty() && (a.eq_ignore_ascii_case(b) || is_short_for(a, b) || is_short_for(b, a))
+}
+
+impl Host {
+    pub(super) fn new(
+        name: String,
+        at: Position,
+        groups: Vec<String>,
+        variables: Vec<(usize, Variable)>,
+    ) -> Self {
+        let mut host = Self {
+            name,
+            at,
+            groups,
+            variables,
+            identity: Identity::default(),
+        };
+        host.identity.add(Meaning::Name, &host.name);
+        for (_, variable) in &host.variables {
+            if let Some(meaning) = Meaning::of(&variable.name)
+                && let Some(value) = host.text_of(variable)
+            {
+                host.identity.add(meaning, &value);
+            }
+        }
+        host
+    }
+
+    /// Returns the value of a variable. Of Jinja, only `{{ other }}` is evaluated.
+    pub(super) fn text_of(&self, variable: &Variable) -> Option<String> {
+        let text = scalar(&variable.value)?;
+        let reference = text.strip_prefix("{{").and_then(|it| it.strip_suffix("}}"));
+        let mut variables = self.variables.iter().map(|(_, other)| other);
+        let other = reference.and_then(|name| variables.find(|other| other.name == name.trim()));
+        other.map_or(Some(text), |other| scalar(&other.value))
+    }
+
+    pub(super) fn likeness(&self, guest: &Guest) -> Option<Likeness> {
+        self.identity.likeness(guest)
+    }
+
+    /// Describes it as the entry of a guest.
+    pub(super) fn entry(&self, guest: &Guest, likeness: Likeness) -> InventoryEntry {
+        InventoryEntry {
+            host: self.name.clone(),
+            at: self.at.line(),
+            matched_by: match likeness {
+                Likeness { id: true, .. } => "VMID",
+                Likeness { name: true, .. } => "name",
+                _ => "address",
+            },
+            other_id: self.identity.id.filter(|id| *id != guest.id),
+            sizes: sizes::declared(self, guest.kind),
+        }
+    }
+}

@@ -1,0 +1,139 @@
+//! Variables, and what their names say about a guest. Ansible prescribes none of these names but
+//! `ansible_host`, so they are recognized by their words.
+
+use serde_json::Value;
+
+use super::files::Position;
+use crate::domain::{GuestKind, GuestResource};
+
+const VM_WORDS: [&str; 4] = ["vm", "vms", "qemu", "kvm"];
+const CONTAINER_WORDS: [&str; 5] = ["lxc", "lxcs", "ct", "container", "containers"];
+/// Further words that may surround a name without changing its meaning.
+const NEUTRAL_WORDS: [&str; 8] = [
+    "proxmox",
+    "pve",
+    "guest",
+    "target",
+    "custom",
+    "override",
+    "default",
+    "resources",
+];
+
+/// A variable of a host or a group.
+#[derive(Clone)]
+pub(super) struct Variable {
+    pub name: String,
+    pub value: Value,
+    pub at: Position,
+}
+
+impl Variable {
+    /// Returns the entries of a mapping.
+    pub(super) fn all_in(mapping: &Value, at: &Position) -> Vec<Self> {
+        let entries = mapping.as_object().into_iter().flatten();
+        let variable = |(name, value): (&String, &Value)| Self {
+            name: name.clone(),
+            value: value.clone(),
+            at: at.child(name),
+        };
+        entries.map(variable).collect()
+    }
+
+    /// Returns the values in nested mappings as variables with dotted names, or else itself.
+    pub(super) fn flattened(&self) -> Vec<Self> {
+        if !self.value.is_object() {
+            return vec![self.clone()];
+        }
+        let children = Self::all_in(&self.value, &self.at);
+        let leaves = children.iter().flat_map(Self::flattened);
+        let named = leaves.map(|leaf| Self {
+            name: format!("{}.{}", self.name, leaf.name),
+            ..leaf
+        });
+        named.collect()
+    }
+}
+
+/// What a variable says about a guest.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Meaning {
+    Id,
+    Name,
+    Address,
+    Node,
+    /// The name of an entry in a table of sizes.
+    SizeName,
+    /// A size, with the multiplier of a number that has no unit.
+    Size(GuestResource, u64),
+}
+
+impl Meaning {
+    pub(super) fn of(name: &str) -> Option<Self> {
+        let is_filler = |word: &&str| {
+            VM_WORDS.contains(word)
+                || CONTAINER_WORDS.contains(word)
+                || NEUTRAL_WORDS.contains(word)
+        };
+        let mut core: Vec<&str> = words(name).filter(|word| !is_filler(word)).collect();
+        let is_qualified = core.len() < words(name).count();
+        let unit = core.last().copied().and_then(multiplier);
+        if unit.is_some() {
+            core.pop();
+        }
+        Some(match core[..] {
+            ["vmid" | "ctid"] => Self::Id,
+            ["id"] if is_qualified => Self::Id,
+            ["hostname"] => Self::Name,
+            ["name"] if is_qualified => Self::Name,
+            ["ansible", "host"] | ["ansible", "ssh", "host"] => Self::Address,
+            ["ip" | "ipv4"] | ["ip" | "ipv4", "address"] => Self::Address,
+            ["node"] => Self::Node,
+            ["size" | "flavor" | "flavour"] | ["tshirt", "size"] | ["t", "shirt", "size"] => {
+                Self::SizeName
+            }
+            ["cores" | "cpu" | "cpus" | "vcpu" | "vcpus"] | ["cpu", "cores" | "count"] => {
+                Self::Size(GuestResource::Cores, 1)
+            }
+            ["memory" | "mem" | "ram"] | ["memory" | "ram", "size"] => {
+                Self::Size(GuestResource::Memory, unit.unwrap_or(1 << 20))
+            }
+            ["disk"] | ["disk" | "rootfs", "size"] => {
+                Self::Size(GuestResource::Disk, unit.unwrap_or(1 << 30))
+            }
+            _ => return None,
+        })
+    }
+}
+
+fn words(name: &str) -> impl Iterator<Item = &str> {
+    name.split(['_', '.', '-'])
+}
+
+/// Whether a variable applies to a kind of guest: `lxc_cores` says nothing about a VM.
+pub(super) fn applies_to(name: &str, kind: GuestKind) -> bool {
+    let has = |list: &[&str]| words(name).any(|word| list.contains(&word));
+    match kind {
+        GuestKind::Lxc => has(&CONTAINER_WORDS) || !has(&VM_WORDS),
+        GuestKind::Qemu => has(&VM_WORDS) || !has(&CONTAINER_WORDS),
+    }
+}
+
+/// Returns the bytes of a unit. Proxmox VE counts in powers of two, however the unit is written.
+pub(super) fn multiplier(unit: &str) -> Option<u64> {
+    match unit.to_ascii_lowercase().as_str() {
+        "m" | "mb" | "mi" | "mib" => Some(1 << 20),
+        "g" | "gb" | "gi" | "gib" => Some(1 << 30),
+        "t" | "tb" | "ti" | "tib" => Some(1 << 40),
+        _ => None,
+    }
+}
+
+/// Returns a string or a number as text.
+pub(super) fn scalar(value: &Value) -> Option<String> {
+    match value {
+        Value::String(text) => Some(text.trim().to_owned()),
+        Value::Number(number) => Some(number.to_string()),
+        _ => None,
+    }
+}
