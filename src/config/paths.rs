@@ -56,6 +56,12 @@ impl Paths {
     }
 }
 
+/// Returns the directory for pulled Helm charts, if the user has a home directory.
+pub(crate) fn chart_cache() -> Option<PathBuf> {
+    let dirs = directories::ProjectDirs::from("", "", "redbutton")?;
+    Some(dirs.cache_dir().join("charts"))
+}
+
 /// Expands a leading `~/` to the home directory.
 #[must_use]
 pub fn expand(path: &Path) -> PathBuf {

@@ -20,6 +20,8 @@ use crate::domain::user_command::UserCommand;
 pub(crate) struct Sections {
     /// Local checkouts of the Git repositories that Argo CD deploys from.
     pub repository: Vec<RepositoryConfig>,
+    /// Config management plugins of Argo CD that only run kustomize or Helm.
+    pub plugin: Vec<PluginConfig>,
 
     /// Prometheus or Thanos Querier, for the history of usage.
     pub prometheus: Option<MonitoringConfig>,
@@ -41,6 +43,35 @@ pub(crate) struct RepositoryConfig {
     pub checkout: PathBuf,
 }
 
+/// A config management plugin that only runs a known tool, and may fill in secrets.
+#[derive(Clone, Debug, PartialEq, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, rename_all = "kebab-case")]
+pub(crate) struct PluginConfig {
+    /// The `plugin.name` of its sources. Leave it out for sources that name no plugin.
+    #[serde(default)]
+    pub name: String,
+    /// The tool that it runs.
+    pub runs: PluginRuns,
+    /// Helm: the values files that it passes if they exist, relative to the chart.
+    #[serde(default)]
+    pub value_files: Vec<String>,
+    /// Helm: the variable of `plugin.env` that it passes as values.
+    #[serde(default)]
+    pub values_variable: String,
+}
+
+/// The tool that a plugin runs.
+#[derive(Clone, Copy, Debug, PartialEq, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum PluginRuns {
+    /// `kustomize build`, with or without `--enable-helm`.
+    Kustomize,
+    /// `helm template`.
+    Helm,
+    /// It prints the manifests of the directory and its subdirectories.
+    Manifests,
+}
+
 impl RepositoryConfig {
     /// Returns the directory of the checkout, for an entry of this configuration file.
     pub(crate) fn directory(&self, config_file: &Path) -> PathBuf {
@@ -51,8 +82,9 @@ impl RepositoryConfig {
 
 impl Sections {
     /// The top-level keys that belong to this struct.
-    pub(super) const NAMES: [&str; 5] = [
+    pub(super) const NAMES: [&str; 6] = [
         "repository",
+        "plugin",
         "prometheus",
         "alertmanager",
         "command",
@@ -82,6 +114,23 @@ impl Sections {
         self.commands()?;
         if let Some(assistant) = &self.assistant {
             assistant.validate(&Field::top("assistant"))?;
+        }
+        for (at, plugin) in self.plugin.iter().enumerate() {
+            let has_values = !plugin.value_files.is_empty() || !plugin.values_variable.is_empty();
+            let (key, why) = if self.plugin[..at].iter().any(|it| it.name == plugin.name) {
+                (
+                    "name",
+                    "this plugin is listed twice: expected one table for each",
+                )
+            } else if has_values && plugin.runs != PluginRuns::Helm {
+                (
+                    "runs",
+                    "`value-files` and `values-variable` are for Helm: expected \"helm\"",
+                )
+            } else {
+                continue;
+            };
+            return Err(Field::top("plugin").at(at).at(key).invalid(why));
         }
         for (at, entry) in self.repository.iter().enumerate() {
             let mut earlier = self.repository.iter().take(at);

@@ -76,6 +76,11 @@ pub const TEMPLATE: &str = r##"# Configuration of redbutton. Every setting is op
 #: url = "https://git.example.com/lab/gitops.git"
 #: checkout = "~/gitops"
 
+# A config management plugin of Argo CD that only runs "kustomize" or "helm", or prints "manifests".
+#: [[plugin]]
+#: name = "kustomize-with-secrets"
+#: runs = "kustomize"
+
 # A language model for `redbutton diagnose SUBJECT --ask` and the console. Masked evidence is sent to it only
 # when you ask, and the first question is shown to you before it is sent.
 #: [assistant]

@@ -81,10 +81,13 @@ impl FixWorker {
             FixJob::Propose(inventory, problem, now) => {
                 let fixer = self.fixer()?;
                 let proposal = self.propose(&fixer, &inventory, problem, now).await?;
-                fixer.prepare(&inventory, proposal).await?
+                return prepare(&fixer, &inventory, proposal).await;
             }
             FixJob::Prepare(inventory, proposal) => {
-                self.fixer()?.prepare(&inventory, *proposal).await?
+                return prepare(&self.fixer()?, &inventory, *proposal).await;
+            }
+            FixJob::Fetch(inventory, proposal) => {
+                return prepare(&self.fixer()?.fetching(true), &inventory, *proposal).await;
             }
             FixJob::Edit(fix) => self.edit(*fix).await?,
             FixJob::Plan(gate, change, fix, inventory, now) => {
@@ -132,5 +135,20 @@ impl FixWorker {
         };
         let text = editor::edit(&self.ui, &file, &change.after, line).await?;
         Ok(fix.edited(&file, &text)?)
+    }
+}
+
+/// Finds the patch for a proposal, or reports the Helm chart that it needs.
+async fn prepare(
+    fixer: &Fixer,
+    inventory: &Inventory,
+    proposal: Proposal,
+) -> Result<FixResult, JobError> {
+    match fixer.prepare(inventory, proposal.clone()).await {
+        Ok(prepared) => Ok(FixResult::Prepared(Box::new(prepared))),
+        Err(err) if err.lacks_chart() => {
+            Ok(FixResult::LacksChart(Box::new(proposal), err.to_string()))
+        }
+        Err(err) => Err(err.into()),
     }
 }

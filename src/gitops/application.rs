@@ -8,6 +8,26 @@ use super::{
 };
 use crate::domain::edit::{FieldPath, PathStep};
 
+/// A config management plugin that only runs a known tool, as the configuration declares.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Plugin {
+    /// Empty for the plugin of sources that name none.
+    pub name: String,
+    pub tool: PluginTool,
+    /// The values files that it passes to Helm, if they exist.
+    pub value_files: Vec<String>,
+    /// The variable of the source's `plugin.env` that it passes to Helm as values, or `""`.
+    pub values_variable: String,
+}
+
+/// The way in which a plugin renders a directory.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum PluginTool {
+    Kustomize,
+    Helm,
+    Manifests,
+}
+
 /// One source of an Application.
 #[derive(Clone, Debug)]
 pub(super) struct AppSource {

@@ -14,7 +14,7 @@ use super::{
     origin::Origin,
     patch::{Location, Patch, PatchCheck},
     place::Place,
-    source::{Renderer, Rendering},
+    source::{Renderer, Rendering, write_all},
     target::{Identity, Target, kind, name, namespace, reference},
     verify,
 };
@@ -176,9 +176,7 @@ fn edit(
         return Err(SourceError::AlreadyFixed { place });
     }
     let new_count = places.len();
-    for edit in &edits {
-        places.push(source.write(draft, &id, edit)?);
-    }
+    places.extend(write_all(&**source, draft, &id, &edits)?);
     let place = places.swap_remove(if edits.is_empty() { 0 } else { new_count });
     let after = source.render(draft, renderers)?;
     let expected = without_hashes(expected, &after);

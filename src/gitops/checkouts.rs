@@ -2,21 +2,37 @@
 
 use std::path::PathBuf;
 
+use serde_json::Value;
+
 use super::{
-    application::AppSource, checkout::Checkout, error::SourceError, git::GitError,
+    application::{AppSource, Plugin},
+    checkout::Checkout,
+    draft::Draft,
+    error::SourceError,
+    git::GitError,
+    helm::{ChartCache, Workspace},
     remote::same_repository,
 };
 
-/// The checkouts that the user named.
+/// The checkouts that the user named, and what else is needed to render them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Checkouts {
     /// The directory given with `--repo`.
     pub explicit: Option<PathBuf>,
     /// The repository's URL and the directory. If the URL is empty, the checkout's remotes decide.
     pub configured: Vec<(String, PathBuf)>,
+    pub charts: ChartCache,
+    pub plugins: Vec<Plugin>,
 }
 
 impl Checkouts {
+    /// Starts a draft that can use the chart cache.
+    pub(super) fn draft(&self, checkout: Checkout, application: &Value) -> Draft {
+        let mut draft = Draft::new(checkout, Some(application));
+        draft.helm = Workspace::new(&self.charts);
+        draft
+    }
+
     /// Returns the checkout of `source`, which is one of `sources`, and a note if it may be that of
     /// another repository.
     pub(super) fn choose(

@@ -13,6 +13,7 @@ use super::{
     checkout::Checkout,
     error::SourceError,
     git,
+    helm::{StandIn, Workspace},
     patch::FileChange,
     place::Place,
     target::{name, text},
@@ -31,6 +32,9 @@ pub(super) struct Draft {
     /// `Null` if the object has none.
     pub application: Value,
     pub application_edits: Vec<FieldEdit>,
+    pub helm: Workspace,
+    /// The object that is taken for the output of a chart that cannot be rendered.
+    pub stand_in: Option<StandIn>,
     /// The symbolic links that were followed, with their targets.
     links: RefCell<BTreeMap<String, String>>,
 }
@@ -42,6 +46,8 @@ impl Draft {
             changes: Vec::new(),
             application: application.cloned().unwrap_or_default(),
             application_edits: Vec::new(),
+            helm: Workspace::default(),
+            stand_in: None,
             links: RefCell::default(),
         }
     }

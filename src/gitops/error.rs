@@ -31,6 +31,17 @@ pub(crate) enum SourceError {
     ApplicationSet { object: ObjectRef, set: String },
     #[error("{what} cannot be traced to a file: {reason}")]
     Untraceable { what: String, reason: String },
+    #[error(
+        "the chart {chart} is neither in the checkout nor in the cache (`redbutton fix --fetch` pulls it)"
+    )]
+    ChartMissing { chart: String },
+    #[error("helm cannot pull the chart {chart}: {message}")]
+    ChartNotPulled { chart: String, message: String },
+    #[error("{source}. The likely change, not checked: {}", .advice.join("; "))]
+    Unrendered {
+        source: Box<SourceError>,
+        advice: Vec<String>,
+    },
     #[error("the Application sets {field}, but {source}")]
     InApplication {
         field: String,
@@ -69,4 +80,17 @@ pub(crate) enum SourceError {
         check: String,
         problem: String,
     },
+}
+
+impl SourceError {
+    /// Whether pulling a chart may lead to a patch.
+    pub(crate) fn lacks_chart(&self) -> bool {
+        match self {
+            Self::ChartMissing { .. } | Self::ChartNotPulled { .. } => true,
+            Self::Unrendered { source, .. } | Self::InApplication { source, .. } => {
+                source.lacks_chart()
+            }
+            _ => false,
+        }
+    }
 }

@@ -34,12 +34,14 @@ mod tests;
 mod tool;
 mod verify;
 
+pub(crate) use application::{Plugin, PluginTool};
 pub(crate) use build::{locate, patch};
 pub(crate) use checkout::Checkout;
 pub(crate) use checkouts::Checkouts;
 pub(crate) use diff::inspect;
 pub(crate) use error::SourceError;
 pub(crate) use git::GitError;
+pub(crate) use helm::ChartCache;
 pub(crate) use manifest_file::ManifestFile;
 pub(crate) use overlays::Overlays;
 pub(crate) use patch::{FileChange, Location, Patch, PatchCheck};

@@ -10,14 +10,13 @@ use super::{
     draft::{Draft, parent},
     error::SourceError,
     git::GitError,
+    helm::Chart,
     kustomize::{self, Inputs},
     manifests::{Manifests, Traced, is_manifest_file},
     patch::Location,
     source::{self, Source},
     target::{Identity, Target, items, name, namespace, text},
 };
-
-const REMOTE_CHART: &str = "only rendering shows which key sets a field, and a chart outside Git is never downloaded; change the Application's Helm values by hand";
 
 /// The source of an object, in its checkout.
 pub(super) struct Origin {
@@ -33,7 +32,7 @@ impl Origin {
         target.require_not_generated()?;
         let id = Identity::of(target);
         match target.application {
-            Some(application) => through_application(checkouts, application, &id),
+            Some(application) => through_application(checkouts, application, target),
             None => search(checkouts, &id),
         }
     }
@@ -69,28 +68,37 @@ fn open(
     source: &AppSource,
 ) -> Result<Origin, SourceError> {
     if source.chart().is_some() {
-        return Err(source::untraceable(source, REMOTE_CHART));
+        return Chart::open_remote(checkouts, application, source);
     }
     let (checkout, note) = checkouts.choose(source, &AppSource::all(application))?;
-    let draft = Draft::new(checkout, Some(application));
+    let draft = checkouts.draft(checkout, application);
     let parameters = source::parameter_file(&draft, source);
     let mut origin = source::open(checkouts, draft, source)?;
     origin.notes.extend(note.into_iter().chain(parameters));
     Ok(origin)
 }
 
-/// As in Argo CD, the last source that renders the object wins.
+/// As in Argo CD, the last source that renders the object wins. If none does, the object is taken to
+/// come from a chart that cannot be rendered.
 fn through_application(
     checkouts: &Checkouts,
     application: &Value,
-    id: &Identity,
+    target: &Target<'_>,
 ) -> Result<Origin, SourceError> {
-    let sources = AppSource::all(application);
+    let (sources, id) = (AppSource::all(application), &Identity::of(target));
+    let (mut unrendered, mut has_unopened) = (Vec::new(), false);
     let (mut searched, mut failures) = (Vec::new(), Vec::new());
     for source in sources.iter().rev().filter(|s| !s.is_reference_only()) {
-        let opened = open(checkouts, application, source).and_then(|origin| {
-            let found = origin.source.contains(&origin.draft, id)?;
-            Ok((origin, found))
+        let opened = open(checkouts, application, source);
+        has_unopened |= opened.is_err();
+        let opened = opened.and_then(|origin| {
+            let found = origin.source.contains(&origin.draft, id);
+            if !matches!(found, Ok(true))
+                && let Some(stand_in) = origin.source.stand_in(&origin.draft, target)
+            {
+                unrendered.push((source, origin.draft.helm.clone(), stand_in));
+            }
+            Ok((origin, found?))
         });
         match opened {
             Ok((mut origin, true)) => {
@@ -118,6 +126,14 @@ fn through_application(
             }
             Err(err) => failures.push(err),
         }
+    }
+    let likeliest = unrendered.into_iter().rev();
+    if let Some((source, helm, stand_in)) = likeliest.max_by_key(|(.., found)| found.likeness)
+        && (stand_in.likeness > 0 || !has_unopened)
+    {
+        let mut origin = open(checkouts, application, source)?;
+        (origin.draft.helm, origin.draft.stand_in) = (helm, Some(stand_in));
+        return Ok(origin);
     }
     if searched.is_empty() {
         searched.push(format!("any source of Application {}", name(application)));

@@ -136,6 +136,7 @@ impl<'a> Revisions<'a> {
                 .iter()
                 .map(|source| (source.repository(), root.clone()))
                 .collect(),
+            ..Checkouts::default()
         };
         let mut objects = Vec::new();
         for source in sources.iter().filter(|source| !source.is_reference_only()) {
@@ -188,7 +189,7 @@ fn may_read(draft: &Draft, source: &AppSource, changed: &[&str]) -> bool {
     let dir = draft.resolve("", source.path()).ok();
     let dir = dir.filter(|dir| kustomize::file_in(draft, dir).is_some());
     let inputs = dir.and_then(|dir| Inputs::of(draft, &dir, Some(&overrides)).ok());
-    let inputs = inputs.filter(|inputs| inputs.unread.is_empty());
+    let inputs = inputs.filter(|inputs| inputs.unread.is_empty() && inputs.charts.is_empty());
     let Some(inputs) = inputs.filter(|_| !has_other_tool.contains(&true)) else {
         return true;
     };

@@ -3,16 +3,16 @@
 use serde_json::Value;
 
 use super::{
-    application::AppSource,
+    application::{AppSource, PluginTool},
     checkouts::Checkouts,
     draft::{Draft, child},
     error::SourceError,
-    helm::Chart,
+    helm::{Chart, StandIn},
     kustomize,
     manifests::Manifests,
     origin::Origin,
     place::Place,
-    target::{Identity, name, text},
+    target::{Identity, Target, name, text},
 };
 use crate::domain::edit::{FieldEdit, FieldPath};
 
@@ -47,6 +47,9 @@ pub(super) trait Source {
     /// Names the parts that are not read, such as remote bases.
     fn unread(&self, draft: &Draft) -> Vec<String>;
 
+    /// If it has a chart that cannot be rendered, returns the target as that chart's output.
+    fn stand_in(&self, draft: &Draft, target: &Target<'_>) -> Option<StandIn>;
+
     /// Renders every object.
     fn render(&self, draft: &Draft, renderers: &[Renderer]) -> Result<Rendering, SourceError>;
 
@@ -69,6 +72,37 @@ pub(super) trait Source {
     fn notes(&self, draft: &Draft) -> Result<Vec<String>, SourceError>;
 }
 
+/// Writes each edit, and returns their places. For a chart that cannot be rendered, the error has the
+/// advice for every edit.
+pub(super) fn write_all(
+    source: &dyn Source,
+    draft: &mut Draft,
+    id: &Identity,
+    edits: &[FieldEdit],
+) -> Result<Vec<Place>, SourceError> {
+    let (mut places, mut all, mut reason) = (Vec::new(), Vec::new(), None);
+    for edit in edits {
+        match source.write(draft, id, edit) {
+            Ok(place) => places.push(place),
+            Err(SourceError::Unrendered { source, advice }) => {
+                reason = Some(source);
+                all.extend(advice);
+            }
+            Err(err) => return Err(err),
+        }
+    }
+    let Some(source) = reason else {
+        return Ok(places);
+    };
+    let written = places.iter().map(|place| draft.describe(place));
+    all.extend(written.map(|place| format!("{place} has to change too")));
+    all.dedup();
+    Err(SourceError::Unrendered {
+        source,
+        advice: all,
+    })
+}
+
 /// Opens a source with the tool that Argo CD chooses: the one that the source configures, or else
 /// the one whose files are in its directory.
 pub(super) fn open(
@@ -77,9 +111,6 @@ pub(super) fn open(
     source: &AppSource,
 ) -> Result<Origin, SourceError> {
     let spec = &source.spec;
-    if spec["plugin"].is_object() {
-        return Err(untraceable(source, "a config management plugin renders it"));
-    }
     let dir = draft.resolve("", source.path())?;
     if !draft.is_dir(&dir) {
         return Err(SourceError::Invalid {
@@ -90,6 +121,9 @@ pub(super) fn open(
             ),
         });
     }
+    if spec["plugin"].is_object() {
+        return through_plugin(checkouts, draft, source, dir);
+    }
     let options = &spec["directory"];
     let is_directory = options["recurse"] == true
         || !text(&options["include"]).is_empty()
@@ -97,7 +131,7 @@ pub(super) fn open(
     let is_kustomization = kustomize::file_in(&draft, &dir).is_some();
     let is_chart = !is_kustomization && draft.is_file(&child(&dir, "Chart.yaml"));
     if spec["helm"].is_object() || (is_chart && !is_directory) {
-        return Chart::open(checkouts, draft, source);
+        return Chart::open(checkouts, draft, source, None);
     }
     let manifests = if is_kustomization && !is_directory {
         let overrides = Some(source.field.clone().keys(&["kustomize"]));
@@ -112,6 +146,51 @@ pub(super) fn open(
         app_source: Some(source.clone()),
         notes: Vec::new(),
     })
+}
+
+/// Opens a source with the tool that the configuration declares for its plugin.
+fn through_plugin(
+    checkouts: &Checkouts,
+    draft: Draft,
+    source: &AppSource,
+    dir: String,
+) -> Result<Origin, SourceError> {
+    let name = text(&source.spec["plugin"]["name"]);
+    let Some(plugin) = checkouts.plugins.iter().find(|plugin| plugin.name == name) else {
+        let tool = match kustomize::file_in(&draft, &dir) {
+            Some(_) => "kustomize",
+            None if draft.is_file(&child(&dir, "Chart.yaml")) => "helm",
+            None => "manifests",
+        };
+        let reason = format!(
+            "a config management plugin renders it; if that only runs {tool:?} and fills in \
+             secrets, add a [[plugin]] table with name = {name:?} and runs = {tool:?} to the \
+             configuration"
+        );
+        return Err(untraceable(source, &reason));
+    };
+    let of_files = |draft, manifests: Manifests| Origin {
+        draft,
+        source: Box::new(manifests),
+        app_source: Some(source.clone()),
+        notes: Vec::new(),
+    };
+    let mut origin = match plugin.tool {
+        PluginTool::Helm => Chart::open(checkouts, draft, source, Some(plugin))?,
+        PluginTool::Kustomize => {
+            let overrides = None;
+            of_files(draft, Manifests::Kustomization { dir, overrides })
+        }
+        PluginTool::Manifests => {
+            let options = serde_json::json!({"recurse": true});
+            of_files(draft, Manifests::Directory { dir, options })
+        }
+    };
+    origin.notes.push(
+        "The source's plugin was not run: the check uses the tool that the configuration declares for it."
+            .into(),
+    );
+    Ok(origin)
 }
 
 /// Notes a file with which Argo CD overrides the source's parameters, as its Image Updater writes.

@@ -56,6 +56,15 @@ impl Identity {
         }
     }
 
+    /// Recognises the object that has this manifest.
+    pub(super) fn of_manifest(manifest: &Value) -> Self {
+        Self {
+            object: reference(manifest),
+            group: Some(group(manifest).into()),
+            in_default_namespace: false,
+        }
+    }
+
     pub(super) fn matches(&self, manifest: &Value) -> bool {
         let wanted = &*self.object.key.namespace;
         let in_namespace = match namespace(manifest) {

@@ -285,6 +285,7 @@ fn perform(app: &mut App, act: Act) -> Vec<Effect> {
         Act::Fix => fix::update::open(app),
         Act::FixValue
         | Act::FixEdit
+        | Act::FixFetch
         | Act::FixCommit
         | Act::FixPush
         | Act::FixRefresh

@@ -1,27 +1,31 @@
-//! A chart, and the values files and options that an Application gives it.
+//! A chart, and the values files and options that a release gives it.
 
-use std::{cell::OnceCell, collections::BTreeMap};
+use serde_json::{Value, json};
 
-use serde_json::Value;
-
+use super::{cache::Remote, entry};
 use crate::{
     domain::edit::FieldPath,
     gitops::{
-        application::AppSource,
+        application::{AppSource, Plugin},
+        checkout::Checkout,
         checkouts::Checkouts,
-        draft::{Draft, child},
+        draft::{Draft, file_name},
         error::SourceError,
         origin::Origin,
         place::Place,
-        source::untraceable,
         target::{items, name, text},
     },
 };
 
-/// Deeper directories can only come from a cycle of links or dependencies.
-const MAX_DEPTH: usize = 16;
+/// The declaration that a chart is rendered.
+pub(super) enum Release {
+    /// A source of an Application, and the plugin that runs Helm for it, if Argo CD does not.
+    Source(Box<AppSource>, Option<Plugin>),
+    /// An entry of a kustomization's `helmCharts`, and the name of its chart.
+    Entry(Place, String),
+}
 
-/// A file that the Application names.
+/// A file that the release names.
 pub(super) struct ValuesFile {
     pub file: String,
     /// Its checkout, if that is not the one that is edited.
@@ -35,63 +39,123 @@ impl ValuesFile {
 }
 
 pub(in crate::gitops) struct Chart {
-    pub(super) source: AppSource,
+    pub(super) release: Release,
     pub(super) dir: String,
-    /// The chart's checkout, if that is not the one that is edited.
+    /// The chart's checkout or its directory in the cache, if it is not in the one that is edited.
     pub(super) checkout: Option<Draft>,
-    /// The `valueFiles`; a later one wins.
+    /// Where the chart comes from, if it is not in Git.
+    pub(super) remote: Option<Remote>,
+    /// The values files; a later one wins.
     pub(super) files: Vec<ValuesFile>,
+    /// The number of `files` that the inline values override.
+    pub(super) inline_position: usize,
     /// The `fileParameters`, with their keys.
     pub(super) file_parameters: Vec<(String, ValuesFile)>,
-    /// The fields that differ between two runs, as JSON pointers into the list of objects, with the
-    /// values of the first run.
-    pub(super) random: OnceCell<Vec<(String, Value)>>,
 }
 
 impl Chart {
-    /// Opens the chart of `source`, whose checkout is `home`. The checkout to edit is that of the
-    /// last values file, which overrides the others.
+    pub(super) const fn new(release: Release) -> Self {
+        Self {
+            release,
+            dir: String::new(),
+            checkout: None,
+            remote: None,
+            files: Vec::new(),
+            inline_position: 0,
+            file_parameters: Vec::new(),
+        }
+    }
+
+    /// Takes the chart from the cache, which need not have it yet.
+    pub(super) fn use_cache(&mut self, draft: &Draft, remote: Remote) {
+        let mut home = Draft::new(Checkout::at(&draft.helm.cache.path(&remote)), None);
+        home.application.clone_from(&draft.application);
+        home.helm = draft.helm.clone();
+        (self.checkout, self.remote) = (Some(home), Some(remote));
+    }
+
+    /// Opens a source that names a chart in a Helm repository.
+    pub(in crate::gitops) fn open_remote(
+        checkouts: &Checkouts,
+        application: &Value,
+        source: &AppSource,
+    ) -> Result<Origin, SourceError> {
+        // For a range, Argo CD reports the version that it took.
+        let name = source.chart().unwrap_or_default();
+        let remote = |version: &str| Remote::new(&source.repository(), name, version);
+        let (declared, synced) = (
+            remote(text(&source.spec["targetRevision"])),
+            remote(&source.synced),
+        );
+        let remote = if declared.is_pinned() || !synced.is_pinned() {
+            declared
+        } else {
+            synced
+        };
+        let home = Checkout::at(&checkouts.charts.path(&remote));
+        let home = checkouts.draft(home, application);
+        let mut chart = Self::new(Release::Source(Box::new(source.clone()), None));
+        chart.remote = Some(remote);
+        chart.with_values(checkouts, home, source)
+    }
+
+    /// Opens the chart of `source`, whose checkout is `home`.
     pub(in crate::gitops) fn open(
         checkouts: &Checkouts,
         home: Draft,
         source: &AppSource,
+        plugin: Option<&Plugin>,
     ) -> Result<Origin, SourceError> {
-        let mut chart = Self {
-            source: source.clone(),
-            dir: home.resolve("", source.path())?,
-            checkout: None,
-            files: Vec::new(),
-            file_parameters: Vec::new(),
-            random: OnceCell::new(),
-        };
-        let may_be_missing = chart.option(&home, "ignoreMissingValueFiles")?.1 == true;
+        let mut chart = Self::new(Release::Source(Box::new(source.clone()), plugin.cloned()));
+        chart.dir = home.resolve("", source.path())?;
+        chart.with_values(checkouts, home, source)
+    }
+
+    /// Finds the files that the source names. The checkout to edit is that of the last values file
+    /// in Git, which overrides the others.
+    fn with_values(
+        mut self,
+        checkouts: &Checkouts,
+        home: Draft,
+        source: &AppSource,
+    ) -> Result<Origin, SourceError> {
+        let may_be_missing = self.option(&home, "ignoreMissingValueFiles")?.1 == true;
+        if let Some(remote) = self.remote.as_ref().filter(|_| may_be_missing) {
+            // Only the chart can tell which of its files exist. Rendering reports a failure.
+            home.helm.require(remote).ok();
+        }
         let mut found = Vec::new();
-        for path in items(&chart.option(&home, "valueFiles")?.1) {
-            let (file, draft, source) = chart.resolve(checkouts, &home, text(path))?;
+        for path in items(&self.option(&home, "valueFiles")?.1) {
+            let (file, draft, source) = self.resolve(checkouts, &home, source, text(path))?;
             if !may_be_missing || draft.is_file(&file) {
                 found.push((file, draft, source));
             }
         }
-        let (edited, edited_source) = match found.last() {
+        let in_git = found.iter().rfind(|(.., source)| source.chart().is_none());
+        let (mut edited, edited_source) = match in_git {
             Some((_, draft, source)) => (draft.clone(), source.clone()),
             None => (home.clone(), source.clone()),
         };
-        let other = |draft: Draft| (draft.checkout != edited.checkout).then_some(draft);
-        for parameter in items(&chart.option(&home, "fileParameters")?.1) {
-            let (file, draft, _) = chart.resolve(checkouts, &home, text(&parameter["path"]))?;
+        edited.helm = home.helm.clone();
+        let only_cache = edited_source.chart().is_some();
+        let other =
+            |draft: Draft| (only_cache || draft.checkout != edited.checkout).then_some(draft);
+        for parameter in items(&self.option(&home, "fileParameters")?.1) {
+            let path = text(&parameter["path"]);
+            let (file, draft, _) = self.resolve(checkouts, &home, source, path)?;
             let (key, checkout) = (text(&parameter["name"]).into(), other(draft));
-            chart
-                .file_parameters
+            self.file_parameters
                 .push((key, ValuesFile { file, checkout }));
         }
         for (file, draft, _) in found {
             let checkout = other(draft);
-            chart.files.push(ValuesFile { file, checkout });
+            self.files.push(ValuesFile { file, checkout });
         }
-        chart.checkout = other(home);
+        self.inline_position = self.files.len();
+        self.checkout = other(home);
         Ok(Origin {
             draft: edited,
-            source: Box::new(chart),
+            source: Box::new(self),
             app_source: Some(edited_source),
             notes: Vec::new(),
         })
@@ -102,6 +166,7 @@ impl Chart {
         &self,
         checkouts: &Checkouts,
         home: &Draft,
+        own: &AppSource,
         path: &str,
     ) -> Result<(String, Draft, AppSource), SourceError> {
         if path.contains("://") || path.contains(['*', '?', '[']) {
@@ -114,7 +179,7 @@ impl Chart {
         let Some((reference, path)) = referenced else {
             let dir = if path.starts_with('/') { "" } else { &self.dir };
             let file = home.resolve(dir, path.trim_start_matches('/'))?;
-            return Ok((file, home.clone(), self.source.clone()));
+            return Ok((file, home.clone(), own.clone()));
         };
         let source = sources
             .iter()
@@ -122,13 +187,20 @@ impl Chart {
         let source =
             source.ok_or_else(|| self.untraceable(format!("no source has the ref {reference}")))?;
         let (checkout, _) = checkouts.choose(source, &sources)?;
-        let draft = Draft::new(checkout, Some(&home.application));
+        let draft = checkouts.draft(checkout, &home.application);
         Ok((draft.resolve("", path)?, draft, source.clone()))
     }
 
     /// Returns the place and the value of a Helm option. As in Argo CD, `.argocd-source` files in
     /// the chart override the Application.
     pub(super) fn option(&self, draft: &Draft, key: &str) -> Result<(Place, Value), SourceError> {
+        let source = match &self.release {
+            Release::Source(source, None) => source,
+            Release::Source(source, Some(plugin)) => {
+                return Ok(plugin_option(draft, source, plugin, key));
+            }
+            Release::Entry(place, _) => return entry_option(draft, place, key),
+        };
         let home = self.checkout.as_ref().unwrap_or(draft);
         let own = format!(".argocd-source-{}.yaml", name(&draft.application));
         for file in [&*own, ".argocd-source.yaml"] {
@@ -148,14 +220,17 @@ impl Chart {
                 ));
             }
         }
-        let path: FieldPath = self.source.field.clone().keys(&["helm", key]);
+        let path: FieldPath = source.field.clone().keys(&["helm", key]);
         let value = path.get(&draft.application).cloned().unwrap_or_default();
         Ok((Place::in_application(path), value))
     }
 
     /// Replaces the variables of Argo CD's build environment.
     pub(super) fn substitute(&self, draft: &Draft, input: &str) -> String {
-        let (source, application) = (&self.source, &draft.application);
+        let Release::Source(source, _) = &self.release else {
+            return input.into();
+        };
+        let application = &draft.application;
         let short = |length| source.synced.get(..length).unwrap_or_default();
         let repository = source.repository();
         // A name comes before the names that it starts with.
@@ -181,70 +256,81 @@ impl Chart {
             })
     }
 
-    /// Returns the files of the chart and its `file://` dependencies: for each path in the chart,
-    /// the path in its checkout.
-    pub(super) fn contents(&self, draft: &Draft) -> Result<BTreeMap<String, String>, SourceError> {
-        let home = self.checkout.as_ref().unwrap_or(draft);
-        let mut files = BTreeMap::new();
-        let mut pending = vec![(String::new(), self.dir.clone())];
-        while let Some((inside, path)) = pending.pop() {
-            if !home.is_dir(&path) {
-                files.insert(inside, path);
-                continue;
-            }
-            if inside.matches('/').count() > MAX_DEPTH {
-                return Err(self.untraceable(format!("{path} contains itself")));
-            }
-            for entry in home.entries(&path)? {
-                pending.push((child(&inside, &entry), home.resolve(&path, &entry)?));
-            }
-            let is_subchart = inside.rsplit('/').nth(1) == Some("charts")
-                && home.is_file(&child(&path, "Chart.yaml"));
-            if inside.is_empty() || is_subchart {
-                for (name, dir) in self.local_dependencies(home, &path)? {
-                    pending.push((child(&inside, &format!("charts/{name}")), dir));
-                }
-            }
+    /// Returns the place that declares the release.
+    pub(super) fn release_place(&self) -> Place {
+        match &self.release {
+            Release::Source(source, _) => Place::in_application(source.field.clone()),
+            Release::Entry(place, _) => place.clone(),
         }
-        Ok(files)
     }
 
-    /// Returns the name and directory of each dependency that is not in `charts/`.
-    fn local_dependencies(
-        &self,
-        home: &Draft,
-        dir: &str,
-    ) -> Result<Vec<(String, String)>, SourceError> {
-        let metadata = home.documents(&home.resolve(dir, "Chart.yaml")?)?;
-        let vendored = home
-            .entries(&home.resolve(dir, "charts")?)
-            .unwrap_or_default();
-        let mut local = Vec::new();
-        for dependency in metadata
-            .iter()
-            .flat_map(|root| items(&root["dependencies"]))
-        {
-            let name = text(&dependency["name"]);
-            let is_copy = |entry: &String| {
-                entry == name || (entry.starts_with(&format!("{name}-")) && entry.ends_with(".tgz"))
-            };
-            match text(&dependency["repository"]).strip_prefix("file://") {
-                _ if vendored.iter().any(is_copy) => {}
-                Some(path) if !name.contains('/') => {
-                    local.push((name.into(), home.resolve(dir, path)?))
-                }
-                _ => {
-                    return Err(self.untraceable(format!(
-                        "its dependency {name} is not in the checkout, and charts are never \
-                         downloaded; run helm dependency build in {dir}"
-                    )));
-                }
+    /// Returns the strongest place for values that is a file of the checkout.
+    pub(super) fn values_place(&self) -> Option<Place> {
+        let last = self.own_files().last();
+        match (last, &self.release) {
+            (Some(file), _) => Some(Place::document(file, 0)),
+            (None, Release::Entry(place, _)) => Some(place.clone()),
+            (None, Release::Source(..)) => None,
+        }
+    }
+
+    /// Returns the name of the chart, or of its directory.
+    pub(super) fn name(&self) -> &str {
+        match (&self.remote, &self.release) {
+            (Some(remote), _) => &remote.name,
+            (None, Release::Entry(_, name)) => name,
+            (None, Release::Source(..)) => file_name(&self.dir),
+        }
+    }
+
+    pub(super) fn describe(&self) -> String {
+        match &self.release {
+            Release::Source(source, _) => source.describe(),
+            Release::Entry(place, name) => {
+                let file = place.file.as_deref().unwrap_or_default();
+                format!("the chart {name} in {file}")
             }
         }
-        Ok(local)
     }
 
     pub(super) fn untraceable(&self, reason: impl AsRef<str>) -> SourceError {
-        untraceable(&self.source, reason.as_ref())
+        SourceError::Untraceable {
+            what: self.describe(),
+            reason: reason.as_ref().into(),
+        }
     }
+}
+
+/// Returns what the configuration says that a plugin passes to Helm.
+fn plugin_option(draft: &Draft, source: &AppSource, plugin: &Plugin, key: &str) -> (Place, Value) {
+    let variable = source.field.clone().keys(&["plugin", "env"]);
+    let variable = variable.item("name", plugin.values_variable.as_str());
+    let path = variable.keys(&["value"]);
+    let value = match key {
+        "valueFiles" => json!(plugin.value_files),
+        "ignoreMissingValueFiles" => true.into(),
+        "values" => path.get(&draft.application).cloned().unwrap_or_default(),
+        _ => Value::Null,
+    };
+    (Place::in_application(path), value)
+}
+
+/// Returns the field of a kustomization's entry that corresponds to an Application's option.
+fn entry_option(draft: &Draft, entry: &Place, key: &str) -> Result<(Place, Value), SourceError> {
+    let root = entry::kustomization(draft, entry)?;
+    let place = entry.key(match key {
+        "valuesObject" => "valuesInline",
+        key => key,
+    });
+    let value = match (place.path.get(&root), key) {
+        (Some(value), _) => value.clone(),
+        (None, "namespace") => root["namespace"].clone(),
+        (None, "releaseName") => {
+            let template = entry.key("nameTemplate").path.get(&root).cloned();
+            // Helm's name for a release that is only rendered.
+            template.unwrap_or_else(|| "release-name".into())
+        }
+        (None, _) => Value::Null,
+    };
+    Ok((place, value))
 }

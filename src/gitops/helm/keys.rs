@@ -20,20 +20,36 @@ use crate::{
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Fit {
     Name,
+    /// The key is new, in a mapping that resembles a part of the object.
+    Shape,
     PartOfValue,
     Value,
     NameAndValue,
 }
 
+/// How near a key is to the values that the user has written.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Distance {
+    Own,
+    Beside,
+    Elsewhere,
+}
+
+/// The most new keys that are tried for resembling a part of the object.
+const MAX_BESIDE: usize = 6;
+
 impl Chart {
     /// Returns the keys that the templates read, which need not have a default.
     pub(super) fn keys_in_templates(&self, draft: &Draft) -> Result<Vec<FieldPath>, SourceError> {
         let home = self.checkout.as_ref().unwrap_or(draft);
-        let mut keys = Vec::new();
-        for (inside, file) in self.contents(draft)? {
-            if !inside.starts_with("templates/") {
-                continue;
-            }
+        let (mut keys, dependencies) = (Vec::new(), self.dependency_keys(draft));
+        for (inside, file) in self.contents(draft)?.files {
+            let reads = |name: &str| inside.starts_with(&format!("charts/{name}/templates/"));
+            let scope = match dependencies.iter().find(|(name, _)| reads(name)) {
+                Some((_, key)) => FieldPath::of(&[key]),
+                None if inside.starts_with("templates/") => FieldPath::default(),
+                None => continue,
+            };
             for rest in home
                 .read(&file)
                 .unwrap_or_default()
@@ -43,6 +59,7 @@ impl Chart {
                 let mut words =
                     rest.split(|c: char| !c.is_alphanumeric() && !matches!(c, '.' | '_'));
                 let key = words.next().and_then(|key| key.parse::<FieldPath>().ok());
+                let key = key.map(|key| FieldPath([&scope.0[..], &key.0[..]].concat()));
                 keys.extend(key.filter(|key| !keys.contains(key)));
             }
         }
@@ -51,8 +68,10 @@ impl Chart {
 }
 
 /// Returns versions of `values` that might give the rendered `object` an edit, the likeliest first.
+/// `own` are the values that the user has written: a key among them, or beside them, comes first.
 pub(super) fn candidates<'v>(
     values: &'v Value,
+    own: &Value,
     in_templates: &[FieldPath],
     object: &Value,
     edit: &FieldEdit,
@@ -70,8 +89,26 @@ pub(super) fn candidates<'v>(
         let whole =
             (1..=edit.path.0.len()).flat_map(|depth| as_subtree(key, value, object, edit, depth));
         for (fit, edits) in whole.chain(as_part(key, value, object, edit)) {
-            ranked.push(((Reverse(fit), key.0.len() - shared, Reverse(shared)), edits));
+            let is_beside = prefix(key, key.0.len() - 1).get(own).is_some();
+            let distance = match fit {
+                Fit::NameAndValue if is_beside => Distance::Own,
+                Fit::Value | Fit::PartOfValue if key.get(own).is_some() => Distance::Own,
+                Fit::Name if is_beside => Distance::Beside,
+                _ => Distance::Elsewhere,
+            };
+            let rank = (
+                distance,
+                Reverse(fit),
+                key.0.len() - shared,
+                Reverse(shared),
+            );
+            ranked.push((rank, edits));
         }
+    }
+    let in_use = workload_keys(own, object, edit, &context);
+    for (position, edits) in in_use.into_iter().take(MAX_BESIDE).enumerate() {
+        let rank = (Distance::Beside, Reverse(Fit::Shape), position, Reverse(0));
+        ranked.push((rank, edits));
     }
     ranked.sort_by_key(|(rank, _)| *rank);
 
@@ -85,6 +122,43 @@ pub(super) fn candidates<'v>(
         (!seen.contains(&new)).then(|| seen.push(new.clone()))?;
         Some(new)
     })
+}
+
+/// Supposes that a mapping of `own` describes a parent of the field, such as its container, because
+/// both have the same keys. A chart that loops over its values names no key in its templates.
+fn workload_keys(
+    own: &Value,
+    object: &Value,
+    edit: &FieldEdit,
+    context: &str,
+) -> Vec<Vec<FieldEdit>> {
+    let mut mappings = vec![(FieldPath::default(), own)];
+    collect_keys(&FieldPath::default(), own, &mut mappings);
+    let mut found = Vec::new();
+    for (depth, step) in edit.path.0.iter().enumerate().skip(1) {
+        let parent = prefix(&edit.path, depth);
+        let fields = parent.get(object).and_then(Value::as_object);
+        let (PathStep::Key(field), Some(fields)) = (step, fields) else {
+            continue;
+        };
+        for (path, mapping) in &mappings {
+            let is_shared = |key: &&String| *key != "name" && mapping.get(key.as_str()).is_some();
+            let shared = fields.keys().filter(is_shared).count();
+            // `limits.cpu` must not be taken for `requests.cpu`.
+            let is_part = !matches!(parent.0.last(), Some(PathStep::Key(key)) if key != "spec" && key != last_key(&path.0));
+            if shared == 0 || !is_part || mapping.get(field).is_some() {
+                continue;
+            }
+            let is_named = |step: &&PathStep| matches!(step, PathStep::Key(word) if context.contains(&word.to_lowercase()));
+            let named = path.0.iter().filter(is_named).count();
+            let key = path.clone().keys(&[field]);
+            for (_, edits) in as_subtree(&key, &Value::Null, object, edit, depth + 1) {
+                found.push(((Reverse(named), Reverse(shared), Reverse(depth)), edits));
+            }
+        }
+    }
+    found.sort_by_key(|(rank, _)| *rank);
+    found.into_iter().map(|(_, edits)| edits).collect()
 }
 
 fn collect_keys<'v>(path: &FieldPath, value: &'v Value, keys: &mut Vec<(FieldPath, &'v Value)>) {

@@ -1,26 +1,32 @@
-//! Sources that Helm renders from a chart in Git.
+//! Sources that Helm renders from a chart in Git or in the cache.
 //!
 //! A template can do anything with a value, so no key is taken on trust. `keys` lists the keys that
 //! might set a field, `values` writes one where it wins, and `helm template` shows whether it does.
 
+mod cache;
 mod chart;
+mod contents;
+mod entry;
 mod keys;
 mod render;
+mod stand_in;
 #[cfg(test)]
 mod tests;
 mod values;
+mod workspace;
 
 use serde_json::Value;
 
-pub(super) use self::chart::Chart;
+pub(crate) use self::cache::ChartCache;
 use self::render::TOOL;
+pub(super) use self::{chart::Chart, stand_in::StandIn, workspace::Workspace};
 use super::{
     compare::same,
     draft::Draft,
     error::SourceError,
     place::Place,
     source::{Renderer, Rendering, Source},
-    target::{Identity, reference},
+    target::{Identity, Target, reference},
     verify,
 };
 use crate::domain::edit::{EditOp, FieldEdit, FieldPath};
@@ -45,7 +51,8 @@ impl Chart {
         let field = |object: &Value| edit.path.get(object).cloned().unwrap_or_default();
         let used = self.keys_in_templates(draft)?;
         let (mut inexact, mut failure) = (None, None);
-        let candidates = keys::candidates(&before.values, &used, object, edit);
+        let own = self.own_values(draft)?;
+        let candidates = keys::candidates(&before.values, &own, &used, object, edit);
         for new in candidates.take(MAX_TRIALS) {
             let mut trial = draft.clone();
             let place = match self.write_values(&mut trial, &before.values, &new) {
@@ -73,6 +80,20 @@ impl Chart {
             _ => Ok(inexact),
         }
     }
+
+    /// Notes where the rendering may differ from Argo CD's.
+    pub(in crate::gitops) fn caveats(&self, draft: &Draft) -> Vec<String> {
+        let cached = self.contents(draft).unwrap_or_default().cached;
+        let unpinned = cached.iter().filter(|chart| !chart.is_pinned());
+        let mut notes: Vec<String> = unpinned
+            .map(|chart| format!("The chart {chart} is not pinned, so Argo CD may render another version than the cached one."))
+            .collect();
+        let last = draft.helm.last_run(&self.release_place());
+        if last.is_some_and(|last| !last.random.is_empty()) {
+            notes.push("Fields that the chart fills at random were not compared.".into());
+        }
+        notes
+    }
 }
 
 impl Source for Chart {
@@ -92,13 +113,33 @@ impl Source for Chart {
         vec![format!("{TOOL} runs without the cluster")]
     }
 
-    fn render(&self, draft: &Draft, _: &[Renderer]) -> Result<Rendering, SourceError> {
-        Ok(self.template(draft)?.rendering)
+    fn stand_in(&self, draft: &Draft, target: &Target<'_>) -> Option<StandIn> {
+        self.assume(draft, target)
     }
 
-    /// Returns the key that changes the field, or else the object's template.
+    fn render(&self, draft: &Draft, _: &[Renderer]) -> Result<Rendering, SourceError> {
+        match (self.template(draft), self.assumed(draft)) {
+            (Err(err), Some(object)) => Ok(Rendering {
+                objects: vec![object.clone()],
+                tool: TOOL.into(),
+                skipped: Some(err.to_string()),
+            }),
+            (output, _) => Ok(output?.rendering),
+        }
+    }
+
+    /// Returns the key that changes the field, or else the object's template, or else the values.
     fn place(&self, draft: &Draft, id: &Identity, path: &FieldPath) -> Result<Place, SourceError> {
-        let output = self.template(draft)?;
+        let values = || {
+            let defaults = draft.resolve(&self.dir, "values.yaml").ok();
+            let defaults = defaults.filter(|file| self.checkout.is_none() && draft.is_file(file));
+            let defaults = defaults.map(|file| Place::document(&file, 0));
+            self.values_place().or(defaults)
+        };
+        let output = match self.template(draft) {
+            Ok(output) => output,
+            Err(err) => return values().ok_or_else(|| self.untraceable(err.to_string())),
+        };
         if !path.0.is_empty() {
             let probe = probe(path, output.rendering.object(id)?);
             if let Ok(Some((_, place))) = self.find_key(draft, id, &probe) {
@@ -108,7 +149,8 @@ impl Source for Chart {
         let template = output.template_of(id);
         match &self.checkout {
             None if draft.is_file(template) => Ok(Place::document(template, 0)),
-            _ => Err(self.untraceable(format!("{template} is in another checkout or an archive"))),
+            _ => values()
+                .ok_or_else(|| self.untraceable(format!("{template} is not in the checkout"))),
         }
     }
 
@@ -118,7 +160,15 @@ impl Source for Chart {
         id: &Identity,
         edit: &FieldEdit,
     ) -> Result<Place, SourceError> {
-        let output = self.template(draft)?;
+        let output = match (self.template(draft), self.assumed(draft)) {
+            (Err(err), Some(object)) => {
+                return Err(SourceError::Unrendered {
+                    source: Box::new(err),
+                    advice: vec![self.advise(draft, object, edit)],
+                });
+            }
+            (output, _) => output?,
+        };
         let object = output.rendering.object(id)?;
         let mut expected = object.clone();
         edit.apply(&mut expected)?;
@@ -130,7 +180,7 @@ impl Source for Chart {
             self.find_key(draft, id, edit)?
                 .ok_or_else(|| SourceError::NotEditable {
                     field: edit.path.to_string(),
-                    place: format!("the values of {}", self.source.describe()),
+                    place: format!("the values of {}", self.describe()),
                     reason: format!(
                         "{TOOL} shows no key that sets it; the object comes from {}",
                         output.template_of(id)
@@ -143,7 +193,7 @@ impl Source for Chart {
     fn add(&self, _: &mut Draft, _: &Identity, manifest: &Value) -> Result<Place, SourceError> {
         Err(SourceError::NotEditable {
             field: reference(manifest).to_string(),
-            place: self.source.describe(),
+            place: self.describe(),
             reason: "it is a Helm chart, where a new object needs a template".into(),
         })
     }
@@ -155,9 +205,7 @@ impl Source for Chart {
         let mut notes: Vec<String> = shared
             .map(|file| format!("Every other release that reads {file} gets this change too."))
             .collect();
-        if self.random.get().is_some_and(|fields| !fields.is_empty()) {
-            notes.push("Fields that the chart fills at random were not compared.".into());
-        }
+        notes.extend(self.caveats(draft));
         Ok(notes)
     }
 }

@@ -4,7 +4,7 @@ use std::{fs, path::Path, process::Command};
 
 use serde_json::Value;
 
-use super::chart::Chart;
+use super::{chart::Chart, workspace::LastRun};
 use crate::gitops::{
     draft::{Draft, child, parent},
     error::SourceError,
@@ -20,6 +20,7 @@ const VALUES_FILE: &str = "chart/templates/redbutton-values.yaml";
 const VALUES_KIND: &str = "RedbuttonValues";
 
 /// The result of `helm template`.
+#[derive(Clone, Debug)]
 pub(super) struct Output {
     pub rendering: Rendering,
     /// The template of each object, as a path in the chart's checkout.
@@ -39,26 +40,49 @@ impl Output {
 impl Chart {
     /// Renders the chart. Random fields, such as generated passwords, keep their first value.
     pub(super) fn template(&self, draft: &Draft) -> Result<Output, SourceError> {
+        let release = self.release_place();
+        let last = draft.helm.last_run(&release);
+        if let Some(last) = &last
+            && last.changes == draft.changes
+            && last.application_edits == draft.application_edits
+        {
+            return Ok(last.output.clone());
+        }
         let mut output = self.run(draft)?;
         let mut objects = Value::Array(output.rendering.objects);
-        if self.random.get().is_none() {
-            let again = Value::Array(self.run(draft)?.rendering.objects);
-            self.random.get_or_init(|| differing("", &objects, &again));
-        }
-        for (pointer, first) in self.random.get().into_iter().flatten() {
+        let random = match last {
+            Some(last) => last.random.clone(),
+            None => {
+                let again = Value::Array(self.run(draft)?.rendering.objects);
+                differing("", &objects, &again)
+            }
+        };
+        for (pointer, first) in &random {
             if let Some(field) = objects.pointer_mut(pointer) {
                 field.clone_from(first);
             }
         }
         output.rendering.objects = items(&objects).to_vec();
+        draft.helm.record(LastRun {
+            release,
+            changes: draft.changes.clone(),
+            application_edits: draft.application_edits.clone(),
+            output: output.clone(),
+            random,
+        });
         Ok(output)
+    }
+
+    /// Returns the rendered objects. Unlike `render`, it never takes a stand-in for them.
+    pub(in crate::gitops) fn objects(&self, draft: &Draft) -> Result<Vec<Value>, SourceError> {
+        Ok(self.template(draft)?.rendering.objects)
     }
 
     fn run(&self, draft: &Draft) -> Result<Output, SourceError> {
         let copy = tool::private_dir()?;
         let root = copy.path();
         let home = self.checkout.as_ref().unwrap_or(draft);
-        let contents = self.contents(draft)?;
+        let contents = self.contents(draft)?.files;
         for (inside, file) in &contents {
             let bytes = match home.read(file) {
                 Ok(text) => text.into_bytes(),
@@ -87,8 +111,8 @@ impl Chart {
         for part in format!("\n{stdout}").split("\n---\n# Source: ") {
             let (source, body) = part.split_once('\n').unwrap_or((part, ""));
             let inside = source.split_once('/').map_or(source, |(_, inside)| inside);
-            let template = contents.get(inside).cloned();
-            let template = template.unwrap_or_else(|| child(&self.dir, inside));
+            let template = contents.get(inside).filter(|file| !file.starts_with('/'));
+            let template = template.map_or_else(|| child(&self.dir, inside), String::clone);
             for object in tool::objects(&format!("{body}\n")).map_err(fails)? {
                 if kind(&object) == VALUES_KIND {
                     values = object["values"].clone();
@@ -145,8 +169,14 @@ impl Chart {
                 .iter()
                 .map(|version| format!("--api-versions={version}")),
         );
-        if self.option(draft, "skipSchemaValidation")?.1 == true {
-            arguments.push("--skip-schema-validation".into());
+        for (key, flag) in [
+            ("skipSchemaValidation", "--skip-schema-validation"),
+            ("skipTests", "--skip-tests"),
+            ("skipHooks", "--no-hooks"),
+        ] {
+            if self.option(draft, key)?.1 == true {
+                arguments.push(flag.into());
+            }
         }
         Ok(arguments)
     }
@@ -158,7 +188,7 @@ impl Chart {
             inputs.push(("--values=".to_owned(), file.read(draft)?));
         }
         if let Some((_, text)) = self.inline_values(draft)? {
-            inputs.push(("--values=".into(), text));
+            inputs.insert(self.inline_position, ("--values=".into(), text));
         }
         for (key, file) in &self.file_parameters {
             inputs.push((format!("--set-file={key}="), file.read(draft)?));

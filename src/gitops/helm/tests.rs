@@ -115,6 +115,7 @@ impl Release {
             checkouts: Checkouts {
                 explicit: None,
                 configured: vec![(URL.into(), dir.path().into())],
+                ..Checkouts::default()
             },
             application: yaml::from_str(&manifest).unwrap(),
             _dir: dir,
@@ -352,12 +353,16 @@ fn a_key_that_rendering_does_not_confirm_is_not_guessed() {
         "it also changes",
     );
     release.application["spec"]["source"]["chart"] = "web".into();
-    refusal(release.raise_memory(), "never downloaded");
+    refusal(release.raise_memory(), "--fetch");
 
     let remote =
         format!("{CHART}dependencies:\n- {{name: db, repository: 'oci://charts.example'}}\n");
     for (helm, files, reason) in [
-        ("", vec![("web/Chart.yaml", &*remote)], "its dependency db"),
+        (
+            "",
+            vec![("web/Chart.yaml", &*remote)],
+            "the chart db of oci://charts.example",
+        ),
         (
             "",
             vec![("web/templates/bad.yaml", "{{ fail \"no\" }}")],

@@ -1,11 +1,14 @@
 //! Writes a change of the merged values to the place that wins.
 //!
 //! From the weakest: the chart's `values.yaml`, each of `valueFiles`, `values` or `valuesObject`,
-//! and `parameters`.
+//! and `parameters`. A kustomization has `valuesFile`, `valuesInline` and `additionalValuesFiles`.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
-use super::{chart::Chart, keys::scalar_text};
+use super::{
+    chart::{Chart, Release},
+    keys::scalar_text,
+};
 use crate::{
     domain::edit::{EditOp, FieldEdit, FieldPath, PathStep},
     gitops::{
@@ -50,8 +53,50 @@ impl Chart {
         if object.is_object() {
             return Ok(Some((place, object.to_string())));
         }
-        let (place, values) = self.option(draft, "values")?;
-        Ok(values.as_str().map(|text| (place.inside(0), text.into())))
+        let (as_text, values) = self.option(draft, "values")?;
+        // A chart from elsewhere is never edited, so its release can always get values.
+        let can_add = self.remote.is_some() || matches!(self.release, Release::Entry(..));
+        Ok(match values.as_str() {
+            Some(text) => Some((as_text.inside(0), text.into())),
+            None => can_add.then(|| (place, "{}".into())),
+        })
+    }
+
+    /// Returns the chart's `values.yaml`, if it is in the checkout.
+    fn defaults(&self, draft: &Draft) -> Result<Option<Layer>, SourceError> {
+        let file = draft.resolve(&self.dir, "values.yaml").ok();
+        let file = file.filter(|file| self.checkout.is_none() && draft.is_file(file));
+        file.map(|file| Layer::of_file(draft, &file)).transpose()
+    }
+
+    /// Returns the release's values that can be edited, from the weakest.
+    fn layers(&self, draft: &Draft) -> Result<Vec<Layer>, SourceError> {
+        let files = self.own_files().map(|file| Layer::of_file(draft, file));
+        let mut layers = files.collect::<Result<Vec<_>, _>>()?;
+        if let Some((root, text)) = self.inline_values(draft)? {
+            let values = yaml::documents(&text).0.pop().unwrap_or_default();
+            let below = self.files[..self.inline_position].iter();
+            let position = below.filter(|file| file.checkout.is_none()).count();
+            layers.insert(position, Layer { root, values });
+        }
+        Ok(layers)
+    }
+
+    /// Returns the values that the checkout and the Application give, without those of other charts.
+    pub(super) fn own_values(&self, draft: &Draft) -> Result<Value, SourceError> {
+        let mut values = json!({});
+        for layer in self.defaults(draft)?.into_iter().chain(self.layers(draft)?) {
+            if layer.values.is_object() {
+                merge(&mut values, layer.values);
+            }
+        }
+        for parameter in items(&self.option(draft, "parameters")?.1) {
+            let path = parameter_path(text(&parameter["name"]));
+            let op = EditOp::Set(parameter["value"].clone());
+            // A parameter can name an item of a list that only the chart has.
+            FieldEdit { path, op }.apply(&mut values).ok();
+        }
+        Ok(values)
     }
 
     /// Changes the draft so that the merged values go from `old` to `new`, and returns the first
@@ -65,22 +110,10 @@ impl Chart {
         let mut old = old.clone();
         let mut writes = self.parameter_writes(draft, &mut old, new)?;
 
-        let defaults = draft.resolve(&self.dir, "values.yaml").ok();
-        let defaults = defaults.filter(|file| self.checkout.is_none() && draft.is_file(file));
-        let defaults = defaults
-            .map(|file| Layer::of_file(draft, &file))
-            .transpose()?;
-        let mut layers = Vec::new();
-        for file in self.files.iter().filter(|file| file.checkout.is_none()) {
-            layers.push(Layer::of_file(draft, &file.file)?);
-        }
-        let last_file = layers.len().checked_sub(1);
-        if let Some((root, text)) = self.inline_values(draft)? {
-            let values = yaml::documents(&text).0.pop().unwrap_or_default();
-            layers.push(Layer { root, values });
-        }
+        let (defaults, layers) = (self.defaults(draft)?, self.layers(draft)?);
         // The chart is shared, so a key that only its defaults have is overridden if possible.
-        let overrides = layers.get(last_file.unwrap_or(0));
+        let last_file = layers.iter().rfind(|layer| layer.root.path.0.is_empty());
+        let overrides = last_file.or(layers.first());
 
         for (key, value) in changed_keys(&FieldPath::default(), &old, new) {
             let mut holders = layers.iter().filter(|layer| layer.has(&key));
@@ -146,8 +179,19 @@ impl Chart {
     }
 }
 
+fn merge(values: &mut Value, stronger: Value) {
+    match (values, stronger) {
+        (Value::Object(fields), Value::Object(stronger)) => {
+            for (key, value) in stronger {
+                merge(fields.entry(key).or_insert(Value::Null), value);
+            }
+        }
+        (values, stronger) => *values = stronger,
+    }
+}
+
 /// Returns the keys that differ, with their new value. Helm merges mappings and replaces lists.
-fn changed_keys<'v>(
+pub(super) fn changed_keys<'v>(
     path: &FieldPath,
     old: &Value,
     new: &'v Value,

@@ -3,6 +3,7 @@
 use serde_json::json;
 
 use super::{
+    charts,
     file::{Kustomization, is_remote},
     image, patches, references, transformers,
 };
@@ -81,6 +82,7 @@ fn build(
         objects.extend(added);
     }
     generate(kustomization, objects);
+    charts::trace(draft, kustomization, objects);
     for (entry, _) in kustomization.get("components") {
         if let Some(path) = local(text(entry))? {
             build(
@@ -89,6 +91,10 @@ fn build(
                 &parents,
                 objects,
             )?;
+        } else {
+            for object in objects.iter_mut() {
+                object.is_approximate = true;
+            }
         }
     }
     patches::apply(draft, kustomization, "patchesStrategicMerge", objects)?;

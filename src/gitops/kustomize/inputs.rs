@@ -10,6 +10,8 @@ use crate::{
     gitops::{
         draft::{Draft, parent},
         error::SourceError,
+        helm::Chart,
+        place::Place,
         target::{items, text},
     },
 };
@@ -37,6 +39,8 @@ pub(in crate::gitops) struct Inputs {
     /// The directories of the kustomization and of all that it includes.
     pub dirs: BTreeSet<String>,
     pub files: BTreeSet<String>,
+    /// The entries of `helmCharts`.
+    pub charts: Vec<Place>,
     /// What only the network could provide, as clauses.
     pub unread: Vec<String>,
     /// Whether a kustomization uses a file outside its directory, which kustomize refuses by default.
@@ -66,11 +70,20 @@ impl Inputs {
         let kustomization = Kustomization::load(draft, dir, overrides)?;
         let file = &kustomization.file;
         self.files.insert(file.clone());
-        for key in ["helmCharts", "helmChartInflationGenerator"] {
-            if kustomization.get(key).next().is_some() {
-                self.unread
-                    .push(format!("the Helm charts in {file} are not rendered"));
+        for (_, entry) in kustomization.get("helmCharts") {
+            if let Ok(chart) = Chart::of_entry(draft, entry) {
+                self.files.extend(chart.own_files().map(str::to_owned));
             }
+            self.charts.push(entry.clone());
+        }
+        if kustomization
+            .get("helmChartInflationGenerator")
+            .next()
+            .is_some()
+        {
+            self.unread.push(format!(
+                "helmChartInflationGenerator in {file} is not rendered"
+            ));
         }
         for key in REFERRING.into_iter().chain(PLUGINS) {
             let is_plugin = PLUGINS.contains(&key);
@@ -147,6 +160,11 @@ pub(in crate::gitops) fn notes(
             ));
         }
     }
+    let charts = own.charts.iter();
+    for chart in charts.filter_map(|entry| Chart::of_entry(draft, entry).ok()) {
+        notes.extend(chart.caveats(draft));
+    }
+    notes.dedup();
     let is_changed = |file: &&String| draft.changes.iter().any(|change| change.file == **file);
     let unchanged: Vec<&String> = own.files.iter().filter(|file| !is_changed(file)).collect();
     let dirty = draft.checkout.dirty(&unchanged)?;

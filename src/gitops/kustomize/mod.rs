@@ -1,6 +1,7 @@
 //! Kustomizations. `kustomize build` does not say which file decides a field, so `evaluate` follows
 //! the same steps and records each. The real program checks the result.
 
+mod charts;
 mod evaluate;
 mod fields;
 mod file;
@@ -14,6 +15,7 @@ mod render;
 mod select;
 mod transformers;
 
+pub(super) use charts::inflate;
 pub(super) use evaluate::trace;
 pub(super) use file::{file_in, is_component, is_file};
 pub(super) use image::{Image, write_image};

@@ -28,6 +28,11 @@ pub(super) fn apply(
 ) -> Result<(), SourceError> {
     for (entry, place) in kustomization.get(key) {
         let target = entry.get("target").filter(|target| target.is_object());
+        if is_remote(entry["path"].as_str().unwrap_or_default()) {
+            for object in objects.iter_mut() {
+                object.is_approximate |= target.is_none_or(|target| selects(target, object));
+            }
+        }
         for (patch, place) in read(draft, &kustomization.dir, entry, place)? {
             let applies = |object: &Traced| match target {
                 Some(target) => selects(target, object),
@@ -109,14 +114,17 @@ fn apply_operations(
             continue;
         }
         let mut after = object.value.clone();
-        let pointer =
-            json_patch::apply(&mut after, operation).ok_or_else(|| SourceError::Invalid {
-                file: draft.describe(&place.index(index)),
-                problem: format!(
-                    "cannot {op} {}: the object has no such path",
-                    text(&operation["path"])
-                ),
-            })?;
+        let pointer = json_patch::apply(&mut after, operation);
+        if pointer.is_none() && object.is_approximate {
+            continue;
+        }
+        let pointer = pointer.ok_or_else(|| SourceError::Invalid {
+            file: draft.describe(&place.index(index)),
+            problem: format!(
+                "cannot {op} {}: the object has no such path",
+                text(&operation["path"])
+            ),
+        })?;
         let replaced = object.value.pointer(text(&operation["path"])).cloned();
         object.update(|value| value.clone_from(&after));
         let op = op.into();

@@ -2,9 +2,9 @@
 
 use std::{fs, io, os::unix::fs::symlink, path::Path, process::Command};
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
-use super::{file::Kustomization, inputs::Inputs};
+use super::{charts::inflate, file::Kustomization, inputs::Inputs};
 use crate::{
     domain::edit::FieldPath,
     gitops::{
@@ -22,6 +22,9 @@ pub(in crate::gitops) const RENDERERS: [Renderer; 3] = [
     ("kubectl", "kustomize"),
 ];
 
+/// The file in the copy that holds the output of a kustomization's charts.
+const CHARTS_FILE: &str = "redbutton-charts.json";
+
 /// Renders a kustomization. If no renderer can, the objects come from `read`.
 pub(in crate::gitops) fn render(
     draft: &Draft,
@@ -35,6 +38,12 @@ pub(in crate::gitops) fn render(
     let mut skipped = "none of kustomize, oc and kubectl is installed".to_owned();
     if let Some(reason) = inputs.unread.first() {
         skipped.clone_from(reason);
+    } else if let Some(err) = inputs
+        .charts
+        .iter()
+        .find_map(|entry| inflate(draft, entry).err())
+    {
+        skipped = err.to_string();
     } else {
         let copy = tool::private_dir()?;
         fill(
@@ -129,8 +138,29 @@ fn fill(
     for change in &draft.changes {
         create(&change.file, &|to| fs::write(to, &change.after))?;
     }
-    if top.is_overridden {
-        create(&top.file, &|to| fs::write(to, top.to_value().to_string()))?;
+    for dir in &inputs.dirs {
+        let loaded = Kustomization::load(draft, dir, None)?;
+        let kustomization = if *dir == top.dir { top } else { &loaded };
+        let mut value = kustomization.to_value();
+        let has_charts = kustomization.get("helmCharts").next().is_some();
+        if has_charts {
+            let mut objects = Vec::new();
+            for (_, entry) in kustomization.get("helmCharts") {
+                objects.extend(inflate(draft, entry)?);
+            }
+            let list = json!({"apiVersion": "v1", "kind": "List", "items": objects});
+            create(&child(dir, CHARTS_FILE), &|to| {
+                fs::write(to, list.to_string())
+            })?;
+            let resources = kustomization
+                .get("resources")
+                .map(|(entry, _)| entry.clone());
+            value["resources"] = resources.chain([Value::from(CHARTS_FILE)]).collect();
+            value["helmCharts"] = json!([]);
+        }
+        if has_charts || kustomization.is_overridden {
+            create(&kustomization.file, &|to| fs::write(to, value.to_string()))?;
+        }
     }
     for (link, target) in draft.links() {
         create(&link, &|to| symlink(root.join(&target), to))?;

@@ -15,10 +15,11 @@ pub(super) use self::{
 use super::{
     draft::Draft,
     error::SourceError,
+    helm::{Chart, StandIn},
     kustomize::{self, Inputs},
     place::Place,
     source::{Renderer, Rendering, Source},
-    target::Identity,
+    target::{Identity, Target, name},
 };
 use crate::domain::edit::{FieldEdit, FieldPath};
 
@@ -92,9 +93,33 @@ impl Source for Manifests {
         let Self::Kustomization { dir, overrides } = self else {
             return Vec::new();
         };
-        Inputs::of(draft, dir, overrides.as_ref())
-            .unwrap_or_default()
-            .unread
+        let mut inputs = Inputs::of(draft, dir, overrides.as_ref()).unwrap_or_default();
+        let charts = inputs.charts.iter();
+        let failures = charts.filter_map(|entry| kustomize::inflate(draft, entry).err());
+        inputs.unread.extend(failures.map(|err| err.to_string()));
+        inputs.unread
+    }
+
+    fn stand_in(&self, draft: &Draft, target: &Target<'_>) -> Option<StandIn> {
+        let Self::Kustomization { dir, overrides } = self else {
+            return None;
+        };
+        let entries = Inputs::of(draft, dir, overrides.as_ref()).ok()?.charts;
+        let found = entries.iter().rev().filter_map(|entry| {
+            let chart = Chart::of_entry(draft, entry).ok()?;
+            chart.stand_in(draft, target)
+        });
+        let mut stand_in = found.max_by_key(|stand_in| stand_in.likeness)?;
+        // The live name already has the prefix and the suffix that the kustomization adds.
+        let mut trial = draft.clone();
+        trial.stand_in = Some(stand_in.clone());
+        let objects = self.trace(&trial).ok()?;
+        let traced = objects.iter().find(|it| it.manifest == stand_in.release)?;
+        let live = name(&traced.declared);
+        let (prefix, suffix) = name(&traced.value).split_once(live)?;
+        let plain = live.strip_prefix(prefix)?.strip_suffix(suffix)?;
+        stand_in.manifest["metadata"]["name"] = plain.into();
+        Some(stand_in)
     }
 
     fn render(&self, draft: &Draft, renderers: &[Renderer]) -> Result<Rendering, SourceError> {
@@ -116,7 +141,14 @@ impl Source for Manifests {
 
     fn place(&self, draft: &Draft, id: &Identity, path: &FieldPath) -> Result<Place, SourceError> {
         let (objects, index) = self.find(draft, id)?;
-        Ok(winner::place(&objects, &objects[index], path))
+        let object = &objects[index];
+        let place = winner::place(&objects, object, path);
+        let is_chart = |layer: &Layer| layer.effect == Effect::Chart && layer.place == place;
+        if object.layers.iter().any(is_chart) {
+            let id = Identity::of_manifest(&object.declared);
+            return Chart::of_entry(draft, &place)?.place(draft, &id, path);
+        }
+        Ok(place)
     }
 
     fn write(

@@ -24,6 +24,8 @@ pub(in crate::gitops) struct Traced {
     pub former: Vec<(String, String)>,
     /// The changes to it, in order.
     pub layers: Vec<Layer>,
+    /// Whether something that makes it was not read, so that a later patch may not fit it.
+    pub is_approximate: bool,
 }
 
 /// A change that a kustomization makes to an object.
@@ -35,6 +37,8 @@ pub(in crate::gitops) struct Layer {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::gitops) enum Effect {
+    /// The entry of `helmCharts` that renders the object.
+    Chart,
     /// A strategic merge patch, and the object before it.
     Merge { patch: Value, before: Value },
     /// An operation of a JSON patch: its name, the steps of its path, the value that it replaced, and
@@ -69,6 +73,7 @@ impl Traced {
             listed: None,
             former: Vec::new(),
             layers: Vec::new(),
+            is_approximate: false,
         }
     }
 

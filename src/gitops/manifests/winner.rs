@@ -9,9 +9,11 @@ use crate::{
         compare::{last_key, merge_key},
         draft::{Draft, prefix},
         error::SourceError,
+        helm::Chart,
         kustomize::{self, Image},
         place::Place,
-        target::{kind, name, text},
+        source::Source,
+        target::{Identity, kind, name, text},
     },
 };
 
@@ -27,6 +29,8 @@ enum Winner<'a> {
         entry: &'a Value,
         before: &'a str,
     },
+    /// It is an entry of `helmCharts`.
+    Chart(Place),
     /// It cannot be edited, for this reason.
     Fixed(Place, &'static str),
 }
@@ -37,7 +41,10 @@ pub(in crate::gitops) fn place(objects: &[Traced], object: &Traced, path: &Field
     }
     match find(objects, object, &object.layers, path).0 {
         Winner::Operation(place) => place.key("value"),
-        Winner::Value(place) | Winner::Image { place, .. } | Winner::Fixed(place, _) => place,
+        Winner::Chart(place)
+        | Winner::Value(place)
+        | Winner::Image { place, .. }
+        | Winner::Fixed(place, _) => place,
     }
 }
 
@@ -97,6 +104,10 @@ pub(super) fn write(
                 continue;
             }
             (Winner::Value(place), _) | (Winner::Operation(place), EditOp::Remove) => place,
+            (Winner::Chart(entry), _) => {
+                let id = Identity::of_manifest(&object.declared);
+                return Chart::of_entry(draft, &entry)?.write(draft, &id, &FieldEdit { path, op });
+            }
             (Winner::Operation(place), _) => place.key("value"),
             (Winner::Image { place, .. }, _) => {
                 return Err(not_editable(
@@ -144,6 +155,7 @@ fn find<'a>(
     for (index, Layer { place, effect }) in layers.iter().enumerate().rev() {
         let is_at = |field: &FieldPath| pointer(field, &object.value) == rendered_path;
         let winner = match effect {
+            Effect::Chart => Some(Winner::Chart(place.clone())),
             Effect::Merge { patch, before } => {
                 let users = objects.iter().flat_map(|object| &object.layers);
                 let is_shared = users.filter(|layer| layer.place == *place).count() > 1;

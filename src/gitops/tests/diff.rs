@@ -33,7 +33,7 @@ fn a_checkout_can_be_opened_at_a_subfolder() {
     let repo = repo!["apps/web/web.yaml" => DEPLOYMENT];
     let checkouts = Checkouts {
         explicit: Some(repo.root().join("apps")),
-        configured: Vec::new(),
+        ..Checkouts::default()
     };
     let patch = Live::new(DEPLOYMENT, "apps/web")
         .patch(&checkouts, &[set(MEMORY, "1Gi")], None, &[])

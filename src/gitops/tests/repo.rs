@@ -134,6 +134,7 @@ impl Repo {
         Checkouts {
             explicit: None,
             configured: vec![(String::new(), self.root().into())],
+            ..Checkouts::default()
         }
     }
 

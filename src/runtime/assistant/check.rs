@@ -214,6 +214,7 @@ fn failed(err: &FixError) -> EditStatus {
                 | SourceError::NoCheckout { .. }
                 | SourceError::ConfiguredCheckout(_)
                 | SourceError::NotFound { .. }
+                | SourceError::Unrendered { .. }
                 | SourceError::Read { .. }
                 | SourceError::Copy(_)
         ),

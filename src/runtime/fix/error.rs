@@ -36,6 +36,13 @@ pub(crate) enum FixError {
     Task(#[from] tokio::task::JoinError),
 }
 
+impl FixError {
+    /// Whether pulling a Helm chart may lead to a patch.
+    pub(crate) fn lacks_chart(&self) -> bool {
+        matches!(self, Self::Source(source) if source.lacks_chart())
+    }
+}
+
 impl From<SourceError> for FixError {
     fn from(err: SourceError) -> Self {
         Self::Source(err.into())

@@ -20,12 +20,12 @@ use tokio::task::spawn_blocking;
 
 use super::context::Ctx;
 use crate::{
-    config::{ConfigError, expand},
+    config::{ConfigError, PluginRuns, chart_cache, expand},
     domain::{
         Key, ObjectRef, Time,
         edit::{FieldPath, Proposal},
     },
-    gitops::{self, Checkouts, Location, SourceError, Target},
+    gitops::{self, ChartCache, Checkouts, Location, Plugin, PluginTool, SourceError, Target},
     insight::{
         diagnosis::{Diagnosis, Runbooks},
         fix::{self, FieldValue, FixInput},
@@ -76,7 +76,18 @@ impl Fixer {
         reader: Option<KubeReader>,
         repo: Option<PathBuf>,
     ) -> Result<Self, ConfigError> {
-        let repositories = ctx.sections()?.repository.into_iter();
+        let sections = ctx.sections()?;
+        let plugins = sections.plugin.into_iter().map(|plugin| Plugin {
+            name: plugin.name,
+            tool: match plugin.runs {
+                PluginRuns::Kustomize => PluginTool::Kustomize,
+                PluginRuns::Helm => PluginTool::Helm,
+                PluginRuns::Manifests => PluginTool::Manifests,
+            },
+            value_files: plugin.value_files,
+            values_variable: plugin.values_variable,
+        });
+        let repositories = sections.repository.into_iter();
         let mut configured: Vec<(String, PathBuf)> = repositories
             .map(|entry| (entry.url.clone(), entry.directory(&ctx.config_file)))
             .collect();
@@ -90,10 +101,21 @@ impl Fixer {
             checkouts: Checkouts {
                 explicit,
                 configured,
+                charts: ChartCache {
+                    dir: chart_cache(),
+                    may_fetch: false,
+                },
+                plugins: plugins.collect(),
             }
             .into(),
             reader,
         })
+    }
+
+    /// Sets whether it may pull the Helm charts that the cache lacks.
+    pub(crate) fn fetching(mut self, may_fetch: bool) -> Self {
+        Arc::make_mut(&mut self.checkouts).charts.may_fetch = may_fetch;
+        self
     }
 
     /// Proposes the edits that fix a problem.

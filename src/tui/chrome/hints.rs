@@ -254,6 +254,7 @@ const FINDING: &[Hint] = &[
     (Act::Help, "keys"),
 ];
 const FIX: &[Hint] = &[
+    (Act::FixFetch, "pull the chart"),
     (Act::FixCommit, "commit"),
     (Act::FixValue, "value"),
     (Act::FixEdit, "editor"),

@@ -24,6 +24,9 @@ fn obstacle(fix: &Fix, act: Act) -> Option<&'static str> {
     if matches!(act, Act::Open | Act::Back | Act::Help) {
         return None;
     }
+    if act == Act::FixFetch {
+        return fix.lacks_chart.is_none().then_some("no chart is missing");
+    }
     let Some(prepared) = &fix.prepared else {
         return Some("there is no patch");
     };
@@ -63,6 +66,11 @@ pub(crate) fn perform(app: &mut App, act: Act) -> Vec<Effect> {
     };
     if let Some(reason) = obstacle(fix, act) {
         app.notify(reason);
+        return Vec::new();
+    }
+    if let (Act::FixFetch, Some(proposal)) = (act, fix.lacks_chart.clone()) {
+        let job = FixJob::Fetch(Box::new(app.inventory.clone()), proposal);
+        start(app, id, Work::Preparing, job);
         return Vec::new();
     }
     let (Some(prepared), Some(proposal)) =

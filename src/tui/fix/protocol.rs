@@ -63,6 +63,8 @@ pub(crate) enum FixJob {
     Propose(Box<Inventory>, Problem, Time),
     /// Find the patch for edits whose value the user has changed.
     Prepare(Box<Inventory>, Box<Proposal>),
+    /// Pull the Helm charts that the patch for these edits needs, and find it.
+    Fetch(Box<Inventory>, Box<Proposal>),
     /// Open the patched file in the user's editor.
     Edit(Box<PreparedFix>),
     Plan(GitGate, GitChange, Box<PreparedFix>, Box<Inventory>, Time),
@@ -78,6 +80,8 @@ pub(crate) struct FixReply {
 
 pub(crate) enum FixResult {
     Prepared(Box<PreparedFix>),
+    /// These edits have no patch, for this reason, until a Helm chart is pulled.
+    LacksChart(Box<Proposal>, String),
     Planned(Box<GitPlan>),
     /// The outcome of a confirmed change, or why it was not started.
     Executed(Result<GitOutcome, String>),

@@ -18,6 +18,8 @@ pub(crate) struct Fix {
     pub(super) prepared: Option<PreparedFix>,
     /// The proposal of `prepared`, before any change in the editor.
     pub(super) proposal: Option<Proposal>,
+    /// The edits that wait for the user to have a Helm chart pulled.
+    pub(super) lacks_chart: Option<Box<Proposal>>,
     /// The unified diff of `prepared`.
     pub(super) diff: String,
     /// Why there is no patch, or why the last job failed.
@@ -86,6 +88,7 @@ impl Fix {
             busy: None,
             prepared: None,
             proposal: None,
+            lacks_chart: None,
             diff: String::new(),
             error: None,
             commit: None,

@@ -112,7 +112,7 @@ pub(crate) fn shown_diff(app: &App) -> Option<String> {
 /// Requests a job for a fix.
 pub(super) fn start(app: &mut App, id: u64, work: Work, job: FixJob) {
     if let Some(fix) = app.fixes.get_mut(&id) {
-        (fix.busy, fix.error) = (Some(work), None);
+        (fix.busy, fix.error, fix.lacks_chart) = (Some(work), None, None);
         app.outbox.push(Request::Fix(FixRequest { id, job }));
     }
 }
@@ -152,6 +152,13 @@ pub(crate) fn on_reply(app: &mut App, FixReply { id, result }: FixReply) {
     let work = fix.busy.take();
     match result {
         Err(reason) | Ok(FixResult::Executed(Err(reason))) => fix.error = Some(reason),
+        Ok(FixResult::LacksChart(proposal, reason)) => {
+            let key = app.keys.key(Act::FixFetch);
+            fix.error = Some(format!(
+                "{reason}\nPull the chart with helm into the cache? {key} does."
+            ));
+            fix.lacks_chart = Some(proposal);
+        }
         Ok(FixResult::Prepared(prepared)) => {
             if work == Some(Work::Preparing) {
                 fix.proposal = Some(prepared.proposal.clone());

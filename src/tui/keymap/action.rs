@@ -41,6 +41,7 @@ pub(crate) enum Act {
     Fix,
     FixValue,
     FixEdit,
+    FixFetch,
     FixCommit,
     FixPush,
     FixRefresh,

@@ -424,6 +424,13 @@ pub(super) const BINDINGS: &[Binding] = &[
         "open the editor",
     ),
     entry(
+        Act::FixFetch,
+        KeyScope::Fix,
+        "fix-fetch",
+        &["F"],
+        "pull the Helm chart",
+    ),
+    entry(
         Act::FixCommit,
         KeyScope::Fix,
         "fix-commit",

@@ -40,6 +40,9 @@ pub struct FixArgs {
     /// Checkout of the repository (default: the one configured for the Application's repository)
     #[arg(long, value_name = "DIR")]
     repo: Option<PathBuf>,
+    /// Pull Helm charts that are not in the checkout into the cache
+    #[arg(long)]
+    fetch: bool,
     /// Output format
     #[arg(short, long, value_enum, default_value_t = Format::Diff)]
     output: Format,
@@ -102,6 +105,7 @@ async fn fix(args: &FixArgs, ctx: &Ctx, secrets: &SecretAccess) -> Result<Exit, 
         complain!("redbutton: {err}");
         Exit::Config
     })?;
+    let fixer = fixer.fetching(args.fetch);
     let object = subject::find(ctx, &mut snapshot, &typed).await?;
     let mut report = Report::new(object.clone());
     match prepare(args, ctx, &fixer, &mut snapshot, &runbooks, &object).await {

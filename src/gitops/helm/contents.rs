@@ -1,0 +1,132 @@
+//! The files of a chart and of its dependencies.
+
+use std::collections::BTreeMap;
+
+use serde_json::Value;
+
+use super::{cache::Remote, chart::Chart, keys::scalar_text};
+use crate::gitops::{
+    draft::{Draft, child},
+    error::SourceError,
+    target::{items, text},
+};
+
+/// Deeper directories can only come from a cycle of links or dependencies.
+const MAX_DEPTH: usize = 16;
+
+#[derive(Default)]
+pub(super) struct Contents {
+    /// For each path in the chart, the path in the chart's checkout. That of a dependency from the
+    /// cache is absolute.
+    pub files: BTreeMap<String, String>,
+    /// The charts that come from the cache.
+    pub cached: Vec<Remote>,
+}
+
+impl Chart {
+    pub(super) fn contents(&self, draft: &Draft) -> Result<Contents, SourceError> {
+        let home = self.checkout.as_ref().unwrap_or(draft);
+        let mut contents = Contents::default();
+        if let Some(chart) = &self.remote {
+            draft.helm.require(chart)?;
+            contents.cached.push(chart.clone());
+        }
+        let mut pending = vec![(String::new(), self.dir.clone())];
+        while let Some((inside, path)) = pending.pop() {
+            if !home.is_dir(&path) {
+                contents.files.insert(inside, path);
+                continue;
+            }
+            if inside.matches('/').count() > MAX_DEPTH {
+                return Err(self.untraceable(format!("{path} contains itself")));
+            }
+            for entry in home.entries(&path)? {
+                pending.push((child(&inside, &entry), home.resolve(&path, &entry)?));
+            }
+            let is_subchart = inside.rsplit('/').nth(1) == Some("charts")
+                && home.is_file(&child(&path, "Chart.yaml"));
+            // A packaged chart has its dependencies.
+            let is_packaged = self.remote.is_some() || path.starts_with('/');
+            if is_packaged || !(inside.is_empty() || is_subchart) {
+                continue;
+            }
+            let mut added: Vec<(String, String)> = Vec::new();
+            for dependency in missing_dependencies(home, &path)? {
+                let (name, repository) = (text(&dependency["name"]), &dependency["repository"]);
+                let dir = match text(repository).strip_prefix("file://") {
+                    _ if name.contains('/') || text(repository).is_empty() => {
+                        let reason = format!("its dependency {name} is not in {path}/charts");
+                        return Err(self.untraceable(reason));
+                    }
+                    Some(relative) => home.resolve(&path, relative)?,
+                    None => {
+                        let version = locked_version(home, &path, &dependency);
+                        let chart = Remote::new(text(repository), name, &version);
+                        let dir = draft.helm.require(&chart)?;
+                        contents.cached.push(chart);
+                        dir.to_string_lossy().into()
+                    }
+                };
+                if added.iter().any(|(_, known)| *known == dir) {
+                    continue;
+                }
+                // Under aliases, a chart can be used in several versions.
+                let mut copy = child(&inside, &format!("charts/{name}"));
+                if added.iter().any(|(known, _)| *known == copy) {
+                    copy = format!("{copy}-{}", added.len());
+                }
+                added.push((copy, dir));
+            }
+            pending.extend(added);
+        }
+        Ok(contents)
+    }
+
+    /// Returns the name of each dependency, and the key of its values.
+    pub(super) fn dependency_keys(&self, draft: &Draft) -> Vec<(String, String)> {
+        let home = self.checkout.as_ref().unwrap_or(draft);
+        let declared = dependencies(home, &self.dir, "Chart.yaml").unwrap_or_default();
+        let keys = declared.iter().map(|dependency| {
+            let name = text(&dependency["name"]);
+            let key = dependency["alias"].as_str().unwrap_or(name);
+            (name.to_owned(), key.to_owned())
+        });
+        keys.collect()
+    }
+}
+
+fn dependencies(home: &Draft, dir: &str, file: &str) -> Result<Vec<Value>, SourceError> {
+    let documents = home.documents(&home.resolve(dir, file)?)?;
+    let listed = documents.iter().map(|root| items(&root["dependencies"]));
+    Ok(listed.flatten().cloned().collect())
+}
+
+/// Returns the dependencies that are not in `charts/`.
+fn missing_dependencies(home: &Draft, dir: &str) -> Result<Vec<Value>, SourceError> {
+    let vendored = home.entries(&home.resolve(dir, "charts")?);
+    let vendored = vendored.unwrap_or_default();
+    let mut declared = dependencies(home, dir, "Chart.yaml")?;
+    declared.extend(dependencies(home, dir, "requirements.yaml").unwrap_or_default());
+    declared.retain(|dependency| {
+        let name = text(&dependency["name"]);
+        !vendored.iter().any(|entry| {
+            entry == name || (entry.starts_with(&format!("{name}-")) && entry.ends_with(".tgz"))
+        })
+    });
+    Ok(declared)
+}
+
+/// Returns the version that `helm dependency build` takes: for a range, that of `Chart.lock`.
+fn locked_version(home: &Draft, dir: &str, dependency: &Value) -> String {
+    let declared = scalar_text(&dependency["version"]).unwrap_or_default();
+    if Remote::new("", "", &declared).is_pinned() {
+        return declared;
+    }
+    let locked = dependencies(home, dir, "Chart.lock").unwrap_or_default();
+    let is_same = |entry: &&Value| {
+        entry["name"] == dependency["name"] && entry["repository"] == dependency["repository"]
+    };
+    let locked = locked.iter().find(is_same);
+    let version = locked.and_then(|entry| scalar_text(&entry["version"]));
+    version.unwrap_or(declared)
+}
