@@ -23,7 +23,7 @@ spec:
 ";
 
 /// The objects of a Service whose selector misses its pod.
-fn objects() -> [Value; 4] {
+pub(super) fn objects() -> [Value; 4] {
     let labels = json!({"app": "web"});
     let pod_spec = json!({"containers": [{"name": "web", "image": "web:1", "ports": [{"containerPort": 80}]}]});
     let metadata = |name: &str| json!({"name": name, "namespace": "shop", "uid": name, "creationTimestamp": "2026-01-01T00:00:00Z"});

@@ -1,6 +1,7 @@
 //! `redbutton fix`, run against a dump and a temporary Git repository.
 
 pub mod ansible;
+mod charts;
 mod command;
 mod deployed;
 mod edits;

@@ -2,6 +2,7 @@
 
 pub mod actions;
 pub mod argocd;
+pub mod charts;
 pub mod console;
 pub mod dump;
 pub mod lines;

@@ -2,6 +2,7 @@
 
 mod actions;
 mod app;
+mod charts;
 mod console;
 mod fix;
 mod observer;
