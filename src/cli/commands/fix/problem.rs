@@ -103,9 +103,11 @@ async fn findings(ctx: &Ctx, snapshot: &Snapshot, object: &ObjectRef) -> (Vec<Fi
     let inventory = &snapshot.inventory;
     let workload = inventory.workload_of(object);
     // The rules for an Application read the objects that it deploys to other namespaces.
+    // A guest has no namespace.
     let namespace = Some(object.key.namespace.to_string());
-    let namespace =
-        namespace.filter(|name| !name.is_empty() && *object.kind != *Kind::App.as_str());
+    let namespace = namespace.filter(|name| {
+        !name.is_empty() && *object.kind != *Kind::App.as_str() && !object.is_guest()
+    });
     let mut judgement = evaluate(
         ctx,
         inventory.clone(),

@@ -90,8 +90,8 @@ fn literal(
     let env: Vec<_> = plaintext
         .iter()
         .map(|(name, _)| {
-            let key = json!({"secretKeyRef": {"name": secret, "key": &***name}});
-            json!({"name": &***name, "value": null, "valueFrom": key})
+            let key = json!({"secretKeyRef": {"name": secret, "key": name.as_str()}});
+            json!({"name": name.as_str(), "value": null, "valueFrom": key})
         })
         .collect();
     let mut finding = cx
