@@ -13,7 +13,7 @@ use super::{
     secret_lines::secret_lines,
     target::text,
 };
-use crate::domain::edit::{FieldEdit, FieldPath};
+use crate::domain::edit::{EditOp, FieldEdit, FieldPath};
 
 /// Reports files that have uncommitted changes, or that a commit in this checkout cannot hold.
 pub(super) fn of_files(
@@ -81,6 +81,10 @@ pub(super) fn of_revision(
 /// Reports an edited field that has another value in the files than in the cluster.
 pub(super) fn of_drift(edit: &FieldEdit, live: &Value, rendered: &Value) -> Option<String> {
     let path = &edit.path;
+    // The field is removed because an autoscaler keeps changing it.
+    if edit.op == EditOp::Remove && *path == FieldPath::of(&["spec", "replicas"]) {
+        return None;
+    }
     let running = path.get(live).unwrap_or(&Value::Null);
     let declared = path.get(rendered).unwrap_or(&Value::Null);
     let agrees = match declared {

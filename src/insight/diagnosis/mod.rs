@@ -41,6 +41,7 @@ use rules::{fallback, pod, proxmox::guest, quota, resolve, workload};
 
 pub use deprecated::*;
 pub(crate) use engine::{
+    correction::{Correction, Place},
     inputs::{Inputs, Stamp, recompute_delay},
     memo::Memo,
 };
@@ -51,7 +52,7 @@ pub(crate) use logs::{
 };
 pub(crate) use lookup::similar::is_typo;
 pub(crate) use reads::{Reads, add_unread, ready_logs, unread_ready_workloads};
-pub(crate) use review::Review;
+pub(crate) use review::{Grounds, Review};
 pub use rules::scheduling::message::unplaced;
 pub use runbook::load::{RunbookError, bundled_runbooks, parse_runbooks};
 pub use runbook::{
@@ -165,7 +166,8 @@ fn unapplied(subject: ObjectRef) -> Diagnosis {
     }
 }
 
-fn diagnose_object(cx: &mut Context<'_>, object: &Object) -> Diagnosis {
+/// Runs the rules, and the passes that refine their findings. Returns whether there is a fault.
+fn examine(cx: &mut Context<'_>, object: &Object) -> bool {
     let subject = object.reference();
     cx.visit(&subject);
     let fault = rules::examine_subject(cx, object);
@@ -187,6 +189,12 @@ fn diagnose_object(cx: &mut Context<'_>, object: &Object) -> Diagnosis {
     } else if let Object::Pod(pod) = object {
         pod::waits_for(cx, pod);
     }
+    fault
+}
+
+fn diagnose_object(cx: &mut Context<'_>, object: &Object) -> Diagnosis {
+    let subject = object.reference();
+    let fault = examine(cx, object);
     let leads = fault.then(|| leads::follow(cx));
     let is_typed = |reference: &ObjectRef| {
         !matches!(cx.inventory().object(reference), Some(Object::Custom(_)))

@@ -3,17 +3,28 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use super::{
-    Cause, DiagnosisInput, Facts, Runbooks,
-    engine::{context::Context, placeholders},
-    lookup::{probe_failures, workloads},
-    rules::network::{routes, selector, target_port},
+    Cause, Correction, DiagnosisInput, Evidence, Facts, Runbooks,
+    engine::{context::Context, placeholders, signal::Finding},
+    lookup::{probe_failures, settings::Settings, workloads},
+    rules::{
+        argocd::drift,
+        network::{routes, selector, target_port},
+    },
 };
 use crate::{
     domain::{
-        Container, Labels, LogBook, LogKey, Pod, Profile, Service, ServicePort, Time, Workload,
+        Container, Labels, LogBook, LogKey, ObjectRef, Pod, Profile, Service, ServicePort, Time,
+        Workload,
     },
     inventory::Inventory,
 };
+
+/// What the finding behind a cause hands over to a fix.
+pub(crate) struct Grounds {
+    /// The values of its runbook's placeholders.
+    pub facts: Facts,
+    pub corrections: Vec<Correction>,
+}
 
 /// A cause with the objects that it was found in. Of the logs, it has the lines that the cause
 /// quotes.
@@ -90,6 +101,43 @@ impl<'a> Review<'a> {
         });
         facts.extend(groups.into_iter().flat_map(|(_, groups)| groups));
         facts
+    }
+
+    /// Examines the subject of the diagnosis again, and returns what the cause's finding hands over.
+    /// `None` if the cause is no longer found.
+    pub fn grounds(&self, subject: &ObjectRef) -> Option<Grounds> {
+        let mut cx = self.context();
+        super::examine(&mut cx, &super::find(self.inventory, subject)?);
+        let is_quoted = |item: &&Evidence| {
+            let mut quoted = self.cause.evidence.iter();
+            quoted.any(|other| other.reference == item.reference)
+        };
+        let shared = |finding: &Finding| finding.evidence.iter().filter(is_quoted).count();
+        let all = cx.findings.into_iter();
+        let same =
+            all.filter(|finding| finding.runbook == self.cause.runbook && shared(finding) > 0);
+        same.max_by_key(shared).map(|finding| Grounds {
+            facts: finding.facts,
+            corrections: finding.corrections,
+        })
+    }
+
+    /// Returns the words in a container's settings that start with a slash.
+    pub fn configured_paths(&self, pod: &Pod, container: &Container) -> Vec<String> {
+        let settings = Settings::of(&self.context(), pod, container);
+        let is_part = |c: char| c.is_ascii_alphanumeric() || "/-_.".contains(c);
+        let words = settings
+            .iter()
+            .flat_map(|setting| setting.text().split(move |c| !is_part(c)));
+        words
+            .filter(|word| word.starts_with('/'))
+            .map(str::to_owned)
+            .collect()
+    }
+
+    /// Whether an autoscaler sets the replicas of a workload.
+    pub fn is_autoscaled(&self, workload: &ObjectRef) -> bool {
+        !drift::scalers(&self.context(), workload).is_empty()
     }
 
     /// Returns the workloads that a Service's selector was most likely written for.

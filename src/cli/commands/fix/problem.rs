@@ -54,7 +54,8 @@ fn with_container(finding: &Finding) -> String {
     }
 }
 
-/// Chooses the finding of `rule`, or else the first cause, or else the only finding.
+/// Chooses the finding of `rule`, or else the first cause, or else the only finding, or else a
+/// possible cause that the diagnosis notes without a fault.
 pub(super) async fn choose(
     ctx: &Ctx,
     snapshot: &mut Snapshot,
@@ -62,10 +63,11 @@ pub(super) async fn choose(
     object: &ObjectRef,
     rule: Option<&str>,
 ) -> Result<FixSubject, ProblemError> {
-    if rule.is_none()
-        && let Some(diagnosis) = diagnose_object(ctx, snapshot, runbooks, object).await
-        && diagnosis.fault
-    {
+    let mut diagnosis = match rule {
+        Some(_) => None,
+        None => diagnose_object(ctx, snapshot, runbooks, object).await,
+    };
+    if let Some(diagnosis) = diagnosis.take_if(|diagnosis| diagnosis.fault) {
         return Ok(FixSubject::Cause(diagnosis.into(), 0));
     }
     let (findings, gaps) = findings(ctx, snapshot, object).await;
@@ -94,7 +96,10 @@ pub(super) async fn choose(
             gaps,
             findings,
         }),
-        (None, None) => Err(ProblemError::Nothing { object, gaps }),
+        (None, None) => diagnosis
+            .filter(|diagnosis| !diagnosis.causes.is_empty())
+            .map(|diagnosis| FixSubject::Cause(diagnosis.into(), 0))
+            .ok_or(ProblemError::Nothing { object, gaps }),
     }
 }
 

@@ -7,6 +7,7 @@ use crate::{
     insight::diagnosis::{
         Check, CheckResult, DiagnosisInput, Evidence, Facts, Origin, confidence,
         engine::{
+            correction::Correction,
             facts,
             inputs::Inputs,
             memo::Memo,
@@ -155,6 +156,7 @@ impl<'a> Context<'a> {
                 is_note: false,
                 evidence: vec![signal.evidence_of(&hit)],
                 facts,
+                corrections: Vec::new(),
             });
         }
         count
@@ -222,6 +224,16 @@ impl<'a> Context<'a> {
             is_note: false,
             evidence: Vec::new(),
             facts: Facts::new(),
+            corrections: Vec::new(),
+        }
+    }
+
+    /// Adds corrections to the finding of a runbook on an object, unless it has some.
+    pub fn correct(&mut self, runbook: &str, object: &ObjectRef, corrections: Vec<Correction>) {
+        let mut all = self.findings.iter_mut();
+        let found = all.find(|finding| *finding.runbook == *runbook && finding.object == *object);
+        if let Some(finding) = found.filter(|finding| finding.corrections.is_empty()) {
+            finding.corrections = corrections;
         }
     }
 
@@ -249,6 +261,13 @@ impl<'a> Context<'a> {
             if is_more_confident || !existing.facts.contains_key(&name) {
                 existing.facts.insert(name, value);
             }
+        }
+        let takes_corrections = match existing.runbook == finding.runbook {
+            true => existing.corrections.is_empty(),
+            false => is_more_confident,
+        };
+        if takes_corrections {
+            existing.corrections = finding.corrections;
         }
         if is_more_confident {
             existing.confidence = finding.confidence;

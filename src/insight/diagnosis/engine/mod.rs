@@ -3,6 +3,7 @@
 pub(crate) mod access;
 mod checks;
 pub(crate) mod context;
+pub(crate) mod correction;
 pub(crate) mod facts;
 pub(crate) mod inputs;
 pub(crate) mod memo;

@@ -2,7 +2,9 @@
 
 use crate::{
     domain::{Event, LogKey, ObjectRef, Pod, Text},
-    insight::diagnosis::{Evidence, Facts, Hit, Origin, logs::digest::Entry},
+    insight::diagnosis::{
+        Evidence, Facts, Hit, Origin, engine::correction::Correction, logs::digest::Entry,
+    },
 };
 
 /// A piece of text that may indicate a cause.
@@ -166,4 +168,6 @@ pub(crate) struct Finding {
     pub evidence: Vec<Evidence>,
     /// Values for the runbook's placeholders.
     pub facts: Facts,
+    /// The corrections that would each remove the cause.
+    pub corrections: Vec<Correction>,
 }

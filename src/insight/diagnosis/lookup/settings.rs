@@ -3,15 +3,23 @@
 
 use crate::{
     domain::{
-        Container, EnvFrom, EnvValue, INLINE_MASK, Key, Kind, Lookup, ObjectRef, Pod, Text,
+        Container, EnvFrom, EnvValue, INLINE_MASK, Key, Kind, Lookup, ObjectRef, Pod, Service,
+        ServicePort, Text,
         secret_patterns::{Sensitivity, is_secret},
     },
     insight::diagnosis::{
         Evidence,
-        engine::{context::Context, signal::field},
+        engine::{
+            context::Context,
+            correction::{Correction, Place},
+            signal::field,
+        },
         logs::error_text::has_word,
         lookup::mounts::{self, File},
-        spec::endpoints::{self, Endpoint},
+        spec::{
+            endpoints::{self, Endpoint},
+            ports,
+        },
     },
     mask::Masked,
 };
@@ -73,6 +81,22 @@ impl Setting {
     /// Returns the object in which it is changed.
     pub(crate) fn object(&self) -> &ObjectRef {
         self.holder().map_or(&self.pod, |(object, _)| object)
+    }
+
+    /// Returns the replacement of a word in it, unless it lacks the word or is kept in a Secret.
+    pub(crate) fn corrected(&self, old: impl ToString, new: impl ToString) -> Option<Correction> {
+        let container = self.container.clone();
+        let place = match &self.source {
+            Source::Variable(name, None) => Place::Variable(container, name.clone()),
+            Source::Variable(_, Some((object, key))) => {
+                Place::Key(object.clone(), key.clone(), None)
+            }
+            Source::Command => Place::Command(container),
+            Source::Line(object, key, line) => Place::Key(object.clone(), key.clone(), Some(*line)),
+        };
+        let (old, new) = (old.to_string(), new.to_string());
+        let is_known = self.text.as_ref()?.contains(&old);
+        (is_known && !old.is_empty() && old != new).then_some(Correction { place, old, new })
     }
 
     /// Names the place, as in `line 4 of app.conf in ConfigMap web`.
@@ -284,6 +308,28 @@ impl<'a> Settings<'a> {
             found.map(move |endpoint| (endpoint, setting))
         });
         all.collect()
+    }
+
+    /// Returns a correction of the port in an address for each port of the Service that it names.
+    pub(crate) fn corrected_port(&self, service: &Service, port: i32) -> Vec<Correction> {
+        let names_service = |at: &Endpoint| {
+            at.host.split('.').next() == Some(&**service.meta.name())
+                || *at.host == *service.cluster_ip
+        };
+        let mut all = self.endpoints().into_iter();
+        let Some((_, host)) = all.find(|(at, _)| at.port == Some(port) && names_service(at)) else {
+            return Vec::new();
+        };
+        let beside = self.port_beside(host);
+        let setting = beside.filter(|_| !has_word(host.text(), &port.to_string()));
+        // A client often has the container's port in place of the Service's.
+        let is_target = |own: &&ServicePort| ports::target(own) == port.to_string();
+        let meant = service.ports.iter().find(is_target);
+        let candidates = service.ports.iter();
+        candidates
+            .filter(|own| meant.is_none_or(|meant| meant.port == own.port))
+            .filter_map(|own| setting.unwrap_or(host).corrected(port, own.port))
+            .collect()
     }
 
     /// Returns the variable with the port for a host's variable, as `PGPORT` for `PGHOST`.

@@ -13,6 +13,7 @@ mod placement;
 mod probes;
 mod routes;
 mod service;
+mod settled;
 pub(super) mod storage;
 mod sync_options;
 
@@ -33,11 +34,15 @@ pub(crate) fn objects_of_cause(
     cause: &Cause,
 ) -> Vec<ObjectRef> {
     let object = &cause.object;
-    // A fix never changes a Secret, so its values are not fetched.
-    if object.kind == "Secret" || object.is_guest() || inventory.has_of_proxmox(object) {
+    if object.is_guest() || inventory.has_of_proxmox(object) {
         return Vec::new();
     }
-    let mut objects = vec![declared_object(inventory, object)];
+    let mut objects = Vec::from_iter(settled::workload(inventory, cause));
+    // A fix never changes a Secret, so its values are not fetched.
+    if object.kind == "Secret" {
+        return objects;
+    }
+    objects.push(declared_object(inventory, object));
     match &*cause.id {
         causes::OOM_KILLED => objects.extend(memory::limit_ranges(inventory, object)),
         causes::CRD_ANNOTATION_TOO_LONG => {
@@ -59,6 +64,11 @@ pub(crate) fn for_cause(
     if proposal.object.kind == "StatefulSet" && cause.object.kind != "PersistentVolumeClaim" {
         let note = "A StatefulSet may wait for its failing pod to become ready: if the rollout does not start, delete that pod.";
         proposal.notes.push(note.into());
+    }
+    if !diagnosis.fault {
+        let subject = diagnosis.subject.short();
+        let note = format!("This is only a possible fix: nothing shows that {subject} fails.");
+        proposal.notes.push(note);
     }
     Ok(proposal)
 }
@@ -107,8 +117,8 @@ fn propose(input: &FixInput<'_>, diagnosis: &Diagnosis, cause: &Cause) -> Result
                 result => result,
             }
         }
-        _ => {
-            image::roll_back(input, cause).unwrap_or_else(|| Err(elsewhere::explain(input, cause)))
-        }
+        _ => settled::propose(input, &review, diagnosis, cause)
+            .or_else(|| image::roll_back(input, cause))
+            .unwrap_or_else(|| Err(elsewhere::explain(input, cause))),
     }
 }

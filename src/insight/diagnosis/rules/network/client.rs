@@ -9,7 +9,7 @@ use crate::{
             context::Context,
             signal::{Signal, field},
         },
-        lookup::{hostnames, log_tail, similar},
+        lookup::{hostnames, log_tail, settings::Settings, similar},
         rules::{
             network::{dns, network_policy},
             quota,
@@ -103,14 +103,19 @@ fn wrong_port(cx: &mut Context<'_>, pod: &Pod, address: &Address, service: &Serv
         ("port", &*port.to_string()),
         ("ports", &*ports),
     ];
-    cx.report_or_note(
+    let fault = cx.report_or_note(
         !address.is_optional(),
         causes::ADDRESS_PORT_MISMATCH,
         &object,
         confidence,
         evidence,
         &facts,
-    )
+    );
+    if let Some(container) = pod.spec.container(&address.container) {
+        let corrections = Settings::of(cx, pod, container).corrected_port(service, port);
+        cx.correct(causes::ADDRESS_PORT_MISMATCH, &object, corrections);
+    }
+    fault
 }
 
 fn missing(cx: &mut Context<'_>, pod: &Pod, address: &Address, key: &Key) -> bool {
@@ -134,7 +139,7 @@ fn missing(cx: &mut Context<'_>, pod: &Pod, address: &Address, key: &Key) -> boo
     };
     let mut evidence = vec![field(&object, &address.path(), address.host_and_port())];
     evidence.extend(error_line);
-    let hint = intended.map_or_else(String::new, |intended| {
+    let hint = intended.as_ref().map_or_else(String::new, |intended| {
         format!("; did you mean {intended}?")
     });
     let facts = [
@@ -157,6 +162,17 @@ fn missing(cx: &mut Context<'_>, pod: &Pod, address: &Address, key: &Key) -> boo
         evidence.clone(),
         &facts,
     );
+    if let Some((intended, container)) = intended.zip(pod.spec.container(&address.container)) {
+        let settings = Settings::of(cx, pod, container);
+        let setting = settings.variable(&address.setting);
+        let setting = setting.or_else(|| settings.containing(&address.host).next());
+        let correction = setting.and_then(|setting| setting.corrected(&address.host, intended));
+        cx.correct(
+            causes::ADDRESS_UNKNOWN_SERVICE,
+            &object,
+            Vec::from_iter(correction),
+        );
+    }
     let has_backend = cx
         .index(&key.namespace)
         .all_workloads()

@@ -41,6 +41,9 @@ const NO_SCHEME: [&str; 5] = [
     "unsupported protocol",
 ];
 
+/// The usual ways to write the loopback address.
+const LOOPBACK_HOSTS: [&str; 3] = ["localhost", "127.0.0.1", "[::1]"];
+
 pub(super) fn resolve(cx: &Context<'_>, failure: &Failure<'_>) -> Option<Lead> {
     let text = &failure.error.text;
     if hostnames::is_unresolved(text) && !hostnames::is_unanswered(text) {
@@ -209,6 +212,7 @@ fn unreachable(
     let served = ports::format_service_ports(&service);
     let lead = Lead::new(causes::ADDRESS_PORT_MISMATCH, confidence::CERTAIN)
         .changing(port_setting(failure, setting, port))
+        .correcting(failure.settings.corrected_port(&service, port))
         .with("host", service.meta.name())
         .with("port", port)
         .with("ports", &served)
@@ -276,13 +280,25 @@ fn loopback(
         let served = ports::format_service_ports(service);
         let lead = Lead::new(causes::LOOPBACK_FOR_SERVICE, confidence)
             .changing(setting)
+            .correcting(setting.and_then(|setting| {
+                let written = LOOPBACK_HOSTS
+                    .iter()
+                    .find(|host| has_word(setting.text(), host))?;
+                setting.corrected(written, service.meta.name())
+            }))
             .with("service", service.meta.name())
             .quoting([field(&service.reference(), "spec.ports[].port", served)]);
         return Some(lead.checked(checked));
     }
+    let wrong = endpoint.port?;
+    let with_port = port_setting(failure, setting, wrong);
+    let corrections: Vec<_> = (siblings.iter())
+        .filter_map(|(_, port, _)| with_port?.corrected(wrong, port))
+        .collect();
     let (container, port, shown) = siblings.into_iter().next().filter(|_| setting.is_some())?;
     let lead = Lead::new(causes::LOOPBACK_WRONG_PORT, confidence::CONFIRMED)
-        .changing(port_setting(failure, setting, endpoint.port?))
+        .changing(with_port)
+        .correcting(corrections)
         .with("other", &container.name)
         .with("actual", port);
     Some(lead.quoting([shown]).checked(checked))
@@ -336,6 +352,7 @@ fn stale_ip(
     }
     let lead = Lead::new(causes::FIXED_IP_ADDRESS, confidence::STRONG)
         .changing(Some(setting))
+        .correcting(setting.corrected(&endpoint.host, service.meta.name()))
         .with("service", service.meta.name());
     Some(lead.quoting([field(
         &service.reference(),
@@ -349,7 +366,11 @@ fn unresolved(cx: &Context<'_>, failure: &Failure<'_>) -> Option<Lead> {
         let lead = Lead::new(causes::HOST_MALFORMED, confidence::CERTAIN);
         return Some(
             lead.with("host", setting.text().escape_debug())
-                .changing(Some(setting)),
+                .changing(Some(setting))
+                .correcting(
+                    bare_host(setting.text())
+                        .and_then(|host| setting.corrected(setting.text(), host)),
+                ),
         );
     }
     let all = destinations(failure);
@@ -383,6 +404,14 @@ fn malformed_host<'f>(failure: &'f Failure<'_>) -> Option<&'f Setting> {
     })
 }
 
+/// Returns the host in a value that also has a scheme, a port, a path, quotes or white space.
+fn bare_host(value: &str) -> Option<&str> {
+    let value = value.trim().trim_matches(['"', '\'']);
+    let rest = value.split_once("://").map_or(value, |(_, rest)| rest);
+    let host = rest.split([':', '/']).next()?;
+    (!value.contains('@') && endpoints::is_host(host)).then_some(host)
+}
+
 fn unknown_name(
     cx: &Context<'_>,
     failure: &Failure<'_>,
@@ -407,9 +436,12 @@ fn unknown_name(
             .checked(format!("Service {} does not exist", key?)),
         false => Lead::new(causes::ADDRESS_DOES_NOT_RESOLVE, confidence::STRONG),
     };
+    let correction =
+        (near.as_ref()).and_then(|near| setting.corrected(host, near.split(',').next()?));
     let hint = near.map_or_else(String::new, |near| format!("; did you mean {near}?"));
     Some(
         lead.changing(Some(setting))
+            .correcting(correction)
             .with("host", host)
             .with("hint", hint),
     )
@@ -480,8 +512,12 @@ pub(super) fn wrong_scheme(_: &Context<'_>, failure: &Failure<'_>) -> Option<Lea
         true => causes::HTTPS_TO_PLAIN_PORT,
         false => causes::URL_WITHOUT_SCHEME,
     };
+    let correction = setting.and_then(|setting| match is_plain {
+        true => setting.corrected("https://", "http://"),
+        false => setting.corrected(&endpoint.host, format!("http://{}", endpoint.host)),
+    });
     let lead = Lead::new(runbook, confidence::STRONG).with("endpoint", endpoint);
-    Some(lead.changing(setting))
+    Some(lead.changing(setting).correcting(correction))
 }
 
 /// A request that names the pod's own IP address as its host comes from a probe.

@@ -4,7 +4,10 @@ use crate::{
     domain::{Container, ObjectRef, Pod},
     insight::diagnosis::{
         Evidence, Facts,
-        engine::signal::{Signal, field},
+        engine::{
+            correction::Correction,
+            signal::{Signal, field},
+        },
         logs::error_text::ErrorText,
         lookup::{
             mounts::{self, File, Mounted},
@@ -121,6 +124,7 @@ pub(super) struct Lead {
     pub object: Option<ObjectRef>,
     pub evidence: Vec<Evidence>,
     pub facts: Facts,
+    pub corrections: Vec<Correction>,
     /// The check that could have refuted it, worded as its result.
     pub failed_check: Option<String>,
 }
@@ -133,6 +137,7 @@ impl Lead {
             object: None,
             evidence: Vec::new(),
             facts: Facts::new(),
+            corrections: Vec::new(),
             failed_check: None,
         }
     }
@@ -164,6 +169,12 @@ impl Lead {
     pub fn changing(mut self, setting: Option<&Setting>) -> Self {
         self.object = setting.map(|setting| setting.object().clone());
         self.naming(setting)
+    }
+
+    /// Hands over corrections, of which any one would remove the cause.
+    pub fn correcting(mut self, corrections: impl IntoIterator<Item = Correction>) -> Self {
+        self.corrections.extend(corrections);
+        self
     }
 
     /// Names and quotes a mount.

@@ -12,6 +12,8 @@ use crate::{
     },
 };
 
+const ANY_ADDRESS: &str = "0.0.0.0";
+
 /// Reports a container that serves a port on loopback alone. `was_refused` is whether a probe or a
 /// client failed to connect; without that, its settings must name both the address and the port.
 pub(crate) fn loopback_only(
@@ -43,6 +45,17 @@ pub(crate) fn loopback_only(
     let lead = Lead::new(causes::LISTENS_ON_LOOPBACK, confidence)
         .quoting(logged.map(|listener| listener.evidence.clone()))
         .changing(setting)
+        .correcting(local.iter().find_map(|listener| {
+            let (setting, host) = (listener.setting.as_ref()?, listener.loopback.as_ref()?);
+            setting.corrected(
+                host,
+                if host.contains(':') {
+                    "::"
+                } else {
+                    ANY_ADDRESS
+                },
+            )
+        }))
         .with("host", host)
         .with("port", port)
         .checked(format!(
@@ -68,6 +81,7 @@ pub(super) fn cannot_bind(cx: &Context<'_>, failure: &Failure<'_>) -> Option<Lea
             let setting = failure.settings.containing(&foreign.host).next()?;
             let lead = Lead::new(causes::BINDS_FOREIGN_ADDRESS, confidence::CONFIRMED)
                 .changing(Some(setting))
+                .correcting(setting.corrected(&foreign.host, ANY_ADDRESS))
                 .quoting([field(
                     &failure.pod.reference(),
                     "status.podIP",

@@ -151,6 +151,7 @@ fn conclude(
     facts.extend(lead.facts);
     let mut finding = cx.finding(lead.runbook, &lead.object.unwrap_or(own), lead.confidence);
     finding.facts = facts;
+    finding.corrections = lead.corrections;
     finding.confirmed = is_confirmed;
     let highlighted = signal.and_then(|signal| {
         let mut quoted = replaced.iter().flat_map(|finding| &finding.evidence);

@@ -10,6 +10,7 @@ use crate::{
         LazyRegex, Origin, causes, confidence,
         engine::{
             context::Context,
+            correction::{Correction, Place},
             signal::{Signal, field},
         },
         logs::error_text::Errno,
@@ -69,6 +70,11 @@ pub(super) fn line_endings(_: &Context<'_>, failure: &Failure<'_>) -> Option<Lea
     let path = format!("data[{}], line 1", file.key);
     let lead = Lead::new(causes::SCRIPT_HAS_CRLF, confidence::CERTAIN)
         .with("key", file.describe())
+        .correcting([Correction {
+            place: Place::Key(file.object.clone(), file.key.clone(), None),
+            old: "\r\n".into(),
+            new: "\n".into(),
+        }])
         .quoting([field(&file.object, &path, first.escape_debug().to_string())])
         .checked(format!("{} has CRLF line endings", file.key));
     Some(lead.in_object(file.object.clone()))
@@ -177,5 +183,13 @@ pub(super) fn daemonizes(cx: &Context<'_>, pod: &Pod, container: &Container) -> 
             || setting.source == Source::Command && words.last() == Some(&"&")
     };
     let setting = settings.iter().find(is_background)?;
-    Some(Lead::new(causes::PROCESS_DAEMONIZES, confidence::CONFIRMED).changing(Some(setting)))
+    let switches = [
+        ("daemon on", "daemon off"),
+        ("daemonize yes", "daemonize no"),
+    ];
+    let correction = switches
+        .iter()
+        .find_map(|(on, off)| setting.corrected(on, off));
+    let lead = Lead::new(causes::PROCESS_DAEMONIZES, confidence::CONFIRMED);
+    Some(lead.changing(Some(setting)).correcting(correction))
 }

@@ -72,10 +72,17 @@ pub(super) fn unexpanded(_: &Context<'_>, failure: &Failure<'_>) -> Option<Lead>
             (false, _) if is_set => causes::VARIABLE_IN_FILE,
             (false, _) => return None,
         };
+        let near = near_miss(failure, name).and_then(Setting::variable);
+        let meant = match runbook {
+            causes::VARIABLE_UNDEFINED => near,
+            causes::VARIABLE_NEEDS_SHELL => is_set.then_some(name),
+            _ => None,
+        };
         let lead = Lead::new(runbook, confidence::CERTAIN)
+            .correcting(meant.and_then(|meant| setting.corrected(written, format!("$({meant})"))))
             .with("variable", name)
             .with("reference", written)
-            .with_some("near", near_miss(failure, name).and_then(Setting::variable));
+            .with_some("near", near);
         Some(
             lead.changing(Some(setting))
                 .checked(format!("{written} is not expanded")),
@@ -137,7 +144,9 @@ fn without_value(cx: &Context<'_>, failure: &Failure<'_>, setting: &Setting) -> 
         .into_iter()
         .flatten()
         .find(|other| resembles(key, other));
-    let lead = Lead::new(causes::VARIABLE_OPTIONAL_SOURCE, confidence).with_some("near", near);
+    let lead = Lead::new(causes::VARIABLE_OPTIONAL_SOURCE, confidence)
+        .with("key", key)
+        .with_some("near", near);
     Some(lead.naming(Some(setting)))
 }
 
@@ -150,7 +159,8 @@ fn not_set(cx: &Context<'_>, failure: &Failure<'_>, name: &str) -> Option<Lead> 
             true => confidence::CERTAIN,
             false => confidence::STRONG,
         };
-        let lead = Lead::new(causes::VARIABLE_MISSPELT, confidence);
+        let lead =
+            Lead::new(causes::VARIABLE_MISSPELT, confidence).with_some("near", near.variable());
         return Some(lead.changing(Some(near)).checked(checked));
     }
     let mut others = failure.pod.spec.all_containers();
