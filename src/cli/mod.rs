@@ -79,7 +79,7 @@ enum Command {
     Capacity(capacity::CapacityArgs),
     /// Recommend storage, scheduling or ingress, from your answers or for an existing object
     Advise(advise::AdviseArgs),
-    /// Write the manifests of a new application or VM to your repository; applies nothing
+    /// Write the manifests of a new application, VM or operator to your repository; applies nothing
     #[command(subcommand)]
     New(new::NewCommand),
     /// Save a dump of the live cluster, to inspect later or to share

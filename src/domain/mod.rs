@@ -6,6 +6,7 @@
 
 mod argocd;
 pub(crate) mod cidr;
+mod declared;
 mod deprecated;
 pub(crate) mod edit;
 mod format;
@@ -30,6 +31,7 @@ pub(crate) mod user_command;
 pub use argocd::app::*;
 pub use argocd::detail::*;
 pub use argocd::operation::*;
+pub(crate) use declared::Declared;
 pub use deprecated::*;
 pub use format::*;
 pub use freshness::*;

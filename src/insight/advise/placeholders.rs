@@ -105,7 +105,7 @@ pub fn places(
     );
     let mut annotations = profile.ingress.annotations.clone();
     if !names_issuer(profile) {
-        let issuer = Site { profile, inventory }.only(Kind::ClusterIssuer.as_str());
+        let issuer = Site::new(profile, inventory).only(Kind::ClusterIssuer.as_str());
         let description = "the cert-manager ClusterIssuer";
         let issuer = or_example(
             "annotation",
@@ -121,7 +121,7 @@ pub fn places(
 }
 
 /// Whether the profile's Ingress annotations name a cert-manager issuer.
-pub(crate) fn names_issuer(profile: &Profile) -> bool {
+fn names_issuer(profile: &Profile) -> bool {
     let keys = [CLUSTER_ISSUER, "cert-manager.io/issuer"];
     keys.into_iter()
         .any(|key| profile.ingress.annotations.contains_key(key))

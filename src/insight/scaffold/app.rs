@@ -6,8 +6,10 @@ use serde_json::{Value, json};
 
 use super::{
     Destination, IngressOptions, MediaOptions, Scaffold, ScaffoldError, SecretOptions, Site,
-    Syntax,
+    Syntax, duplicates,
+    layout::NamespaceIn,
     media::Media,
+    neighbours::pod_spec,
     resources,
     storage::{Disk, Usage},
     template::{Template, render_all, template},
@@ -18,7 +20,6 @@ use crate::{
         capacity::{Footprint, WorkloadRequest},
         policy::{database_port, health_command, is_database_image, is_floating},
     },
-    yaml,
 };
 
 const TEMPLATES: [Template; 12] = [
@@ -74,8 +75,20 @@ pub(crate) fn app(
     options: &AppOptions,
 ) -> Result<Scaffold, ScaffoldError> {
     destination.check()?;
+    let mut destination = destination.clone();
+    let mut notes = Vec::new();
+    if !destination.is_namespace_given
+        && let Some(shared) = options
+            .media
+            .shared_namespace(site, &destination.name, &mut notes)
+    {
+        destination.namespace = shared.to_owned();
+    }
     let mut scaffold = base(site, &destination.name, &destination.namespace, options)?;
-    destination.lay_out(site, &format!("apps/{}", destination.name), &mut scaffold)?;
+    notes.append(&mut scaffold.notes);
+    scaffold.notes = notes;
+    let folder = format!("apps/{}", destination.name);
+    destination.lay_out(site, &folder, NamespaceIn::Overlay, &mut scaffold)?;
     Ok(scaffold)
 }
 
@@ -86,13 +99,7 @@ pub(crate) fn app_objects(
     namespace: &str,
     options: &AppOptions,
 ) -> Result<Vec<Value>, ScaffoldError> {
-    let mut objects = Vec::new();
-    for file in base(site, name, namespace, options)?.files {
-        match yaml::documents(&file.text) {
-            (documents, None) => objects.extend(documents),
-            (_, Some(err)) => return Err(Box::new(err).into()),
-        }
-    }
+    let mut objects = duplicates::objects_in(&base(site, name, namespace, options)?.files)?;
     for object in objects
         .iter_mut()
         .filter(|object| object["kind"] != "PersistentVolume")
@@ -121,27 +128,31 @@ fn base(
     }
     let size = resources::named(site.profile, &options.size, false)?;
     let smallest = resources::smallest(site.profile).unwrap_or_else(|| size.clone());
-    let media = options.media.resolve(site, name, &smallest, &mut notes)?;
+    let media = options
+        .media
+        .resolve(site, (namespace, name), &smallest, &mut notes)?;
     let sidecars = media.as_ref().map_or(0, |media| media.sidecars.len());
     let pod = resources::of_pod(&size, &smallest, sidecars);
     let is_database = is_database_image(&options.image);
     let (port, probe_command) = options.endpoint(is_database)?;
     let ingress = match is_database && options.ingress.host.is_none() {
         true => None,
-        false => options.ingress.resolve(site, name, &mut notes)?,
+        false => options
+            .ingress
+            .resolve(site, (namespace, name), &mut notes)?,
     };
-    let volume = options.volume(site, name, media.as_ref(), &mut notes)?;
+    let volume = options.volume(site, (namespace, name), media.as_ref(), &mut notes)?;
     let secrets = options
         .secrets
-        .resolve(site, name, media.is_some(), &mut notes)?;
+        .resolve(site, (namespace, name), sidecars > 0, &mut notes)?;
     let uid = options.uid.or(media.as_ref().map(|_| MEDIA_UID));
     if uid.is_none() && !site.is_openshift() {
         notes.push("The pod must not run as root. Except on OpenShift, that takes a numeric non-root USER in the image, or --uid.".into());
     }
-    let scc = match (&media, uid) {
-        (Some(_), _) => Some("privileged"),
-        (None, Some(_)) => Some("nonroot-v2"),
-        (None, None) => None,
+    let scc = match (sidecars, uid) {
+        (1.., _) => Some("privileged"),
+        (0, Some(_)) => Some("nonroot-v2"),
+        (0, None) => None,
     };
     let probe_path = options.probe_path.as_deref().unwrap_or("/");
     let values = json!({
@@ -166,18 +177,20 @@ fn base(
         "secret_keys": options.secrets.keys,
         "secrets": secrets.all,
         "secret_store": secrets.store,
+        "secret_api": secrets.api_version,
     });
     Ok(Scaffold {
         files: render_all(&TEMPLATES, &values)?,
         notes,
         steps: secrets.sealing_steps(site, namespace, &format!("apps/{name}/base")),
-        request: WorkloadRequest {
+        request: Some(WorkloadRequest {
             count: options.replicas,
             size: pod,
             storage: volume.and_then(|volume| volume.disk.per_replica(site, options.replicas)),
             namespace: namespace.into(),
             ..WorkloadRequest::default()
-        },
+        }),
+        ..Scaffold::default()
     })
 }
 
@@ -214,7 +227,7 @@ impl AppOptions {
     fn volume(
         &self,
         site: Site<'_>,
-        name: &str,
+        (namespace, name): (&str, &str),
         media: Option<&Media<'_>>,
         notes: &mut Vec<String>,
     ) -> Result<Option<Volume<'_>>, ScaffoldError> {
@@ -242,8 +255,7 @@ impl AppOptions {
             }
             None => default_mount,
         };
-        if media.is_some_and(|media| format!("{mount}/").starts_with(&format!("{}/", media.mount)))
-        {
+        if media.is_some_and(|media| media.mounts_at(mount)) {
             return Err(ScaffoldError::MountInUse(mount.to_owned()));
         }
         let usage = match self.replicas {
@@ -263,7 +275,14 @@ impl AppOptions {
         Ok(Some(Volume {
             name: format!("{name}-{purpose}"),
             mount,
-            disk: Disk::choose(site, usage, size, self.storage_class.as_deref(), notes)?,
+            disk: Disk::choose(
+                site,
+                namespace,
+                usage,
+                size,
+                self.storage_class.as_deref(),
+                notes,
+            )?,
         }))
     }
 
@@ -313,16 +332,24 @@ fn check_image(site: Site<'_>, origin: &'static str, image: &str) -> Result<(), 
 /// Whether the application brings a LimitRange. It would put limits on pods that already run in the
 /// namespace, so there is none if the namespace is in use.
 fn needs_limit_range(site: Site<'_>, name: &str, namespace: &str, notes: &mut Vec<String>) -> bool {
-    if site
-        .inventory
-        .limit_ranges
-        .in_namespace(namespace)
-        .next()
-        .is_some()
+    let mut neighbours = (site.checkout.iter()).filter(|object| object.namespace == namespace);
+    let declared = neighbours
+        .clone()
+        .find(|object| object.kind() == "LimitRange");
+    let declared = declared.map(|range| (range.name.as_str(), range.file.as_str()));
+    let live = site.inventory.limit_ranges.in_namespace(namespace).next();
+    if let Some((range, source)) =
+        declared.or(live.map(|range| (&**range.meta.name(), "the cluster")))
     {
+        notes.push(format!(
+            "LimitRange {range}: from {source}. It applies to {namespace}, so no other is written."
+        ));
         return false;
     }
-    let is_in_use = site.inventory.pods.in_namespace(namespace).next().is_some();
+    let is_in_use = site.inventory.pods.in_namespace(namespace).next().is_some()
+        || neighbours.any(|object| {
+            pod_spec(&object.manifest).is_some() || object.kind() == "VirtualMachine"
+        });
     if is_in_use {
         notes.push(format!(
             "There is no LimitRange, because it would also limit the pods that run in {namespace}."

@@ -21,10 +21,20 @@ pub(crate) enum ScaffoldError {
     SecretInEnv(String),
     #[error("{0}, but StorageClass {1} is node-local; choose another with --storage-class")]
     LocalStorage(&'static str, String),
-    #[error("--mount {0}: the sidecars mount there; choose another directory")]
+    #[error("--mount {0}: the sidecars or the library mount there; choose another directory")]
     MountInUse(String),
     #[error("two containers would be named {0}")]
     DuplicateContainer(String),
+    #[error("nothing was written: the checkout already has {}", .0.join(", "))]
+    Duplicates(Vec<String>),
+    #[error(
+        "{0} looks like a secret, which must not be in Git; have the chart read it from a Secret"
+    )]
+    SecretInValues(String),
+    #[error("--values {0}: expected a YAML mapping")]
+    Values(String),
+    #[error("the chart cannot be used: {0}")]
+    Chart(&'static str),
     #[error("the storage decision tree: {0}")]
     Tree(#[from] TreeError),
     #[error("template: {0}")]

@@ -1,12 +1,19 @@
-//! Generates the files of a new application or VM from the templates in `assets/templates`.
+//! Generates the files of a new application, VM or operator from the templates in `assets/templates`.
 //!
-//! A value comes from an option, otherwise from the profile, otherwise from the cluster.
+//! A value comes from an option, otherwise from the neighbours in the checkout, otherwise from the
+//! profile, otherwise from the cluster.
 
 mod app;
+mod duplicates;
 mod error;
 mod ingress;
 mod layout;
+mod library;
 mod media;
+mod neighbours;
+mod network;
+mod operator;
+mod permissions;
 mod resources;
 mod secrets;
 mod site;
@@ -20,6 +27,7 @@ pub(crate) use error::ScaffoldError;
 pub(crate) use ingress::IngressOptions;
 pub(crate) use layout::Destination;
 pub(crate) use media::MediaOptions;
+pub(crate) use operator::OperatorOptions;
 pub(crate) use secrets::SecretOptions;
 pub(crate) use site::Site;
 pub(crate) use syntax::Syntax;
@@ -35,14 +43,16 @@ pub(crate) struct NewFile {
     pub text: String,
 }
 
-/// The files of a new application or VM, and what the user needs to know about them.
-#[derive(Debug)]
+/// The files of a new application, VM or operator, and what the user needs to know about them.
+#[derive(Debug, Default)]
 pub(crate) struct Scaffold {
     pub files: Vec<NewFile>,
     /// Choices that were made and values to check.
     pub notes: Vec<String>,
     /// Shell commands that deploy the files, to be run in their directory.
     pub steps: Vec<String>,
-    /// The resources that it will request.
-    pub request: WorkloadRequest,
+    /// The resources that it will request, if they are known.
+    pub request: Option<WorkloadRequest>,
+    /// The folder that the Application is written to.
+    pub applications: String,
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
-use super::{ScaffoldError, Site, Syntax};
+use super::{ScaffoldError, Site, Syntax, neighbours::origin};
 
 /// The key of the sidecars' Secret.
 const RCLONE_CONFIG: &str = "rclone.conf";
@@ -40,13 +40,15 @@ pub(super) struct Secrets<'a> {
     pub all: Vec<Secret>,
     /// `None` if they are sealed.
     pub store: Option<&'a str>,
+    /// The API version of the ExternalSecrets.
+    pub api_version: Option<String>,
 }
 
 impl SecretOptions {
     pub(super) fn resolve<'a>(
         &'a self,
         site: Site<'a>,
-        name: &str,
+        (namespace, name): (&str, &str),
         has_rclone: bool,
         notes: &mut Vec<String>,
     ) -> Result<Secrets<'a>, ScaffoldError> {
@@ -71,8 +73,13 @@ impl SecretOptions {
         let all = [secret("secret", keys), secret("rclone", rclone_keys)];
         let all: Vec<Secret> = all.into_iter().flatten().collect();
         let store = Syntax::Subdomain.check_optional("--secret-store", self.store.as_deref())?;
-        let store = store.or_else(|| site.only("ClusterSecretStore").filter(|_| !self.sealed));
-        if let Some(store) = store.filter(|_| !all.is_empty()) {
+        let store = store.filter(|_| !all.is_empty()).or_else(|| {
+            let is_needed = !self.sealed && !all.is_empty();
+            is_needed.then(|| usual_store(site, namespace, notes))?
+        });
+        let api_version =
+            store.map(|_| site.api_version("ExternalSecret", "external-secrets.io/v1", notes));
+        if let Some(store) = store {
             let entries = all.iter().flat_map(|secret| &secret.entries);
             let items: Vec<&str> = entries.map(|entry| entry.item.as_str()).collect();
             notes.push(format!(
@@ -80,8 +87,28 @@ impl SecretOptions {
                 items.join(", ")
             ));
         }
-        Ok(Secrets { all, store })
+        Ok(Secrets {
+            all,
+            store,
+            api_version,
+        })
     }
+}
+
+/// Returns the ClusterSecretStore of the neighbours, otherwise the cluster's only one.
+fn usual_store<'a>(site: Site<'a>, namespace: &str, notes: &mut Vec<String>) -> Option<&'a str> {
+    let usual = site.usual(namespace, |object| {
+        let is_cluster_wide =
+            object.text("/spec/secretStoreRef/kind") == Some("ClusterSecretStore");
+        let name = object.text("/spec/secretStoreRef/name");
+        name.filter(|name| is_cluster_wide && Syntax::Subdomain.accepts(name))
+    });
+    let (store, source) = match usual {
+        Some(usual) => (usual.value, usual.file),
+        None => (site.only("ClusterSecretStore")?, "the cluster"),
+    };
+    notes.push(origin(&format!("ClusterSecretStore {store}"), source));
+    Some(store)
 }
 
 impl Secrets<'_> {

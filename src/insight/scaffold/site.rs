@@ -2,22 +2,40 @@
 
 use std::collections::BTreeMap;
 
-use crate::{domain::Profile, inventory::Inventory};
+use super::{Syntax, permissions::OPENSHIFT_GITOPS};
+use crate::{
+    domain::{Declared, Profile},
+    inventory::Inventory,
+};
 
-/// The profile and the cluster. Without a cluster, the inventory is empty.
+/// The profile, the cluster and the checkout. Without a cluster, the inventory is empty.
 #[derive(Clone, Copy)]
 pub(crate) struct Site<'a> {
     pub profile: &'a Profile,
     pub inventory: &'a Inventory,
+    pub checkout: &'a [Declared],
 }
 
 impl<'a> Site<'a> {
-    /// Whether the cluster or the profile shows that this is OpenShift.
+    /// Describes a site without a checkout.
+    pub(crate) const fn new(profile: &'a Profile, inventory: &'a Inventory) -> Self {
+        Self {
+            profile,
+            inventory,
+            checkout: &[],
+        }
+    }
+
+    /// Whether the cluster, the profile or the checkout shows that this is OpenShift.
     pub(super) fn is_openshift(self) -> bool {
         let mut annotations = self.profile.ingress.annotations.keys();
         !self.inventory.identity.openshift.is_empty()
             || (self.inventory.namespaces.find("", "openshift-ingress")).is_some()
             || annotations.any(|key| key.starts_with("route.openshift.io/"))
+            || self.checkout.iter().any(|object| {
+                let version = object.text("/apiVersion").unwrap_or_default();
+                object.namespace == OPENSHIFT_GITOPS || version.starts_with("route.openshift.io/")
+            })
     }
 
     /// Returns the command-line client of the platform.
@@ -26,14 +44,22 @@ impl<'a> Site<'a> {
     }
 
     /// Returns the namespace that has the most Applications, otherwise the platform's usual one.
-    pub(super) fn argocd_namespace(self) -> &'a str {
+    pub(super) fn argocd_namespace(self, notes: &mut Vec<String>) -> &'a str {
+        let usual = self.usual("", |object| {
+            let namespace = Some(object.namespace.as_str());
+            namespace.filter(|name| object.kind() == "Application" && Syntax::Label.accepts(name))
+        });
+        if let Some(usual) = usual {
+            let what = format!("Namespace {} for the Application", usual.value);
+            return usual.noted(&what, notes);
+        }
         let mut counts = BTreeMap::<&str, usize>::new();
         for app in self.inventory.apps.iter() {
             *counts.entry(app.namespace_there()).or_default() += 1;
         }
         match counts.into_iter().max_by_key(|(_, count)| *count) {
             Some((namespace, _)) => namespace,
-            None if self.is_openshift() => "openshift-gitops",
+            None if self.is_openshift() => OPENSHIFT_GITOPS,
             None => "argocd",
         }
     }

@@ -1,10 +1,14 @@
 //! Chooses a volume's StorageClass and access mode with the decision tree of `advise storage`.
 
 use serde::Serialize;
+use serde_json::Value;
 
-use super::{ScaffoldError, Site, Syntax};
+use super::{
+    ScaffoldError, Site, Syntax,
+    neighbours::{Usual, items, origin},
+};
 use crate::{
-    domain::{Quantity, Text},
+    domain::{Declared, Quantity, Text},
     insight::{
         advise::{self, Step, Tree},
         policy::is_local_class,
@@ -37,6 +41,7 @@ impl Disk {
     /// Chooses the storage, and adds a note with the reason. `size` must have been validated.
     pub(super) fn choose(
         site: Site<'_>,
+        namespace: &str,
         usage: Usage<'_>,
         size: &str,
         class: Option<&str>,
@@ -45,16 +50,28 @@ impl Disk {
         let given = Syntax::Subdomain.check_optional("--storage-class", class)?;
         let tree = Tree::parse(advise::STORAGE)?;
         let wants = decide(&tree, usage);
-        let class = given
-            .map(str::to_owned)
-            .or_else(|| advise::class_with(&tree, site.inventory, site.profile, &wants));
+        let recommended = advise::class_with(&tree, site.inventory, site.profile, &wants);
+        let is_for_one_pod = matches!(usage, Usage::OnePod { .. });
+        // One pod can use any class, but not one of the opposite kind while a better one is known.
+        let usual = usual_class(site, &tree, namespace, |found| {
+            found == Some(wants.as_str())
+        })
+        .or_else(|| {
+            usual_class(site, &tree, namespace, |found| {
+                is_for_one_pod && (recommended.is_none() || matches!(found, None | Some("single")))
+            })
+        })
+        .filter(|_| given.is_none());
+        let class = given.or(usual.as_ref().map(|usual| usual.value.0));
+        let class = class.map(str::to_owned).or(recommended);
         let default = site
             .inventory
             .default_class()
             .map(|class| &**class.meta.name());
         let effective = class.as_deref().or(default);
         let found = effective
-            .and_then(|class| advise::class_trait(&tree, site.inventory, site.profile, class));
+            .and_then(|class| advise::class_trait(&tree, site.inventory, site.profile, class))
+            .or_else(|| usual.as_ref()?.value.1);
         let needs_sharing = match usage {
             Usage::OnePod { .. } => None,
             Usage::Replicas => Some("several replicas share the volume"),
@@ -68,9 +85,17 @@ impl Disk {
         let is_shared = found == Some("shared");
         match (given, &class) {
             (Some(_), _) => {}
-            (None, Some(class)) => notes.push(format!(
-                "The storage decision asks for {wants} storage, which {class} provides."
-            )),
+            (None, Some(class)) => {
+                let source = match &usual {
+                    Some(usual) => usual.file,
+                    None if site.profile.storage.contains_key(class) => "the profile",
+                    None => "the cluster",
+                };
+                notes.push(format!(
+                    "{} The storage decision asks for {wants} storage.",
+                    origin(&format!("StorageClass {class}"), source)
+                ));
+            }
             (None, None) => notes.push(format!(
                 "The storage decision asks for {wants} storage, but no such StorageClass is known. The default one is used; --storage-class chooses another."
             )),
@@ -96,6 +121,50 @@ impl Disk {
         let class = self.class.as_deref().map(Text::from).or_else(default)?;
         let size: Quantity = self.size.parse().ok()?;
         Some((class, Quantity::whole(size.value() / i64::from(replicas))))
+    }
+}
+
+/// Returns the StorageClass that most neighbours use among those whose kind `fits`, with that kind.
+fn usual_class<'a>(
+    site: Site<'a>,
+    tree: &Tree,
+    namespace: &str,
+    fits: impl Fn(Option<&str>) -> bool,
+) -> Option<Usual<'a, (&'a str, Option<&'static str>)>> {
+    let classes = &site.inventory.classes;
+    site.usual(namespace, |object| {
+        let found = claim_specs(object).into_iter().filter_map(|spec| {
+            // The class of a static PV may have no provisioner.
+            let class = spec["storageClassName"]
+                .as_str()
+                .filter(|_| spec["volumeName"].is_null())?;
+            let may_exist = classes.is_empty() || classes.find("", class).is_some();
+            let is_shared = items(&spec["accessModes"])
+                .iter()
+                .any(|mode| *mode == "ReadWriteMany");
+            let found = advise::class_trait(tree, site.inventory, site.profile, class);
+            let found = found.or(is_shared.then_some("shared"));
+            (may_exist && Syntax::Subdomain.accepts(class) && fits(found)).then_some((class, found))
+        });
+        found.collect::<Vec<_>>()
+    })
+}
+
+/// Returns the specs of the PVCs that an object asks for.
+fn claim_specs(object: &Declared) -> Vec<&Value> {
+    fn of_data_volume(volume: &Value) -> [&Value; 2] {
+        [&volume["spec"]["storage"], &volume["spec"]["pvc"]]
+    }
+    match object.kind() {
+        "PersistentVolumeClaim" => vec![&object.manifest["spec"]],
+        "DataVolume" => of_data_volume(&object.manifest).to_vec(),
+        "StatefulSet" => (object.items("/spec/volumeClaimTemplates").iter())
+            .map(|claim| &claim["spec"])
+            .collect(),
+        "VirtualMachine" => (object.items("/spec/dataVolumeTemplates").iter())
+            .flat_map(of_data_volume)
+            .collect(),
+        _ => Vec::new(),
     }
 }
 

@@ -44,7 +44,7 @@ impl Syntax {
         text.map(|text| self.check(origin, text)).transpose()
     }
 
-    fn accepts(self, text: &str) -> bool {
+    pub(super) fn accepts(self, text: &str) -> bool {
         match self {
             Self::Name => is_label(text) && text.starts_with(|c: char| c.is_ascii_lowercase()),
             Self::Label => is_label(text),

@@ -3,7 +3,10 @@
 use serde_json::{Value, json};
 
 use super::{
-    Destination, Scaffold, ScaffoldError, Site, Syntax, resources,
+    Destination, Scaffold, ScaffoldError, Site, Syntax,
+    layout::NamespaceIn,
+    network::Networks,
+    resources,
     storage::{Disk, Usage},
     template::{Template, render_all, template},
 };
@@ -29,6 +32,8 @@ pub(crate) struct VmOptions {
     pub image: Option<String>,
     /// The PVC to clone, as `NAMESPACE/NAME`.
     pub clone: Option<String>,
+    /// `pod`, or a NetworkAttachmentDefinition.
+    pub network: Option<String>,
     /// SSH public keys, one a line.
     pub ssh_keys: String,
 }
@@ -47,13 +52,16 @@ pub(crate) fn vm(
     let size = resources::named(site.profile, &options.size, true)?;
     let disk_size = Syntax::Bytes.check("--disk", &options.disk)?;
     let class = options.storage_class.as_deref();
-    let disk = Disk::choose(site, Usage::VmDisk, disk_size, class, &mut notes)?;
+    let disk = Disk::choose(site, namespace, Usage::VmDisk, disk_size, class, &mut notes)?;
     let image = options
         .image
         .as_deref()
         .map(|image| image.trim_start_matches("docker://"));
     let values = json!({
         "name": name,
+        "namespace": namespace,
+        "api_version": site.api_version("VirtualMachine", "kubevirt.io/v1", &mut notes),
+        "networks": Networks::choose(site, namespace, options.network.as_deref(), &mut notes)?,
         "cores": size.cpu.value(),
         "memory": size.memory.in_manifest(),
         "disk": disk,
@@ -66,19 +74,33 @@ pub(crate) fn vm(
             "VM {namespace}/{name} exists in the cluster. Argo CD would change it."
         ));
     }
+    let namespace_in = match values["clone"]["namespace"].as_str() {
+        Some(source) if source != namespace.as_str() => {
+            notes.push(format!(
+                "A Role in {source} lets the default ServiceAccount of {namespace} clone the PVCs there."
+            ));
+            NamespaceIn::Base(render_all(&[template!("vm", "clone-permission")], &values)?)
+        }
+        _ => NamespaceIn::Overlay,
+    };
     let mut scaffold = Scaffold {
         files: render_all(&TEMPLATES, &values)?,
         notes,
-        steps: Vec::new(),
-        request: WorkloadRequest {
+        request: Some(WorkloadRequest {
             count: 1,
             size,
             storage: disk.per_replica(site, 1),
             namespace: namespace.as_str().into(),
             ..WorkloadRequest::default()
-        },
+        }),
+        ..Scaffold::default()
     };
-    destination.lay_out(site, &format!("apps/vms/{name}"), &mut scaffold)?;
+    destination.lay_out(
+        site,
+        &format!("apps/vms/{name}"),
+        namespace_in,
+        &mut scaffold,
+    )?;
     scaffold
         .steps
         .push(format!("virtctl console {name} -n {namespace}"));

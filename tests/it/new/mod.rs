@@ -2,6 +2,7 @@
 
 mod app;
 pub mod cases;
+mod checkout;
 mod files;
 mod policy;
 mod vm;

@@ -209,7 +209,7 @@ fn advise(
     let mut manifest = fill(&outcome.manifest, &placeholders);
     if args.decision == "scheduling" && target.object.is_none() {
         let profile = &ctx.profile;
-        manifest = match new_workload(Site { profile, inventory }, &target, &manifest) {
+        manifest = match new_workload(Site::new(profile, inventory), &target, &manifest) {
             Ok(manifest) => manifest,
             Err(err) => {
                 complain!("redbutton: {err}");

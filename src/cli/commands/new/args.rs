@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand, builder::NonEmptyStringValueParser, value_parser};
 
 use crate::insight::scaffold::{
-    AppOptions, IngressOptions, MediaOptions, SecretOptions, VmOptions,
+    AppOptions, IngressOptions, MediaOptions, OperatorOptions, SecretOptions, VmOptions,
 };
 
 /// Subcommands of `new`.
@@ -15,9 +15,11 @@ pub enum NewCommand {
     App(Box<AppArgs>),
     /// Write the manifests of a KubeVirt VM, and its Argo CD Application
     Vm(Box<VmArgs>),
+    /// Render a Helm chart into plain manifests, and write its Argo CD Application
+    Operator(Box<OperatorArgs>),
 }
 
-/// Options that applications and VMs share.
+/// Options that applications, VMs and operators share.
 #[derive(Debug, Args)]
 pub struct CommonArgs {
     /// Name of the objects, and of their namespace unless --namespace is given
@@ -50,7 +52,7 @@ pub struct CommonArgs {
         help_heading = "Git"
     )]
     pub(super) project: String,
-    /// Namespace of the Application (default: that of the cluster's Applications)
+    /// Namespace of the Application (default: that of the other Applications)
     #[arg(long, value_name = "NAME", help_heading = "Git")]
     pub(super) argocd_namespace: Option<String>,
 }
@@ -91,19 +93,19 @@ pub struct AppArgs {
     /// Where the PVC is mounted (default: /data, or /config in a media application)
     #[arg(long, value_name = "PATH", help_heading = "Storage")]
     mount: Option<String>,
-    /// StorageClass (default: the one that `advise storage` recommends)
+    /// StorageClass (default: the neighbours', then the one that `advise storage` recommends)
     #[arg(long, value_name = "NAME", help_heading = "Storage")]
     storage_class: Option<String>,
     /// The application writes a lot, so it gets node-local storage
     #[arg(long, help_heading = "Storage")]
     write_heavy: bool,
-    /// Host of the Ingress (default: NAME in the profile's domain)
+    /// Host of the Ingress (default: NAME in the neighbours' or the profile's domain)
     #[arg(long, help_heading = "Ingress")]
     host: Option<String>,
-    /// cert-manager ClusterIssuer (default: the profile's, then the cluster's only one)
+    /// cert-manager ClusterIssuer (default: the neighbours', the profile's, then the cluster's)
     #[arg(long, value_name = "NAME", help_heading = "Ingress")]
     issuer: Option<String>,
-    /// IngressClass (default: the cluster's only one)
+    /// IngressClass (default: the neighbours', then the cluster's only one)
     #[arg(long, value_name = "NAME", help_heading = "Ingress")]
     ingress_class: Option<String>,
     /// Namespace of the ingress controller, for the NetworkPolicy; not needed on OpenShift
@@ -115,7 +117,7 @@ pub struct AppArgs {
     /// Name of an environment variable whose value is secret; may be repeated
     #[arg(long, value_name = "KEY", help_heading = "Secrets")]
     secret: Vec<String>,
-    /// ClusterSecretStore of the ExternalSecrets (default: the cluster's only one)
+    /// ClusterSecretStore of the ExternalSecrets (default: the neighbours', then the cluster's only one)
     #[arg(long, value_name = "NAME", help_heading = "Secrets")]
     secret_store: Option<String>,
     /// Print the kubeseal commands instead of writing ExternalSecrets
@@ -124,7 +126,7 @@ pub struct AppArgs {
     /// Add the rclone sidecars and the library; implied if the profile lists NAME as a media app
     #[arg(long, help_heading = "Media")]
     media: bool,
-    /// Mount this rclone remote as well as the profile's; may be repeated
+    /// Mount this rclone remote as well as the neighbours' or the profile's; may be repeated
     #[arg(long, value_name = "NAME", help_heading = "Media")]
     remote: Vec<String>,
     /// Image of the sidecars
@@ -183,7 +185,7 @@ pub struct VmArgs {
     /// Size of the root disk
     #[arg(long, default_value = "50Gi", value_name = "SIZE")]
     disk: String,
-    /// StorageClass (default: the one that `advise storage` recommends)
+    /// StorageClass (default: the neighbours', then the one that `advise storage` recommends)
     #[arg(long, value_name = "NAME")]
     storage_class: Option<String>,
     /// Container disk to import (default: CentOS Stream 9)
@@ -192,6 +194,9 @@ pub struct VmArgs {
     /// Clone this PVC instead of importing an image
     #[arg(long, value_name = "NAMESPACE/PVC", conflicts_with = "image")]
     clone: Option<String>,
+    /// NetworkAttachmentDefinition to bridge to, or `pod` (default: that of the other VMs)
+    #[arg(long, value_name = "[NAMESPACE/]NAME")]
+    network: Option<String>,
     #[command(flatten)]
     pub(super) common: CommonArgs,
 }
@@ -204,7 +209,42 @@ impl VmArgs {
             storage_class: self.storage_class.clone(),
             image: self.image.clone(),
             clone: self.clone.clone(),
+            network: self.network.clone(),
             ssh_keys,
+        }
+    }
+}
+
+/// Options of `new operator`.
+#[derive(Debug, Args)]
+pub struct OperatorArgs {
+    /// Chart as helm takes it: a name in --chart-repo, REPO/NAME, an oci:// reference or a path
+    #[arg(long)]
+    chart: String,
+    /// URL of the chart repository
+    #[arg(long, value_name = "URL")]
+    chart_repo: Option<String>,
+    /// Version of the chart; needed unless the chart is local
+    #[arg(long, visible_alias = "version", value_name = "VERSION")]
+    chart_version: Option<String>,
+    /// Values file, which is copied next to the manifests
+    #[arg(long, value_name = "FILE")]
+    pub(super) values: Option<PathBuf>,
+    /// Value of the chart; may be repeated
+    #[arg(long, value_name = "KEY=VALUE")]
+    set: Vec<String>,
+    #[command(flatten)]
+    pub(super) common: CommonArgs,
+}
+
+impl OperatorArgs {
+    pub(super) fn options(&self, values: Option<(String, String)>) -> OperatorOptions {
+        OperatorOptions {
+            chart: self.chart.clone(),
+            chart_repository: self.chart_repo.clone(),
+            version: self.chart_version.clone(),
+            values,
+            set: self.set.clone(),
         }
     }
 }

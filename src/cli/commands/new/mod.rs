@@ -1,6 +1,7 @@
-//! `redbutton new`: writes the manifests of a new application or VM. It applies nothing.
+//! `redbutton new`: writes the manifests of a new application, VM or operator. It applies nothing.
 
 mod args;
+mod operator;
 mod repository;
 
 pub use args::NewCommand;
@@ -10,6 +11,7 @@ use std::{fmt::Write, path::Path};
 use crate::{
     cli::output,
     domain::Kind,
+    gitops::{self, HelmError, Survey},
     insight::{
         Level, capacity,
         scaffold::{self, Scaffold, ScaffoldError, Site},
@@ -41,6 +43,10 @@ enum NewError {
     Scaffold(#[from] ScaffoldError),
     #[error("--ssh-key {0}")]
     SshKey(#[source] FileError),
+    #[error("--values {0}")]
+    Values(#[source] FileError),
+    #[error("nothing was written: {0}")]
+    Helm(#[from] HelmError),
     #[error("{0}; choose the directory to write to with --repo")]
     Directory(#[source] FileError),
     #[error("nothing was written: {0}")]
@@ -68,11 +74,13 @@ pub async fn run(command: &NewCommand, ctx: &Ctx) -> Exit {
     generate(command, ctx, snapshot.as_ref(), read_only).unwrap_or_else(|err| {
         complain!("redbutton: {}", clean(&err.to_string()));
         match err {
+            NewError::Scaffold(ScaffoldError::Duplicates(_)) => Exit::Warnings,
             NewError::Scaffold(_)
+            | NewError::Values(_)
             | NewError::SshKey(_)
             | NewError::Directory(_)
             | NewError::Demo => Exit::Usage,
-            NewError::Create(CreateError::Io { .. }) => Exit::Unreadable,
+            NewError::Create(CreateError::Io { .. }) | NewError::Helm(_) => Exit::Unreadable,
             NewError::Create(_) => Exit::Warnings,
         }
     })
@@ -94,11 +102,14 @@ fn generate(
     let common = match command {
         NewCommand::App(args) => &args.common,
         NewCommand::Vm(args) => &args.common,
+        NewCommand::Operator(args) => &args.common,
     };
     let directory = repository::directory(common, ctx);
     let destination = repository::destination(common, ctx, &directory)?;
     let no_cluster = Inventory::new();
+    let survey = gitops::survey(&directory);
     let site = Site {
+        checkout: &survey.objects,
         profile: &ctx.profile,
         inventory: snapshot.map_or(&no_cluster, |snapshot| &snapshot.inventory),
     };
@@ -109,10 +120,13 @@ fn generate(
                 .map_err(|err| NewError::SshKey(FileError::new(&args.ssh_key, err)))?;
             scaffold::vm(site, &destination, &args.options(keys))?
         }
+        NewCommand::Operator(args) => operator::scaffold(site, &destination, args)?,
     };
-    if directory.join("argocd-apps/kustomization.yaml").exists() {
+    scaffold.notes.extend(gaps(&survey));
+    let kustomization = format!("{}/kustomization.yaml", scaffold.applications);
+    if directory.join(&kustomization).exists() {
         scaffold.notes.push(format!(
-            "Add {}.yaml to the resources in argocd-apps/kustomization.yaml.",
+            "Add {}.yaml to the resources in {kustomization}.",
             common.name
         ));
     }
@@ -149,17 +163,33 @@ fn generate(
     Ok(exit)
 }
 
+/// Returns the note on the part of the checkout that was not read.
+fn gaps(survey: &Survey) -> Option<String> {
+    let unread = match survey.unread.as_slice() {
+        _ if survey.is_partial => "part of this directory, which has too many files".to_owned(),
+        [] => return None,
+        [file] => file.clone(),
+        [file, others @ ..] => format!("{file} and {} more", others.len()),
+    };
+    Some(format!(
+        "Not read, so not searched for duplicates: {unread}."
+    ))
+}
+
 /// Returns the capacity verdict, and the exit code, which is critical if the workload does not fit.
 fn capacity_verdict(ctx: &Ctx, snapshot: Option<&Snapshot>, scaffold: &Scaffold) -> (String, Exit) {
     let not_checked = |reason: &str| (format!("not checked: {}", clean(reason)), Exit::Healthy);
+    let Some(request) = &scaffold.request else {
+        return not_checked("the chart sets its own requests");
+    };
     let Some(snapshot) = snapshot else {
         return not_checked("there is no cluster or dump");
     };
     if let Some(reason) = snapshot.unread(&[Kind::Node, Kind::Pod]) {
         return not_checked(&reason);
     }
-    let answer = capacity::with_reserve(&snapshot.inventory, &ctx.profile, &scaffold.request);
-    let text = output::capacity::answer(&scaffold.request, &answer, &ctx.profile, false);
+    let answer = capacity::with_reserve(&snapshot.inventory, &ctx.profile, request);
+    let text = output::capacity::answer(request, &answer, &ctx.profile, false);
     let exit = match answer.level {
         Level::Critical => Exit::Critical,
         _ => Exit::Healthy,

@@ -46,6 +46,7 @@ pub(super) fn destination(
     Ok(Destination {
         name: args.name.clone(),
         namespace: ctx.globals.namespace.as_ref().unwrap_or(&args.name).clone(),
+        is_namespace_given: ctx.globals.namespace.is_some(),
         overlay: args.overlay.clone(),
         repository: without_credentials(&url),
         revision: args.revision.clone(),

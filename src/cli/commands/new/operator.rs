@@ -1,0 +1,31 @@
+//! Renders the chart of `new operator` with Helm.
+
+use std::path::Path;
+
+use super::{NewError, args::OperatorArgs};
+use crate::{
+    gitops::run_helm,
+    insight::scaffold::{Destination, Scaffold, Site},
+    runtime::file_error::FileError,
+    text_file,
+};
+
+/// Generates the files of an operator.
+pub(super) fn scaffold(
+    site: Site<'_>,
+    destination: &Destination,
+    args: &OperatorArgs,
+) -> Result<Scaffold, NewError> {
+    destination.check()?;
+    let values = args.values.as_deref().map(|path| {
+        let text = text_file::read(path).map_err(|err| FileError::new(path, err));
+        text.map(|text| (path.display().to_string(), text))
+    });
+    let options = args.options(values.transpose().map_err(NewError::Values)?);
+    options.check(options.chart_repository.is_none() && Path::new(&options.chart).exists())?;
+    let defaults = options.defaults_command(site);
+    let defaults = defaults.map(|command| run_helm(&command)).transpose()?;
+    let hydration = options.hydration(site, destination, &defaults.unwrap_or_default())?;
+    let rendered = run_helm(&hydration.command())?;
+    Ok(hydration.scaffold(site, destination, &rendered)?)
+}

@@ -1,0 +1,98 @@
+//! Finds and parses the YAML files of a directory.
+
+use std::{
+    collections::{BTreeMap, BTreeSet, VecDeque},
+    fs,
+    path::Path,
+};
+
+use serde_json::Value;
+
+use super::inside;
+use crate::{
+    gitops::{
+        draft::{child, file_name, parent},
+        git,
+        kustomize::is_file as is_kustomization,
+    },
+    yaml,
+};
+
+/// The most entries that are searched outside a checkout, where the directory may be a home.
+const MAX_ENTRIES: usize = 20_000;
+const MAX_FILE_BYTES: u64 = 8 << 20;
+
+/// The YAML files of a directory, by their paths from it.
+#[derive(Default)]
+pub(super) struct Files {
+    pub documents: BTreeMap<String, Vec<Value>>,
+    pub unread: Vec<String>,
+    pub is_partial: bool,
+}
+
+/// Reads the files, except those of Helm charts and those that Git ignores.
+pub(super) fn read(root: &Path, is_checkout: bool) -> Files {
+    let mut files = Files::default();
+    let paths = is_checkout.then(|| tracked(root)).flatten();
+    let paths = paths.unwrap_or_else(|| walk(root, &mut files.is_partial));
+    let charts = paths.iter().filter(|path| file_name(path) == "Chart.yaml");
+    let templates: Vec<String> = charts
+        .map(|path| child(parent(path), "templates"))
+        .collect();
+    for path in &paths {
+        let is_yaml = path.ends_with(".yaml") || path.ends_with(".yml") || is_kustomization(path);
+        if !is_yaml || templates.iter().any(|dir| inside(dir, path).is_some()) {
+            continue;
+        }
+        // A symbolic link can lead out of the checkout.
+        let metadata = root.join(path).symlink_metadata().ok();
+        let Some(metadata) = metadata.filter(fs::Metadata::is_file) else {
+            continue;
+        };
+        let bytes = (metadata.len() <= MAX_FILE_BYTES).then(|| fs::read(root.join(path)).ok());
+        let Some(bytes) = bytes.flatten() else {
+            files.unread.push(path.clone());
+            continue;
+        };
+        let text = String::from_utf8_lossy(&bytes);
+        if text.contains("apiVersion") || is_kustomization(path) {
+            let (documents, error) = yaml::documents(&text);
+            files.unread.extend(error.map(|_| path.clone()));
+            files.documents.insert(path.clone(), documents);
+        }
+    }
+    files
+}
+
+/// Returns the files that Git tracks or would track.
+fn tracked(root: &Path) -> Option<BTreeSet<String>> {
+    let listing = git::run(root, &["ls-files", "-z", "-co", "--exclude-standard"]).ok()?;
+    Some(listing.split_terminator('\0').map(str::to_owned).collect())
+}
+
+/// Returns the files that are not hidden, the nearest first until the limit.
+fn walk(root: &Path, is_partial: &mut bool) -> BTreeSet<String> {
+    let mut paths = BTreeSet::new();
+    let mut dirs = VecDeque::from([String::new()]);
+    let mut seen = 0;
+    while let Some(dir) = dirs.pop_front() {
+        let entries = fs::read_dir(root.join(&dir)).into_iter().flatten();
+        for entry in entries.flatten() {
+            seen += 1;
+            if seen > MAX_ENTRIES {
+                *is_partial = true;
+                return paths;
+            }
+            let name = entry.file_name().into_string().ok();
+            let Some(name) = name.filter(|name| !name.starts_with('.')) else {
+                continue;
+            };
+            if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
+                dirs.push_back(child(&dir, &name));
+            } else {
+                paths.insert(child(&dir, &name));
+            }
+        }
+    }
+    paths
+}

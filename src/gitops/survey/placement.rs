@@ -1,0 +1,185 @@
+//! Gives each manifest its name and namespace, from the kustomizations and Applications above it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value;
+
+use super::inside;
+use crate::{
+    domain::Declared,
+    gitops::{
+        application::AppSource,
+        draft::parent,
+        kustomize::is_file as is_kustomization,
+        target::{group, items, kind, name, namespace, text},
+    },
+};
+
+/// What the layers above a manifest do to it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+struct Layers<'a> {
+    /// Replaces the manifest's namespace. The outermost kustomization wins.
+    namespace: &'a str,
+    /// The Application's namespace, for a manifest that has none.
+    destination: &'a str,
+    prefix: String,
+    suffix: String,
+}
+
+struct Walk<'a> {
+    documents: &'a BTreeMap<String, Vec<Value>>,
+    /// By directory.
+    kustomizations: BTreeMap<&'a str, &'a Value>,
+    /// The paths that were visited, with the layers of each visit.
+    visited: BTreeMap<String, BTreeSet<Layers<'a>>>,
+    /// The directories that lead to the current one. A cycle ends there.
+    trail: Vec<String>,
+    objects: Vec<Declared>,
+}
+
+/// Returns the objects that the files in `below` declare or include. A base is listed once for each
+/// namespace that it is deployed to.
+pub(super) fn place(documents: &BTreeMap<String, Vec<Value>>, below: &str) -> Vec<Declared> {
+    let kustomizations = documents.iter().filter(|(file, _)| is_kustomization(file));
+    let kustomizations: BTreeMap<&str, &Value> = kustomizations
+        .filter_map(|(file, documents)| Some((parent(file), documents.first()?)))
+        .collect();
+    let is_below = |path: &str| path == below || inside(below, path).is_some();
+    let mut walk = Walk {
+        documents,
+        kustomizations: kustomizations.clone(),
+        visited: BTreeMap::new(),
+        trail: Vec::new(),
+        objects: Vec::new(),
+    };
+    let own = documents.iter().filter(|(file, _)| is_below(file));
+    for manifest in own.clone().flat_map(|(_, documents)| documents) {
+        if kind(manifest) == "Application" && group(manifest) == "argoproj.io" {
+            walk.application(manifest);
+        }
+    }
+    let mut included = BTreeSet::<String>::new();
+    for (dir, kustomization) in kustomizations.iter().filter(|(dir, _)| is_below(dir)) {
+        let paths = resources(kustomization).chain(patches(kustomization));
+        included.extend(paths.filter_map(|path| join(dir, path)));
+    }
+    for dir in kustomizations.keys().copied().filter(|dir| is_below(dir)) {
+        if !included.contains(dir) && !walk.visited.contains_key(dir) {
+            walk.visit(dir, &Layers::default());
+        }
+    }
+    for (file, _) in own {
+        // A file beside a kustomization that does not list it is not deployed.
+        let is_plain = !kustomizations.contains_key(parent(file)) && !included.contains(file);
+        if is_plain && !walk.visited.contains_key(file) {
+            walk.visit(file, &Layers::default());
+        }
+    }
+    walk.objects.sort_by(|a, b| a.file.cmp(&b.file));
+    walk.objects
+}
+
+impl<'a> Walk<'a> {
+    fn application(&mut self, application: &'a Value) {
+        let layers = Layers {
+            destination: text(&application["spec"]["destination"]["namespace"]),
+            ..Layers::default()
+        };
+        for source in AppSource::all(application) {
+            let Some(dir) = join("", source.path()).filter(|_| !source.path().is_empty()) else {
+                continue;
+            };
+            if self.kustomizations.contains_key(dir.as_str()) {
+                self.visit(&dir, &layers);
+                continue;
+            }
+            let recurses = source.spec["directory"]["recurse"] == true;
+            let documents = self.documents;
+            for file in documents.keys() {
+                if inside(&dir, file).is_some_and(|rest| recurses || !rest.contains('/')) {
+                    self.visit(file, &layers);
+                }
+            }
+        }
+    }
+
+    /// Visits a file, or a directory with a kustomization.
+    fn visit(&mut self, path: &str, layers: &Layers<'a>) {
+        if self.trail.iter().any(|dir| dir == path) {
+            return;
+        }
+        let visits = self.visited.entry(path.to_owned()).or_default();
+        if !visits.insert(layers.clone()) {
+            return;
+        }
+        let Some(kustomization) = self.kustomizations.get(path).copied() else {
+            let manifests = self.documents.get(path).into_iter().flatten();
+            let objects = manifests.filter_map(|manifest| layers.apply(path, manifest));
+            self.objects.extend(objects);
+            return;
+        };
+        let inner = Layers {
+            namespace: first_of([layers.namespace, text(&kustomization["namespace"])]),
+            destination: layers.destination,
+            prefix: format!("{}{}", layers.prefix, text(&kustomization["namePrefix"])),
+            suffix: format!("{}{}", text(&kustomization["nameSuffix"]), layers.suffix),
+        };
+        self.trail.push(path.to_owned());
+        for resource in resources(kustomization).filter_map(|resource| join(path, resource)) {
+            self.visit(&resource, &inner);
+        }
+        self.trail.pop();
+    }
+}
+
+impl Layers<'_> {
+    /// Returns the object, unless the document is no object or is a Secret.
+    fn apply(&self, file: &str, manifest: &Value) -> Option<Declared> {
+        let name = match (kind(manifest), name(manifest)) {
+            ("" | "Secret", _) | (_, "") => return None,
+            ("Namespace" | "CustomResourceDefinition", name) => name.to_owned(),
+            (_, name) => format!("{}{name}{}", self.prefix, self.suffix),
+        };
+        Some(Declared {
+            file: file.to_owned(),
+            namespace: first_of([self.namespace, namespace(manifest), self.destination]).into(),
+            name,
+            manifest: manifest.clone(),
+        })
+    }
+}
+
+/// Returns the first text that is not empty.
+fn first_of<const N: usize>(texts: [&str; N]) -> &str {
+    let found = texts.into_iter().find(|text| !text.is_empty());
+    found.unwrap_or_default()
+}
+
+fn resources(kustomization: &Value) -> impl Iterator<Item = &str> {
+    let keys = ["resources", "bases", "components"].into_iter();
+    keys.flat_map(move |key| items(&kustomization[key]))
+        .map(text)
+}
+
+fn patches(kustomization: &Value) -> impl Iterator<Item = &str> {
+    let paths = items(&kustomization["patches"]).iter();
+    let paths = paths.map(|patch| &patch["path"]);
+    paths
+        .chain(items(&kustomization["patchesStrategicMerge"]))
+        .filter_map(Value::as_str)
+}
+
+/// Returns the path of `relative` from `dir`, unless it leaves the root.
+fn join(dir: &str, relative: &str) -> Option<String> {
+    let mut parts = Vec::new();
+    for part in dir.split('/').chain(relative.split('/')) {
+        match part {
+            "" | "." => {}
+            ".." => {
+                parts.pop()?;
+            }
+            part => parts.push(part),
+        }
+    }
+    Some(parts.join("/"))
+}

@@ -1,0 +1,103 @@
+//! Finds new objects that the checkout already declares.
+
+use serde_json::Value;
+
+use super::{
+    NewFile, ScaffoldError, Site,
+    neighbours::{items, text},
+};
+use crate::{
+    domain::{Declared, group_of},
+    yaml,
+};
+
+/// The most duplicates that an error lists.
+const MAX_LISTED: usize = 5;
+/// The kinds without a namespace that `new` or a chart commonly writes.
+const CLUSTER_SCOPED: [&str; 11] = [
+    "APIService",
+    "ClusterRole",
+    "ClusterRoleBinding",
+    "CustomResourceDefinition",
+    "IngressClass",
+    "MutatingWebhookConfiguration",
+    "Namespace",
+    "PersistentVolume",
+    "PriorityClass",
+    "StorageClass",
+    "ValidatingWebhookConfiguration",
+];
+
+/// Parses the objects in the files.
+pub(super) fn objects_in(files: &[NewFile]) -> Result<Vec<Value>, ScaffoldError> {
+    let mut objects = Vec::new();
+    for file in files {
+        match yaml::documents(&file.text) {
+            (documents, None) => objects.extend(documents),
+            (_, Some(err)) => return Err(Box::new(err).into()),
+        }
+    }
+    Ok(objects)
+}
+
+/// Fails if the checkout declares one of the objects, or serves one of their hosts. Two Applications
+/// would overwrite each other's version.
+pub(super) fn refuse(
+    site: Site<'_>,
+    objects: &[Value],
+    default_namespace: &str,
+    notes: &mut Vec<String>,
+) -> Result<(), ScaffoldError> {
+    let mut found = Vec::new();
+    for object in objects {
+        let (kind, name) = (text(&object["kind"]), text(&object["metadata"]["name"]));
+        let namespace = object["metadata"]["namespace"].as_str();
+        let namespace = namespace.unwrap_or(default_namespace);
+        let group = group_of(text(&object["apiVersion"]));
+        let same_name = site.checkout.iter().filter(|other| {
+            let other_group = group_of(other.text("/apiVersion").unwrap_or_default());
+            other.name == name && other.kind() == kind && other_group == group
+        });
+        for Declared {
+            file,
+            namespace: other,
+            ..
+        } in same_name
+        {
+            // An Application without a namespace goes where the others are.
+            if CLUSTER_SCOPED.contains(&kind) || (kind == "Application" && other.is_empty()) {
+                found.push(format!("{kind} {name} in {file}"));
+            } else if other == namespace {
+                found.push(format!("{kind} {namespace}/{name} in {file}"));
+            } else if other.is_empty() {
+                notes.push(format!(
+                    "{file} also has {kind} {name}, in a namespace that the checkout does not give. It is a duplicate if that is {namespace}."
+                ));
+            }
+        }
+        let rules = items(&object["spec"]["rules"]).iter();
+        for host in rules.filter_map(|rule| rule["host"].as_str()) {
+            let other = site.checkout.iter().find(|other| serves_root(other, host));
+            found.extend(other.map(|other| format!("the host {host} in {}", other.file)));
+        }
+    }
+    found.dedup();
+    let more = found.len().saturating_sub(MAX_LISTED);
+    found.truncate(MAX_LISTED);
+    found.extend((more > 0).then(|| format!("and {more} more")));
+    match found.is_empty() {
+        true => Ok(()),
+        false => Err(ScaffoldError::Duplicates(found)),
+    }
+}
+
+/// Whether an Ingress or a Route serves the path `/` of a host.
+fn serves_root(object: &Declared, host: &str) -> bool {
+    let is_root = |holder: &Value| matches!(text(&holder["path"]), "" | "/");
+    match object.kind() {
+        "Route" => object.text("/spec/host") == Some(host) && is_root(&object.manifest["spec"]),
+        "Ingress" => (object.items("/spec/rules").iter())
+            .any(|rule| rule["host"] == host && items(&rule["http"]["paths"]).iter().any(is_root)),
+        _ => false,
+    }
+}
