@@ -79,9 +79,14 @@ impl FixWorker {
     async fn run(&self, job: FixJob) -> Result<FixResult, JobError> {
         let prepared = match job {
             FixJob::Propose(inventory, problem, now) => {
-                let fixer = self.fixer()?;
-                let proposal = self.propose(&fixer, &inventory, problem, now).await?;
-                return prepare(&fixer, &inventory, proposal).await;
+                return self.first_patch(&inventory, problem, now).await;
+            }
+            FixJob::Locate(inventory, diagnosis, index, now) => {
+                let subject = FixSubject::Cause(diagnosis, index);
+                let is_found = self
+                    .has_file(&self.fixer()?, &inventory, &subject, now)
+                    .await;
+                return Ok(FixResult::Located(is_found));
             }
             FixJob::Prepare(inventory, proposal) => {
                 return prepare(&self.fixer()?, &inventory, *proposal).await;
@@ -105,25 +110,54 @@ impl FixWorker {
         Ok(FixResult::Prepared(Box::new(prepared)))
     }
 
-    async fn propose(
+    /// Returns the patch for a problem, or else what the user can choose or edit.
+    async fn first_patch(
         &self,
-        fixer: &Fixer,
         inventory: &Inventory,
         problem: Problem,
         now: Time,
-    ) -> Result<Proposal, FixError> {
+    ) -> Result<FixResult, JobError> {
+        let fixer = self.fixer()?;
         let subject = match problem {
             Problem::Cause(diagnosis, index) => FixSubject::Cause(diagnosis, index),
             Problem::Finding(finding) => FixSubject::Finding(Box::new((*finding).clone())),
-            Problem::Suggested(proposal) => return Ok(*proposal),
+            Problem::Suggested(proposal) => return prepare(&fixer, inventory, *proposal).await,
             Problem::Values(object, values, reason) => {
-                return fixer
-                    .propose_values(inventory, &object, &values, &reason)
-                    .await;
+                let proposal = fixer.propose_values(inventory, &object, &values, &reason);
+                let proposal = proposal.await?;
+                return prepare(&fixer, inventory, proposal).await;
             }
         };
         let runbooks = self.runbooks.clone().await;
-        fixer.propose(inventory, &runbooks, &subject, now).await
+        let error = match fixer.propose(inventory, &runbooks, &subject, now).await {
+            Ok(proposal) => return prepare(&fixer, inventory, proposal).await,
+            Err(error) => error,
+        };
+        let place = fixer.place_to_edit(inventory, &subject, &error).await;
+        Ok(FixResult::Open {
+            reason: error.to_string(),
+            options: error.options().to_vec(),
+            place: place.map(Box::new),
+        })
+    }
+
+    /// Whether the fix for a problem changes or names a file.
+    async fn has_file(
+        &self,
+        fixer: &Fixer,
+        inventory: &Inventory,
+        subject: &FixSubject,
+        now: Time,
+    ) -> bool {
+        if !fixer.has_checkouts() {
+            return false;
+        }
+        let runbooks = self.runbooks.clone().await;
+        let place = match fixer.propose(inventory, &runbooks, subject, now).await {
+            Ok(proposal) => fixer.place_of(inventory, &proposal).await,
+            Err(error) => fixer.place_to_edit(inventory, subject, &error).await,
+        };
+        place.is_some()
     }
 
     /// Lets the user edit a copy of the patched file. The checkout stays as it is.

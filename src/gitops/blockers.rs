@@ -5,13 +5,15 @@ use serde_json::{Value, json};
 use super::{
     application::AppSource,
     checkout::Checkout,
+    checkouts::Checkouts,
     compare::{covers, is_empty, last_key},
     draft::{parent, prefix},
     git::{self, GitError},
     kustomize::without_hash,
     patch::FileChange,
+    remote::same_repository,
     secret_lines::secret_lines,
-    target::text,
+    target::{Target, text},
 };
 use crate::domain::edit::{EditOp, FieldEdit, FieldPath};
 
@@ -32,6 +34,33 @@ pub(super) fn of_files(
     let dirty = checkout.dirty(&files)?.into_iter();
     blockers.extend(dirty.map(|file| format!("{file} has uncommitted changes")));
     Ok(blockers)
+}
+
+/// Reports a `--repo` whose remotes are none of the Application's repositories. A checkout without
+/// remotes may be any repository, and the configuration can declare one to be a mirror.
+pub(super) fn of_repository(checkouts: &Checkouts, target: &Target<'_>) -> Option<String> {
+    let checkout = Checkout::open(checkouts.explicit.as_ref()?).ok()?;
+    let sources = AppSource::all(target.application?);
+    let in_git = sources.iter().filter(|source| source.chart().is_none());
+    let followed: Vec<String> = in_git.map(AppSource::repository).collect();
+    // The values of a chart outside Git may be in the Application, whose repository is not known.
+    if followed.is_empty() {
+        return None;
+    }
+    let is_followed = |url: &str| followed.iter().any(|other| same_repository(url, other));
+    let is_declared = checkouts.configured.iter().any(|(url, dir)| {
+        is_followed(url) && Checkout::open(dir).is_ok_and(|other| other == checkout)
+    });
+    let remotes = checkout.remotes().ok()?;
+    if is_declared || remotes.iter().any(|(_, url)| is_followed(url)) {
+        return None;
+    }
+    Some(format!(
+        "{} is the wrong checkout: it is a clone of {}, but the Application follows {}; if it is a mirror, name it in a [[repository]] table of the configuration",
+        checkout.root().display(),
+        remotes.first()?.1,
+        followed.join(" and ")
+    ))
 }
 
 /// Reports a checkout that is on another branch than the source follows, or is behind it.

@@ -49,7 +49,14 @@ pub(crate) fn patch(
     target: &Target<'_>,
     proposal: &Proposal,
 ) -> Result<Patch, SourceError> {
-    patch_with(checkouts, target, proposal, &RENDERERS)
+    let patch = patch_with(checkouts, target, proposal, &RENDERERS);
+    let Some(reason) = blockers::of_repository(checkouts, target) else {
+        return patch;
+    };
+    // The files of another repository explain any failure.
+    let mut patch = patch.map_err(|_| SourceError::WrongCheckout(reason.clone()))?;
+    patch.blockers.insert(0, reason);
+    Ok(patch)
 }
 
 pub(super) fn patch_with(
@@ -145,7 +152,7 @@ fn edit(
         ..
     } = origin;
     let id = Identity::of(target);
-    let before = source.render(draft, renderers)?;
+    let before = verify::with_live_name(source.render(draft, renderers)?, &id);
     let object = before.object(&id)?;
     let mut edits = proposal.edits.clone();
     let (mut places, mut new_object) = (Vec::new(), None);
@@ -178,7 +185,7 @@ fn edit(
     let new_count = places.len();
     places.extend(write_all(&**source, draft, &id, &edits)?);
     let place = places.swap_remove(if edits.is_empty() { 0 } else { new_count });
-    let after = source.render(draft, renderers)?;
+    let after = verify::with_live_name(source.render(draft, renderers)?, &id);
     let expected = without_hashes(expected, &after);
     if let Some(problem) = verify::problem(&before, &after, &id, &expected, new_count) {
         return Err(SourceError::CheckFailed {
@@ -192,6 +199,7 @@ fn edit(
         _ => after.object(&id)?.clone(),
     };
     set_namespace(&mut rendered, target, proposal)?;
+    notes.extend(restart_note(target, &edits));
     // A commit cannot remove a field that only the cluster has.
     let undeclared = proposal.edits.iter().filter(|edit| {
         let path = normalize::by_merge_key(&edit.path, target.live);
@@ -207,6 +215,21 @@ fn edit(
         rendered,
         check: check(after, &id, !edits.is_empty()),
     })
+}
+
+/// Says how the new data of a ConfigMap reaches the pods.
+fn restart_note(target: &Target<'_>, edits: &[FieldEdit]) -> Option<String> {
+    let data = FieldPath::of(&["data"]);
+    let changes_data = edits.iter().any(|edit| edit.path.0.starts_with(&data.0));
+    let note = match kustomize::without_hash(&target.object.key.name) {
+        Some(_) => {
+            "The generated ConfigMap gets a new name, so the workloads that use it roll out."
+        }
+        None => {
+            "A changed ConfigMap restarts no pod: after the sync, restart those that read it only when they start."
+        }
+    };
+    (&*target.object.kind == "ConfigMap" && changes_data).then(|| note.into())
 }
 
 /// Reading the files gives generated ConfigMaps and Secrets no hash, so references have none.

@@ -18,6 +18,8 @@ pub(crate) enum SourceError {
         "{0}: clone the repository there, or name its checkout in a [[repository]] table of the configuration"
     )]
     ConfiguredCheckout(#[source] GitError),
+    #[error("{0}")]
+    WrongCheckout(String),
     #[error("{object} is not in {searched}")]
     NotFound { object: ObjectRef, searched: String },
     #[error("{object} has more than one source: {}", .candidates.join(" and "))]

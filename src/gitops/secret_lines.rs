@@ -46,11 +46,41 @@ fn is_secret(name: &str, value: &str) -> bool {
 
 /// Returns for each line whether it may hold a secret value.
 pub(super) fn secret_lines(text: &str) -> Vec<bool> {
-    let lines: Vec<&str> = text.split_inclusive('\n').collect();
+    let lines: Vec<String> = text.split_inclusive('\n').map(without_images).collect();
+    let lines: Vec<&str> = lines.iter().map(String::as_str).collect();
     let documents = lines.split_inclusive(|line| line.starts_with("---"));
     documents
         .flat_map(|lines| Document::new(lines).secret_lines())
         .collect()
+}
+
+/// Replaces each image by a plain word, because `external-secrets:v1` reads as a key and its value.
+fn without_images(line: &str) -> String {
+    let words = line.split(|c: char| c.is_whitespace() || "\"',={}[]".contains(c));
+    let (mut result, mut previous) = (line.to_owned(), "");
+    for word in words.filter(|word| !matches!(*word, "" | ":")) {
+        let has_registry = word
+            .split_once('/')
+            .is_some_and(|(host, _)| host.contains('.'));
+        if (has_registry || previous.trim_end_matches(':') == "image") && is_tagged_image(word) {
+            result = result.replacen(word, "image", 1);
+        }
+        previous = word;
+    }
+    result
+}
+
+fn is_tagged_image(word: &str) -> bool {
+    let name = word.split_once("@sha256:").map_or(word, |(name, _)| name);
+    let in_tag = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
+    let in_repository = |c: char| !c.is_ascii_uppercase() && (in_tag(c) || "/:".contains(c));
+    name.rsplit_once(':').is_some_and(|(repository, tag)| {
+        !tag.is_empty()
+            && tag.chars().all(in_tag)
+            && repository.chars().all(in_repository)
+            && !repository.contains("//")
+            && looks_like(tag).is_none()
+    })
 }
 
 struct Document<'a> {

@@ -4,12 +4,45 @@ use serde_json::Value;
 
 use super::{
     compare::difference,
+    kustomize::without_hash,
     source::Rendering,
-    target::{Identity, group, reference},
+    target::{Identity, group, name, reference},
 };
 
 fn is_same_object(left: &Value, right: &Value) -> bool {
     reference(left) == reference(right) && group(left) == group(right)
+}
+
+/// Gives a generated object, and the references to it, the name that it has in the cluster. The
+/// hash in its name changes with its data.
+pub(super) fn with_live_name(mut rendering: Rendering, id: &Identity) -> Rendering {
+    let live = &*id.object.key.name;
+    let is_renamed = |object: &&Value| {
+        without_hash(name(object)).is_some_and(|plain| without_hash(live) == Some(plain)) && {
+            let mut renamed = (*object).clone();
+            renamed["metadata"]["name"] = live.into();
+            id.matches(&renamed)
+        }
+    };
+    if rendering.object(id).is_err()
+        && let Some(object) = rendering.objects.iter().find(is_renamed)
+    {
+        let rendered = name(object).to_owned();
+        for object in &mut rendering.objects {
+            replace_strings(object, &rendered, live);
+        }
+    }
+    rendering
+}
+
+fn replace_strings(value: &mut Value, old: &str, new: &str) {
+    let replace = |child: &mut Value| replace_strings(child, old, new);
+    match value {
+        Value::String(text) if text == old => *text = new.into(),
+        Value::Array(items) => items.iter_mut().for_each(replace),
+        Value::Object(fields) => fields.values_mut().for_each(replace),
+        _ => {}
+    }
 }
 
 /// Returns the objects that only `after` has.

@@ -46,6 +46,7 @@ pub fn update(app: &mut App, msg: Msg) -> Vec<Effect> {
     if tick {
         effects.extend(pager::logs::sync(app));
         operation::refresh_choice(app);
+        fix::lookup::request(app);
         effects.extend(operation::backup::await_proof(app));
     }
     if app.modal.is_some() && !had_modal {
@@ -278,6 +279,9 @@ fn perform(app: &mut App, act: Act) -> Vec<Effect> {
         Act::Bottom => navigation::move_cursor(app, isize::MAX),
         Act::NextPane => navigation::cycle_pane(app, 1),
         Act::PreviousPane => navigation::cycle_pane(app, PANES.len() - 1),
+        Act::Pane(number) if fix::keys::offers_choices(app) => {
+            fix::keys::choose(app, number.into())
+        }
         Act::Pane(number) => navigation::zoom(app, usize::from(number) - 1),
         Act::Left | Act::Right => navigation::sideways(app, act == Act::Right),
         Act::Open => return navigation::open(app),

@@ -1,20 +1,17 @@
 //! Builds a kustomization in the order that kustomize does, and records what changes each object.
 
-use serde_json::json;
-
 use super::{
     charts,
     file::{Kustomization, is_remote},
-    image, patches, references, transformers,
+    generator, image, patches, references, transformers,
 };
 use crate::{
     domain::edit::FieldPath,
     gitops::{
         draft::Draft,
         error::SourceError,
-        manifests::{Effect, Traced, read_objects},
-        place::Place,
-        target::{kind, text},
+        manifests::{Traced, read_objects},
+        target::text,
     },
 };
 
@@ -81,7 +78,7 @@ fn build(
         }
         objects.extend(added);
     }
-    generate(kustomization, objects);
+    generator::generate(draft, kustomization, objects);
     charts::trace(draft, kustomization, objects);
     for (entry, _) in kustomization.get("components") {
         if let Some(path) = local(text(entry))? {
@@ -107,35 +104,4 @@ fn build(
     transformers::replace(draft, kustomization, objects)?;
     references::follow_renames(objects);
     Ok(())
-}
-
-/// Adds generated ConfigMaps and Secrets, without their data and their hash.
-fn generate(kustomization: &Kustomization, objects: &mut Vec<Traced>) {
-    let generated = |object: &mut Traced, place: &Place| {
-        let (path, reason) = (FieldPath::default(), "a generator makes this object");
-        object.record(place.clone(), Effect::Fixed { path, reason });
-    };
-    for (key, kind_of) in [
-        ("configMapGenerator", "ConfigMap"),
-        ("secretGenerator", "Secret"),
-    ] {
-        for (entry, place) in kustomization.get(key) {
-            let name = text(&entry["name"]);
-            let extends = matches!(text(&entry["behavior"]), "merge" | "replace");
-            let is_base =
-                |object: &&mut Traced| kind(&object.value) == kind_of && object.is_named(name);
-            if let Some(object) = objects.iter_mut().find(is_base).filter(|_| extends) {
-                generated(object, place);
-                continue;
-            }
-            let mut value =
-                json!({"apiVersion": "v1", "kind": kind_of, "metadata": {"name": name}});
-            if let Some(namespace) = entry.get("namespace") {
-                value["metadata"]["namespace"] = namespace.clone();
-            }
-            let mut object = Traced::new(value, place.clone());
-            generated(&mut object, place);
-            objects.push(object);
-        }
-    }
 }

@@ -5,6 +5,7 @@ use serde_json::Value;
 use crate::{
     domain::edit::FieldPath,
     gitops::{
+        kustomize::Holder,
         place::Place,
         target::{name, namespace},
     },
@@ -57,6 +58,8 @@ pub(in crate::gitops) enum Effect {
     },
     /// The place holds the value of one field, as an entry of `replicas` does.
     Field(FieldPath),
+    /// A generator holds the value of this key of a ConfigMap or, without a key, takes new ones.
+    Data { key: Option<String>, holder: Holder },
     /// The place decides a field in a way that cannot be edited for this object alone.
     Fixed {
         path: FieldPath,

@@ -10,7 +10,7 @@ use crate::{
         draft::{Draft, prefix},
         error::SourceError,
         helm::Chart,
-        kustomize::{self, Image},
+        kustomize::{self, Holder, Image},
         place::Place,
         source::Source,
         target::{Identity, kind, name, text},
@@ -31,6 +31,8 @@ enum Winner<'a> {
     },
     /// It is an entry of `helmCharts`.
     Chart(Place),
+    /// It is the part of a generator that holds this key of a ConfigMap.
+    Data(Place, &'a Holder, String),
     /// It cannot be edited, for this reason.
     Fixed(Place, &'static str),
 }
@@ -44,6 +46,7 @@ pub(in crate::gitops) fn place(objects: &[Traced], object: &Traced, path: &Field
         Winner::Chart(place)
         | Winner::Value(place)
         | Winner::Image { place, .. }
+        | Winner::Data(place, ..)
         | Winner::Fixed(place, _) => place,
     }
 }
@@ -102,6 +105,10 @@ pub(super) fn write(
                     Some(image) => (op, layers) = (EditOp::Set(image.into()), below),
                 }
                 continue;
+            }
+            (Winner::Data(place, holder, key), _) => {
+                kustomize::write_data(draft, &place, holder, &key, &op)?;
+                return Ok(place);
             }
             (Winner::Value(place), _) | (Winner::Operation(place), EditOp::Remove) => place,
             (Winner::Chart(entry), _) => {
@@ -183,6 +190,14 @@ fn find<'a>(
                 before,
             }),
             Effect::Field(field) => is_at(field).then(|| Winner::Value(place.clone())),
+            Effect::Data { key, holder } => match &rendered_path[..] {
+                [data, wanted]
+                    if data == "data" && key.as_ref().is_none_or(|key| key == wanted) =>
+                {
+                    Some(Winner::Data(place.clone(), holder, wanted.clone()))
+                }
+                _ => None,
+            },
             Effect::Fixed {
                 path: field,
                 reason,

@@ -314,7 +314,7 @@ fn a_reference_is_written_without_prefix_and_hash() {
     let generated = Live::new("{apiVersion: v1, kind: ConfigMap, metadata: {}}", "prod")
         .with("metadata.name", name);
     assert_has(
-        &generated.error(&repo, &[set("data.a", "c")]),
+        &generated.error(&repo, &[set("metadata.labels.a", "c")]),
         "prod/kustomization.yaml:5: a generator",
     );
 }

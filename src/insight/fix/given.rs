@@ -1,4 +1,4 @@
-//! Turns field values that a model chose into a proposal.
+//! Turns field values that the user or a model chose into a proposal.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -7,12 +7,12 @@ use serde_json::Value;
 use super::{
     NoFix, check_resources,
     no_fix::undecided,
-    target::{Target, plain, remove, set},
+    target::{Target, items, plain, remove, set},
 };
 use crate::{
     domain::{
         ObjectRef,
-        edit::{FieldEdit, FieldPath, Proposal},
+        edit::{EditOp, FieldEdit, FieldPath, PathStep, Proposal},
     },
     inventory::Inventory,
     mask::count_masks,
@@ -44,13 +44,6 @@ impl FieldValue {
             Ok(path) => path,
             Err(err) => return undecided(err.to_string()),
         };
-        let overlaps =
-            |fixed: FieldPath| path.0.starts_with(&fixed.0) || fixed.0.starts_with(&path.0);
-        if FIXED.into_iter().map(FieldPath::of).any(overlaps) {
-            return undecided(format!(
-                "{path} cannot be changed by a fix: choose a field of the spec, the data, the labels or the annotations"
-            ));
-        }
         if count_masks(&self.value.to_string()) > 0 {
             return undecided(format!(
                 "the value for {path} contains a mask, which would replace the secret behind it: change a field without one"
@@ -74,9 +67,30 @@ pub(crate) fn for_values(
     let edits = values.iter().map(FieldValue::edit);
     let edits = edits.collect::<Result<Vec<_>, _>>()?;
     let target = Target::read(inventory, manifest, object)?;
+    propose(&target, object, edits, reason)
+}
+
+/// Checks edits that were asked for on `object`, and proposes them for its target.
+pub(super) fn propose(
+    target: &Target,
+    object: &ObjectRef,
+    edits: Vec<FieldEdit>,
+    reason: &str,
+) -> Result<Proposal, NoFix> {
+    for edit in &edits {
+        refuse_fixed(&edit.path)?;
+    }
     let mut edited = target.manifest.clone();
     if let Err(err) = edits.iter().try_for_each(|edit| edit.apply(&mut edited)) {
         return undecided(err.to_string());
+    }
+    let mut values = edited["data"].as_object().into_iter().flatten();
+    if target.object.kind == "ConfigMap"
+        && let Some((key, _)) = values.find(|(_, value)| !value.is_string())
+    {
+        return undecided(format!(
+            "the value of {key} in a ConfigMap must be a string; a key with dots is quoted, as in data[\"app.ini\"]"
+        ));
     }
     if target.object != *object
         && let Some(edit) = edits.iter().find(|edit| is_pod_path(&edit.path))
@@ -88,20 +102,57 @@ pub(crate) fn for_values(
             edit.path
         ));
     }
-    let name = target.name();
-    let summary = match values {
+    for edit in &edits {
+        refuse_unknown_container(target, &edit.path)?;
+    }
+    let summary = match &edits[..] {
         [] => return undecided("no field value was given"),
-        [FieldValue { path, value }] => match value {
-            Value::Null => format!("Remove {path} of {name}"),
-            Value::Array(_) | Value::Object(_) => format!("Set {path} of {name}"),
-            Value::String(text) if text.contains('\n') => format!("Set {path} of {name}"),
-            scalar => format!("Set {path} of {name} to {}", plain(scalar)),
-        },
-        several => format!("Change {} fields of {name}", several.len()),
+        [edit] => summary(edit, target.name()),
+        several => format!("Change {} fields of {}", several.len(), target.name()),
     };
     let proposal = target.propose(summary, reason.into(), edits)?;
     check_resources(&proposal, &target.manifest)?;
     Ok(proposal)
+}
+
+fn summary(FieldEdit { path, op }: &FieldEdit, name: &str) -> String {
+    match op {
+        EditOp::Remove => format!("Remove {path} of {name}"),
+        EditOp::Replace { .. } => format!("Change text in {path} of {name}"),
+        EditOp::Append(_) | EditOp::Set(Value::Array(_) | Value::Object(_)) => {
+            format!("Set {path} of {name}")
+        }
+        EditOp::Set(Value::String(text)) if text.contains('\n') => format!("Set {path} of {name}"),
+        EditOp::Set(scalar) => format!("Set {path} of {name} to {}", plain(scalar)),
+    }
+}
+
+fn refuse_fixed(path: &FieldPath) -> Result<(), NoFix> {
+    let overlaps = |fixed: FieldPath| path.0.starts_with(&fixed.0) || fixed.0.starts_with(&path.0);
+    if FIXED.into_iter().map(FieldPath::of).any(overlaps) {
+        return undecided(format!(
+            "{path} cannot be changed by a fix: choose a field of the spec, the data, the labels or the annotations"
+        ));
+    }
+    Ok(())
+}
+
+/// Refuses a field of a container that does not exist, which would add a container.
+fn refuse_unknown_container(target: &Target, path: &FieldPath) -> Result<(), NoFix> {
+    for list in ["containers", "initContainers"].map(|list| target.pod_field(&[list])) {
+        if let Some([item @ PathStep::Item { value, .. }, _, ..]) = path.0.strip_prefix(&list.0[..])
+            && item.position(items(target.at(&list))).is_none()
+        {
+            let names: Vec<&str> = target.containers().map(|found| found.name).collect();
+            return undecided(format!(
+                "{list} of {} has no container {}: its containers are {}",
+                target.name(),
+                plain(value),
+                names.join(", ")
+            ));
+        }
+    }
+    Ok(())
 }
 
 /// Whether a path names a container or a volume as a pod has them, which no workload does.

@@ -4,6 +4,7 @@
 //! Values come from the objects and the evidence. If they do not single out one value, or the fix
 //! is not in Git, the result is a [`NoFix`] that says what to decide or where to go.
 
+mod assignment;
 mod causes;
 mod findings;
 mod given;
@@ -23,6 +24,7 @@ use crate::{
     inventory::Inventory,
 };
 
+pub(crate) use assignment::{Assignment, for_assignments};
 pub(crate) use causes::{
     for_cause, objects_of_cause,
     peak::{Peak, peak_query},

@@ -22,9 +22,10 @@ pub(crate) enum ValueError {
 }
 
 impl Proposal {
-    /// Returns the value that the user can change: that of the first edit, if it sets a scalar.
+    /// Returns the value that the user can change: that of the first edit, if it sets a scalar or
+    /// replaces text.
     pub(crate) fn value(&self) -> Option<String> {
-        self.scalar().map(|(_, value)| plain(value))
+        self.scalar().map(|(_, value)| plain(&value))
     }
 
     /// Returns the proposal with another value, in every edit that sets the same key to the same
@@ -32,23 +33,34 @@ impl Proposal {
     pub(crate) fn with_value(&self, text: &str) -> Result<Self, ValueError> {
         let (path, old) = self.scalar().ok_or(ValueError::NoValue)?;
         let text = text.trim();
-        let new = parse(path, old, text).map_err(|expected| ValueError::Invalid {
+        let is_text = matches!(self.edits[0].op, EditOp::Replace { .. });
+        let parsed = if is_text {
+            line(text)
+        } else {
+            parse(path, &old, text)
+        };
+        let new = parsed.map_err(|expected| ValueError::Invalid {
             text: text.into(),
             field: path.to_string(),
             expected,
         })?;
         let mut changed = self.clone();
-        if new == *old {
+        if new == old {
             return Ok(changed);
         }
         for FieldEdit { path: other, op } in &mut changed.edits {
-            if other.0.last() == path.0.last() && *op == EditOp::Set(old.clone()) {
-                *op = EditOp::Set(new.clone());
+            match op {
+                _ if other.0.last() != path.0.last() => {}
+                EditOp::Set(value) if *value == old => *value = new.clone(),
+                EditOp::Replace { new: value, .. } if old == **value => *value = text.into(),
+                _ => {}
             }
         }
-        let old = plain(old);
+        changed.notes.retain(|note| !note.starts_with(GUESS));
+        let old = plain(&old);
         changed.summary = match self.summary.strip_suffix(&format!(" {old}")) {
             Some(start) => format!("{start} {text}"),
+            None if is_text => format!("Change text in {path} of {}", self.object.key.name),
             None => format!("Set {path} of {} to {text}", self.object.key.name),
         };
         if !self.reason.starts_with(CHOSEN) {
@@ -57,12 +69,13 @@ impl Proposal {
         Ok(changed)
     }
 
-    fn scalar(&self) -> Option<(&FieldPath, &Value)> {
+    fn scalar(&self) -> Option<(&FieldPath, Value)> {
         let edit = self.edits.first()?;
         match &edit.op {
             EditOp::Set(value @ (Value::String(_) | Value::Number(_) | Value::Bool(_))) => {
-                Some((&edit.path, value))
+                Some((&edit.path, value.clone()))
             }
+            EditOp::Replace { new, .. } => Some((&edit.path, new.as_str().into())),
             _ => None,
         }
     }
@@ -71,8 +84,18 @@ impl Proposal {
 /// The start of the reason for a value that the user has changed.
 const CHOSEN: &str = "The value was chosen in place of the proposed";
 
+/// The start of the note for a limit that no measurement supports.
+const GUESS: &str = "The limit is a guess";
+
+/// Returns the note that a container's new limit is a guess. A value from the user removes it.
+pub(super) fn guess_note(label: &str) -> String {
+    format!(
+        "{GUESS}, because no usage data shows how much {label} needs: watch it after the sync, or choose another value."
+    )
+}
+
 /// Parses a value for a field. The error is what was expected.
-fn parse(path: &FieldPath, old: &Value, text: &str) -> Result<Value, &'static str> {
+pub(super) fn parse(path: &FieldPath, old: &Value, text: &str) -> Result<Value, &'static str> {
     let keys = path.0.iter().filter_map(|step| match step {
         PathStep::Key(key) => Some(key.as_str()),
         _ => None,
@@ -81,6 +104,22 @@ fn parse(path: &FieldPath, old: &Value, text: &str) -> Result<Value, &'static st
     let is_at_least = |least| text.parse::<Quantity>().is_ok_and(|given| given >= least);
     let is_number = text.parse::<u16>().is_ok_and(|port| port > 0);
     match keys.collect::<Vec<_>>()[..] {
+        ["data", _] => line(text),
+        [.., "maxSurge" | "maxUnavailable" | "minAvailable"] => match text.strip_suffix('%') {
+            Some(percent) => string_if(percent.parse::<u8>().is_ok(), "a percentage"),
+            None => text
+                .parse::<u32>()
+                .map(Value::from)
+                .or(Err("a whole number or a percentage")),
+        },
+        [.., "defaultMode"] | [.., "items", "mode"] => {
+            let octal = text
+                .strip_prefix("0o")
+                .or_else(|| text.strip_prefix('0').map(|_| text));
+            let mode = octal.map_or_else(|| text.parse(), |digits| u32::from_str_radix(digits, 8));
+            let mode = mode.ok().filter(|mode| *mode <= 0o777);
+            mode.map(Value::from).ok_or("a mode, such as 0755 or 493")
+        }
         [.., "limits" | "requests", "memory" | "storage"] | [.., "memory", "guest"] => string_if(
             is_at_least(Quantity::whole(1 << 20)),
             "a quantity of at least 1Mi, such as 512Mi or 2Gi",
@@ -105,12 +144,14 @@ fn parse(path: &FieldPath, old: &Value, text: &str) -> Result<Value, &'static st
                 .parse::<u32>()
                 .map(Value::from)
                 .or(Err("a whole number")),
-            _ => string_if(
-                !text.is_empty() && !text.contains(char::is_control),
-                "a line of text",
-            ),
+            _ => line(text),
         },
     }
+}
+
+fn line(text: &str) -> Result<Value, &'static str> {
+    let is_line = !text.is_empty() && !text.contains(char::is_control);
+    is_line.then(|| text.into()).ok_or("a line of text")
 }
 
 fn is_port_name(text: &str) -> bool {

@@ -46,7 +46,10 @@ impl PreparedFix {
         blockers.retain(|blocker| !blocker.starts_with(INVALID));
         for change in files.iter() {
             gitops::inspect(change)?;
-            if let Err(err) = yaml::edit::documents(&change.after) {
+            // a generator's file may be in any format
+            let before = change.before.as_deref().unwrap_or_default();
+            let was_yaml = yaml::edit::documents(before).is_ok();
+            if was_yaml && let Err(err) = yaml::edit::documents(&change.after) {
                 blockers.push(format!("{INVALID}: {}: {err}", change.file));
             }
         }

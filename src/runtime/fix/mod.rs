@@ -6,6 +6,7 @@ mod error;
 mod guests;
 mod manifests;
 mod peak;
+mod place;
 mod push;
 
 use std::{
@@ -28,7 +29,7 @@ use crate::{
     gitops::{self, ChartCache, Checkouts, Location, Plugin, PluginTool, SourceError, Target},
     insight::{
         diagnosis::{Diagnosis, Runbooks},
-        fix::{self, FieldValue, FixInput},
+        fix::{self, Assignment, FieldValue, FixInput},
         policy::Finding,
     },
     inventory::Inventory,
@@ -163,15 +164,44 @@ impl Fixer {
         values: &[FieldValue],
         reason: &str,
     ) -> Result<Proposal, FixError> {
-        if &*object.kind == "Secret" {
-            return Err(FixError::Secret);
-        }
-        let declared = [fix::declared_object(inventory, object)];
-        let manifests = self.manifests(inventory, &declared).await?;
+        let manifests = self.declared_manifest(inventory, object).await?;
         let manifest = |object: &ObjectRef| manifests.get(object).cloned();
         Ok(fix::for_values(
             inventory, &manifest, object, values, reason,
         )?)
+    }
+
+    /// Like [`Self::propose_values`], for values as the user types them. With `replaced`, a value
+    /// takes the place of that text within its field.
+    pub(crate) async fn propose_assignments(
+        &self,
+        inventory: &Inventory,
+        object: &ObjectRef,
+        assignments: &[Assignment],
+        replaced: Option<&str>,
+    ) -> Result<Proposal, FixError> {
+        let manifests = self.declared_manifest(inventory, object).await?;
+        let manifest = |object: &ObjectRef| manifests.get(object).cloned();
+        Ok(fix::for_assignments(
+            inventory,
+            &manifest,
+            object,
+            assignments,
+            replaced,
+        )?)
+    }
+
+    /// Reads the manifest of an object, or of the workload that generates it.
+    async fn declared_manifest(
+        &self,
+        inventory: &Inventory,
+        object: &ObjectRef,
+    ) -> Result<BTreeMap<ObjectRef, Value>, FixError> {
+        if &*object.kind == "Secret" {
+            return Err(FixError::Secret);
+        }
+        let declared = [fix::declared_object(inventory, object)];
+        self.manifests(inventory, &declared).await
     }
 
     /// Turns a proposal into a patch for its checkout, and checks it.

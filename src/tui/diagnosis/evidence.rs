@@ -169,6 +169,7 @@ pub(crate) fn fix(
     theme: &Theme,
     cause: &Cause,
     suspect: Option<&Suspect>,
+    has_file: bool,
     copied: usize,
     width: usize,
 ) -> Vec<Line<'static>> {
@@ -176,7 +177,8 @@ pub(crate) fn fix(
     let mut lines = Vec::new();
     lines.extend(suspect.map_or_else(Vec::new, |suspect| suspect_lines(theme, suspect, room)));
     let heading = match cause.fix.via {
-        Via::Git => "Fix in Git",
+        Via::Git if has_file => "Fix in Git",
+        Via::Git => "Fix",
         Via::Ansible => "Fix with a playbook",
         Via::BreakGlass => "Fix manually",
     };

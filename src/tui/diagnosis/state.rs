@@ -10,6 +10,7 @@ use crate::{
         timeline::Suspect,
     },
     inventory::Inventory,
+    tui::fix::lookup::FileLookup,
 };
 
 /// The state of a guided view.
@@ -34,6 +35,8 @@ pub(crate) struct Guide {
     pub healthy_since: Option<Time>,
     /// Number of commands already copied, which is the index of the next one.
     pub copied: usize,
+    /// The search for the file that the fix for the selected cause leads to.
+    pub file: Option<FileLookup>,
     /// The last checks inside a container, which are applied to each new diagnosis.
     inspected: Option<Inspected>,
 }
@@ -60,6 +63,7 @@ impl Guide {
             suspect: None,
             healthy_since: None,
             copied: 0,
+            file: None,
             inspected: None,
         }
     }

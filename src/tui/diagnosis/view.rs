@@ -267,7 +267,18 @@ fn evidence_and_fix(
             .and_then(|diagnosis| diagnosis.verdict(&app.inventory));
         return paragraph(verdict.unwrap_or_default(), theme.text(), width);
     };
-    let below = fix(theme, cause, guide.suspect.as_ref(), guide.copied, width);
+    let has_file = guide
+        .file
+        .as_ref()
+        .is_some_and(|file| file.has_found(cause));
+    let below = fix(
+        theme,
+        cause,
+        guide.suspect.as_ref(),
+        has_file,
+        guide.copied,
+        width,
+    );
     let mut lines = Vec::new();
     if title {
         let bold = theme.text().add_modifier(Modifier::BOLD);

@@ -13,6 +13,7 @@ use crate::{
     },
     tui::{
         app::App,
+        edit,
         keymap::action::Act,
         modal::{argocd_forms::open_sync, start::request_action, state::ActionRequest},
         msg::Effect,
@@ -28,7 +29,8 @@ fn obstacle(fix: &Fix, act: Act) -> Option<&'static str> {
         return fix.lacks_chart.is_none().then_some("no chart is missing");
     }
     let Some(prepared) = &fix.prepared else {
-        return Some("there is no patch");
+        let opens_file = act == Act::FixEdit && fix.place.is_some();
+        return (!opens_file).then_some("there is no patch");
     };
     let changes_patch = matches!(act, Act::FixValue | Act::FixEdit | Act::FixCommit);
     let is_for_app = matches!(act, Act::FixRefresh | Act::FixSync);
@@ -73,6 +75,10 @@ pub(crate) fn perform(app: &mut App, act: Act) -> Vec<Effect> {
         start(app, id, Work::Preparing, job);
         return Vec::new();
     }
+    if act == Act::FixEdit && fix.prepared.is_none() {
+        edit::update::begin(app);
+        return Vec::new();
+    }
     let (Some(prepared), Some(proposal)) =
         (fix.prepared.clone().map(Box::new), fix.proposal.clone())
     else {
@@ -91,6 +97,25 @@ pub(crate) fn perform(app: &mut App, act: Act) -> Vec<Effect> {
         _ => {}
     }
     Vec::new()
+}
+
+/// Whether the fix on the screen waits for a choice, which the keys of the panes then make.
+pub(crate) fn offers_choices(app: &App) -> bool {
+    shown(app).is_some_and(|(_, fix)| fix.prepared.is_none() && !fix.options.is_empty())
+}
+
+/// Requests the patch for the option with this number, counted from 1.
+pub(crate) fn choose(app: &mut App, number: usize) {
+    let Some((id, fix)) = shown(app).filter(|(_, fix)| fix.busy.is_none()) else {
+        return;
+    };
+    if let Some(option) = number
+        .checked_sub(1)
+        .and_then(|index| fix.options.get(index))
+    {
+        let job = FixJob::Prepare(Box::new(app.inventory.clone()), Box::new(option.clone()));
+        start(app, id, Work::Preparing, job);
+    }
 }
 
 /// Requests the plan of a commit or a push.

@@ -3,6 +3,7 @@
 
 mod diff;
 pub(super) mod keys;
+pub(super) mod lookup;
 pub(super) mod protocol;
 pub(super) mod requested;
 pub(super) mod state;

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use crate::{
     domain::{ObjectRef, Time, edit::Proposal},
+    gitops::Location,
     insight::{diagnosis::Diagnosis, fix::FieldValue, policy::Finding},
     inventory::Inventory,
     redbutton::git::{ConfirmedGit, GitChange, GitGate, GitOutcome, GitPlan, PreparedFix},
@@ -61,6 +62,8 @@ pub(crate) struct FixRequest {
 pub(crate) enum FixJob {
     /// Find the edits for a problem, and their patch.
     Propose(Box<Inventory>, Problem, Time),
+    /// Find out whether the fix for a cause, by its index, leads to a file.
+    Locate(Box<Inventory>, Box<Diagnosis>, usize, Time),
     /// Find the patch for edits whose value the user has changed.
     Prepare(Box<Inventory>, Box<Proposal>),
     /// Pull the Helm charts that the patch for these edits needs, and find it.
@@ -82,6 +85,16 @@ pub(crate) enum FixResult {
     Prepared(Box<PreparedFix>),
     /// These edits have no patch, for this reason, until a Helm chart is pulled.
     LacksChart(Box<Proposal>, String),
+    /// No edit was proposed.
+    Open {
+        reason: String,
+        /// The fixes to choose from.
+        options: Vec<Proposal>,
+        /// The place for the user to edit.
+        place: Option<Box<Location>>,
+    },
+    /// Whether the fix leads to a file.
+    Located(bool),
     Planned(Box<GitPlan>),
     /// The outcome of a confirmed change, or why it was not started.
     Executed(Result<GitOutcome, String>),

@@ -3,6 +3,7 @@
 use super::protocol::Problem;
 use crate::{
     domain::{ObjectRef, edit::Proposal},
+    gitops::Location,
     insight::incidents::Incident,
     redbutton::git::PreparedFix,
 };
@@ -24,6 +25,10 @@ pub(crate) struct Fix {
     pub(super) diff: String,
     /// Why there is no patch, or why the last job failed.
     pub(super) error: Option<String>,
+    /// The fixes to choose from, if the evidence leaves several.
+    pub(super) options: Vec<Proposal>,
+    /// The place for the user to edit, if there is no patch.
+    pub(super) place: Option<Box<Location>>,
     pub(super) commit: Option<Commit>,
     pub(super) push: Option<Commit>,
     /// Why the glass was broken for the push.
@@ -91,6 +96,8 @@ impl Fix {
             lacks_chart: None,
             diff: String::new(),
             error: None,
+            options: Vec::new(),
+            place: None,
             commit: None,
             push: None,
             reason: String::new(),

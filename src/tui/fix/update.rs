@@ -1,6 +1,7 @@
 //! Opens a fix, and applies the replies to its jobs.
 
 use super::{
+    lookup,
     protocol::{FixJob, FixReply, FixRequest, FixResult, Problem},
     state::{Commit, Fix, Rollout, Work},
     steps, watch,
@@ -136,6 +137,9 @@ pub(crate) fn execute(app: &mut App, id: u64, change: GitChange, confirmed: Conf
 
 /// Applies the result of a job.
 pub(crate) fn on_reply(app: &mut App, FixReply { id, result }: FixReply) {
+    if let Ok(FixResult::Located(is_found)) = result {
+        return lookup::on_reply(app, id, is_found);
+    }
     let is_shown = shown(app).is_some_and(|(shown, _)| shown == id);
     // the user learns the outcome of a change even on another screen or context
     if let Ok(FixResult::Executed(outcome)) = &result
@@ -167,7 +171,14 @@ pub(crate) fn on_reply(app: &mut App, FixReply { id, result }: FixReply) {
             fix.prepared = Some(*prepared);
         }
         Ok(FixResult::Planned(plan)) if is_shown && app.modal.is_none() => git::open(app, id, plan),
-        Ok(FixResult::Planned(_)) => {}
+        Ok(FixResult::Open {
+            reason,
+            options,
+            place,
+        }) => {
+            (fix.error, fix.options, fix.place) = (Some(reason), options, place);
+        }
+        Ok(FixResult::Planned(_) | FixResult::Located(_)) => {}
         Ok(FixResult::Executed(Ok(GitOutcome {
             outcome: Outcome::Done(outcome),
             commit: Some(commit),

@@ -115,9 +115,20 @@ fn without_patch(app: &App, fix: &Fix, room: usize) -> Vec<Line<'static>> {
     let object = plain(fix.problem.object().short(), theme.text());
     let reasons = fix.error.iter().flat_map(|error| error.lines());
     let reasons = reasons.map(|line| (None, line.to_owned(), theme.warning()));
+    let options = (1..=u8::MAX).zip(&fix.options).map(|(number, option)| {
+        let text = match app.keys.key(Act::Pane(number)) {
+            "" => format!("{} (redbutton fix --choice {number})", option.summary),
+            key => format!("{key}: {}", option.summary),
+        };
+        (None, text, theme.text())
+    });
+    let file = fix.place.iter();
+    let file = file.map(|at| (None, format!("{}:{}", at.file, at.line), theme.text()));
     [
         section(app, "Object", object, room),
         section(app, "No patch", reasons.collect(), room),
+        section(app, "Choose", options.collect(), room),
+        section(app, "File", file.collect(), room),
     ]
     .concat()
 }

@@ -25,7 +25,10 @@ pub fn container(field: &str) -> String {
 }
 
 fn oom_killed(limit: &str) -> Cluster {
-    let resources = json!({"requests": {"memory": "128Mi"}, "limits": {"memory": limit}});
+    killed_with(json!({"requests": {"memory": "128Mi"}, "limits": {"memory": limit}}))
+}
+
+fn killed_with(resources: Value) -> Cluster {
     let status = json!({
         "restartCount": 5, "state": {"waiting": {"reason": "CrashLoopBackOff"}},
         "lastState": {"terminated": {"reason": "OOMKilled", "exitCode": 137, "startedAt": ago(70), "finishedAt": ago(60)}},
@@ -57,6 +60,19 @@ fn memory_limit_doubles_or_takes_the_next_size() {
         sized.explanation.contains("size medium"),
         "{}",
         sized.explanation
+    );
+}
+
+#[test]
+fn raising_a_limit_keeps_the_request_that_it_implied() {
+    let resources = json!({"limits": {"memory": "384Mi"}});
+    let fixed = deploy!(killed_with(resources), "Deployment/api").fix(&API);
+    let resources = json!({"limits": {"memory": "768Mi"}, "requests": {"memory": "384Mi"}});
+    fixed.assert_changes(&[(&container("resources"), resources)], 1);
+    assert!(
+        fixed.explanation.contains("is a guess"),
+        "{}",
+        fixed.explanation
     );
 }
 

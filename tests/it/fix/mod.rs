@@ -6,6 +6,7 @@ mod command;
 mod deployed;
 mod edits;
 mod findings;
+mod given;
 mod lab;
 mod printed;
 pub mod repository;

@@ -4,14 +4,18 @@ mod change;
 mod print;
 mod problem;
 
-use std::path::PathBuf;
+use std::{num::NonZeroUsize, path::PathBuf};
 
 use clap::{Args, ValueEnum};
 
 use crate::{
     cli::subject,
-    domain::ObjectRef,
-    insight::{diagnosis::Runbooks, fix::ValueError},
+    domain::{ObjectRef, edit::Proposal},
+    gitops::Location,
+    insight::{
+        diagnosis::Runbooks,
+        fix::{Assignment, ValueError},
+    },
     redbutton::{
         Outcome,
         git::{GitChange, PreparedFix},
@@ -19,7 +23,7 @@ use crate::{
     runtime::{
         context::{Ctx, DEMO_CHECKOUT_ONLY},
         exit::Exit,
-        fix::{FixError, Fixer},
+        fix::{FixError, FixSubject, Fixer},
         print::complain,
         runbooks,
         snapshot::{Snapshot, gather_for_diagnosis},
@@ -61,6 +65,20 @@ pub struct FixArgs {
     /// Fix the finding of this policy rule; ID:CONTAINER picks one container
     #[arg(long, value_name = "ID")]
     rule: Option<String>,
+    /// Take this one of the fixes that are offered, by its number
+    #[arg(long, value_name = "N")]
+    choice: Option<NonZeroUsize>,
+    /// Set a field, as in spec.replicas=2, or a line of a ConfigMap, as in data["app.ini"].port=80; null removes the field
+    #[arg(long, value_name = "PATH=VALUE", conflicts_with_all = ["value", "rule", "choice"])]
+    set: Vec<Assignment>,
+    /// With --set, replace only this text within the field
+    #[arg(
+        long,
+        value_name = "TEXT",
+        requires = "set",
+        allow_hyphen_values = true
+    )]
+    replace: Option<String>,
 }
 
 /// Output format of the patch.
@@ -79,6 +97,14 @@ enum NoPatch {
     Problem(#[from] ProblemError),
     #[error(transparent)]
     Fix(#[from] FixError),
+    /// No edit was proposed. The place is the one for the user to edit.
+    #[error("{error}")]
+    Open {
+        error: FixError,
+        place: Option<Box<Location>>,
+    },
+    #[error("--choice: expected a number from 1 to {0}")]
+    Choice(usize),
     #[error("--value: {0}")]
     Value(#[from] ValueError),
 }
@@ -154,13 +180,59 @@ async fn prepare(
     runbooks: &Runbooks,
     object: &ObjectRef,
 ) -> Result<PreparedFix, NoPatch> {
-    let problem = problem::choose(ctx, snapshot, runbooks, object, args.rule.as_deref()).await?;
+    let mut proposal = if args.set.is_empty() {
+        let rule = args.rule.as_deref();
+        let problem = problem::choose(ctx, snapshot, runbooks, object, rule).await?;
+        propose(args, fixer, snapshot, runbooks, &problem).await?
+    } else {
+        let (inventory, replaced) = (&snapshot.inventory, args.replace.as_deref());
+        let proposal = fixer.propose_assignments(inventory, object, &args.set, replaced);
+        proposal.await?
+    };
     let inventory = &snapshot.inventory;
-    let mut proposal = fixer
-        .propose(inventory, runbooks, &problem, snapshot.now)
-        .await?;
     if let Some(value) = &args.value {
         proposal = proposal.with_value(value)?;
     }
     Ok(fixer.prepare(inventory, proposal).await?)
+}
+
+/// Returns the fix for a problem, or the one of its fixes that `--choice` names.
+async fn propose(
+    args: &FixArgs,
+    fixer: &Fixer,
+    snapshot: &Snapshot,
+    runbooks: &Runbooks,
+    problem: &FixSubject,
+) -> Result<Proposal, NoPatch> {
+    let inventory = &snapshot.inventory;
+    let index = args.choice.map(|number| number.get() - 1);
+    let error = match fixer
+        .propose(inventory, runbooks, problem, snapshot.now)
+        .await
+    {
+        Ok(_) if index.is_some_and(|index| index > 0) => return Err(NoPatch::Choice(1)),
+        Ok(proposal) => return Ok(proposal),
+        Err(error) => error,
+    };
+    let options = error.options();
+    // Options that differ only in their value are all the same once it is given.
+    let is_settled = args.value.is_some() && options.windows(2).all(has_same_fields);
+    if let Some(index) = index
+        .or(is_settled.then_some(0))
+        .filter(|_| !options.is_empty())
+    {
+        let chosen = options.get(index).cloned();
+        return chosen.ok_or(NoPatch::Choice(options.len()));
+    }
+    let place = fixer.place_to_edit(inventory, problem, &error).await;
+    let place = place.map(Box::new);
+    Err(NoPatch::Open { error, place })
+}
+
+fn has_same_fields(pair: &[Proposal]) -> bool {
+    let [first, second] = pair else {
+        return true;
+    };
+    let [ours, theirs] = [first, second].map(|one| one.edits.iter().map(|edit| &edit.path));
+    first.object == second.object && ours.eq(theirs)
 }

@@ -9,8 +9,9 @@ use crate::{
     cli::output::{dump, scope::reference_json},
     domain::{
         ObjectRef,
-        edit::{EditOp, FieldEdit},
+        edit::{EditOp, FieldEdit, Proposal},
     },
+    gitops::Location,
     inventory::Inventory,
     redbutton::{
         Outcome,
@@ -32,6 +33,10 @@ pub(super) struct Report {
     pub error: Option<String>,
     /// The values that `--rule` can take, each with its title.
     choices: Vec<(String, String)>,
+    /// The fixes that `--choice` can take.
+    options: Vec<Proposal>,
+    /// The place for the user to edit, if there is no patch.
+    place: Option<Location>,
 }
 
 impl Report {
@@ -43,14 +48,21 @@ impl Report {
             push: None,
             error: None,
             choices: Vec::new(),
+            options: Vec::new(),
+            place: None,
         }
     }
 
     pub(super) fn no_patch(&mut self, err: NoPatch) {
-        if let NoPatch::Problem(problem) = &err {
-            self.choices = problem.choices();
-        }
         self.error = Some(err.to_string());
+        match err {
+            NoPatch::Problem(problem) => self.choices = problem.choices(),
+            NoPatch::Open { error, place } => {
+                self.options = error.options().to_vec();
+                self.place = place.map(|place| *place);
+            }
+            _ => {}
+        }
     }
 
     /// Prints the diff and its explanation, if there is a patch.
@@ -67,15 +79,7 @@ impl Report {
         let place = &patch.location;
         line("Fix:", &proposal.summary);
         line("Why:", &proposal.reason);
-        line(
-            "File:",
-            &format!(
-                "{}:{} in {}",
-                place.file,
-                place.line,
-                place.checkout.display()
-            ),
-        );
+        line("File:", &describe(place));
         if let Some(app) = app {
             line(
                 "Source:",
@@ -117,6 +121,12 @@ impl Report {
         for (rule, title) in &self.choices {
             complain!("  --rule {:<width$}  {}", shell_word(rule), clean(title));
         }
+        for (number, option) in (1..).zip(&self.options) {
+            complain!("  --choice {number}  {}", clean(&option.summary));
+        }
+        if let Some(place) = &self.place {
+            complain!("{:<9}{}", "File:", clean(&describe(place)));
+        }
         let Some(GitOutcome { outcome, commit }) = &self.result else {
             return;
         };
@@ -138,6 +148,9 @@ impl Report {
             .choices
             .iter()
             .map(|(rule, title)| json!({"rule": rule, "title": title}));
+        let options = (1_usize..).zip(&self.options).map(|(number, option)| {
+            json!({"choice": number, "summary": option.summary, "reason": option.reason})
+        });
         let result = self.result.as_ref();
         let report = json!({
             "subject": reference_json(&self.subject),
@@ -147,12 +160,23 @@ impl Report {
             "push": self.push.as_ref().map(Outcome::describe),
             "error": self.error,
             "choices": choices.collect::<Vec<_>>(),
+            "options": options.collect::<Vec<_>>(),
+            "location": serde_json::to_value(&self.place).ok(),
         });
         say!("{:#}", dump::with_summary(report, inventory));
         if let Some(error) = &self.error {
             print_message(error);
         }
     }
+}
+
+fn describe(place: &Location) -> String {
+    format!(
+        "{}:{} in {}",
+        place.file,
+        place.line,
+        place.checkout.display()
+    )
 }
 
 /// Prints a message that may have several lines, such as the output of a hook.

@@ -2,7 +2,7 @@
 
 use super::{
     failing::Failing,
-    limits::{ceiling, quota_note},
+    limits::{ceiling, quota_note, request_notes, running_request},
 };
 use crate::{
     domain::{Quantity, edit::Proposal},
@@ -12,6 +12,7 @@ use crate::{
             FixInput, NoFix,
             no_fix::undecided,
             target::{quantity, set},
+            value::guess_note,
         },
     },
 };
@@ -45,17 +46,18 @@ pub(super) fn raise_limit(input: &FixInput<'_>, cause: &Cause) -> Result<Proposa
     let reason = format!(
         "{label} is throttled at its CPU limit of {limit}, which hides how much it needs. {new} is {basis}."
     );
-    let mut proposal = target.propose(summary, reason, vec![set(path, new.to_string())])?;
-    if target
-        .at(&container.field(&["resources", "requests", "cpu"]))
-        .is_null()
-    {
-        let note = "The container has no CPU request, so it requests its limit.";
-        proposal.notes.push(note.into());
-    } else if failing.pod.qos == "Guaranteed" {
-        let note = "The request stays, so the pod's QoS class becomes Burstable.";
-        proposal.notes.push(note.into());
+    let mut edits = vec![set(path, new.to_string())];
+    let request_path = container.field(&["resources", "requests", "cpu"]);
+    let has_request = !target.at(&request_path).is_null();
+    if !has_request {
+        edits.push(set(
+            request_path,
+            running_request(&failing, "cpu").to_string(),
+        ));
     }
+    let mut proposal = target.propose(summary, reason, edits)?;
+    proposal.notes.push(guess_note(&label));
+    proposal.notes.extend(request_notes(&failing, has_request));
     let quota = quota_note(input.inventory, &failing, "cpu", new);
     proposal.notes.extend(quota);
     Ok(proposal)

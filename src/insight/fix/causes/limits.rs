@@ -33,6 +33,23 @@ pub(super) fn ceiling(
     of_ranges.chain(of_nodes).min()
 }
 
+/// Returns what the failing container requests now. Without a request, that is its limit.
+pub(super) fn running_request(failing: &Failing<'_>, resource: &str) -> Quantity {
+    let container = failing.container;
+    let request = container.requests.get(resource);
+    request.unwrap_or_else(|| container.limits.of(resource))
+}
+
+/// Says what follows from keeping the request while the limit rises.
+pub(super) fn request_notes(failing: &Failing<'_>, is_declared: bool) -> Vec<String> {
+    let written = (!is_declared).then_some(
+        "The present request is written out, because it would otherwise rise with the limit.",
+    );
+    let class = (failing.pod.qos == "Guaranteed")
+        .then_some("The request stays, so the pod's QoS class becomes Burstable.");
+    written.into_iter().chain(class).map(String::from).collect()
+}
+
 /// Warns if a ResourceQuota has no room for the new limit.
 pub(super) fn quota_note(
     inventory: &Inventory,

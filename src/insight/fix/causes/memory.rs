@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::{
     failing::Failing,
     image::revisions,
-    limits::{ceiling, quota_note},
+    limits::{ceiling, quota_note, request_notes, running_request},
 };
 use crate::{
     domain::{Container, EnvValue, Kind, ObjectRef, Quantity, edit::Proposal},
@@ -15,6 +15,7 @@ use crate::{
             FixInput, NoFix,
             no_fix::undecided,
             target::{items, quantity, set},
+            value::guess_note,
         },
     },
     inventory::Inventory,
@@ -56,10 +57,10 @@ pub(super) fn raise_limit(input: &FixInput<'_>, cause: &Cause) -> Result<Proposa
         ));
     }
 
-    let (mut new, mut basis) = input
-        .peak
-        .new_limit(limit)
-        .unwrap_or_else(|| wanted(input, &failing, limit));
+    let known = input.peak.new_limit(limit);
+    let known = known.or_else(|| before_lowering(input, &failing, limit));
+    let is_guess = known.is_none();
+    let (mut new, mut basis) = known.unwrap_or_else(|| guess(input, limit));
     if let Some((most, source)) =
         ceiling(input.inventory, &failing, "memory").filter(|(most, _)| *most < new)
     {
@@ -80,21 +81,20 @@ pub(super) fn raise_limit(input: &FixInput<'_>, cause: &Cause) -> Result<Proposa
         usage(input.inventory, &failing)
     );
     let mut edits = vec![set(limit_path, &*amount)];
-    let mut notes = Vec::new();
+    let mut notes = Vec::from_iter(is_guess.then(|| guess_note(&label)));
     let request_path = container.field(&["resources", "requests", "memory"]);
-    match quantity(target.at(&request_path)) {
-        None => notes.push("The container has no memory request, so it requests its limit.".into()),
-        Some(request) => {
-            if let Some(least) =
-                least_request(input, &failing, new).filter(|least| *least > request)
-            {
-                edits.push(set(request_path, least.in_manifest()));
-                reason
-                    .push_str(" The request rises to meet the LimitRange's maxLimitRequestRatio.");
-            } else if failing.pod.qos == "Guaranteed" {
-                notes.push("The request stays, so the pod's QoS class becomes Burstable.".into());
-            }
-        }
+    let declared = quantity(target.at(&request_path));
+    let request = declared.unwrap_or_else(|| running_request(&failing, "memory"));
+    if let Some(least) = least_request(input, &failing, new).filter(|least| *least > request) {
+        edits.push(set(request_path, least.in_manifest()));
+        reason.push_str(" The request rises to meet the LimitRange's maxLimitRequestRatio.");
+    } else {
+        edits.extend(
+            declared
+                .is_none()
+                .then(|| set(request_path, request.in_manifest())),
+        );
+        notes.extend(request_notes(&failing, declared.is_some()));
     }
     notes.extend(heap.map(|option| format!("Keep the heap that {option} sets below the limit.")));
     notes.extend(quota_note(input.inventory, &failing, "memory", new));
@@ -104,19 +104,26 @@ pub(super) fn raise_limit(input: &FixInput<'_>, cause: &Cause) -> Result<Proposa
     Ok(proposal)
 }
 
-/// Returns the new limit and where it comes from. The use at the time of the kill was the limit, so
-/// the real need is unknown.
-fn wanted(input: &FixInput<'_>, failing: &Failing<'_>, limit: Quantity) -> (Quantity, String) {
+/// Returns the limit of a recent revision, if it was higher, and where it comes from.
+fn before_lowering(
+    input: &FixInput<'_>,
+    failing: &Failing<'_>,
+    limit: Quantity,
+) -> Option<(Quantity, String)> {
     let earlier = revisions(input.inventory, &failing.target.object);
     let lowered = earlier.iter().take(2).find_map(|revision| {
         let container = revision.template.container(&failing.container.name)?;
         let before = container.limits.get("memory")?;
         (before > limit).then_some((before, revision.number))
     });
-    if let Some((before, number)) = lowered {
-        let basis = format!("the limit of revision {number}, before it was lowered");
-        return (before, basis);
-    }
+    let (before, number) = lowered?;
+    let basis = format!("the limit of revision {number}, before it was lowered");
+    Some((before, basis))
+}
+
+/// Returns a higher limit and where it comes from. The use at the time of the kill was the limit, so
+/// the real need is unknown.
+fn guess(input: &FixInput<'_>, limit: Quantity) -> (Quantity, String) {
     let doubled = limit.times(2);
     let sizes = input.profile.sizes.iter();
     let sizes = sizes.filter_map(|(name, size)| Some((size.memory_limit.parse().ok()?, name)));

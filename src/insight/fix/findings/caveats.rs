@@ -12,7 +12,7 @@ use crate::{
             FixInput, NoFix,
             causes::storage::stateful_set_of,
             no_fix::{only, undecided},
-            target::{Target, declared_object, items, quantity, text},
+            target::{Target, items, text},
         },
         policy::Finding,
     },
@@ -61,7 +61,6 @@ pub(super) fn refuse_guess(
             "only you know why {place} needs this much: {}",
             finding.fix.summary
         )),
-        "resources-missing-limits" => refuse_low_limit(input, target, value("memory")),
         "privileged-container"
             if items(&container["volumeMounts"])
                 .iter()
@@ -118,25 +117,6 @@ fn has_client(image: &str, command: &Value) -> bool {
         || ["postg", "pgvector", "timescale"]
             .iter()
             .any(|name| image.contains(name))
-}
-
-/// Refuses a memory limit that a running pod is known to exceed.
-fn refuse_low_limit(input: &FixInput<'_>, target: &Target, limit: &Value) -> Result<(), NoFix> {
-    let inventory = input.inventory;
-    let pods = inventory.pods.in_namespace(&target.object.key.namespace);
-    let used = pods
-        .filter(|pod| declared_object(inventory, &pod.reference()) == target.object)
-        .filter_map(|pod| Some(inventory.usage_of(&pod.meta.key)?.memory()))
-        .max();
-    match used.zip(quantity(limit)) {
-        Some((used, limit)) if used >= limit => undecided(format!(
-            "a pod of {} uses {}, more than the usual limit of {}: choose a request and a limit that cover its use",
-            target.object.short(),
-            used.in_manifest(),
-            limit.in_manifest()
-        )),
-        _ => Ok(()),
-    }
 }
 
 fn refuse_guessed_issuer(input: &FixInput<'_>, edits: &[FieldEdit]) -> Result<(), NoFix> {

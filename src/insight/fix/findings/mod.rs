@@ -1,6 +1,7 @@
 //! Fixes for policy findings, from the patches that the rules suggest.
 
 mod caveats;
+mod limits;
 mod merge;
 mod new_objects;
 mod probes;
@@ -35,6 +36,9 @@ pub(crate) fn for_finding(input: &FixInput<'_>, finding: &Finding) -> Result<Pro
         _ => {}
     }
     let edits = merge::edits(&target.manifest, &patch);
+    if finding.id == "resources-missing-limits" {
+        return limits::propose(input, &target, finding, edits);
+    }
     caveats::refuse_guess(input, &target, finding, &edits)?;
     let label = match &finding.object.container {
         Some(container) => target.label(container),
@@ -69,9 +73,6 @@ fn without_patch(input: &FixInput<'_>, finding: &Finding) -> NoFix {
 fn reason(finding: &Finding) -> String {
     let origin = match &*finding.id {
         "resources-missing-requests" => " The requests are those of a small workload.",
-        "resources-missing-limits" => {
-            " Each limit is the request times the profile's limit-ratio, or that of a small workload if there is no request."
-        }
         "namespace-no-limitrange" => " The defaults are those of a small workload.",
         "image-latest-tag" => " The digest is that of the image that is running.",
         "media-app-on-slow-blade" => " The nodes are those with fast links in the profile.",
@@ -83,7 +84,6 @@ fn reason(finding: &Finding) -> String {
 fn summary(finding: &Finding, label: &str, edits: &[FieldEdit]) -> String {
     let action = match &*finding.id {
         "resources-missing-requests" => "Set the resource requests of",
-        "resources-missing-limits" => "Set the resource limits of",
         "runs-as-root" => "Require a non-root user for",
         "capabilities-not-dropped" => "Drop the capabilities of",
         "seccomp-missing" => "Use the default seccomp profile for",

@@ -11,6 +11,9 @@ use super::super::{
 use crate::domain::{Container, Kind, LimitItem, Quantity, ResourceList, Text};
 
 const GIB: f64 = 1024.0 * 1024.0 * 1024.0;
+/// The smallest limits that are suggested. A multiple of a tiny request lets no program start.
+const SMALLEST_CPU: Quantity = Quantity::from_milli(500);
+const SMALLEST_MEMORY: Quantity = Quantity::whole(128 << 20);
 
 pub(super) fn find(cx: &PolicyContext<'_>) -> Vec<Finding> {
     let mut found = Vec::new();
@@ -146,13 +149,21 @@ fn no_limits(
     let mut limits = json!({});
     if lacks("memory") {
         limits["memory"] = match container.requests.get("memory") {
-            Some(request) => request.times(ratio(cx)).in_manifest().into(),
+            Some(request) => request
+                .times(ratio(cx))
+                .max(SMALLEST_MEMORY)
+                .in_manifest()
+                .into(),
             None => "512Mi".into(),
         };
     }
     if lacks("cpu") {
         limits["cpu"] = match container.requests.get("cpu") {
-            Some(request) => request.times(ratio(cx)).to_string().into(),
+            Some(request) => request
+                .times(ratio(cx))
+                .max(SMALLEST_CPU)
+                .to_string()
+                .into(),
             None => "500m".into(),
         };
     }

@@ -1,0 +1,100 @@
+//! Explains the limits that a container without any gets, and refuses those that it exceeds.
+
+use crate::{
+    domain::{
+        Quantity,
+        edit::{EditOp, FieldEdit, PathStep, Proposal},
+    },
+    insight::{
+        fix::{
+            FixInput, NoFix,
+            no_fix::undecided,
+            target::{Target, declared_object, quantity},
+            value::guess_note,
+        },
+        policy::Finding,
+    },
+};
+
+/// Proposes the limits of the rule's patch.
+pub(super) fn propose(
+    input: &FixInput<'_>,
+    target: &Target,
+    finding: &Finding,
+    edits: Vec<FieldEdit>,
+) -> Result<Proposal, NoFix> {
+    let name = finding.object.container.as_deref().unwrap_or_default();
+    let (inventory, label) = (input.inventory, target.label(name));
+    let pods = inventory.pods.in_namespace(&target.object.key.namespace);
+    let pods = pods.filter(|pod| declared_object(inventory, &pod.reference()) == target.object);
+    let pods: Vec<_> = pods.collect();
+    let (mut reason, mut notes, mut is_guess) = (Vec::new(), Vec::new(), false);
+    for (resource, limit) in edits.iter().filter_map(limit_of) {
+        let is_memory = resource == "memory";
+        let show = |amount: Quantity| match is_memory {
+            true => amount.in_manifest(),
+            false => amount.to_string(),
+        };
+        let (what, risk) = match is_memory {
+            true => ("memory", "one leak can take down the whole node"),
+            false => ("CPU", "a busy container can slow the others on its node"),
+        };
+        let usage = pods
+            .iter()
+            .filter_map(|pod| inventory.usage_of(&pod.meta.key));
+        let used = usage.map(|used| if is_memory { used.memory() } else { used.cpu() });
+        let used = used.max();
+        if let Some(used) = used.filter(|used| *used >= limit) {
+            return undecided(format!(
+                "a pod of {} uses {}, more than the usual {what} limit of {}: choose a request and a limit that cover its use, and give them with --set",
+                target.object.short(),
+                show(used),
+                show(limit)
+            ));
+        }
+        let container = target.container(name);
+        let request =
+            container.and_then(|it| quantity(&it.spec["resources"]["requests"][resource]));
+        let basis = match request {
+            Some(_) => {
+                "the request times the profile's limit-ratio, and at least the smallest limit that is proposed"
+            }
+            None => "the limit of a small workload",
+        };
+        reason.push(format!(
+            "Without a {what} limit, {risk}. {} is {basis}.",
+            show(limit)
+        ));
+        reason.extend(
+            used.map(|used| format!("Its pods were last measured at up to {}.", show(used))),
+        );
+        is_guess |= used.is_none();
+        if request.is_none() {
+            notes.push(format!(
+                "The container has no {what} request, so it will request its limit."
+            ));
+        }
+        let mut ends = pods
+            .iter()
+            .filter_map(|pod| pod.status_of(name)?.last_termination());
+        if is_memory && ends.any(|end| end.reason == "OOMKilled") {
+            notes.push(format!(
+                "{label} ran out of memory even without a limit, so a limit may get it killed more often."
+            ));
+        }
+    }
+    let summary = format!("Set the resource limits of {label}");
+    let mut proposal = target.propose(summary, reason.join(" "), edits)?;
+    proposal.notes.extend(is_guess.then(|| guess_note(&label)));
+    proposal.notes.extend(notes);
+    Ok(proposal)
+}
+
+fn limit_of(edit: &FieldEdit) -> Option<(&str, Quantity)> {
+    match (edit.path.0.last()?, &edit.op) {
+        (PathStep::Key(resource), EditOp::Set(value)) => {
+            Some((resource.as_str(), quantity(value)?))
+        }
+        _ => None,
+    }
+}
