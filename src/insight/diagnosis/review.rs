@@ -4,11 +4,16 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use super::{
     Cause, Correction, DiagnosisInput, Evidence, Facts, Runbooks,
-    engine::{context::Context, placeholders, signal::Finding},
+    engine::{
+        context::Context,
+        placeholders,
+        signal::{Finding, Signal},
+    },
     lookup::{probe_failures, settings::Settings, workloads},
     rules::{
         argocd::drift,
         network::{routes, selector, target_port},
+        pod::recurring_errors,
     },
 };
 use crate::{
@@ -45,14 +50,8 @@ impl<'a> Review<'a> {
         now: Time,
         cause: &'a Cause,
     ) -> Self {
-        let mut quoted: BTreeMap<&LogKey, Vec<&str>> = BTreeMap::new();
-        for evidence in &cause.evidence {
-            if let Some(key) = &evidence.log {
-                quoted.entry(key).or_default().push(&evidence.quote);
-            }
-        }
         let mut logs = LogBook::new();
-        for (key, lines) in quoted {
+        for (key, lines) in quoted_lines(cause) {
             logs.put(key.clone(), Ok(lines.join("\n").into()));
         }
         Self {
@@ -108,12 +107,28 @@ impl<'a> Review<'a> {
     pub fn grounds(&self, subject: &ObjectRef) -> Option<Grounds> {
         let mut cx = self.context();
         super::examine(&mut cx, &super::find(self.inventory, subject)?);
+        self.take_grounds(&mut cx).or_else(|| {
+            // The error of a running container counts because it recurs, but it is quoted once.
+            for (key, lines) in quoted_lines(self.cause) {
+                let Some(pod) = self.inventory.pods.find(&key.namespace, &key.pod) else {
+                    continue;
+                };
+                let signal = |line| Signal::line(&pod.reference(), "log:app", key, line, None);
+                let signals: Vec<Signal> = lines.into_iter().map(signal).collect();
+                recurring_errors::explain_all(&mut cx, pod, &key.container, &signals);
+            }
+            self.take_grounds(&mut cx)
+        })
+    }
+
+    /// Takes the findings, and returns the grounds of the one that shares most evidence with the cause.
+    fn take_grounds(&self, cx: &mut Context<'_>) -> Option<Grounds> {
         let is_quoted = |item: &&Evidence| {
             let mut quoted = self.cause.evidence.iter();
             quoted.any(|other| other.reference == item.reference)
         };
         let shared = |finding: &Finding| finding.evidence.iter().filter(is_quoted).count();
-        let all = cx.findings.into_iter();
+        let all = std::mem::take(&mut cx.findings).into_iter();
         let same =
             all.filter(|finding| finding.runbook == self.cause.runbook && shared(finding) > 0);
         same.max_by_key(shared).map(|finding| Grounds {
@@ -169,4 +184,15 @@ impl<'a> Review<'a> {
     pub fn has_port(&self, service: &Service, port: &str, of_endpoints: bool) -> bool {
         routes::has_port(&self.context(), service, port, of_endpoints)
     }
+}
+
+/// Returns the lines that a cause quotes from each log.
+fn quoted_lines(cause: &Cause) -> BTreeMap<&LogKey, Vec<&str>> {
+    let mut quoted: BTreeMap<&LogKey, Vec<&str>> = BTreeMap::new();
+    for evidence in &cause.evidence {
+        if let Some(key) = &evidence.log {
+            quoted.entry(key).or_default().push(&evidence.quote);
+        }
+    }
+    quoted
 }

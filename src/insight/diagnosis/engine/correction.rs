@@ -19,4 +19,6 @@ pub(crate) struct Correction {
     pub place: Place,
     pub old: String,
     pub new: String,
+    /// Whether the evidence only allows for the new word, so that the user has to choose it.
+    pub is_open: bool,
 }

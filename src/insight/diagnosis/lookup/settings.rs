@@ -15,7 +15,10 @@ use crate::{
             signal::field,
         },
         logs::error_text::has_word,
-        lookup::mounts::{self, File},
+        lookup::{
+            mounts::{self, File},
+            similar,
+        },
         spec::{
             endpoints::{self, Endpoint},
             ports,
@@ -96,7 +99,47 @@ impl Setting {
         };
         let (old, new) = (old.to_string(), new.to_string());
         let is_known = self.text.as_ref()?.contains(&old);
-        (is_known && !old.is_empty() && old != new).then_some(Correction { place, old, new })
+        (is_known && !old.is_empty() && old != new).then_some(Correction {
+            place,
+            old,
+            new,
+            is_open: false,
+        })
+    }
+
+    /// Returns the corrections of a host that names no Service: one for each Service with almost
+    /// that name, or else one to `meant`, which is open unless it has the same name.
+    pub(crate) fn corrected_host(
+        &self,
+        cx: &Context<'_>,
+        host: &str,
+        port: Option<i32>,
+        meant: &str,
+    ) -> Vec<Correction> {
+        let name = host.split('.').next().unwrap_or(host);
+        let has_port = |service: &Service| {
+            port.is_none_or(|port| service.ports.iter().any(|own| own.port == port))
+        };
+        let local = |is_close: fn(&str, &str) -> bool| -> Vec<Correction> {
+            let services = cx
+                .inventory()
+                .services
+                .in_namespace(&self.pod.key.namespace);
+            services
+                .filter(|service| is_close(name, service.meta.name()) && has_port(service))
+                .filter_map(|service| self.corrected(host, service.meta.name()))
+                .collect()
+        };
+        let close = [similar::is_typo, similar::extends].map(local);
+        let close = close.into_iter().find(|all| !all.is_empty());
+        close.unwrap_or_else(|| {
+            let is_open = meant.split('.').next() != Some(name);
+            let correction = self.corrected(host, meant);
+            Vec::from_iter(correction.map(|correction| Correction {
+                is_open,
+                ..correction
+            }))
+        })
     }
 
     /// Names the place, as in `line 4 of app.conf in ConfigMap web`.

@@ -93,12 +93,10 @@ pub(super) fn expand(input: &FixInput<'_>, cause: &Cause) -> Result<Proposal, No
         .class_name()
         .and_then(|class| input.inventory.classes.find("", class));
     let Some(class) = class.filter(|class| !class.provisioner.ends_with("/no-provisioner")) else {
-        return Err(NoFix::NotInGit {
-            place: storage_server(input, cause),
-            step: format!(
-                "no provisioner manages the volume of PVC {name}, so enlarge it or free space there"
-            ),
-        });
+        return undecided(format!(
+            "no provisioner manages the volume of PVC {name}: enlarge it or free space {}, or move its data to a larger PVC",
+            storage_server(input, cause)
+        ));
     };
     let class_name = class.meta.name();
     if !class.expandable {

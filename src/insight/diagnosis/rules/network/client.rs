@@ -166,11 +166,12 @@ fn missing(cx: &mut Context<'_>, pod: &Pod, address: &Address, key: &Key) -> boo
         let settings = Settings::of(cx, pod, container);
         let setting = settings.variable(&address.setting);
         let setting = setting.or_else(|| settings.containing(&address.host).next());
-        let correction = setting.and_then(|setting| setting.corrected(&address.host, intended));
+        let corrections = setting
+            .map(|setting| setting.corrected_host(cx, &address.host, address.port, &intended));
         cx.correct(
             causes::ADDRESS_UNKNOWN_SERVICE,
             &object,
-            Vec::from_iter(correction),
+            corrections.unwrap_or_default(),
         );
     }
     let has_backend = cx

@@ -43,6 +43,14 @@ fn explain(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) {
     service_dependency::examine(cx, pod, signal);
 }
 
+/// Looks for the cause of errors of a container that are known to go on.
+pub(crate) fn explain_all(cx: &mut Context<'_>, pod: &Pod, container: &str, signals: &[Signal]) {
+    for signal in signals {
+        explain(cx, pod, signal);
+    }
+    resolve::errors(cx, pod, container, signals);
+}
+
 fn container(cx: &mut Context<'_>, pod: &Pod, log: &RunningLog<'_>) -> bool {
     let all = log.digest.repeated.iter();
     let (ongoing, stopped): (Vec<_>, Vec<_>) = all.partition(|error| log.is_ongoing(cx, error));

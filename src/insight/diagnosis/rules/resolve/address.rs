@@ -436,12 +436,12 @@ fn unknown_name(
             .checked(format!("Service {} does not exist", key?)),
         false => Lead::new(causes::ADDRESS_DOES_NOT_RESOLVE, confidence::STRONG),
     };
-    let correction =
-        (near.as_ref()).and_then(|near| setting.corrected(host, near.split(',').next()?));
+    let meant = near.as_ref().and_then(|near| near.split(',').next());
+    let corrections = meant.map(|meant| setting.corrected_host(cx, host, port, meant));
     let hint = near.map_or_else(String::new, |near| format!("; did you mean {near}?"));
     Some(
         lead.changing(Some(setting))
-            .correcting(correction)
+            .correcting(corrections.unwrap_or_default())
             .with("host", host)
             .with("hint", hint),
     )

@@ -7,7 +7,7 @@ use crate::{
     domain::{Container, EnvValue, SecretValue, Service, secret_patterns::is_secret_name},
     insight::diagnosis::{
         causes, confidence,
-        engine::context::Context,
+        engine::{context::Context, correction::Correction},
         lookup::{
             hostnames,
             settings::{Setting, Settings, Source},
@@ -126,8 +126,16 @@ fn other_name(failure: &Failure<'_>, server: &Side<'_>, is_unknown: bool) -> Opt
         true => confidence::CONFIRMED,
         false => confidence::STRONG,
     };
+    let variable = own.filter(|own| own.text() == used);
+    let correction = variable.and_then(|own| own.corrected(used, expected));
+    let is_open = !similar::is_typo(used, expected);
+    let correction = correction.map(|correction| Correction {
+        is_open,
+        ..correction
+    });
     let lead = Lead::new(causes::LOGIN_NAME_DIFFERS, confidence)
         .changing(own)
+        .correcting(correction)
         .with("what", what)
         .with("used", used)
         .with("expected", expected)
@@ -167,6 +175,14 @@ fn passwords(
             .checked("The passwords of client and server differ".into()),
         None => Lead::new(causes::LOGIN_PASSWORD_REFUSED, confidence::STRONG),
     };
+    // A pod can refer only to a Secret of its own namespace.
+    let shared = theirs.and_then(Setting::holder).filter(|(object, _)| {
+        object.kind == "Secret" && object.key.namespace == *failure.pod.meta.namespace()
+    });
+    let lead = lead
+        .with_some("variable", own.variable())
+        .with_some("server_secret", shared.map(|(object, _)| &object.key.name))
+        .with_some("server_key", shared.map(|(_, key)| key));
     Some(with_server(lead.naming(Some(own))))
 }
 

@@ -74,6 +74,7 @@ pub(super) fn line_endings(_: &Context<'_>, failure: &Failure<'_>) -> Option<Lea
             place: Place::Key(file.object.clone(), file.key.clone(), None),
             old: "\r\n".into(),
             new: "\n".into(),
+            is_open: false,
         }])
         .quoting([field(&file.object, &path, first.escape_debug().to_string())])
         .checked(format!("{} has CRLF line endings", file.key));

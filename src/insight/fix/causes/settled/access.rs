@@ -127,7 +127,8 @@ pub(super) fn token(case: &Case<'_>) -> Option<Vec<Change>> {
     Some(vec![Change::new(summary, vec![edit])])
 }
 
-/// Corrects the name or the namespace of a binding's subject.
+/// Corrects the name or the namespace of a binding's subject. If a pod runs as that subject, adding
+/// another one is offered too.
 pub(super) fn subject(case: &Case<'_>) -> Option<Vec<Change>> {
     let (name, home) = (case.fact("service_account")?, case.fact("home")?);
     let (bound, bound_in) = (case.fact("bound")?, case.fact("bound_in")?);
@@ -149,7 +150,19 @@ pub(super) fn subject(case: &Case<'_>) -> Option<Vec<Change>> {
         case.fact("binding")?
     );
     let note = format!("ServiceAccount {bound_in}/{bound}, if it exists, loses the role.");
-    Some(vec![Change::new(summary, vec![edit]).noting(note)])
+    let mut changes = vec![Change::new(summary, vec![edit]).noting(note)];
+    let mut pods = case.inventory.pods.in_namespace(bound_in);
+    if pods.any(|pod| pod.spec.service_account_name() == bound) {
+        let subject = json!({"kind": "ServiceAccount", "name": name, "namespace": home});
+        changes.push(Change::new(
+            format!(
+                "Add ServiceAccount {home}/{name} to {}",
+                case.fact("binding")?
+            ),
+            vec![append(FieldPath::of(&["subjects"]), subject)],
+        ));
+    }
+    Some(changes)
 }
 
 /// Runs a pod as the ServiceAccount that has the permission.

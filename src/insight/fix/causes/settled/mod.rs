@@ -118,6 +118,7 @@ fn rule(runbook: &str) -> Option<Rule> {
         causes::BACKEND_SERVICE_MISSING => references::backend,
         causes::HPA_TARGET_MISSING => references::scale_target,
         causes::MISSING_CONFIG_KEY | causes::VARIABLE_OPTIONAL_SOURCE => references::key,
+        causes::LOGIN_PASSWORDS_DIFFER | causes::LOGIN_PASSWORD_REFUSED => references::password,
         causes::SUBPATH_NO_KEY | causes::DIRECTORY_MOUNTED_AS_FILE => files::sub_path,
         causes::FILE_NOT_IN_VOLUME => files::mount_singly,
         causes::FILE_NAMED_DIFFERENTLY | causes::KEY_NOT_IN_ITEMS => files::items,

@@ -156,6 +156,26 @@ pub(super) fn key(case: &Case<'_>) -> Option<Vec<Change>> {
     (keys.len() <= MAX_CHOICES).then(|| keys.iter().map(change).collect())
 }
 
+/// Offers to read a refused password from the server's Secret key. Changing the value of the
+/// client's own key may be right too.
+pub(super) fn password(case: &Case<'_>) -> Option<Vec<Change>> {
+    let (container, variable) = (case.container()?, case.fact("variable")?);
+    let (secret, key) = (case.fact("server_secret")?, case.fact("server_key")?);
+    let item = container.field(&["env"]).item("name", variable);
+    let reference = item.keys(&["valueFrom", "secretKeyRef"]);
+    let own = case.target.at(&reference).get("name").map(text)?;
+    let edits = vec![
+        set(reference.clone().keys(&["name"]), secret),
+        set(reference.keys(&["key"]), key),
+    ];
+    let label = case.target.label(container.name);
+    let summary = format!("Read {variable} of {label} from key {key} of Secret {secret}");
+    let note = format!(
+        "If the client is meant to have a password of its own, correct the value in Secret {own} instead."
+    );
+    Some(vec![Change::new(summary, edits).noting(note).open_if(true)])
+}
+
 /// A field that has a name.
 struct Reference<'m> {
     path: FieldPath,

@@ -20,11 +20,14 @@ pub(super) const fn config_map(correction: &Correction) -> Option<&ObjectRef> {
 /// Returns a change for each correction whose word the manifest has.
 pub(super) fn correct(target: &Target, corrections: &[Correction]) -> Vec<Change> {
     let all = corrections.iter();
-    all.filter_map(|correction| change(target, correction))
+    all.filter_map(|correction| Some(change(target, correction)?.open_if(correction.is_open)))
         .collect()
 }
 
-fn change(target: &Target, Correction { place, old, new }: &Correction) -> Option<Change> {
+fn change(target: &Target, correction: &Correction) -> Option<Change> {
+    let Correction {
+        place, old, new, ..
+    } = correction;
     let name = target.name();
     let (paths, line, setting) = match place {
         Place::Variable(container, variable) => {
