@@ -10,4 +10,5 @@ mod given;
 mod lab;
 mod printed;
 pub mod repository;
+mod settled;
 mod unapplied;
