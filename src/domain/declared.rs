@@ -1,5 +1,6 @@
 //! An object as a checkout declares it.
 
+use glob::{MatchOptions, Pattern};
 use serde_json::Value;
 
 /// A manifest in a checkout, with the name and namespace that it is deployed with.
@@ -29,4 +30,27 @@ impl Declared {
         let list = self.manifest.pointer(pointer).and_then(Value::as_array);
         list.map_or(&[], Vec::as_slice)
     }
+}
+
+/// Whether a Git generator in the spec of an ApplicationSet selects a directory, also one inside a
+/// matrix or a merge.
+pub(crate) fn selects_directory(spec: &Value, directory: &str) -> bool {
+    let options = MatchOptions {
+        require_literal_separator: true,
+        ..MatchOptions::new()
+    };
+    let mut generators = spec["generators"].as_array().into_iter().flatten();
+    generators.any(|generator| {
+        let entries = generator["git"]["directories"].as_array().into_iter();
+        let mut matching = entries.flatten().filter(|entry| {
+            let pattern = entry["path"]
+                .as_str()
+                .and_then(|path| Pattern::new(path).ok());
+            pattern.is_some_and(|pattern| pattern.matches_with(directory, options))
+        });
+        let is_matched = matching.clone().next().is_some();
+        (is_matched && matching.all(|entry| entry["exclude"] != true))
+            || selects_directory(&generator["matrix"], directory)
+            || selects_directory(&generator["merge"], directory)
+    })
 }

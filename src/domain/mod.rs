@@ -31,7 +31,7 @@ pub(crate) mod user_command;
 pub use argocd::app::*;
 pub use argocd::detail::*;
 pub use argocd::operation::*;
-pub(crate) use declared::Declared;
+pub(crate) use declared::{Declared, selects_directory};
 pub use deprecated::*;
 pub use format::*;
 pub use freshness::*;

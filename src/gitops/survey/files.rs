@@ -1,4 +1,4 @@
-//! Finds and parses the YAML files of a directory.
+//! Finds and parses the manifests of a directory.
 
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
@@ -14,6 +14,7 @@ use crate::{
         draft::{child, file_name, parent},
         git,
         kustomize::is_file as is_kustomization,
+        target::kind,
     },
     yaml,
 };
@@ -21,6 +22,7 @@ use crate::{
 /// The most entries that are searched outside a checkout, where the directory may be a home.
 const MAX_ENTRIES: usize = 20_000;
 const MAX_FILE_BYTES: u64 = 8 << 20;
+const EXTENSIONS: [&str; 3] = [".yaml", ".yml", ".json"];
 
 /// The YAML files of a directory, by their paths from it.
 #[derive(Default)]
@@ -40,8 +42,9 @@ pub(super) fn read(root: &Path, is_checkout: bool) -> Files {
         .map(|path| child(parent(path), "templates"))
         .collect();
     for path in &paths {
-        let is_yaml = path.ends_with(".yaml") || path.ends_with(".yml") || is_kustomization(path);
-        if !is_yaml || templates.iter().any(|dir| inside(dir, path).is_some()) {
+        let is_manifest =
+            EXTENSIONS.iter().any(|end| path.ends_with(end)) || is_kustomization(path);
+        if !is_manifest || templates.iter().any(|dir| inside(dir, path).is_some()) {
             continue;
         }
         // A symbolic link can lead out of the checkout.
@@ -58,10 +61,20 @@ pub(super) fn read(root: &Path, is_checkout: bool) -> Files {
         if text.contains("apiVersion") || is_kustomization(path) {
             let (documents, error) = yaml::documents(&text);
             files.unread.extend(error.map(|_| path.clone()));
-            files.documents.insert(path.clone(), documents);
+            let documents = documents.into_iter().flat_map(unlisted);
+            files.documents.insert(path.clone(), documents.collect());
         }
     }
     files
+}
+
+/// Returns the items of a List, or else the document.
+fn unlisted(mut document: Value) -> Vec<Value> {
+    let is_list = kind(&document).ends_with("List");
+    match document.get_mut("items") {
+        Some(Value::Array(items)) if is_list => std::mem::take(items),
+        _ => vec![document],
+    }
 }
 
 /// Returns the files that Git tracks or would track.

@@ -1,6 +1,7 @@
 //! Lists the objects that a directory declares, without running kustomize or Helm.
 
 mod files;
+mod generated;
 mod placement;
 
 use std::path::Path;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use super::inside;
+use super::{generated, inside};
 use crate::{
     domain::Declared,
     gitops::{
@@ -45,6 +45,15 @@ pub(super) fn place(documents: &BTreeMap<String, Vec<Value>>, below: &str) -> Ve
         .filter_map(|(file, documents)| Some((parent(file), documents.first()?)))
         .collect();
     let is_below = |path: &str| path == below || inside(below, path).is_some();
+    let own = documents.iter().filter(|(file, _)| is_below(file));
+    let manifests = own.clone().flat_map(|(_, documents)| documents);
+    let manifests = manifests.filter(|manifest| group(manifest) == "argoproj.io");
+    let sets = manifests
+        .clone()
+        .filter(|manifest| kind(manifest) == "ApplicationSet");
+    let generated: Vec<Value> = sets
+        .flat_map(|set| generated::applications(set, documents))
+        .collect();
     let mut walk = Walk {
         documents,
         kustomizations: kustomizations.clone(),
@@ -52,11 +61,9 @@ pub(super) fn place(documents: &BTreeMap<String, Vec<Value>>, below: &str) -> Ve
         trail: Vec::new(),
         objects: Vec::new(),
     };
-    let own = documents.iter().filter(|(file, _)| is_below(file));
-    for manifest in own.clone().flat_map(|(_, documents)| documents) {
-        if kind(manifest) == "Application" && group(manifest) == "argoproj.io" {
-            walk.application(manifest);
-        }
+    let applications = manifests.filter(|manifest| kind(manifest) == "Application");
+    for application in applications.chain(&generated) {
+        walk.application(application);
     }
     let mut included = BTreeSet::<String>::new();
     for (dir, kustomization) in kustomizations.iter().filter(|(dir, _)| is_below(dir)) {
@@ -81,11 +88,16 @@ pub(super) fn place(documents: &BTreeMap<String, Vec<Value>>, below: &str) -> Ve
 
 impl<'a> Walk<'a> {
     fn application(&mut self, application: &'a Value) {
-        let layers = Layers {
-            destination: text(&application["spec"]["destination"]["namespace"]),
-            ..Layers::default()
-        };
-        for source in AppSource::all(application) {
+        let spec = &application["spec"];
+        let sources = items(&spec["sources"]).iter().chain([&spec["source"]]);
+        for (source, written) in AppSource::all(application).into_iter().zip(sources) {
+            let kustomize = &written["kustomize"];
+            let layers = Layers {
+                namespace: text(&kustomize["namespace"]),
+                destination: text(&spec["destination"]["namespace"]),
+                prefix: text(&kustomize["namePrefix"]).to_owned(),
+                suffix: text(&kustomize["nameSuffix"]).to_owned(),
+            };
             let Some(dir) = join("", source.path()).filter(|_| !source.path().is_empty()) else {
                 continue;
             };

@@ -8,8 +8,8 @@ use super::{
     Destination, IngressOptions, MediaOptions, Scaffold, ScaffoldError, SecretOptions, Site,
     Syntax, duplicates,
     layout::NamespaceIn,
+    limit_range,
     media::Media,
-    neighbours::pod_spec,
     resources,
     storage::{Disk, Usage},
     template::{Template, render_all, template},
@@ -167,7 +167,7 @@ fn base(
         "probe_command": probe_command,
         "resources": resources::of_container(&size),
         "why": options.explanation(site, &pod)?,
-        "defaults": needs_limit_range(site, name, namespace, &mut notes).then(|| resources::of_container(&smallest)),
+        "defaults": limit_range::is_needed(site, (namespace, name), &size, &mut notes).then(|| resources::of_container(&smallest)),
         "uid": uid,
         "scc": scc.filter(|_| site.is_openshift()),
         "env": options.variables()?,
@@ -183,6 +183,7 @@ fn base(
         files: render_all(&TEMPLATES, &values)?,
         notes,
         steps: secrets.sealing_steps(site, namespace, &format!("apps/{name}/base")),
+        added_by_steps: secrets.sealed_secrets(),
         request: Some(WorkloadRequest {
             count: options.replicas,
             size: pod,
@@ -327,37 +328,4 @@ fn check_image(site: Site<'_>, origin: &'static str, image: &str) -> Result<(), 
         });
     }
     Ok(())
-}
-
-/// Whether the application brings a LimitRange. It would put limits on pods that already run in the
-/// namespace, so there is none if the namespace is in use.
-fn needs_limit_range(site: Site<'_>, name: &str, namespace: &str, notes: &mut Vec<String>) -> bool {
-    let mut neighbours = (site.checkout.iter()).filter(|object| object.namespace == namespace);
-    let declared = neighbours
-        .clone()
-        .find(|object| object.kind() == "LimitRange");
-    let declared = declared.map(|range| (range.name.as_str(), range.file.as_str()));
-    let live = site.inventory.limit_ranges.in_namespace(namespace).next();
-    if let Some((range, source)) =
-        declared.or(live.map(|range| (&**range.meta.name(), "the cluster")))
-    {
-        notes.push(format!(
-            "LimitRange {range}: from {source}. It applies to {namespace}, so no other is written."
-        ));
-        return false;
-    }
-    let is_in_use = site.inventory.pods.in_namespace(namespace).next().is_some()
-        || neighbours.any(|object| {
-            pod_spec(&object.manifest).is_some() || object.kind() == "VirtualMachine"
-        });
-    if is_in_use {
-        notes.push(format!(
-            "There is no LimitRange, because it would also limit the pods that run in {namespace}."
-        ));
-    } else if namespace != name {
-        notes.push(format!(
-            "The LimitRange gives default limits to every pod in {namespace}."
-        ));
-    }
-    !is_in_use
 }

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 use super::{
-    NewFile, ScaffoldError, Site,
+    NewFile, ScaffoldError, Site, kinds,
     neighbours::{items, text},
 };
 use crate::{
@@ -13,20 +13,6 @@ use crate::{
 
 /// The most duplicates that an error lists.
 const MAX_LISTED: usize = 5;
-/// The kinds without a namespace that `new` or a chart commonly writes.
-const CLUSTER_SCOPED: [&str; 11] = [
-    "APIService",
-    "ClusterRole",
-    "ClusterRoleBinding",
-    "CustomResourceDefinition",
-    "IngressClass",
-    "MutatingWebhookConfiguration",
-    "Namespace",
-    "PersistentVolume",
-    "PriorityClass",
-    "StorageClass",
-    "ValidatingWebhookConfiguration",
-];
 
 /// Parses the objects in the files.
 pub(super) fn objects_in(files: &[NewFile]) -> Result<Vec<Value>, ScaffoldError> {
@@ -65,7 +51,9 @@ pub(super) fn refuse(
         } in same_name
         {
             // An Application without a namespace goes where the others are.
-            if CLUSTER_SCOPED.contains(&kind) || (kind == "Application" && other.is_empty()) {
+            if !kinds::of(site, objects, object).namespaced
+                || (kind == "Application" && other.is_empty())
+            {
                 found.push(format!("{kind} {name} in {file}"));
             } else if other == namespace {
                 found.push(format!("{kind} {namespace}/{name} in {file}"));

@@ -1,12 +1,13 @@
 //! The layout in the repository: a base, an overlay and the Argo CD Application.
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::{
     NewFile, Scaffold, ScaffoldError, Site, Syntax, duplicates,
-    permissions::{self, OPENSHIFT_GITOPS},
+    permissions::{self, LabelIn, Missing, OPENSHIFT_GITOPS},
     template::template,
 };
+use crate::domain::selects_directory;
 
 /// The folder of the Applications, unless the checkout has another.
 const APPLICATIONS: &str = "argocd-apps";
@@ -70,29 +71,21 @@ impl Destination {
             None => site.argocd_namespace(&mut scaffold.notes),
         };
         let mut objects = duplicates::objects_in(&scaffold.files)?;
+        objects.append(&mut scaffold.added_by_steps);
         let base_files = scaffold.files.len();
-        if argocd_namespace == OPENSHIFT_GITOPS {
-            let grant = permissions::grant(name, &objects, &mut scaffold.notes)?;
-            scaffold.files.extend(grant);
-        }
+        let missing = match argocd_namespace {
+            OPENSHIFT_GITOPS => Missing::among(site, &objects, namespace, &mut scaffold.notes),
+            _ => Missing::default(),
+        };
+        let is_server_side = uses_server_side_apply(&objects, &missing, &mut scaffold.notes);
+        let role = missing.for_base((namespace, name), is_server_side, &mut scaffold.notes)?;
+        scaffold.files.extend(role);
         let (in_overlay, in_base, overlay_files) = match namespace_in {
             NamespaceIn::Overlay => (Some(namespace), None, Vec::new()),
             NamespaceIn::Base(files) => (None, Some(namespace), files),
             NamespaceIn::Application => (None, None, Vec::new()),
         };
-        let is_large = (objects.iter()).any(|one| one.to_string().len() > MAX_ANNOTATION_BYTES);
-        if is_large {
-            let note = "The Application uses server-side apply, because an object is over 256 KiB.";
-            scaffold.notes.push(note.into());
-        }
-        let has_own_namespace = (objects.iter())
-            .any(|one| one["kind"] == "Namespace" && one["metadata"]["name"] == namespace);
-        let labels = permissions::labels_namespace(site, namespace, argocd_namespace, scaffold);
-        if labels && has_own_namespace {
-            scaffold.notes.push(format!(
-                "The manifests include Namespace {namespace}, which can replace the Application's managed-by label."
-            ));
-        }
+        let label = permissions::label(site, &objects, (namespace, argocd_namespace), scaffold);
         let paths = |files: &[NewFile]| files.iter().map(|file| file.path.clone()).collect();
         let resources: [Vec<String>; 2] = [paths(&scaffold.files), paths(&overlay_files)];
         let values = json!({
@@ -101,8 +94,9 @@ impl Destination {
             "base": {"namespace": in_base, "resources": resources[0]},
             "overlay": {"namespace": in_overlay, "resources": resources[1]},
             "argocd_namespace": argocd_namespace,
-            "labels_namespace": labels,
-            "server_side": is_large,
+            "labels_namespace": label == LabelIn::Application,
+            "patches_namespace": label == LabelIn::Overlay,
+            "server_side": is_server_side,
             "project": self.project,
             "repository": self.repository,
             "revision": self.revision,
@@ -129,8 +123,12 @@ impl Destination {
             let text = template.render(&values)?;
             scaffold.files.push(NewFile { path, text });
         }
+        missing.add_for_admin(name, folder, scaffold)?;
         objects.extend(duplicates::objects_in(&scaffold.files[base_files..])?);
         duplicates::refuse(site, &objects, namespace, &mut scaffold.notes)?;
+        let top = format!("{}/", self.subdirectory);
+        let directories = [folder, overlay.as_str()].map(|dir| format!("{top}{dir}"));
+        note_generators(site, &directories, &application, &mut scaffold.notes);
         if (site.inventory.apps.iter()).any(|app| **app.meta.name() == **name) {
             scaffold.notes.push(format!(
                 "An Application named {name} exists in the cluster. Syncing {application} can replace it and prune its objects."
@@ -144,6 +142,45 @@ impl Destination {
         ]);
         scaffold.applications = applications.to_owned();
         Ok(())
+    }
+}
+
+/// Whether the Application needs server-side apply. Adds a note with the reason.
+fn uses_server_side_apply(
+    objects: &[Value],
+    missing: &Missing<'_>,
+    notes: &mut Vec<String>,
+) -> bool {
+    let reason = if (objects.iter()).any(|one| one.to_string().len() > MAX_ANNOTATION_BYTES) {
+        "an object is over 256 KiB"
+    } else if missing.needs_admin() {
+        "that lets a role limit by name what Argo CD creates"
+    } else {
+        return false;
+    };
+    notes.push(format!(
+        "The Application uses server-side apply, because {reason}."
+    ));
+    true
+}
+
+/// Adds a note for each ApplicationSet that generates an Application for one of the new directories.
+fn note_generators(
+    site: Site<'_>,
+    directories: &[String],
+    application: &str,
+    notes: &mut Vec<String>,
+) {
+    for set in site.declared("ApplicationSet") {
+        let mut directories = directories.iter().map(|dir| dir.trim_start_matches('/'));
+        if let Some(directory) =
+            directories.find(|dir| selects_directory(&set.manifest["spec"], dir))
+        {
+            notes.push(format!(
+                "ApplicationSet {} in {} generates an Application for {directory}. Exclude that directory there, or delete {application}: two Applications would share the objects.",
+                set.name, set.file
+            ));
+        }
     }
 }
 

@@ -7,8 +7,10 @@ mod app;
 mod duplicates;
 mod error;
 mod ingress;
+mod kinds;
 mod layout;
 mod library;
+mod limit_range;
 mod media;
 mod neighbours;
 mod network;
@@ -51,6 +53,8 @@ pub(crate) struct Scaffold {
     pub notes: Vec<String>,
     /// Shell commands that deploy the files, to be run in their directory.
     pub steps: Vec<String>,
+    /// The objects that the steps add to the files, with their kinds and names only.
+    pub added_by_steps: Vec<serde_json::Value>,
     /// The resources that it will request, if they are known.
     pub request: Option<WorkloadRequest>,
     /// The folder that the Application is written to.

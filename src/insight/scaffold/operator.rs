@@ -199,7 +199,8 @@ impl Hydration<'_> {
             if error.is_some() {
                 return Err(ScaffoldError::Chart("its output is not YAML"));
             }
-            let mut is_kept = objects.iter().any(Value::is_object);
+            // Helm can print the name and the digest of a chart that it pulls.
+            let mut is_kept = objects.iter().any(|object| object["kind"].is_string());
             for object in &objects {
                 is_kept &= review(site, object, &mut scaffold.notes)?;
             }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde::Serialize;
+use serde_json::{Value, json};
 
 use super::{ScaffoldError, Site, Syntax, neighbours::origin};
 
@@ -112,6 +113,15 @@ fn usual_store<'a>(site: Site<'a>, namespace: &str, notes: &mut Vec<String>) -> 
 }
 
 impl Secrets<'_> {
+    /// Returns the SealedSecrets that [`Self::sealing_steps`] create, without their data.
+    pub(super) fn sealed_secrets(&self) -> Vec<Value> {
+        let sealed = self.all.iter().filter(|_| self.store.is_none());
+        let objects = sealed.map(|Secret { name, .. }| {
+            json!({"apiVersion": "bitnami.com/v1alpha1", "kind": "SealedSecret", "metadata": {"name": name}})
+        });
+        objects.collect()
+    }
+
     /// Returns the commands that seal the Secrets into the base. The plain Secret exists only in the
     /// pipe. All names have been validated, so none needs quoting.
     pub(super) fn sealing_steps(&self, site: Site<'_>, namespace: &str, base: &str) -> Vec<String> {

@@ -77,7 +77,7 @@ pub(crate) fn vm(
     let namespace_in = match values["clone"]["namespace"].as_str() {
         Some(source) if source != namespace.as_str() => {
             notes.push(format!(
-                "A Role in {source} lets the default ServiceAccount of {namespace} clone the PVCs there."
+                "A Role in {source} lets the default ServiceAccount of {namespace} clone that PVC, and no other. Argo CD applies the Role."
             ));
             NamespaceIn::Base(render_all(&[template!("vm", "clone-permission")], &values)?)
         }

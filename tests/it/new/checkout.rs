@@ -32,18 +32,8 @@ metadata: {name: old}
 spec: {template: {spec: {networks: [{name: a, multus: {networkName: vlan}}], domain: {devices: {interfaces: [{name: a, bridge: {}}]}}}}}
 ";
 
-fn with_files(files: &[(&str, &str)]) -> Home {
-    let home = Home::new();
-    for (path, text) in files {
-        let path = home.checkout().join(path);
-        fs::create_dir_all(path.parent().unwrap()).unwrap();
-        fs::write(path, text).unwrap();
-    }
-    home
-}
-
 fn with_neighbours() -> Home {
-    with_files(&[
+    Home::with_files(&[
         ("den/base/all.yaml", SHARED),
         ("den/base/kustomization.yaml", "resources: [all.yaml]"),
         (
@@ -106,13 +96,14 @@ fn a_vm_gets_the_network_of_its_neighbours_and_may_clone() {
     );
     let role = home.object("apps/vms/dev/overlays/prod/clone-permission.yaml");
     assert_eq!(role["metadata"]["namespace"], "images");
+    assert_eq!(role["rules"][0]["resourceNames"][0], "base");
     assert!(home.object("apps/vms/dev/overlays/prod/kustomization.yaml")["namespace"].is_null());
 }
 
 #[test]
 fn an_external_secret_has_the_version_of_the_cluster() {
     let store = r#"{"apiVersion": "external-secrets.io/v1beta1", "kind": "ClusterSecretStore", "metadata": {"name": "safe"}}"#;
-    let home = with_files(&[("dump.json", store)]);
+    let home = Home::with_files(&[("dump.json", store)]);
     home.run(&format!("new app web --secret KEY --dump dump.json {APP}"));
     let secret = home.object("apps/web/base/externalsecret.yaml");
     assert_eq!(secret["apiVersion"], "external-secrets.io/v1beta1");
@@ -128,7 +119,7 @@ fn an_operator_is_rendered_without_secrets_or_a_fixed_uid() {
         "apiVersion: apiextensions.k8s.io/v1\nkind: CustomResourceDefinition\nmetadata:\n  name: a.example.com\nspec:\n  group: {}\n",
         "x".repeat(300_000)
     );
-    let home = with_files(&[
+    let home = Home::with_files(&[
         (
             "chart/Chart.yaml",
             "{apiVersion: v2, name: a, version: 1.0.0}",
@@ -159,4 +150,69 @@ fn an_operator_is_rendered_without_secrets_or_a_fixed_uid() {
     );
     let policy = &home.object("argocd-apps/op.yaml")["spec"]["syncPolicy"];
     assert_eq!(policy["syncOptions"][1], "ServerSideApply=true");
+}
+
+#[test]
+fn a_limit_range_is_reused_and_checked_against_the_size() {
+    let range = r#"{"apiVersion": "v1", "kind": "List", "items": [{"apiVersion": "v1", "kind": "LimitRange",
+        "metadata": {"name": "tight", "namespace": "den"}, "spec": {"limits": [{"type": "Container", "max": {"cpu": 1}}]}}]}"#;
+    let home = Home::with_files(&[("den.json", range)]);
+    let text = home.run(&format!("new app small -n den {APP}"));
+    assert!(
+        text.contains("LimitRange tight: from den.json") && !text.contains("reject"),
+        "{text}"
+    );
+    assert!(
+        !home
+            .checkout()
+            .join("apps/small/base/limitrange.yaml")
+            .exists()
+    );
+    let text = home.run(&format!("new app wide -n den --size medium {APP}"));
+    assert!(
+        text.contains("the cpu limit is above the maximum"),
+        "{text}"
+    );
+}
+
+#[test]
+fn the_namespace_of_a_manifest_comes_from_its_application_or_application_set() {
+    let set = "
+apiVersion: argoproj.io/v1alpha1
+kind: ApplicationSet
+metadata: {name: all}
+spec:
+  generators: [{git: {directories: [{path: 'apps/*'}, {path: apps/off, exclude: true}]}}]
+  template:
+    spec: {source: {path: '{{ .path.path }}'}, destination: {namespace: 'team-{{ .path.basename }}'}}
+---
+apiVersion: argoproj.io/v1alpha1
+kind: Application
+metadata: {name: other}
+spec: {source: {path: other, kustomize: {namespace: attic, namePrefix: old-}}, destination: {namespace: charts}}";
+    let service = "{apiVersion: v1, kind: Service, metadata: {name: door}}";
+    let home = Home::with_files(&[
+        ("root.yaml", set),
+        ("apps/red/service.yaml", service),
+        ("other/service.yaml", service),
+        ("other/kustomization.yaml", "resources: [service.yaml]"),
+    ]);
+    for (arguments, duplicate) in [
+        (
+            "door -n team-red",
+            "Service team-red/door in apps/red/service.yaml",
+        ),
+        (
+            "old-door -n attic",
+            "Service attic/old-door in other/service.yaml",
+        ),
+    ] {
+        let error = home.refused(&format!("new app {arguments} {APP}"), 1);
+        assert!(error.contains(duplicate), "{error}");
+    }
+    let text = home.run(&format!("new app door -n charts {APP}"));
+    assert!(text.contains("ApplicationSet all in root.yaml"), "{text}");
+    assert!(text.contains("There is no LimitRange"), "{text}");
+    let text = home.run(&format!("new app off {APP}"));
+    assert!(!text.contains("ApplicationSet"), "{text}");
 }

@@ -4,6 +4,7 @@ mod app;
 pub mod cases;
 mod checkout;
 mod files;
+mod permissions;
 mod policy;
 mod vm;
 
@@ -29,6 +30,17 @@ impl Home {
         fs::write(home.0.path().join("key.pub"), format!("{PUBLIC_KEY}\n")).unwrap();
         let dump = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/dump");
         std::os::unix::fs::symlink(dump, home.0.path().join("dump")).unwrap();
+        home
+    }
+
+    /// Creates a home with these files, whose paths are relative to the checkout.
+    pub fn with_files(files: &[(&str, &str)]) -> Self {
+        let home = Self::new();
+        for (path, text) in files {
+            let path = home.checkout().join(path);
+            fs::create_dir_all(path.parent().unwrap()).unwrap();
+            fs::write(path, text).unwrap();
+        }
         home
     }
 

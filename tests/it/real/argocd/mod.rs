@@ -5,6 +5,7 @@ mod app;
 mod charts;
 mod console;
 mod fix;
+mod new;
 mod observer;
 mod push;
 mod server;
