@@ -170,6 +170,20 @@ fn a_misspelt_key_is_corrected_and_other_keys_are_choices() {
     chosen.assert_changes(&[(&key, json!("verbosity"))], 1);
 }
 
+#[test]
+fn the_keys_of_a_secret_that_was_not_read_are_not_guessed() {
+    let source = json!({"secretKeyRef": {"name": "login", "key": "API_TOKEN"}});
+    let message = "couldn't find key API_TOKEN in Secret shop/login";
+    let waiting = json!({"reason": "CreateContainerConfigError", "message": message});
+    let cluster = Cluster::healthy()
+        .container(
+            "web",
+            json!({"env": [{"name": "TOKEN", "valueFrom": source}]}),
+        )
+        .status("web", json!({"state": {"waiting": waiting}}));
+    deploy!(cluster, "Deployment/web").assert_no_fix(&WEB, "with --read-secrets");
+}
+
 fn missing_account(existing: &str) -> Cluster {
     let message = r#"Error creating: pods "web-1-" is forbidden: error looking up service account shop/storefrnt: serviceaccount "storefrnt" not found"#;
     let none = json!({"status": {"replicas": 0, "readyReplicas": 0}});
@@ -303,7 +317,7 @@ fn replicas_leave_git_only_if_an_autoscaler_fights_self_heal() {
 
 #[test]
 fn a_target_port_that_nothing_probes_is_a_possible_fix() {
-    let port = json!({"spec": {"ports": [{"name": "http", "port": 80, "targetPort": 3000}]}});
+    let port = json!({"spec": {"ports": [{"port": 80, "targetPort": 3000}]}});
     let cluster = Cluster::healthy()
         .container("web", json!({"readinessProbe": null}))
         .patch("Service", "web", port);

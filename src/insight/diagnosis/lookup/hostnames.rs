@@ -25,7 +25,7 @@ static RESOLUTION_ERROR: LazyLock<LazyRegex> = LazyLock::new(|| {
 });
 /// Matches resolution errors about things other than hosts, such as modules or placeholders.
 static NON_HOST_RESOLUTION: LazyLock<LazyRegex> = LazyLock::new(|| {
-    LazyRegex::new(r"(?i)resolve[^\n]{0,20} (placeholder|module|dependenc|propert|symbol|type|reference|plugin|import|variable|class|view|bean|method|path|package|conflict|expression|template|parameter)".into())
+    LazyRegex::new(r"(?i)resolve[^\n]{0,20} (placeholder|module|dependenc|propert|symbol|type|reference|plugin|import|variable|class|view|bean|method|path|package|conflict|expression|template|parameter)|look ?up (the |effective |local )*(user|group) id".into())
 });
 /// Matches anything that looks like a host name.
 static HOSTS: LazyLock<Option<Regex>> =

@@ -538,3 +538,13 @@ fn a_timeout_after_connecting_is_not_blamed_on_the_address() {
     let cause = expect(&cluster, "answer-too-slow", "Deployment/web", "api:80");
     assert!(cause.fix.summary.contains("read_timeout 2s"), "{cause:#?}");
 }
+
+#[test]
+fn a_failed_lookup_of_a_user_is_no_dns_error() {
+    let cluster = crash("setup: could not look up effective user ID 1200: user does not exist\n");
+    let causes = cluster.diagnose("Pod", "web-1-a").causes;
+    assert!(
+        causes.iter().all(|cause| cause.id != "service-not-found"),
+        "{causes:#?}"
+    );
+}

@@ -102,7 +102,10 @@ pub(super) fn workload(inventory: &Inventory, cause: &Cause) -> Option<ObjectRef
     if cause.runbook == causes::SELFHEAL_DRIFT {
         return replicas::scaled_workload(cause);
     }
-    let is_referred_to = matches!(&*cause.object.kind, "ConfigMap" | "Secret");
+    let is_referred_to = matches!(
+        &*cause.object.kind,
+        "ConfigMap" | "Secret" | "ServiceAccount"
+    );
     let quoted = cause.evidence.iter().map(|evidence| &evidence.object);
     let mut objects = std::iter::once(&cause.object).chain(quoted.filter(|_| is_referred_to));
     let found = objects.find(|object| WITH_PODS.contains(&&*object.kind))?;
@@ -183,7 +186,10 @@ pub(super) fn propose(
         target: &target,
     };
     let changes = match rule {
-        Some(rule) => rule(&case)?,
+        Some(rule) => match rule(&case) {
+            Some(changes) => changes,
+            None => return references::unread_keys(&case).map(Err),
+        },
         None => words::correct(&target, &corrections),
     };
     (!changes.is_empty()).then(|| offer(&case, changes))

@@ -7,7 +7,10 @@ use crate::{
     domain::{Key, ObjectRef, edit::FieldPath},
     insight::{
         diagnosis::is_typo,
-        fix::target::{set, text},
+        fix::{
+            NoFix,
+            target::{set, text},
+        },
     },
 };
 
@@ -154,6 +157,17 @@ pub(super) fn key(case: &Case<'_>) -> Option<Vec<Change>> {
         Change::new(summary, edits).open_if(!has_near)
     };
     (keys.len() <= MAX_CHOICES).then(|| keys.iter().map(change).collect())
+}
+
+/// Says how to get a fix for a key that is missing from a Secret whose keys were not read.
+pub(super) fn unread_keys(case: &Case<'_>) -> Option<NoFix> {
+    let missing = case.fact("key")?;
+    let all = references(case, &[("secretKeyRef", "key")], missing);
+    let mut names = all.iter().map(|found| &found.mapping["name"]);
+    let secret = text(names.find(|name| keys_of(case, true, name).is_none())?);
+    Some(NoFix::Undecided(format!(
+        "the keys of Secret {secret} were not read: look for one like {missing} with --read-secrets, or add that key to the Secret"
+    )))
 }
 
 /// Offers to read a refused password from the server's Secret key. Changing the value of the
