@@ -43,7 +43,7 @@ pub(crate) use checkouts::Checkouts;
 pub(crate) use diff::inspect;
 pub(crate) use error::SourceError;
 pub(crate) use git::GitError;
-pub(crate) use helm::ChartCache;
+pub(crate) use helm::{CacheMode, ChartCache};
 pub(crate) use hydrate::{HelmError, run_helm};
 pub(crate) use manifest_file::ManifestFile;
 pub(crate) use overlays::Overlays;

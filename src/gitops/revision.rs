@@ -17,7 +17,9 @@ use super::{
     draft::Draft,
     error::SourceError,
     git,
-    kustomize::{self, Inputs, RENDERERS},
+    helm::{CacheMode, Chart, ChartCache},
+    kustomize::RENDERERS,
+    origin::Origin,
     remote::same_repository,
     source::{self, untraceable},
     target::{items, text},
@@ -63,16 +65,26 @@ pub(crate) struct Revisions<'a> {
     root: &'a Path,
     branch: &'a Branch,
     head: &'a str,
+    charts: ChartCache,
     copies: BTreeMap<String, TempDir>,
 }
 
 impl<'a> Revisions<'a> {
-    /// Prepares to render the commit `head`, to which `branch` is about to move.
-    pub(crate) const fn new(root: &'a Path, branch: &'a Branch, head: &'a str) -> Self {
+    /// Prepares to render the commit `head`, to which `branch` is about to move. No chart is pulled.
+    pub(crate) const fn new(
+        root: &'a Path,
+        branch: &'a Branch,
+        head: &'a str,
+        chart_cache: Option<PathBuf>,
+    ) -> Self {
         Self {
             root,
             branch,
             head,
+            charts: ChartCache {
+                dir: chart_cache,
+                mode: CacheMode::Pinned,
+            },
             copies: BTreeMap::new(),
         }
     }
@@ -95,10 +107,12 @@ impl<'a> Revisions<'a> {
         let names = ["diff", "--name-only", "--no-renames", "-z"];
         let changed = git::run(self.root, &[&names[..], &[compared, head, "--"]].concat())?;
         let changed: Vec<&str> = changed.split_terminator('\0').collect();
-        let draft = Draft::new(Checkout::at(&self.copy(head)?), Some(application));
+        let root = self.copy(head)?;
+        let checkouts = self.checkouts(&root, &sources);
         let may_differ = |source: &AppSource| {
             if self.is_followed(source) {
-                !source.is_reference_only() && may_read(&draft, source, &changed)
+                let draft = checkouts.draft(Checkout::at(&root), application);
+                !source.is_reference_only() && may_read(&checkouts, draft, source, &changed)
             } else {
                 may_borrow(source, &changed)
             }
@@ -126,23 +140,20 @@ impl<'a> Revisions<'a> {
         sources: &[AppSource],
         commit: &str,
     ) -> Result<Vec<Value>, SourceError> {
-        if let Some(other) = sources.iter().find(|source| !self.is_followed(source)) {
+        let mut in_git = sources.iter().filter(|source| source.chart().is_none());
+        if let Some(other) = in_git.find(|source| !self.is_followed(source)) {
             return Err(untraceable(other, "it is not on the pushed branch"));
         }
         let root = self.copy(commit)?;
-        let checkouts = Checkouts {
-            explicit: None,
-            configured: sources
-                .iter()
-                .map(|source| (source.repository(), root.clone()))
-                .collect(),
-            ..Checkouts::default()
-        };
+        let checkouts = self.checkouts(&root, sources);
         let mut objects = Vec::new();
         for source in sources.iter().filter(|source| !source.is_reference_only()) {
-            let draft = Draft::new(Checkout::at(&root), Some(application));
+            let draft = checkouts.draft(Checkout::at(&root), application);
             let parameters = source::parameter_file(&draft, source);
-            let origin = source::open(&checkouts, draft, source)?;
+            let origin = match source.chart() {
+                Some(_) => Chart::open_remote(&checkouts, application, source)?,
+                None => source::open(&checkouts, draft, source)?,
+            };
             let rendering = origin.source.render(&origin.draft, &RENDERERS)?;
             // only charts are rendered with that file
             let parameters = parameters.filter(|_| !rendering.tool.starts_with("helm"));
@@ -152,6 +163,19 @@ impl<'a> Revisions<'a> {
             objects.extend(rendering.objects);
         }
         Ok(objects)
+    }
+
+    /// Takes `root` as the checkout of each source that follows the branch. No plugin is known, because
+    /// what the configuration declares for one is an approximation.
+    fn checkouts(&self, root: &Path, sources: &[AppSource]) -> Checkouts {
+        let followed = sources.iter().filter(|source| self.is_followed(source));
+        Checkouts {
+            configured: followed
+                .map(|source| (source.repository(), root.into()))
+                .collect(),
+            charts: self.charts.clone(),
+            ..Checkouts::default()
+        }
     }
 
     /// Returns a directory with the files of a commit.
@@ -181,25 +205,18 @@ fn check_out(root: &Path, commit: &str) -> Result<TempDir, SourceError> {
     Ok(copy)
 }
 
-/// Whether a source in the repository may read one of the changed files. Only a kustomization lists
-/// its files without being rendered.
-fn may_read(draft: &Draft, source: &AppSource, changed: &[&str]) -> bool {
-    let has_other_tool = ["plugin", "helm", "directory"].map(|tool| source.spec[tool].is_object());
-    let overrides = source.field.clone().keys(&["kustomize"]);
-    let dir = draft.resolve("", source.path()).ok();
-    let dir = dir.filter(|dir| kustomize::file_in(draft, dir).is_some());
-    let inputs = dir.and_then(|dir| Inputs::of(draft, &dir, Some(&overrides)).ok());
-    let inputs = inputs.filter(|inputs| inputs.unread.is_empty() && inputs.charts.is_empty());
-    let Some(inputs) = inputs.filter(|_| !has_other_tool.contains(&true)) else {
+/// Whether a source in the repository may read one of the changed files.
+fn may_read(checkouts: &Checkouts, draft: Draft, source: &AppSource, changed: &[&str]) -> bool {
+    let Ok(Origin { draft, source, .. }) = source::open(checkouts, draft, source) else {
         return true;
     };
-    let links = draft.links();
-    changed.iter().any(|file| {
-        let is_below = |dir: &String| Path::new(file).starts_with(dir);
-        inputs.files.contains(*file)
-            || links.contains_key(*file)
-            || inputs.dirs.iter().any(is_below)
-    })
+    let Some(paths) = source.inputs(&draft) else {
+        return true;
+    };
+    let is_read = |file: &&str| paths.iter().any(|path| Path::new(file).starts_with(path));
+    // A link may lie on the way to any of the paths.
+    let is_link = |file: &&str| draft.on_disk(file).is_symlink();
+    changed.iter().any(|file| is_read(file) || is_link(file))
 }
 
 /// Whether a source outside the branch may take one of the changed files from another source.

@@ -47,6 +47,10 @@ pub(super) trait Source {
     /// Names the parts that are not read, such as remote bases.
     fn unread(&self, draft: &Draft) -> Vec<String>;
 
+    /// Returns the files and directories of the checkout that decide its output, if only they do and
+    /// that is known without rendering it.
+    fn inputs(&self, draft: &Draft) -> Option<Vec<String>>;
+
     /// If it has a chart that cannot be rendered, returns the target as that chart's output.
     fn stand_in(&self, draft: &Draft, target: &Target<'_>) -> Option<StandIn>;
 

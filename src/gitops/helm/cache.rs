@@ -78,8 +78,19 @@ impl fmt::Display for Remote {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ChartCache {
     pub dir: Option<PathBuf>,
-    /// Whether the user has agreed that charts are pulled.
-    pub may_fetch: bool,
+    pub mode: CacheMode,
+}
+
+/// Which charts a cache provides.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum CacheMode {
+    /// Only those that it has and that cannot be outdated.
+    Pinned,
+    /// Those that it has.
+    #[default]
+    Cached,
+    /// Any: the user has agreed that charts are pulled.
+    Fetch,
 }
 
 impl ChartCache {

@@ -2,7 +2,10 @@
 
 use serde_json::{Value, json};
 
-use super::{cache::Remote, entry};
+use super::{
+    cache::{CacheMode, Remote},
+    entry,
+};
 use crate::{
     domain::edit::FieldPath,
     gitops::{
@@ -87,7 +90,8 @@ impl Chart {
             remote(text(&source.spec["targetRevision"])),
             remote(&source.synced),
         );
-        let remote = if declared.is_pinned() || !synced.is_pinned() {
+        let is_exact = checkouts.charts.mode == CacheMode::Pinned;
+        let remote = if declared.is_pinned() || !synced.is_pinned() || is_exact {
             declared
         } else {
             synced

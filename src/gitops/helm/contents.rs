@@ -1,6 +1,6 @@
 //! The files of a chart and of its dependencies.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, path::PathBuf};
 
 use serde_json::Value;
 
@@ -21,15 +21,44 @@ pub(super) struct Contents {
     pub files: BTreeMap<String, String>,
     /// The charts that come from the cache.
     pub cached: Vec<Remote>,
+    /// The directories that were read, as paths like those of `files`.
+    dirs: Vec<String>,
 }
 
 impl Chart {
     pub(super) fn contents(&self, draft: &Draft) -> Result<Contents, SourceError> {
+        self.walk(draft, |chart| draft.helm.require(chart).map(Some))
+    }
+
+    /// Returns the files and directories of the checkout that decide the output. It needs no cached
+    /// chart. Returns `None` if anything else may change the output, such as a version range.
+    pub(in crate::gitops) fn paths(&self, draft: &Draft) -> Option<Vec<String>> {
+        let contents = self.walk(draft, |_| Ok(None)).ok()?;
+        let may_be_missing = self.option(draft, "ignoreMissingValueFiles").ok()?.1 == true;
+        if may_be_missing || !contents.cached.iter().all(Remote::is_pinned) {
+            return None;
+        }
+        let parameters = self.file_parameters.iter().map(|(_, file)| file);
+        let values = self.files.iter().chain(parameters);
+        let mut paths: Vec<String> = values.map(|values| values.file.clone()).collect();
+        paths.extend(contents.dirs);
+        paths.extend(contents.files.into_values());
+        Some(paths)
+    }
+
+    /// Lists the chart. `locate` returns the directory of a remote chart, or `None` to skip it.
+    fn walk(
+        &self,
+        draft: &Draft,
+        locate: impl Fn(&Remote) -> Result<Option<PathBuf>, SourceError>,
+    ) -> Result<Contents, SourceError> {
         let home = self.checkout.as_ref().unwrap_or(draft);
         let mut contents = Contents::default();
         if let Some(chart) = &self.remote {
-            draft.helm.require(chart)?;
             contents.cached.push(chart.clone());
+            if locate(chart)?.is_none() {
+                return Ok(contents);
+            }
         }
         let mut pending = vec![(String::new(), self.dir.clone())];
         while let Some((inside, path)) = pending.pop() {
@@ -40,6 +69,7 @@ impl Chart {
             if inside.matches('/').count() > MAX_DEPTH {
                 return Err(self.untraceable(format!("{path} contains itself")));
             }
+            contents.dirs.push(path.clone());
             for entry in home.entries(&path)? {
                 pending.push((child(&inside, &entry), home.resolve(&path, &entry)?));
             }
@@ -62,8 +92,9 @@ impl Chart {
                     None => {
                         let version = locked_version(home, &path, &dependency);
                         let chart = Remote::new(text(repository), name, &version);
-                        let dir = draft.helm.require(&chart)?;
+                        let dir = locate(&chart)?;
                         contents.cached.push(chart);
+                        let Some(dir) = dir else { continue };
                         dir.to_string_lossy().into()
                     }
                 };

@@ -9,6 +9,8 @@ mod contents;
 mod entry;
 mod keys;
 mod render;
+#[cfg(test)]
+mod revision_tests;
 mod stand_in;
 #[cfg(test)]
 mod tests;
@@ -17,7 +19,7 @@ mod workspace;
 
 use serde_json::Value;
 
-pub(crate) use self::cache::ChartCache;
+pub(crate) use self::cache::{CacheMode, ChartCache};
 use self::render::TOOL;
 pub(super) use self::{chart::Chart, stand_in::StandIn, workspace::Workspace};
 use super::{
@@ -111,6 +113,10 @@ impl Source for Chart {
 
     fn unread(&self, _: &Draft) -> Vec<String> {
         vec![format!("{TOOL} runs without the cluster")]
+    }
+
+    fn inputs(&self, draft: &Draft) -> Option<Vec<String>> {
+        self.paths(draft)
     }
 
     fn stand_in(&self, draft: &Draft, target: &Target<'_>) -> Option<StandIn> {

@@ -8,7 +8,7 @@ use std::{
 use serde_json::Value;
 
 use super::{
-    cache::{ChartCache, Remote, not_pulled},
+    cache::{CacheMode, ChartCache, Remote, not_pulled},
     render::Output,
 };
 use crate::{
@@ -56,10 +56,16 @@ impl Workspace {
     /// Returns the directory of a chart. If that is allowed, the chart is pulled, at most once.
     pub(super) fn require(&self, chart: &Remote) -> Result<PathBuf, SourceError> {
         let cache = &self.cache;
-        if cache.has(chart) && (chart.is_pinned() || !cache.may_fetch) {
+        if cache.mode == CacheMode::Pinned && !chart.is_pinned() {
+            return Err(SourceError::Untraceable {
+                what: format!("the chart {chart}"),
+                reason: "its version is not pinned".into(),
+            });
+        }
+        if cache.has(chart) && (chart.is_pinned() || cache.mode == CacheMode::Cached) {
             return Ok(cache.path(chart));
         }
-        if !cache.may_fetch {
+        if cache.mode != CacheMode::Fetch {
             let chart = chart.to_string();
             return Err(SourceError::ChartMissing { chart });
         }

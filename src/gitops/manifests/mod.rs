@@ -100,6 +100,18 @@ impl Source for Manifests {
         inputs.unread
     }
 
+    fn inputs(&self, draft: &Draft) -> Option<Vec<String>> {
+        let Self::Kustomization { dir, overrides } = self else {
+            return None;
+        };
+        let inputs = Inputs::of(draft, dir, overrides.as_ref()).ok()?;
+        let mut paths: Vec<String> = inputs.files.into_iter().chain(inputs.dirs).collect();
+        for entry in &inputs.charts {
+            paths.extend(Chart::of_entry(draft, entry).ok()?.paths(draft)?);
+        }
+        inputs.unread.is_empty().then_some(paths)
+    }
+
     fn stand_in(&self, draft: &Draft, target: &Target<'_>) -> Option<StandIn> {
         let Self::Kustomization { dir, overrides } = self else {
             return None;

@@ -1,6 +1,9 @@
 //! The automatic syncs that a push causes.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::PathBuf,
+};
 
 use serde_json::Value;
 use tokio::task::spawn_blocking;
@@ -25,6 +28,8 @@ pub(crate) struct ClusterState {
     pub applications: BTreeMap<Key, Value>,
     /// The manifests of the ApplicationSets that [`Self::app_sets`] lists.
     pub sets: BTreeMap<Key, Value>,
+    /// The directory of the Helm charts that were pulled.
+    pub chart_cache: Option<PathBuf>,
     pub now: Time,
 }
 
@@ -36,6 +41,7 @@ impl ClusterState {
             profile: Profile::default(),
             applications: BTreeMap::new(),
             sets: BTreeMap::new(),
+            chart_cache: None,
             now: Time::now(),
         }
     }
@@ -85,7 +91,8 @@ fn add_syncs(
     fixed: Option<&ObjectRef>,
     cluster: &ClusterState,
 ) {
-    let mut revisions = Revisions::new(&push.root, &push.branch, &push.head);
+    let charts = cluster.chart_cache.clone();
+    let mut revisions = Revisions::new(&push.root, &push.branch, &push.head, charts);
     let follows = |app: &App| {
         let mut sources = app.sources.iter();
         sources.any(|source| push.branch.is_followed_by(&source.repo, &source.revision))

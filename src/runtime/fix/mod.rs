@@ -26,7 +26,9 @@ use crate::{
         Key, ObjectRef, Time,
         edit::{FieldPath, Proposal},
     },
-    gitops::{self, ChartCache, Checkouts, Location, Plugin, PluginTool, SourceError, Target},
+    gitops::{
+        self, CacheMode, ChartCache, Checkouts, Location, Plugin, PluginTool, SourceError, Target,
+    },
     insight::{
         diagnosis::{Diagnosis, Runbooks},
         fix::{self, Assignment, FieldValue, FixInput},
@@ -104,7 +106,7 @@ impl Fixer {
                 configured,
                 charts: ChartCache {
                     dir: chart_cache(),
-                    may_fetch: false,
+                    mode: CacheMode::Cached,
                 },
                 plugins: plugins.collect(),
             }
@@ -115,7 +117,12 @@ impl Fixer {
 
     /// Sets whether it may pull the Helm charts that the cache lacks.
     pub(crate) fn fetching(mut self, may_fetch: bool) -> Self {
-        Arc::make_mut(&mut self.checkouts).charts.may_fetch = may_fetch;
+        let mode = if may_fetch {
+            CacheMode::Fetch
+        } else {
+            CacheMode::Cached
+        };
+        Arc::make_mut(&mut self.checkouts).charts.mode = mode;
         self
     }
 
@@ -276,6 +283,7 @@ impl Fixer {
             profile: self.ctx.profile.clone(),
             applications: self.readable(inventory, automatic).await,
             sets: self.readable(inventory, sets).await,
+            chart_cache: self.checkouts.charts.dir.clone(),
             now,
         }
     }
