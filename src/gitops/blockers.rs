@@ -121,7 +121,9 @@ pub(super) fn of_drift(edit: &FieldEdit, live: &Value, rendered: &Value) -> Opti
         Value::String(name) if without_hash(text(running)) == Some(name) => true,
         _ => covers(last_key(&path.0), running, declared),
     };
-    if agrees {
+    // The edit brings a manual change into Git.
+    let adopts = matches!(&edit.op, EditOp::Set(new) if new == running);
+    if agrees || adopts {
         return None;
     }
     let values = shown(path, declared).zip(shown(path, running));

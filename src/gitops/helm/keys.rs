@@ -225,9 +225,12 @@ fn as_part(
     };
     let old = edit.path.get(object)?.as_str()?;
     let replace_part = |path: FieldPath, value: &Value, old: &str, new: &str| {
-        let (before, after) =
-            old.rsplit_once(&scalar_text(value).filter(|part| !part.is_empty())?)?;
-        let op = set_like(value, new.strip_prefix(before)?.strip_suffix(after)?);
+        let part = scalar_text(value).filter(|part| !part.is_empty())?;
+        let changed = old.rmatch_indices(&part).find_map(|(at, _)| {
+            new.strip_prefix(&old[..at])?
+                .strip_suffix(&old[at + part.len()..])
+        })?;
+        let op = set_like(value, changed);
         Some(FieldEdit { path, op })
     };
     let edits = match value.get("repository") {

@@ -5,9 +5,10 @@ use std::str::FromStr;
 use serde_json::Value;
 
 use super::{
-    NoFix,
-    given::propose,
+    NoFix, check_resources,
+    given::check,
     no_fix::undecided,
+    setting,
     target::{Target, remove, replace, set},
     value::parse,
 };
@@ -16,6 +17,7 @@ use crate::{
         ObjectRef,
         edit::{FieldEdit, FieldPath, PathError, PathStep, Proposal, replace_within},
     },
+    insight::diagnosis::is_typo,
     inventory::Inventory,
 };
 
@@ -51,12 +53,14 @@ impl FromStr for Assignment {
     type Err = AssignmentError;
 
     fn from_str(text: &str) -> Result<Self, AssignmentError> {
+        // JSONPath and jq start with a dot.
+        let text = text.strip_prefix('.').unwrap_or(text);
         // Both sides may contain `=`, but a path only between brackets.
         let mut error = AssignmentError::NoValue;
         for (at, _) in text.match_indices('=') {
             match text[..at].parse() {
                 Ok(path) => {
-                    let text = text[at + 1..].into();
+                    let (path, text) = (with_whole_label(path), text[at + 1..].into());
                     return Ok(Self { path, text });
                 }
                 Err(_) if text.parse::<FieldPath>().is_ok() => {}
@@ -64,6 +68,23 @@ impl FromStr for Assignment {
             }
         }
         Err(error)
+    }
+}
+
+/// Joins the parts of a label's or an annotation's name, whose dots separate no fields.
+fn with_whole_label(path: FieldPath) -> FieldPath {
+    let is_list = |pair: &[PathStep]| {
+        key(&pair[0]) == Some("metadata") && matches!(key(&pair[1]), Some("labels" | "annotations"))
+    };
+    let Some(at) = path.0.windows(2).position(is_list) else {
+        return path;
+    };
+    let (list, parts) = path.0.split_at(at + 2);
+    match parts.iter().map(key).collect::<Option<Vec<_>>>() {
+        Some(parts) if parts.len() > 1 && !parts[0].contains('.') => {
+            FieldPath(list.to_vec()).keys(&[&parts.join(".")])
+        }
+        _ => path,
     }
 }
 
@@ -79,29 +100,77 @@ pub(crate) fn for_assignments(
     let target = Target::read(inventory, manifest, object)?;
     let edits = assignments.iter().map(|one| one.edit(&target, replaced));
     let edits = edits.collect::<Result<Vec<_>, _>>()?;
-    propose(&target, object, edits, "The value was given with --set.")
+    let summary = check(&target, object, &edits)?;
+    // A value that the cluster has already may be a manual change that Git still lacks.
+    let mut proposal = target.proposal(summary, "The value was given with --set.".into(), edits);
+    check_resources(&proposal, &target.manifest)?;
+    let typos = assignments.iter().filter_map(|one| one.typo_note(&target));
+    proposal.notes.extend(typos);
+    Ok(proposal)
 }
 
 impl Assignment {
     fn edit(&self, target: &Target, replaced: Option<&str>) -> Result<FieldEdit, NoFix> {
         let (path, live) = (self.path.clone(), target.at(&self.path));
-        if let Some(old) = replaced {
-            let text = live.as_str().unwrap_or_default();
-            return match replace_within(text, old, old, &self.text) {
-                Some(_) => Ok(replace(path, old, old, &self.text)),
-                None => undecided(format!(
-                    "{path} of {} does not contain the text to replace as whole words",
-                    target.name()
-                )),
-            };
-        }
         if let Some((field, contents, name)) = self.within_string(target) {
-            return setting(field, contents, &name, &self.text);
+            return self.edit_line(field, contents, &name, replaced);
+        }
+        if let Some(old) = replaced {
+            self.replace_in(live.as_str().unwrap_or_default(), old)?;
+            return Ok(replace(path, old, old, &self.text));
         }
         match &*self.text {
             "null" => Ok(remove(path)),
             _ => Ok(set(path, self.value(live)?)),
         }
+    }
+
+    /// Changes the value on the line of a file that sets `name`.
+    fn edit_line(
+        &self,
+        field: FieldPath,
+        contents: &str,
+        name: &str,
+        replaced: Option<&str>,
+    ) -> Result<FieldEdit, NoFix> {
+        if self.text.contains(['\n', '\r']) {
+            return undecided(format!("the value for {} must be one line", self.path));
+        }
+        let found = setting::find(contents, name).or_else(|problem| {
+            undecided(format!(
+                "cannot set {name} in {field}, because {problem}: give the full name of one setting, or set {field} with --replace"
+            ))
+        })?;
+        let new = match replaced {
+            Some(old) => self.replace_in(found.value, old)?,
+            None if found.value.is_empty() && found.within.ends_with(':') => {
+                format!(" {}", self.text)
+            }
+            None => self.text.clone(),
+        };
+        Ok(replace(field, found.within, found.value, &new))
+    }
+
+    /// Returns the present value with the new text in place of `old`.
+    fn replace_in(&self, present: &str, old: &str) -> Result<String, NoFix> {
+        match replace_within(present, old, old, &self.text) {
+            Some(new) => Ok(new),
+            None => undecided(format!(
+                "{} is not a string that contains the text to replace as whole words",
+                self.path
+            )),
+        }
+    }
+
+    /// Warns of a new key that is almost one of the keys beside it.
+    fn typo_note(&self, target: &Target) -> Option<String> {
+        self.path.0.iter().enumerate().find_map(|(depth, step)| {
+            let parent = FieldPath(self.path.0[..depth].to_vec());
+            let (new, fields) = (key(step)?, target.at(&parent).as_object()?);
+            let near = fields.keys().find(|other| is_typo(new, other))?;
+            (!fields.contains_key(new))
+                .then(|| format!("{new} is a new field beside {near}: check its spelling."))
+        })
     }
 
     /// If the path continues below a string, returns that field, its text and the rest of the path.
@@ -131,9 +200,7 @@ impl Assignment {
         let expected = match like {
             Value::Object(_) => "a mapping, such as {key: value}",
             Value::Array(_) => "a list, such as [a, b]",
-            Value::Number(_)
-                if apparent.is_number() && !apparent.is_u64() && !self.is_resource() =>
-            {
+            Value::Number(_) if apparent.is_number() && !apparent.is_u64() && !self.is_amount() => {
                 return Ok(apparent.clone());
             }
             _ => match parse(path, like, text) {
@@ -146,10 +213,15 @@ impl Assignment {
         ))
     }
 
-    /// Whether it is a request or a limit, which is a quantity even if it looks like a number.
-    fn is_resource(&self) -> bool {
+    /// Whether it is a request, a limit or a number of replicas, which not every number can be.
+    fn is_amount(&self) -> bool {
         let mut keys = self.path.0.iter().filter_map(key);
-        keys.any(|key| matches!(key, "requests" | "limits"))
+        keys.any(|key| {
+            matches!(
+                key,
+                "requests" | "limits" | "replicas" | "minReplicas" | "maxReplicas"
+            )
+        })
     }
 
     fn is_string_entry(&self) -> bool {
@@ -170,45 +242,4 @@ fn key(step: &PathStep) -> Option<&str> {
         PathStep::Key(key) => Some(key),
         _ => None,
     }
-}
-
-/// Changes the value on the only line of a file that sets `name`.
-fn setting(field: FieldPath, contents: &str, name: &str, new: &str) -> Result<FieldEdit, NoFix> {
-    let lines = contents.lines().enumerate();
-    let found = lines.filter_map(|(index, line)| Some((index, value_on(line, name)?)));
-    let found: Vec<_> = found.collect();
-    let problem = match found[..] {
-        [] => "no line sets it".to_owned(),
-        [(index, (start, old))] => {
-            // The line break keeps comments and longer names from matching.
-            let within = format!("{}{start}{old}", if index == 0 { "" } else { "\n" });
-            if contents.matches(&within).count() == 1 {
-                return Ok(replace(field, &within, old, new));
-            }
-            "another line repeats it".to_owned()
-        }
-        _ => format!("{} lines set it", found.len()),
-    };
-    undecided(format!(
-        "cannot set {name} in {field}, because {problem}: name the text to change with --replace"
-    ))
-}
-
-/// Returns the start of a line and the value, if it is `name=value`, `name: value` or `name value`.
-fn value_on<'l>(line: &'l str, name: &str) -> Option<(&'l str, &'l str)> {
-    let code = line.trim_start().trim_start_matches("export ");
-    let rest = code.trim_start_matches(QUOTES).strip_prefix(name)?;
-    let rest = rest.strip_prefix(QUOTES).unwrap_or(rest);
-    let rest = match rest.trim_start().strip_prefix(['=', ':']) {
-        Some(rest) => rest.trim_start(),
-        None => rest.strip_prefix([' ', '\t'])?.trim_start(),
-    };
-    let (rest, value) = match rest.chars().next().filter(|first| QUOTES.contains(first)) {
-        Some(quote) => (&rest[1..], rest[1..].split_once(quote)?.0),
-        None => {
-            let value = rest.split(" #").next()?.trim_end();
-            (rest, value.trim_end_matches([';', ',']))
-        }
-    };
-    Some((&line[..line.len() - rest.len()], value))
 }

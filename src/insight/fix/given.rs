@@ -67,17 +67,19 @@ pub(crate) fn for_values(
     let edits = values.iter().map(FieldValue::edit);
     let edits = edits.collect::<Result<Vec<_>, _>>()?;
     let target = Target::read(inventory, manifest, object)?;
-    propose(&target, object, edits, reason)
+    let summary = check(&target, object, &edits)?;
+    let proposal = target.propose(summary, reason.into(), edits)?;
+    check_resources(&proposal, &target.manifest)?;
+    Ok(proposal)
 }
 
-/// Checks edits that were asked for on `object`, and proposes them for its target.
-pub(super) fn propose(
+/// Checks edits that were asked for on `object` against its target, and returns their summary.
+pub(super) fn check(
     target: &Target,
     object: &ObjectRef,
-    edits: Vec<FieldEdit>,
-    reason: &str,
-) -> Result<Proposal, NoFix> {
-    for edit in &edits {
+    edits: &[FieldEdit],
+) -> Result<String, NoFix> {
+    for edit in edits {
         refuse_fixed(&edit.path)?;
     }
     let mut edited = target.manifest.clone();
@@ -102,17 +104,20 @@ pub(super) fn propose(
             edit.path
         ));
     }
-    for edit in &edits {
+    for edit in edits {
         refuse_unknown_container(target, &edit.path)?;
+        refuse_two_values(&edited, &edit.path)?;
     }
-    let summary = match &edits[..] {
-        [] => return undecided("no field value was given"),
-        [edit] => summary(edit, target.name()),
-        several => format!("Change {} fields of {}", several.len(), target.name()),
-    };
-    let proposal = target.propose(summary, reason.into(), edits)?;
-    check_resources(&proposal, &target.manifest)?;
-    Ok(proposal)
+    refuse_lost_pods(&target.manifest, &edited)?;
+    match edits {
+        [] => undecided("no field value was given"),
+        [edit] => Ok(summary(edit, target.name())),
+        several => Ok(format!(
+            "Change {} fields of {}",
+            several.len(),
+            target.name()
+        )),
+    }
 }
 
 fn summary(FieldEdit { path, op }: &FieldEdit, name: &str) -> String {
@@ -153,6 +158,35 @@ fn refuse_unknown_container(target: &Target, path: &FieldPath) -> Result<(), NoF
         }
     }
     Ok(())
+}
+
+/// Refuses a variable with both a value and a reference.
+fn refuse_two_values(edited: &Value, path: &FieldPath) -> Result<(), NoFix> {
+    let variable = FieldPath(path.0[..path.0.len().saturating_sub(1)].to_vec());
+    let has = |key: &str| variable.get(edited).is_some_and(|it| !it[key].is_null());
+    if has("value") && has("valueFrom") {
+        return undecided(format!(
+            "{variable} would have both value and valueFrom: also set one of them to null"
+        ));
+    }
+    Ok(())
+}
+
+/// Refuses a change after which a workload's selector misses the pods of its template.
+fn refuse_lost_pods(before: &Value, after: &Value) -> Result<(), NoFix> {
+    let missed = |workload: &Value| {
+        let spec = &workload["spec"];
+        let labels = &spec.get("template")?["metadata"]["labels"];
+        let mut wanted = spec["selector"]["matchLabels"].as_object()?.iter();
+        let (key, _) = wanted.find(|(key, value)| labels[key.as_str()] != **value)?;
+        Some(key.clone())
+    };
+    match (missed(before), missed(after)) {
+        (None, Some(key)) => undecided(format!(
+            "the label {key} would differ between the selector and the pod template, which the API server rejects"
+        )),
+        _ => Ok(()),
+    }
 }
 
 /// Whether a path names a container or a volume as a pod has them, which no workload does.

@@ -12,6 +12,7 @@ mod mounts;
 mod no_fix;
 mod probe_handler;
 mod resources;
+mod setting;
 mod target;
 mod template;
 mod value;

@@ -127,19 +127,24 @@ impl Target {
         if edits.is_empty() {
             return Err(NoFix::AlreadyApplied(self.object.clone()));
         }
+        Ok(self.proposal(summary, reason, edits))
+    }
+
+    /// Builds a proposal from all the edits.
+    pub fn proposal(&self, summary: String, reason: String, edits: Vec<FieldEdit>) -> Proposal {
         let is_immutable = matches!(&*self.object.kind, "Pod" | "Job");
         let note = is_immutable.then(|| {
             let (kind, name) = (&self.object.kind, self.name());
             format!("Most of a {kind}'s spec is immutable: delete {name} so that it is recreated.")
         });
-        Ok(Proposal {
+        Proposal {
             object: self.object.clone(),
             summary,
             reason,
             edits,
             new_manifest: None,
             notes: note.into_iter().collect(),
-        })
+        }
     }
 
     fn is_changed_by(&self, edit: &FieldEdit) -> bool {

@@ -41,6 +41,12 @@ impl FixError {
     pub(crate) fn lacks_chart(&self) -> bool {
         matches!(self, Self::Source(source) if source.lacks_chart())
     }
+
+    /// Whether the source has no place that sets one of the fields, and only that field.
+    pub(super) fn is_not_editable(&self) -> bool {
+        matches!(self, Self::Source(source)
+            if matches!(**source, SourceError::NotEditable { .. } | SourceError::CheckFailed { .. }))
+    }
 }
 
 impl From<SourceError> for FixError {

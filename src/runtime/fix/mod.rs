@@ -217,6 +217,21 @@ impl Fixer {
         inventory: &Inventory,
         proposal: Proposal,
     ) -> Result<PreparedFix, FixError> {
+        // A chart may have a key for the limit and none for the request.
+        let fallback = proposal.without_kept_request();
+        match (self.prepare_exactly(inventory, proposal).await, fallback) {
+            (Err(err), Some(fallback)) if err.is_not_editable() => {
+                self.prepare_exactly(inventory, fallback).await
+            }
+            (prepared, _) => prepared,
+        }
+    }
+
+    async fn prepare_exactly(
+        &self,
+        inventory: &Inventory,
+        proposal: Proposal,
+    ) -> Result<PreparedFix, FixError> {
         let adds_secret = proposal
             .new_manifest
             .as_ref()

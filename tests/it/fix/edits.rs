@@ -28,7 +28,7 @@ fn oom_killed(limit: &str) -> Cluster {
     killed_with(json!({"requests": {"memory": "128Mi"}, "limits": {"memory": limit}}))
 }
 
-fn killed_with(resources: Value) -> Cluster {
+pub fn killed_with(resources: Value) -> Cluster {
     let status = json!({
         "restartCount": 5, "state": {"waiting": {"reason": "CrashLoopBackOff"}},
         "lastState": {"terminated": {"reason": "OOMKilled", "exitCode": 137, "startedAt": ago(70), "finishedAt": ago(60)}},

@@ -4,7 +4,12 @@ use std::fs;
 
 use serde_json::{Value, json};
 
-use super::repository::{Repository, Run, URL, is_installed};
+use super::{
+    deployed::Deployed,
+    edits::{deploy, killed_with},
+    repository::{Repository, Run, URL, is_installed},
+};
+use crate::{diagnosis::faults::cluster::Cluster, support::charts::METADATA};
 
 const DEPLOYMENT: &str = "\
 apiVersion: apps/v1
@@ -96,6 +101,14 @@ fn a_value_that_does_not_fit_is_refused() {
     let Some(repository) = web() else { return };
     for (assignment, words) in [
         ("spec.replicas=many", "expected a whole number"),
+        ("spec.replicas=-1", "expected a whole number"),
+        ("spec.template.metadata.labels.app=api", "would differ"),
+        (
+            &format!(
+                "{APP}.env[name=WORKERS].valueFrom={{fieldRef: {{fieldPath: spec.nodeName}}}}"
+            ),
+            "both value and valueFrom",
+        ),
         ("metadata.name=other", "cannot be changed by a fix"),
         (
             &format!("{APP}.resources.limits.memory=512m"),
@@ -114,6 +127,31 @@ fn a_value_that_does_not_fit_is_refused() {
     }
     let run = repository.fix(&["deploy/web", "--set", APP]);
     assert!(run.stderr.contains("expected PATH=VALUE"), "{}", run.stderr);
+}
+
+#[test]
+fn a_path_is_read_as_it_is_meant() {
+    let Some(repository) = web() else { return };
+    let set = |assignment: &str| repository.fix(&["deploy/web", "--set", assignment]);
+    assert_eq!(changes(&set(".spec.replicas=3"))[1], "+replicas: 3");
+    assert_eq!(
+        changes(&set("metadata.labels.app.kubernetes.io/version=2"))[1],
+        r#"+app.kubernetes.io/version: "2""#
+    );
+    let typo = set("spec.replica=3").stderr;
+    assert!(typo.contains("new field beside replicas"), "{typo}");
+}
+
+#[test]
+fn a_manual_change_can_be_brought_into_git() {
+    let live = parse(&DEPLOYMENT.replace("replicas: 1", "replicas: 4"));
+    let Some(repository) = deployed(&[("web/web.yaml", DEPLOYMENT)], &[&live]) else {
+        return;
+    };
+    let set = |assignment: &str| repository.fix(&["deploy/web", "--set", assignment]);
+    assert_eq!(changes(&set("spec.replicas=4"))[1], "+replicas: 4");
+    assert!(set("spec.replicas=2").stderr.contains("Blocked:"));
+    assert_refused(&set("spec.replicas=1"), "already has this fix");
 }
 
 #[test]
@@ -148,6 +186,103 @@ fn one_line_of_a_config_map_changes() {
     assert_eq!(changes(&run), [r#"-host = "db""#, r#"+host = "postgres""#]);
     assert_refused(&set(&[r#"data["app.ini"].user=a"#]), "no line sets it");
     assert_refused(&set(&["data.app.ini=a"]), "must be a string");
+}
+
+#[test]
+fn a_setting_is_found_by_its_section_or_block() {
+    let manifest = r#"apiVersion: v1
+kind: ConfigMap
+metadata: {name: settings, namespace: shop}
+data:
+  ini: |
+    [web]
+    port = 80
+    [db]
+    port = 80
+    url = tcp://db:80
+  yaml: |
+    web:
+      port: 80
+    db:
+      # the primary
+      port: 80
+      name:
+  json: |
+    {
+      "db": {
+        "port": 80,
+        "host": "a"
+      }
+    }
+"#;
+    let Some(repository) = deployed(&[("web/cm.yaml", manifest)], &[&parse(manifest)]) else {
+        return;
+    };
+    let set = |args: &[&str]| repository.fix(&[&["cm/shop/settings", "--set"], args].concat());
+    let cases: [(&[&str], usize, &str); 6] = [
+        (&["data.ini.web.port=81"], 7, "+port = 81"),
+        (&["data.ini.db.port=81"], 9, "+port = 81"),
+        (
+            &["data.ini.url=81", "--replace", "80"],
+            10,
+            "+url = tcp://db:81",
+        ),
+        (&["data.yaml.db.port=81"], 16, "+port: 81"),
+        (&["data.yaml.name=shop"], 17, "+name: shop"),
+        (&["data.json.db.port=81"], 21, r#"+"port": 81,"#),
+    ];
+    for (args, line, added) in cases {
+        let run = set(args);
+        assert_eq!(changes(&run)[1..], [added]);
+        let place = format!("web/cm.yaml:{line} in");
+        assert!(run.stderr.contains(&place), "{}", run.stderr);
+    }
+    assert_refused(&set(&["data.yaml.port=81"]), "(web.port, db.port)");
+    assert_refused(&set(&["data.yaml.db=a"]), "a block of settings");
+    assert_refused(&set(&["data.ini.url=a\nb"]), "must be one line");
+}
+
+#[test]
+fn a_line_that_a_chart_fills_in_changes_in_its_values() {
+    let manifest = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: settings, namespace: shop}\ndata:\n  conf: |\n    listen PORT;\n    upstream db:80;\n";
+    let template = manifest.replace("PORT", "{{ .Values.port }}");
+    let files = [
+        ("web/Chart.yaml", METADATA),
+        ("web/values.yaml", "port: 80\n"),
+        ("web/templates/cm.yaml", &template),
+    ];
+    let live = parse(&manifest.replace("PORT", "80"));
+    let Some(repository) = deployed(&files, &[&live]).filter(|_| is_installed("helm")) else {
+        return;
+    };
+    let run = repository.fix(&["cm/shop/settings", "--set", "data.conf.listen=8080"]);
+    assert_eq!(changes(&run), ["-port: 80", "+port: 8080"]);
+}
+
+#[test]
+fn a_chart_without_a_key_for_the_request_gets_its_limit_raised() {
+    let cluster = killed_with(json!({"limits": {"memory": "384Mi"}}));
+    let live = cluster.object("Deployment", "api");
+    let template = json!({"apiVersion": "apps/v1", "kind": "Deployment",
+        "metadata": {"name": "api"}, "spec": live["spec"]});
+    let template = template
+        .to_string()
+        .replace("384Mi", "{{ .Values.memory }}");
+    let files = [
+        ("api/Chart.yaml", METADATA),
+        ("api/values.yaml", "memory: 384Mi\n"),
+        ("api/templates/api.yaml", &template),
+    ];
+    let Some(repository) = Repository::with_files(&files).filter(|_| is_installed("helm")) else {
+        return;
+    };
+    let app = repository.application("root", "api", &[live]);
+    let cluster = cluster.add("argoproj.io/v1alpha1", "Application", "root", app);
+    cluster.write(&repository.path("dump"));
+    let run = repository.fix(&["deploy/shop/api", "--now", Cluster::NOW]);
+    assert_eq!(changes(&run), ["-memory: 384Mi", "+memory: 768Mi"]);
+    assert!(run.stderr.contains("request rises"), "{}", run.stderr);
+    assert!(!run.stderr.contains("written out"), "{}", run.stderr);
 }
 
 #[test]
@@ -241,6 +376,15 @@ fn a_missing_limit_has_a_floor_and_is_called_a_guess() {
     let chosen = repository.fix(&[&args[..], &["--value", "2"]].concat());
     assert_eq!(changes(&chosen).len(), 2);
     assert!(!chosen.stderr.contains("is a guess"), "{}", chosen.stderr);
+}
+
+#[test]
+fn a_first_limit_for_a_container_that_ran_out_of_memory_has_a_warning() {
+    let deployed = deploy!(killed_with(json!(null)), "Deployment/api");
+    let fixed = deployed.fix(&["deploy/shop/api", "--rule", "resources-missing-limits"]);
+    for words in ["no usage data", "even without a limit"] {
+        assert!(fixed.explanation.contains(words), "{}", fixed.explanation);
+    }
 }
 
 #[test]

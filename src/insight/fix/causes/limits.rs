@@ -1,7 +1,27 @@
 //! The bounds on a new resource limit: LimitRanges, nodes and quotas.
 
 use super::failing::Failing;
-use crate::{domain::Quantity, inventory::Inventory};
+use crate::{
+    domain::{Quantity, edit::Proposal},
+    inventory::Inventory,
+};
+
+const REQUEST_WRITTEN: &str =
+    "The present request is written out, because it would otherwise rise with the limit.";
+const BURSTABLE: &str = "The request stays, so the pod's QoS class becomes Burstable.";
+const REQUEST_RISES: &str = "The request rises with the limit, because the source has no place for it: the pod needs that much room on a node.";
+
+impl Proposal {
+    /// Returns only the higher limit, if the other edit writes out the request that it implied.
+    pub(crate) fn without_kept_request(&self) -> Option<Self> {
+        let at = self.notes.iter().position(|note| note == REQUEST_WRITTEN)?;
+        let mut rest = self.clone();
+        rest.edits.truncate(1);
+        rest.notes[at] = REQUEST_RISES.into();
+        rest.notes.retain(|note| note != BURSTABLE);
+        Some(rest)
+    }
+}
 
 /// Returns the highest limit that the LimitRanges and the nodes allow, and what sets it.
 pub(super) fn ceiling(
@@ -42,11 +62,8 @@ pub(super) fn running_request(failing: &Failing<'_>, resource: &str) -> Quantity
 
 /// Says what follows from keeping the request while the limit rises.
 pub(super) fn request_notes(failing: &Failing<'_>, is_declared: bool) -> Vec<String> {
-    let written = (!is_declared).then_some(
-        "The present request is written out, because it would otherwise rise with the limit.",
-    );
-    let class = (failing.pod.qos == "Guaranteed")
-        .then_some("The request stays, so the pod's QoS class becomes Burstable.");
+    let written = (!is_declared).then_some(REQUEST_WRITTEN);
+    let class = (failing.pod.qos == "Guaranteed").then_some(BURSTABLE);
     written.into_iter().chain(class).map(String::from).collect()
 }
 

@@ -57,7 +57,7 @@ pub(super) fn propose(
             container.and_then(|it| quantity(&it.spec["resources"]["requests"][resource]));
         let basis = match request {
             Some(_) => {
-                "the request times the profile's limit-ratio, and at least the smallest limit that is proposed"
+                "the larger of the request times the profile's limit-ratio and the limit of a small workload"
             }
             None => "the limit of a small workload",
         };
