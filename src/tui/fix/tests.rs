@@ -293,6 +293,7 @@ async fn committed_fix_is_resumed_and_nothing_is_claimed_before_it_is_seen() {
     commit(&mut app).await;
     press(&mut app, KeyCode::Esc);
     tick(&mut app, 1);
+    assert!(matches!(request(&mut app).job, FixJob::Locate(..)));
     type_in(&mut app, "f");
     assert!(app.outbox.is_empty());
     assert_shows(&mut app, "the commit is only in the checkout");

@@ -2,6 +2,7 @@
 
 pub mod ansible;
 mod charts;
+mod choices;
 mod command;
 mod deployed;
 mod edits;
