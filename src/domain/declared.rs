@@ -7,10 +7,12 @@ use serde_json::Value;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Declared {
     pub file: String,
+    /// The file, with the last patch that changes it.
+    pub origin: String,
     /// Empty if the checkout does not say.
     pub namespace: String,
     pub name: String,
-    /// As it is written, without patches.
+    /// With the patches of the kustomizations above it.
     pub manifest: Value,
 }
 

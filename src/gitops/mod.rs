@@ -48,7 +48,7 @@ pub(crate) use hydrate::{HelmError, run_helm};
 pub(crate) use manifest_file::ManifestFile;
 pub(crate) use overlays::Overlays;
 pub(crate) use patch::{FileChange, Location, Patch, PatchCheck};
-pub(crate) use remote::without_credentials;
+pub(crate) use remote::{same_repository, without_credentials};
 pub(crate) use revision::{Branch, ManifestDiff, Revisions};
 pub(crate) use survey::{Survey, survey};
 pub(crate) use target::Target;

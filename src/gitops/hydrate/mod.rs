@@ -9,7 +9,7 @@ use super::tool;
 pub(crate) enum HelmError {
     #[error("helm is not installed")]
     NotInstalled,
-    #[error("helm {command} fails: {message}")]
+    #[error("`helm {command}` fails: {message}")]
     Failed { command: String, message: String },
 }
 
@@ -19,7 +19,7 @@ pub(crate) fn run_helm(arguments: &[String]) -> Result<String, HelmError> {
     command.args(arguments).env("KUBECONFIG", "/dev/null");
     let output = tool::run(&mut command, Path::new("/dev/null"), "this directory");
     let failed = |message| HelmError::Failed {
-        command: arguments.first().cloned().unwrap_or_default(),
+        command: shlex::try_join(arguments.iter().map(String::as_str)).unwrap_or_default(),
         message,
     };
     output.ok_or(HelmError::NotInstalled)?.map_err(failed)

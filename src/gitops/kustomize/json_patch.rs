@@ -5,7 +5,7 @@ use serde_json::Value;
 use crate::gitops::target::text;
 
 /// Applies an operation and returns the steps of the changed path, with a position in place of `-`.
-pub(super) fn apply(root: &mut Value, operation: &Value) -> Option<Vec<String>> {
+pub(in crate::gitops) fn apply(root: &mut Value, operation: &Value) -> Option<Vec<String>> {
     let (path, from) = (text(&operation["path"]), text(&operation["from"]));
     let value = match text(&operation["op"]) {
         "add" => operation["value"].clone(),

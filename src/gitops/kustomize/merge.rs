@@ -5,7 +5,7 @@ use serde_json::Value;
 use crate::gitops::{compare::merge_key, target::items};
 
 /// Merges a patch into `base`, which is the field `key` of `manifest`.
-pub(super) fn merge(manifest: &Value, key: &str, base: &Value, patch: &Value) -> Value {
+pub(in crate::gitops) fn merge(manifest: &Value, key: &str, base: &Value, patch: &Value) -> Value {
     match (patch, merge_key(manifest, key)) {
         (Value::Object(fields), _) => {
             let kept = base.as_object().filter(|_| patch["$patch"] != "replace");

@@ -22,5 +22,7 @@ pub(super) use file::{file_in, is_component, is_file};
 pub(super) use generator::{Holder, write_data};
 pub(super) use image::{Image, write_image};
 pub(super) use inputs::{Inputs, notes};
+pub(super) use json_patch::apply as apply_operation;
+pub(super) use merge::merge;
 pub(super) use references::{context, rename_references, without_hash};
 pub(super) use render::{RENDERERS, render};

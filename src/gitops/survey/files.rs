@@ -38,13 +38,13 @@ pub(super) fn read(root: &Path, is_checkout: bool) -> Files {
     let paths = is_checkout.then(|| tracked(root)).flatten();
     let paths = paths.unwrap_or_else(|| walk(root, &mut files.is_partial));
     let charts = paths.iter().filter(|path| file_name(path) == "Chart.yaml");
-    let templates: Vec<String> = charts
-        .map(|path| child(parent(path), "templates"))
+    let of_charts: Vec<String> = charts
+        .flat_map(|path| ["crds", "templates"].map(|dir| child(parent(path), dir)))
         .collect();
     for path in &paths {
         let is_manifest =
             EXTENSIONS.iter().any(|end| path.ends_with(end)) || is_kustomization(path);
-        if !is_manifest || templates.iter().any(|dir| inside(dir, path).is_some()) {
+        if !is_manifest || of_charts.iter().any(|dir| inside(dir, path).is_some()) {
             continue;
         }
         // A symbolic link can lead out of the checkout.
@@ -58,8 +58,11 @@ pub(super) fn read(root: &Path, is_checkout: bool) -> Files {
             continue;
         };
         let text = String::from_utf8_lossy(&bytes);
-        if text.contains("apiVersion") || is_kustomization(path) {
+        let is_object = text.contains("apiVersion") || is_kustomization(path);
+        let may_be_json_patch = text.contains("op:") || text.contains("\"op\"");
+        if is_object || may_be_json_patch {
             let (documents, error) = yaml::documents(&text);
+            let error = error.filter(|_| is_object);
             files.unread.extend(error.map(|_| path.clone()));
             let documents = documents.into_iter().flat_map(unlisted);
             files.documents.insert(path.clone(), documents.collect());

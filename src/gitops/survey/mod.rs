@@ -2,6 +2,7 @@
 
 mod files;
 mod generated;
+mod patches;
 mod placement;
 
 use std::path::Path;
@@ -30,19 +31,21 @@ pub(crate) fn survey(directory: &Path) -> Survey {
     let below = directory.strip_prefix(root).ok().and_then(Path::to_str);
     let below = below.unwrap_or_default();
     let mut read = files::read(root, checkout.is_some());
-    let mut objects = placement::place(&read.documents, below);
-    for object in &mut objects {
-        object.file = match inside(below, &object.file) {
-            Some(file) => file.to_owned(),
-            None => "../".repeat(below.split('/').count()) + &object.file,
-        };
-    }
+    let objects = placement::place(&read.documents, below);
     read.unread.sort();
     let unread = read.unread.iter().filter_map(|file| inside(below, file));
     Survey {
         objects,
         unread: unread.map(str::to_owned).collect(),
         is_partial: read.is_partial,
+    }
+}
+
+/// Returns the way from `dir` to a file. Both are relative to the root.
+fn relative(dir: &str, file: &str) -> String {
+    match inside(dir, file) {
+        Some(file) => file.to_owned(),
+        None => "../".repeat(dir.split('/').count()) + file,
     }
 }
 

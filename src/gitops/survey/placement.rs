@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use super::{generated, inside};
+use super::{generated, inside, patches, relative};
 use crate::{
     domain::Declared,
     gitops::{
         application::AppSource,
-        draft::parent,
+        draft::{child, parent},
         kustomize::is_file as is_kustomization,
         target::{group, items, kind, name, namespace, text},
     },
@@ -28,6 +28,8 @@ struct Layers<'a> {
 
 struct Walk<'a> {
     documents: &'a BTreeMap<String, Vec<Value>>,
+    /// The directory that is surveyed.
+    below: &'a str,
     /// By directory.
     kustomizations: BTreeMap<&'a str, &'a Value>,
     /// The paths that were visited, with the layers of each visit.
@@ -56,6 +58,7 @@ pub(super) fn place(documents: &BTreeMap<String, Vec<Value>>, below: &str) -> Ve
         .collect();
     let mut walk = Walk {
         documents,
+        below,
         kustomizations: kustomizations.clone(),
         visited: BTreeMap::new(),
         trail: Vec::new(),
@@ -67,7 +70,7 @@ pub(super) fn place(documents: &BTreeMap<String, Vec<Value>>, below: &str) -> Ve
     }
     let mut included = BTreeSet::<String>::new();
     for (dir, kustomization) in kustomizations.iter().filter(|(dir, _)| is_below(dir)) {
-        let paths = resources(kustomization).chain(patches(kustomization));
+        let paths = resources(kustomization).chain(patches::paths(kustomization));
         included.extend(paths.filter_map(|path| join(dir, path)));
     }
     for dir in kustomizations.keys().copied().filter(|dir| is_below(dir)) {
@@ -126,7 +129,8 @@ impl<'a> Walk<'a> {
         }
         let Some(kustomization) = self.kustomizations.get(path).copied() else {
             let manifests = self.documents.get(path).into_iter().flatten();
-            let objects = manifests.filter_map(|manifest| layers.apply(path, manifest));
+            let file = relative(self.below, path);
+            let objects = manifests.filter_map(|manifest| layers.apply(&file, manifest));
             self.objects.extend(objects);
             return;
         };
@@ -136,11 +140,20 @@ impl<'a> Walk<'a> {
             prefix: format!("{}{}", layers.prefix, text(&kustomization["namePrefix"])),
             suffix: format!("{}{}", text(&kustomization["nameSuffix"]), layers.suffix),
         };
+        let first = self.objects.len();
         self.trail.push(path.to_owned());
         for resource in resources(kustomization).filter_map(|resource| join(path, resource)) {
             self.visit(&resource, &inner);
         }
         self.trail.pop();
+        let own = &mut self.objects[first..];
+        for (index, file) in patches::apply(self.documents, (path, kustomization), own) {
+            let place = match file {
+                Some(file) => relative(self.below, &file),
+                None => relative(self.below, &child(path, "kustomization.yaml")),
+            };
+            own[index].origin = format!("{}, patched in {place}", own[index].file);
+        }
     }
 }
 
@@ -154,6 +167,7 @@ impl Layers<'_> {
         };
         Some(Declared {
             file: file.to_owned(),
+            origin: file.to_owned(),
             namespace: first_of([self.namespace, namespace(manifest), self.destination]).into(),
             name,
             manifest: manifest.clone(),
@@ -173,16 +187,8 @@ fn resources(kustomization: &Value) -> impl Iterator<Item = &str> {
         .map(text)
 }
 
-fn patches(kustomization: &Value) -> impl Iterator<Item = &str> {
-    let paths = items(&kustomization["patches"]).iter();
-    let paths = paths.map(|patch| &patch["path"]);
-    paths
-        .chain(items(&kustomization["patchesStrategicMerge"]))
-        .filter_map(Value::as_str)
-}
-
 /// Returns the path of `relative` from `dir`, unless it leaves the root.
-fn join(dir: &str, relative: &str) -> Option<String> {
+pub(super) fn join(dir: &str, relative: &str) -> Option<String> {
     let mut parts = Vec::new();
     for part in dir.split('/').chain(relative.split('/')) {
         match part {

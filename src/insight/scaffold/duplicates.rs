@@ -66,7 +66,7 @@ pub(super) fn refuse(
         let rules = items(&object["spec"]["rules"]).iter();
         for host in rules.filter_map(|rule| rule["host"].as_str()) {
             let other = site.checkout.iter().find(|other| serves_root(other, host));
-            found.extend(other.map(|other| format!("the host {host} in {}", other.file)));
+            found.extend(other.map(|other| format!("the host {host} in {}", other.origin)));
         }
     }
     found.dedup();

@@ -169,7 +169,7 @@ pub(super) fn export<'a>(
         let path = at(["/spec/nfs/path", "/spec/csi/volumeAttributes/share"])?;
         Some(Usual {
             value: (server, path),
-            file: volume.file.as_str(),
+            file: volume.origin.as_str(),
         })
     });
     declared.or_else(|| {

@@ -72,7 +72,7 @@ fn declared<'a>(site: Site<'a>, namespace: &str) -> Option<Existing<'a>> {
     };
     Some(Existing {
         name: &range.name,
-        source: &range.file,
+        source: &range.origin,
         bounds: RESOURCES.map(|resource| [bound("min", resource), bound("max", resource)]),
     })
 }

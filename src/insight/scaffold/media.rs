@@ -214,7 +214,7 @@ fn library_of(
         let what = format!("Media PVC {}, mounted at {mount}", claim.declared.name);
         notes.push(origin(&what, &claim.declared.file));
         if !read_only {
-            notes.push("The pod has no fsGroup, which could change the owner of every file in the library. Its own PVC must be writable for its UID.".into());
+            notes.push("The pod gets no fsGroup, because that could change the group of every file in the library. Its own PVC must be writable for its UID.".into());
         }
         return Some(Library {
             claim: claim.declared.name.clone(),

@@ -45,7 +45,7 @@ impl<'a> Site<'a> {
         for object in self.checkout {
             let is_near = !namespace.is_empty() && object.namespace == namespace;
             for value in values(object) {
-                let file = object.file.as_str();
+                let file = object.origin.as_str();
                 match counted.iter_mut().find(|(known, _)| known.value == value) {
                     Some((known, [near, all])) => {
                         if is_near && *near == 0 {

@@ -142,8 +142,8 @@ impl<'a> Missing<'a> {
         let NewFile { path, text } = render(name, &roles, false, true)?;
         let path = format!("{folder}/{path}");
         scaffold.notes.push(format!(
-            "The sync fails until a cluster admin applies {path}. It lets OpenShift GitOps write these objects, by name: the {}.",
-            granted.join("; the ")
+            "The sync fails until a cluster admin applies {path}. It lets OpenShift GitOps create, patch and delete the objects that it names: {}.",
+            granted.join("; ")
         ));
         let step = format!("oc apply -f {path}  # as a cluster admin, after reading it");
         scaffold.steps.push(step);

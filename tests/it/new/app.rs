@@ -180,7 +180,7 @@ fn invalid_options_are_named_and_secrets_are_not_repeated() {
         ("plex --image a:1 --size large", "--why is needed"),
         (
             "plex --image a:1 --mount /mnt/media/x",
-            "the sidecars mount there",
+            "the sidecars or the library mount there",
         ),
     ] {
         let error = home.refused(&format!("new app {arguments} --profile seed-lab"), 64);

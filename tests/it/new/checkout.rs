@@ -216,3 +216,29 @@ spec: {source: {path: other, kustomize: {namespace: attic, namePrefix: old-}}, d
     let text = home.run(&format!("new app off {APP}"));
     assert!(!text.contains("ApplicationSet"), "{text}");
 }
+
+#[test]
+fn the_patches_of_an_overlay_win_over_its_base() {
+    let overlay = "
+namespace: den
+resources: [../base]
+patches:
+  - {path: host.yaml, target: {kind: Ingress}}
+  - patch: '{kind: Ingress, metadata: {name: player, annotations: {cert-manager.io/cluster-issuer: live}}}'";
+    let host = "- {op: replace, path: /spec/rules/0/host, value: player.live.example}";
+    let home = Home::with_files(&[
+        ("den/base/all.yaml", SHARED),
+        ("den/base/kustomization.yaml", "resources: [all.yaml]"),
+        ("den/live/kustomization.yaml", overlay),
+        ("den/live/host.yaml", host),
+    ]);
+    let text = home.run(&format!("new app web {APP}"));
+    assert!(
+        text.contains("from den/base/all.yaml, patched in den/live/"),
+        "{text}"
+    );
+    let ingress = home.object("apps/web/base/ingress.yaml");
+    assert_eq!(ingress["spec"]["rules"][0]["host"], "web.live.example");
+    let annotations = &ingress["metadata"]["annotations"];
+    assert_eq!(annotations["cert-manager.io/cluster-issuer"], "live");
+}

@@ -39,7 +39,10 @@ fn read_only_refuses_to_write_but_prints() {
     home.run(WEB);
     let written = home.tree().into_iter().filter_map(|(_, text)| text);
     let written: Vec<String> = written.collect();
-    assert_eq!(objects(&printed).len(), written.len());
+    assert_eq!(
+        objects(&printed).len(),
+        objects(&written.join("---\n")).len()
+    );
     assert!(
         written.iter().all(|text| printed.contains(text)),
         "{printed}"
@@ -84,6 +87,15 @@ fn the_application_names_the_remote_without_credentials_and_the_path_from_the_to
     let source = &home.object("cluster/argocd-apps/web.yaml")["spec"]["source"];
     assert_eq!(source["repoURL"], "https://git.example/lab.git");
     assert_eq!(source["path"], "cluster/apps/web/overlays/prod");
+
+    // The profile names another repository, and a neighbour writes the URL of this one differently.
+    let ssh = "git@git.example:lab.git";
+    let file = home.checkout().join("cluster/argocd-apps/web.yaml");
+    let text = fs::read_to_string(&file).unwrap();
+    fs::write(file, text.replace("https://git.example/lab.git", ssh)).unwrap();
+    home.run("new app shop --image registry.example/shop:1 --repo cluster --profile seed-lab");
+    let source = &home.object("cluster/argocd-apps/shop.yaml")["spec"]["source"];
+    assert_eq!(source["repoURL"], ssh);
 }
 
 #[test]

@@ -30,7 +30,7 @@ pub struct CommonArgs {
     /// Print the files instead of writing them
     #[arg(long, help_heading = "Git")]
     pub(super) print: bool,
-    /// Repository that Argo CD clones (default: the profile's, then the checkout's remote)
+    /// Repository that Argo CD clones (default: the checkout's remote, then the profile's)
     #[arg(long, value_name = "URL", help_heading = "Git")]
     pub(super) repo_url: Option<String>,
     /// Branch or tag that Argo CD follows

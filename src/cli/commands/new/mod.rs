@@ -105,9 +105,9 @@ fn generate(
         NewCommand::Operator(args) => &args.common,
     };
     let directory = repository::directory(common, ctx);
-    let destination = repository::destination(common, ctx, &directory)?;
-    let no_cluster = Inventory::new();
     let survey = gitops::survey(&directory);
+    let destination = repository::destination(common, ctx, &directory, &survey.objects)?;
+    let no_cluster = Inventory::new();
     let site = Site {
         checkout: &survey.objects,
         profile: &ctx.profile,

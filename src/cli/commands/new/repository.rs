@@ -5,7 +5,8 @@ use std::path::{Path, PathBuf};
 use super::args::CommonArgs;
 use crate::{
     config,
-    gitops::{Checkout, without_credentials},
+    domain::Declared,
+    gitops::{Checkout, same_repository, without_credentials},
     insight::scaffold::{Destination, ScaffoldError},
     runtime::context::Ctx,
 };
@@ -24,11 +25,21 @@ pub(super) fn destination(
     args: &CommonArgs,
     ctx: &Ctx,
     directory: &Path,
+    neighbours: &[Declared],
 ) -> Result<Destination, ScaffoldError> {
     let checkout = Checkout::open(directory).ok();
-    let in_profile = Some(&ctx.profile.git.repository).filter(|url| !url.is_empty());
-    let url = args.repo_url.as_ref().or(in_profile).cloned();
-    let url = url.or_else(|| remote(checkout.as_ref()?));
+    let remotes = checkout.as_ref().and_then(|one| one.remotes().ok());
+    let url = args.repo_url.clone().or_else(|| {
+        let git = &ctx.profile.git;
+        // The profile knows its own checkout, whose remote may be an SSH alias or a mirror.
+        let is_known =
+            args.repo.is_none() && !git.checkout.is_empty() && !git.repository.is_empty();
+        let url = match is_known {
+            true => git.repository.clone(),
+            false => own_url(&git.repository, &remotes.unwrap_or_default())?,
+        };
+        Some(as_neighbours_write(&url, neighbours).to_owned())
+    });
     let url = url.ok_or(ScaffoldError::Missing {
         flag: "--repo-url",
         reason: "the profile names no repository, and no Git remote was found",
@@ -56,10 +67,22 @@ pub(super) fn destination(
     })
 }
 
-/// Returns the URL of `origin`, otherwise that of the only remote.
-fn remote(checkout: &Checkout) -> Option<String> {
-    let remotes = checkout.remotes().ok()?;
+/// Returns the profile's URL, unless the checkout is a clone of another repository. Then it is the URL
+/// of `origin`, or of the only remote.
+fn own_url(in_profile: &str, remotes: &[(String, String)]) -> Option<String> {
     let only = (remotes.first()).filter(|(first, _)| remotes.iter().all(|(name, _)| name == first));
     let origin = remotes.iter().find(|(name, _)| name == "origin");
-    origin.or(only).map(|(_, url)| url.clone())
+    let is_clone = (remotes.iter()).any(|(_, url)| same_repository(in_profile, url));
+    match origin.or(only) {
+        Some((_, url)) if !is_clone => Some(url.clone()),
+        _ => (!in_profile.is_empty()).then(|| in_profile.to_owned()),
+    }
+}
+
+/// Returns the form of the URL that other Applications use. Argo CD finds credentials by that form.
+fn as_neighbours_write<'a>(url: &'a str, neighbours: &'a [Declared]) -> &'a str {
+    let applications = neighbours.iter().filter(|one| one.kind() == "Application");
+    let mut urls = applications.filter_map(|one| one.text("/spec/source/repoURL"));
+    urls.find(|other| same_repository(url, other))
+        .unwrap_or(url)
 }
