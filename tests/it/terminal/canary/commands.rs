@@ -30,8 +30,8 @@ fn runs(name: &str, command: &clap::Command) -> &'static [&'static [&'static str
         // `mcp.rs` calls its tools.
         "mcp" => &[],
         // These read no source.
-        "completions" | "runbooks show" | "runbooks test" | "new app" | "new vm" => &[],
-        _ if name.starts_with("lab ") => &[],
+        "completions" | "runbooks show" | "runbooks test" => &[],
+        _ if name.starts_with("lab ") || name.starts_with("new ") => &[],
         _ => {
             let is_required = command.get_arguments().any(clap::Arg::is_required_set);
             assert!(!is_required, "list the arguments of `{name}`");
