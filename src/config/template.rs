@@ -80,6 +80,11 @@ pub const TEMPLATE: &str = r##"# Configuration of redbutton. Every setting is op
 #: [[plugin]]
 #: name = "kustomize-with-secrets"
 #: runs = "kustomize"
+#: [[plugin]]
+#: name = "helm-with-secrets"
+#: runs = "helm"
+#: value-files = ["values-lab.yaml"]
+#: values-variable = "HELM_VALUES"
 
 # A language model for `redbutton diagnose SUBJECT --ask` and the console. Masked evidence is sent to it only
 # when you ask, and the first question is shown to you before it is sent.

@@ -224,7 +224,7 @@ fn library_of(
         });
     }
     let media = &site.profile.media;
-    let in_profile = (!media.server.is_empty() && !media.path.is_empty()).then(|| Usual {
+    let in_profile = (!media.server.is_empty() && !media.path.is_empty()).then_some(Usual {
         value: (media.server.as_str(), media.path.as_str()),
         file: "the profile",
     });
