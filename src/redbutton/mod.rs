@@ -68,12 +68,12 @@ pub use gate::tier_overrides::Rules;
 pub use model::action::Action;
 pub use model::app_snapshot::{AppPart, Shown, Standing};
 pub use model::cancel::Stop;
-pub(crate) use model::data_effect::DataChanged;
 pub use model::impact_line::{AffectedObject, GIT_WAY, ImpactLevel, ImpactLine, UNKNOWN};
 pub(crate) use model::impact_line::{GitField, GitWay};
 pub use model::outcome::Outcome;
 pub use model::target::Target;
 pub use model::tier::Tier;
+pub(crate) use model::{change_plan::ChangePlan, data_effect::DataChanged};
 pub use model::{
     dry_run::DryRun,
     plan::{DataAtRisk, Plan},
@@ -82,6 +82,6 @@ pub use model::{
 };
 pub(crate) use planner::{
     impact::{gitops::describe_sources, ownership::CRD},
-    plan_supplemented,
+    plan_change,
 };
 pub use planner::{plan, plan_part};

@@ -2,11 +2,12 @@
 //! The console, `redbutton run` and user commands all ask here.
 
 use super::{
-    Judgement, Needs, as_plan,
+    Judgement, Needs,
     gate::{is_asked, typed_for},
     judge_line,
     to_plan::{
         extent::reached_by,
+        plan_command,
         unplanned::{UNCHECKED_DATA, may_delete_unlisted_pvcs},
     },
 };
@@ -15,7 +16,7 @@ use crate::{
     inventory::Inventory,
     journal::Registry,
     redbutton::{
-        Action, DataAtRisk, ImpactLevel, ImpactLine, Plan, Refusal, Tier,
+        Action, ChangePlan, DataAtRisk, ImpactLevel, ImpactLine, Refusal, Tier,
         git::{ClusterState, TypedPush},
         model::data_effect::{DataChanged, DataEffect},
         planner::{impact::reach::plan_reach, replan::replan},
@@ -25,7 +26,7 @@ use crate::{
 /// What is known about the effect of a command.
 #[derive(Clone, Debug)]
 pub(crate) enum Assessment {
-    Planned(Box<Plan>),
+    Planned(Box<ChangePlan>),
     Unplanned(Box<Reach>),
 }
 
@@ -35,14 +36,14 @@ pub(crate) struct Reach {
     /// Why a command that usually has a plan has none.
     refusal: Option<Refusal>,
     /// What it can cause. This plan is never executed.
-    effect: Plan,
+    effect: ChangePlan,
 }
 
 impl Assessment {
     /// Whether the assessment of a command depends on the cluster.
     pub(crate) fn reads_cluster(judgement: &Judgement) -> bool {
         let (nothing, profile) = (Inventory::new(), Profile::default());
-        as_plan(judgement, &nothing, &profile, Time::UNIX_EPOCH).is_some()
+        plan_command(judgement, &nothing, &profile, Time::UNIX_EPOCH).is_some()
             || !reached_by(judgement, &nothing).here.is_empty()
     }
 
@@ -50,11 +51,11 @@ impl Assessment {
     pub(crate) fn unknown() -> Self {
         Self::unplanned(
             None,
-            Plan::new(Action::Delete { alone: false }, String::new()),
+            ChangePlan::new(Action::Delete { alone: false }, String::new()),
         )
     }
 
-    fn unplanned(refusal: Option<Refusal>, mut effect: Plan) -> Self {
+    fn unplanned(refusal: Option<Refusal>, mut effect: ChangePlan) -> Self {
         // only the dialog of a plan counts down
         effect.cool_down_seconds = 0;
         Self::Unplanned(Box::new(Reach { refusal, effect }))
@@ -85,7 +86,7 @@ impl Assessment {
         profile: &Profile,
         now: Time,
     ) -> Self {
-        let refusal = match as_plan(judgement, inventory, profile, now) {
+        let refusal = match plan_command(judgement, inventory, profile, now) {
             Some(Ok(plan)) => return Self::Planned(Box::new(plan)),
             Some(Err(refusal)) => Some(refusal),
             None => None,
@@ -104,14 +105,14 @@ impl Assessment {
         Self::unplanned(refusal, reach)
     }
 
-    pub(crate) fn plan(&self) -> Option<&Plan> {
+    pub(crate) fn plan(&self) -> Option<&ChangePlan> {
         match self {
             Self::Planned(plan) => Some(plan),
             Self::Unplanned(_) => None,
         }
     }
 
-    fn effect(&self) -> &Plan {
+    fn effect(&self) -> &ChangePlan {
         match self {
             Self::Planned(plan) => plan,
             Self::Unplanned(reach) => &reach.effect,
@@ -158,7 +159,7 @@ fn typed_push(judgement: &Judgement) -> Option<TypedPush> {
 /// Plans any change again, right before it is sent, and compares the volumes that it deletes and their
 /// backups with those that were shown.
 pub(crate) fn check_plan_again(
-    shown: &Plan,
+    shown: &ChangePlan,
     inventory: &Inventory,
     profile: &Profile,
     now: Time,

@@ -102,7 +102,11 @@ impl Preflighted {
         if let DryRun::Refused(message) = &self.dry_run {
             return Some(GateError::DryRun(message.clone()));
         }
-        Needs::of(&self.plan, false, String::new()).objection(typed, self.shown_at, now)
+        Needs::of(&self.plan.clone().into(), false, String::new()).objection(
+            typed,
+            self.shown_at,
+            now,
+        )
     }
 }
 

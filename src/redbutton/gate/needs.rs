@@ -3,7 +3,7 @@
 
 use crate::{
     domain::Time,
-    redbutton::{GateError, Plan, model::data_effect::DataEffect},
+    redbutton::{ChangePlan, GateError, model::data_effect::DataEffect},
 };
 
 /// The override of the backup rule for a change whose objects are not known.
@@ -27,7 +27,7 @@ pub(crate) struct Needs {
 impl Needs {
     /// Decides what a change with this effect needs. An approval covers it only if it reaches no data.
     /// `word` is typed if the effect itself asks for no text.
-    pub(in crate::redbutton) fn of(effect: &Plan, is_approved: bool, word: String) -> Self {
+    pub(in crate::redbutton) fn of(effect: &ChangePlan, is_approved: bool, word: String) -> Self {
         let data = DataEffect::of(effect);
         let typed = if !effect.targets.is_empty() {
             effect.typed()

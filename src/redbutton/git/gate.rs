@@ -6,7 +6,7 @@ use crate::{
     domain::{Time, redacted},
     journal::{EntryKind, Record},
     redbutton::{
-        Action, GateError, Glass, ImpactLine, Plan, ReadOnly, Rules, SyncOptions, Tier,
+        Action, ChangePlan, GateError, Glass, ImpactLine, ReadOnly, Rules, SyncOptions, Tier,
         exec::audit, gate::needs::Needs,
     },
 };
@@ -64,12 +64,10 @@ impl GitGate {
         };
         let caused = step.syncs().map_or(Tier::Observe, |syncs| syncs.tier);
         let tier = self.rules.tier_of(change.name(), change.tier()).max(caused);
-        let no_sync = || Plan::new(Action::Sync(SyncOptions::APPLY), self.context.clone());
-        let effect = Plan {
-            tier,
-            cool_down_seconds: self.rules.cool_down(),
-            ..step.syncs().cloned().unwrap_or_else(no_sync)
-        };
+        let no_sync = || ChangePlan::new(Action::Sync(SyncOptions::APPLY), self.context.clone());
+        let mut effect = step.syncs().cloned().unwrap_or_else(no_sync);
+        effect.tier = tier;
+        effect.cool_down_seconds = self.rules.cool_down();
         let name = (tier >= Tier::Destroy).then(|| fix.proposal.object.key.name.to_string());
         Ok(GitPlan {
             step,

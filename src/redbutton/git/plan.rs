@@ -1,7 +1,7 @@
 //! The changes to a checkout, and how each is described before it is confirmed.
 
 use super::{PreparedFix, push::Push};
-use crate::redbutton::{ImpactLevel, ImpactLine, Plan, Tier};
+use crate::redbutton::{ChangePlan, ImpactLevel, ImpactLine, Tier};
 
 /// A change to a checkout or its remote.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -43,7 +43,7 @@ pub(super) enum Step {
     Write,
     Commit,
     /// A push, and the automatic syncs that it causes.
-    Push(Box<Push>, Box<Plan>),
+    Push(Box<Push>, Box<ChangePlan>),
 }
 
 impl Step {
@@ -56,7 +56,7 @@ impl Step {
     }
 
     /// The automatic syncs that the change causes.
-    pub(super) fn syncs(&self) -> Option<&Plan> {
+    pub(super) fn syncs(&self) -> Option<&ChangePlan> {
         match self {
             Self::Write | Self::Commit => None,
             Self::Push(_, syncs) => Some(syncs),
@@ -132,7 +132,7 @@ fn local_impact(fix: &PreparedFix, verb: &str, limit: &str) -> Vec<ImpactLine> {
 }
 
 /// Describes pushes: their branches, the syncs that they cause, and their commits.
-pub(super) fn push_impact(pushes: &[Push], syncs: &Plan) -> Vec<ImpactLine> {
+pub(super) fn push_impact(pushes: &[Push], syncs: &ChangePlan) -> Vec<ImpactLine> {
     let mut lines = Vec::new();
     for push in pushes {
         let (level, count) = match push.commits.len() {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::{
     domain::{Key, Text},
     insight::backup::Coverage,
-    redbutton::{DataAtRisk, ImpactLevel, ImpactLine, Plan},
+    redbutton::{ChangePlan, DataAtRisk, ImpactLevel, ImpactLine},
 };
 
 /// A PVC that a change deletes, and whether its data is in a backup.
@@ -52,7 +52,7 @@ pub(crate) struct DataEffect {
 }
 
 impl DataEffect {
-    pub(crate) fn of(plan: &Plan) -> Self {
+    pub(crate) fn of(plan: &ChangePlan) -> Self {
         let pvcs = plan.deleted_pvcs();
         Self {
             pvcs: pvcs.map(|pvc| (pvc.pvc.clone(), pvc.clone())).collect(),
@@ -122,39 +122,32 @@ impl DataChanged {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{
-        insight::backup::BackupStatus,
-        redbutton::{Action, model::batch::ObjectImpact},
-    };
+    use crate::{insight::backup::BackupStatus, redbutton::Action};
 
-    fn line_about(name: &str) -> ImpactLine {
-        ImpactLine::new(ImpactLevel::Plain, "the same text").with_volume(DeletedPvc {
-            pvc: Key::new("db", name),
-            uid: name.into(),
-            data: DataAtRisk::Lost,
-            backup: Coverage::new(BackupStatus::Proven, "a snapshot"),
-        })
+    fn deleting(names: &[&str]) -> ChangePlan {
+        let mut plan = ChangePlan::new(Action::DeleteClaim, String::new());
+        for name in names {
+            plan.add_volume(DeletedPvc {
+                pvc: Key::new("db", name),
+                uid: (*name).into(),
+                data: DataAtRisk::Lost,
+                backup: Coverage::new(BackupStatus::Proven, "a snapshot"),
+            });
+        }
+        plan
     }
 
     #[test]
-    fn merging_and_sorting_lines_keeps_every_pvc() {
-        let mut plan = Plan::new(Action::DeleteClaim, String::new());
-        let impacts = ["a", "b"].map(|name| ObjectImpact {
-            name: name.into(),
-            facts: vec![line_about(name)],
-        });
-        plan.add_object_impacts(impacts.into());
-        plan.impact.extend(["c", "d"].map(line_about));
-        plan.sort();
-        assert_eq!(DataEffect::of(&plan).pvcs().count(), 4);
+    fn the_volumes_of_a_caused_change_are_included() {
+        let mut plan = deleting(&["a", "b"]);
+        plan.include(deleting(&["b", "c"]));
+        assert_eq!(DataEffect::of(&plan).pvcs().count(), 3);
     }
 
     #[test]
-    fn a_pvc_whose_line_was_dropped_fails_the_second_plan() {
-        let mut plan = Plan::new(Action::DeleteClaim, String::new());
-        plan.impact.push(line_about("a"));
-        let current = DataEffect::of(&plan);
-        plan.impact.clear();
-        assert!(DataEffect::of(&plan).compare(&current).is_err());
+    fn a_pvc_that_was_not_shown_fails_the_second_plan() {
+        let [shown, current] = [&["a"][..], &["a", "b"]].map(|it| DataEffect::of(&deleting(it)));
+        assert_eq!(shown.compare(&shown), Ok(()));
+        assert!(shown.compare(&current).is_err());
     }
 }

@@ -1,6 +1,6 @@
 //! The lines that describe the impact of a change.
 
-use super::{api_resource::ApiResource, data_effect::DeletedPvc};
+use super::api_resource::ApiResource;
 use crate::domain::{ObjectRef, edit::FieldPath};
 
 /// The severity of an impact line.
@@ -38,8 +38,6 @@ pub struct ImpactLine {
     pub(in crate::redbutton) git_path: String,
     /// The fields that a line about Git tells the user to change.
     pub(in crate::redbutton) git_way: Option<GitWay>,
-    /// The PVCs whose backup this line reports.
-    pub(super) volumes: Vec<DeletedPvc>,
     /// The objects that this line is about, each with the Application that self-heals it.
     pub(super) self_heal_apps: Vec<(ObjectRef, ObjectRef)>,
     /// The API resource that this line names.
@@ -74,7 +72,6 @@ impl ImpactLine {
             is_whole: false,
             git_path: String::new(),
             git_way: None,
-            volumes: Vec::new(),
             self_heal_apps: Vec::new(),
             resource: None,
         }
@@ -102,15 +99,8 @@ impl ImpactLine {
         self
     }
 
-    /// Marks it as the line that reports the backup of a PVC.
-    pub(in crate::redbutton) fn with_volume(mut self, volume: DeletedPvc) -> Self {
-        self.volumes.push(volume);
-        self
-    }
-
-    /// Takes over what another line records for the gate. Call it whenever this line replaces that one.
+    /// Takes over what another line records for the executor. Call it whenever this line replaces that one.
     pub(super) fn absorb(&mut self, other: &Self) {
-        self.volumes.extend(other.volumes.iter().cloned());
         self.self_heal_apps
             .extend(other.self_heal_apps.iter().cloned());
         self.resource = self.resource.take().or_else(|| other.resource.clone());

@@ -6,6 +6,7 @@ pub(super) mod app_preview;
 pub(super) mod app_snapshot;
 pub(super) mod batch;
 pub(super) mod cancel;
+pub(super) mod change_plan;
 pub(super) mod data_effect;
 pub(super) mod dry_run;
 pub(super) mod guest_action;

@@ -5,7 +5,6 @@ use std::collections::{HashMap, hash_map::Entry};
 use super::{
     api_resource::ApiResource,
     batch::{self, ObjectImpact},
-    data_effect::DeletedPvc,
     impact_line::{GitField, GitWay},
 };
 use crate::{
@@ -155,11 +154,6 @@ impl Plan {
         self.unsaved = self.unsaved.max(unsaved);
     }
 
-    /// Whether it deletes a PVC, or may delete one that was not read.
-    pub(crate) fn deletes_data(&self) -> bool {
-        self.unsaved > DataAtRisk::Nothing || self.deleted_pvcs().next().is_some()
-    }
-
     /// The Argo CD Application that manages an object with self-heal.
     pub(in crate::redbutton) fn self_heal_app_of(&self, object: &ObjectRef) -> Option<&ObjectRef> {
         let mut healers = self.impact.iter().flat_map(|fact| &fact.self_heal_apps);
@@ -183,11 +177,6 @@ impl Plan {
     pub(in crate::redbutton) fn resource_of(&self, target: &Target) -> Option<&ApiResource> {
         let mut resources = self.impact.iter().flat_map(|line| line.resource.as_deref());
         resources.find(|resource| resource.kind.name == target.object.kind)
-    }
-
-    /// The PVCs that it deletes.
-    pub(crate) fn deleted_pvcs(&self) -> impl Iterator<Item = &DeletedPvc> {
-        self.impact.iter().flat_map(|fact| &fact.volumes)
     }
 
     /// Whether all targets are changed concurrently. Destructive actions run one by one, except evictions,

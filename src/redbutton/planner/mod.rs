@@ -22,7 +22,7 @@ use crate::{
     insight::backup::Backups,
     inventory::{Inventory, Supplement},
     redbutton::{
-        Action, ImpactLevel, Plan, Refusal, Target,
+        Action, ChangePlan, ImpactLevel, Plan, Refusal, Target,
         model::{app_preview::Preview, batch::ObjectImpact, target::target},
     },
 };
@@ -43,9 +43,6 @@ pub fn plan(
     objects: &[ObjectRef],
     now: Time,
 ) -> Result<Plan, Refusal> {
-    if !objects.is_empty() && objects.iter().all(ObjectRef::is_guest) {
-        return proxmox::plan(inventory, profile, action, objects, None, now);
-    }
     plan_part(inventory, profile, action, objects, &[], now)
 }
 
@@ -62,6 +59,25 @@ pub fn plan_part(
     resources: &[AppResource],
     now: Time,
 ) -> Result<Plan, Refusal> {
+    let nothing = &Supplement::default();
+    let planned = plan_change(inventory, nothing, profile, action, objects, resources, now)?;
+    Ok(planned.plan)
+}
+
+/// Makes a plan for objects that may be known only from a supplement.
+pub(crate) fn plan_change(
+    inventory: &Inventory,
+    supplement: &Supplement,
+    profile: &Profile,
+    action: Action,
+    objects: &[ObjectRef],
+    resources: &[AppResource],
+    now: Time,
+) -> Result<ChangePlan, Refusal> {
+    if !objects.is_empty() && objects.iter().all(ObjectRef::is_guest) {
+        return proxmox::plan(inventory, profile, action, objects, None, now);
+    }
+    let inventory = &inventory.with_supplement(supplement);
     let found = objects
         .iter()
         .map(|object| find_target(inventory, action, object));
@@ -71,20 +87,6 @@ pub fn plan_part(
         return Err(Refusal::Unidentified(target.object.clone()));
     }
     addressing::add_resources(&mut plan, inventory)?;
-    Ok(plan)
-}
-
-/// Makes a plan for objects that may be known only from a supplement.
-pub(crate) fn plan_supplemented(
-    inventory: &Inventory,
-    supplement: &Supplement,
-    profile: &Profile,
-    action: Action,
-    objects: &[ObjectRef],
-    now: Time,
-) -> Result<Plan, Refusal> {
-    let inventory = inventory.with_supplement(supplement);
-    let mut plan = plan(&inventory, profile, action, objects, now)?;
     for unread in &supplement.unread {
         plan.add_impact(ImpactLevel::Unknown, format!("not checked: {unread}"));
     }
@@ -100,7 +102,7 @@ pub(in crate::redbutton) fn plan_typed(
     action: Action,
     objects: &[ObjectRef],
     now: Time,
-) -> Result<Plan, Refusal> {
+) -> Result<ChangePlan, Refusal> {
     let found = objects
         .iter()
         .map(|object| match find_target(inventory, action, object) {
@@ -121,7 +123,7 @@ pub(in crate::redbutton) fn plan_apps(
     apps: Vec<(Object, Preview)>,
     resources: &[AppResource],
     now: Time,
-) -> Result<Plan, Refusal> {
+) -> Result<ChangePlan, Refusal> {
     let (apps, previews): (Vec<Object>, Vec<Preview>) = apps.into_iter().unzip();
     for (app, preview) in apps.iter().zip(&previews) {
         // `argocd app set` also changes the settings of an auto-sync that is already on
@@ -151,11 +153,11 @@ fn build(
     previews: &[Preview],
     resources: &[AppResource],
     now: Time,
-) -> Result<Plan, Refusal> {
+) -> Result<ChangePlan, Refusal> {
     if found.is_empty() {
         return Err(Refusal::Nothing);
     }
-    let mut out = Plan::new(action, inventory.identity.context.to_string());
+    let mut out = ChangePlan::new(action, inventory.identity.context.to_string());
     out.apps.resources = resources.to_vec();
     let taken: BTreeSet<&Key> = found.iter().map(|object| &object.meta().key).collect();
     let deleted = found

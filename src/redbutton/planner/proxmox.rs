@@ -7,7 +7,7 @@ use crate::{
     domain::{Guest, GuestKind, GuestState, HaState, ObjectRef, Profile, Snapshot, Time},
     inventory::Inventory,
     redbutton::{
-        Action, Plan, Refusal, Target,
+        Action, ChangePlan, Refusal, Target,
         model::{
             batch::ObjectImpact,
             guest_action::{GuestAction, snapshot_name},
@@ -103,7 +103,7 @@ pub(in crate::redbutton) fn plan(
     objects: &[ObjectRef],
     start: Option<bool>,
     now: Time,
-) -> Result<Plan, Refusal> {
+) -> Result<ChangePlan, Refusal> {
     if let (Action::DestroyGuest, Some(first)) = (action, objects.first()) {
         let instead = match profile.git.guest_removal.as_str() {
             "" => "remove it with the tool that manages it, or on its host",
@@ -119,7 +119,7 @@ pub(in crate::redbutton) fn plan(
     } else {
         action
     };
-    let mut plan = Plan::new(action, inventory.identity.context.to_string());
+    let mut plan = ChangePlan::new(action, inventory.identity.context.to_string());
     let mut impacts = Vec::with_capacity(objects.len());
     for object in objects {
         let guest = inventory

@@ -16,7 +16,7 @@ use crate::{
     gitops::ManifestDiff,
     inventory::Inventory,
     redbutton::{
-        Action, DataAtRisk, ImpactLevel, Plan, SyncOptions, Target, Tier,
+        Action, ChangePlan, DataAtRisk, ImpactLevel, SyncOptions, Target, Tier,
         exec::argocd::manifests::Rendered,
         model::app_preview::{FORCE, Preview},
     },
@@ -27,7 +27,7 @@ pub(in crate::redbutton) struct PushPlanner<'a> {
     inventory: &'a Inventory,
     profile: &'a Profile,
     now: Time,
-    plan: Plan,
+    plan: ChangePlan,
     /// The Applications whose own spec the push may change.
     redefined: BTreeSet<Key>,
 }
@@ -43,7 +43,7 @@ impl<'a> PushPlanner<'a> {
             inventory,
             profile,
             now,
-            plan: Plan::new(Action::Sync(SyncOptions::APPLY), context),
+            plan: ChangePlan::new(Action::Sync(SyncOptions::APPLY), context),
             redefined: BTreeSet::new(),
         }
     }
@@ -100,7 +100,7 @@ impl<'a> PushPlanner<'a> {
         if reach.deletes_data() {
             self.plan.raise_tier(Tier::Destroy);
             self.add_target(set, reach.unsaved);
-            self.plan.impact.extend(reach.impact);
+            self.plan.include(reach);
         }
     }
 
@@ -164,7 +164,7 @@ impl<'a> PushPlanner<'a> {
         });
         let apps = [Object::App(Arc::new(app))];
         let (inventory, profile) = (self.inventory, self.profile);
-        let sync = match build(inventory, profile, action, &apps, &[preview], &[], self.now) {
+        let mut sync = match build(inventory, profile, action, &apps, &[preview], &[], self.now) {
             Ok(sync) => sync,
             Err(refusal) => return self.add_unchecked(reference, &refusal.to_string()),
         };
@@ -174,10 +174,10 @@ impl<'a> PushPlanner<'a> {
             self.plan.raise_tier(sync.tier.max(Tier::Destroy));
             self.add_target(reference, sync.unsaved);
         }
-        for mut line in sync.impact {
+        for line in &mut sync.impact {
             line.text.insert_str(0, &format!("{name}: "));
-            self.plan.impact.push(line);
         }
+        self.plan.include(sync);
     }
 
     /// Adds data that may be deleted, and that cannot be listed.
@@ -201,7 +201,7 @@ impl<'a> PushPlanner<'a> {
         mut self,
         object: &ObjectRef,
         app: Option<&ObjectRef>,
-    ) -> Plan {
+    ) -> ChangePlan {
         let apps = &self.inventory.apps;
         let freshness = self.inventory.freshness(Kind::App);
         let is_listed = freshness.is_complete() || matches!(freshness, Freshness::NotInstalled);

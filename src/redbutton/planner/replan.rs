@@ -4,17 +4,17 @@ use super::{build, placeholder};
 use crate::{
     domain::{Object, Profile, Time},
     inventory::Inventory,
-    redbutton::{Plan, model::app_preview::Preview},
+    redbutton::{ChangePlan, model::app_preview::Preview},
 };
 
 /// Builds a plan for the same targets from the current inventory. Whether the action still applies to
 /// them is left to the executor. Returns `None` if none of them is left.
 pub(in crate::redbutton) fn replan(
-    shown: &Plan,
+    shown: &ChangePlan,
     inventory: &Inventory,
     profile: &Profile,
     now: Time,
-) -> Option<Plan> {
+) -> Option<ChangePlan> {
     let mut snapshots = shown.apps.shown.iter();
     let current = shown.targets.iter().filter_map(|target| {
         let preview = snapshots.next().map(|app| app.standing.preview.clone());

@@ -6,7 +6,7 @@ use super::plan_apps;
 use crate::{
     domain::{App, Object, Profile, Time},
     inventory::Inventory,
-    redbutton::{Plan, model::app_preview::Preview},
+    redbutton::{ChangePlan, Plan, model::app_preview::Preview},
 };
 
 /// Maximum number of rebuilds. An application that keeps changing is refused after that.
@@ -19,6 +19,16 @@ impl Plan {
     /// Returns `None` if the plan was not outdated, or if the action is no longer possible.
     #[must_use]
     pub fn revised(&self, inventory: &Inventory, profile: &Profile, now: Time) -> Option<Self> {
+        Some(self.rebuilt(inventory, profile, now)?.plan)
+    }
+
+    /// Like [`Self::revised`], with the volumes of the new plan.
+    pub(crate) fn rebuilt(
+        &self,
+        inventory: &Inventory,
+        profile: &Profile,
+        now: Time,
+    ) -> Option<ChangePlan> {
         let old = self.apps.shown.iter().map(|shown| &shown.standing.preview);
         if !old
             .clone()

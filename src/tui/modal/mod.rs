@@ -111,10 +111,11 @@ pub(super) fn key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
 pub(super) fn preflighted(app: &mut App, plan: Plan, dry_run: DryRun) -> Vec<Effect> {
     match app.modal.take() {
         Some(Modal::Waiting(pending)) if pending.is_of_same(&plan) => {
-            if let Some(revised) = plan.revised(&app.inventory, &app.profile, app.now) {
-                let revised = app.rules.applied_to(revised);
+            if let Some(revised) = plan.rebuilt(&app.inventory, &app.profile, app.now) {
+                let revised = revised.map(|plan| app.rules.applied_to(plan));
                 return start_dry_run(app, revised);
             }
+            let plan = pending.map(|_| plan);
             if let Some(effects) = command::run_if_approved(app, &plan, &dry_run) {
                 return effects;
             }

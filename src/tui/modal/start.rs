@@ -4,7 +4,7 @@ use crossterm::event::KeyEvent;
 
 use super::state::{ActionRequest, Modal, PendingAction, ReasonDialog};
 use crate::{
-    redbutton::{Plan, Tier, plan_part, plan_supplemented},
+    redbutton::{ChangePlan, Tier, plan_change},
     tui::{
         app::App,
         keymap::action::{Act, KeyScope},
@@ -23,27 +23,12 @@ pub(crate) fn request_action(app: &mut App, request: ActionRequest) -> Vec<Effec
     }
     let (inventory, profile) = (&app.inventory, &app.profile);
     let (objects, resources) = (&request.objects, &request.resources);
-    let planned = if resources.is_empty() {
-        plan_supplemented(
-            inventory,
-            &request.supplement,
-            profile,
-            request.verb,
-            objects,
-            app.now,
-        )
-    } else {
-        plan_part(
-            inventory,
-            profile,
-            request.verb,
-            objects,
-            resources,
-            app.now,
-        )
-    };
+    let (supplement, action) = (&request.supplement, request.verb);
+    let planned = plan_change(
+        inventory, supplement, profile, action, objects, resources, app.now,
+    );
     let plan = match planned {
-        Ok(plan) => app.rules.applied_to(plan),
+        Ok(plan) => plan.map(|plan| app.rules.applied_to(plan)),
         Err(refusal) => {
             app.notify(refusal.to_string());
             return Vec::new();
@@ -59,9 +44,9 @@ pub(crate) fn request_action(app: &mut App, request: ActionRequest) -> Vec<Effec
 }
 
 /// Starts the dry run of a plan.
-pub(super) fn start_dry_run(app: &mut App, plan: Plan) -> Vec<Effect> {
+pub(super) fn start_dry_run(app: &mut App, plan: ChangePlan) -> Vec<Effect> {
     app.modal = Some(Modal::Waiting(Box::new(plan.clone())));
-    vec![Effect::Preflight(Box::new(plan))]
+    vec![Effect::Preflight(Box::new(plan.plan))]
 }
 
 /// Opens the dialog that asks for the reason.

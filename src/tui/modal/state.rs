@@ -12,7 +12,7 @@ use crate::{
     inventory::Supplement,
     journal::Record,
     redbutton::{
-        Action, ImpactLine, Plan, Preflighted, Settled, SyncOptions, Tier,
+        Action, ChangePlan, ImpactLine, Preflighted, Settled, SyncOptions, Tier,
         command::{Assessment, Judgement, Needs},
         git::GitPlan,
         operation::{Operation, silence::SilenceDraft},
@@ -40,7 +40,7 @@ pub(crate) enum Modal {
     /// The rollback targets of an application.
     Rollback(Box<RollbackList>),
     /// The dry run is in progress.
-    Waiting(Box<Plan>),
+    Waiting(Box<ChangePlan>),
     /// The confirmation of a plan.
     Confirm(Box<PlanDialog>),
     /// The confirmation of a typed command.
@@ -72,7 +72,7 @@ pub(crate) enum PendingAction {
     /// A change.
     Change(ActionRequest),
     /// A plan that was awaiting confirmation when the glass closed.
-    Plan(Box<Plan>),
+    Plan(Box<ChangePlan>),
     /// Reading a key of a Secret.
     Reveal(Box<RevealDialog>),
     /// A typed command.
@@ -206,6 +206,7 @@ pub(crate) struct PlanDialog {
     pub id: u64,
     /// The plan and the result of its dry run.
     pub preflighted: Preflighted,
+    pub shown: ChangePlan,
     /// Whether its volumes changed before it was confirmed. Its impact is then the difference.
     pub is_outdated: bool,
     /// The user's input so far.

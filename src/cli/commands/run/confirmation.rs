@@ -8,7 +8,7 @@ use std::{
 use crate::{
     inventory::Inventory,
     redbutton::{
-        DataChanged, DryRun, ImpactLevel, ImpactLine, Plan, Refusal, Rules, Stop, Target,
+        ChangePlan, DataChanged, DryRun, ImpactLevel, ImpactLine, Refusal, Rules, Stop, Target,
         command::{Assessment, Judgement, Needs, Verdict, check_plan_again},
     },
     runtime::{
@@ -92,13 +92,15 @@ pub(super) async fn assess(
     let reaches_data = found.data().reaches_data();
     let assessment = match (found, &snapshot) {
         (Assessment::Planned(plan), Some(snapshot)) if !is_final => {
-            let mut plan = rules.applied_to(refreshed(ctx, inventory, *plan).await?);
+            let mut plan = refreshed(ctx, inventory, *plan)
+                .await?
+                .map(|plan| rules.applied_to(plan));
             let ways = git_way::describe(ctx, snapshot.reader(), inventory, &plan.git_ways()).await;
             plan.reword_git_ways(ways);
             Assessment::Planned(Box::new(plan))
         }
         (Assessment::Planned(plan), None) if reaches_data => {
-            Assessment::Planned(Box::new(rules.applied_to(*plan)))
+            Assessment::Planned(Box::new(plan.map(|plan| rules.applied_to(plan))))
         }
         (Assessment::Planned(_), _) => Assessment::unknown(),
         (unplanned, _) => unplanned,
@@ -111,19 +113,23 @@ pub(super) async fn assess(
 }
 
 /// Returns the plan of an Argo CD command for the newest commit, pinned to that commit if possible.
-async fn refreshed(ctx: &Ctx, inventory: &Inventory, mut plan: Plan) -> Result<Plan, DryRunError> {
+async fn refreshed(
+    ctx: &Ctx,
+    inventory: &Inventory,
+    mut plan: ChangePlan,
+) -> Result<ChangePlan, DryRunError> {
     if !plan.verb.deploys() {
         return Ok(plan);
     }
     let writer = Writer::of(ctx, &plan, Stop::default()).await?;
     loop {
-        let (checked, result) = writer.preflight(plan).await;
-        match (checked.revised(inventory, &ctx.profile, ctx.now()), result) {
+        let (checked, result) = writer.preflight(plan.plan.clone()).await;
+        match (checked.rebuilt(inventory, &ctx.profile, ctx.now()), result) {
             (Some(revised), _) => plan = revised,
             (None, result @ (DryRun::Refused(_) | DryRun::Unknown(_))) => {
                 return Err(DryRunError::Failed(result));
             }
-            (None, _) => return Ok(checked),
+            (None, _) => return Ok(plan.map(|_| checked)),
         }
     }
 }

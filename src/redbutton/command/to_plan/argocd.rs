@@ -4,7 +4,7 @@ use crate::{
     domain::{App, AppResource, AppVia, Kind, Object, ObjectRef, Profile, Selector, Time},
     inventory::Inventory,
     redbutton::{
-        Action, DataAtRisk, ImpactLevel, ImpactLine, Plan, Refusal, SyncOptions, Target,
+        Action, ChangePlan, DataAtRisk, ImpactLevel, ImpactLine, Refusal, SyncOptions, Target,
         model::app_preview::{Preview, TypedFlags},
         planner::{argocd::qualified_name, plan_apps},
     },
@@ -104,7 +104,7 @@ pub(super) fn plan_of(
     inventory: &Inventory,
     profile: &Profile,
     now: Time,
-) -> Option<Result<Plan, Refusal>> {
+) -> Option<Result<ChangePlan, Refusal>> {
     let command = parse(line)?;
     let mut action = command.verb?;
     let all = || inventory.apps.iter();
@@ -174,11 +174,15 @@ pub(super) fn plan_of(
 }
 
 /// Plans a command that deletes something when no application could be read.
-fn plan_without_apps(command: &AppCommand<'_>, action: Action, inventory: &Inventory) -> Plan {
+fn plan_without_apps(
+    command: &AppCommand<'_>,
+    action: Action,
+    inventory: &Inventory,
+) -> ChangePlan {
     let name = command.apps.first().unwrap_or(&"applications");
     let object = ObjectRef::new(Kind::App.as_str(), "", name);
     let scope = format!("resource={}", object.short());
-    let mut plan = Plan::new(action, inventory.identity.context.to_string());
+    let mut plan = ChangePlan::new(action, inventory.identity.context.to_string());
     plan.targets.push(Target::new(object, "", ""));
     plan.require_override(DataAtRisk::Lost);
     let text =

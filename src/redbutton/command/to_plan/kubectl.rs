@@ -6,7 +6,7 @@ use super::kubectl_args::{DELETE_EMPTYDIR_DATA, FORCE, IGNORE_DAEMONSETS, Kubect
 use crate::{
     domain::{ObjectRef, Profile, Time, counted},
     inventory::Inventory,
-    redbutton::{Action, ImpactLevel, Plan, Refusal, planner::plan_typed},
+    redbutton::{Action, ChangePlan, ImpactLevel, Refusal, planner::plan_typed},
 };
 
 /// The plan of a command. `None` if the command or one of its flags is not known.
@@ -15,7 +15,7 @@ pub(super) fn plan_of(
     inventory: &Inventory,
     profile: &Profile,
     now: Time,
-) -> Option<Result<Plan, Refusal>> {
+) -> Option<Result<ChangePlan, Refusal>> {
     let typed = KubectlCommand::parse(line)?;
     let (mut action, objects) = typed.resolve(inventory)?;
     let Some(first) = objects.first() else {
@@ -54,7 +54,7 @@ fn plan_remaining(
     action: Action,
     mut objects: Vec<ObjectRef>,
     now: Time,
-) -> Result<Plan, Refusal> {
+) -> Result<ChangePlan, Refusal> {
     let mut skipped: Vec<Refusal> = Vec::new();
     loop {
         let refusal = match plan_typed(inventory, profile, action, &objects, now) {

@@ -13,7 +13,7 @@ use super::Judgement;
 use crate::{
     domain::{ObjectRef, Profile, Time},
     inventory::Inventory,
-    redbutton::{ImpactLevel, Plan, Refusal},
+    redbutton::{ChangePlan, ImpactLevel, Plan, Refusal},
 };
 
 /// Plans a line that is a single known command on objects selected by name, by label or with
@@ -27,6 +27,17 @@ pub fn as_plan(
     profile: &Profile,
     now: Time,
 ) -> Option<Result<Plan, Refusal>> {
+    let planned = plan_command(judgement, inventory, profile, now)?;
+    Some(planned.map(|planned| planned.plan))
+}
+
+/// Like [`as_plan`], with the volumes of the plan.
+pub(super) fn plan_command(
+    judgement: &Judgement,
+    inventory: &Inventory,
+    profile: &Profile,
+    now: Time,
+) -> Option<Result<ChangePlan, Refusal>> {
     if judgement.shell {
         return None;
     }

@@ -3,7 +3,7 @@
 use crate::{
     domain::{Guest, GuestKind, GuestState, ObjectRef, Profile, Time},
     inventory::Inventory,
-    redbutton::{Action, Plan, Refusal, command::Judgement, planner::proxmox::plan},
+    redbutton::{Action, ChangePlan, Refusal, command::Judgement, planner::proxmox::plan},
 };
 
 /// A command on a guest, with the subcommand as `pct` and `qm` name it.
@@ -34,7 +34,7 @@ pub(super) fn plan_of(
     inventory: &Inventory,
     profile: &Profile,
     now: Time,
-) -> Option<Result<Plan, Refusal>> {
+) -> Option<Result<ChangePlan, Refusal>> {
     let line: Vec<&str> = line.iter().map(String::as_str).collect();
     let command = parse(&line)?;
     let hosts = inventory.proxmox.iter();

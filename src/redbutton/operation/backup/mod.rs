@@ -8,7 +8,7 @@ use crate::{
     domain::{GuestBackup, Kind, ObjectRef, Profile, Text, Time},
     insight::backup::{BackupStatus, Backups},
     inventory::Inventory,
-    redbutton::{DataAtRisk, Plan, command::Assessment, model::data_effect::DeletedPvc},
+    redbutton::{ChangePlan, DataAtRisk, command::Assessment, model::data_effect::DeletedPvc},
 };
 
 /// The PVCs or guests for which a change needs the override, because they have no proven backup.
@@ -22,7 +22,7 @@ pub(crate) struct MissingBackups {
 }
 
 impl MissingBackups {
-    pub(crate) fn of_plan(plan: &Plan, inventory: &Inventory) -> Option<Self> {
+    pub(crate) fn of_plan(plan: &ChangePlan, inventory: &Inventory) -> Option<Self> {
         if plan.unsaved == DataAtRisk::Nothing {
             return None;
         }

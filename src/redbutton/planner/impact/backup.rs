@@ -5,12 +5,18 @@ use crate::{
     domain::Claim,
     insight::backup::{BackupStatus, Coverage, phase},
     redbutton::{
-        Action, DataAtRisk, ImpactLevel, ImpactLine, Plan, model::data_effect::DeletedPvc,
+        Action, ChangePlan, DataAtRisk, ImpactLevel, ImpactLine, Plan,
+        model::data_effect::DeletedPvc,
     },
 };
 
 /// Adds the backup of a PVC whose data a change removes. `unsaved` is what happens to data without one.
-pub(super) fn of_backup(plan: &mut Plan, cx: &ImpactContext<'_>, pvc: &Claim, unsaved: DataAtRisk) {
+pub(super) fn of_backup(
+    plan: &mut ChangePlan,
+    cx: &ImpactContext<'_>,
+    pvc: &Claim,
+    unsaved: DataAtRisk,
+) {
     let backup = cx
         .backups
         .check_after(pvc, &|key| cx.deletion.includes_snapshot(key));
@@ -42,11 +48,8 @@ pub(super) fn of_backup(plan: &mut Plan, cx: &ImpactContext<'_>, pvc: &Claim, un
         );
     }
     let fact = ImpactLine::new(weight, format!("{prefix}{head}: {}", backup.reason));
-    push(
-        plan,
-        fact.with_volume(deleted(pvc, unsaved, backup)),
-        plural,
-    );
+    push(plan, fact, plural);
+    plan.add_volume(deleted(pvc, unsaved, backup));
 }
 
 fn deleted(pvc: &Claim, data: DataAtRisk, backup: Coverage) -> DeletedPvc {
@@ -59,18 +62,15 @@ fn deleted(pvc: &Claim, data: DataAtRisk, backup: Coverage) -> DeletedPvc {
 }
 
 /// Adds a PVC that is deleted before it was ever bound.
-pub(super) fn of_unbound(plan: &mut Plan, pvc: &Claim) {
+pub(super) fn of_unbound(plan: &mut ChangePlan, pvc: &Claim) {
     let reason = "it is not bound to a PV, so no data is lost";
     let fact = ImpactLine::new(
         ImpactLevel::Plain,
         format!("{}{reason}", prefix(plan.verb, pvc)),
     );
     let backup = Coverage::new(BackupStatus::None, reason);
-    push(
-        plan,
-        fact.with_volume(deleted(pvc, DataAtRisk::Nothing, backup)),
-        "are not bound, so no data is lost",
-    );
+    push(plan, fact, "are not bound, so no data is lost");
+    plan.add_volume(deleted(pvc, DataAtRisk::Nothing, backup));
 }
 
 /// Adds a line about a PVC. Lines about several PVCs merge only where the PVCs themselves are the targets.

@@ -13,11 +13,16 @@ use super::{
 use crate::{
     domain::{App, Claim, Freshness, Kind, Object, ObjectRef, Vm, Workload, WorkloadKind, counted},
     inventory::Inventory,
-    redbutton::{Action, DataAtRisk, ImpactLevel, ImpactLine, Plan, Tier},
+    redbutton::{Action, ChangePlan, DataAtRisk, ImpactLevel, ImpactLine, Tier},
 };
 
 /// Adds what stops running when an object is deleted. `orphans` leaves its dependents in place.
-pub(super) fn of_object(plan: &mut Plan, cx: &ImpactContext<'_>, object: &Object, orphans: bool) {
+pub(super) fn of_object(
+    plan: &mut ChangePlan,
+    cx: &ImpactContext<'_>,
+    object: &Object,
+    orphans: bool,
+) {
     let root = root_of(cx.inventory, object);
     if let Some(owner) = object.meta().controller() {
         let text = format!("{} {} owns it and may recreate it", owner.kind, owner.name);
@@ -54,7 +59,7 @@ pub(super) fn of_object(plan: &mut Plan, cx: &ImpactContext<'_>, object: &Object
     }
 }
 
-fn of_owned_workloads(plan: &mut Plan, cx: &ImpactContext<'_>, root: &ObjectRef) {
+fn of_owned_workloads(plan: &mut ChangePlan, cx: &ImpactContext<'_>, root: &ObjectRef) {
     let owned: Vec<String> = cx
         .deletion
         .workloads(root)
@@ -68,7 +73,7 @@ fn of_owned_workloads(plan: &mut Plan, cx: &ImpactContext<'_>, root: &ObjectRef)
 }
 
 /// The pod garbage collector deletes the pods of a node that does not exist.
-fn of_node(plan: &mut Plan, cx: &ImpactContext<'_>, node: &str) {
+fn of_node(plan: &mut ChangePlan, cx: &ImpactContext<'_>, node: &str) {
     plan.raise_tier(Tier::Catastrophe);
     plan.add_impact(
         ImpactLevel::Loss,
@@ -90,7 +95,7 @@ fn of_node(plan: &mut Plan, cx: &ImpactContext<'_>, node: &str) {
 }
 
 /// Adds the data that is lost with one of the plan's own targets.
-pub(super) fn of_target(plan: &mut Plan, cx: &ImpactContext<'_>, target: &ObjectRef) {
+pub(super) fn of_target(plan: &mut ChangePlan, cx: &ImpactContext<'_>, target: &ObjectRef) {
     of_root(plan, cx, target);
     let pvcs = cx
         .dependent_pvcs
@@ -110,7 +115,7 @@ pub(super) fn of_target(plan: &mut Plan, cx: &ImpactContext<'_>, target: &Object
 
 /// Adds the data that is lost when a controller deletes these objects of this cluster. Pass all of them
 /// at once: a PVC with several owners is deleted only with the last one.
-pub(super) fn of_deleted(plan: &mut Plan, cx: &ImpactContext<'_>, objects: &[ObjectRef]) {
+pub(super) fn of_deleted(plan: &mut ChangePlan, cx: &ImpactContext<'_>, objects: &[ObjectRef]) {
     let deletion = Deletion::of(cx.inventory, objects);
     let cx = &ImpactContext {
         deletion: &deletion,
@@ -129,7 +134,7 @@ pub(super) fn of_deleted(plan: &mut Plan, cx: &ImpactContext<'_>, objects: &[Obj
 }
 
 /// Adds the data of a deleted PV, or the dependents of a deleted object that could not be checked.
-fn of_root(plan: &mut Plan, cx: &ImpactContext<'_>, root: &ObjectRef) {
+fn of_root(plan: &mut ChangePlan, cx: &ImpactContext<'_>, root: &ObjectRef) {
     let inventory = cx.inventory;
     let found = inventory.object(root);
     let is_operators = inventory.is_operator_kind(&root.kind);
@@ -194,7 +199,7 @@ pub(super) fn are_pvcs_read(inventory: &Inventory, namespace: &str) -> bool {
 }
 
 /// Data that was not read has no proven backup.
-pub(super) fn of_unread(plan: &mut Plan, reason: &str) {
+pub(super) fn of_unread(plan: &mut ChangePlan, reason: &str) {
     plan.require_override(DataAtRisk::Lost);
     plan.add_impact(
         ImpactLevel::Loss,
@@ -202,7 +207,7 @@ pub(super) fn of_unread(plan: &mut Plan, reason: &str) {
     );
 }
 
-fn of_remote_app(plan: &mut Plan, app: &App) {
+fn of_remote_app(plan: &mut ChangePlan, app: &App) {
     let name = app.meta.name();
     of_unread(
         plan,
@@ -210,7 +215,7 @@ fn of_remote_app(plan: &mut Plan, app: &App) {
     );
 }
 
-fn of_pvc(plan: &mut Plan, cx: &ImpactContext<'_>, pvc: &Claim, cause: &Cause) {
+fn of_pvc(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pvc: &Claim, cause: &Cause) {
     let key = &pvc.meta.key;
     if let Some(owner) = &cause.unread_owner {
         let text = format!(
@@ -227,7 +232,7 @@ fn of_pvc(plan: &mut Plan, cx: &ImpactContext<'_>, pvc: &Claim, cause: &Cause) {
     of_data(plan, cx, pvc);
 }
 
-fn of_namespace(plan: &mut Plan, cx: &ImpactContext<'_>, namespace: &str) {
+fn of_namespace(plan: &mut ChangePlan, cx: &ImpactContext<'_>, namespace: &str) {
     let inventory = cx.inventory;
     plan.raise_tier(Tier::Catastrophe);
     plan.add_impact(ImpactLevel::Loss, "everything in the namespace is deleted");
@@ -269,7 +274,7 @@ fn of_namespace(plan: &mut Plan, cx: &ImpactContext<'_>, namespace: &str) {
     }
 }
 
-fn of_workload(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload) {
+fn of_workload(plan: &mut ChangePlan, cx: &ImpactContext<'_>, workload: &Workload) {
     let text = format!(
         "deletes {}, which will not be recreated",
         counted(workload.current, "pod")
@@ -287,7 +292,7 @@ fn of_workload(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload) {
     }
 }
 
-fn of_vm(plan: &mut Plan, cx: &ImpactContext<'_>, vm: &Vm) {
+fn of_vm(plan: &mut ChangePlan, cx: &ImpactContext<'_>, vm: &Vm) {
     let fact = ImpactLine::new(ImpactLevel::Loss, "the VM is shut down and deleted");
     plan.impact
         .push(fact.with_plural("are shut down and deleted"));

@@ -25,12 +25,12 @@ mod workload;
 use super::no_op;
 use crate::{
     domain::{Kind, Object},
-    redbutton::{Action, ImpactLevel, Plan},
+    redbutton::{Action, ChangePlan, ImpactLevel},
 };
 use context::ImpactContext;
 
 /// Adds the impact on one target.
-pub(super) fn of(plan: &mut Plan, cx: &ImpactContext<'_>, object: &Object) {
+pub(super) fn of(plan: &mut ChangePlan, cx: &ImpactContext<'_>, object: &Object) {
     match object {
         Object::Pod(pod) => pod::of_pod(plan, cx, pod),
         Object::Claim(pvc) if matches!(plan.verb, Action::Expand(_)) => {
@@ -84,7 +84,12 @@ const PROTECTION_FINALIZERS: [&str; 2] = [
     "kubernetes.io/pv-protection",
 ];
 
-fn of_finalizers(plan: &mut Plan, cx: &ImpactContext<'_>, object: &Object, index: Option<usize>) {
+fn of_finalizers(
+    plan: &mut ChangePlan,
+    cx: &ImpactContext<'_>,
+    object: &Object,
+    index: Option<usize>,
+) {
     let mut kept: Vec<&str> = object
         .meta()
         .finalizers

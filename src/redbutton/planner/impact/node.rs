@@ -13,7 +13,7 @@ use crate::{
     domain::{CompactSort, Kind, Node, Object, Pod, Quantity, Text},
     insight::capacity::{self, Forecast, NodeCapacity, PodPlacement},
     redbutton::{
-        Action, ImpactLevel, ImpactLine, Plan, Target,
+        Action, ChangePlan, ImpactLevel, ImpactLine, Target,
         model::{
             batch::{self, ObjectImpact},
             target::target,
@@ -22,7 +22,7 @@ use crate::{
 };
 
 /// Adds the impact on a node and its pods.
-pub(super) fn of_node(plan: &mut Plan, cx: &ImpactContext<'_>, node: &Node) {
+pub(super) fn of_node(plan: &mut ChangePlan, cx: &ImpactContext<'_>, node: &Node) {
     let name = node.meta.key.name.clone();
     match plan.verb {
         Action::Cordon => plan.add_impact(
@@ -40,7 +40,7 @@ pub(super) fn of_node(plan: &mut Plan, cx: &ImpactContext<'_>, node: &Node) {
 
 /// Adds the CPU and memory that are free for new pods before and after the change, counting all
 /// nodes of the plan.
-fn of_free_capacity(plan: &mut Plan, cx: &ImpactContext<'_>) {
+fn of_free_capacity(plan: &mut ChangePlan, cx: &ImpactContext<'_>) {
     if !cx.require_kind(plan, Kind::Pod, "pods") {
         return;
     }
@@ -95,7 +95,7 @@ fn running_on<'a>(cx: &ImpactContext<'a>, node: &'a str) -> impl Iterator<Item =
 }
 
 /// Adds every evicted pod and what happens to it.
-fn of_drain(plan: &mut Plan, cx: &ImpactContext<'_>, name: &Text) {
+fn of_drain(plan: &mut ChangePlan, cx: &ImpactContext<'_>, name: &Text) {
     let (staying, evicted): (Vec<Arc<Pod>>, Vec<Arc<Pod>>) = running_on(cx, name)
         .cloned()
         .partition(|pod| pod.stays_with_node());
@@ -205,7 +205,7 @@ fn pod_impact(pod: &Pod, forecast: &Forecast) -> Vec<ImpactLine> {
 }
 
 /// PDBs that delay or block the evictions.
-fn of_budgets(plan: &mut Plan, cx: &ImpactContext<'_>, pods: &[Arc<Pod>]) {
+fn of_budgets(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pods: &[Arc<Pod>]) {
     cx.require_kind(plan, Kind::DisruptionBudget, "PDBs");
     let mut pods_by_pdb: BTreeMap<String, (i32, Vec<&str>)> = BTreeMap::new();
     for pod in pods {

@@ -10,11 +10,11 @@ use super::{
 use crate::{
     domain::{Conditions, DisruptionBudget, Kind, Labels, Pod, VolumeSource},
     insight::capacity::is_hotplug_pod,
-    redbutton::{Action, ImpactLevel, ImpactLine, Plan},
+    redbutton::{Action, ChangePlan, ImpactLevel, ImpactLine},
 };
 
 /// Adds the impact on a pod and its clients.
-pub(super) fn of_pod(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod) {
+pub(super) fn of_pod(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pod: &Pod) {
     match controller_name(pod) {
         _ if is_launcher(pod) => of_launcher(plan, cx, pod),
         Some(owner) => plan.impact.push(
@@ -115,7 +115,7 @@ fn lost_endpoints(cx: &ImpactContext<'_>, pod: &Pod) -> Option<ImpactLine> {
     Some(ImpactLine::new(ImpactLevel::Caution, text).with_plural(common))
 }
 
-fn of_launcher(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod) {
+fn of_launcher(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pod: &Pod) {
     if pod.is_finished() {
         return plan.add_impact(ImpactLevel::Plain, "its VM has migrated");
     }
@@ -130,7 +130,7 @@ fn of_launcher(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod) {
     }
 }
 
-fn of_budgets(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod) {
+fn of_budgets(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pod: &Pod) {
     cx.require_kind(plan, Kind::DisruptionBudget, "PDBs");
     let is_eviction = plan.verb != Action::DeletePod;
     for budget in budgets(cx, pod.meta.namespace(), &pod.meta.labels) {

@@ -8,11 +8,13 @@ use super::{
 use crate::{
     domain::{Claim, Kind, PodSpec, Quantity, Volume, VolumeSource, WorkloadKind, counted},
     insight::capacity,
-    redbutton::{Action, DataAtRisk, ImpactLevel, ImpactLine, Plan, Tier, model::action::size},
+    redbutton::{
+        Action, ChangePlan, DataAtRisk, ImpactLevel, ImpactLine, Tier, model::action::size,
+    },
 };
 
 /// Adds the impact of deleting a PVC.
-pub(super) fn of_claim(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
+pub(super) fn of_claim(plan: &mut ChangePlan, cx: &ImpactContext<'_>, claim: &Claim) {
     users(plan, cx, claim);
     recreators(plan, cx, claim);
     of_data(plan, cx, claim);
@@ -20,7 +22,7 @@ pub(super) fn of_claim(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
 
 /// Adds what happens to the data of a deleted PVC, and whether it is in a backup. Every path that
 /// deletes a PVC ends here.
-pub(super) fn of_data(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
+pub(super) fn of_data(plan: &mut ChangePlan, cx: &ImpactContext<'_>, claim: &Claim) {
     if plan.deleted_pvcs().any(|known| known.pvc == claim.meta.key) {
         return;
     }
@@ -65,7 +67,7 @@ pub(super) fn of_data(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
 }
 
 /// Adds the pods that use the PVC. Finished pods block its deletion too.
-fn users(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
+fn users(plan: &mut ChangePlan, cx: &ImpactContext<'_>, claim: &Claim) {
     let are_pods_read = cx.require_kind(plan, Kind::Pod, "pods");
     let (finished, live): (Vec<_>, Vec<_>) = cx
         .inventory
@@ -117,7 +119,7 @@ fn users(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
 }
 
 /// Adds the workloads and VMs that have no pod now but need the PVC when they run again.
-fn stopped_users(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
+fn stopped_users(plan: &mut ChangePlan, cx: &ImpactContext<'_>, claim: &Claim) {
     let (inventory, namespace) = (cx.inventory, claim.meta.namespace());
     let name = &claim.meta.key.name;
     let mounts = |template: &PodSpec| {
@@ -155,7 +157,7 @@ fn stopped_users(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
 }
 
 /// Adds the controllers that recreate the PVC empty.
-fn recreators(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
+fn recreators(plan: &mut ChangePlan, cx: &ImpactContext<'_>, claim: &Claim) {
     if let Some(owner) = claim.meta.owners.first() {
         plan.add_impact(
             ImpactLevel::Caution,
@@ -181,7 +183,7 @@ fn recreators(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
 }
 
 /// Formats the used space of a PVC, as a suffix to its size.
-fn used(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) -> String {
+fn used(plan: &mut ChangePlan, cx: &ImpactContext<'_>, claim: &Claim) -> String {
     match cx.inventory.volume_usage.get(&claim.meta.key) {
         Some(usage) => {
             let used = i64::try_from(usage.used).unwrap_or(i64::MAX);
@@ -198,7 +200,7 @@ fn used(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) -> String {
 }
 
 /// Adds the impact of expanding a PVC.
-pub(super) fn of_expansion(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim) {
+pub(super) fn of_expansion(plan: &mut ChangePlan, cx: &ImpactContext<'_>, claim: &Claim) {
     let wanted = match plan.verb {
         Action::Expand(gib) => Quantity::whole(i64::from(gib) << 30),
         _ => return,
@@ -234,7 +236,7 @@ pub(super) fn of_expansion(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Clai
 }
 
 /// Adds whether the storage has enough free space, if that is known.
-fn of_free_space(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim, wanted: Quantity) {
+fn of_free_space(plan: &mut ChangePlan, cx: &ImpactContext<'_>, claim: &Claim, wanted: Quantity) {
     let classes = capacity::classes(cx.inventory, cx.profile);
     let class = classes
         .iter()
@@ -255,7 +257,7 @@ fn of_free_space(plan: &mut Plan, cx: &ImpactContext<'_>, claim: &Claim, wanted:
 }
 
 /// Adds the impact of deleting a PV.
-pub(super) fn of_volume(plan: &mut Plan, cx: &ImpactContext<'_>, volume: &Volume) {
+pub(super) fn of_volume(plan: &mut ChangePlan, cx: &ImpactContext<'_>, volume: &Volume) {
     let media = &cx.profile.media;
     let library = volume.backend.nfs().is_some_and(|(server, path)| {
         !media.server.is_empty() && server == media.server && path.starts_with(media.path.as_str())

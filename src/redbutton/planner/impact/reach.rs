@@ -18,7 +18,7 @@ use crate::{
     },
     insight::backup::{self, Backups},
     inventory::Inventory,
-    redbutton::{Action, DataAtRisk, ImpactLevel, Plan},
+    redbutton::{Action, ChangePlan, DataAtRisk, ImpactLevel},
 };
 
 pub(in crate::redbutton) const APP_SET: &str = "ApplicationSet";
@@ -63,8 +63,8 @@ pub(in crate::redbutton) fn plan_reach(
     inventory: &Inventory,
     profile: &Profile,
     now: Time,
-) -> Plan {
-    let mut out = Plan::new(Action::Delete { alone: false }, String::new());
+) -> ChangePlan {
+    let mut out = ChangePlan::new(Action::Delete { alone: false }, String::new());
     let cx = &ImpactContext {
         inventory,
         profile,
@@ -80,7 +80,7 @@ pub(in crate::redbutton) fn plan_reach(
     out
 }
 
-fn of_extent(plan: &mut Plan, cx: &ImpactContext<'_>, extent: &Extent, arguments: &[String]) {
+fn of_extent(plan: &mut ChangePlan, cx: &ImpactContext<'_>, extent: &Extent, arguments: &[String]) {
     match extent {
         Extent::Objects { namespace } => {
             let namespace = namespace.as_deref();
@@ -120,7 +120,7 @@ fn named_or_all<'a, T>(
 
 /// Adds the bound PVCs that `is_reached` selects, and their backups.
 fn of_pvcs(
-    plan: &mut Plan,
+    plan: &mut ChangePlan,
     cx: &ImpactContext<'_>,
     namespace: Option<&str>,
     is_reached: impl Fn(&Claim) -> bool,
@@ -150,7 +150,7 @@ fn of_pvcs(
 /// Helm marks the objects of a release, but neither its hooks nor the PVCs that its objects own. Only
 /// the PVCs of other releases are therefore out of reach in its namespace.
 fn of_release(
-    plan: &mut Plan,
+    plan: &mut ChangePlan,
     cx: &ImpactContext<'_>,
     namespace: Option<&str>,
     arguments: &[String],
@@ -165,7 +165,12 @@ fn of_release(
     });
 }
 
-fn of_apps(plan: &mut Plan, cx: &ImpactContext<'_>, may_start_sync: bool, arguments: &[String]) {
+fn of_apps(
+    plan: &mut ChangePlan,
+    cx: &ImpactContext<'_>,
+    may_start_sync: bool,
+    arguments: &[String],
+) {
     let apps = cx.inventory.apps.iter();
     let apps: Vec<_> = apps
         .filter(|app| is_named(app.meta.name(), arguments))
@@ -186,7 +191,7 @@ pub(in crate::redbutton) fn app_set_of(app: &App) -> Option<ObjectRef> {
 }
 
 /// Adds the data of Applications, and of those that they define at any depth.
-fn of_app_trees<'a>(plan: &mut Plan, cx: &ImpactContext<'a>, mut apps: Vec<&'a App>) {
+fn of_app_trees<'a>(plan: &mut ChangePlan, cx: &ImpactContext<'a>, mut apps: Vec<&'a App>) {
     let mut seen = BTreeSet::new();
     while let Some(app) = apps.pop() {
         if !seen.insert(&app.meta.key) {
@@ -205,7 +210,7 @@ fn of_app_trees<'a>(plan: &mut Plan, cx: &ImpactContext<'a>, mut apps: Vec<&'a A
 }
 
 /// Adds the data of the Applications that `is_reached` selects among all.
-fn of_any_app(plan: &mut Plan, cx: &ImpactContext<'_>, is_reached: impl Fn(&App) -> bool) {
+fn of_any_app(plan: &mut ChangePlan, cx: &ImpactContext<'_>, is_reached: impl Fn(&App) -> bool) {
     let (apps, freshness) = (&cx.inventory.apps, cx.inventory.freshness(Kind::App));
     let is_listed = freshness.is_complete() || matches!(freshness, Freshness::NotInstalled);
     if !is_listed && apps.iter().all(|app| app.via != AppVia::Api) {
@@ -216,14 +221,14 @@ fn of_any_app(plan: &mut Plan, cx: &ImpactContext<'_>, is_reached: impl Fn(&App)
 }
 
 /// An Application that its ApplicationSet drops is deleted with its resources.
-fn of_app_sets(plan: &mut Plan, cx: &ImpactContext<'_>, names: &[String]) {
+fn of_app_sets(plan: &mut ChangePlan, cx: &ImpactContext<'_>, names: &[String]) {
     of_any_app(plan, cx, |app| {
         app_set_of(app).is_some_and(|set| names.is_empty() || is_named(&set.key.name, names))
     });
 }
 
 /// The branch is not known, so only a chart from a registry or a pinned commit is out of reach.
-fn of_push(plan: &mut Plan, cx: &ImpactContext<'_>) {
+fn of_push(plan: &mut ChangePlan, cx: &ImpactContext<'_>) {
     let may_move = |source: &AppSource| {
         let revision = &source.revision;
         let is_commit = revision.len() >= 40 && revision.bytes().all(|it| it.is_ascii_hexdigit());
@@ -238,7 +243,7 @@ fn of_push(plan: &mut Plan, cx: &ImpactContext<'_>) {
     }
 }
 
-fn of_dependents(plan: &mut Plan, cx: &ImpactContext<'_>, object: &ObjectRef) {
+fn of_dependents(plan: &mut ChangePlan, cx: &ImpactContext<'_>, object: &ObjectRef) {
     let reason = format!(
         "a change of {} can have it, or what it owns, deleted",
         object.short()
@@ -248,7 +253,7 @@ fn of_dependents(plan: &mut Plan, cx: &ImpactContext<'_>, object: &ObjectRef) {
     });
 }
 
-fn of_anything(plan: &mut Plan, cx: &ImpactContext<'_>) {
+fn of_anything(plan: &mut ChangePlan, cx: &ImpactContext<'_>) {
     of_pvcs(plan, cx, None, |_| true);
     of_reclaim_policy(plan, cx, &[]);
     of_any_app(plan, cx, |app| !app.deploys_beside_itself());
@@ -259,7 +264,7 @@ fn of_anything(plan: &mut Plan, cx: &ImpactContext<'_>) {
 }
 
 fn of_stateful_sets(
-    plan: &mut Plan,
+    plan: &mut ChangePlan,
     cx: &ImpactContext<'_>,
     may_set_policy: bool,
     arguments: &[String],
@@ -281,7 +286,7 @@ fn of_stateful_sets(
 }
 
 /// A PV whose PVC is gone is reclaimed as soon as its policy allows that.
-fn of_reclaim_policy(plan: &mut Plan, cx: &ImpactContext<'_>, arguments: &[String]) {
+fn of_reclaim_policy(plan: &mut ChangePlan, cx: &ImpactContext<'_>, arguments: &[String]) {
     if !cx.inventory.is_listed(Kind::Volume.as_str()) {
         return cascade::of_unread(plan, "PVs were not read");
     }
@@ -308,7 +313,7 @@ fn of_reclaim_policy(plan: &mut Plan, cx: &ImpactContext<'_>, arguments: &[Strin
     }
 }
 
-fn of_backups(plan: &mut Plan, cx: &ImpactContext<'_>, arguments: &[String]) {
+fn of_backups(plan: &mut ChangePlan, cx: &ImpactContext<'_>, arguments: &[String]) {
     if !cx.inventory.is_listed(Kind::Backup.as_str()) {
         return cascade::of_unread(plan, "Velero backups were not read");
     }

@@ -3,18 +3,18 @@
 use super::{cascade, context::ImpactContext, pvc::of_data};
 use crate::{
     domain::{Kind, Pod, Text, Workload},
-    redbutton::{Action, ImpactLevel, Plan},
+    redbutton::{Action, ChangePlan, ImpactLevel},
 };
 
 /// Adds the PVCs that are deleted with a pod.
-pub(super) fn of_pod(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod) {
+pub(super) fn of_pod(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pod: &Pod) {
     let is_own = |other: &Pod| other.meta.key == pod.meta.key;
     let is_removed = |other: &Pod| cx.targets.contains(&other.meta.key);
     of_last_users(plan, cx, &is_own, &is_removed);
 }
 
 /// Adds the PVCs that are deleted with the pods of a node.
-pub(super) fn of_node(plan: &mut Plan, cx: &ImpactContext<'_>, node: &Text) {
+pub(super) fn of_node(plan: &mut ChangePlan, cx: &ImpactContext<'_>, node: &Text) {
     let is_own = |pod: &Pod| pod.node.as_ref() == Some(node) && !pod.stays_with_node();
     let is_removed = |pod: &Pod| {
         let mut drained = cx.targets.iter();
@@ -24,7 +24,7 @@ pub(super) fn of_node(plan: &mut Plan, cx: &ImpactContext<'_>, node: &Text) {
 }
 
 /// Adds the PVCs that are deleted with the pods of a workload, or that its new pods cannot mount.
-pub(super) fn of_workload(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload) {
+pub(super) fn of_workload(plan: &mut ChangePlan, cx: &ImpactContext<'_>, workload: &Workload) {
     let itself = workload.reference();
     let is_own = |pod: &Pod| cx.inventory.top_owner(&pod.meta).as_ref() == Some(&itself);
     let is_set = workload.kind.kind() == Kind::StatefulSet;
@@ -62,7 +62,7 @@ fn ordinal(pod: &Pod) -> Option<i32> {
 /// Adds the PVCs that are deleted when these pods are removed. `is_own` selects the pods of one
 /// target, `is_removed` those of all targets.
 fn of_last_users(
-    plan: &mut Plan,
+    plan: &mut ChangePlan,
     cx: &ImpactContext<'_>,
     is_own: &dyn Fn(&Pod) -> bool,
     is_removed: &dyn Fn(&Pod) -> bool,
@@ -90,7 +90,7 @@ fn of_last_users(
 }
 
 /// Adds the PVCs that these pods own, such as those of generic ephemeral volumes.
-fn of_owned(plan: &mut Plan, cx: &ImpactContext<'_>, is_own: &dyn Fn(&Pod) -> bool) {
+fn of_owned(plan: &mut ChangePlan, cx: &ImpactContext<'_>, is_own: &dyn Fn(&Pod) -> bool) {
     // deleting a pod or its owner is covered by `cascade`
     if plan.verb.takes_away() {
         return;
@@ -113,7 +113,7 @@ fn of_owned(plan: &mut Plan, cx: &ImpactContext<'_>, is_own: &dyn Fn(&Pod) -> bo
 }
 
 /// In a rolling update the old pods keep a Terminating PVC, which then blocks the new pods.
-fn of_stuck(plan: &mut Plan, cx: &ImpactContext<'_>, is_own: &dyn Fn(&Pod) -> bool) {
+fn of_stuck(plan: &mut ChangePlan, cx: &ImpactContext<'_>, is_own: &dyn Fn(&Pod) -> bool) {
     let claims = cx.inventory.claims.iter();
     for claim in claims.filter(|claim| claim.meta.deleting.is_some()) {
         let mut pods = cx.inventory.pods_of_claim(&claim.meta.key);

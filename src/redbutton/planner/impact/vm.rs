@@ -10,11 +10,11 @@ use crate::{
         Condition, ConditionStatus, Conditions, DiskSource, Key, Kind, Meta, Pod, VmSpec, Vmi,
     },
     insight::capacity::{self, Forecast, PodPlacement},
-    redbutton::{Action, ImpactLevel, ImpactLine, Plan, planner::kubevirt},
+    redbutton::{Action, ChangePlan, ImpactLevel, ImpactLine, planner::kubevirt},
 };
 
 /// Adds the impact on a VM or VMI.
-pub(super) fn of_vm(plan: &mut Plan, cx: &ImpactContext<'_>, meta: &Meta, spec: &VmSpec) {
+pub(super) fn of_vm(plan: &mut ChangePlan, cx: &ImpactContext<'_>, meta: &Meta, spec: &VmSpec) {
     let Some(effect) = kubevirt::impact(plan.verb) else {
         return;
     };
@@ -47,7 +47,7 @@ pub(super) fn of_vm(plan: &mut Plan, cx: &ImpactContext<'_>, meta: &Meta, spec: 
 }
 
 /// Adds the disks whose data is lost with the VMI.
-fn of_disks(plan: &mut Plan, spec: &VmSpec) {
+fn of_disks(plan: &mut ChangePlan, spec: &VmSpec) {
     let is_lost = |source: &DiskSource| match source {
         DiskSource::Container(_) => true,
         DiskSource::Kind(kind) => matches!(&**kind, "emptyDisk" | "ephemeral"),
@@ -68,7 +68,7 @@ fn of_disks(plan: &mut Plan, spec: &VmSpec) {
 }
 
 /// Adds the clients that lose access to the VM.
-pub(super) fn of_outage(plan: &mut Plan, cx: &ImpactContext<'_>, instance: &Vmi) {
+pub(super) fn of_outage(plan: &mut ChangePlan, cx: &ImpactContext<'_>, instance: &Vmi) {
     if !instance.addresses.is_empty() {
         let all: Vec<String> = instance.addresses.iter().map(ToString::to_string).collect();
         let text = singular_or_plural(&all, "{} stops responding", "{} stop responding");
@@ -90,7 +90,7 @@ pub(super) fn of_outage(plan: &mut Plan, cx: &ImpactContext<'_>, instance: &Vmi)
 }
 
 /// A guest without an agent is shut down through ACPI only.
-fn of_agent(plan: &mut Plan, instance: Option<&std::sync::Arc<Vmi>>) {
+fn of_agent(plan: &mut ChangePlan, instance: Option<&std::sync::Arc<Vmi>>) {
     if instance.is_some_and(|vmi| !vmi.conditions.as_slice().holds("AgentConnected")) {
         plan.add_impact(
             ImpactLevel::Caution,
@@ -106,7 +106,7 @@ fn launcher<'a>(cx: &ImpactContext<'a>, instance: &'a Vmi) -> Option<&'a Pod> {
 }
 
 /// Adds the likely target node of a VM, given that the plan's other VMs migrate too.
-fn of_migration(plan: &mut Plan, cx: &ImpactContext<'_>, instance: &Vmi) {
+fn of_migration(plan: &mut ChangePlan, cx: &ImpactContext<'_>, instance: &Vmi) {
     let Some(pod) = launcher(cx, instance).filter(|_| !cx.inventory.nodes.is_empty()) else {
         let text = format!(
             "whether it fits on another node: it runs on {}, but its pod or the nodes are not known",
@@ -125,7 +125,7 @@ fn of_migration(plan: &mut Plan, cx: &ImpactContext<'_>, instance: &Vmi) {
 }
 
 /// Adds the node that the VM in an evicted pod would migrate to.
-pub(super) fn of_eviction(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod) {
+pub(super) fn of_eviction(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pod: &Pod) {
     if capacity::migrates(cx.inventory, pod) && !cx.inventory.nodes.is_empty() {
         let pods = cx
             .targets
@@ -138,7 +138,7 @@ pub(super) fn of_eviction(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod) {
     }
 }
 
-fn of_target(plan: &mut Plan, forecast: &Forecast, launcher: &Pod) {
+fn of_target(plan: &mut ChangePlan, forecast: &Forecast, launcher: &Pod) {
     let (Some(node), Some(found)) = (&launcher.node, forecast.placement(&launcher.meta.key)) else {
         return;
     };
@@ -170,7 +170,12 @@ fn migration_blocker(instance: &Vmi) -> Option<&Condition> {
 }
 
 /// Adds the impact on the VMs of a node that is drained.
-pub(super) fn on_node(plan: &mut Plan, cx: &ImpactContext<'_>, node: &str, forecast: &Forecast) {
+pub(super) fn on_node(
+    plan: &mut ChangePlan,
+    cx: &ImpactContext<'_>,
+    node: &str,
+    forecast: &Forecast,
+) {
     cx.require_kind(plan, Kind::Vmi, "VMs");
     for instance in cx.inventory.vmis.iter().filter(|vmi| *vmi.node == *node) {
         let target = launcher(cx, instance).and_then(|pod| forecast.placement(&pod.meta.key));

@@ -11,11 +11,11 @@ use super::{
 use crate::{
     domain::{Conditions, CronJob, Freshness, Job, Kind, Workload, counted},
     insight::capacity,
-    redbutton::{Action, DataAtRisk, ImpactLevel, ImpactLine, Plan},
+    redbutton::{Action, ChangePlan, DataAtRisk, ImpactLevel, ImpactLine},
 };
 
 /// Adds the impact on a workload.
-pub(super) fn of_workload(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload) {
+pub(super) fn of_workload(plan: &mut ChangePlan, cx: &ImpactContext<'_>, workload: &Workload) {
     match plan.verb {
         Action::Scale(replicas) => of_scale(plan, cx, workload, replicas),
         Action::Restart => of_restart(plan, workload),
@@ -37,7 +37,7 @@ pub(super) fn of_workload(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Wo
     }
 }
 
-fn of_restart(plan: &mut Plan, workload: &Workload) {
+fn of_restart(plan: &mut ChangePlan, workload: &Workload) {
     let strategy = &*workload.strategy;
     let (weight, text, common) = match strategy {
         "OnDelete" => {
@@ -82,7 +82,7 @@ fn of_restart(plan: &mut Plan, workload: &Workload) {
     }
 }
 
-fn of_scale(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload, replicas: i32) {
+fn of_scale(plan: &mut ChangePlan, cx: &ImpactContext<'_>, workload: &Workload, replicas: i32) {
     let more = replicas - workload.desired;
     let weight = if replicas == 0 {
         ImpactLevel::Loss
@@ -110,7 +110,7 @@ fn of_scale(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload, replic
 }
 
 /// Adds the PVCs of the pods that scaling down a StatefulSet removes.
-fn of_claims(plan: &mut Plan, cx: &ImpactContext<'_>, set: &Workload, replicas: i32) {
+fn of_claims(plan: &mut ChangePlan, cx: &ImpactContext<'_>, set: &Workload, replicas: i32) {
     if !set.drops_claims {
         return plan.add_impact(
             ImpactLevel::Plain,
@@ -134,7 +134,7 @@ fn of_claims(plan: &mut Plan, cx: &ImpactContext<'_>, set: &Workload, replicas: 
 }
 
 /// Adds the requests of the additional pods, and whether they fit.
-fn of_added_pods(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload, more: i32) {
+fn of_added_pods(plan: &mut ChangePlan, cx: &ImpactContext<'_>, workload: &Workload, more: i32) {
     let (cpu, memory) = (
         workload.template.request("cpu").times(i64::from(more)),
         workload.template.request("memory").times(i64::from(more)),
@@ -167,7 +167,7 @@ fn of_added_pods(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload, m
 }
 
 /// Adds the impact on a CronJob.
-pub(super) fn of_cron_job(plan: &mut Plan, cx: &ImpactContext<'_>, job: &CronJob) {
+pub(super) fn of_cron_job(plan: &mut ChangePlan, cx: &ImpactContext<'_>, job: &CronJob) {
     let schedule = &job.schedule;
     let (weight, text, common) = match plan.verb {
         Action::Trigger => (
@@ -203,7 +203,7 @@ pub(super) fn of_cron_job(plan: &mut Plan, cx: &ImpactContext<'_>, job: &CronJob
 }
 
 /// Adds what the CronJob controller would have respected, and a manual run does not.
-fn of_manual_run(plan: &mut Plan, cx: &ImpactContext<'_>, cron_job: &CronJob) {
+fn of_manual_run(plan: &mut ChangePlan, cx: &ImpactContext<'_>, cron_job: &CronJob) {
     if cron_job.suspended {
         let text = "it is suspended: this Job runs anyway, and the schedule stays suspended";
         let common = "are suspended: their Jobs run anyway, and the schedules stay suspended";
@@ -236,7 +236,7 @@ fn of_manual_run(plan: &mut Plan, cx: &ImpactContext<'_>, cron_job: &CronJob) {
 }
 
 /// Adds the impact of deleting a Job.
-pub(super) fn of_job(plan: &mut Plan, cx: &ImpactContext<'_>, job: &Job) {
+pub(super) fn of_job(plan: &mut ChangePlan, cx: &ImpactContext<'_>, job: &Job) {
     let pods: Vec<String> = cx
         .inventory
         .pods_owned_by(&job.meta.uid)

@@ -12,7 +12,7 @@ use crate::{
     journal::Registry,
     mask::Masked,
     redbutton::{
-        DryRun, GateError, Plan, Refusal,
+        ChangePlan, DryRun, GateError, Refusal,
         command::{
             Assessment, Cleared, Judgement, Needs, TerminalUse, Verdict, clear_assessed,
             judge_line, judge_words, learnable, objection_to_text, runs_freely,
@@ -175,7 +175,7 @@ pub(crate) fn ask(app: &mut App, line: &str) -> Vec<Effect> {
         return run_without_confirmation(app, &judgement, &assessment);
     }
     if let Assessment::Planned(plan) = assessment {
-        let plan = app.rules.applied_to(*plan);
+        let plan = plan.map(|plan| app.rules.applied_to(plan));
         return start_dry_run(app, plan);
     }
     let impact = assessment.impact().to_vec();
@@ -259,7 +259,11 @@ pub(crate) fn on_push_planned(app: &mut App, id: u64, found: Option<Assessment>)
 
 /// Runs an approved command whose preflight has found that it reaches no data. Returns `None` if the plan
 /// needs its dialog.
-pub(crate) fn run_if_approved(app: &mut App, plan: &Plan, dry_run: &DryRun) -> Option<Vec<Effect>> {
+pub(crate) fn run_if_approved(
+    app: &mut App,
+    plan: &ChangePlan,
+    dry_run: &DryRun,
+) -> Option<Vec<Effect>> {
     let has_failed = matches!(dry_run, DryRun::Refused(_) | DryRun::Unknown(_));
     if !plan.runs_as_typed || has_failed {
         return None;

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     redbutton::{
-        Confirmed, DataChanged, DryRun, GateError, Plan, Preflighted, Tier,
+        ChangePlan, Confirmed, DataChanged, DryRun, GateError, Plan, Preflighted, Tier,
         command::check_plan_again,
     },
     tui::{
@@ -41,15 +41,15 @@ impl PlanDialog {
     }
 
     /// Returns the plan if the closed glass blocks it.
-    pub(in crate::tui::modal) fn behind_glass(&self, app: &App) -> Option<&Plan> {
+    pub(in crate::tui::modal) fn behind_glass(&self, app: &App) -> Option<&ChangePlan> {
         let preflighted = &self.preflighted;
         let gate_error = preflighted.objection(&app.glass, &self.answer.typed, app.now);
-        (gate_error == Some(GateError::Glass) && !self.is_outdated).then(|| preflighted.plan())
+        (gate_error == Some(GateError::Glass) && !self.is_outdated).then_some(&self.shown)
     }
 }
 
 /// Opens the dialog after the dry run has finished.
-pub(crate) fn open(app: &mut App, plan: Plan, dry_run: DryRun) {
+pub(crate) fn open(app: &mut App, plan: ChangePlan, dry_run: DryRun) {
     let (id, ways) = (app.next_id(), plan.git_ways());
     if !ways.is_empty() {
         let inventory = Box::new(app.inventory.clone());
@@ -57,7 +57,8 @@ pub(crate) fn open(app: &mut App, plan: Plan, dry_run: DryRun) {
     }
     app.modal = Some(Modal::Confirm(Box::new(PlanDialog {
         id,
-        preflighted: Preflighted::new(plan, dry_run, app.now),
+        preflighted: Preflighted::new(plan.plan.clone(), dry_run, app.now),
+        shown: plan,
         is_outdated: false,
         answer: ConfirmInput::default(),
     })));
@@ -109,11 +110,12 @@ fn confirm(app: &mut App, dialog: PlanDialog) -> Vec<Effect> {
     let PlanDialog {
         id,
         preflighted,
+        shown,
         is_outdated,
         mut answer,
     } = dialog;
     match preflighted.confirm(&app.glass, &answer.typed, app.now) {
-        Ok(confirmed) => match check_again(app, confirmed.plan()) {
+        Ok(confirmed) => match check_again(app, &shown) {
             Ok(()) if confirmed.plan().runs_as_typed => command::run(app, confirmed.into()),
             Ok(()) => Vec::from_iter(execute(confirmed, app)),
             Err(changed) => {
@@ -126,6 +128,7 @@ fn confirm(app: &mut App, dialog: PlanDialog) -> Vec<Effect> {
             app.modal = Some(Modal::Confirm(Box::new(PlanDialog {
                 id,
                 preflighted: rejected.0,
+                shown,
                 is_outdated,
                 answer,
             })));
@@ -134,7 +137,7 @@ fn confirm(app: &mut App, dialog: PlanDialog) -> Vec<Effect> {
     }
 }
 
-fn check_again(app: &App, shown: &Plan) -> Result<(), DataChanged> {
+fn check_again(app: &App, shown: &ChangePlan) -> Result<(), DataChanged> {
     let inventory = if shown.runs_as_typed {
         command::inventory_for_commands(app)
     } else {
@@ -152,6 +155,7 @@ fn show_difference(app: &mut App, shown: &Plan, changed: &DataChanged) {
     let refusal = DryRun::Refused(changed.to_string());
     app.modal = Some(Modal::Confirm(Box::new(PlanDialog {
         id: app.next_id(),
+        shown: plan.clone().into(),
         preflighted: Preflighted::new(plan, refusal, app.now),
         is_outdated: true,
         answer: ConfirmInput::default(),

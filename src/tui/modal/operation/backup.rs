@@ -45,8 +45,7 @@ pub(in crate::tui::modal) fn hint(theme: &Theme) -> [Span<'static>; 2] {
 
 impl PlanDialog {
     pub(in crate::tui::modal) fn missing_backups(&self, app: &App) -> Option<MissingBackups> {
-        MissingBackups::of_plan(self.preflighted.plan(), &app.inventory)
-            .filter(|_| !self.is_refused())
+        MissingBackups::of_plan(&self.shown, &app.inventory).filter(|_| !self.is_refused())
     }
 }
 

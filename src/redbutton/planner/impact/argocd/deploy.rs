@@ -7,7 +7,7 @@ use super::deletion::{self, has_option};
 use crate::{
     domain::{App, AppResource, AppVia, Kind, Object, ObjectRef, SyncStatus, Workload},
     redbutton::{
-        ImpactLevel, Plan, Tier,
+        ChangePlan, ImpactLevel, Tier,
         model::app_preview::{Effect, FORCE, Manifests, Preview, REPLACE},
         planner::{
             argocd::names,
@@ -132,7 +132,7 @@ impl<'a> Deploy<'a> {
     }
 
     /// Adds the data that is deleted, or may be, and applies the backup rule to it.
-    pub fn add_deletions(&self, plan: &mut Plan, cx: &ImpactContext<'_>) {
+    pub fn add_deletions(&self, plan: &mut ChangePlan, cx: &ImpactContext<'_>) {
         let app = self.app;
         if self.prune && self.is_compared {
             deletion::of_resources(plan, cx, app, self.to_prune(cx));
@@ -208,7 +208,12 @@ impl<'a> Deploy<'a> {
     }
 
     /// Adds the PVCs that a StatefulSet deletes when its manifest has fewer replicas.
-    fn add_scale_down(&self, plan: &mut Plan, cx: &ImpactContext<'_>, resource: &AppResource) {
+    fn add_scale_down(
+        &self,
+        plan: &mut ChangePlan,
+        cx: &ImpactContext<'_>,
+        resource: &AppResource,
+    ) {
         for effect in self.effects(resource) {
             let Effect::KeepsOrdinals { start, end } = effect else {
                 continue;

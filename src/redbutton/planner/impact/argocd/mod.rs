@@ -8,7 +8,7 @@ use super::context::ImpactContext;
 use crate::{
     domain::{App, AppResource, AppVia, Deployed, short_revision},
     redbutton::{
-        Action, ImpactLevel, ImpactLine, Plan, Tier, model::app_preview::Preview,
+        Action, ChangePlan, ImpactLevel, ImpactLine, Tier, model::app_preview::Preview,
         planner::argocd::names,
     },
 };
@@ -16,7 +16,7 @@ pub(super) use deletion::of_possible;
 use deploy::{Deploy, differs};
 
 /// Adds the impact of a plan on an application, which is the last of its targets so far.
-pub(super) fn of(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App) {
+pub(super) fn of(plan: &mut ChangePlan, cx: &ImpactContext<'_>, app: &App) {
     let snapshot = plan.apps.shown.last();
     let preview = snapshot.map_or_else(Preview::default, |snapshot| {
         snapshot.standing.preview.clone()
@@ -55,7 +55,7 @@ pub(super) fn of(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App) {
 }
 
 /// Adds the data that a change of unknown effect can delete: that of all resources.
-pub(super) fn of_unknown_change(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App) {
+pub(super) fn of_unknown_change(plan: &mut ChangePlan, cx: &ImpactContext<'_>, app: &App) {
     let reason = format!(
         "the effect on application {} cannot be computed, and a sync can delete any of its resources",
         app.meta.name()
@@ -66,7 +66,7 @@ pub(super) fn of_unknown_change(plan: &mut Plan, cx: &ImpactContext<'_>, app: &A
     });
 }
 
-fn of_refresh(plan: &mut Plan, app: &App) {
+fn of_refresh(plan: &mut ChangePlan, app: &App) {
     let fact = ImpactLine::new(ImpactLevel::Plain, "Argo CD compares it with Git again");
     plan.impact
         .push(fact.with_plural("are compared with Git again"));
@@ -80,7 +80,7 @@ fn of_refresh(plan: &mut Plan, app: &App) {
     }
 }
 
-fn of_termination(plan: &mut Plan, app: &App) {
+fn of_termination(plan: &mut ChangePlan, app: &App) {
     let state = app.operation.as_ref().map_or_else(
         || "an operation is requested but has not started".to_owned(),
         |operation| {
@@ -102,7 +102,13 @@ fn of_termination(plan: &mut Plan, app: &App) {
     }
 }
 
-fn of_rollback(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App, preview: &Preview, id: i64) {
+fn of_rollback(
+    plan: &mut ChangePlan,
+    cx: &ImpactContext<'_>,
+    app: &App,
+    preview: &Preview,
+    id: i64,
+) {
     let short = |entry: &Deployed| short_revision(&entry.revision);
     let Some(index) = app.history.iter().position(|entry| entry.id == id) else {
         return;
@@ -144,7 +150,7 @@ fn of_rollback(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App, preview: &Pre
     .add_deletions(plan, cx);
 }
 
-fn of_auto_sync_off(plan: &mut Plan, app: &App, preview: &Preview) {
+fn of_auto_sync_off(plan: &mut ChangePlan, app: &App, preview: &Preview) {
     plan.add_impact(
         ImpactLevel::Caution,
         "commits and drift wait for a manual sync",
@@ -165,7 +171,7 @@ fn of_auto_sync_off(plan: &mut Plan, app: &App, preview: &Preview) {
     }
 }
 
-fn of_auto_sync_on(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App, preview: &Preview) {
+fn of_auto_sync_on(plan: &mut ChangePlan, cx: &ImpactContext<'_>, app: &App, preview: &Preview) {
     // a typed command may change the settings of an auto-sync that is already on
     let resting = app.resting_sync.filter(|_| !preview.typed.drops_settings);
     let kept = app.auto_sync.or(resting);

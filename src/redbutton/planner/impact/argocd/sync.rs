@@ -7,7 +7,7 @@ use super::{
 use crate::{
     domain::{App, AppResource},
     redbutton::{
-        ImpactLevel, Plan, SyncOptions, Tier,
+        ChangePlan, ImpactLevel, SyncOptions, Tier,
         model::app_preview::{FORCE, Preview, REPLACE},
         planner::{
             argocd::{is_selected, names},
@@ -17,7 +17,7 @@ use crate::{
 };
 
 pub(super) fn of(
-    plan: &mut Plan,
+    plan: &mut ChangePlan,
     cx: &ImpactContext<'_>,
     app: &App,
     preview: &Preview,
@@ -53,7 +53,7 @@ pub(super) fn of(
     deploy.add_deletions(plan, cx);
 }
 
-fn of_dry_run(plan: &mut Plan, app: &App) {
+fn of_dry_run(plan: &mut ChangePlan, app: &App) {
     plan.add_impact(ImpactLevel::Plain, "a dry run: no resource is changed");
     let text = "it replaces the last operation in the Application's status";
     plan.add_impact(ImpactLevel::Caution, text);
@@ -63,7 +63,7 @@ fn of_dry_run(plan: &mut Plan, app: &App) {
     }
 }
 
-fn of_options(plan: &mut Plan, app: &App, options: SyncOptions) {
+fn of_options(plan: &mut ChangePlan, app: &App, options: SyncOptions) {
     if options.force {
         let text = "force: resources that cannot be patched are deleted and recreated, and their pods stop meanwhile";
         plan.add_impact(ImpactLevel::Loss, text);
@@ -108,7 +108,12 @@ fn describe_applied(deploy: &Deploy<'_>) -> String {
     }
 }
 
-fn of_pruning(plan: &mut Plan, cx: &ImpactContext<'_>, deploy: &Deploy<'_>, is_dry_run: bool) {
+fn of_pruning(
+    plan: &mut ChangePlan,
+    cx: &ImpactContext<'_>,
+    deploy: &Deploy<'_>,
+    is_dry_run: bool,
+) {
     let count = deploy.to_prune(cx).count();
     let is = if count == 1 { "is" } else { "are" };
     let extra = format!("no longer in Git: {}", names(deploy.to_prune(cx)));
@@ -134,7 +139,7 @@ fn of_pruning(plan: &mut Plan, cx: &ImpactContext<'_>, deploy: &Deploy<'_>, is_d
 }
 
 /// Adds the resources that a sync waiting for approval prunes.
-pub(super) fn of_approved_prune(plan: &mut Plan, cx: &ImpactContext<'_>, app: &App) {
+pub(super) fn of_approved_prune(plan: &mut ChangePlan, cx: &ImpactContext<'_>, app: &App) {
     let preview = Preview::default();
     let deploy = Deploy {
         prune: true,
