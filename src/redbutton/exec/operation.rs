@@ -4,7 +4,10 @@ use std::time::Duration;
 
 use tracing::Instrument;
 
-use super::audit::{NotRecorded, run_recorded};
+use super::{
+    audit::{NotRecorded, run_recorded},
+    kube::session::Session,
+};
 use crate::{
     journal::{Journal, Record},
     redbutton::{
@@ -43,6 +46,10 @@ impl OperationWriter {
                 }
                 (Self::Alertmanager(writer), Call::Alertmanager(silence)) => {
                     writer.check_silence(silence).await
+                }
+                (Self::Kube(writer), Call::Procedure(procedure)) => {
+                    let checked = procedure.check(&Session::dry_run(writer)).await;
+                    checked.err().unwrap_or(DryRun::Passed)
                 }
                 _ => DryRun::Refused(OTHER_SERVER.into()),
             };
@@ -85,18 +92,24 @@ impl OperationWriter {
     ) -> Result<Outcome, NotRecorded> {
         let (plan, intent) = (confirmed.plan(), confirmed.intent(user));
         let span = tracing::error_span!("change", action = plan.name());
-        let change = self.run(plan.steps(), &intent, on_progress);
+        let change = self.run(plan.steps(), journal, &intent, on_progress);
         run_recorded(&intent, journal, change)
             .instrument(span)
             .await
     }
 
     /// Runs the steps until one does not succeed.
-    async fn run(&self, steps: &[Step], intent: &Record, on_progress: ProgressFn<'_>) -> Outcome {
+    async fn run(
+        &self,
+        steps: &[Step],
+        journal: &Journal,
+        intent: &Record,
+        on_progress: ProgressFn<'_>,
+    ) -> Outcome {
         let targets: Vec<Target> = steps.iter().map(|step| step.target.clone()).collect();
         let mut tally = Tally::of(&targets);
         for step in steps {
-            let result = self.run_step(step, intent, on_progress).await;
+            let result = self.run_step(step, journal, intent, on_progress).await;
             if let Some(outcome) = tally.record(result) {
                 return outcome;
             }
@@ -107,6 +120,7 @@ impl OperationWriter {
     async fn run_step(
         &self,
         step: &Step,
+        journal: &Journal,
         intent: &Record,
         on_progress: ProgressFn<'_>,
     ) -> WaitResult {
@@ -119,6 +133,11 @@ impl OperationWriter {
             }
             (Self::Alertmanager(writer), Call::Alertmanager(silence)) => {
                 writer.create(silence, intent).await
+            }
+            (Self::Kube(writer), Call::Procedure(procedure)) => {
+                let session = Session::confirmed(writer, journal, intent, on_progress);
+                let result = procedure.run(&session).await;
+                result.map_or_else(|other| other, WaitResult::Reached)
             }
             _ => WaitResult::Failed(OTHER_SERVER.into()),
         }

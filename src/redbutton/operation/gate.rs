@@ -9,7 +9,8 @@ use crate::{
     domain::{ObjectRef, Time, join_truncated},
     journal::{EntryKind, Record},
     redbutton::{
-        DryRun, GateError, Glass, ImpactLevel, ImpactLine, Rules, Target, Tier, exec::audit,
+        DataAtRisk, DryRun, GateError, Glass, ImpactLevel, ImpactLine, Rules, Target, Tier,
+        exec::audit,
     },
 };
 
@@ -199,6 +200,13 @@ impl OperationPlan {
     /// The text to type to confirm it; empty if none is needed.
     pub(crate) fn typed(&self) -> String {
         let name = self.targets.first().map_or("", |target| &target.called);
+        if self
+            .steps
+            .iter()
+            .any(|step| step.at_risk > DataAtRisk::Nothing)
+        {
+            return format!("lose the data of {name}");
+        }
         match (self.tier, self.targets.len()) {
             (Tier::Observe | Tier::Nudge | Tier::Disrupt, _) => String::new(),
             (Tier::Destroy, 1) => name.to_owned(),

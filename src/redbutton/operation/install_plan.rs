@@ -7,7 +7,7 @@ use crate::{
     domain::{Custom, ObjectRef, group_of},
     insight::upgrades::{INSTALL_PLAN, SUBSCRIPTION, csvs_of, subscriptions_of},
     inventory::Inventory,
-    redbutton::{ImpactLevel, ImpactLine, Refusal, Target},
+    redbutton::{DataAtRisk, ImpactLevel, ImpactLine, Refusal, Target},
     text::shell_word,
 };
 
@@ -51,6 +51,7 @@ fn approval(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Step, String> {
     });
     Ok(Step {
         way: "OLM".into(),
+        at_risk: DataAtRisk::Nothing,
         command,
         impact: impact(inventory, plan),
         call: Call::Kube(KubeWrite {

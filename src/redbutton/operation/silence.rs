@@ -7,7 +7,7 @@ use crate::{
     domain::{Alert, INLINE_MASK, Matchers, ObjectRef, Text, Time, counted},
     insight::alerts::{LinkedAlert, gap},
     inventory::{Inventory, SourceState, SourceStatus},
-    redbutton::{ImpactLevel, ImpactLine, Target},
+    redbutton::{DataAtRisk, ImpactLevel, ImpactLine, Target},
     text::{shell_word, shell_words},
 };
 
@@ -217,6 +217,7 @@ fn step(draft: &SilenceDraft, inventory: &Inventory, now: Time) -> Result<Step, 
     shown.extend(covered(&matchers, inventory).into_iter().cloned());
     Ok(Step {
         way: format!("for {}", draft.duration),
+        at_risk: DataAtRisk::Nothing,
         target: Target {
             title: format!("alert {}", draft.subject.key.name),
             ..Target::new(draft.subject.clone(), matchers.to_string(), "")

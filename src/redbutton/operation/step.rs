@@ -1,12 +1,18 @@
 //! What an operation does to one object, as data.
 
+use std::{fmt::Debug, sync::Arc};
+
+use futures::future::BoxFuture;
 use serde_json::Value;
 
 use super::{Rollback, silence::SilenceDraft};
 use crate::{
     domain::{Alert, Kind, Matchers, Text, Time},
     inventory::Inventory,
-    redbutton::{ImpactLine, Target},
+    redbutton::{
+        DataAtRisk, DryRun, ImpactLine, Target, exec::kube::session::Session,
+        model::outcome::WaitResult,
+    },
     text::shell_word,
 };
 
@@ -41,6 +47,8 @@ pub(in crate::redbutton) struct Step {
     /// The equivalent command. Steps that share it are sent once.
     pub command: String,
     pub impact: Vec<ImpactLine>,
+    /// What happens to data without a proven backup. Anything but `Nothing` needs the override.
+    pub at_risk: DataAtRisk,
     pub call: Call,
 }
 
@@ -60,6 +68,16 @@ pub(in crate::redbutton) enum Call {
     Kube(KubeWrite),
     Proxmox(PveTaskStart),
     Alertmanager(NewSilence),
+    Procedure(Arc<dyn Procedure>),
+}
+
+/// Several Kubernetes requests that depend on each other. It sets its own preconditions.
+pub(in crate::redbutton) trait Procedure: Debug + Send + Sync {
+    /// Checks that it can run. The session sends every write as a dry run.
+    fn check<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<(), DryRun>>;
+
+    /// Runs it and follows it to its end. Returns what was reached.
+    fn run<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<String, WaitResult>>;
 }
 
 /// A POST that creates an object, or a PATCH of the target.

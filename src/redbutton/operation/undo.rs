@@ -11,7 +11,7 @@ use crate::{
     },
     inventory::Inventory,
     redbutton::{
-        ImpactLevel, ImpactLine, Refusal, Target, describe_sources,
+        DataAtRisk, ImpactLevel, ImpactLine, Refusal, Target, describe_sources,
         exec::kube::{readiness::rolled_out, status},
         model::target::target,
         planner::impact::gitops,
@@ -81,6 +81,7 @@ fn steps(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Vec<Step>, String> {
     let current = newest.max(workload.revision.parse().unwrap_or(0));
     let earlier = history.iter().filter(|revision| revision.number < current);
     let step = |(nth, revision): (usize, &Revision<'_>)| Step {
+        at_risk: DataAtRisk::Nothing,
         way: match nth {
             0 => "previous revision".into(),
             _ => format!("revision {}", revision.number),

@@ -15,6 +15,7 @@ mod request;
 mod revert;
 mod rollback;
 mod send;
+pub(in crate::redbutton) mod session;
 pub(in crate::redbutton) mod status;
 mod wait;
 mod writer;

@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use crate::{
     domain::{Guest, GuestBackup, GuestKind, GuestState, ObjectRef, PveStorage},
     redbutton::{
-        ImpactLevel, ImpactLine, Refusal, Target,
+        DataAtRisk, ImpactLevel, ImpactLine, Refusal, Target,
         operation::step::{Call, Inputs, PveTaskStart, Step, Ways},
         planner::proxmox::target,
     },
@@ -71,6 +71,7 @@ fn vzdump(guest: &Guest, target: Target, storage: &PveStorage) -> Step {
     options.push(("vmid", id.to_string()));
     Step {
         way: format!("vzdump to {name}"),
+        at_risk: DataAtRisk::Nothing,
         target,
         command,
         impact: impact(guest, storage),

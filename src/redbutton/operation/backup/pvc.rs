@@ -6,7 +6,7 @@ use crate::{
     domain::{Claim, Kind, ObjectRef},
     insight::backup::{NoWay, file_backup, snapshot_class},
     redbutton::{
-        ImpactLevel, ImpactLine, Refusal, Target,
+        DataAtRisk, ImpactLevel, ImpactLine, Refusal, Target,
         operation::step::{Inputs, Progress, Step, Ways, create},
     },
 };
@@ -65,6 +65,7 @@ fn snapshot(inputs: &Inputs<'_>, pvc: &Claim) -> Result<Step, NoWay> {
     ];
     Ok(Step {
         way: SNAPSHOT.into(),
+        at_risk: DataAtRisk::Nothing,
         target: target(pvc),
         command,
         impact,
@@ -113,6 +114,7 @@ fn velero(inputs: &Inputs<'_>, pvc: &Claim) -> Result<Step, NoWay> {
     ];
     Ok(Step {
         way: VELERO.into(),
+        at_risk: DataAtRisk::Nothing,
         target: target(pvc),
         command,
         impact,

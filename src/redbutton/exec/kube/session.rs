@@ -1,0 +1,233 @@
+//! The requests of a change that takes several, each depending on the response to the one before.
+
+use std::{io, time::Duration};
+
+use serde_json::{Value, json};
+use tokio::time::Instant;
+
+use super::request::{JSON, KubeCall, MERGE_PATCH, get};
+use crate::{
+    domain::Time,
+    journal::{EntryKind, Journal, Record},
+    redbutton::{
+        DryRun, KubeWriter, Target,
+        exec::response::Response,
+        model::outcome::{ProgressFn, WaitResult},
+        operation::step::Progress,
+    },
+};
+
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// How long a controller may retry an error before the wait has failed.
+const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
+/// The longest wait for an object that cannot be read.
+const UNREADABLE_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// The reason why a request did not succeed.
+#[derive(Debug, thiserror::Error)]
+pub(in crate::redbutton) enum RequestError {
+    #[error("{message} ({code})")]
+    Rejected { code: u16, message: String },
+    /// A write may or may not have been applied.
+    #[error("the response was lost ({0})")]
+    Lost(String),
+    #[error("it was stopped before its next request")]
+    Stopped,
+}
+
+impl From<RequestError> for DryRun {
+    fn from(err: RequestError) -> Self {
+        match err {
+            RequestError::Rejected { message, .. } => Self::Refused(message),
+            RequestError::Lost(message) => Self::Unknown(message),
+            RequestError::Stopped => Self::Unknown(err.to_string()),
+        }
+    }
+}
+
+impl From<RequestError> for WaitResult {
+    fn from(err: RequestError) -> Self {
+        match err {
+            RequestError::Rejected { .. } => Self::Failed(err.to_string()),
+            RequestError::Lost(_) => Self::Unknown(err.to_string()),
+            RequestError::Stopped => Self::Stopped(err.to_string()),
+        }
+    }
+}
+
+/// Reads and writes by API path. Nothing is sent twice.
+pub(in crate::redbutton) struct Session<'a> {
+    writer: &'a KubeWriter,
+    /// The journal and the intent of the confirmed change. Without them, every write is a dry run.
+    confirmed: Option<(&'a Journal, &'a Record)>,
+    on_progress: ProgressFn<'a>,
+}
+
+impl<'a> Session<'a> {
+    /// A session that changes nothing.
+    pub(in crate::redbutton::exec) fn dry_run(writer: &'a KubeWriter) -> Self {
+        Self {
+            writer,
+            confirmed: None,
+            on_progress: &|_| {},
+        }
+    }
+
+    /// A session for the confirmed change with this intent.
+    pub(in crate::redbutton::exec) const fn confirmed(
+        writer: &'a KubeWriter,
+        journal: &'a Journal,
+        intent: &'a Record,
+        on_progress: ProgressFn<'a>,
+    ) -> Self {
+        Self {
+            writer,
+            confirmed: Some((journal, intent)),
+            on_progress,
+        }
+    }
+
+    /// Reads an object. Returns `None` if the server says that it does not exist.
+    pub(in crate::redbutton) async fn get(
+        &self,
+        path: &str,
+    ) -> Result<Option<Value>, RequestError> {
+        match self.send(get(path.into())).await {
+            Err(RequestError::Rejected { code: 404, .. }) => Ok(None),
+            result => result.map(Some),
+        }
+    }
+
+    /// Reads the objects of a collection.
+    pub(in crate::redbutton) async fn list(&self, path: &str) -> Result<Vec<Value>, RequestError> {
+        match self.send(get(path.into())).await?.get_mut("items") {
+            Some(Value::Array(items)) => Ok(std::mem::take(items)),
+            Some(Value::Null) => Ok(Vec::new()),
+            _ => Err(RequestError::Lost("the response is not a list".into())),
+        }
+    }
+
+    /// Creates an object in a collection, and returns it.
+    pub(in crate::redbutton) async fn create(
+        &self,
+        collection: &str,
+        object: Value,
+    ) -> Result<Value, RequestError> {
+        self.send(KubeCall {
+            method: "POST",
+            path: collection.into(),
+            content_type: JSON,
+            body: object,
+        })
+        .await
+    }
+
+    /// Sends a merge patch, whose `metadata` has the preconditions. Returns the patched object.
+    pub(in crate::redbutton) async fn patch(
+        &self,
+        path: &str,
+        patch: Value,
+    ) -> Result<Value, RequestError> {
+        self.send(KubeCall::patch(path.into(), MERGE_PATCH, patch))
+            .await
+    }
+
+    /// Deletes an object if it still has this UID.
+    pub(in crate::redbutton) async fn delete(
+        &self,
+        path: &str,
+        uid: &str,
+    ) -> Result<Value, RequestError> {
+        self.send(KubeCall {
+            method: "DELETE",
+            path: path.into(),
+            content_type: JSON,
+            body: json!({"kind": "DeleteOptions", "apiVersion": "v1", "preconditions": {"uid": uid}}),
+        })
+        .await
+    }
+
+    async fn send(&self, call: KubeCall) -> Result<Value, RequestError> {
+        let writes = call.method != "GET";
+        if writes && self.writer.stop.is_requested() {
+            return Err(RequestError::Stopped);
+        }
+        let is_dry_run = writes && self.confirmed.is_none();
+        match self.writer.send(&call, is_dry_run).await {
+            Response::Ok(body) => Ok(body),
+            Response::Rejected(code, message) => Err(RequestError::Rejected { code, message }),
+            Response::Unknown(err) => Err(RequestError::Lost(err)),
+        }
+    }
+
+    /// Journals a note about an object, under the ID of the change. A dry run journals nothing.
+    pub(in crate::redbutton) fn note(
+        &self,
+        target: &Target,
+        text: &str,
+        lines: Vec<String>,
+    ) -> io::Result<()> {
+        let Some((journal, intent)) = self.confirmed else {
+            return Ok(());
+        };
+        let record = Record {
+            who: intent.who.clone(),
+            context: intent.context.clone(),
+            reason: text.into(),
+            objects: vec![target.recorded()],
+            plan: lines,
+            ..Record::new(EntryKind::Note, &intent.id, &Time::now().to_string())
+        };
+        journal.append(&record).map(drop)
+    }
+
+    /// Calls `read` until it reports the end, and shows each state as `TITLE STATE`. Returns the last
+    /// state, as an error unless it is [`Progress::Done`].
+    pub(in crate::redbutton) async fn wait_for<F>(
+        &self,
+        title: &str,
+        timeout: Duration,
+        mut read: impl FnMut() -> F,
+    ) -> Result<String, WaitResult>
+    where
+        F: Future<Output = Result<Progress, RequestError>>,
+    {
+        let started = Instant::now();
+        let (mut last_read, mut failing_since) = (started, None);
+        loop {
+            let progress = read().await;
+            if progress.is_ok() {
+                last_read = Instant::now();
+            }
+            let state = match progress {
+                Ok(Progress::Done(state)) => return Ok(format!("{title} {state}")),
+                Ok(Progress::Failed(state)) => {
+                    return Err(WaitResult::Failed(format!("{title} {state}")));
+                }
+                Ok(Progress::Retrying(state)) => {
+                    if failing_since.get_or_insert(last_read).elapsed() >= RETRY_TIMEOUT {
+                        return Err(WaitResult::Failed(format!("{title} {state}")));
+                    }
+                    state
+                }
+                Ok(Progress::Running(state)) => {
+                    failing_since = None;
+                    state
+                }
+                Err(err) => format!("could not be read: {err}"),
+            };
+            let state = format!("{title} {state}");
+            if self.writer.stop.is_requested() {
+                let message = format!("no longer waiting. Now {state}");
+                return Err(WaitResult::Stopped(message));
+            }
+            if started.elapsed() >= self.writer.cap_timeout(timeout)
+                || last_read.elapsed() >= UNREADABLE_TIMEOUT
+            {
+                return Err(WaitResult::Unknown(state));
+            }
+            (self.on_progress)(state);
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+    }
+}
