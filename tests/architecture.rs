@@ -315,6 +315,26 @@ fn only_redbutton_writes_to_a_server() {
 }
 
 #[test]
+fn the_gate_checks_the_glass_and_journals_an_intent_in_one_place() {
+    let users = |word: &str, layers: &[&str]| -> Vec<&str> {
+        let files = SOURCES.iter().filter(|file| layers.contains(&file.layer()));
+        let files = files.filter(|file| file.code.contains(word));
+        let paths: BTreeSet<&str> = files.map(|file| file.path.as_str()).collect();
+        paths.into_iter().collect()
+    };
+    let writers = ["redbutton", "runtime", "console", "cli"];
+    assert_eq!(
+        users(".open_for(", &writers),
+        ["redbutton/gate/confirm.rs", "redbutton/gate/glass.rs"]
+    );
+    assert_eq!(users(".smash(", &writers), [""; 0]);
+    assert_eq!(
+        users("new(EntryKind::Intent", &writers),
+        ["redbutton/gate/confirm.rs"]
+    );
+}
+
+#[test]
 fn no_folder_holds_too_many_files() {
     assert_none(folders(&src()).iter().filter_map(|folder| {
         let count = entries(folder).iter().filter(|path| path.is_file()).count();

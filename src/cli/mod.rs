@@ -1,6 +1,7 @@
 //! The command line: parses the arguments and runs a subcommand or the console.
 
 mod commands;
+mod confirm;
 mod deprecated;
 mod home;
 mod journal_search;

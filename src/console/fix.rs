@@ -12,9 +12,10 @@ use crate::{
     },
     runtime::{
         context::Ctx,
-        fix::{FixError, FixSubject, Fixer, assess_command},
-        git_way, journal,
+        fix::{FixError, FixSubject, Fixer, assess_push},
+        git_way,
         runbooks::LazyRunbooks,
+        writer::executor,
     },
     sources::kube::KubeReader,
     tui::{Event, EventSender, FixJob, FixReply, FixRequest, FixResult, Problem},
@@ -62,8 +63,8 @@ impl FixWorker {
         judgement: Box<Judgement>,
     ) {
         let (reader, now) = (self.reader.clone(), self.ctx.now());
-        let found = assess_command(&self.ctx, reader, &inventory, &judgement, now).await;
-        self.reply(Event::PushPlanned(id, Some(found))).await;
+        let found = assess_push(&self.ctx, reader, &inventory, &judgement, now).await;
+        self.reply(Event::PushPlanned(id, found)).await;
     }
 
     async fn reply(&self, reply: Event) {
@@ -99,10 +100,11 @@ impl FixWorker {
                 return Ok(FixResult::Planned(Box::new(plan)));
             }
             FixJob::Execute(confirmed, who, inventory, now) => {
-                let (fixer, journal) = (self.fixer()?, journal::of(&self.ctx));
-                let cluster = fixer.cluster(confirmed.change(), &inventory, now).await;
-                let outcome = git::execute(*confirmed, &cluster, &journal, &who).await;
-                return Ok(FixResult::Executed(outcome.map_err(|err| err.to_string())));
+                let (fixer, change) = (self.fixer()?, confirmed.work().change());
+                let cluster = fixer.cluster(change, &inventory, now).await;
+                let executor = executor(&self.ctx, &who).await;
+                let outcome = git::execute(*confirmed, &cluster, &executor).await;
+                return Ok(FixResult::Executed(outcome.map_err(|err| err.describe())));
             }
         };
         Ok(FixResult::Prepared(Box::new(prepared)))

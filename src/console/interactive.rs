@@ -13,8 +13,8 @@ use crate::{
     redbutton::{Outcome, command::TerminalUse},
     runtime::{
         cleared::{
+            begin::begin,
             inside::{self, InsideError},
-            pending_outcome::PendingOutcome,
         },
         context::Ctx,
         guest_shell,
@@ -86,9 +86,8 @@ impl InteractiveWorker {
     }
 
     async fn run(&self, run: TerminalRun) -> InteractiveReply {
-        let begun = PendingOutcome::begin(&run.cleared, &run.who, &self.ctx, TERMINATED);
-        let pending = match begun.await {
-            Ok(pending) => pending,
+        let pending = match begin(&run.cleared, &run.who, &self.ctx).await {
+            Ok(pending) => pending.or_if_dropped(TERMINATED),
             Err(err) => return InteractiveReply::NotRun(format!("{err}; nothing was run")),
         };
         let started = Instant::now();

@@ -6,8 +6,8 @@ use crate::{
     inventory::Inventory,
     runtime::{
         context::Ctx,
-        journal,
         unwatched::{manifest_file, supplement},
+        writer::executor,
     },
     sources::kube::KubeReader,
     tui::{EditReply, EditRequest, Event, EventSender},
@@ -42,7 +42,7 @@ impl ObjectWorker {
             }
             EditRequest::Open(allowed, who) => {
                 let open = |path, line| editor::open(&self.ui, path, line);
-                match allowed.run(&journal::of(&self.ctx), &who, open).await {
+                match allowed.run(&executor(&self.ctx, &who).await, open).await {
                     Ok(outcome) => EditReply::Closed(outcome),
                     Err(err) => EditReply::Failed(format!("The editor was not started: {err}.")),
                 }

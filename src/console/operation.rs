@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use crate::{
-    redbutton::{
-        DryRun, OperationWriter, Outcome, Stop,
-        operation::{ConfirmedOperation, OperationPlan},
+    redbutton::{Authorized, DryRun, OperationWriter, Outcome, Stop, operation::OperationPlan},
+    runtime::{
+        context::Ctx,
+        writer::{executor, operation_writer},
     },
-    runtime::{context::Ctx, journal, writer::operation_writer},
     sources::monitoring::Connector,
     tui::{Event, EventSender, Msg, OperationReply},
 };
@@ -24,41 +24,46 @@ impl OperationWorker {
     pub(super) async fn dry_run(self, plan: Box<OperationPlan>) {
         let alertmanager = self.alertmanager.as_deref();
         let writer = operation_writer(&self.ctx, &plan, alertmanager, Stop::default()).await;
-        let (result, changes) = match writer {
-            Ok(writer) => tokio::join!(writer.dry_run(&plan), writer.changes(&plan)),
-            Err(err) => (DryRun::Unknown(err.to_string()), Vec::new()),
+        let change = match writer {
+            Ok(writer) => writer.preflight(*plan).await,
+            Err(err) => plan.into_change(DryRun::Unknown(err.to_string()), Vec::new()),
         };
-        if plan.is_for_alertmanager() && matches!(result, DryRun::Refused(_)) {
+        if change.work().is_for_alertmanager() && change.is_refused() {
             self.refresh_alerts();
         }
-        self.reply(OperationReply::Checked(result, changes)).await;
+        self.reply(OperationReply::Checked(Box::new(change))).await;
     }
 
-    pub(super) async fn execute(self, confirmed: Box<ConfirmedOperation>, who: String, stop: Stop) {
+    pub(super) async fn execute(
+        self,
+        confirmed: Box<Authorized<OperationPlan>>,
+        who: String,
+        stop: Stop,
+    ) {
         let outcome = self.outcome(*confirmed, &who, stop).await;
         self.reply(OperationReply::Ended(outcome)).await;
     }
 
     async fn outcome(
         &self,
-        confirmed: ConfirmedOperation,
+        confirmed: Authorized<OperationPlan>,
         who: &str,
         stop: Stop,
     ) -> Result<Outcome, String> {
         let alertmanager = self.alertmanager.as_deref();
-        let writer = operation_writer(&self.ctx, confirmed.plan(), alertmanager, stop)
+        let writer = operation_writer(&self.ctx, confirmed.work(), alertmanager, stop)
             .await
             .map_err(|err| format!("nothing was done: {err}"))?;
         let (id, ui) = (self.id, self.ui.clone());
         let on_progress = move |message: String| ui.send_progress(Msg::Progress(id, message));
-        let journal = journal::of(&self.ctx);
-        let outcome = writer.execute(confirmed, &journal, who, &on_progress).await;
+        let executor = executor(&self.ctx, who).await;
+        let outcome = writer.execute(confirmed, &executor, &on_progress).await;
         match writer {
             OperationWriter::Kube(_) => {}
             OperationWriter::Pve(_) => self.ctx.guests_changed.send_replace(()),
             OperationWriter::Alertmanager(_) => self.refresh_alerts(),
         }
-        outcome.map_err(|err| err.to_string())
+        outcome.map_err(|err| err.describe())
     }
 
     fn refresh_alerts(&self) {

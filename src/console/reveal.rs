@@ -2,20 +2,20 @@
 
 use super::reads::NO_CLUSTER;
 use crate::{
-    journal::Journal,
-    redbutton::reveal::{RevealError, SecretKeys},
+    redbutton::reveal::{Reveal, RevealError, SecretKeys},
+    runtime::{context::Ctx, writer::executor},
     sources::kube::KubeReader,
     tui::{Event, EventSender, RevealReply, RevealRequest},
 };
 
 pub(super) async fn serve(
     reader: Option<KubeReader>,
-    journal: Journal,
+    ctx: Ctx,
     (id, request): (u64, RevealRequest),
     ui: EventSender,
 ) {
     let reply = match reader {
-        Some(reader) => read(&reader, &journal, request)
+        Some(reader) => read(&reader, &ctx, request)
             .await
             .unwrap_or_else(|err| RevealReply::Failed(err.to_string())),
         None => RevealReply::Failed(NO_CLUSTER.into()),
@@ -25,13 +25,16 @@ pub(super) async fn serve(
 
 async fn read(
     reader: &KubeReader,
-    journal: &Journal,
+    ctx: &Ctx,
     request: RevealRequest,
 ) -> Result<RevealReply, RevealError> {
     Ok(match request {
         RevealRequest::Keys(object) => {
             RevealReply::Keys(Box::new(SecretKeys::read(reader, object).await?))
         }
-        RevealRequest::Value(allowed) => RevealReply::Value(allowed.run(reader, journal).await?),
+        RevealRequest::Value(authorized, who) => {
+            let executor = executor(ctx, &who).await;
+            RevealReply::Value(Reveal::run(*authorized, reader, &executor).await?)
+        }
     })
 }

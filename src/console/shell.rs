@@ -8,9 +8,9 @@ use tokio::io::{AsyncRead, AsyncReadExt};
 use super::lines::Lines;
 use crate::{
     mask::OutputMasker,
-    redbutton::{Outcome, command::Cleared},
+    redbutton::{Outcome, Running, command::Cleared},
     runtime::{
-        cleared::pending_outcome::PendingOutcome,
+        cleared::begin::begin,
         context::Ctx,
         subprocess::{self, Process, error_line},
     },
@@ -24,8 +24,8 @@ const CANCELLED: &str = "cancelled; changes made so far are not undone";
 
 /// Runs a command. Its output is sent as log parts with the given `id`.
 pub(super) async fn run(id: u64, cleared: Cleared, who: &str, ctx: &Ctx, ui: &EventSender) {
-    let pending = match PendingOutcome::begin(&cleared, who, ctx, CANCELLED).await {
-        Ok(pending) => pending,
+    let pending = match begin(&cleared, who, ctx).await {
+        Ok(pending) => pending.or_if_dropped(CANCELLED),
         Err(err) => {
             let message = format!("{err}; nothing was run");
             ui.send(Msg::LogEnd(id, Some(message))).await.ok();
@@ -65,7 +65,7 @@ struct CommandResult {
 }
 
 /// Journals the result, and notifies the user if that fails.
-pub(super) async fn finish(pending: PendingOutcome, result: &str, ui: &EventSender) {
+pub(super) async fn finish(pending: Running, result: &str, ui: &EventSender) {
     if let Err(err) = pending.finish(result) {
         let text = format!("the journal cannot be written: {err}");
         ui.send(Msg::Notice(text)).await.ok();

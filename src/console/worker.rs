@@ -145,7 +145,7 @@ impl Worker {
                 let (reader, ui) = (self.session.reader(), self.ui.clone());
                 tokio::spawn(super::reveal::serve(
                     reader,
-                    self.journal(),
+                    self.ctx.clone(),
                     (id, request),
                     ui,
                 ));
@@ -268,7 +268,7 @@ impl Worker {
                     who,
                     stop: stop.clone(),
                 };
-                let work = writes::execute(ctx, self.journal(), change, ui);
+                let work = writes::execute(ctx, change, ui);
                 self.spawn_change(id, stop, work);
             }
             Effect::StopChange(id) => {

@@ -6,7 +6,12 @@ use crate::{
     domain::Time,
     journal::{EntryKind, Journal, ProgressLog, ProgressLogError, Record},
     redbutton::{Confirmed, DryRun, Plan, Readers, Stop, recover},
-    runtime::{backends, context::Ctx, journal, writer::Writer},
+    runtime::{
+        backends,
+        context::Ctx,
+        journal,
+        writer::{Writer, executor},
+    },
     sources::kube::KubeReader,
     tui::{EventSender, Msg, NOTED},
 };
@@ -38,19 +43,20 @@ pub(super) struct ConfirmedChange {
 }
 
 /// Executes a confirmed change and reports progress.
-pub(super) async fn execute(ctx: Ctx, journal: Journal, change: ConfirmedChange, ui: EventSender) {
+pub(super) async fn execute(ctx: Ctx, change: ConfirmedChange, ui: EventSender) {
     let id = change.id;
     let progress = ui.clone();
     let on_progress = move |message: String| progress.send_progress(Msg::Progress(id, message));
     let outcome = match Writer::of(&ctx, change.confirmed.plan(), change.stop).await {
         Ok(writer) => {
+            let executor = executor(&ctx, &change.who).await;
             let outcome = writer
-                .execute(change.confirmed, &journal, &change.who, &on_progress)
+                .execute(change.confirmed, &executor, &on_progress)
                 .await;
             if matches!(writer, Writer::Pve(_)) {
                 ctx.guests_changed.send_replace(());
             }
-            outcome
+            outcome.map_err(|err| err.describe())
         }
         Err(err) => Err(format!("nothing was done: {err}")),
     };

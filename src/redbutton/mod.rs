@@ -1,8 +1,8 @@
 //! The only way to change anything: classify, plan, preflight, confirm, execute, verify, record.
 //!
-//! [`Plan`] → [`Preflighted`] → [`Confirmed`] → [`Outcome`]: each step consumes the one before, and
-//! only the gate makes a [`Confirmed`]. [`KubeWriter`] takes one by value, so a write without a
-//! confirmation does not compile.
+//! Every change passes one private gate. Its released form is [`Plan`] → [`Preflighted`] →
+//! [`Confirmed`] → [`Outcome`]: each step consumes the one before, and only the gate makes a
+//! [`Confirmed`]. [`KubeWriter`] takes one by value, so a write without a confirmation does not compile.
 //!
 //! A confirmation is consumed by what it allows:
 //!
@@ -35,9 +35,9 @@
 //! and no other code can create one:
 //!
 //! ```compile_fail,E0451
-//! # use redbutton::{domain::Time, redbutton::{Confirmed, DryRun, Plan}};
-//! fn forge(plan: Plan, at: Time) -> Confirmed {
-//!     Confirmed { plan, dry_run: DryRun::Passed, reason: String::new(), overridden: String::new(), at }
+//! # use redbutton::redbutton::Confirmed;
+//! fn forge() -> Confirmed {
+//!     Confirmed { authorized: std::process::abort() }
 //! }
 //! ```
 
@@ -56,15 +56,23 @@ pub(crate) mod reveal;
 pub use deprecated::*;
 pub(crate) use exec::alertmanager::SilenceWriter;
 pub use exec::argocd::ArgoWriter;
-pub(crate) use exec::audit::NotRecorded;
+pub(crate) use exec::executor::{Executor, NotStarted, Running};
 pub use exec::kube::KubeWriter;
 pub(crate) use exec::kube::fix_dry_run::{FixDryRun, ManifestChange};
 pub(crate) use exec::operation::OperationWriter;
 pub use exec::proxmox::PveWriter;
 pub use exec::recover::{Readers, Settled, recover};
-pub use gate::confirm::{Confirmed, GateError, Preflighted};
 pub use gate::glass::{Glass, GlassError, ReadOnly};
 pub use gate::tier_overrides::Rules;
+pub(crate) use gate::{
+    change::{Change, Work},
+    confirm::{Authorized, AuthorizedWork, Confirmation, Origin},
+    summary::{Route, Summary},
+};
+pub use gate::{
+    confirm::GateError,
+    released::{Confirmed, Preflighted},
+};
 pub use model::action::Action;
 pub use model::app_snapshot::{AppPart, Shown, Standing};
 pub use model::cancel::Stop;

@@ -4,14 +4,10 @@ use base64::{Engine, engine::general_purpose::STANDARD};
 use secrecy::SecretString;
 use serde_json::Value;
 
-use super::{
-    Glass, GlassError, NotRecorded, Outcome, Target,
-    exec::audit::{new_id, run_recorded},
-};
+use super::{Authorized, Change, Executor, NotStarted, Outcome, Route, Summary, Target, Tier};
 use crate::{
-    domain::{CompactSort, ObjectRef, Time},
+    domain::{CompactSort, ObjectRef},
     inventory::Inventory,
-    journal::{EntryKind, Journal, Record},
     sources::kube::{KubeReader, ReaderError},
     text::{clean_whole, shell_word},
 };
@@ -27,8 +23,8 @@ pub(crate) enum RevealError {
     Changed,
     #[error("the server's response has no valid value for this key")]
     Invalid,
-    #[error("the journal cannot be written: {0}")]
-    IntentNotRecorded(#[from] NotRecorded),
+    #[error(transparent)]
+    NotStarted(#[from] NotStarted),
     #[error("the outcome cannot be written to the journal")]
     OutcomeNotRecorded,
 }
@@ -94,28 +90,21 @@ impl Revealed {
     }
 }
 
-/// The permission to read one value once.
-pub(crate) struct AllowedReveal {
+/// The work of reading one value once.
+pub(crate) struct Reveal {
     target: Target,
     key: String,
     destination: Destination,
-    intent: Record,
 }
 
-impl AllowedReveal {
-    /// Allows reading a key while the glass is open.
-    pub(crate) fn new(
-        glass: &Glass,
+impl Reveal {
+    /// Describes the reading of a key for the gate. Choosing the key confirms it.
+    pub(crate) fn change(
         inventory: &Inventory,
         (secret, key): (&SecretKeys, &str),
         destination: Destination,
-        now: Time,
-    ) -> Result<Self, GlassError> {
-        let identity = &inventory.identity;
-        if glass.open_for(&identity.context, now).is_none() {
-            return Err(glass.seal().unwrap_or(GlassError::Closed));
-        }
-        let target = secret.target.clone();
+    ) -> Change<Self> {
+        let (identity, target) = (&inventory.identity, secret.target.clone());
         let tool = if identity.openshift.is_empty() {
             "kubectl"
         } else {
@@ -127,41 +116,47 @@ impl AllowedReveal {
             shell_word(&target.object.key.namespace),
             shell_word(&format!("jsonpath={{.data.{}}}", key.replace('.', r"\."))),
         );
-        let intent = Record {
-            who: identity.user.to_string(),
-            context: identity.context.to_string(),
-            reason: glass.reason().into(),
-            command,
-            objects: vec![target.recorded()],
-            ..Record::new(EntryKind::Intent, &new_id(now), &now.to_string())
+        let summary = Summary {
+            commands: vec![command],
+            recorded_objects: vec![target.recorded()],
+            ..Summary::new(
+                "secret.reveal",
+                Route::Reveal,
+                Tier::Observe,
+                &identity.context,
+            )
         };
-        Ok(Self {
-            target,
-            key: key.to_owned(),
-            destination,
-            intent,
-        })
+        let key = key.to_owned();
+        Change::new(
+            summary,
+            Self {
+                target,
+                key,
+                destination,
+            },
+        )
     }
 
     /// Reads the value between an intent and an outcome. It is returned only if both were written.
     pub(crate) async fn run(
-        self,
+        authorized: Authorized<Self>,
         reader: &KubeReader,
-        journal: &Journal,
+        executor: &Executor,
     ) -> Result<Revealed, RevealError> {
-        let purpose = match self.destination {
+        let (authorization, reveal) = authorized.into_parts();
+        let purpose = match reveal.destination {
             Destination::Screen => "to be shown",
             Destination::Clipboard => "to be copied",
         };
         let mut result = Err(RevealError::OutcomeNotRecorded);
         let read = async {
-            result = self.read(reader).await;
+            result = reveal.read(reader).await;
             match &result {
-                Ok(_) => Outcome::Done(format!("key {} was read {purpose}", self.key)),
+                Ok(_) => Outcome::Done(format!("key {} was read {purpose}", reveal.key)),
                 Err(err) => Outcome::Failed(format!("{err}; nothing was revealed")),
             }
         };
-        match run_recorded(&self.intent, journal, read).await? {
+        match executor.run(&authorization, read).await? {
             Outcome::Done(_) | Outcome::Failed(_) => result,
             _ => Err(RevealError::OutcomeNotRecorded),
         }

@@ -61,8 +61,8 @@ pub fn command(
 /// Builds the process for a command, pinned to the context and the namespace for which it was cleared.
 pub(crate) fn cleared_command(cleared: &Cleared, ctx: &Ctx) -> io::Result<Command> {
     let ctx = &mut ctx.clone();
-    if let Some(namespace) = cleared.namespace() {
-        ctx.globals.namespace = Some(namespace.into());
+    if let Some(namespace) = &cleared.authorization().summary().namespace {
+        ctx.globals.namespace = Some(namespace.clone());
     }
     let kubeconfig = resolve_context(ctx, Some(cleared.context()))?;
     command(

@@ -1,15 +1,15 @@
-//! Selects the client that applies a plan.
+//! Selects the client that applies a plan, and the executor that starts it.
 
 use super::{
     backends::{CredentialsError, argo_settings, proxmox_settings},
     context::Ctx,
+    journal,
     snapshot::kube_settings,
 };
 use crate::{
-    journal::Journal,
     redbutton::{
-        ArgoWriter, Confirmed, DryRun, KubeWriter, OperationWriter, Outcome, Plan, PveWriter,
-        SilenceWriter, Stop, Target, operation::OperationPlan,
+        ArgoWriter, Confirmed, DryRun, Executor, KubeWriter, NotStarted, OperationWriter, Outcome,
+        Plan, PveWriter, SilenceWriter, Stop, Target, operation::OperationPlan,
     },
     sources::{
         kube::{ConnectError, KubeSettings},
@@ -109,16 +109,20 @@ impl Writer {
     pub(crate) async fn execute(
         &self,
         confirmed: Confirmed,
-        journal: &Journal,
-        who: &str,
+        executor: &Executor,
         on_progress: &(dyn Fn(String) + Send + Sync),
-    ) -> Result<Outcome, String> {
+    ) -> Result<Outcome, NotStarted> {
         match self {
-            Self::Kube(writer) => writer.execute(confirmed, journal, who, on_progress).await,
-            Self::Pve(writer) => writer.execute(confirmed, journal, who, on_progress).await,
-            Self::Argo(writer) => writer.execute(confirmed, journal, who, on_progress).await,
+            Self::Kube(writer) => writer.execute_with(confirmed, executor, on_progress).await,
+            Self::Pve(writer) => writer.execute_with(confirmed, executor, on_progress).await,
+            Self::Argo(writer) => writer.execute_with(confirmed, executor, on_progress).await,
         }
     }
+}
+
+/// Returns the executor for a change that `who` has confirmed. Every change gets it here.
+pub(crate) async fn executor(ctx: &Ctx, who: &str) -> Executor {
+    Executor::new(journal::of(ctx), who)
 }
 
 /// Connects the writer for a private action. It stops when `stop` is triggered. `alertmanager` is the

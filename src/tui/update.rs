@@ -18,7 +18,7 @@ use super::{
     keymap::{action::Act, k9s},
     modal::{
         self, action_menu, break_glass,
-        confirm::{command, plan_dialog},
+        confirm::{self, command},
         delete, interrupted, operation, progress_note,
         state::AfterReading,
         what_if,
@@ -76,7 +76,7 @@ pub(super) fn on_event(app: &mut App, event: Event) -> Vec<Effect> {
         Event::Handover(handover) => app.handover = Some(handover),
         Reply::Assistant(id, reply) => assistant::update::on_reply(app, id, reply),
         Reply::Fix(reply) => fix::update::on_reply(app, reply),
-        Reply::GitWays(id, texts) => plan_dialog::on_git_ways(app, id, texts),
+        Reply::GitWays(id, texts) => confirm::on_git_ways(app, id, texts),
         Reply::PushPlanned(id, found) => return command::on_push_planned(app, id, found),
         Reply::Evidence(result) => return super::diagnosis::copy::on_reply(app, result),
         Reply::Resources(reply) => super::resources::update::on_reply(app, reply),

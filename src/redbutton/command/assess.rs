@@ -2,9 +2,7 @@
 //! The console, `redbutton run` and user commands all ask here.
 
 use super::{
-    Judgement, Needs,
-    gate::{is_asked, typed_for},
-    judge_line,
+    Judgement, Needs, TypedCommand, judge_line,
     to_plan::{
         extent::reached_by,
         plan_command,
@@ -16,7 +14,7 @@ use crate::{
     inventory::Inventory,
     journal::Registry,
     redbutton::{
-        Action, ChangePlan, DataAtRisk, ImpactLevel, ImpactLine, Refusal, Tier,
+        Action, ChangePlan, DataAtRisk, DryRun, ImpactLevel, ImpactLine, Refusal, Tier,
         git::{ClusterState, TypedPush},
         model::data_effect::{DataChanged, DataEffect},
         planner::{impact::reach::plan_reach, replan::replan},
@@ -37,6 +35,8 @@ pub(crate) struct Reach {
     refusal: Option<Refusal>,
     /// What it can cause. This plan is never executed.
     effect: ChangePlan,
+    /// Whether that is the plan of the syncs that a push causes.
+    is_push: bool,
 }
 
 impl Assessment {
@@ -55,10 +55,21 @@ impl Assessment {
         )
     }
 
-    fn unplanned(refusal: Option<Refusal>, mut effect: ChangePlan) -> Self {
-        // only the dialog of a plan counts down
-        effect.cool_down_seconds = 0;
-        Self::Unplanned(Box::new(Reach { refusal, effect }))
+    /// The assessment of a command for which no cluster is read.
+    pub(super) fn without_cluster(judgement: &Judgement) -> Self {
+        let mut effect = ChangePlan::new(Action::Delete { alone: false }, String::new());
+        if may_delete_unlisted_pvcs(judgement) {
+            effect.require_override(DataAtRisk::Lost);
+        }
+        Self::unplanned(None, effect)
+    }
+
+    fn unplanned(refusal: Option<Refusal>, effect: ChangePlan) -> Self {
+        Self::Unplanned(Box::new(Reach {
+            refusal,
+            effect,
+            is_push: false,
+        }))
     }
 
     /// Whether a command may delete data, however mild its tier is.
@@ -76,7 +87,11 @@ impl Assessment {
     /// manifests. Returns `None` if what is pushed cannot be found out.
     pub(crate) async fn of_push(judgement: &Judgement, cluster: &ClusterState) -> Option<Self> {
         let syncs = typed_push(judgement)?.plan(cluster).await?;
-        Some(Self::unplanned(None, syncs))
+        Some(Self::Unplanned(Box::new(Reach {
+            refusal: None,
+            effect: syncs,
+            is_push: true,
+        })))
     }
 
     /// Plans a command, or else finds the data within its reach.
@@ -112,7 +127,15 @@ impl Assessment {
         }
     }
 
-    fn effect(&self) -> &ChangePlan {
+    /// The syncs that it causes, if it is a push that was planned.
+    pub(crate) fn push(&self) -> Option<&ChangePlan> {
+        match self {
+            Self::Unplanned(reach) if reach.is_push => Some(&reach.effect),
+            _ => None,
+        }
+    }
+
+    pub(super) fn effect(&self) -> &ChangePlan {
         match self {
             Self::Planned(plan) => plan,
             Self::Unplanned(reach) => &reach.effect,
@@ -137,7 +160,11 @@ impl Assessment {
 
     /// Decides what the command needs.
     pub(crate) fn needs(&self, judgement: &Judgement) -> Needs {
-        Needs::of(self.effect(), !is_asked(judgement), typed_for(judgement))
+        let command = TypedCommand {
+            judgement: judgement.clone(),
+            assessment: self.clone(),
+        };
+        command.into_change("", None, DryRun::None).needs().clone()
     }
 
     /// Whether [`Self::needs`] is final only after a preflight: the newest commit and its manifests may
@@ -148,7 +175,9 @@ impl Assessment {
 
     /// Compares the volumes that were shown, and their backups, with those of a later assessment.
     pub(crate) fn compare(&self, current: &Self) -> Result<(), DataChanged> {
-        self.data().compare(&current.data())
+        self.data().compare(&current.data())?;
+        self.push()
+            .map_or(Ok(()), |shown| shown.still_deletes_nothing(current.push()))
     }
 }
 

@@ -1,163 +1,100 @@
-//! The gate for typed commands.
+//! The released types and functions that clear a typed command, as adapters of the one gate.
 
-use super::{Assessment, Judgement, Verdict, to_plan::unplanned};
+use super::{Assessment, Judgement, TypedCommand, Verdict};
 use crate::{
     domain::Time,
-    journal::{EntryKind, Record},
+    journal::Record,
     redbutton::{
-        Confirmed, GateError, Glass, ImpactLine, Plan, Tier, exec::audit, gate::needs::OVERRIDE,
+        Authorized, Change, Confirmation, Confirmed, DryRun, Executor, GateError, Glass,
+        NotStarted, Origin, Plan, Running, gate::confirm::Authorization,
     },
 };
 
 /// A command that is cleared to run. Only [`clear`] and a confirmed plan create one, and running it
 /// consumes it.
 #[derive(Debug)]
-pub struct Cleared(
-    AllowedBy,
-    /// The namespace that replaces the context's own.
-    Option<String>,
-);
+pub struct Cleared(Authorized<TypedCommand>);
 
-/// The gate that allowed a command.
-#[derive(Debug)]
-enum AllowedBy {
-    /// The gate for typed commands, with the context and the reason.
-    Glass {
-        judgement: Box<Judgement>,
-        context: String,
-        reason: String,
-        /// The data within its reach, as it was shown.
-        impact: Vec<String>,
-        /// The typed override of the backup rule; empty if none was needed.
-        overridden: String,
-    },
-    /// The gate for plans.
-    Plan(Box<Confirmed>),
+impl From<Authorized<TypedCommand>> for Cleared {
+    fn from(authorized: Authorized<TypedCommand>) -> Self {
+        Self(authorized)
+    }
 }
 
 impl From<Confirmed> for Cleared {
     /// Consumes a confirmed plan and clears its command.
     fn from(confirmed: Confirmed) -> Self {
-        Self(AllowedBy::Plan(Box::new(confirmed)), None)
+        Self(confirmed.authorized.into())
     }
 }
 
 impl Cleared {
-    /// Sets the namespace that the command uses where it names none.
-    pub(crate) fn in_namespace(self, namespace: Option<String>) -> Self {
-        Self(self.0, namespace)
-    }
-
-    /// See [`Self::in_namespace`]. `None` is the namespace of the context.
-    pub(crate) fn namespace(&self) -> Option<&str> {
-        self.1.as_deref()
+    pub(crate) const fn authorization(&self) -> &Authorization {
+        self.0.authorization()
     }
 
     /// The command line.
     #[must_use]
     pub fn line(&self) -> &str {
-        match &self.0 {
-            AllowedBy::Glass { judgement, .. } => &judgement.line,
-            AllowedBy::Plan(confirmed) => {
-                confirmed.plan().commands.first().map_or("", String::as_str)
-            }
-        }
+        let commands = &self.authorization().summary().commands;
+        commands.first().map_or("", String::as_str)
     }
 
     /// The context for which the command was cleared.
     #[must_use]
     pub fn context(&self) -> &str {
-        match &self.0 {
-            AllowedBy::Glass { context, .. } => context,
-            AllowedBy::Plan(confirmed) => &confirmed.plan().context,
-        }
+        &self.authorization().summary().context
     }
 
     /// The plan that was confirmed for the command, if any.
     pub(crate) fn plan(&self) -> Option<&Plan> {
-        match &self.0 {
-            AllowedBy::Glass { .. } => None,
-            AllowedBy::Plan(confirmed) => Some(confirmed.plan()),
-        }
+        self.0.work().assessment.plan().map(|plan| &plan.plan)
     }
 
     /// Whether the command needs a shell.
     #[must_use]
     pub fn needs_shell(&self) -> bool {
-        matches!(&self.0, AllowedBy::Glass { judgement, .. } if judgement.shell)
+        self.plan().is_none() && self.0.work().judgement.shell
     }
 
     /// Whether the command may change something, and so is written to the journal.
     #[must_use]
     pub fn is_recorded(&self) -> bool {
-        match &self.0 {
-            AllowedBy::Glass { judgement, .. } => judgement.is_recorded(),
-            AllowedBy::Plan(_) => true,
-        }
-    }
-
-    /// The command's risk tier.
-    pub(crate) fn tier(&self) -> Tier {
-        match &self.0 {
-            AllowedBy::Glass { judgement, .. } => judgement.tier,
-            AllowedBy::Plan(confirmed) => confirmed.plan().tier,
-        }
-    }
-
-    /// Why the glass was broken; empty if the command did not need it.
-    pub(crate) fn reason(&self) -> &str {
-        match &self.0 {
-            AllowedBy::Glass { reason, .. } => reason,
-            AllowedBy::Plan(confirmed) => confirmed.reason(),
-        }
+        !self.authorization().summary().is_read_only
     }
 
     /// The journal record that is written before the command runs.
     #[must_use]
     pub fn intent(&self, user: &str, id: &str, at: Time) -> Record {
-        match &self.0 {
-            AllowedBy::Plan(confirmed) => audit::intent(confirmed, user, id),
-            AllowedBy::Glass {
-                context,
-                reason,
-                impact,
-                overridden,
-                ..
-            } => Record {
-                who: user.into(),
-                context: context.clone(),
-                reason: reason.clone(),
-                command: self.line().into(),
-                plan: impact
-                    .iter()
-                    .cloned()
-                    .chain(
-                        self.namespace()
-                            .map(|it| format!("default namespace: {it}")),
-                    )
-                    .collect(),
-                overridden: overridden.clone(),
-                ..Record::new(EntryKind::Intent, id, &at.to_string())
-            },
-        }
+        self.authorization().intent(user, id, at)
+    }
+
+    /// Does what precedes every change. The command must not start unless it succeeds.
+    pub(crate) async fn begin(&self, executor: &Executor) -> Result<Running, NotStarted> {
+        executor.begin(self.authorization()).await
+    }
+}
+
+/// The change of a command for which no cluster was read.
+fn change(judgement: &Judgement, context: &str) -> Change<TypedCommand> {
+    let command = TypedCommand {
+        judgement: judgement.clone(),
+        assessment: Assessment::without_cluster(judgement),
+    };
+    command.into_change(context, None, DryRun::None)
+}
+
+const fn answer<'a>(glass: &'a Glass, typed: &'a str, now: Time) -> Confirmation<'a> {
+    Confirmation {
+        typed,
+        ..Confirmation::at_once(Origin::Console(glass), now)
     }
 }
 
 /// Returns the text to type to confirm a command; empty if none is needed.
 #[must_use]
 pub fn typed_for(judgement: &Judgement) -> String {
-    if unplanned::may_delete_unlisted_pvcs(judgement) {
-        OVERRIDE.to_owned()
-    } else if judgement.verdict == Verdict::Destructive {
-        judgement
-            .matched
-            .rsplit(' ')
-            .next()
-            .unwrap_or_default()
-            .to_owned()
-    } else {
-        String::new()
-    }
+    change(judgement, "").needs().typed.clone()
 }
 
 /// Whether a command needs a confirmation. It does not if every part is approved and no shell
@@ -183,30 +120,7 @@ pub fn objection(
     typed: &str,
     now: Time,
 ) -> Option<GateError> {
-    objection_to_text(
-        judgement,
-        glass,
-        context,
-        (typed, &typed_for(judgement)),
-        now,
-    )
-}
-
-/// Like [`objection`], given the text that was typed and the text that is needed.
-pub(crate) fn objection_to_text(
-    judgement: &Judgement,
-    glass: &Glass,
-    context: &str,
-    (typed, wanted): (&str, &str),
-    now: Time,
-) -> Option<GateError> {
-    if runs_freely(judgement) {
-        return None;
-    }
-    if glass.open_for(context, now).is_none() {
-        return Some(GateError::Glass);
-    }
-    (typed != wanted).then(|| GateError::Typed(wanted.into()))
+    change(judgement, context).objection(answer(glass, typed, now))
 }
 
 /// Clears a command to run: immediately if it is read-only, otherwise if the glass is open for the
@@ -221,63 +135,8 @@ pub fn clear(
     typed: &str,
     now: Time,
 ) -> Result<Cleared, GateError> {
-    if let Some(err) = objection(judgement, glass, context, typed, now) {
-        return Err(err);
-    }
-    let is_override = unplanned::may_delete_unlisted_pvcs(judgement);
-    let overridden = if is_override { typed } else { "" };
-    Ok(cleared(judgement, glass, context, &[], overridden))
-}
-
-/// Like [`clear`], with the backup rule for the data that the command was found to reach.
-pub(crate) fn clear_assessed(
-    judgement: &Judgement,
-    assessment: &Assessment,
-    glass: &Glass,
-    context: &str,
-    typed: &str,
-    now: Time,
-) -> Result<Cleared, GateError> {
-    let needs = assessment.needs(judgement);
-    let wanted = if needs.confirmation {
-        &*needs.typed
-    } else {
-        ""
-    };
-    if let Some(err) = objection_to_text(judgement, glass, context, (typed, wanted), now) {
-        return Err(err);
-    }
-    let overridden = if needs.is_override { typed } else { "" };
-    let shown = if needs.confirmation {
-        assessment.impact()
-    } else {
-        &[]
-    };
-    Ok(cleared(judgement, glass, context, shown, overridden))
-}
-
-fn cleared(
-    judgement: &Judgement,
-    glass: &Glass,
-    context: &str,
-    impact: &[ImpactLine],
-    overridden: &str,
-) -> Cleared {
-    let reason = if runs_freely(judgement) {
-        ""
-    } else {
-        glass.reason()
-    };
-    Cleared(
-        AllowedBy::Glass {
-            judgement: Box::new(judgement.clone()),
-            context: context.into(),
-            reason: reason.into(),
-            impact: impact.iter().map(ImpactLine::recorded).collect(),
-            overridden: overridden.into(),
-        },
-        None,
-    )
+    let confirmed = change(judgement, context).confirm(answer(glass, typed, now));
+    confirmed.map(Cleared).map_err(|refused| refused.1)
 }
 
 #[cfg(test)]

@@ -7,6 +7,7 @@
 
 mod assess;
 mod catalog;
+mod change;
 mod classify;
 mod gate;
 mod learn;
@@ -22,9 +23,9 @@ mod words;
 pub(crate) use super::gate::needs::Needs;
 pub(crate) use assess::{Assessment, check_plan_again};
 pub(crate) use catalog::terminal::TerminalUse;
+pub(crate) use change::TypedCommand;
 pub use classify::{judge_line, judge_words};
 pub use gate::{Cleared, clear, is_asked, objection, runs_freely, typed_for};
-pub(crate) use gate::{clear_assessed, objection_to_text};
 pub use learn::learnable;
 pub use lexer::{Line, Redirect, Simple, Word, lex};
 pub use pipeline::pipeline;

@@ -10,7 +10,7 @@ use crate::redbutton::{
 };
 
 /// A client that executes a plan on one target at a time.
-pub(super) trait Executor: Sync {
+pub(super) trait TargetWriter: Sync {
     /// Executes the plan on the target at this index, and waits for the result.
     fn execute_one(
         &self,
@@ -25,24 +25,24 @@ pub(super) trait Executor: Sync {
 
 /// Executes a plan on all its targets.
 pub(super) async fn execute_plan(
-    executor: &impl Executor,
+    writer: &impl TargetWriter,
     plan: &Plan,
     on_progress: ProgressFn<'_>,
 ) -> Outcome {
     let count = plan.targets.len();
     if count > 1 && plan.runs_concurrently() {
-        return execute_concurrently(executor, plan, on_progress).await;
+        return execute_concurrently(writer, plan, on_progress).await;
     }
     let mut tally = Tally::new(plan);
     for nth in 0..count {
-        if executor.stop().is_requested() {
+        if writer.stop().is_requested() {
             return tally.stopped();
         }
         let numbered = |message: String| match count {
             1 => on_progress(message),
             _ => on_progress(format!("{} of {count}: {message}", nth + 1)),
         };
-        let result = executor.execute_one(plan, nth, &numbered).await;
+        let result = writer.execute_one(plan, nth, &numbered).await;
         if let Some(outcome) = tally.record(result) {
             return outcome;
         }
@@ -52,14 +52,14 @@ pub(super) async fn execute_plan(
 
 /// Executes a plan on all its targets concurrently.
 async fn execute_concurrently(
-    executor: &impl Executor,
+    writer: &impl TargetWriter,
     plan: &Plan,
     on_progress: ProgressFn<'_>,
 ) -> Outcome {
     let progress = &Progress::new(plan.targets.len());
     let changes = (0..plan.targets.len()).map(|nth| async move {
         let report = |message: String| on_progress(progress.with(nth, Some(message)));
-        let result = executor.execute_one(plan, nth, &report).await;
+        let result = writer.execute_one(plan, nth, &report).await;
         on_progress(progress.with(nth, None));
         result
     });

@@ -2,8 +2,8 @@
 
 pub(super) mod alertmanager;
 pub(super) mod argocd;
-pub(super) mod audit;
 mod batch;
+pub(super) mod executor;
 mod http;
 pub(super) mod kube;
 pub(super) mod operation;

@@ -2,19 +2,17 @@
 
 use std::time::Duration;
 
-use tracing::Instrument;
-
 use super::{
-    audit::{NotRecorded, run_recorded},
+    executor::{Executor, NotStarted},
     kube::session::Session,
 };
 use crate::{
     journal::{Journal, Record},
     redbutton::{
-        DryRun, KubeWriter, Outcome, PveWriter, SilenceWriter, Target,
+        Authorized, Change, DryRun, KubeWriter, Outcome, PveWriter, SilenceWriter, Target,
         model::outcome::{ProgressFn, Tally, WaitResult},
         operation::{
-            ConfirmedOperation, OperationPlan,
+            OperationPlan,
             step::{Call, Step},
         },
     },
@@ -33,8 +31,14 @@ pub(crate) enum OperationWriter {
 }
 
 impl OperationWriter {
-    /// Checks every step without changing anything. Returns the first failure.
-    pub(crate) async fn dry_run(&self, plan: &OperationPlan) -> DryRun {
+    /// Checks a plan without changing anything, and returns it as a change to confirm.
+    pub(crate) async fn preflight(&self, plan: OperationPlan) -> Change<OperationPlan> {
+        let (dry_run, fields) = tokio::join!(self.dry_run(&plan), self.changes(&plan));
+        plan.into_change(dry_run, fields)
+    }
+
+    /// Returns the first failure of a step.
+    async fn dry_run(&self, plan: &OperationPlan) -> DryRun {
         let mut result = DryRun::None;
         for step in plan.steps() {
             result = match (self, &step.call) {
@@ -61,7 +65,7 @@ impl OperationWriter {
     }
 
     /// Describes the fields that the rollbacks of a plan change.
-    pub(crate) async fn changes(&self, plan: &OperationPlan) -> Vec<String> {
+    async fn changes(&self, plan: &OperationPlan) -> Vec<String> {
         let mut all = Vec::new();
         for step in plan.steps() {
             let (Self::Kube(writer), Some(rollback)) = (self, step.rollback()) else {
@@ -85,17 +89,14 @@ impl OperationWriter {
     /// Executes a confirmed operation between its two journal entries.
     pub(crate) async fn execute(
         &self,
-        confirmed: ConfirmedOperation,
-        journal: &Journal,
-        user: &str,
+        authorized: Authorized<OperationPlan>,
+        executor: &Executor,
         on_progress: &(dyn Fn(String) + Send + Sync),
-    ) -> Result<Outcome, NotRecorded> {
-        let (plan, intent) = (confirmed.plan(), confirmed.intent(user));
-        let span = tracing::error_span!("change", action = plan.name());
-        let change = self.run(plan.steps(), journal, &intent, on_progress);
-        run_recorded(&intent, journal, change)
-            .instrument(span)
-            .await
+    ) -> Result<Outcome, NotStarted> {
+        let running = executor.begin(authorized.authorization()).await?;
+        let (steps, intent) = (authorized.work().steps(), running.intent().clone());
+        let change = self.run(steps, executor.journal(), &intent, on_progress);
+        Ok(running.complete(change).await)
     }
 
     /// Runs the steps until one does not succeed.

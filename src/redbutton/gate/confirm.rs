@@ -1,28 +1,18 @@
-//! Confirmation: the only way from a plan to a [`Confirmed`]. Each step consumes the one before it.
+//! Confirmation: the only way from a [`Change`] to an [`Authorized`] one, and the only check of the
+//! glass. This must stay a leaf module, because child modules see private fields.
 
-use super::needs::Needs;
+use super::{
+    change::{Change, Work},
+    summary::{Route, Summary},
+};
 use crate::{
     domain::Time,
-    redbutton::{DryRun, Glass, Plan, Tier},
+    journal::{EntryKind, Record},
+    redbutton::{
+        ChangePlan, DryRun, Glass, ImpactLine, command::TypedCommand, git::GitPlan,
+        operation::OperationPlan,
+    },
 };
-
-/// A plan with its dry run, and the time since which it has been shown.
-#[derive(Debug)]
-pub struct Preflighted {
-    plan: Plan,
-    dry_run: DryRun,
-    shown_at: Time,
-}
-
-/// A confirmed plan. Only this module creates one, and executing it consumes it.
-#[derive(Debug)]
-pub struct Confirmed {
-    plan: Plan,
-    dry_run: DryRun,
-    reason: String,
-    overridden: String,
-    at: Time,
-}
 
 /// The reason why a plan cannot be confirmed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -41,206 +31,205 @@ pub enum GateError {
     CoolDown(i64),
 }
 
-impl Preflighted {
-    /// A plan with its dry run, shown from `shown` on.
-    #[must_use]
-    pub const fn new(plan: Plan, dry_run: DryRun, shown: Time) -> Self {
+/// Where a change is confirmed.
+#[derive(Clone, Copy)]
+pub(crate) enum Origin<'a> {
+    Console(&'a Glass),
+    /// A subcommand, which has no glass. It gives this reason to the journal.
+    Subcommand(&'a str),
+}
+
+/// The user's answer to a change.
+#[derive(Clone, Copy)]
+pub(crate) struct Confirmation<'a> {
+    pub origin: Origin<'a>,
+    pub typed: &'a str,
+    /// The time since which the change has been shown.
+    pub shown: Time,
+    pub now: Time,
+}
+
+impl<'a> Confirmation<'a> {
+    /// The answer to a change that is not shown: nothing was typed, and no time has passed.
+    pub(crate) const fn at_once(origin: Origin<'a>, now: Time) -> Self {
         Self {
-            plan,
-            dry_run,
-            shown_at: shown,
-        }
-    }
-
-    /// See [`Plan::reword_git_ways`].
-    pub(crate) fn reword_git_ways(&mut self, texts: Vec<String>) {
-        self.plan.reword_git_ways(texts);
-    }
-
-    /// The plan.
-    #[must_use]
-    pub const fn plan(&self) -> &Plan {
-        &self.plan
-    }
-
-    /// The result of the dry run.
-    #[must_use]
-    pub const fn dry_run(&self) -> &DryRun {
-        &self.dry_run
-    }
-
-    /// Confirms the plan if the glass is open for its context, the dry run was not refused, the
-    /// typed text is right and the cool-down has ended.
-    ///
-    /// # Errors
-    /// Returns the unconfirmed plan together with the reason.
-    pub fn confirm(
-        self,
-        glass: &Glass,
-        typed: &str,
-        now: Time,
-    ) -> Result<Confirmed, Box<(Self, GateError)>> {
-        match self.objection(glass, typed, now) {
-            Some(err) => Err(Box::new((self, err))),
-            None => Ok(Confirmed {
-                reason: glass.reason_for(&self.plan.context, now).to_owned(),
-                overridden: self.plan.overridden(typed),
-                plan: self.plan,
-                dry_run: self.dry_run,
-                at: now,
-            }),
-        }
-    }
-
-    /// Returns the reason why the plan could not be confirmed now, if any.
-    #[must_use]
-    pub fn objection(&self, glass: &Glass, typed: &str, now: Time) -> Option<GateError> {
-        let nudge = self.plan.tier <= Tier::Nudge && !glass.is_welded();
-        if !nudge && glass.open_for(&self.plan.context, now).is_none() {
-            return Some(GateError::Glass);
-        }
-        if let DryRun::Refused(message) = &self.dry_run {
-            return Some(GateError::DryRun(message.clone()));
-        }
-        Needs::of(&self.plan.clone().into(), false, String::new()).objection(
-            typed,
-            self.shown_at,
+            origin,
+            typed: "",
+            shown: now,
             now,
-        )
+        }
     }
 }
 
-impl Confirmed {
-    /// The plan.
-    #[must_use]
-    pub const fn plan(&self) -> &Plan {
-        &self.plan
+/// The evidence that a change was confirmed.
+#[derive(Debug)]
+pub(crate) struct Authorization {
+    summary: Summary,
+    reason: String,
+    overridden: String,
+    at: Time,
+}
+
+/// A confirmed change with its work. Only this module creates one, and executing it consumes it.
+#[derive(Debug)]
+pub(crate) struct Authorized<W = Work> {
+    authorization: Authorization,
+    work: W,
+}
+
+/// An [`Authorized`] change by the kind of its work.
+pub(crate) enum AuthorizedWork {
+    Action(Authorized<ChangePlan>),
+    Operation(Authorized<OperationPlan>),
+    Command(Authorized<TypedCommand>),
+    Git(Authorized<GitPlan>),
+}
+
+impl<W> Change<W> {
+    /// Whether the glass keeps it from being confirmed.
+    pub(crate) fn is_behind(&self, glass: &Glass, now: Time) -> bool {
+        glass.is_welded() && !self.summary().is_read_only
+            || self.needs().glass && !self.is_open(glass, now)
     }
 
-    /// The result of the dry run.
-    #[must_use]
-    pub const fn dry_run(&self) -> &DryRun {
-        &self.dry_run
+    /// Whether the console runs it without a dialog. For a push, the open glass stands for that.
+    pub(crate) fn runs_unasked(&self, glass: &Glass, now: Time) -> bool {
+        !self.needs().confirmation
+            && (self.summary().route != Route::Push || self.is_open(glass, now))
     }
 
-    /// The reason given for breaking the glass.
-    #[must_use]
-    pub fn reason(&self) -> &str {
+    fn is_open(&self, glass: &Glass, now: Time) -> bool {
+        glass.open_for(&self.summary().context, now).is_some()
+    }
+
+    /// Returns the reason why an answer does not confirm it, if any.
+    pub(crate) fn objection(&self, answer: Confirmation<'_>) -> Option<GateError> {
+        if matches!(answer.origin, Origin::Console(glass) if self.is_behind(glass, answer.now)) {
+            return Some(GateError::Glass);
+        }
+        if let DryRun::Refused(message) = &self.summary().dry_run {
+            return Some(GateError::DryRun(message.clone()));
+        }
+        let needs = Some(self.needs()).filter(|needs| needs.confirmation)?;
+        let cooling = needs.cool_down - answer.now.duration_since(answer.shown).as_secs();
+        if cooling > 0 {
+            return Some(GateError::CoolDown(cooling));
+        }
+        (answer.typed != needs.typed).then(|| GateError::Typed(needs.typed.clone()))
+    }
+
+    /// Confirms it, or returns it with the [objection](Self::objection).
+    pub(crate) fn confirm(
+        self,
+        answer: Confirmation<'_>,
+    ) -> Result<Authorized<W>, Box<(Self, GateError)>> {
+        if let Some(err) = self.objection(answer) {
+            return Err(Box::new((self, err)));
+        }
+        let (summary, needs, work) = self.into_parts();
+        let given = match answer.origin {
+            Origin::Console(_) if summary.is_read_only => "",
+            Origin::Console(glass) => glass.reason_for(&summary.context, answer.now),
+            Origin::Subcommand(reason) => reason,
+        };
+        let reason = Some(given).filter(|given| !given.is_empty());
+        let authorization = Authorization {
+            reason: reason.unwrap_or(&summary.purpose).into(),
+            overridden: if needs.is_override {
+                needs.typed
+            } else {
+                String::new()
+            },
+            summary,
+            at: answer.now,
+        };
+        Ok(Authorized {
+            authorization,
+            work,
+        })
+    }
+}
+
+impl Authorization {
+    pub(crate) const fn summary(&self) -> &Summary {
+        &self.summary
+    }
+
+    /// The reason for the change, usually that for breaking the glass.
+    pub(crate) fn reason(&self) -> &str {
         &self.reason
     }
 
     /// The typed override of the backup rule. Empty where none was needed.
-    #[must_use]
-    pub fn overridden(&self) -> &str {
+    pub(in crate::redbutton) fn overridden(&self) -> &str {
         &self.overridden
     }
 
     /// The time of the confirmation.
-    #[must_use]
-    pub const fn at(&self) -> Time {
+    pub(in crate::redbutton) const fn at(&self) -> Time {
         self.at
+    }
+
+    /// The record that is written before the change is made.
+    pub(in crate::redbutton) fn intent(&self, user: &str, id: &str, at: Time) -> Record {
+        let summary = &self.summary;
+        let impact = summary.impact.iter().map(ImpactLine::recorded);
+        let namespace = summary.namespace.iter();
+        let namespace = namespace.map(|name| format!("default namespace: {name}"));
+        Record {
+            who: user.into(),
+            context: summary.context.clone(),
+            reason: self.reason.clone(),
+            command: summary.commands.join("; "),
+            objects: summary.recorded_objects.clone(),
+            plan: (summary.fields.iter().cloned())
+                .chain(impact)
+                .chain(namespace)
+                .collect(),
+            dry_run: summary.checks.clone(),
+            overridden: self.overridden.clone(),
+            ..Record::new(EntryKind::Intent, id, &at.to_string())
+        }
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::{
-        domain::ObjectRef,
-        redbutton::{Action, DataAtRisk, Target},
-    };
-
-    fn at(second: i64) -> Time {
-        Time::from_second(second).unwrap()
+impl<W> Authorized<W> {
+    pub(crate) const fn authorization(&self) -> &Authorization {
+        &self.authorization
     }
 
-    fn pvc_plan(tier: Tier, unsaved: DataAtRisk) -> Plan {
-        Plan {
-            targets: vec![Target::new(
-                ObjectRef::new("PersistentVolumeClaim", "media", "plex"),
-                "u",
-                "1",
-            )],
-            tier,
-            unsaved,
-            ..Plan::new(Action::DeleteClaim, "lab".into())
+    pub(crate) const fn work(&self) -> &W {
+        &self.work
+    }
+
+    pub(in crate::redbutton) fn into_parts(self) -> (Authorization, W) {
+        (self.authorization, self.work)
+    }
+}
+
+impl Authorized {
+    pub(crate) fn by_kind(self) -> AuthorizedWork {
+        fn of<W>(authorization: Authorization, work: W) -> Authorized<W> {
+            Authorized {
+                authorization,
+                work,
+            }
+        }
+        match self.work {
+            Work::Action(plan) => AuthorizedWork::Action(of(self.authorization, *plan)),
+            Work::Operation(plan) => AuthorizedWork::Operation(of(self.authorization, *plan)),
+            Work::Command(command) => AuthorizedWork::Command(of(self.authorization, *command)),
+            Work::Git(plan) => AuthorizedWork::Git(of(self.authorization, *plan)),
         }
     }
+}
 
-    fn open() -> Glass {
-        let mut glass = Glass::default();
-        glass.smash("lab", "why", at(100)).unwrap();
-        glass
-    }
-
-    fn confirm_error(
-        plan: Plan,
-        dry: DryRun,
-        glass: &Glass,
-        typed: &str,
-        now: Time,
-    ) -> Option<GateError> {
-        Preflighted::new(plan, dry, at(0))
-            .confirm(glass, typed, now)
-            .err()
-            .map(|pair| pair.1)
-    }
-
-    #[test]
-    fn confirmation_needs_the_glass_the_dry_run_and_the_typed_text() {
-        let plan = || pvc_plan(Tier::Destroy, DataAtRisk::Nothing);
-        assert_eq!(
-            confirm_error(plan(), DryRun::Passed, &open(), "plex", at(1)),
-            None
-        );
-        assert_eq!(
-            confirm_error(plan(), DryRun::Passed, &Glass::default(), "plex", at(1)),
-            Some(GateError::Glass)
-        );
-        assert_eq!(
-            confirm_error(plan(), DryRun::Passed, &open(), "plex", at(100)),
-            Some(GateError::Glass)
-        );
-        assert_eq!(
-            confirm_error(plan(), DryRun::Passed, &open(), "ple", at(1)),
-            Some(GateError::Typed("plex".into()))
-        );
-        assert_eq!(
-            confirm_error(plan(), DryRun::Passed, &open(), "", at(1)),
-            Some(GateError::Typed("plex".into()))
-        );
-        assert!(matches!(
-            confirm_error(plan(), DryRun::Refused("no".into()), &open(), "plex", at(1)),
-            Some(GateError::DryRun(_))
-        ));
-    }
-
-    #[test]
-    fn a_missing_backup_needs_the_override_and_a_cool_down() {
-        let plan = || pvc_plan(Tier::Catastrophe, DataAtRisk::Lost);
-        assert_eq!(
-            confirm_error(plan(), DryRun::Passed, &open(), "plex", at(9)),
-            Some(GateError::Typed("lose the data of plex".into()))
-        );
-        assert_eq!(
-            confirm_error(
-                plan(),
-                DryRun::Passed,
-                &open(),
-                "lose the data of plex",
-                at(3)
-            ),
-            Some(GateError::CoolDown(2))
-        );
-        assert_eq!(
-            confirm_error(
-                plan(),
-                DryRun::Passed,
-                &open(),
-                "lose the data of plex",
-                at(9)
-            ),
-            None
-        );
+impl From<Authorized<ChangePlan>> for Authorized<TypedCommand> {
+    /// The plan's own command runs in place of its requests.
+    fn from(action: Authorized<ChangePlan>) -> Self {
+        Self {
+            authorization: action.authorization,
+            work: TypedCommand::of_plan(action.work),
+        }
     }
 }

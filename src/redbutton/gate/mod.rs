@@ -1,6 +1,9 @@
-//! The checks between a plan and its execution.
+//! The one gate: [`Change`](change::Change) → [`Authorized`](confirm::Authorized) → the executor.
 
+pub(super) mod change;
 pub(super) mod confirm;
 pub(super) mod glass;
 pub(super) mod needs;
+pub(super) mod released;
+pub(super) mod summary;
 pub(super) mod tier_overrides;

@@ -1,21 +1,22 @@
-//! The one decision on what a change needs before it is made. Actions, typed commands and pushes all
-//! ask here.
+//! The one decision on what a change needs before it is made.
 
-use crate::{
-    domain::Time,
-    redbutton::{ChangePlan, GateError, model::data_effect::DataEffect},
-};
+use super::summary::{Count, Route, Summary};
+use crate::redbutton::{DataAtRisk, Tier};
 
 /// The override of the backup rule for a change whose objects are not known.
-pub(in crate::redbutton) const OVERRIDE: &str = "delete without a backup";
+const OVERRIDE: &str = "delete without a backup";
 
 /// What a change needs before it is made.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Needs {
+    /// Whether the console's glass must be open.
+    pub glass: bool,
     /// Whether a person must confirm it.
     pub confirmation: bool,
-    /// The text to type; empty if there is none.
+    /// The text that confirms it; empty if there is none.
     pub typed: String,
+    /// What that text is, unless it explains itself.
+    pub typed_hint: &'static str,
     /// Whether that text overrides the backup rule.
     pub is_override: bool,
     /// Whether its confirmation may approve such commands for the future.
@@ -25,37 +26,73 @@ pub(crate) struct Needs {
 }
 
 impl Needs {
-    /// Decides what a change with this effect needs. An approval covers it only if it reaches no data.
-    /// `word` is typed if the effect itself asks for no text.
-    pub(in crate::redbutton) fn of(effect: &ChangePlan, is_approved: bool, word: String) -> Self {
-        let data = DataEffect::of(effect);
-        let typed = if !effect.targets.is_empty() {
-            effect.typed()
-        } else if data.needs_override() {
-            OVERRIDE.to_owned()
-        } else {
-            String::new()
-        };
+    pub(super) fn of(change: &Summary) -> Self {
+        let is_override = change.volumes.needs_override();
+        let can_be_approved = !change.volumes.reaches_data() && !change.is_uncertain;
+        let is_batch = change.targets.len() > 1 && change.count != Count::Nothing;
+        let (typed, typed_hint) = typed_text(change, is_batch);
+        let cools_down = is_override
+            || change.tier == Tier::Catastrophe
+            || is_batch && change.tier > Tier::Nudge;
         Self {
-            confirmation: !is_approved || data.reaches_data(),
-            typed: if typed.is_empty() { word } else { typed },
-            is_override: data.needs_override(),
-            can_be_approved: !data.reaches_data(),
-            cool_down: effect.cool_down(),
+            glass: match change.route {
+                Route::Request | Route::Checkout => change.tier > Tier::Nudge,
+                Route::Command => !change.is_read_only,
+                Route::Push => change.tier > Tier::Disrupt,
+                Route::Reveal => true,
+            },
+            confirmation: !(change.is_approved && can_be_approved),
+            typed,
+            typed_hint,
+            is_override,
+            can_be_approved,
+            cool_down: if cools_down {
+                change.cool_down_seconds
+            } else {
+                0
+            },
         }
     }
+}
 
-    /// Returns the reason why an answer does not confirm a change that is shown since `shown`, if any.
-    pub(in crate::redbutton) fn objection(
-        &self,
-        typed: &str,
-        shown: Time,
-        now: Time,
-    ) -> Option<GateError> {
-        let cooling = self.cool_down - now.duration_since(shown).as_secs();
-        if cooling > 0 {
-            return Some(GateError::CoolDown(cooling));
+/// Returns the text to type, and a hint on what it is.
+fn typed_text(change: &Summary, is_batch: bool) -> (String, &'static str) {
+    let word = || (change.word.clone(), "the confirmation word");
+    let Some((first, others)) = change.targets.split_first() else {
+        return if change.volumes.needs_override() {
+            (OVERRIDE.into(), "")
+        } else {
+            word()
+        };
+    };
+    let (name, targets) = (&first.called, change.targets.len());
+    let names = match others.len() {
+        0 => name.clone(),
+        more => format!("{name} and {more} more"),
+    };
+    match change.volumes.unsaved() {
+        DataAtRisk::Nothing => {}
+        DataAtRisk::Stays => return (format!("delete {names} without a backup"), ""),
+        DataAtRisk::Lost => return (format!("lose the data of {names}"), ""),
+    }
+    match (change.tier, change.count, is_batch) {
+        (Tier::Observe | Tier::Nudge, ..) | (Tier::Disrupt, _, false) => word(),
+        (Tier::Destroy, _, false) => (name.clone(), "its name"),
+        (Tier::Destroy, Count::RecreatedPods, true) => {
+            (format!("{targets} pods"), "the number of pods")
         }
-        (typed != self.typed).then(|| GateError::Typed(self.typed.clone()))
+        (_, Count::Evicted(pods), false) => (
+            format!("{name} {pods}"),
+            "its name, and the number of evicted pods",
+        ),
+        (_, Count::Evicted(pods), true) => (
+            format!("{name} {pods}"),
+            "the first name and the evicted pod count",
+        ),
+        (_, _, false) => (
+            format!("{name} {targets}"),
+            "its name and the count: a catastrophe needs both",
+        ),
+        (_, _, true) => (format!("{name} {targets}"), "the first name and count"),
     }
 }

@@ -6,18 +6,16 @@ use super::{GitChange, GitChangeError, GitGate, checkout};
 use crate::{
     domain::{Time, redacted},
     gitops::Location,
-    journal::{EntryKind, Journal, Record},
-    redbutton::{Outcome, Tier, exec::audit},
+    redbutton::{
+        Authorized, Change, Confirmation, Executor, Glass, Origin, Outcome, Route, Summary, Tier,
+    },
     text::shell_word,
     yaml,
 };
 
 /// The permission to open a file in an editor. Only [`GitGate`] gives it.
 #[derive(Debug)]
-pub(crate) struct AllowedEdit {
-    location: Location,
-    context: String,
-}
+pub(crate) struct AllowedEdit(Authorized<Location>);
 
 /// What an editor did to a file.
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -29,17 +27,26 @@ pub(crate) struct EditOutcome {
 
 impl GitGate {
     /// Allows a file to be edited. The key that opens the editor confirms no more than a nudge.
-    pub(crate) fn allow_edit(&self, location: &Location) -> Result<AllowedEdit, GitChangeError> {
+    pub(crate) fn allow_edit(
+        &self,
+        location: &Location,
+        glass: &Glass,
+        now: Time,
+    ) -> Result<AllowedEdit, GitChangeError> {
         if let Some(reason) = self.read_only {
             return Err(GitChangeError::ReadOnly(reason));
         }
         let write = GitChange::Write;
-        match self.rules.tier_of(write.name(), write.tier()) {
-            Tier::Observe | Tier::Nudge => Ok(AllowedEdit {
-                location: location.clone(),
-                context: self.context.clone(),
-            }),
-            tier => Err(GitChangeError::RaisedTier(tier.as_str())),
+        let tier = self.rules.tier_of(write.name(), write.tier());
+        let path = location.checkout.join(&location.file);
+        let summary = Summary {
+            commands: vec![format!("$EDITOR {}", shell_word(&path.to_string_lossy()))],
+            ..Summary::new(write.name(), Route::Checkout, tier, &self.context)
+        };
+        let answer = Confirmation::at_once(Origin::Console(glass), now);
+        match Change::new(summary, location.clone()).confirm(answer) {
+            Ok(authorized) if tier <= Tier::Nudge => Ok(AllowedEdit(authorized)),
+            _ => Err(GitChangeError::RaisedTier(tier.as_str())),
         }
     }
 }
@@ -51,26 +58,19 @@ impl AllowedEdit {
     /// The file could not be read, or the intent could not be journalled. The editor was not started.
     pub(crate) async fn run<F, E>(
         self,
-        journal: &Journal,
-        who: &str,
+        executor: &Executor,
         editor: impl FnOnce(PathBuf, usize) -> F,
     ) -> Result<EditOutcome, GitChangeError>
     where
         F: Future<Output = Result<(), E>>,
         E: std::fmt::Display,
     {
-        let (root, file) = (&self.location.checkout, &self.location.file);
+        let (authorization, location) = self.0.into_parts();
+        let (root, file) = (&location.checkout, &location.file);
         let before = checkout::read(root, file)?;
-        let (path, now) = (root.join(file), Time::now());
-        let intent = Record {
-            who: who.into(),
-            context: self.context.clone(),
-            command: format!("$EDITOR {}", shell_word(&path.to_string_lossy())),
-            ..Record::new(EntryKind::Intent, &audit::new_id(now), &now.to_string())
-        };
         let mut outcome = EditOutcome::default();
         let change = async {
-            let failure = editor(path, self.location.line).await.err();
+            let failure = editor(root.join(file), location.line).await.err();
             outcome.problems.extend(failure.map(|err| err.to_string()));
             // an editor that fails may have saved first
             let after = match checkout::read(root, file) {
@@ -93,7 +93,7 @@ impl AllowedEdit {
             };
             Outcome::Done(format!("{file} {state}"))
         };
-        audit::run_recorded(&intent, journal, change).await?;
+        executor.run(&authorization, change).await?;
         Ok(outcome)
     }
 }

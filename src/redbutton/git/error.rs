@@ -4,7 +4,7 @@ use std::{io, path::PathBuf};
 
 use crate::{
     gitops::{GitError, SourceError},
-    redbutton::{DataChanged, NotRecorded, ReadOnly},
+    redbutton::{DataChanged, NotStarted, ReadOnly},
 };
 
 /// The reason why a fix is not written, committed or pushed.
@@ -15,7 +15,7 @@ pub(crate) enum GitChangeError {
     #[error("the configuration raises git.write to {0}, which an editor cannot confirm")]
     RaisedTier(&'static str),
     #[error(transparent)]
-    NotRecorded(#[from] NotRecorded),
+    NotStarted(#[from] NotStarted),
     /// Holds the blockers of the patch.
     #[error("{}", .0.join("; "))]
     Blocked(Vec<String>),

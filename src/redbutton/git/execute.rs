@@ -3,18 +3,12 @@
 use tokio::task::spawn_blocking;
 
 use super::{
-    ClusterState, ConfirmedGit, GitChangeError, PreparedFix, checkout, plan::Step, push::Push,
-    syncs,
+    ClusterState, GitChangeError, GitPlan, PreparedFix, checkout, plan::Step, push::Push, syncs,
 };
 use crate::{
     domain::{redacted, short_revision},
     gitops::{GitError, Patch},
-    journal::Journal,
-    redbutton::{
-        Outcome,
-        exec::audit::{NotRecorded, run_recorded},
-        model::data_effect::DataEffect,
-    },
+    redbutton::{Authorized, Executor, NotStarted, Outcome, model::data_effect::DataEffect},
 };
 
 /// The result of a change to a checkout.
@@ -29,15 +23,13 @@ pub(crate) struct GitOutcome {
 /// `cluster`, and is not sent if it would delete other data than was shown.
 ///
 /// # Errors
-/// The intent could not be written. Nothing was changed.
+/// It was not started, so nothing was changed.
 pub(crate) async fn execute(
-    confirmed: ConfirmedGit,
+    authorized: Authorized<GitPlan>,
     cluster: &ClusterState,
-    journal: &Journal,
-    who: &str,
-) -> Result<GitOutcome, NotRecorded> {
-    let intent = confirmed.intent(who);
-    let (step, fix) = confirmed.into_parts();
+    executor: &Executor,
+) -> Result<GitOutcome, NotStarted> {
+    let (authorization, GitPlan { step, fix }) = authorized.into_parts();
     let mut commit = None;
     let change = async {
         match run(step, fix, cluster).await {
@@ -48,7 +40,7 @@ pub(crate) async fn execute(
             Err(err) => Outcome::Failed(redacted(err)),
         }
     };
-    let outcome = run_recorded(&intent, journal, change).await?;
+    let outcome = executor.run(&authorization, change).await?;
     Ok(GitOutcome { outcome, commit })
 }
 
@@ -61,6 +53,7 @@ async fn run(
         Step::Push(push, shown) => {
             let current = syncs::of_fix(&push, &fix, cluster).await?;
             DataEffect::of(&shown).compare(&DataEffect::of(&current))?;
+            shown.still_deletes_nothing(Some(&current))?;
             return send(*push).await;
         }
         Step::Write => return spawn_blocking(move || write(&fix.patch)).await?,

@@ -7,7 +7,7 @@ use crate::{
     domain::{ObjectRef, Time, edit::Proposal},
     gitops::{FileChange, GitError, Location, Patch, git},
     journal::Journal,
-    redbutton::{GateError, Glass, Outcome, Rules},
+    redbutton::{Change, Confirmation, Executor, GateError, Glass, Origin, Outcome, Rules},
 };
 
 const URL: &str = "https://git.example.com/gitops.git";
@@ -26,6 +26,15 @@ fn open_glass() -> Glass {
     let mut glass = Glass::default();
     glass.smash("lab", "why", at(100)).unwrap();
     glass
+}
+
+fn answer<'a>(glass: &'a Glass, typed: &'a str, now: i64) -> Confirmation<'a> {
+    Confirmation {
+        origin: Origin::Console(glass),
+        typed,
+        shown: at(0),
+        now: at(now),
+    }
 }
 
 fn prepared(checkout: PathBuf) -> PreparedFix {
@@ -117,11 +126,11 @@ impl Fixture {
         Journal::in_folder(self.folder.path())
     }
 
-    async fn execute(&self, plan: &GitPlan) -> Outcome {
-        let confirmed = plan
-            .confirm(&open_glass(), plan.typed(), at(0), at(9))
-            .unwrap();
-        execute(confirmed, &ClusterState::unread(), &self.journal(), "me")
+    async fn execute(&self, plan: &Change<GitPlan>) -> Outcome {
+        let glass = open_glass();
+        let confirmed = plan.clone().confirm(answer(&glass, &plan.needs().typed, 9));
+        let executor = Executor::new(self.journal(), "me");
+        execute(confirmed.unwrap(), &ClusterState::unread(), &executor)
             .await
             .unwrap()
             .outcome
@@ -165,7 +174,7 @@ async fn a_push_sends_the_listed_commits_and_nothing_else() {
         .plan(GitChange::Push, &fixture.fix, &ClusterState::unread())
         .await
         .unwrap();
-    let impact = format!("{:?}", plan.impact());
+    let impact = format!("{:?}", plan.summary().impact);
     for expected in [
         "2 commits to branch main",
         "Earlier work",
@@ -175,7 +184,7 @@ async fn a_push_sends_the_listed_commits_and_nothing_else() {
     ] {
         assert!(impact.contains(expected), "{impact}");
     }
-    let closed = plan.objection(&Glass::default(), "", at(0), at(0));
+    let closed = plan.objection(answer(&Glass::default(), "", 0));
     assert_eq!(closed, Some(GateError::Glass));
     fixture.git(&["commit", "--allow-empty", "-m", "Later work"]);
     assert!(matches!(fixture.execute(&plan).await, Outcome::Done(_)));
@@ -309,7 +318,7 @@ async fn a_raised_tier_needs_the_glass_the_cool_down_and_the_name() {
         .plan(GitChange::Write, &fix, &ClusterState::unread())
         .await
         .unwrap();
-    assert_eq!(write.objection(&Glass::default(), "", at(0), at(0)), None);
+    assert_eq!(write.objection(answer(&Glass::default(), "", 0)), None);
     let commit = gate
         .plan(GitChange::Commit, &fix, &ClusterState::unread())
         .await
@@ -320,9 +329,6 @@ async fn a_raised_tier_needs_the_glass_the_cool_down_and_the_name() {
         (open_glass(), "", 9, Some(GateError::Typed("web".into()))),
         (open_glass(), "web", 9, None),
     ] {
-        assert_eq!(
-            commit.confirm(&glass, typed, at(0), at(now)).err(),
-            expected
-        );
+        assert_eq!(commit.objection(answer(&glass, typed, now)), expected);
     }
 }

@@ -32,6 +32,24 @@ const SELECT_REFS: [&str; 11] = [
 /// Flags that do not change what is pushed.
 const NEUTRAL: [&str; 5] = ["--no-verify", "--quiet", "--verbose", "-q", "-v"];
 
+/// Splits `git [-C DIR] VERB …` into the directory, the verb and its arguments.
+fn split(line: &str) -> Option<(PathBuf, String, impl Iterator<Item = String>)> {
+    let mut words = shlex::split(line)?.into_iter();
+    words.next().filter(|program| program == "git")?;
+    let mut directory = PathBuf::from(".");
+    loop {
+        match words.next()? {
+            flag if flag == "-C" => directory.push(words.next()?),
+            verb => return Some((directory, verb, words)),
+        }
+    }
+}
+
+/// Whether a command stages or commits files.
+pub(in crate::redbutton) fn only_changes_checkout(line: &str) -> bool {
+    split(line).is_some_and(|(_, verb, _)| matches!(&*verb, "add" | "commit"))
+}
+
 /// A `git push` that can be tried with a dry run.
 pub(in crate::redbutton) struct TypedPush {
     directory: PathBuf,
@@ -41,16 +59,7 @@ pub(in crate::redbutton) struct TypedPush {
 impl TypedPush {
     /// Parses `git [-C DIR] push …`. Returns `None` for an argument that may run a program.
     pub(in crate::redbutton) fn parse(line: &str) -> Option<Self> {
-        let mut words = shlex::split(line)?.into_iter();
-        words.next().filter(|program| program == "git")?;
-        let mut directory = PathBuf::from(".");
-        loop {
-            match words.next()?.as_str() {
-                "-C" => directory.push(words.next()?),
-                "push" => break,
-                _ => return None,
-            }
-        }
+        let (directory, _, words) = split(line).filter(|(_, verb, _)| verb == "push")?;
         let arguments: Vec<String> = words
             .filter(|word| !NEUTRAL.contains(&word.as_str()))
             .collect();

@@ -60,9 +60,22 @@ impl DataEffect {
         }
     }
 
+    /// The effect on data that no PVC holds.
+    pub(in crate::redbutton) fn without_pvcs(unsaved: DataAtRisk) -> Self {
+        Self {
+            unsaved,
+            ..Self::default()
+        }
+    }
+
     /// The PVCs, sorted by namespace and name.
     pub(crate) fn pvcs(&self) -> impl Iterator<Item = &DeletedPvc> {
         self.pvcs.values()
+    }
+
+    /// What happens to data without a proven backup.
+    pub(in crate::redbutton) const fn unsaved(&self) -> DataAtRisk {
+        self.unsaved
     }
 
     pub(crate) fn needs_override(&self) -> bool {
@@ -108,6 +121,10 @@ impl DataEffect {
 pub(crate) struct DataChanged(Vec<String>);
 
 impl DataChanged {
+    pub(in crate::redbutton) fn new(difference: &str) -> Self {
+        Self(vec![difference.into()])
+    }
+
     /// The lines that replace the outdated impact in a dialog.
     pub(crate) fn lines(&self) -> Vec<ImpactLine> {
         let summary = "nothing was sent: it changed since it was shown";

@@ -135,6 +135,18 @@ impl ImpactLine {
     }
 }
 
+/// Sets the text of each of a plan's [`git_ways`](crate::redbutton::Plan::git_ways). That of the guests
+/// is empty if nothing was found.
+pub(in crate::redbutton) fn reword_git_ways(impact: &mut Vec<ImpactLine>, texts: Vec<String>) {
+    let mut texts = texts.into_iter();
+    let lines = impact.iter_mut().filter(|line| line.git_way.is_some());
+    for (line, text) in lines.zip(&mut texts) {
+        line.text = text;
+    }
+    let of_guests = texts.find(|text| !text.is_empty());
+    impact.extend(of_guests.map(|text| ImpactLine::new(ImpactLevel::Git, text)));
+}
+
 /// One of the objects that a batch or a drain affects.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AffectedObject {

@@ -102,18 +102,6 @@ impl Plan {
             .collect()
     }
 
-    /// Sets the text of each of [`Self::git_ways`]. That of the guests is empty if nothing was found.
-    pub(crate) fn reword_git_ways(&mut self, texts: Vec<String>) {
-        let mut texts = texts.into_iter();
-        let lines = self.impact.iter_mut().filter(|line| line.git_way.is_some());
-        for (line, text) in lines.zip(&mut texts) {
-            line.text = text;
-        }
-        if let Some(text) = texts.find(|text| !text.is_empty()) {
-            self.add_impact(ImpactLevel::Git, text);
-        }
-    }
-
     /// Adds a line to its impact.
     pub(in crate::redbutton) fn add_impact(
         &mut self,
@@ -199,7 +187,7 @@ impl Plan {
     }
 
     /// Whether it removes only pods that will be recreated. Such a batch is a disruption, not a loss.
-    fn removes_only_recreated_pods(&self) -> bool {
+    pub(in crate::redbutton) fn removes_only_recreated_pods(&self) -> bool {
         matches!(self.verb, Action::DeletePod | Action::Evict)
             && self
                 .impact
@@ -228,64 +216,6 @@ impl Plan {
         self.evicted.get(nth).map_or(&[], Vec::as_slice)
     }
 
-    /// The number of pods that a drain evicts.
-    fn evicted_count(&self) -> usize {
-        self.evicted.iter().map(Vec::len).sum()
-    }
-
-    /// Returns the text to type to confirm the plan. Empty if nothing has to be typed.
-    #[must_use]
-    pub fn typed(&self) -> String {
-        let name = self.targets.first().map_or("", |target| &target.called);
-        let is_batch = self.targets.len() > 1;
-        let names = match self.targets.len() {
-            0 | 1 => name.to_owned(),
-            more => format!("{name} and {} more", more - 1),
-        };
-        match self.unsaved {
-            DataAtRisk::Nothing => {}
-            DataAtRisk::Stays => return format!("delete {names} without a backup"),
-            DataAtRisk::Lost => return format!("lose the data of {names}"),
-        }
-        match (self.tier, self.evicted_count()) {
-            (Tier::Observe | Tier::Nudge, _) => String::new(),
-            (Tier::Disrupt, _) if !is_batch => String::new(),
-            (Tier::Destroy, _) if !is_batch => name.to_owned(),
-            (Tier::Destroy, _) if self.removes_only_recreated_pods() => {
-                format!("{} pods", self.targets.len())
-            }
-            (_, 0) => format!("{name} {}", self.targets.len()),
-            (_, pods) => format!("{name} {pods}"),
-        }
-    }
-
-    /// The typed text if it overrode the backup rule, for the journal. Otherwise empty.
-    #[must_use]
-    pub fn overridden(&self, typed: &str) -> String {
-        match self.unsaved {
-            DataAtRisk::Nothing => String::new(),
-            DataAtRisk::Stays | DataAtRisk::Lost => typed.to_owned(),
-        }
-    }
-
-    /// A hint on what to type. Empty where the text explains itself.
-    #[must_use]
-    pub fn typed_means(&self) -> &'static str {
-        if self.unsaved > DataAtRisk::Nothing {
-            return "";
-        }
-        match (self.targets.len(), self.evicted_count()) {
-            (1, _) if self.tier == Tier::Destroy => "its name",
-            (1, 0) => "its name and the count: a catastrophe needs both",
-            (1, _) => "its name, and the number of evicted pods",
-            _ if self.tier == Tier::Destroy && self.removes_only_recreated_pods() => {
-                "the number of pods"
-            }
-            (_, 0) => "the first name and count",
-            _ => "the first name and the evicted pod count",
-        }
-    }
-
     /// Whether another plan is the same change, possibly with more impact lines.
     #[must_use]
     pub fn is_of_same(&self, other: &Self) -> bool {
@@ -293,18 +223,5 @@ impl Plan {
             && self.runs_as_typed == other.runs_as_typed
             && self.apps.instance == other.apps.instance
             && self.apps.resources == other.apps.resources
-    }
-
-    /// Seconds to wait before it can be confirmed.
-    #[must_use]
-    pub fn cool_down(&self) -> i64 {
-        if self.tier == Tier::Catastrophe
-            || self.targets.len() > 1 && self.tier > Tier::Nudge
-            || self.unsaved > DataAtRisk::Nothing
-        {
-            self.cool_down_seconds
-        } else {
-            0
-        }
     }
 }

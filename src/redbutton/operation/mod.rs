@@ -4,13 +4,13 @@
 
 pub(crate) mod backup;
 mod catalog;
-mod gate;
 mod install_plan;
+mod plan;
 pub(crate) mod silence;
 pub(super) mod step;
 mod undo;
 
 pub(crate) use catalog::Operation;
-pub(crate) use gate::{ConfirmedOperation, Offers, OperationPlan};
+pub(crate) use plan::{Offers, OperationPlan};
 pub(crate) use step::Inputs;
 pub(crate) use undo::{ManagingApp, Rollback};

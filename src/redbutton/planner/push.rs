@@ -16,13 +16,14 @@ use crate::{
     gitops::ManifestDiff,
     inventory::Inventory,
     redbutton::{
-        Action, ChangePlan, DataAtRisk, ImpactLevel, SyncOptions, Target, Tier,
+        Action, ChangePlan, DataAtRisk, DataChanged, ImpactLevel, SyncOptions, Target, Tier,
         exec::argocd::manifests::Rendered,
         model::app_preview::{FORCE, Preview},
     },
 };
 
-/// Collects the syncs of one push into one plan. Its targets are the Applications that delete data.
+/// Collects the syncs of one push into one plan. Its targets are the Applications that delete something.
+/// Its action prunes if one of them may delete resources that cannot be listed.
 pub(in crate::redbutton) struct PushPlanner<'a> {
     inventory: &'a Inventory,
     profile: &'a Profile,
@@ -97,11 +98,19 @@ impl<'a> PushPlanner<'a> {
         let extents = [(Extent::AppSets, vec![name])];
         let reach = plan_reach(&extents, self.inventory, self.profile, self.now);
         self.plan.add_impact(ImpactLevel::Unknown, text);
+        self.may_prune_unlisted();
         if reach.deletes_data() {
             self.plan.raise_tier(Tier::Destroy);
             self.add_target(set, reach.unsaved);
             self.plan.include(reach);
         }
+    }
+
+    fn may_prune_unlisted(&mut self) {
+        self.plan.verb = Action::Sync(SyncOptions {
+            prune: true,
+            ..SyncOptions::APPLY
+        });
     }
 
     /// Adds a sync of unknown manifests, which may delete any resource of the Application.
@@ -110,6 +119,9 @@ impl<'a> PushPlanner<'a> {
         self.plan.add_impact(ImpactLevel::Unknown, text);
         if app.resources.is_empty() && !app.history.is_empty() && app.sync == SyncStatus::Unknown {
             self.add_unchecked(app.reference(), "Argo CD lists none of its resources");
+        }
+        if prune {
+            self.may_prune_unlisted();
         }
         let resources = app.resources.clone();
         let mut preview = Preview::default();
@@ -215,6 +227,24 @@ impl<'a> PushPlanner<'a> {
         }
         self.plan.sort();
         self.plan
+    }
+}
+
+impl ChangePlan {
+    /// Whether the syncs of a push are known to delete nothing.
+    pub(in crate::redbutton) fn deletes_nothing(&self) -> bool {
+        self.tier < Tier::Destroy && self.verb == Action::Sync(SyncOptions::APPLY)
+    }
+
+    /// Compares the syncs that were shown with the current ones, which are `None` if they are not known.
+    pub(in crate::redbutton) fn still_deletes_nothing(
+        &self,
+        current: Option<&Self>,
+    ) -> Result<(), DataChanged> {
+        if self.deletes_nothing() && !current.is_some_and(Self::deletes_nothing) {
+            return Err(DataChanged::new("the push may now delete something"));
+        }
+        Ok(())
     }
 }
 

@@ -4,7 +4,7 @@ use std::{io, process::Stdio, time::Duration};
 
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 
-use super::pending_outcome::{BeginError, PendingOutcome};
+use super::begin::{BeginError, begin};
 use crate::{
     domain::masked,
     insight::diagnosis::inside::{Report, SCRIPT},
@@ -37,7 +37,7 @@ pub(crate) enum InsideError {
 
 /// Runs the command of an inspection, with a journal record before and after.
 pub(crate) async fn run(cleared: Cleared, who: &str, ctx: &Ctx) -> Result<Report, InsideError> {
-    let pending = PendingOutcome::begin(&cleared, who, ctx, CANCELLED).await?;
+    let pending = begin(&cleared, who, ctx).await?.or_if_dropped(CANCELLED);
     let output = execute(&cleared, ctx).await;
     let result = match &output {
         Ok(output) => output.result.clone(),

@@ -1,4 +1,4 @@
 //! Runs commands that have passed the gate.
 
+pub(crate) mod begin;
 pub(crate) mod inside;
-pub(crate) mod pending_outcome;

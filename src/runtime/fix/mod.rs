@@ -43,7 +43,7 @@ use crate::{
     sources::kube::KubeReader,
 };
 pub(crate) use error::FixError;
-pub(crate) use push::assess_command;
+pub(crate) use push::{assess_command, assess_push};
 
 /// The number of Applications that are read at once.
 const CONCURRENT_READS: usize = 8;

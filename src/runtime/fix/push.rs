@@ -25,10 +25,19 @@ pub(crate) async fn assess_command(
     if !reach.depends_on_git(judgement) || inventory.apps.is_empty() {
         return reach;
     }
-    let Ok(fixer) = Fixer::new(ctx, reader, None) else {
-        return reach;
-    };
-    let cluster = fixer.cluster(GitChange::Push, inventory, now).await;
-    let planned = Assessment::of_push(judgement, &cluster).await;
+    let planned = assess_push(ctx, reader, inventory, judgement, now).await;
     planned.unwrap_or(reach)
+}
+
+/// Plans the syncs that a typed push causes. Returns `None` if they cannot be found out.
+pub(crate) async fn assess_push(
+    ctx: &Ctx,
+    reader: Option<KubeReader>,
+    inventory: &Inventory,
+    judgement: &Judgement,
+    now: Time,
+) -> Option<Assessment> {
+    let fixer = Fixer::new(ctx, reader, None).ok()?;
+    let cluster = fixer.cluster(GitChange::Push, inventory, now).await;
+    Assessment::of_push(judgement, &cluster).await
 }

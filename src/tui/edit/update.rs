@@ -10,7 +10,7 @@ use crate::{
     domain::ObjectRef,
     gitops::ManifestFile,
     redbutton::{
-        GlassError,
+        GlassError, ImpactLevel, ImpactLine,
         command::{Judgement, edited_object},
         git::{EditOutcome, GitGate},
     },
@@ -74,11 +74,13 @@ pub(crate) fn on_reply(app: &mut App, id: u64, reply: EditReply) {
             }
             Some(Modal::Edit(dialog))
         }
-        (Some(Modal::Command(mut dialog)), EditReply::Found(file))
-            if dialog.file_search == Some(id) =>
-        {
-            dialog.git_way = report::git_way(&file);
-            Some(Modal::Command(dialog))
+        (Some(Modal::Confirm(mut dialog)), EditReply::Found(file)) if dialog.id == id => {
+            if let Some(way) = report::git_way(&file) {
+                dialog
+                    .change
+                    .add_note(ImpactLine::new(ImpactLevel::Git, way));
+            }
+            Some(Modal::Confirm(dialog))
         }
         (other, EditReply::Closed(outcome)) if outcome.is_changed => {
             app.notify("the file was changed: commit and push it");
@@ -107,7 +109,7 @@ fn open_editor(app: &mut App, dialog: &mut EditDialog, file: ManifestFile) {
             dialog
                 .paragraphs
                 .push(format!("Its file is {}", report::place(location)));
-            match gate.allow_edit(location) {
+            match gate.allow_edit(location, &app.glass, app.now) {
                 Ok(allowed) => {
                     let open = EditRequest::Open(Box::new(allowed), identity.user.to_string());
                     app.outbox.push(Request::Edit(dialog.id, open));

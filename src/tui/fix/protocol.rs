@@ -7,7 +7,10 @@ use crate::{
     gitops::Location,
     insight::{diagnosis::Diagnosis, fix::FieldValue, policy::Finding, revisions::Undo},
     inventory::Inventory,
-    redbutton::git::{ConfirmedGit, GitChange, GitGate, GitOutcome, GitPlan, PreparedFix},
+    redbutton::{
+        Authorized, Change,
+        git::{GitChange, GitGate, GitOutcome, GitPlan, PreparedFix},
+    },
 };
 
 /// What is to be fixed.
@@ -76,7 +79,7 @@ pub(crate) enum FixJob {
     Edit(Box<PreparedFix>),
     Plan(GitGate, GitChange, Box<PreparedFix>, Box<Inventory>, Time),
     /// Make a confirmed change in the name of a user.
-    Execute(Box<ConfirmedGit>, String, Box<Inventory>, Time),
+    Execute(Box<Authorized<GitPlan>>, String, Box<Inventory>, Time),
 }
 
 /// The result of the job of the fix with this ID.
@@ -99,7 +102,7 @@ pub(crate) enum FixResult {
     },
     /// Whether the fix leads to a file.
     Located(bool),
-    Planned(Box<GitPlan>),
+    Planned(Box<Change<GitPlan>>),
     /// The outcome of a confirmed change, or why it was not started.
     Executed(Result<GitOutcome, String>),
 }

@@ -10,14 +10,14 @@ use crate::{
     domain::edit::Proposal,
     insight::{diagnosis::Diagnosis, incidents::Incident, revisions::Undo},
     redbutton::{
-        Outcome,
-        git::{ConfirmedGit, GitChange, GitOutcome},
+        self, Authorized, Outcome,
+        git::{GitChange, GitOutcome, GitPlan},
     },
     tui::{
         app::{App, Screen},
         channel::Request,
         keymap::action::Act,
-        modal::confirm::git,
+        modal::confirm::{self, Opener},
         policy, requests,
         selection::current,
     },
@@ -128,7 +128,8 @@ pub(super) fn start(app: &mut App, id: u64, work: Work, job: FixJob) {
 }
 
 /// Requests a confirmed commit or push.
-pub(crate) fn execute(app: &mut App, id: u64, change: GitChange, confirmed: ConfirmedGit) {
+pub(crate) fn execute(app: &mut App, id: u64, confirmed: Authorized<GitPlan>) {
+    let change = confirmed.work().change();
     let Some(who) = requests::claim_fix(app, id) else {
         return;
     };
@@ -179,7 +180,9 @@ pub(crate) fn on_reply(app: &mut App, FixReply { id, result }: FixReply) {
             fix.diff = prepared.patch.diff();
             fix.prepared = Some(*prepared);
         }
-        Ok(FixResult::Planned(plan)) if is_shown && app.modal.is_none() => git::open(app, id, plan),
+        Ok(FixResult::Planned(plan)) if is_shown && app.modal.is_none() => {
+            confirm::open_behind_glass(app, plan.any(redbutton::Work::Git), Opener::Fix(id))
+        }
         Ok(FixResult::Open {
             reason,
             options,

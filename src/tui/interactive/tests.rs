@@ -224,7 +224,7 @@ fn the_dialog_says_what_kubectl_leaves_behind() {
     assert!(started(&mut app).is_none());
     let delete = "kubectl delete pod -n media db-0-debug-000000";
     assert!(
-        matches!(&app.modal, Some(Modal::Command(dialog)) if dialog.judgement.why.contains(delete))
+        matches!(&app.modal, Some(Modal::Confirm(dialog)) if format!("{:?}", dialog.change.summary().impact).contains(delete))
     );
 }
 

@@ -4,9 +4,8 @@ use crossterm::event::{KeyCode, KeyEvent};
 use ratatui::text::Line;
 
 use super::{
-    confirm::{command, git},
-    operation,
-    start::{ask_reason, is_glass_key, request_action, start_dry_run},
+    confirm,
+    start::{ask_reason, is_glass_key, request_action},
     state::{Modal, PendingAction, ReasonDialog},
 };
 use crate::{
@@ -100,11 +99,9 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut reason: Box<ReasonDialog>) -
     let mut effects = vec![record(app, &context, text.trim())];
     match reason.pending {
         Some(PendingAction::Change(request)) => effects.extend(request_action(app, request)),
-        // the plan may have gone stale while the glass was closed
-        Some(PendingAction::Plan(plan)) => effects.extend(start_dry_run(app, *plan)),
-        Some(PendingAction::Command(line)) => effects.extend(command::ask(app, &line)),
-        Some(PendingAction::Git(fix, plan)) => git::open(app, fix, plan),
-        Some(PendingAction::Operation(dialog)) => operation::resume(app, *dialog),
+        Some(PendingAction::Review(change, opener)) => {
+            effects.extend(confirm::resume(app, *change, opener))
+        }
         Some(PendingAction::Reveal(dialog)) => reveal::update::request_value(app, dialog),
         None => {}
     }

@@ -1,20 +1,9 @@
 //! Key hints for dialogs. While a dialog is open, the last line of the screen shows only these.
 
-use super::{operation, state::Modal};
+use super::{confirm, operation, state::Modal};
 use crate::tui::{
     app::App, edit, forwards, keymap::action::Act, requests, reveal, widgets::key_hint::Key,
 };
-
-/// Hints for a confirmation dialog that needs no typed text.
-const CONFIRM: [(&str, &str); 4] = [
-    ("tab", "Cancel or Proceed"),
-    ("y", "run"),
-    ("↑↓", "scroll"),
-    ("esc", "cancel"),
-];
-
-/// Hints for a confirmation dialog that needs only one key.
-const LOW_RISK: [(&str, &str); 3] = [("y", "run"), ("↑↓", "scroll"), ("esc", "cancel")];
 
 /// Hints for the help screen.
 const HELP: [(&str, &str); 2] = [("↑↓", "scroll"), ("esc", "close")];
@@ -42,16 +31,6 @@ fn owned<'a>(hints: &[(&'a str, &str)]) -> Vec<Key<'a>> {
     hints
         .map(|(key, label)| (*key, (*label).to_owned()))
         .collect()
-}
-
-/// Returns the hints for a confirmation dialog after the glass has closed.
-fn behind_glass(app: &App) -> Vec<Key<'_>> {
-    let glass = app.keys.key(Act::Glass);
-    owned(&[
-        (glass, "break the glass"),
-        ("↑↓", "scroll"),
-        ("esc", "cancel"),
-    ])
 }
 
 fn hints<'a>(app: &'a App, modal: &Modal) -> Vec<Key<'a>> {
@@ -83,25 +62,12 @@ fn hints<'a>(app: &'a App, modal: &Modal) -> Vec<Key<'a>> {
             ("↑↓", "choose"),
             ("esc", "cancel"),
         ],
-        Modal::Operation(dialog) => return owned(&operation::view::hints(app, dialog)),
+        Modal::Operation(dialog) => return owned(&operation::view::hints(dialog)),
         Modal::Edit(dialog) => return edit::view::hints(app, dialog),
-        Modal::Waiting(_) | Modal::Reading(_) => &[("esc", "cancel: nothing was changed")],
-        Modal::Confirm(ask) if ask.behind_glass(app).is_some() => return behind_glass(app),
-        Modal::Command(ask) if ask.is_behind_glass(app) => return behind_glass(app),
-        Modal::Confirm(ask) if ask.is_refused() => &[("↑↓", "scroll"), ("esc", "back")],
-        Modal::Git(ask) if ask.is_behind_glass(app) => return behind_glass(app),
-        Modal::Confirm(ask) if ask.is_low_risk() => &LOW_RISK,
-        Modal::Git(ask) if ask.requirements().low_risk => &LOW_RISK,
-        Modal::Git(ask) if !ask.requirements().typed_text => &CONFIRM,
-        Modal::Confirm(ask) if !ask.needs_typed_text() => &CONFIRM,
-        Modal::Command(ask) if !ask.needs_typed_text() => &CONFIRM,
-        Modal::Confirm(_) | Modal::Command(_) | Modal::Git(_) => &[
-            ("tab", "Cancel or Proceed"),
-            ("y", "run"),
-            ("↑↓", "scroll"),
-            ("ctrl-u", "clear the input"),
-            ("esc", "cancel"),
-        ],
+        Modal::Waiting(_) | Modal::PlanningPush(..) | Modal::Reading(_) => {
+            &[("esc", "cancel: nothing was changed")]
+        }
+        Modal::Confirm(dialog) => return owned(&confirm::view::hints(app, dialog)),
         Modal::Reveal(dialog) => reveal::view::hints(dialog),
         Modal::Port(_) => &forwards::port_dialog::KEYS,
         Modal::Forwards(cursor) => return forwards::list::hints(app, *cursor),

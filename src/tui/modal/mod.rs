@@ -30,7 +30,6 @@ use super::{
     },
 };
 use crate::redbutton::{DryRun, Plan};
-use confirm::{command, git, plan_dialog};
 use start::start_dry_run;
 use state::Modal;
 
@@ -70,7 +69,7 @@ pub(super) fn key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
         Modal::Glass => break_glass::glass_key(app, key),
         Modal::Sync(form) => argocd_forms::sync_key(app, key, form),
         Modal::Rollback(list) => argocd_forms::rollback_key(app, key, list),
-        waiting @ (Modal::Waiting(_) | Modal::Reading(_)) => {
+        waiting @ (Modal::Waiting(_) | Modal::PlanningPush(..) | Modal::Reading(_)) => {
             if key.code == KeyCode::Esc {
                 app.notify("cancelled: nothing was changed");
             } else {
@@ -80,13 +79,8 @@ pub(super) fn key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
             Vec::new()
         }
         Modal::Edit(dialog) => edit::update::key(app, key, dialog),
-        Modal::Confirm(ask) => plan_dialog::key(app, key, ask),
-        Modal::Command(ask) => command::key(app, key, ask),
+        Modal::Confirm(dialog) => confirm::key(app, key, dialog),
         Modal::Operation(dialog) => operation::key(app, key, *dialog),
-        Modal::Git(ask) => {
-            git::key(app, key, ask);
-            Vec::new()
-        }
         Modal::Value(dialog) => {
             fix::value::key(app, key, dialog);
             Vec::new()
@@ -115,11 +109,7 @@ pub(super) fn preflighted(app: &mut App, plan: Plan, dry_run: DryRun) -> Vec<Eff
                 let revised = revised.map(|plan| app.rules.applied_to(plan));
                 return start_dry_run(app, revised);
             }
-            let plan = pending.map(|_| plan);
-            if let Some(effects) = command::run_if_approved(app, &plan, &dry_run) {
-                return effects;
-            }
-            plan_dialog::open(app, plan, dry_run);
+            return confirm::on_preflighted(app, pending.map(|_| plan), dry_run);
         }
         // the user is no longer waiting for this plan: do not open the dialog
         other => app.modal = other,
@@ -132,13 +122,7 @@ impl Modal {
     /// that it needs.
     const fn debounce(&mut self) -> Option<(&mut Debounce, Duration)> {
         match self {
-            Self::Confirm(ask) => Some((&mut ask.answer.debounce, QUIET)),
-            Self::Command(ask) => Some((&mut ask.answer.debounce, QUIET)),
-            Self::Git(ask) => Some((&mut ask.answer.debounce, QUIET)),
-            Self::Operation(dialog) => match dialog.debounce() {
-                Some(debounce) => Some((debounce, QUIET)),
-                None => None,
-            },
+            Self::Confirm(dialog) => Some((&mut dialog.answer.debounce, QUIET)),
             Self::Reason(reason) => Some((&mut reason.draft.debounce, TEXT_QUIET)),
             Self::Note(note) => Some((&mut note.draft.debounce, TEXT_QUIET)),
             _ => None,

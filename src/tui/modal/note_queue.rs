@@ -58,11 +58,12 @@ impl NoteQueue {
 
     /// Adds a typed command.
     pub(super) fn begin_command(&mut self, id: u64, command: &Cleared) {
-        if command.tier() > Tier::Nudge {
+        let authorization = command.authorization();
+        if authorization.summary().tier > Tier::Nudge {
             self.changes.push(Change {
                 id,
                 task: format!("Run: {}", Masked::command(command.line())),
-                reason: command.reason().into(),
+                reason: authorization.reason().into(),
                 is_batch: false,
                 result: None,
             });

@@ -4,7 +4,7 @@ use crossterm::event::KeyEvent;
 
 use super::state::{ActionRequest, Modal, PendingAction, ReasonDialog};
 use crate::{
-    redbutton::{ChangePlan, Tier, plan_change},
+    redbutton::{Change, ChangePlan, DryRun, plan_change},
     tui::{
         app::App,
         keymap::action::{Act, KeyScope},
@@ -16,7 +16,6 @@ use crate::{
 /// Starts a requested action: plans it, asks to break the glass, then starts the dry run. Planning
 /// comes first, so that nobody breaks the glass for an impossible action.
 pub(crate) fn request_action(app: &mut App, request: ActionRequest) -> Vec<Effect> {
-    let context = app.inventory.identity.context.to_string();
     if let Some(reason) = app.glass.seal() {
         app.notify(reason.to_string());
         return Vec::new();
@@ -34,13 +33,13 @@ pub(crate) fn request_action(app: &mut App, request: ActionRequest) -> Vec<Effec
             return Vec::new();
         }
     };
-    if app.rules.tier(request.verb) > Tier::Nudge && app.glass.open_for(&context, app.now).is_none()
-    {
+    let change = Change::of_action(plan, DryRun::None);
+    if change.is_behind(&app.glass, app.now) {
         ask_reason(app, Some(PendingAction::Change(request)));
         return Vec::new();
     }
     app.planned_with = request.supplement;
-    start_dry_run(app, plan)
+    start_dry_run(app, change.into_work())
 }
 
 /// Starts the dry run of a plan.

@@ -3,18 +3,19 @@
 use std::collections::BTreeSet;
 
 use super::{
-    confirm::input::ConfirmInput, note_queue::Proposal, operation::state::OperationDialog,
+    confirm::{ConfirmDialog, Opener},
+    note_queue::Proposal,
+    operation::state::OperationDialog,
 };
 use crate::{
-    domain::{AppResource, Deployed, ObjectRef, Time, edit},
+    domain::{AppResource, Deployed, ObjectRef, edit},
     gitops::ManifestFile,
     insight::capacity::Answer,
     inventory::Supplement,
     journal::Record,
     redbutton::{
-        Action, ChangePlan, ImpactLine, Preflighted, Settled, SyncOptions, Tier,
-        command::{Assessment, Judgement, Needs},
-        git::GitPlan,
+        Action, Change, ChangePlan, Settled, SyncOptions, Tier,
+        command::Judgement,
         operation::{Operation, silence::SilenceDraft},
     },
     tui::{
@@ -41,13 +42,11 @@ pub(crate) enum Modal {
     Rollback(Box<RollbackList>),
     /// The dry run is in progress.
     Waiting(Box<ChangePlan>),
-    /// The confirmation of a plan.
-    Confirm(Box<PlanDialog>),
-    /// The confirmation of a typed command.
-    Command(Box<CommandDialog>),
-    /// The confirmation of a commit or a push.
-    Git(Box<GitDialog>),
-    /// Any stage of a private action.
+    /// The plan of a typed push is awaited, under this ID.
+    PlanningPush(u64, Box<Judgement>),
+    /// The confirmation of any change.
+    Confirm(Box<ConfirmDialog>),
+    /// A private action, before or after its confirmation.
     Operation(Box<OperationDialog>),
     /// The value of a fix.
     Value(Box<ValueDialog>),
@@ -69,18 +68,12 @@ pub(crate) enum Modal {
 
 /// The action to resume once the glass is broken.
 pub(crate) enum PendingAction {
-    /// A change.
+    /// An action, which is planned afterwards.
     Change(ActionRequest),
-    /// A plan that was awaiting confirmation when the glass closed.
-    Plan(Box<ChangePlan>),
+    /// A change that is already planned.
+    Review(Box<Change>, Opener),
     /// Reading a key of a Secret.
     Reveal(Box<RevealDialog>),
-    /// A typed command.
-    Command(String),
-    /// A commit or a push for the fix with this ID.
-    Git(u64, Box<GitPlan>),
-    /// A private action, before its dry run.
-    Operation(Box<OperationDialog>),
 }
 
 /// An action that the user requested, and its targets.
@@ -198,65 +191,6 @@ pub(crate) struct RollbackList {
     pub(super) cursor: usize,
     /// Whether automated sync is on, in which case a rollback would be refused.
     pub automated: bool,
-}
-
-/// State of the confirmation dialog for a plan.
-pub(crate) struct PlanDialog {
-    /// The ID of the lookup for its "Git way" lines.
-    pub id: u64,
-    /// The plan and the result of its dry run.
-    pub preflighted: Preflighted,
-    pub shown: ChangePlan,
-    /// Whether its volumes changed before it was confirmed. Its impact is then the difference.
-    pub is_outdated: bool,
-    /// The user's input so far.
-    pub answer: ConfirmInput,
-}
-
-/// The stages of the plan of a typed push. An ID is that of the request that is awaited.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum PushStage {
-    /// The dialog shows the whole reach until the plan arrives.
-    Planning(u64),
-    Planned,
-    /// It was confirmed, and runs if the second plan agrees.
-    Confirmed(u64),
-}
-
-/// The confirmation dialog for a typed command whose impact has not been computed.
-pub(crate) struct CommandDialog {
-    /// The command line and its classification.
-    pub judgement: Judgement,
-    /// The data within its reach when the dialog opened.
-    pub assessment: Assessment,
-    pub needs: Needs,
-    /// The lines about that data, or about how it has changed since.
-    pub impact: Vec<ImpactLine>,
-    /// The user's input so far.
-    pub answer: ConfirmInput,
-    /// Why no impact is shown. Empty if the command is harmless.
-    pub impact_note: String,
-    /// The pattern that would allow this and similar commands from now on. `None` if the command
-    /// always needs confirmation.
-    pub pattern: Option<String>,
-    /// Whether the user chose to allow the pattern.
-    pub learn: bool,
-    /// How far the plan of a typed push is. `None` if the command is assessed by its reach.
-    pub push: Option<PushStage>,
-    /// The ID of the search for the file of the object that the command edits.
-    pub file_search: Option<u64>,
-    /// Where to make the same change in Git.
-    pub git_way: Option<String>,
-}
-
-/// The confirmation dialog for a commit or a push.
-pub(crate) struct GitDialog {
-    /// The ID of the fix.
-    pub fix: u64,
-    pub plan: Box<GitPlan>,
-    /// When the dialog opened.
-    pub shown: Time,
-    pub answer: ConfirmInput,
 }
 
 /// The dialog that changes the value of a fix.

@@ -9,7 +9,7 @@ use ratatui::{
 
 use super::{
     action_menu, argocd_forms, break_glass,
-    confirm::{command_view, dialog::dialog_width, git, plan_view},
+    confirm::{self, command::ASKING_GIT, dialog::dialog_width},
     interrupted, operation, progress_note,
     state::Modal,
     what_if,
@@ -29,15 +29,6 @@ const MAX_WIDTH: u16 = 96;
 
 /// Draws the modal over the screen. Only its scroll offset is modified.
 pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, modal: &mut Modal) {
-    match modal {
-        Modal::Confirm(ask) => return plan_view::draw(frame, area, app, ask),
-        Modal::Command(ask) => return command_view::draw(frame, area, app, ask),
-        Modal::Git(ask) => return git::draw(frame, area, app, ask),
-        Modal::Operation(dialog) if dialog.is_confirmation() => {
-            return operation::view::draw_confirmation(frame, area, app, dialog);
-        }
-        _ => {}
-    }
     let width = dialog_width(area, MAX_WIDTH);
     let room = usize::from(width.saturating_sub(2));
     let height = usize::from(area.height.saturating_sub(2));
@@ -67,7 +58,8 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, modal: &mut Mod
         }
         Modal::Operation(dialog) => operation::view::lines(app, dialog, room, height),
         Modal::Edit(dialog) => edit::view::lines(app, dialog, room),
-        Modal::Confirm(_) | Modal::Command(_) | Modal::Git(_) => return,
+        Modal::PlanningPush(..) => waiting(app, ASKING_GIT, room),
+        Modal::Confirm(dialog) => return confirm::view::draw(frame, area, app, dialog),
         Modal::Value(dialog) => (
             "change the value".into(),
             fix::value::lines(app, dialog, room),

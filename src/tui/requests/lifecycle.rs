@@ -135,7 +135,7 @@ pub(crate) fn settle(app: &mut App, effects: &[Effect]) {
             continue;
         }
         if let (Stage::Open, Some(Modal::Confirm(dialog))) = (request.stage, &app.modal)
-            && let DryRun::Refused(reason) = dialog.preflighted.dry_run()
+            && let DryRun::Refused(reason) = &dialog.change.summary().dry_run
         {
             request.objection = Some(reason.clone());
         }
@@ -178,7 +178,7 @@ const fn leads_to_change(modal: &Modal) -> bool {
             | Modal::Reason(_)
             | Modal::Waiting(_)
             | Modal::Confirm(_)
-            | Modal::Command(_)
+            | Modal::PlanningPush(..)
             | Modal::Operation(_)
     )
 }

@@ -2,13 +2,17 @@
 
 use crate::{
     domain::ObjectRef,
-    redbutton::reveal::{AllowedReveal, Revealed, SecretKeys},
+    redbutton::{
+        Authorized,
+        reveal::{Reveal, Revealed, SecretKeys},
+    },
 };
 
 /// A read of a Secret.
 pub(crate) enum RevealRequest {
     Keys(ObjectRef),
-    Value(Box<AllowedReveal>),
+    /// Reads a value in the name of this user.
+    Value(Box<Authorized<Reveal>>, String),
 }
 
 /// The result of a [`RevealRequest`].

@@ -9,8 +9,8 @@ use super::{
 use crate::{
     domain::{Kind, ObjectRef},
     redbutton::{
-        GlassError,
-        reveal::{AllowedReveal, Destination},
+        Confirmation, Origin,
+        reveal::{Destination, Reveal},
     },
     tui::{
         app::App,
@@ -98,15 +98,16 @@ pub(crate) fn request_value(app: &mut App, mut dialog: Box<RevealDialog>) {
     else {
         return;
     };
-    match AllowedReveal::new(&app.glass, &app.inventory, chosen, *destination, app.now) {
-        Ok(allowed) => {
+    let change = Reveal::change(&app.inventory, chosen, *destination);
+    match change.confirm(Confirmation::at_once(Origin::Console(&app.glass), app.now)) {
+        Ok(authorized) => {
             dialog.id = app.next_id();
-            let request = RevealRequest::Value(Box::new(allowed));
+            let who = app.inventory.identity.user.to_string();
+            let request = RevealRequest::Value(Box::new(authorized), who);
             app.outbox.push(Request::Reveal(dialog.id, request));
             app.modal = Some(Modal::Reveal(dialog));
         }
-        Err(GlassError::Closed) => ask_reason(app, Some(PendingAction::Reveal(dialog))),
-        Err(err) => app.notify(err.to_string()),
+        Err(_) => ask_reason(app, Some(PendingAction::Reveal(dialog))),
     }
 }
 

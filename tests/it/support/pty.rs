@@ -73,9 +73,14 @@ pub fn flat(text: &str) -> String {
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
+/// The status of a dialog whose impact or command has not all been on screen.
+const UNREAD: &str = " still to read";
+
 /// Returns whether the confirmation dialog accepts input yet.
 pub fn is_answerable(text: &str) -> bool {
-    text.contains("tab to Proceed") || text.contains("press y to confirm")
+    ["tab to Proceed", "press y to confirm", UNREAD]
+        .iter()
+        .any(|status| text.contains(status))
 }
 
 /// Returns whether the menu has an entry that begins with `entry`. The last word must match in
@@ -326,10 +331,26 @@ impl Screen {
         self.wait_absent("Proceed?");
     }
 
+    /// Waits until the dialog accepts keys, and pages through what must be read. Returns every page.
+    pub fn read_dialog(&mut self) -> String {
+        let mut pages = String::new();
+        loop {
+            self.wait_until("the dialog", is_answerable);
+            let page = self.text();
+            pages.push_str(&page);
+            let Some(status) = page.lines().find(|line| line.contains(UNREAD)) else {
+                return pages;
+            };
+            let count = status.split_once(UNREAD).unwrap().0.rsplit('│').next();
+            let status = format!("│{}{UNREAD}", count.unwrap());
+            self.send("\u{1b}[6~");
+            self.wait_absent(&status);
+        }
+    }
+
     /// Completes the confirmation dialog except for the last key press.
     pub fn make_ready(&mut self) {
-        // Harmless actions need only the last key.
-        self.wait_until("tab to Proceed", is_answerable);
+        self.read_dialog();
         if self.text().contains("press y to confirm") {
             return;
         }

@@ -17,15 +17,15 @@ fn open_restart_dialog(session: &mut Session) {
     for _ in 0..5 {
         session.screen.choose("restart the rollout");
         session.screen.wait_until("the dialog", |text| {
-            text.contains("tab to Proceed") || text.contains("the server would reject this")
+            text.contains("press y to confirm") || text.contains("the server would reject this")
         });
-        if session.screen.text().contains("tab to Proceed") {
+        if session.screen.text().contains("press y to confirm") {
             return;
         }
         session.screen.send(ESC);
         session.screen.wait_absent("[ Proceed ]");
     }
-    session.screen.wait("tab to Proceed");
+    session.screen.wait("press y to confirm");
 }
 
 fn restarted(session: &Session) -> bool {
@@ -129,7 +129,7 @@ fn batch_restart_completes_the_others_when_one_fails() {
     for name in ["prowlarr", "radarr", "sonarr"] {
         session.screen.wait(&format!("▲ media/{name} "));
     }
-    session.screen.wait("tab to Proceed");
+    session.screen.read_dialog();
     let second = "/apis/apps/v1/namespaces/media/deployments/radarr";
     session.patch(second, &json!({"metadata": {"labels": {"touched": "yes"}}}));
     session.screen.proceed();
@@ -236,12 +236,11 @@ fn typed_command_needs_confirmation_and_can_be_remembered() {
     session.screen.send(ESC);
     session.screen.wait("cancelled: nothing was run");
     open_dialog(&mut session);
-    session.screen.wait("tab to Proceed");
+    session.screen.wait("press y to confirm");
     session.screen.send("a");
     session
         .screen
         .wait("[x] allow `helm upgrade *` from now on");
-    session.screen.send("\t");
     session.screen.wait("press y to confirm");
     session.screen.send("y");
     session.screen.wait("$ helm upgrade plex ./plex");

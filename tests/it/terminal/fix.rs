@@ -6,7 +6,7 @@ use super::Session;
 use crate::fix::repository::is_installed;
 use crate::support::{
     picture::{saved, svg},
-    pty::{BREAK, Screen, program},
+    pty::{Screen, program},
 };
 
 /// An editor that does what the user types.
@@ -86,8 +86,6 @@ fn the_demo_goes_from_a_cause_to_a_resolved_incident() {
     screen.proceed();
     screen.wait("p pushes");
     screen.send("p");
-    screen.wait("Reason?");
-    screen.send(&format!("the worker is down{BREAK}"));
     screen.proceed();
     screen.wait("app nautobot synced");
     screen.wait_tray("Incident ● resolved");

@@ -53,8 +53,8 @@ fn an_action_goes_through_glass_and_gate_into_the_journal() {
     screen.wait("CONFIRM");
     // Keys typed before the dialog accepts input are ignored.
     screen.send("\ty\ty");
-    screen.wait("tab to Proceed");
-    screen.send("y\u{1b}[200~y\u{1b}[201~");
+    screen.wait("press y to confirm");
+    screen.send("\u{1b}[200~y\u{1b}[201~");
     screen.proceed();
     screen.wait_tray("deploy/homer/homer was scaled to 2 and has 2 of 2 pods ready");
     screen.send("q");
@@ -116,8 +116,8 @@ fn typeahead_held_keys_and_pastes_do_not_confirm() {
     screen.send(&"\ty".repeat(100));
     screen.wait("CONFIRM");
     // Send the paste both bracketed and unbracketed.
-    let paste = "y\tyy\r".repeat(2000);
-    screen.wait("tab to Proceed");
+    let paste = "\tyyy\r".repeat(2000);
+    screen.wait("press y to confirm");
     screen.send(&format!("\u{1b}[200~{paste}\u{1b}[201~"));
     screen.send(&paste);
     screen.send("\ty");

@@ -5,7 +5,10 @@ use std::{path::Path, process::Command};
 use serde_json::json;
 
 use super::Session;
-use crate::support::{pty::flat, world::World};
+use crate::support::{
+    pty::{ESC, flat},
+    world::World,
+};
 
 #[test]
 fn run_starts_nothing_if_a_pvc_appears_during_the_prompt() {
@@ -58,12 +61,10 @@ fn the_console_asks_git_again_before_a_planned_push() {
     git(root, "remote add notes remote.git");
     git(root, "commit -q --allow-empty -m Start");
     let screen = &mut session.screen;
-    screen.break_glass("a test");
+    // the glass stays closed, because this push deletes nothing
     let line = format!(":!git -C {} push notes main\r", root.display());
     screen.send(&line);
     screen.wait("pushes 1 commit to branch main");
-    // the rest of the frame still has the dialog of its whole reach
-    screen.wait_absent("delete without a backup");
     // without its remote, the push is judged by its whole reach
     git(root, "remote rename notes other");
     screen.make_ready();
@@ -73,6 +74,9 @@ fn the_console_asks_git_again_before_a_planned_push() {
 
     git(root, "remote rename other notes");
     assert_eq!(git(root, "ls-remote notes"), "");
+    screen.send(ESC);
+    screen.wait("cancelled");
+    screen.send(&line);
     screen.proceed();
     screen.wait("[exit status");
     assert!(git(root, "ls-remote notes").contains("refs/heads/main"));

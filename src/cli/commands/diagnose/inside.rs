@@ -1,15 +1,14 @@
 //! `diagnose --inside`: adds the results of checks inside the container to a diagnosis.
 
-use jiff::SignedDuration;
-
 use crate::{
+    cli::confirm,
     insight::diagnosis::{
         Diagnosis, DiagnosisInput, Runbooks,
         inside::{self, Findings, Inspection, NoTarget},
     },
     redbutton::{
-        Glass,
-        command::{clear, judge_inspection},
+        DryRun,
+        command::{Assessment, TypedCommand, judge_inspection},
     },
     runtime::{
         cleared::inside::{InsideError, run},
@@ -76,14 +75,13 @@ async fn findings(
     let mut tools = ["oc", "kubectl"].into_iter();
     let tool = tools.find(|tool| subprocess::is_installed(tool));
     let tool = tool.ok_or("neither oc nor kubectl is installed (not found in PATH)")?;
-    // The flag stands for breaking the glass, for this one command.
-    let (context, now) = (&*inventory.identity.context, ctx.now());
-    let mut glass = Glass::default();
-    let until = now + SignedDuration::from_mins(1);
-    let smashed = glass.smash(context, REASON, until);
-    smashed.map_err(|err| err.to_string())?;
-    let judgement = judge_inspection(&inspection.command(tool));
-    let cleared = clear(&judgement, &glass, context, "", now).map_err(|err| err.to_string())?;
+    let command = TypedCommand {
+        judgement: judge_inspection(&inspection.command(tool)),
+        assessment: Assessment::unknown(),
+    };
+    let change = command.into_change(&inventory.identity.context, None, DryRun::None);
+    let authorized = confirm::ask(change, REASON, true).map_err(|err| err.to_string())?;
+    let cleared = authorized.into();
     let report = run(cleared, &user(), ctx).await.map_err(|err| match err {
         InsideError::NoShell => format!("{err}: bring one with `{}`", debug(&inspection)),
         _ => err.to_string(),

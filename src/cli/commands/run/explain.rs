@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde::Serialize;
 
-use super::confirmation::marker;
+use crate::cli::confirm::marker;
 use crate::{
     insight::backup::BackupStatus,
     inventory::Inventory,

@@ -1,26 +1,25 @@
 //! `redbutton run`: runs a typed command through the same gate as every other change.
 
-mod confirmation;
+mod assess;
 mod explain;
-
-use std::time::Instant;
 
 use clap::{Args, ValueEnum};
 
 use crate::{
-    journal::{EntryKind, Journal, Record, Registry},
+    cli::confirm,
+    journal::Registry,
     redbutton::{
         Tier,
         command::{
-            Assessment, Judgement, Verdict, guard_shell, is_asked, judge_line, judge_words,
-            terminal_use,
+            Assessment, Cleared, Judgement, Verdict, guard_shell, is_asked, judge_line,
+            judge_words, terminal_use,
         },
     },
     runtime::{
         approvals::{learn, registry},
+        cleared::begin::{BeginError, begin},
         context::Ctx,
         exit::Exit,
-        journal,
         print::complain,
         subprocess::{self, Process},
         terminal::{at_terminal, user},
@@ -29,7 +28,6 @@ use crate::{
     text::clean,
     tui::run_attached,
 };
-use confirmation::{AssessError, Confirmation, confirm};
 use explain::{Impact, print_json, print_text};
 
 /// Why an approved command is confirmed all the same.
@@ -103,7 +101,7 @@ pub async fn run(args: &RunArgs, ctx: &Ctx) -> Exit {
         .as_ref()
         .map(|kubeconfig| kubeconfig.context.clone());
     match authorize(args, &ctx, &judgement).await {
-        Ok(confirmation) => execute(&ctx, kubeconfig.as_ref(), &judgement, confirmation).await,
+        Ok(cleared) => execute(&ctx, kubeconfig.as_ref(), cleared).await,
         Err(exit) => exit,
     }
 }
@@ -112,7 +110,7 @@ pub async fn run(args: &RunArgs, ctx: &Ctx) -> Exit {
 ///
 /// # Errors
 /// The exit code if the command must not run, after the reason was printed.
-async fn authorize(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Result<Confirmation, Exit> {
+async fn authorize(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Result<Cleared, Exit> {
     let (line, reason) = (&judgement.line, &judgement.why);
     let context = ctx.globals.context.as_deref().unwrap_or_default();
     let is_read_only = judgement.verdict == Verdict::Allowed && judgement.tier == Tier::Observe;
@@ -120,31 +118,31 @@ async fn authorize(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Result<C
         complain!("redbutton: read-only: {line} is not run ({reason})");
         return Err(Exit::Critical);
     }
-    if !is_asked(judgement)
-        && judgement.tier <= Tier::Nudge
-        && !Assessment::may_reach_data(judgement)
-    {
-        return Ok(Confirmation::default());
-    }
     if is_asked(judgement) {
         check_can_ask(judgement, reason)?;
     }
-    let not_run = |err: AssessError| {
-        complain!("redbutton: not run: {}", clean(&err.to_string()));
-        Exit::Critical
+    let is_routine = !is_asked(judgement)
+        && judgement.tier <= Tier::Nudge
+        && !Assessment::may_reach_data(judgement);
+    let change = if is_routine {
+        assess::change_of(ctx, judgement, Assessment::unknown())
+    } else {
+        let assessed = assess::assess(ctx, &ctx.rules()?, judgement).await;
+        assessed.map_err(|err| not_run(&err, Exit::Critical))?
     };
-    let impact = confirmation::assess(ctx, &ctx.rules()?, judgement).await;
-    let impact = impact.map_err(not_run)?;
-    if impact.needs.confirmation {
+    let needs = change.needs().clone();
+    if needs.confirmation {
         check_can_ask(judgement, REACHES_DATA)?;
-        confirm(judgement, &impact).map_err(|err| {
-            complain!("redbutton: {err}");
-            Exit::Warnings
-        })?;
+        confirm::print(change.summary());
     }
-    impact.recheck(ctx, judgement).await.map_err(not_run)?;
-    match args.learn.as_ref().filter(|_| impact.needs.confirmation) {
-        Some(pattern) if !impact.needs.can_be_approved => {
+    let authorized = confirm::ask(change, reason, false);
+    let authorized = authorized.map_err(|err| not_run(&err, Exit::Warnings))?;
+    if needs.confirmation {
+        let checked = assess::check_again(ctx, authorized.work()).await;
+        checked.map_err(|err| not_run(&err, Exit::Critical))?;
+    }
+    match args.learn.as_ref().filter(|_| needs.confirmation) {
+        Some(pattern) if !needs.can_be_approved => {
             complain!("redbutton: not approved: {pattern} ({REACHES_DATA})");
         }
         Some(pattern) => match learn(ctx, pattern, "allowed at the shell") {
@@ -153,7 +151,12 @@ async fn authorize(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Result<C
         },
         None => {}
     }
-    Ok(impact.into_confirmation())
+    Ok(authorized.into())
+}
+
+fn not_run(err: &dyn std::error::Error, exit: Exit) -> Exit {
+    complain!("redbutton: not run: {}", clean(&err.to_string()));
+    exit
 }
 
 /// Checks that there is a terminal to ask on, and a program to run afterwards.
@@ -193,63 +196,33 @@ async fn explain(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Exit {
 }
 
 /// Runs the command attached to the terminal, with a journal record before and after.
-async fn execute(
-    ctx: &Ctx,
-    kubeconfig: Option<&KubeconfigRef>,
-    judgement: &Judgement,
-    confirmation: Confirmation,
-) -> Exit {
-    let line = confirmation.command.as_ref().unwrap_or(&judgement.line);
-    let mut command = match subprocess::command(line, judgement.shell, ctx, kubeconfig) {
+async fn execute(ctx: &Ctx, kubeconfig: Option<&KubeconfigRef>, cleared: Cleared) -> Exit {
+    let line = cleared.line();
+    let mut command = match subprocess::command(line, cleared.needs_shell(), ctx, kubeconfig) {
         Ok(command) => command,
         Err(err) => {
             complain!("redbutton: {line}: {err}");
             return Exit::Unreadable;
         }
     };
-    let journal: Journal = journal::of(ctx);
-    let at = ctx.now().to_string();
-    let id = format!("{at}-{}", std::process::id());
-    let intent = Record {
-        who: user(),
-        command: line.clone(),
-        context: ctx.globals.context.clone().unwrap_or_default(),
-        reason: judgement.why.clone(),
-        objects: confirmation.objects,
-        plan: confirmation.plan,
-        overridden: confirmation.overridden,
-        ..Record::new(EntryKind::Intent, &id, &at)
-    };
-    let recorded = judgement.is_recorded().then(|| journal.begin(&intent));
-    let in_flight = match recorded.transpose() {
-        Ok(in_flight) => in_flight,
-        Err(err) => {
-            complain!(
-                "redbutton: {}: {err}; nothing was run",
-                journal.path().display()
-            );
+    let running = match begin(&cleared, &user(), ctx).await {
+        Ok(running) => running,
+        Err(BeginError::Recheck(err)) => return not_run(&err, Exit::Critical),
+        Err(BeginError::NotStarted(err)) => {
+            complain!("redbutton: {err}; nothing was run");
             return Exit::Unreadable;
         }
     };
-    let started = Instant::now();
     let status = match terminal_use(line) {
         Some(_) => run_attached(&mut command).await,
         None => async { Process::spawn(&mut command)?.wait().await }.await,
     };
-    if let Some(in_flight) = in_flight {
-        let took = u64::try_from(started.elapsed().as_millis()).unwrap_or(u64::MAX);
-        let outcome = Record {
-            command: line.clone(),
-            result: match &status {
-                Ok(status) => status.to_string(),
-                Err(err) => format!("failed: {}", subprocess::spawn_error(line, err)),
-            },
-            took_ms: Some(took),
-            ..Record::new(EntryKind::Outcome, &id, &ctx.now().to_string())
-        };
-        if let Err(err) = in_flight.end(&outcome) {
-            complain!("redbutton: {}: {err}", journal.path().display());
-        }
+    let result = match &status {
+        Ok(status) => status.to_string(),
+        Err(err) => format!("failed: {}", subprocess::spawn_error(line, err)),
+    };
+    if let Err(err) = running.finish(&result) {
+        complain!("redbutton: the journal cannot be written: {err}");
     }
     match status {
         Ok(status) => {

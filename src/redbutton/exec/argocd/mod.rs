@@ -13,8 +13,8 @@ use std::time::Duration;
 use serde_json::Value;
 
 use super::{
-    audit::with_journal,
-    batch::{Executor, execute_plan},
+    batch::{TargetWriter, execute_plan},
+    executor::{Executor, NotStarted},
     kube::app_deletion::wait_after_approval,
 };
 use crate::{
@@ -105,10 +105,21 @@ impl ArgoWriter {
         user: &str,
         on_progress: &(dyn Fn(String) + Send + Sync),
     ) -> Result<Outcome, String> {
+        let executor = Executor::new(journal.clone(), user);
+        let outcome = self.execute_with(confirmed, &executor, on_progress).await;
+        outcome.map_err(|err| err.describe())
+    }
+
+    pub(crate) async fn execute_with(
+        &self,
+        confirmed: Confirmed,
+        executor: &Executor,
+        on_progress: &(dyn Fn(String) + Send + Sync),
+    ) -> Result<Outcome, NotStarted> {
         let change = execute_plan(self, confirmed.plan(), on_progress);
-        with_journal(&confirmed, journal, user, change)
+        executor
+            .run(confirmed.authorized.authorization(), change)
             .await
-            .map_err(|err| err.to_string())
     }
 
     /// Waits for the result of an accepted request.
@@ -156,7 +167,7 @@ impl ArgoWriter {
     }
 }
 
-impl Executor for ArgoWriter {
+impl TargetWriter for ArgoWriter {
     async fn execute_one(
         &self,
         plan: &Plan,

@@ -27,8 +27,8 @@ use super::{
         operation::{done, dropped, watch_operation},
         verify::{self, CheckStage},
     },
-    audit::with_journal,
-    batch::{Executor, execute_plan},
+    batch::{TargetWriter, execute_plan},
+    executor::{Executor, NotStarted},
 };
 use crate::{
     domain::{AppVia, Kind, Time},
@@ -137,10 +137,21 @@ impl KubeWriter {
         user: &str,
         on_progress: &(dyn Fn(String) + Send + Sync),
     ) -> Result<Outcome, String> {
+        let executor = Executor::new(journal.clone(), user);
+        let outcome = self.execute_with(confirmed, &executor, on_progress).await;
+        outcome.map_err(|err| err.describe())
+    }
+
+    pub(crate) async fn execute_with(
+        &self,
+        confirmed: Confirmed,
+        executor: &Executor,
+        on_progress: &(dyn Fn(String) + Send + Sync),
+    ) -> Result<Outcome, NotStarted> {
         let change = self.execute_plan(confirmed.plan(), on_progress);
-        with_journal(&confirmed, journal, user, change)
+        executor
+            .run(confirmed.authorized.authorization(), change)
             .await
-            .map_err(|err| err.to_string())
     }
 
     async fn execute_plan(&self, plan: &Plan, on_progress: ProgressFn<'_>) -> Outcome {
@@ -269,7 +280,7 @@ impl KubeWriter {
     }
 }
 
-impl Executor for KubeWriter {
+impl TargetWriter for KubeWriter {
     async fn execute_one(
         &self,
         plan: &Plan,

@@ -9,8 +9,8 @@ mod request;
 use std::time::Duration;
 
 use super::{
-    audit::with_journal,
-    batch::{Executor, execute_plan},
+    batch::{TargetWriter, execute_plan},
+    executor::{Executor, NotStarted},
 };
 use crate::{
     journal::Journal,
@@ -113,10 +113,21 @@ impl PveWriter {
         user: &str,
         on_progress: &(dyn Fn(String) + Send + Sync),
     ) -> Result<Outcome, String> {
+        let executor = Executor::new(journal.clone(), user);
+        let outcome = self.execute_with(confirmed, &executor, on_progress).await;
+        outcome.map_err(|err| err.describe())
+    }
+
+    pub(crate) async fn execute_with(
+        &self,
+        confirmed: Confirmed,
+        executor: &Executor,
+        on_progress: &(dyn Fn(String) + Send + Sync),
+    ) -> Result<Outcome, NotStarted> {
         let change = execute_plan(self, confirmed.plan(), on_progress);
-        with_journal(&confirmed, journal, user, change)
+        executor
+            .run(confirmed.authorized.authorization(), change)
             .await
-            .map_err(|err| err.to_string())
     }
 
     /// Checks the result of a task that succeeded. Returns the guest's state, as an error if it is not
@@ -239,7 +250,7 @@ impl PveWriter {
     }
 }
 
-impl Executor for PveWriter {
+impl TargetWriter for PveWriter {
     async fn execute_one(
         &self,
         plan: &Plan,

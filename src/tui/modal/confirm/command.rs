@@ -3,19 +3,18 @@
 
 use std::sync::Arc;
 
-use crossterm::event::{KeyCode, KeyEvent};
-
-use super::input::{ConfirmInput, KeyOutcome, Requirements};
+use super::{ConfirmDialog, DialogState, Opener};
 use crate::{
     domain::ObjectRef,
     inventory::Inventory,
     journal::Registry,
     mask::Masked,
     redbutton::{
-        ChangePlan, DryRun, GateError, Refusal,
+        Change, ChangePlan, Confirmation, DataChanged, DryRun, ImpactLevel, ImpactLine, Origin,
+        Refusal, Work,
         command::{
-            Assessment, Cleared, Judgement, Needs, TerminalUse, Verdict, clear_assessed,
-            judge_line, judge_words, learnable, objection_to_text, runs_freely,
+            Assessment, Cleared, Judgement, TerminalUse, TypedCommand, check_plan_again,
+            judge_line, judge_words, learnable, runs_freely,
         },
     },
     tui::{
@@ -27,9 +26,8 @@ use crate::{
             protocol::{InspectionRun, InteractiveRequest, TerminalRun},
         },
         modal::{
-            operation::backup,
-            start::{ask_reason, is_glass_key, start_dry_run},
-            state::{CommandDialog, Modal, PendingAction, PushStage},
+            start::{ask_reason, start_dry_run},
+            state::{Modal, PendingAction},
         },
         msg::Effect,
         pager::state::{LogState, TextView},
@@ -37,30 +35,11 @@ use crate::{
     },
 };
 
-impl CommandDialog {
-    /// Whether the user must type a confirmation word.
-    pub(in crate::tui::modal) fn needs_typed_text(&self) -> bool {
-        !self.needs.typed.is_empty()
-    }
-
-    /// The reason why it could not be confirmed now, if any.
-    pub(in crate::tui::modal) fn objection(&self, app: &App) -> Option<GateError> {
-        let context = &app.inventory.identity.context;
-        let texts = (&*self.answer.typed, &*self.needs.typed);
-        objection_to_text(&self.judgement, &app.glass, context, texts, app.now)
-    }
-
-    /// Whether the glass has closed since the dialog opened.
-    pub(in crate::tui::modal) fn is_behind_glass(&self, app: &App) -> bool {
-        self.objection(app) == Some(GateError::Glass)
-    }
-}
-
 /// Pseudo kind that identifies a pane with command output.
 const OUTPUT_KIND: &str = "Command";
 
-/// The note in the dialog of a push while its plan is awaited.
-const PLANNING: &str = "asking Git what is pushed …";
+/// What is shown while the plan of a push is awaited.
+pub(in crate::tui::modal) const ASKING_GIT: &str = "asking Git what is pushed";
 
 /// Whether a text pane shows the output of a command.
 pub(crate) fn is_output(about: &ObjectRef) -> bool {
@@ -125,7 +104,8 @@ fn admit(app: &mut App, launch: Launch) -> Vec<Effect> {
     }
     app.interactive.launches = vec![launch];
     if runs_freely(&judgement) {
-        return run_without_confirmation(app, &judgement, &Assessment::unknown());
+        let change = change_of(app, judgement, Assessment::unknown(), DryRun::None);
+        return run_without_confirmation(app, change);
     }
     if app.glass.is_welded() {
         app.notify(format!("read-only: not run ({})", judgement.why));
@@ -138,229 +118,166 @@ fn admit(app: &mut App, launch: Launch) -> Vec<Effect> {
     vec![Effect::FindTool(judgement.line)]
 }
 
+fn change_of(
+    app: &App,
+    judgement: Judgement,
+    assessment: Assessment,
+    dry_run: DryRun,
+) -> Change<TypedCommand> {
+    let command = TypedCommand {
+        judgement,
+        assessment,
+    };
+    command.into_change(
+        &app.inventory.identity.context,
+        default_namespace(app),
+        dry_run,
+    )
+}
+
+fn assess(app: &App, judgement: &Judgement) -> Assessment {
+    Assessment::of(
+        judgement,
+        &inventory_for_commands(app),
+        &app.profile,
+        app.now,
+    )
+}
+
 /// Runs a command that needs no confirmation.
-fn run_without_confirmation(
-    app: &mut App,
-    judgement: &Judgement,
-    assessment: &Assessment,
-) -> Vec<Effect> {
+fn run_without_confirmation(app: &mut App, change: Change<TypedCommand>) -> Vec<Effect> {
     if app.requests.is_open() {
         app.notify("not run: a requested command needs a confirmation");
         return Vec::new();
     }
-    let context = app.inventory.identity.context.to_string();
-    match clear_assessed(judgement, assessment, &app.glass, &context, "", app.now) {
-        Ok(cleared) => run(app, cleared),
-        Err(err) => {
-            app.notify(err.to_string());
+    match change.confirm(Confirmation::at_once(Origin::Console(&app.glass), app.now)) {
+        Ok(authorized) => run(app, authorized.into()),
+        Err(refused) => {
+            app.notify(refused.1.to_string());
             Vec::new()
         }
     }
 }
 
-/// Asks to break the glass if it is closed, then asks to confirm the command unless it is approved.
+/// Finds out what a command does, and then asks for whatever it needs.
 pub(crate) fn ask(app: &mut App, line: &str) -> Vec<Effect> {
-    let launch = app.interactive.select(line, &app.registry);
-    let is_shell = launch.terminal == Some(TerminalUse::Shell);
-    let judgement = launch.judgement.clone();
-    let context = app.inventory.identity.context.to_string();
-    if app.glass.open_for(&context, app.now).is_none() {
-        ask_reason(app, Some(PendingAction::Command(line.to_owned())));
+    let judgement = app
+        .interactive
+        .select(line, &app.registry)
+        .judgement
+        .clone();
+    if TypedCommand::is_push(&judgement) {
+        let id = plan_push(app, &judgement);
+        app.modal = Some(Modal::PlanningPush(id, Box::new(judgement)));
         return Vec::new();
     }
-    let inventory = inventory_for_commands(app);
-    let assessment = Assessment::of(&judgement, &inventory, &app.profile, app.now);
-    let needs = assessment.needs(&judgement);
-    if !needs.confirmation && !assessment.depends_on_preflight(&judgement) {
-        return run_without_confirmation(app, &judgement, &assessment);
+    let assessment = assess(app, &judgement);
+    on_assessed(app, judgement, assessment)
+}
+
+/// Asks to break the glass if that is needed, and starts the dry run if the command has one.
+fn on_assessed(app: &mut App, judgement: Judgement, assessment: Assessment) -> Vec<Effect> {
+    if let Some(refusal @ Refusal::Elsewhere(..)) = assessment.refusal() {
+        app.notify(format!("not run: {refusal}"));
+        return Vec::new();
     }
-    if let Assessment::Planned(plan) = assessment {
-        let plan = plan.map(|plan| app.rules.applied_to(plan));
-        return start_dry_run(app, plan);
+    let change = change_of(app, judgement, assessment, DryRun::None);
+    if change.is_behind(&app.glass, app.now) {
+        let change = Box::new(change.any(Work::Command));
+        ask_reason(app, Some(PendingAction::Review(change, Opener::User)));
+        return Vec::new();
     }
-    let impact = assessment.impact().to_vec();
-    let impact_note = match assessment.refusal() {
-        Some(refusal @ Refusal::Elsewhere(..)) => {
-            app.notify(format!("not run: {refusal}"));
-            return Vec::new();
-        }
-        Some(refusal) => refusal.to_string(),
-        None if judgement.verdict == Verdict::Allowed || !impact.is_empty() => String::new(),
-        None if is_shell => "what you type in the shell is neither checked nor journalled".into(),
-        None => "impact unknown: the command runs as typed".into(),
-    };
-    let pattern = approvable_pattern(app, line, &needs);
-    let file_search = edit::update::find_for_command(app, &judgement);
-    let is_push = assessment.depends_on_git(&judgement);
-    let push = is_push.then(|| PushStage::Planning(plan_push(app, &judgement)));
-    app.modal = Some(Modal::Command(Box::new(CommandDialog {
-        push,
-        pattern,
-        learn: false,
+    let TypedCommand {
         judgement,
         assessment,
-        needs,
-        impact,
-        answer: ConfirmInput::default(),
-        impact_note: if is_push {
-            PLANNING.into()
-        } else {
-            impact_note
-        },
-        file_search,
-        git_way: None,
-    })));
+    } = change.work();
+    match assessment.plan() {
+        Some(plan) if change.needs().confirmation || assessment.depends_on_preflight(judgement) => {
+            let plan = plan.clone().map(|plan| app.rules.applied_to(plan));
+            start_dry_run(app, plan)
+        }
+        _ => review(app, change),
+    }
+}
+
+/// Continues with a command whose dry run has ended. That may have pinned the revision in its line.
+pub(super) fn on_preflighted(app: &mut App, plan: ChangePlan, dry_run: DryRun) -> Vec<Effect> {
+    let Some(launch) = app.interactive.launches.last() else {
+        return Vec::new();
+    };
+    let assessment = Assessment::Planned(Box::new(plan));
+    let change = change_of(app, launch.judgement.clone(), assessment, dry_run);
+    review(app, change)
+}
+
+/// Opens the dialog, unless the command is approved.
+fn review(app: &mut App, change: Change<TypedCommand>) -> Vec<Effect> {
+    if change.runs_unasked(&app.glass, app.now) {
+        return run_without_confirmation(app, change);
+    }
+    let (command, needs) = (change.work().clone(), change.needs().clone());
+    let mut dialog = ConfirmDialog::new(app, change.any(Work::Command), Opener::User);
+    if command.assessment.plan().is_none() {
+        let judgement = &command.judgement;
+        let can_be_approved =
+            needs.can_be_approved && needs.confirmation && !app.requests.is_open();
+        let pattern = learnable(&judgement.line, &app.registry).filter(|_| can_be_approved);
+        dialog.approval = pattern.map(|pattern| (pattern, false));
+        dialog.id = edit::update::find_for_command(app, judgement).unwrap_or(dialog.id);
+    }
+    let launch = app.interactive.launches.last();
+    if launch.is_some_and(|launch| launch.terminal == Some(TerminalUse::Shell)) {
+        let text = "what you type in the shell is neither checked nor journalled";
+        dialog
+            .change
+            .add_note(ImpactLine::new(ImpactLevel::Unknown, text));
+    }
+    super::show(app, dialog);
     Vec::new()
 }
 
-/// Returns the pattern that the dialog offers to approve. That of a request offers none.
-fn approvable_pattern(app: &App, line: &str, needs: &Needs) -> Option<String> {
-    learnable(line, &app.registry).filter(|_| needs.can_be_approved && !app.requests.is_open())
-}
-
 /// Requests the plan of a typed push. Returns the ID of the request.
-fn plan_push(app: &mut App, judgement: &Judgement) -> u64 {
+pub(super) fn plan_push(app: &mut App, judgement: &Judgement) -> u64 {
     let (id, inventory) = (app.next_id(), Box::new(app.inventory.clone()));
     let request = Request::PlanPush(id, inventory, Box::new(judgement.clone()));
     app.outbox.push(request);
     id
 }
 
-/// Shows the plan of a typed push, or runs the push if this is its second plan or it is approved and
-/// deletes no data.
+/// Continues with the first or the second plan of a typed push. Without one, it has its whole reach.
 pub(crate) fn on_push_planned(app: &mut App, id: u64, found: Option<Assessment>) -> Vec<Effect> {
-    let awaited = [PushStage::Planning(id), PushStage::Confirmed(id)].map(Some);
-    let modal = app
-        .modal
-        .take_if(|modal| matches!(modal, Modal::Command(dialog) if awaited.contains(&dialog.push)));
-    let Some(Modal::Command(mut dialog)) = modal else {
-        return Vec::new();
-    };
-    let Some(found) = found else {
-        app.notify("not run: the push could not be planned");
-        return Vec::new();
-    };
-    let stage = dialog.push.replace(PushStage::Planned);
-    dialog.impact_note.clear();
-    if stage == Some(PushStage::Confirmed(id)) {
-        return confirm(app, dialog, Some(found));
-    }
-    dialog.needs = found.needs(&dialog.judgement);
-    if !dialog.needs.confirmation {
-        return run_without_confirmation(app, &dialog.judgement, &found);
-    }
-    dialog.pattern = approvable_pattern(app, &dialog.judgement.line, &dialog.needs);
-    dialog.impact = found.impact().to_vec();
-    dialog.assessment = found;
-    dialog.answer = ConfirmInput::default();
-    app.modal = Some(Modal::Command(dialog));
-    Vec::new()
-}
-
-/// Runs an approved command whose preflight has found that it reaches no data. Returns `None` if the plan
-/// needs its dialog.
-pub(crate) fn run_if_approved(
-    app: &mut App,
-    plan: &ChangePlan,
-    dry_run: &DryRun,
-) -> Option<Vec<Effect>> {
-    let has_failed = matches!(dry_run, DryRun::Refused(_) | DryRun::Unknown(_));
-    if !plan.runs_as_typed || has_failed {
-        return None;
-    }
-    // the preflight may have pinned the revision
-    let judgement = Judgement {
-        line: plan.commands.first()?.clone(),
-        ..app.interactive.launches.last()?.judgement.clone()
-    };
-    let assessment = Assessment::Planned(Box::new(plan.clone()));
-    let is_approved = !assessment.needs(&judgement).confirmation;
-    is_approved.then(|| run_without_confirmation(app, &judgement, &assessment))
-}
-
-/// Handles a key in the dialog. The rules are the same as for any other change.
-pub(crate) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<CommandDialog>) -> Vec<Effect> {
-    if is_glass_key(app, key) && dialog.is_behind_glass(app) {
-        ask_reason(app, Some(PendingAction::Command(dialog.judgement.line)));
-        return Vec::new();
-    }
-    if backup::is_key(key)
-        && let Some(missing) = dialog.missing_backups()
-    {
-        backup::for_command(app, dialog.judgement.line, missing);
-        return Vec::new();
-    }
-    let requirements = Requirements {
-        typed_text: dialog.needs_typed_text(),
-        low_risk: false,
-    };
-    let learns = key.code == KeyCode::Char('a') && key.modifiers.is_empty();
-    match dialog.answer.press(key, requirements) {
-        KeyOutcome::Cancel => {
-            app.notify("cancelled: nothing was run");
-            return Vec::new();
+    match app.modal.take() {
+        Some(Modal::PlanningPush(awaited, judgement)) if awaited == id => {
+            let assessment = found.unwrap_or_else(|| assess(app, &judgement));
+            on_assessed(app, *judgement, assessment)
         }
-        KeyOutcome::Confirm => return confirm(app, dialog, None),
-        KeyOutcome::Pending => {
-            if learns && dialog.pattern.is_some() && dialog.answer.debounce.accepts_keys() {
-                dialog.learn = !dialog.learn;
-                dialog.answer.accepted();
-            }
-            app.modal = Some(Modal::Command(dialog));
+        Some(Modal::Confirm(dialog))
+            if (dialog.id, dialog.state) == (id, DialogState::Replanning) =>
+        {
+            let Work::Command(command) = dialog.change.work() else {
+                return Vec::new();
+            };
+            let current = found.unwrap_or_else(|| assess(app, &command.judgement));
+            let checked = command.assessment.compare(&current);
+            super::confirm(app, dialog, checked)
+        }
+        other => {
+            app.modal = other;
+            Vec::new()
         }
     }
-    Vec::new()
 }
 
-/// Runs a confirmed command if its second assessment agrees. That of a planned push arrives later, as
-/// `current`.
-fn confirm(
-    app: &mut App,
-    mut dialog: Box<CommandDialog>,
-    current: Option<Assessment>,
-) -> Vec<Effect> {
-    let context = app.inventory.identity.context.to_string();
-    let typed = &dialog.answer.typed;
-    let (judgement, assessment) = (&dialog.judgement, &dialog.assessment);
-    let Ok(cleared) = clear_assessed(judgement, assessment, &app.glass, &context, typed, app.now)
-    else {
-        dialog.answer.refused();
-        app.modal = Some(Modal::Command(dialog));
-        return Vec::new();
-    };
-    let current = match (current, dialog.push) {
-        (Some(current), _) => current,
-        (None, None | Some(PushStage::Planning(_))) => Assessment::of(
-            judgement,
-            &inventory_for_commands(app),
-            &app.profile,
-            app.now,
-        ),
-        (None, Some(PushStage::Planned | PushStage::Confirmed(_))) => {
-            dialog.push = Some(PushStage::Confirmed(plan_push(app, judgement)));
-            dialog.impact_note = PLANNING.into();
-            app.modal = Some(Modal::Command(dialog));
-            return Vec::new();
-        }
-    };
-    if let Err(changed) = assessment.compare(&current) {
-        dialog.impact = changed.lines();
-        dialog.impact_note = "cancel and type the command again".into();
-        dialog.answer = ConfirmInput::default();
-        app.modal = Some(Modal::Command(dialog));
-        return Vec::new();
+/// Compares the volumes that a command was shown to reach with those that it reaches now.
+pub(super) fn check_again(app: &App, command: &TypedCommand) -> Result<(), DataChanged> {
+    match command.assessment.plan() {
+        Some(plan) => check_plan_again(plan, &inventory_for_commands(app), &app.profile, app.now),
+        None => command.assessment.compare(&assess(app, &command.judgement)),
     }
-    let learnt = dialog.pattern.filter(|_| dialog.learn);
-    let mut effects: Vec<Effect> = learnt
-        .map(|pattern| learn(app, pattern))
-        .into_iter()
-        .collect();
-    effects.extend(run(app, cleared));
-    effects
 }
 
 /// Allows a pattern in this session immediately, and saves it for later sessions.
-fn learn(app: &mut App, pattern: String) -> Effect {
+pub(super) fn learn(app: &mut App, pattern: String) -> Effect {
     let existing = std::mem::take(&mut app.registry);
     app.registry = existing.and(Registry::parse(&pattern));
     Effect::Learn {
@@ -371,7 +288,6 @@ fn learn(app: &mut App, pattern: String) -> Effect {
 
 /// Runs the command that has passed the gate, in the terminal, in a new pane or for a diagnosis.
 pub(crate) fn run(app: &mut App, cleared: Cleared) -> Vec<Effect> {
-    let cleared = cleared.in_namespace(default_namespace(app).map(str::to_owned));
     let id = app.next_id();
     let Some(who) = requests::claim(app, id) else {
         return Vec::new();

@@ -1,4 +1,4 @@
-//! The frame shared by the confirmation dialogs. It shows the change and its impact in sections,
+//! The frame of the confirmation dialog. It shows the change and its impact in sections,
 //! above a footer with the controls that is always visible. Its colour shows the risk tier.
 
 use ratatui::{
@@ -42,6 +42,56 @@ pub(crate) struct DialogSection {
     pub lines: Vec<MarkedLine>,
 }
 
+/// What a dialog shows.
+pub(super) struct Content {
+    /// The sections that must have been on screen before it can be confirmed.
+    pub required: Vec<DialogSection>,
+    pub further: Vec<DialogSection>,
+    pub controls: Vec<Line<'static>>,
+}
+
+/// The position in the content, and how much of it has been on screen.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Scroll {
+    offset: usize,
+    /// The width and the height of the content's area in the last frame.
+    size: (usize, usize),
+    /// The number of rows from the top that have been on screen.
+    seen: usize,
+    required: usize,
+}
+
+impl Scroll {
+    pub(super) const fn by(&mut self, rows: isize) {
+        self.offset = self.offset.saturating_add_signed(rows);
+    }
+
+    /// The rows that a page key moves by.
+    pub(super) fn page(self) -> isize {
+        isize::try_from(self.size.1).map_or(1, |rows| (rows - 1).max(1))
+    }
+
+    /// The number of required rows that have not been on screen.
+    pub(super) const fn unread(self) -> usize {
+        self.required.saturating_sub(self.seen)
+    }
+
+    /// Records a frame that shows `size` of `rows` rows. No required row can be skipped.
+    fn show(&mut self, size: (usize, usize), rows: usize, required: usize) {
+        if size.0 != self.size.0 {
+            // the rows wrap differently
+            let was_read = self.required > 0 && self.unread() == 0;
+            self.seen = if was_read { required } else { 0 };
+        }
+        (self.size, self.required) = (size, required);
+        if self.unread() > 0 {
+            self.offset = self.offset.min(self.seen);
+        }
+        self.offset = self.offset.min(rows - size.1);
+        self.seen = self.seen.max(self.offset + size.1);
+    }
+}
+
 /// Returns the width of a dialog in `area`, given its preferred width.
 pub(in crate::tui::modal) fn dialog_width(area: Rect, preferred: u16) -> u16 {
     if preferred + 2 * MARGIN <= area.width {
@@ -56,28 +106,34 @@ pub(crate) fn text_width(area: Rect) -> usize {
     usize::from(dialog_width(area, MAX_WIDTH).saturating_sub(4))
 }
 
-/// Draws the dialog over the screen. Content that does not fit is scrolled by `offset`.
-pub(crate) fn draw(
+/// Draws the dialog over the screen. `status` renders its last line from the number of unread rows.
+pub(super) fn draw(
     frame: &mut Frame<'_>,
     area: Rect,
     app: &App,
     tier: Tier,
-    (parts, mut foot): (Vec<DialogSection>, Vec<Line<'static>>),
-    offset: &mut usize,
+    content: Content,
+    scroll: &mut Scroll,
+    status: impl FnOnce(usize) -> Line<'static>,
 ) {
     let outer_width = dialog_width(area, MAX_WIDTH);
     let room = text_width(area);
-    // 3 rows for the borders and the separator
+    // for the borders, the separator and the status
+    const FRAME_ROWS: usize = 4;
+    let (mut foot, required_parts) = (content.controls, content.required.len());
     let body_height = |foot: &[Line<'_>]| {
         usize::from(area.height)
-            .saturating_sub(foot.len() + 3)
+            .saturating_sub(foot.len() + FRAME_ROWS)
             .max(1)
     };
-    let mut groups: Vec<_> = parts
+    let mut groups: Vec<_> = content
+        .required
         .into_iter()
+        .chain(content.further)
         .map(|part| (part.head, wrapped(app, part, room)))
         .collect();
-    let lines: usize = groups.iter().map(|(_, lines)| lines.len()).sum();
+    let rows = |groups: &[(_, Vec<_>)]| groups.iter().map(|(_, lines)| lines.len()).sum::<usize>();
+    let (lines, required) = (rows(&groups), rows(&groups[..required_parts]));
     if lines > body_height(&foot)
         && let Some(at) = groups
             .iter()
@@ -85,14 +141,15 @@ pub(crate) fn draw(
     {
         foot.splice(..0, groups.remove(at).1);
     }
-    let (fixed_rows, max_rows) = (foot.len() + 3, body_height(&foot));
+    let (fixed_rows, max_rows) = (foot.len() + FRAME_ROWS, body_height(&foot));
     let body = body(
         groups.into_iter().map(|(_, lines)| lines).collect(),
         max_rows,
     );
     let shown = body.len().min(max_rows);
     let below = body.len() - shown;
-    *offset = below.min(*offset);
+    scroll.show((room, shown), body.len(), required);
+    let offset = scroll.offset;
     // one or two rows of the screen behind would only be fragments
     let spare = usize::from(area.height).saturating_sub(shown + fixed_rows);
     let blank = if spare <= MAX_COVERED_ROWS { spare } else { 0 };
@@ -101,10 +158,11 @@ pub(crate) fn draw(
     frame.render_widget(Clear, rect);
     let edge = edge(app, tier);
     frame.render_widget(frame_of(app, tier, edge), rect);
-    let mut lines: Vec<Line<'static>> = body.into_iter().skip(*offset).take(shown).collect();
+    let mut lines: Vec<Line<'static>> = body.into_iter().skip(offset).take(shown).collect();
     lines.resize(shown + blank, Line::raw(""));
-    lines.push(rule(app, edge, room, *offset, below - *offset));
+    lines.push(rule(app, edge, room, offset, below - offset));
     lines.extend(foot);
+    lines.push(status(scroll.unread()));
     let inner = Rect {
         x: rect.x + 2,
         y: rect.y + 1,

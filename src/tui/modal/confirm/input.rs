@@ -1,10 +1,12 @@
-//! Input handling for the confirmation dialogs. They accept only deliberate key presses, and
+//! Input handling for the confirmation dialog. It accepts only deliberate key presses, and
 //! dangerous changes also need a text typed in full.
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use ratatui::style::Style;
 
+use super::dialog::Scroll;
 use crate::{
+    domain::counted,
     redbutton::GateError,
     tui::{modal::UNBOUND_KEY, theme::Theme, widgets::debounce::Debounce},
 };
@@ -21,8 +23,7 @@ pub(crate) struct ConfirmInput {
     pub proceed: bool,
     /// Tracks whether key presses are accepted yet.
     pub debounce: Debounce,
-    /// Scroll offset, in lines.
-    pub offset: usize,
+    pub scroll: Scroll,
     /// The last key, if it did not do what the user may have expected.
     ignored_key: Option<IgnoredKey>,
 }
@@ -37,8 +38,8 @@ enum IgnoredKey {
     TypedAhead,
     /// `y` or Enter without a pause before it, as in a paste.
     TooFast,
-    /// `y`, while Cancel has the focus.
-    OnCancel,
+    /// `y`, before the impact and the command have been on screen.
+    Unread,
     /// Text, while Proceed has the focus.
     OnProceed,
     Unbound,
@@ -51,7 +52,7 @@ impl IgnoredKey {
             Self::Enter | Self::Yes => None,
             Self::TypedAhead => Some("keys typed ahead were ignored"),
             Self::TooFast => Some("ignored: pressed too fast"),
-            Self::OnCancel => Some("ignored: Cancel has the focus"),
+            Self::Unread => Some("not confirmed"),
             Self::OnProceed => Some("ignored: Proceed has the focus"),
             Self::Unbound => Some(UNBOUND_KEY),
         }
@@ -67,19 +68,10 @@ pub(crate) enum KeyOutcome {
     Confirm,
 }
 
-/// The input that a dialog requires.
-#[derive(Clone, Copy)]
-pub(crate) struct Requirements {
-    /// Whether a confirmation text must be typed.
-    pub typed_text: bool,
-    /// Whether the change is harmless, so that `y` is enough.
-    pub low_risk: bool,
-}
-
 impl ConfirmInput {
     /// Whether `y` would confirm now.
-    pub(super) const fn is_ready(&self, low_risk: bool) -> bool {
-        self.debounce.is_steady() && (self.proceed || low_risk)
+    const fn is_ready(&self, needs_text: bool) -> bool {
+        self.debounce.is_steady() && (self.proceed || !needs_text)
     }
 
     /// Records that a safety check rejected `y`.
@@ -93,11 +85,11 @@ impl ConfirmInput {
     }
 
     /// Handles a key.
-    pub(crate) fn press(&mut self, key: KeyEvent, requirements: Requirements) -> KeyOutcome {
+    pub(crate) fn press(&mut self, key: KeyEvent, needs_text: bool) -> KeyOutcome {
         if key.code == KeyCode::Esc {
             return KeyOutcome::Cancel;
         }
-        let ready = self.is_ready(requirements.low_risk);
+        let ready = self.is_ready(needs_text);
         let deliberate = self.debounce.is_steady();
         self.debounce.pressed();
         if !self.debounce.accepts_keys() {
@@ -108,12 +100,12 @@ impl ConfirmInput {
         let plain = !key.modifiers.intersects(chord_modifiers);
         self.ignored_key = None;
         match key.code {
-            KeyCode::Down => self.offset = self.offset.saturating_add(1),
-            KeyCode::Up => self.offset = self.offset.saturating_sub(1),
-            KeyCode::PageDown => self.offset = self.offset.saturating_add(5),
-            KeyCode::PageUp => self.offset = self.offset.saturating_sub(5),
-            KeyCode::End => self.offset = usize::MAX,
-            KeyCode::Home => self.offset = 0,
+            KeyCode::Down => self.scroll.by(1),
+            KeyCode::Up => self.scroll.by(-1),
+            KeyCode::PageDown => self.scroll.by(self.scroll.page()),
+            KeyCode::PageUp => self.scroll.by(-self.scroll.page()),
+            KeyCode::End => self.scroll.by(isize::MAX),
+            KeyCode::Home => self.scroll.by(isize::MIN),
             KeyCode::Tab | KeyCode::Right | KeyCode::Left | KeyCode::BackTab => {
                 self.proceed = !self.proceed;
             }
@@ -128,22 +120,17 @@ impl ConfirmInput {
                 self.typed.pop();
             }
             KeyCode::Char('u') if key.modifiers == KeyModifiers::CONTROL => self.typed.clear(),
+            KeyCode::Char('y') if plain && ready && self.scroll.unread() > 0 => {
+                self.ignored_key = Some(IgnoredKey::Unread);
+            }
             KeyCode::Char('y') if plain && ready => return KeyOutcome::Confirm,
             KeyCode::Char(c)
-                if plain
-                    && requirements.typed_text
-                    && !self.proceed
-                    && self.typed.len() < MAX_TYPED_BYTES =>
+                if plain && needs_text && !self.proceed && self.typed.len() < MAX_TYPED_BYTES =>
             {
                 self.typed.push(c);
             }
-            KeyCode::Char('y') if plain && (self.proceed || requirements.low_risk) => {
-                self.ignored_key = Some(IgnoredKey::TooFast);
-            }
-            KeyCode::Char('y') if plain => self.ignored_key = Some(IgnoredKey::OnCancel),
-            KeyCode::Char(_) | KeyCode::Backspace
-                if plain && requirements.typed_text && self.proceed =>
-            {
+            KeyCode::Char('y') if plain => self.ignored_key = Some(IgnoredKey::TooFast),
+            KeyCode::Char(_) | KeyCode::Backspace if plain && needs_text && self.proceed => {
                 self.ignored_key = Some(IgnoredKey::OnProceed);
             }
             _ => self.ignored_key = Some(IgnoredKey::Unbound),
@@ -155,10 +142,11 @@ impl ConfirmInput {
     pub(crate) fn status_line(
         &self,
         theme: &Theme,
-        low_risk: bool,
+        needs_text: bool,
+        unread: usize,
         gate_error: Option<GateError>,
     ) -> (String, Style) {
-        let (next, style) = self.next_step(theme, low_risk, gate_error);
+        let (next, style) = self.next_step(theme, needs_text, unread, gate_error);
         match self.ignored_key.and_then(IgnoredKey::reason) {
             Some(reason) if self.debounce.accepts_keys() => {
                 (format!("{reason} · {next}"), theme.warning())
@@ -171,7 +159,8 @@ impl ConfirmInput {
     fn next_step(
         &self,
         theme: &Theme,
-        low_risk: bool,
+        needs_text: bool,
+        unread: usize,
         gate_error: Option<GateError>,
     ) -> (String, Style) {
         let (error_style, prompt_style, dim_style) = (theme.broken(), theme.warning(), theme.dim());
@@ -184,6 +173,13 @@ impl ConfirmInput {
             }
             Some(err) if self.ignored_key == Some(IgnoredKey::Yes) => {
                 return (err.to_string(), error_style);
+            }
+            None | Some(GateError::CoolDown(_) | GateError::Typed(_)) if unread > 0 => {
+                let lines = counted(unread, "line");
+                return (
+                    format!("{lines} still to read: ↓ or page down"),
+                    prompt_style,
+                );
             }
             Some(GateError::CoolDown(left)) => {
                 return (
@@ -200,8 +196,8 @@ impl ConfirmInput {
                 prompt_style,
             ),
             Some(GateError::Typed(_)) => ("type the text above, tab to Proceed, then y", dim_style),
-            None if self.is_ready(low_risk) => ("press y to confirm", prompt_style),
-            None if self.proceed || low_risk => ("wait a moment, then y", dim_style),
+            None if self.is_ready(needs_text) => ("press y to confirm", prompt_style),
+            None if self.proceed || !needs_text => ("wait a moment, then y", dim_style),
             None => ("tab to Proceed, then y", dim_style),
         };
         (message.to_owned(), style)

@@ -1,9 +1,284 @@
-//! The dialogs that confirm a change.
+//! The one dialog that confirms a change: an action, an operation, a typed command, a commit or a push.
 
 pub(crate) mod command;
-pub(super) mod command_view;
 pub(crate) mod dialog;
-pub(crate) mod git;
 pub(super) mod input;
-pub(crate) mod plan_dialog;
-pub(super) mod plan_view;
+pub(super) mod view;
+
+use crossterm::event::{KeyCode, KeyEvent};
+
+use super::{
+    operation::{self, backup, state::Detour},
+    start::{ask_reason, is_glass_key, start_dry_run},
+    state::{Modal, PendingAction},
+};
+use crate::{
+    domain::Time,
+    redbutton::{
+        Authorized, AuthorizedWork, Change, ChangePlan, Confirmation, Confirmed, DataChanged,
+        DryRun, GateError, Origin, Work, command::check_plan_again,
+    },
+    tui::{app::App, channel::Request, fix, msg::Effect, requests},
+};
+use input::{ConfirmInput, KeyOutcome};
+
+/// A change that waits for its confirmation.
+pub(crate) struct ConfirmDialog {
+    /// The ID of the lookup or the second plan that it waits for.
+    pub id: u64,
+    pub change: Change,
+    pub opener: Opener,
+    pub answer: ConfirmInput,
+    shown: Time,
+    state: DialogState,
+    /// The pattern that approves this and similar commands, and whether the user chose to.
+    approval: Option<(String, bool)>,
+}
+
+/// What a dialog was opened for.
+pub(crate) enum Opener {
+    User,
+    /// The fix with this ID.
+    Fix(u64),
+    /// Another change, which was left for this one.
+    Detour(Detour),
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum DialogState {
+    Asking,
+    /// It was confirmed, and runs if its second plan agrees.
+    Replanning,
+    /// Its volumes changed before it was confirmed.
+    Outdated,
+}
+
+impl ConfirmDialog {
+    fn new(app: &mut App, change: Change, opener: Opener) -> Box<Self> {
+        Box::new(Self {
+            id: app.next_id(),
+            change,
+            opener,
+            answer: ConfirmInput::default(),
+            shown: app.now,
+            state: DialogState::Asking,
+            approval: None,
+        })
+    }
+
+    fn objection(&self, app: &App) -> Option<GateError> {
+        let answer = confirmation(app, &self.answer, self.shown);
+        self.change.objection(answer)
+    }
+
+    fn is_behind_glass(&self, app: &App) -> bool {
+        self.state == DialogState::Asking && self.change.is_behind(&app.glass, app.now)
+    }
+
+    fn needs_typed_text(&self) -> bool {
+        !self.change.needs().typed.is_empty() && !self.change.is_refused()
+    }
+}
+
+fn confirmation<'a>(app: &'a App, answer: &'a ConfirmInput, shown: Time) -> Confirmation<'a> {
+    Confirmation {
+        origin: Origin::Console(&app.glass),
+        typed: &answer.typed,
+        shown,
+        now: app.now,
+    }
+}
+
+/// Opens the dialog.
+pub(crate) fn open(app: &mut App, change: Change, opener: Opener) {
+    let dialog = ConfirmDialog::new(app, change, opener);
+    show(app, dialog);
+}
+
+/// Opens the dialog for a change without a dry run, after asking to break the glass if that is needed.
+pub(crate) fn open_behind_glass(app: &mut App, change: Change, opener: Opener) {
+    app.close_overlays();
+    if change.is_behind(&app.glass, app.now) {
+        return ask_reason(app, Some(PendingAction::Review(Box::new(change), opener)));
+    }
+    open(app, change, opener);
+}
+
+/// Shows a new dialog, and looks up the files for its lines about Git.
+fn show(app: &mut App, dialog: Box<ConfirmDialog>) {
+    let ways = plan_of(dialog.change.work()).map(|plan| plan.git_ways());
+    if let Some(ways) = ways.filter(|ways| !ways.is_empty()) {
+        let inventory = Box::new(app.inventory.clone());
+        app.outbox
+            .push(Request::GitWays(dialog.id, inventory, ways));
+    }
+    app.modal = Some(Modal::Confirm(dialog));
+}
+
+pub(super) fn plan_of(work: &Work) -> Option<&ChangePlan> {
+    match work {
+        Work::Action(plan) => Some(plan),
+        Work::Command(command) => command.assessment.plan(),
+        Work::Operation(_) | Work::Git(_) => None,
+    }
+}
+
+/// Continues with a plan whose dry run has ended.
+pub(super) fn on_preflighted(app: &mut App, plan: ChangePlan, dry_run: DryRun) -> Vec<Effect> {
+    if plan.runs_as_typed {
+        return command::on_preflighted(app, plan, dry_run);
+    }
+    let change = Change::of_action(plan, dry_run);
+    open(app, change.any(Work::Action), Opener::User);
+    Vec::new()
+}
+
+/// Shows the files that were looked up for the dialog with this ID, if it is still open.
+pub(crate) fn on_git_ways(app: &mut App, id: u64, texts: Vec<String>) {
+    if let Some(Modal::Confirm(dialog)) = &mut app.modal
+        && dialog.id == id
+        && dialog.state == DialogState::Asking
+    {
+        dialog.change.reword_git_ways(texts);
+    }
+}
+
+/// Continues once the glass is broken. The change may have gone stale meanwhile, so it is checked again.
+pub(super) fn resume(app: &mut App, change: Change, opener: Opener) -> Vec<Effect> {
+    match change.work() {
+        Work::Action(plan) => return start_dry_run(app, ChangePlan::clone(plan)),
+        Work::Command(command) => return command::ask(app, &command.judgement.line),
+        Work::Operation(plan) => operation::check(app, (**plan).clone(), opener.into_detour()),
+        Work::Git(_) => open(app, change, opener),
+    }
+    Vec::new()
+}
+
+impl Opener {
+    fn into_detour(self) -> Option<Detour> {
+        match self {
+            Self::Detour(detour) => Some(detour),
+            Self::User | Self::Fix(_) => None,
+        }
+    }
+}
+
+/// Handles a key in the dialog.
+pub(super) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<ConfirmDialog>) -> Vec<Effect> {
+    if is_glass_key(app, key) && dialog.is_behind_glass(app) {
+        let pending = PendingAction::Review(Box::new(dialog.change), dialog.opener);
+        ask_reason(app, Some(pending));
+        return Vec::new();
+    }
+    if backup::is_key(key)
+        && let Some(missing) = backup::missing(app, &dialog.change)
+    {
+        backup::leave(app, dialog.change.into_work(), missing);
+        return Vec::new();
+    }
+    let needs_typed_text = dialog.needs_typed_text();
+    match dialog.answer.press(key, needs_typed_text) {
+        KeyOutcome::Cancel => return cancel(app, *dialog),
+        KeyOutcome::Confirm => return check_again(app, dialog),
+        KeyOutcome::Pending => {}
+    }
+    dialog.answer.proceed &= !dialog.change.is_refused();
+    if let Some((_, is_chosen)) = &mut dialog.approval
+        && (key.code, key.modifiers.is_empty()) == (KeyCode::Char('a'), true)
+        && dialog.answer.debounce.accepts_keys()
+    {
+        *is_chosen = !*is_chosen;
+        dialog.answer.accepted();
+    }
+    app.modal = Some(Modal::Confirm(dialog));
+    Vec::new()
+}
+
+fn cancel(app: &mut App, dialog: ConfirmDialog) -> Vec<Effect> {
+    match (dialog.opener, dialog.change.work()) {
+        (Opener::Detour(detour), _) => return backup::return_to(app, detour.change),
+        (_, Work::Command(command)) if command.assessment.plan().is_none() => {
+            app.notify("cancelled: nothing was run");
+        }
+        _ => app.notify("cancelled: nothing was changed"),
+    }
+    Vec::new()
+}
+
+/// Plans a confirmed change again. The executors of operations and of Git compare their own targets.
+fn check_again(app: &mut App, mut dialog: Box<ConfirmDialog>) -> Vec<Effect> {
+    if dialog.objection(app).is_some() {
+        return refuse(app, dialog);
+    }
+    let checked = match dialog.change.work() {
+        Work::Action(plan) => {
+            let inventory = app.inventory.with_supplement(&app.planned_with);
+            check_plan_again(plan, &inventory, &app.profile, app.now)
+        }
+        Work::Command(command) if command.assessment.push().is_some() => {
+            dialog.id = command::plan_push(app, &command.judgement);
+            dialog.state = DialogState::Replanning;
+            app.modal = Some(Modal::Confirm(dialog));
+            return Vec::new();
+        }
+        Work::Command(command) => command::check_again(app, command),
+        Work::Operation(_) | Work::Git(_) => Ok(()),
+    };
+    confirm(app, dialog, checked)
+}
+
+fn refuse(app: &mut App, mut dialog: Box<ConfirmDialog>) -> Vec<Effect> {
+    dialog.answer.refused();
+    app.modal = Some(Modal::Confirm(dialog));
+    Vec::new()
+}
+
+/// Starts the change if its second plan agrees, and else shows the difference.
+fn confirm(
+    app: &mut App,
+    mut dialog: Box<ConfirmDialog>,
+    checked: Result<(), DataChanged>,
+) -> Vec<Effect> {
+    if let Err(changed) = checked {
+        dialog.change.outdate(&changed);
+        (dialog.state, dialog.answer) = (DialogState::Outdated, ConfirmInput::default());
+        app.modal = Some(Modal::Confirm(dialog));
+        return Vec::new();
+    }
+    let answer = confirmation(app, &dialog.answer, dialog.shown);
+    let authorized = match dialog.change.confirm(answer) {
+        Ok(authorized) => authorized,
+        Err(refused) => {
+            (dialog.change, dialog.state) = (refused.0, DialogState::Asking);
+            return refuse(app, dialog);
+        }
+    };
+    match (authorized.by_kind(), dialog.opener) {
+        (AuthorizedWork::Action(action), _) => return Vec::from_iter(execute(app, action)),
+        (AuthorizedWork::Command(command), _) => {
+            let chosen = dialog.approval.filter(|(_, is_chosen)| *is_chosen);
+            let mut effects = Vec::from_iter(chosen.map(|(it, _)| command::learn(app, it)));
+            effects.extend(command::run(app, command.into()));
+            return effects;
+        }
+        (AuthorizedWork::Operation(plan), opener) => {
+            operation::execute(app, plan, opener.into_detour());
+        }
+        (AuthorizedWork::Git(plan), Opener::Fix(id)) => fix::update::execute(app, id, plan),
+        (AuthorizedWork::Git(_), _) => app.notify("nothing was changed: its fix is not open"),
+    }
+    Vec::new()
+}
+
+fn execute(app: &mut App, action: Authorized<ChangePlan>) -> Option<Effect> {
+    let (id, confirmed) = (app.next_id(), Confirmed::from(action));
+    let who = requests::claim(app, id)?;
+    app.tray.begin(id, confirmed.plan(), app.now);
+    app.notes
+        .begin_plan(id, confirmed.plan(), confirmed.reason());
+    Some(Effect::Execute {
+        id,
+        confirmed: Box::new(confirmed),
+        who,
+    })
+}

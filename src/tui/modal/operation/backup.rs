@@ -10,17 +10,17 @@ use super::{
 };
 use crate::{
     redbutton::{
-        Action, Outcome,
+        Action, Change, Outcome, Work,
         command::{Assessment, judge_line},
         operation::backup::MissingBackups,
     },
     tui::{
         app::App,
         modal::{
-            confirm::command,
+            confirm::{command, plan_of},
             delete,
             start::request_action,
-            state::{ActionRequest, AfterReading, CommandDialog, Modal, PlanDialog},
+            state::{ActionRequest, AfterReading, Modal},
         },
         msg::Effect,
         theme::Theme,
@@ -43,44 +43,32 @@ pub(in crate::tui::modal) fn hint(theme: &Theme) -> [Span<'static>; 2] {
     ]
 }
 
-impl PlanDialog {
-    pub(in crate::tui::modal) fn missing_backups(&self, app: &App) -> Option<MissingBackups> {
-        MissingBackups::of_plan(&self.shown, &app.inventory).filter(|_| !self.is_refused())
+/// Returns the backups for whose lack a change needs the override.
+pub(in crate::tui::modal) fn missing(app: &App, change: &Change) -> Option<MissingBackups> {
+    match (change.work(), plan_of(change.work())) {
+        _ if change.is_refused() => None,
+        (_, Some(plan)) => MissingBackups::of_plan(plan, &app.inventory),
+        (Work::Command(command), None) => MissingBackups::of_command(&command.assessment),
+        _ => None,
     }
 }
 
-impl CommandDialog {
-    pub(in crate::tui::modal) fn missing_backups(&self) -> Option<MissingBackups> {
-        MissingBackups::of_command(&self.assessment)
-    }
-}
-
-/// Offers the backups that a plan lacks.
-pub(in crate::tui::modal) fn for_plan(app: &mut App, dialog: &PlanDialog, missing: MissingBackups) {
-    let plan = dialog.preflighted.plan();
-    // the preflight may have rewritten the plan's command
-    let change = match app.interactive.launches.last() {
-        Some(launch) if plan.runs_as_typed => LeftChange::Command(launch.judgement.line.clone()),
-        _ => {
+/// Leaves a change to offer the backups that it lacks.
+pub(in crate::tui::modal) fn leave(app: &mut App, work: Work, missing: MissingBackups) {
+    let change = match work {
+        Work::Action(plan) => {
             let objects = plan.targets.iter().map(|target| target.object.clone());
             LeftChange::Action(plan.verb, objects.collect(), plan.apps.resources.clone())
         }
+        Work::Command(command) => LeftChange::Command(command.judgement.line),
+        Work::Operation(_) | Work::Git(_) => return,
     };
-    leave(app, change, missing);
-}
-
-/// Offers the backups that a typed command lacks.
-pub(in crate::tui::modal) fn for_command(app: &mut App, line: String, missing: MissingBackups) {
-    leave(app, LeftChange::Command(line), missing);
-}
-
-fn leave(app: &mut App, change: LeftChange, missing: MissingBackups) {
     let (operation, objects) = (missing.operation, missing.objects.clone());
     offer(app, operation, &objects, Some(Detour { change, missing }));
 }
 
 /// Plans the change again and opens its confirmation. It never runs without one.
-pub(super) fn return_to(app: &mut App, change: LeftChange) -> Vec<Effect> {
+pub(in crate::tui::modal) fn return_to(app: &mut App, change: LeftChange) -> Vec<Effect> {
     match change {
         LeftChange::Action(Action::Delete { .. }, objects, _) => {
             delete::read_then(app, objects, AfterReading::Delete)

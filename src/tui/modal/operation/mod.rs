@@ -1,4 +1,4 @@
-//! The dialogs of every private action: the choice of a way, the dry run and the confirmation.
+//! The dialogs of every private action: the choice of a way, and the wait for its dry run.
 
 pub(crate) mod backup;
 pub(crate) mod protocol;
@@ -10,53 +10,20 @@ use crossterm::event::{KeyCode, KeyEvent};
 
 use super::{
     UNBOUND_KEY,
-    confirm::input::{ConfirmInput, KeyOutcome, Requirements},
-    start::{ask_reason, is_glass_key},
+    confirm::{self, Opener},
+    start::ask_reason,
     state::{Modal, PendingAction},
 };
 use crate::{
     domain::ObjectRef,
     redbutton::{
-        DryRun, GateError, Tier,
-        operation::{ConfirmedOperation, Inputs, Offers, Operation, OperationPlan},
+        Authorized, DryRun, Tier, Work,
+        operation::{Inputs, Offers, Operation, OperationPlan},
     },
-    text::capitalized,
-    tui::{app::App, channel::Request, fix, msg::Effect, widgets::debounce::Debounce},
+    tui::{app::App, channel::Request, fix, msg::Effect},
 };
 use protocol::{OperationReply, OperationRequest};
-use state::{Choice, Detour, Entry, OperationDialog, Review, Stage};
-
-impl Review {
-    fn requirements(&self) -> Requirements {
-        Requirements {
-            typed_text: !self.plan.typed().is_empty(),
-            low_risk: self.plan.tier() <= Tier::Nudge,
-        }
-    }
-
-    const fn is_refused(&self) -> bool {
-        matches!(self.dry_run, DryRun::Refused(_))
-    }
-
-    fn objection(&self, app: &App) -> Option<GateError> {
-        let (typed, times) = (&self.answer.typed, (self.shown, app.now));
-        self.plan.objection(&self.dry_run, &app.glass, typed, times)
-    }
-}
-
-impl OperationDialog {
-    pub(super) const fn is_confirmation(&self) -> bool {
-        matches!(self.stage, Stage::Confirming(_))
-    }
-
-    /// The debounce state, while a key can confirm something.
-    pub(super) const fn debounce(&mut self) -> Option<&mut Debounce> {
-        match &mut self.stage {
-            Stage::Confirming(review) => Some(&mut review.answer.debounce),
-            _ => None,
-        }
-    }
-}
+use state::{Choice, Detour, Entry, OperationDialog, Stage};
 
 fn show(app: &mut App, stage: Stage, detour: Option<Detour>) {
     app.modal = Some(Modal::Operation(Box::new(OperationDialog {
@@ -66,7 +33,7 @@ fn show(app: &mut App, stage: Stage, detour: Option<Detour>) {
 }
 
 /// Starts an operation from the menu.
-pub(super) fn begin(app: &mut App, operation: &'static Operation, objects: &[ObjectRef]) {
+pub(crate) fn begin(app: &mut App, operation: &'static Operation, objects: &[ObjectRef]) {
     offer(app, operation, objects, None);
 }
 
@@ -133,23 +100,20 @@ pub(crate) fn refresh_choice(app: &mut App) {
 }
 
 /// Starts the dry run, after asking to break the glass if that is needed.
-fn check(app: &mut App, plan: OperationPlan, detour: Option<Detour>) {
-    let id = app.next_id();
-    if plan.is_behind(&app.glass, app.now) {
-        let stage = Stage::Checking(id, plan);
-        let dialog = Box::new(OperationDialog { stage, detour });
-        return ask_reason(app, Some(PendingAction::Operation(dialog)));
+pub(super) fn check(app: &mut App, plan: OperationPlan, detour: Option<Detour>) {
+    let change = plan.into_change(DryRun::None, Vec::new());
+    if change.is_behind(&app.glass, app.now) {
+        let (change, opener) = (change.any(Work::Operation), opener(detour));
+        return ask_reason(app, Some(PendingAction::Review(Box::new(change), opener)));
     }
+    let (id, plan) = (app.next_id(), change.into_work());
     let request = OperationRequest::DryRun(Box::new(plan.clone()));
     app.outbox.push(Request::Operation(id, request));
     show(app, Stage::Checking(id, plan), detour);
 }
 
-/// Continues once the glass is broken.
-pub(super) fn resume(app: &mut App, dialog: OperationDialog) {
-    if let Stage::Checking(_, plan) = dialog.stage {
-        check(app, plan, dialog.detour);
-    }
+fn opener(detour: Option<Detour>) -> Opener {
+    detour.map_or(Opener::User, Opener::Detour)
 }
 
 /// Handles a key in any stage.
@@ -164,7 +128,6 @@ pub(super) fn key(app: &mut App, key: KeyEvent, dialog: OperationDialog) -> Vec<
         (Stage::Failed(_), KeyCode::Char('r')) => return cancel(app, detour),
         (Stage::Drafting(form), _) => silence::key(app, key, form),
         (Stage::Choosing(choice), code) => choose(app, code, choice, detour),
-        (Stage::Confirming(review), _) => return answer(app, key, review, detour),
         (stage, _) => {
             app.notify(UNBOUND_KEY);
             show(app, stage, detour);
@@ -200,38 +163,15 @@ fn choose(app: &mut App, code: KeyCode, mut choice: Choice, detour: Option<Detou
     show(app, Stage::Choosing(choice), detour);
 }
 
-fn answer(app: &mut App, key: KeyEvent, mut review: Review, detour: Option<Detour>) -> Vec<Effect> {
-    if is_glass_key(app, key) && review.plan.is_behind(&app.glass, app.now) {
-        check(app, review.plan, detour);
-        return Vec::new();
+/// Starts a confirmed operation.
+pub(super) fn execute(app: &mut App, confirmed: Authorized<OperationPlan>, detour: Option<Detour>) {
+    let (id, plan, authorization) = (app.next_id(), confirmed.work(), confirmed.authorization());
+    let summary = authorization.summary();
+    if summary.tier > Tier::Nudge {
+        app.notes
+            .begin_task(id, &summary.title, authorization.reason());
     }
-    let requirements = review.requirements();
-    match review.answer.press(key, requirements) {
-        KeyOutcome::Cancel => return cancel(app, detour),
-        KeyOutcome::Confirm => {
-            let (typed, times) = (&review.answer.typed, (review.shown, app.now));
-            let confirmed = review
-                .plan
-                .confirm(&review.dry_run, &app.glass, typed, times);
-            if let Ok(confirmed) = confirmed {
-                execute(app, confirmed, detour);
-                return Vec::new();
-            }
-            review.answer.refused();
-        }
-        KeyOutcome::Pending => review.answer.proceed &= !review.is_refused(),
-    }
-    show(app, Stage::Confirming(review), detour);
-    Vec::new()
-}
-
-fn execute(app: &mut App, confirmed: ConfirmedOperation, detour: Option<Detour>) {
-    let (id, plan) = (app.next_id(), confirmed.plan());
     let title = format!("{} ({})", plan.title(), plan.way());
-    if plan.tier() > Tier::Nudge {
-        let task = capitalized(&title);
-        app.notes.begin_task(id, &task, confirmed.reason());
-    }
     app.tray.begin_titled(id, title, app.now);
     if let Some(mut detour) = detour {
         // the way may not be possible for all of them
@@ -247,17 +187,13 @@ fn execute(app: &mut App, confirmed: ConfirmedOperation, detour: Option<Detour>)
 /// Handles the console's reply to the request with this ID.
 pub(crate) fn on_reply(app: &mut App, id: u64, reply: OperationReply) -> Vec<Effect> {
     match reply {
-        OperationReply::Checked(dry_run, changes) => {
-            if let Some(Modal::Operation(dialog)) = &mut app.modal
-                && let Stage::Checking(awaited, plan) = &dialog.stage
-                && *awaited == id
-            {
-                dialog.stage = Stage::Confirming(Review {
-                    plan: plan.clone().with_changes(changes),
-                    dry_run,
-                    shown: app.now,
-                    answer: ConfirmInput::default(),
-                });
+        OperationReply::Checked(change) => {
+            let awaits = |modal: &mut Modal| {
+                matches!(modal, Modal::Operation(dialog)
+                    if matches!(dialog.stage, Stage::Checking(awaited, _) if awaited == id))
+            };
+            if let Some(Modal::Operation(dialog)) = app.modal.take_if(awaits) {
+                confirm::open(app, change.any(Work::Operation), opener(dialog.detour));
             }
             Vec::new()
         }

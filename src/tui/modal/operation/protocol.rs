@@ -1,29 +1,29 @@
 //! The messages between the dialogs of a private action and the console.
 
-use crate::redbutton::{
-    DryRun, Outcome,
-    operation::{ConfirmedOperation, OperationPlan},
-};
+use crate::redbutton::{Authorized, Change, DryRun, Outcome, operation::OperationPlan};
 
 pub(crate) enum OperationRequest {
     DryRun(Box<OperationPlan>),
     /// Executes it in the name of this user.
-    Execute(Box<ConfirmedOperation>, String),
+    Execute(Box<Authorized<OperationPlan>>, String),
 }
 
 impl OperationRequest {
     /// Returns the reply that ends the request without running it.
     pub(crate) fn refuse(self, reason: &str) -> OperationReply {
         match self {
-            Self::DryRun(_) => OperationReply::Checked(DryRun::Refused(reason.into()), Vec::new()),
+            Self::DryRun(plan) => {
+                let refused = plan.into_change(DryRun::Refused(reason.into()), Vec::new());
+                OperationReply::Checked(Box::new(refused))
+            }
             Self::Execute(..) => OperationReply::Ended(Err(reason.into())),
         }
     }
 }
 
 pub(crate) enum OperationReply {
-    /// The result of the dry run, and the fields that change.
-    Checked(DryRun, Vec<String>),
+    /// The operation with its dry run.
+    Checked(Box<Change<OperationPlan>>),
     /// The outcome, or the reason why nothing was done.
     Ended(Result<Outcome, String>),
 }

@@ -4,10 +4,9 @@ use super::silence::SilenceForm;
 use crate::{
     domain::{AppResource, ObjectRef, Time},
     redbutton::{
-        Action, DryRun,
+        Action,
         operation::{Offers, Operation, OperationPlan, Rollback, backup::MissingBackups},
     },
-    tui::modal::confirm::input::ConfirmInput,
 };
 
 /// The dialog of a private action, from the choice of a way to its result.
@@ -22,7 +21,6 @@ pub(super) enum Stage {
     Drafting(SilenceForm),
     /// The dry run with this ID is in progress.
     Checking(u64, OperationPlan),
-    Confirming(Review),
     /// The backup with this ID is running.
     Running(u64),
     /// The backup ended at this time, and is not proven yet for this reason.
@@ -77,22 +75,14 @@ impl Entry<'_> {
     }
 }
 
-/// A plan that waits for its confirmation.
-pub(super) struct Review {
-    pub plan: OperationPlan,
-    pub dry_run: DryRun,
-    pub shown: Time,
-    pub answer: ConfirmInput,
-}
-
 /// A change that was left to make the backups that it lacks.
-pub(super) struct Detour {
-    pub change: LeftChange,
-    pub missing: MissingBackups,
+pub(crate) struct Detour {
+    pub(in crate::tui::modal) change: LeftChange,
+    pub(super) missing: MissingBackups,
 }
 
 /// What is needed to plan a change again.
-pub(super) enum LeftChange {
+pub(in crate::tui::modal) enum LeftChange {
     Action(Action, Vec<ObjectRef>, Vec<AppResource>),
     Command(String),
 }

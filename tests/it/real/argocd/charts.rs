@@ -60,8 +60,6 @@ async fn fix_the_selector(layout: fn(&ChartRepository, &str) -> [(&'static str, 
         screen.proceed();
         screen.wait("p pushes");
         screen.send("p");
-        screen.wait("Reason?");
-        screen.send(&format!("the shop is down{BREAK}"));
         screen.proceed();
         screen.wait("r refreshes");
         screen.send("r");

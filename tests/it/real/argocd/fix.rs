@@ -98,8 +98,6 @@ async fn a_wrong_selector_in_a_kustomize_base_is_fixed_from_the_console() {
         screen.wait("p pushes");
         assert_eq!(remote_head(), before);
         screen.send("p");
-        screen.wait("Reason?");
-        screen.send(&format!("the shop is down{BREAK}"));
         screen.proceed();
         // Nothing tells this Argo CD about a push.
         screen.wait("r refreshes");

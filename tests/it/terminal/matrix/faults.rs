@@ -149,7 +149,7 @@ pub fn resized(action: Action) {
             .session
             .screen
             .wait_until("the complete dialog", |text| {
-                let parts = ["Command", "Impact", "Scope", "[ Proceed ]"];
+                let parts = ["Change", "Impact", "Scope", "[ Proceed ]"];
                 is_answerable(text) && parts.iter().all(|part| text.contains(part))
             });
     }

@@ -363,7 +363,6 @@ fn an_ignored_key_gets_a_reason() {
     open_dialog(&mut app, HOMER, 0, DryRun::Passed);
     for (keys, reason) in [
         ("y", "keys typed ahead were ignored"),
-        ("y", "ignored: Cancel has the focus"),
         ("z", "that key does nothing here"),
         ("<tab>y", "ignored: pressed too fast"),
     ] {

@@ -265,8 +265,6 @@ fn only_a_deliberate_key_press_confirms() {
         assert!(!executes(&key(&mut app, code)));
     }
     update(&mut app, Msg::Quiet);
-    // Cancel has the focus.
-    assert!(!executes(&key(&mut app, KeyCode::Char('y'))));
     // A burst of keys, as from an unbracketed paste, and then a key held down.
     for _ in 0..1000 {
         assert!(!executes(&key(&mut app, KeyCode::Tab)));
@@ -282,6 +280,60 @@ fn only_a_deliberate_key_press_confirms() {
     assert!(!executes(&key(&mut app, KeyCode::Enter)));
     update(&mut app, Msg::Quiet);
     assert!(executes(&key(&mut app, KeyCode::Char('y'))));
+}
+
+#[test]
+fn y_alone_confirms_where_no_text_is_typed() {
+    let mut app = armed(Rules::default());
+    open_dialog(&mut app, HOMER, 0, DryRun::Passed);
+    update(&mut app, Msg::Quiet);
+    assert!(drawn(&mut app, 80, 24).contains("press y to confirm"));
+    assert!(executes(&key(&mut app, KeyCode::Char('y'))));
+}
+
+#[test]
+fn a_long_command_is_confirmed_only_after_all_of_it_was_on_screen() {
+    let mut app = armed(Rules::default());
+    let settings: Vec<String> = (0..200).map(|nth| format!("--set k{nth:03}=v")).collect();
+    let line = format!("helm upgrade plex ./plex {}", settings.join(" "));
+    type_command(&mut app, &line);
+    update(&mut app, Msg::Quiet);
+    let (mut seen, mut pages) = (drawn(&mut app, 80, 24), 1);
+    while drawn(&mut app, 80, 24).contains("still to read") {
+        update(&mut app, Msg::Quiet);
+        assert!(!runs(&key(&mut app, KeyCode::Char('y'))), "{seen}");
+        // End skips no line that must be read.
+        key(&mut app, KeyCode::End);
+        seen.push_str(&drawn(&mut app, 80, 24));
+        pages += 1;
+    }
+    assert!(pages > 2, "{seen}");
+    for nth in 0..200 {
+        assert!(seen.contains(&format!("k{nth:03}=v")), "{nth}\n{seen}");
+    }
+    key(&mut app, KeyCode::Home);
+    drawn(&mut app, 80, 24);
+    update(&mut app, Msg::Quiet);
+    assert!(runs(&key(&mut app, KeyCode::Char('y'))));
+}
+
+#[test]
+fn staging_and_committing_need_no_glass_but_a_push_of_unknown_effect_does() {
+    let reaches_prompt = |line: &str| {
+        let mut app = app_with_closed_glass(Rules::default());
+        type_command(&mut app, line);
+        drawn(&mut app, 120, 40).contains("Reason?")
+    };
+    for line in ["git -C lab add apps", "git commit -m fix"] {
+        assert!(!reaches_prompt(line), "{line}");
+    }
+    for line in [
+        "git commit -m fix && git push",
+        "git -c core.editor=x commit",
+        "git reset --hard",
+    ] {
+        assert!(reaches_prompt(line), "{line}");
+    }
 }
 
 #[test]

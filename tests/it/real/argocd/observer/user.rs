@@ -29,8 +29,6 @@ pub async fn attempt(stage: &Stage, tenant: &Tenant<'_>, step: &Step) -> Attempt
     };
     let mut dialog = None;
     if shows_before_deletion(&mut screen, question, tenant, step).await {
-        // The console's dialog of a push opens before it has the impact.
-        block_in_place(|| screen.wait_absent("asking Git"));
         if let Some(interference) = step.interference {
             tenant.interfere(interference).await;
             if prompt == Prompt::Console {

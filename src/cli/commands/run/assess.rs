@@ -1,0 +1,129 @@
+//! Finds out what the command of `redbutton run` does, with the same result as the console.
+
+use crate::{
+    inventory::Inventory,
+    redbutton::{
+        Change, ChangePlan, DataChanged, DryRun, ImpactLevel, ImpactLine, Refusal, Rules, Stop,
+        command::{Assessment, Judgement, TypedCommand, check_plan_again},
+    },
+    runtime::{
+        context::Ctx,
+        fix::assess_command,
+        git_way,
+        print::complain,
+        snapshot::gather,
+        writer::{DryRunError, Writer},
+    },
+};
+
+/// The reason why a command must not run.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum AssessError {
+    #[error(transparent)]
+    Refused(#[from] Refusal),
+    #[error(transparent)]
+    DryRun(#[from] DryRunError),
+}
+
+/// Computes the impact. The cluster is read only for a command that has a plan or can reach data.
+///
+/// # Errors
+/// The reason why the command must not run.
+pub(super) async fn assess(
+    ctx: &Ctx,
+    rules: &Rules,
+    judgement: &Judgement,
+) -> Result<Change<TypedCommand>, AssessError> {
+    let reads_cluster = Assessment::reads_cluster(judgement);
+    let snapshot = if reads_cluster {
+        complain!("redbutton: reading the cluster to assess the impact …");
+        gather(ctx).await.ok()
+    } else {
+        None
+    };
+    let nothing = Inventory::new();
+    let inventory = snapshot.as_ref().map_or(&nothing, |read| &read.inventory);
+    let reader = snapshot.as_ref().and_then(|read| read.reader());
+    let found = assess_command(ctx, reader, inventory, judgement, ctx.now()).await;
+    if let Some(refusal @ Refusal::Elsewhere(..)) = found.refusal() {
+        return Err(refusal.clone().into());
+    }
+    let is_final = !found.needs(judgement).confirmation && !found.depends_on_preflight(judgement);
+    let reaches_data = found.data().reaches_data();
+    let mut git_ways = Vec::new();
+    let assessment = match (found, &snapshot) {
+        (Assessment::Planned(plan), Some(snapshot)) if !is_final => {
+            let plan = refreshed(ctx, inventory, *plan)
+                .await?
+                .map(|plan| rules.applied_to(plan));
+            git_ways = git_way::describe(ctx, snapshot.reader(), inventory, &plan.git_ways()).await;
+            Assessment::Planned(Box::new(plan))
+        }
+        (Assessment::Planned(plan), None) if reaches_data => {
+            Assessment::Planned(Box::new(plan.map(|plan| rules.applied_to(plan))))
+        }
+        (Assessment::Planned(_), _) => Assessment::unknown(),
+        (unplanned, _) => unplanned,
+    };
+    let mut change = change_of(ctx, judgement, assessment);
+    change.reword_git_ways(git_ways);
+    if reads_cluster && snapshot.is_none() {
+        let text = "the cluster could not be read, so the impact is not known";
+        change.add_note(ImpactLine::new(ImpactLevel::Unknown, text));
+    }
+    Ok(change)
+}
+
+/// Describes a command for the gate.
+pub(super) fn change_of(
+    ctx: &Ctx,
+    judgement: &Judgement,
+    assessment: Assessment,
+) -> Change<TypedCommand> {
+    let context = ctx.globals.context.as_deref().unwrap_or_default();
+    let command = TypedCommand {
+        judgement: judgement.clone(),
+        assessment,
+    };
+    command.into_change(context, None, DryRun::None)
+}
+
+/// Returns the plan of an Argo CD command for the newest commit, pinned to that commit if possible.
+async fn refreshed(
+    ctx: &Ctx,
+    inventory: &Inventory,
+    mut plan: ChangePlan,
+) -> Result<ChangePlan, DryRunError> {
+    if !plan.verb.deploys() {
+        return Ok(plan);
+    }
+    let writer = Writer::of(ctx, &plan, Stop::default()).await?;
+    loop {
+        let (checked, result) = writer.preflight(plan.plan.clone()).await;
+        match (checked.rebuilt(inventory, &ctx.profile, ctx.now()), result) {
+            (Some(revised), _) => plan = revised,
+            (None, result @ (DryRun::Refused(_) | DryRun::Unknown(_))) => {
+                return Err(DryRunError::Failed(result));
+            }
+            (None, _) => return Ok(plan.map(|_| checked)),
+        }
+    }
+}
+
+/// Checks after a confirmation that the command still deletes the volumes that were shown.
+///
+/// # Errors
+/// The difference.
+pub(super) async fn check_again(ctx: &Ctx, command: &TypedCommand) -> Result<(), DataChanged> {
+    let (judgement, shown) = (&command.judgement, &command.assessment);
+    if !Assessment::reads_cluster(judgement) {
+        return Ok(());
+    }
+    let read = gather(ctx).await.ok();
+    let reader = read.as_ref().and_then(|read| read.reader());
+    let inventory = read.map_or_else(Inventory::new, |read| read.inventory);
+    match shown.plan() {
+        Some(plan) => check_plan_again(plan, &inventory, &ctx.profile, ctx.now()),
+        None => shown.compare(&assess_command(ctx, reader, &inventory, judgement, ctx.now()).await),
+    }
+}

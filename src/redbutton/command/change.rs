@@ -1,0 +1,130 @@
+//! A typed command as a change for the gate.
+
+use super::{Assessment, Judgement, Verdict, is_asked, judge_line, runs_freely};
+use crate::{
+    domain::counted,
+    journal::Registry,
+    redbutton::{
+        Change, ChangePlan, DryRun, ImpactLevel, ImpactLine, Route, Tier,
+        gate::summary::Summary,
+        git::{TypedPush, only_changes_checkout},
+    },
+};
+
+/// A command line, and what is known about its effect.
+#[derive(Clone, Debug)]
+pub(crate) struct TypedCommand {
+    pub judgement: Judgement,
+    pub assessment: Assessment,
+}
+
+impl TypedCommand {
+    /// The command of a plan.
+    pub(in crate::redbutton) fn of_plan(plan: ChangePlan) -> Self {
+        let line = plan.commands.first().map_or("", String::as_str);
+        Self {
+            judgement: judge_line(line, &Registry::default()),
+            assessment: Assessment::Planned(Box::new(plan)),
+        }
+    }
+
+    /// Whether it is a push whose effect Git can tell.
+    pub(crate) fn is_push(judgement: &Judgement) -> bool {
+        !judgement.shell && TypedPush::parse(&judgement.line).is_some()
+    }
+
+    /// Describes it for the gate. `namespace` replaces the context's own.
+    pub(crate) fn into_change(
+        self,
+        context: &str,
+        namespace: Option<&str>,
+        dry_run: DryRun,
+    ) -> Change<Self> {
+        let judgement = &self.judgement;
+        let has_failed = matches!(dry_run, DryRun::Refused(_) | DryRun::Unknown(_));
+        let effect = match self.assessment.plan() {
+            Some(plan) => Summary::of_plan(plan, dry_run),
+            None => self.without_plan(),
+        };
+        let summary = Summary {
+            context: context.into(),
+            namespace: namespace.map(str::to_owned),
+            is_read_only: runs_freely(judgement),
+            is_approved: !is_asked(judgement) && !has_failed,
+            word: destructive_word(judgement),
+            ..effect
+        };
+        Change::new(summary, self)
+    }
+
+    fn without_plan(&self) -> Summary {
+        let (judgement, assessment) = (&self.judgement, &self.assessment);
+        let (effect, volumes) = (assessment.effect(), assessment.data());
+        let is_mild = judgement.verdict != Verdict::Destructive;
+        let (route, tier) = match assessment.push() {
+            Some(syncs) if is_mild && syncs.deletes_nothing() => (Route::Push, judgement.tier),
+            Some(syncs) => (Route::Command, judgement.tier.max(syncs.tier)),
+            None if is_mild && !judgement.shell && only_changes_checkout(&judgement.line) => {
+                (Route::Checkout, Tier::Nudge)
+            }
+            None => (Route::Command, judgement.tier),
+        };
+        let title = match volumes.pvcs().count() {
+            0 if assessment.push().is_some() => "Push to Git".into(),
+            0 if route == Route::Checkout => "Change the checkout".into(),
+            0 if volumes.needs_override() => "Run a command that can delete data".into(),
+            0 => "Run a command as typed".into(),
+            pvcs => format!("Run a command that can delete {}", counted(pvcs, "PVC")),
+        };
+        let mut impact = verdict_lines(judgement);
+        impact.extend(effect.impact.iter().cloned());
+        let unknown = match assessment.refusal() {
+            Some(refusal) => Some(refusal.to_string()),
+            None if judgement.verdict == Verdict::Allowed || !effect.impact.is_empty() => None,
+            None => Some("impact unknown: the command runs as typed".into()),
+        };
+        impact.extend(unknown.map(|text| ImpactLine::new(ImpactLevel::Unknown, text)));
+        Summary {
+            title,
+            commands: vec![judgement.line.clone()],
+            targets: effect.targets.clone(),
+            impact,
+            volumes,
+            ..Summary::new("command", route, tier, "")
+        }
+    }
+}
+
+/// The verb or flag that makes a command destructive; empty for any other.
+fn destructive_word(judgement: &Judgement) -> String {
+    let word = judgement.matched.rsplit(' ').next();
+    let word = word.filter(|_| judgement.verdict == Verdict::Destructive);
+    word.unwrap_or_default().to_owned()
+}
+
+/// Explains why each part of the line needs confirmation, and names the part if there are several.
+fn verdict_lines(judgement: &Judgement) -> Vec<ImpactLine> {
+    let parts = &judgement.parts;
+    let risky = parts.iter().filter(|part| part.verdict != Verdict::Allowed);
+    let mut lines: Vec<ImpactLine> = risky
+        .map(|part| {
+            let level = match part.verdict {
+                Verdict::Destructive => ImpactLevel::Loss,
+                _ => ImpactLevel::Caution,
+            };
+            match parts.len() {
+                1 => ImpactLine::new(level, &part.why),
+                _ => ImpactLine::new(level, format!("{}: {}", part.command, part.why)),
+            }
+        })
+        .collect();
+    if lines.is_empty() {
+        let approved = parts.iter().filter(|part| part.tier > Tier::Observe);
+        lines.extend(approved.map(|part| ImpactLine::new(ImpactLevel::Plain, &part.why)));
+    }
+    if lines.is_empty() && judgement.is_interpreted() {
+        let text = "read-only, but a shell parses and runs it";
+        lines.push(ImpactLine::new(ImpactLevel::Plain, text));
+    }
+    lines
+}

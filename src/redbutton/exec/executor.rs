@@ -1,0 +1,156 @@
+//! The one path from a confirmed change to its outcome: the intent is journalled before anything is
+//! sent, and the outcome afterwards.
+
+use std::{io, path::PathBuf, time::Instant};
+
+use tracing::{Instrument, Span};
+
+use crate::{
+    domain::{Time, redacted},
+    journal::{EntryKind, InFlight, Journal, Record},
+    redbutton::{Outcome, gate::confirm::Authorization},
+};
+
+/// The reason why a confirmed change was not started.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum NotStarted {
+    #[error("the journal cannot be written: {}: {source}", path.display())]
+    Journal { path: PathBuf, source: io::Error },
+}
+
+impl NotStarted {
+    /// The message of the released writers, and of the tray.
+    pub(crate) fn describe(&self) -> String {
+        format!("{self}; nothing was done")
+    }
+}
+
+/// Starts confirmed changes in the name of one user.
+pub(crate) struct Executor {
+    journal: Journal,
+    user: String,
+}
+
+/// A change whose intent is in the journal, and whose outcome is not yet.
+pub(crate) struct Running {
+    intent: Record,
+    /// `None` once it has ended, and for a command that changes nothing.
+    in_flight: Option<InFlight>,
+    span: Span,
+    started: Instant,
+    if_dropped: Option<&'static str>,
+}
+
+impl Executor {
+    pub(crate) fn new(journal: Journal, user: &str) -> Self {
+        Self {
+            journal,
+            user: user.into(),
+        }
+    }
+
+    pub(super) const fn journal(&self) -> &Journal {
+        &self.journal
+    }
+
+    /// Does what precedes every change. Nothing may be sent unless it succeeds.
+    pub(in crate::redbutton) async fn begin(
+        &self,
+        authorization: &Authorization,
+    ) -> Result<Running, NotStarted> {
+        let (summary, at) = (authorization.summary(), authorization.at());
+        let intent = authorization.intent(&self.user, &new_id(at), at);
+        // At this level the span names the action in every line of the change, whatever the filter.
+        let span = tracing::error_span!("change", action = summary.name);
+        let begin = || span.in_scope(|| self.journal.begin(&intent));
+        let in_flight = (!summary.is_read_only).then(begin).transpose();
+        let in_flight = in_flight.map_err(|source| NotStarted::Journal {
+            path: self.journal.path().to_owned(),
+            source,
+        })?;
+        Ok(Running {
+            intent,
+            in_flight,
+            span,
+            started: Instant::now(),
+            if_dropped: None,
+        })
+    }
+
+    /// Makes a change between its intent and its outcome.
+    pub(in crate::redbutton) async fn run(
+        &self,
+        authorization: &Authorization,
+        change: impl Future<Output = Outcome>,
+    ) -> Result<Outcome, NotStarted> {
+        Ok(self.begin(authorization).await?.complete(change).await)
+    }
+}
+
+fn new_id(at: Time) -> String {
+    // the screen's clock ticks once a second, so two changes can have the same time
+    let (at, process) = (at.as_nanosecond(), std::process::id());
+    format!("{at}-{process}-{:08x}", fastrand::u32(..))
+}
+
+impl Running {
+    pub(super) const fn intent(&self) -> &Record {
+        &self.intent
+    }
+
+    /// Sets the result to journal if it is dropped. Without one, its intent stays open, and the next
+    /// start finds out what happened.
+    pub(crate) fn or_if_dropped(mut self, result: &'static str) -> Self {
+        self.if_dropped = Some(result);
+        self
+    }
+
+    /// Makes the change and journals its outcome.
+    pub(super) async fn complete(self, change: impl Future<Output = Outcome>) -> Outcome {
+        let outcome = change.instrument(self.span.clone()).await;
+        let result = outcome.describe();
+        if matches!(outcome, Outcome::Failed(_) | Outcome::Unknown(_)) {
+            let (id, targets) = (&self.intent.id, &self.intent.objects);
+            tracing::warn!(parent: &self.span, id, ?targets, outcome = ?redacted(&result), "change did not succeed");
+        }
+        match self.finish(&result) {
+            Ok(()) => outcome,
+            Err(err) => Outcome::Unknown(format!(
+                "{result}. The outcome could not be recorded: {err}"
+            )),
+        }
+    }
+
+    /// Journals its result.
+    pub(crate) fn finish(mut self, result: &str) -> io::Result<()> {
+        self.end(result)
+    }
+
+    fn end(&mut self, result: &str) -> io::Result<()> {
+        let Some(in_flight) = self.in_flight.take() else {
+            return Ok(());
+        };
+        let outcome = Record {
+            context: self.intent.context.clone(),
+            command: self.intent.command.clone(),
+            result: result.into(),
+            took_ms: u64::try_from(self.started.elapsed().as_millis()).ok(),
+            ..Record::new(
+                EntryKind::Outcome,
+                &self.intent.id,
+                &Time::now().to_string(),
+            )
+        };
+        self.span.in_scope(|| in_flight.end(&outcome))
+    }
+}
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        if let Some(result) = self.if_dropped
+            && let Err(err) = self.end(result)
+        {
+            tracing::error!(%err, "the journal cannot be written");
+        }
+    }
+}

@@ -1,0 +1,93 @@
+//! A change that waits for its confirmation.
+
+use super::{needs::Needs, summary::Summary};
+use crate::redbutton::{
+    ChangePlan, DataChanged, DryRun, ImpactLine, command::TypedCommand, git::GitPlan,
+    model::impact_line::reword_git_ways, operation::OperationPlan,
+};
+
+/// A change: its description, what it needs, and the work `W` that makes it. Outside `redbutton` it
+/// can only be read.
+#[derive(Clone, Debug)]
+pub(crate) struct Change<W = Work> {
+    summary: Summary,
+    needs: Needs,
+    work: W,
+}
+
+/// The work of any change that has a dialog.
+#[derive(Clone, Debug)]
+pub(crate) enum Work {
+    Action(Box<ChangePlan>),
+    Operation(Box<OperationPlan>),
+    Command(Box<TypedCommand>),
+    Git(Box<GitPlan>),
+}
+
+impl<W> Change<W> {
+    pub(in crate::redbutton) fn new(summary: Summary, work: W) -> Self {
+        Self {
+            needs: Needs::of(&summary),
+            summary,
+            work,
+        }
+    }
+
+    pub(crate) const fn summary(&self) -> &Summary {
+        &self.summary
+    }
+
+    pub(crate) const fn needs(&self) -> &Needs {
+        &self.needs
+    }
+
+    pub(crate) const fn work(&self) -> &W {
+        &self.work
+    }
+
+    /// Gives up the change, to plan its work again.
+    pub(crate) fn into_work(self) -> W {
+        self.work
+    }
+
+    pub(super) fn into_parts(self) -> (Summary, Needs, W) {
+        (self.summary, self.needs, self.work)
+    }
+
+    /// Whether its dry run was refused, so that it cannot be confirmed.
+    pub(crate) const fn is_refused(&self) -> bool {
+        matches!(self.summary.dry_run, DryRun::Refused(_))
+    }
+
+    /// Refuses it, because its volumes are no longer those shown. The difference becomes its impact.
+    pub(crate) fn outdate(&mut self, changed: &DataChanged) {
+        self.summary.impact = changed.lines();
+        self.summary.dry_run = DryRun::Refused(changed.to_string());
+        self.summary.checks.clear();
+    }
+
+    /// Sets the texts of its lines about Git, once their files are known.
+    pub(crate) fn reword_git_ways(&mut self, texts: Vec<String>) {
+        reword_git_ways(&mut self.summary.impact, texts);
+    }
+
+    /// Adds a line that only its caller knows. It does not change what the change needs.
+    pub(crate) fn add_note(&mut self, line: ImpactLine) {
+        self.summary.impact.push(line);
+    }
+
+    /// Hides the kind of its work, for the dialog.
+    pub(crate) fn any(self, kind: fn(Box<W>) -> Work) -> Change {
+        Change {
+            summary: self.summary,
+            needs: self.needs,
+            work: kind(Box::new(self.work)),
+        }
+    }
+}
+
+impl Change<ChangePlan> {
+    pub(crate) fn of_action(plan: ChangePlan, dry_run: DryRun) -> Self {
+        Self::new(Summary::of_plan(&plan, dry_run), plan)
+    }
+}

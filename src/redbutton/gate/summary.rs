@@ -1,0 +1,177 @@
+//! The description of a change. The decision, the dialog and the journal read nothing else.
+
+use crate::{
+    domain::counted,
+    redbutton::{
+        Action, AffectedObject, ChangePlan, DryRun, ImpactLine, Target, Tier,
+        model::data_effect::DataEffect,
+    },
+    text::capitalized,
+};
+
+/// A change of any kind, as it is shown and journalled.
+#[derive(Clone, Debug)]
+pub(crate) struct Summary {
+    /// Its name in the log.
+    pub name: &'static str,
+    /// Its effect in a few words.
+    pub title: String,
+    /// The kubeconfig context.
+    pub context: String,
+    /// The affected namespaces and kinds; may be empty.
+    pub scope: String,
+    pub route: Route,
+    /// The tier under the configured rules.
+    pub tier: Tier,
+    /// The typed command, or else the equivalent ones.
+    pub commands: Vec<String>,
+    /// The namespace that a typed command uses where it names none, unless it is the context's.
+    pub namespace: Option<String>,
+    /// The objects that it is performed on. For a push, the Applications that delete something.
+    pub targets: Vec<Target>,
+    /// The objects for the journal, from which the outcome of an interrupted change is found.
+    pub recorded_objects: Vec<String>,
+    /// The objects of a batch, or the pods of a drain.
+    pub affected: Vec<AffectedObject>,
+    pub impact: Vec<ImpactLine>,
+    /// The fields that change, as far as the dry run has read them.
+    pub fields: Vec<String>,
+    pub volumes: DataEffect,
+    pub dry_run: DryRun,
+    /// What was checked beforehand, in words; may be empty.
+    pub checks: String,
+    /// The reason for the journal, if none is given when it is confirmed.
+    pub purpose: String,
+    /// Whether it is a command that changes nothing.
+    pub is_read_only: bool,
+    /// Whether it is a command on the approved list.
+    pub is_approved: bool,
+    /// Whether it may delete volumes in a way that was not computed.
+    pub is_uncertain: bool,
+    /// What the number in its confirmation text counts.
+    pub count: Count,
+    /// The text to type if its targets and volumes ask for none.
+    pub word: String,
+    /// The configured cool-down.
+    pub cool_down_seconds: i64,
+}
+
+/// The way by which a change takes effect.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Route {
+    /// A request to a server.
+    Request,
+    /// A command line, which runs as typed.
+    Command,
+    /// A change to a checkout, which reaches no server.
+    Checkout,
+    /// A push that is known to delete nothing.
+    Push,
+    /// Reading the value of a Secret.
+    Reveal,
+}
+
+/// What the number in a confirmation text counts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Count {
+    /// Its targets. Several are a batch, which needs typed text and the cool-down.
+    Targets,
+    /// Its targets, which are pods that will be recreated.
+    RecreatedPods,
+    /// The pods that a drain evicts.
+    Evicted(usize),
+    /// Nothing: it adds something, so that many targets are no riskier than one.
+    Nothing,
+}
+
+impl Summary {
+    /// A change about which nothing else is known yet.
+    pub(in crate::redbutton) fn new(
+        name: &'static str,
+        route: Route,
+        tier: Tier,
+        context: &str,
+    ) -> Self {
+        Self {
+            name,
+            title: String::new(),
+            context: context.into(),
+            scope: String::new(),
+            route,
+            tier,
+            commands: Vec::new(),
+            namespace: None,
+            targets: Vec::new(),
+            recorded_objects: Vec::new(),
+            affected: Vec::new(),
+            impact: Vec::new(),
+            fields: Vec::new(),
+            volumes: DataEffect::default(),
+            dry_run: DryRun::None,
+            checks: String::new(),
+            purpose: String::new(),
+            is_read_only: false,
+            is_approved: false,
+            is_uncertain: false,
+            count: Count::Targets,
+            word: String::new(),
+            cool_down_seconds: 0,
+        }
+    }
+
+    /// Says where it applies, in one line.
+    pub(crate) fn describe_scope(&self) -> String {
+        match &*self.scope {
+            "" => format!("context={}", self.context),
+            scope => format!("context={}, {scope}", self.context),
+        }
+    }
+
+    /// Describes a plan with its dry run.
+    pub(in crate::redbutton) fn of_plan(plan: &ChangePlan, dry_run: DryRun) -> Self {
+        // the Application may live in another cluster
+        let instance = match &*plan.apps.instance {
+            instance if plan.verb.is_of_apps() && !instance.is_empty() => format!(" of {instance}"),
+            _ => String::new(),
+        };
+        let recorded = |target: &Target| target.recorded() + &instance;
+        let route = if plan.runs_as_typed {
+            Route::Command
+        } else {
+            Route::Request
+        };
+        Self {
+            title: title(plan),
+            scope: plan.scope.clone(),
+            commands: plan.commands.clone(),
+            targets: plan.targets.clone(),
+            recorded_objects: plan.targets.iter().map(recorded).collect(),
+            affected: plan.fates.clone(),
+            impact: plan.impact.clone(),
+            volumes: DataEffect::of(plan),
+            checks: dry_run.describe_for(plan.verb),
+            dry_run,
+            count: match plan.evicted.iter().map(Vec::len).sum() {
+                0 if plan.removes_only_recreated_pods() => Count::RecreatedPods,
+                0 => Count::Targets,
+                pods => Count::Evicted(pods),
+            },
+            cool_down_seconds: plan.cool_down_seconds,
+            ..Self::new(plan.verb.name(), route, plan.tier, &plan.context)
+        }
+    }
+}
+
+fn title(plan: &ChangePlan) -> String {
+    let mut title = capitalized(&plan.verb.describe());
+    if let Some((first, others)) = plan.targets.split_first() {
+        title.push_str(&format!(": {}", first.title));
+        if !others.is_empty() {
+            title.push_str(&format!(" and {} more", others.len()));
+        }
+    }
+    match plan.deleted_pvcs().count() {
+        pvcs if pvcs == 0 || plan.verb == Action::DeleteClaim => title,
+        pvcs => format!("{title}. This affects {}", counted(pvcs, "PVC")),
+    }
+}

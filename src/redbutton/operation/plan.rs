@@ -1,0 +1,184 @@
+//! The ways to perform an operation, each as a change for the gate.
+
+use super::{
+    Inputs, Operation, Rollback,
+    step::{Call, Step},
+};
+use crate::{
+    domain::{ObjectRef, join_truncated},
+    redbutton::{
+        Change, DataAtRisk, DryRun, ImpactLevel, ImpactLine, Route, Rules, Summary, Target, Tier,
+        gate::summary::Count, model::data_effect::DataEffect,
+    },
+    text::capitalized,
+};
+
+/// The ways to perform an operation on some objects.
+#[derive(Debug, Default)]
+pub(crate) struct Offers {
+    pub plans: Vec<OperationPlan>,
+    /// Why other ways are not possible.
+    pub obstacles: Vec<String>,
+}
+
+/// One way to perform an operation, for the objects that allow it.
+#[derive(Clone, Debug)]
+pub(crate) struct OperationPlan {
+    operation: &'static Operation,
+    way: String,
+    context: String,
+    tier: Tier,
+    cool_down: i64,
+    targets: Vec<Target>,
+    steps: Vec<Step>,
+    impact: Vec<ImpactLine>,
+}
+
+impl Operation {
+    /// Plans every way to perform it on these objects.
+    pub(crate) fn offers(
+        &'static self,
+        inputs: &Inputs<'_>,
+        objects: &[ObjectRef],
+        rules: &Rules,
+    ) -> Offers {
+        let mut offers = Offers::default();
+        for object in objects {
+            for way in (self.ways)(inputs, object) {
+                match way {
+                    Ok(step) => offers.add(self, step, inputs, rules),
+                    Err(reason) if objects.len() == 1 => offers.obstacles.push(reason),
+                    Err(reason) => {
+                        let reason = format!("{}: {reason}", object.short());
+                        offers.obstacles.push(reason);
+                    }
+                }
+            }
+        }
+        for plan in &mut offers.plans {
+            plan.note_left_out(objects);
+        }
+        offers
+    }
+}
+
+impl Offers {
+    /// Adds a step to the plan of its way.
+    fn add(
+        &mut self,
+        operation: &'static Operation,
+        step: Step,
+        inputs: &Inputs<'_>,
+        rules: &Rules,
+    ) {
+        if let Some(plan) = self.plans.iter_mut().find(|plan| plan.way == step.way) {
+            return plan.add(step);
+        }
+        let mut plan = OperationPlan {
+            operation,
+            way: step.way.clone(),
+            context: inputs.inventory.identity.context.to_string(),
+            tier: operation.tier(rules),
+            cool_down: rules.cool_down(),
+            targets: Vec::new(),
+            steps: Vec::new(),
+            impact: Vec::new(),
+        };
+        plan.add(step);
+        self.plans.push(plan);
+    }
+}
+
+impl OperationPlan {
+    fn add(&mut self, step: Step) {
+        self.targets.push(step.target.clone());
+        for line in &step.impact {
+            if !self.impact.contains(line) {
+                self.impact.push(line.clone());
+            }
+        }
+        if self.steps.iter().all(|other| other.command != step.command) {
+            self.steps.push(step);
+        }
+    }
+
+    fn note_left_out(&mut self, objects: &[ObjectRef]) {
+        let left_out: Vec<String> = objects
+            .iter()
+            .filter(|object| self.targets.iter().all(|target| target.object != **object))
+            .map(ObjectRef::short)
+            .collect();
+        if !left_out.is_empty() {
+            let text = format!("not possible for {}", join_truncated(&left_out, 3));
+            let line = ImpactLine::new(ImpactLevel::Caution, text);
+            self.impact.insert(0, line);
+        }
+    }
+
+    /// The name of its way.
+    pub(crate) fn way(&self) -> &str {
+        &self.way
+    }
+
+    /// The operation and its objects in a few words.
+    pub(crate) fn title(&self) -> String {
+        let titles: Vec<&str> = self.targets.iter().map(|target| &*target.title).collect();
+        format!("{}: {}", self.operation.label, join_truncated(&titles, 3))
+    }
+
+    /// The kubeconfig context.
+    pub(crate) fn context(&self) -> &str {
+        &self.context
+    }
+
+    pub(crate) fn targets(&self) -> &[Target] {
+        &self.targets
+    }
+
+    /// The revision that it returns its only workload to, if it does.
+    pub(crate) fn rollback(&self) -> Option<&Rollback> {
+        match self.steps.as_slice() {
+            [step] => step.rollback(),
+            _ => None,
+        }
+    }
+
+    /// Whether its requests go to Alertmanager.
+    pub(crate) fn is_for_alertmanager(&self) -> bool {
+        let mut steps = self.steps.iter();
+        steps.any(|step| matches!(step.call, Call::Alertmanager(_)))
+    }
+
+    pub(in crate::redbutton) fn steps(&self) -> &[Step] {
+        &self.steps
+    }
+
+    /// Describes it for the gate, with its dry run and the fields that this found to change.
+    pub(crate) fn into_change(self, dry_run: DryRun, fields: Vec<String>) -> Change<Self> {
+        let at_risk = self.steps.iter().map(|step| step.at_risk).max();
+        let at_risk = at_risk.unwrap_or_default();
+        let tier = match at_risk {
+            DataAtRisk::Lost => Tier::Catastrophe,
+            DataAtRisk::Nothing | DataAtRisk::Stays => self.tier,
+        };
+        let summary = Summary {
+            title: capitalized(&format!("{} ({})", self.title(), self.way)),
+            commands: self.steps.iter().map(|step| step.command.clone()).collect(),
+            targets: self.targets.clone(),
+            recorded_objects: self.targets.iter().map(Target::recorded).collect(),
+            impact: self.impact.clone(),
+            fields,
+            volumes: DataEffect::without_pvcs(at_risk),
+            checks: dry_run.describe(),
+            dry_run,
+            count: if tier >= Tier::Destroy {
+                Count::Targets
+            } else {
+                Count::Nothing
+            },
+            cool_down_seconds: self.cool_down,
+            ..Summary::new(self.operation.name, Route::Request, tier, &self.context)
+        };
+        Change::new(summary, self)
+    }
+}

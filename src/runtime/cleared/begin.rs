@@ -1,0 +1,26 @@
+//! The steps before a cleared command starts.
+
+use crate::{
+    redbutton::{NotStarted, Running, command::Cleared},
+    runtime::{
+        context::Ctx,
+        writer::{DryRunError, Writer, executor},
+    },
+};
+
+/// The reason why a cleared command must not start.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum BeginError {
+    #[error(transparent)]
+    Recheck(#[from] DryRunError),
+    #[error(transparent)]
+    NotStarted(#[from] NotStarted),
+}
+
+/// Checks that a command still does what was confirmed, and journals its intent.
+pub(crate) async fn begin(cleared: &Cleared, who: &str, ctx: &Ctx) -> Result<Running, BeginError> {
+    if let Some(plan) = cleared.plan() {
+        Writer::recheck(ctx, plan).await?;
+    }
+    Ok(cleared.begin(&executor(ctx, who).await).await?)
+}
