@@ -9,6 +9,7 @@ mod last_copy;
 mod method;
 mod parsed;
 mod records;
+pub(crate) mod restores;
 mod snapshots;
 mod velero;
 mod volume_policy;

@@ -8,6 +8,7 @@ use crate::{
         Pod, Time,
     },
     insight::{
+        backup::restores::{self, TransferState},
         diagnosis::{
             engine::context::Context,
             lookup::{probe_failures, workloads},
@@ -83,6 +84,9 @@ pub(crate) fn stage(cx: &Context<'_>, pod: &Pod) -> Stage {
     if is_blocked(pod) || is_new && cannot_start(cx, pod) {
         return Stage::Starting;
     }
+    if let Some(stage) = while_restored(cx, pod) {
+        return stage;
+    }
     let started = pod.statuses.iter().any(|status| {
         matches!(
             status.state,
@@ -112,6 +116,20 @@ pub(crate) fn stage(cx: &Context<'_>, pod: &Pod) -> Stage {
         (true, false) => Stage::Running,
         (false, false) if is_new || is_pulling(cx, pod) => Stage::WithinGrace,
         (false, false) => Stage::Starting,
+    }
+}
+
+/// Velero may copy a pod's files for hours, but it does not repeat a copy that has failed.
+fn while_restored(cx: &Context<'_>, pod: &Pod) -> Option<Stage> {
+    restores::awaited_by(pod)?;
+    cx.depends_on_cluster();
+    let states = || restores::transfers_into(cx.inventory(), pod).map(TransferState::of);
+    if states().any(|state| state == TransferState::Failed) {
+        Some(Stage::Starting)
+    } else {
+        states()
+            .any(|state| state == TransferState::Copying)
+            .then_some(Stage::WithinGrace)
     }
 }
 

@@ -37,7 +37,7 @@ use crate::{
 };
 use kubevirt::{data_volume, vm};
 use network::{routes, service};
-use storage::{pvc, storage_class};
+use storage::{pvc, restore, storage_class};
 
 /// Seconds that an object of any kind may take to be deleted.
 const DELETION_GRACE: i64 = 300;
@@ -77,7 +77,9 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Object) -> bool {
                 || warnings::examine(cx, &object.reference(), &ingress.meta, false)
         }
         Object::Volume(pv) => volume(cx, pv),
-        Object::Custom(custom) => custom_resource::examine(cx, custom),
+        Object::Custom(custom) => {
+            restore::examine(cx, custom).unwrap_or_else(|| custom_resource::examine(cx, custom))
+        }
         _ => warnings::examine(cx, &object.reference(), object.meta(), false),
     };
     failing | stuck_terminating(cx, object)

@@ -3,11 +3,14 @@
 use crate::domain::{ApiKind, Kind, ReadState};
 
 /// Kinds that diagnosis, VM sizes, backups and upgrades need on every cluster, by plural and group.
-const ESSENTIAL: [&str; 10] = [
+const ESSENTIAL: [&str; 13] = [
     "apiservices.apiregistration.k8s.io",
     "ingressclasses.networking.k8s.io",
     "installplans.operators.coreos.com",
     "mutatingwebhookconfigurations.admissionregistration.k8s.io",
+    "podvolumebackups.velero.io",
+    "podvolumerestores.velero.io",
+    "restores.velero.io",
     "serviceaccounts",
     "subscriptions.operators.coreos.com",
     "validatingwebhookconfigurations.admissionregistration.k8s.io",
@@ -16,9 +19,14 @@ const ESSENTIAL: [&str; 10] = [
     "volumesnapshotclasses.snapshot.storage.k8s.io",
 ];
 
-/// Velero's records of copied volumes. They are evidence of a backup and have no status
+/// Velero's records of copied volumes. They are evidence of a backup or a restore, and have no status
 /// subresource.
-const BACKUP_RECORDS: [&str; 2] = ["datauploads.velero.io", "podvolumebackups.velero.io"];
+const BACKUP_RECORDS: [&str; 4] = [
+    "datadownloads.velero.io",
+    "datauploads.velero.io",
+    "podvolumebackups.velero.io",
+    "podvolumerestores.velero.io",
+];
 
 /// Built-in Kubernetes API groups, in addition to those without a dot.
 const BUILT_IN: [&str; 17] = [
@@ -85,7 +93,7 @@ pub(super) fn is_essential(kind: &ApiKind) -> bool {
 }
 
 /// Whether the kind's objects record that Velero copied a volume. There is one per volume and
-/// Backup.
+/// Backup or Restore.
 pub(super) fn is_backup_record(kind: &ApiKind) -> bool {
     is_among(kind, &BACKUP_RECORDS)
 }

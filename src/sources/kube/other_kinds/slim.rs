@@ -13,8 +13,14 @@ const MAX_PART_BYTES: usize = 8 << 10;
 /// Fields that are of no use to diagnosis, at any depth: certificates, and Helm values as text.
 const UNUSED: [&str; 3] = ["caBundle", "valuesContent", "openAPIV3Schema"];
 
-/// The fields that are kept of a PodVolumeBackup or DataUpload, of which there can be thousands.
-const RECORD_SPEC: [&str; 4] = ["pod", "volume", "sourceNamespace", "sourcePVC"];
+/// The fields that are kept of Velero's records of volumes, of which there can be thousands.
+const RECORD_SPEC: [&str; 5] = [
+    "pod",
+    "volume",
+    "sourceNamespace",
+    "sourcePVC",
+    "targetVolume",
+];
 const RECORD_STATUS: [&str; 3] = ["phase", "message", "completionTimestamp"];
 
 /// Masks possible secrets in an object of any kind.

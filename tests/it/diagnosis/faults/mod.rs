@@ -6,5 +6,6 @@ mod logs;
 mod network;
 mod refutation;
 mod resolve;
+mod restores;
 mod status;
 mod time;

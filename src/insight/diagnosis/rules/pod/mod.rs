@@ -30,7 +30,7 @@ use crate::{
             fallback,
             network::client,
             node, resolve, scheduling,
-            storage::{attach, pvc},
+            storage::{attach, pvc, restore},
         },
     },
 };
@@ -137,6 +137,7 @@ fn starting(cx: &mut Context<'_>, pod: &Pod) {
     config_refs::examine(cx, pod);
     claims(cx, pod);
     mounts(cx, pod);
+    restore::waiting_pod(cx, pod);
 }
 
 /// Examines init containers that are still running. Their logs may show what they are waiting for.

@@ -10,5 +10,6 @@ pub(crate) mod node_plugin;
 pub(crate) mod provisioner;
 pub(crate) mod pvc;
 pub(crate) mod resize;
+pub(crate) mod restore;
 pub(crate) mod static_binding;
 pub(crate) mod storage_class;
