@@ -10,7 +10,10 @@ use super::{
     volume_policy::VolumePolicies,
 };
 use crate::{
-    domain::{Backend, Claim, Custom, Freshness, Kind, Text},
+    domain::{
+        Backend, Claim, Custom, EnvFrom, EnvValue, Freshness, Kind, ObjectRef, Pod, PodSpec,
+        ProjectedSource, Text, VolumeSource,
+    },
     inventory::Inventory,
 };
 
@@ -50,6 +53,10 @@ pub(crate) struct FileBackup<'a> {
     /// The pod through which the files are copied.
     pub pod: String,
     pub spec: Value,
+    /// Why it holds the whole namespace, and not only the pod and its workload.
+    pub whole_namespace: Option<String>,
+    /// The other PVCs whose files it copies.
+    pub others: Vec<&'a Claim>,
 }
 
 /// Returns the class for a snapshot of a PVC, preferably the default one. If the namespace is about
@@ -85,10 +92,12 @@ pub(crate) fn snapshot_class<'a>(
         .ok_or_else(|| NoWay::NotRetained(driver.clone()))
 }
 
-/// Returns a file system backup of a PVC, if Velero's rules would copy its files.
+/// Returns a file system backup of a PVC, if Velero's rules would copy its files. It also holds what
+/// the PVC's pod needs to start, because Velero restores files only through a pod that starts.
 pub(crate) fn file_backup<'a>(
     inventory: &'a Inventory,
-    pvc: &Claim,
+    pvc: &'a Claim,
+    is_namespace_deleted: bool,
 ) -> Result<FileBackup<'a>, NoWay> {
     require_bound(pvc)?;
     require_read(inventory, Kind::Backup, "Velero")?;
@@ -110,31 +119,105 @@ pub(crate) fn file_backup<'a>(
         "snapshotVolumes": false,
         "storageLocation": &**location.meta.name(),
     });
-    let backup = Custom {
-        body: json!({"spec": spec}),
-        ..Custom::default()
-    };
-    let (filters, policies) = (Filters::of(&backup), Ok(VolumePolicies::default()));
-    let pod = match method(inventory, &filters, &policies, pvc) {
+    let pod = match method_of(inventory, &spec, pvc) {
         Method::FileSystem(pod) => pod,
         Method::Skipped(reason) | Method::Unknown(reason) => return Err(NoWay::Skipped(reason)),
         Method::Snapshot => return Err(NoWay::Skipped("would not copy its files".into())),
     };
-    // Velero selects by label only, and a selected pod brings its PVCs.
     let found = inventory.pods.find(pvc.meta.namespace(), &pod);
-    let labels: Map<String, Value> = found
-        .into_iter()
-        .flat_map(|pod| pod.meta.labels.iter())
-        .map(|(key, value)| (key.to_string(), Value::from(&**value)))
-        .collect();
-    if !labels.is_empty() {
-        spec["labelSelector"] = json!({"matchLabels": labels});
+    let selectors = if is_namespace_deleted {
+        Err("it is being deleted".into())
+    } else {
+        selectors_for(inventory, found.ok_or(NoWay::Unread("its pod"))?)
+    };
+    if let Ok(selectors) = &selectors {
+        spec["orLabelSelectors"] = json!(selectors);
     }
+    let others = inventory.claims.in_namespace(pvc.meta.namespace());
+    let others = others
+        .map(|other| &**other)
+        .filter(|other| other.meta.key != pvc.meta.key)
+        .filter(|other| matches!(method_of(inventory, &spec, other), Method::FileSystem(_)))
+        .collect();
     Ok(FileBackup {
         location,
         pod,
         spec,
+        whole_namespace: selectors.err(),
+        others,
     })
+}
+
+fn method_of(inventory: &Inventory, spec: &Value, pvc: &Claim) -> Method {
+    let backup = Custom {
+        body: json!({"spec": spec}),
+        ..Custom::default()
+    };
+    let policies = Ok(VolumePolicies::default());
+    method(inventory, &Filters::of(&backup), &policies, pvc)
+}
+
+/// Returns the label selectors of a pod and its workload, or the reason why they are not enough.
+/// Velero selects only by label. A pod brings its PVCs, but not the other objects that it names.
+fn selectors_for(inventory: &Inventory, pod: &Pod) -> Result<Vec<Value>, String> {
+    if let Some(needed) = first_named_object(&pod.spec) {
+        return Err(format!("the pod needs {needed} to start again"));
+    }
+    let selector = |object: &ObjectRef| {
+        let found = inventory.object(object);
+        let labels = found.iter().flat_map(|found| found.meta().labels.iter());
+        let labels: Map<String, Value> = labels
+            .map(|(key, value)| (key.to_string(), Value::from(&**value)))
+            .collect();
+        if labels.is_empty() {
+            return Err(format!("no label is known that selects {}", object.short()));
+        }
+        Ok(json!({"matchLabels": labels}))
+    };
+    let objects = [Some(pod.reference()), inventory.top_owner(&pod.meta)];
+    let selectors = objects.iter().flatten().map(selector);
+    let mut selectors = selectors.collect::<Result<Vec<_>, _>>()?;
+    selectors.dedup();
+    Ok(selectors)
+}
+
+/// Describes an object of the user's that a pod cannot start without, other than its PVCs.
+fn first_named_object(pod: &PodSpec) -> Option<String> {
+    // The platform creates these in every namespace.
+    const PLATFORM: [&str; 2] = ["kube-root-ca.crt", "openshift-service-ca.crt"];
+    const PLATFORM_PULL_SECRET: &str = "default-dockercfg-";
+    let config_map =
+        |name: &Text| (!PLATFORM.contains(&name.as_str())).then(|| format!("ConfigMap {name}"));
+    let secret = |name: &Text| Some(format!("Secret {name}"));
+    let mounted = pod.volumes.iter().find_map(|volume| match &volume.source {
+        VolumeSource::ConfigMap(source) => config_map(&source.name),
+        VolumeSource::Secret(source) => secret(&source.name),
+        VolumeSource::Csi(_, Some(name)) => secret(name),
+        VolumeSource::Projected(sources) => sources.iter().find_map(|source| match source {
+            ProjectedSource::ConfigMap(source) => config_map(&source.name),
+            ProjectedSource::Secret(source) => secret(&source.name),
+        }),
+        _ => None,
+    });
+    let variables = pod.all_containers().flat_map(|container| &container.env);
+    let variables = variables.filter_map(|variable| match &variable.value {
+        EnvValue::ConfigMap(name, ..) => config_map(name),
+        EnvValue::Secret(name, ..) => secret(name),
+        _ => None,
+    });
+    let sources = pod.all_containers().flat_map(|it| &it.env_from);
+    let sources = sources.filter_map(|source| match source {
+        EnvFrom::ConfigMap(name, _) => config_map(name),
+        EnvFrom::Secret(name, _) => secret(name),
+    });
+    let pull_secrets = pod.pull_secrets.iter();
+    let pull_secrets = pull_secrets.filter(|name| !name.starts_with(PLATFORM_PULL_SECRET));
+    let account = pod.service_account_name();
+    let account = (account != "default").then(|| format!("ServiceAccount {account}"));
+    let all = mounted.into_iter().chain(variables).chain(sources);
+    all.chain(pull_secrets.filter_map(secret))
+        .chain(account)
+        .next()
 }
 
 fn require_bound(pvc: &Claim) -> Result<(), NoWay> {

@@ -69,10 +69,14 @@ pub fn record_volumes(world: &World, backup: &Value, status: &Value, at: Timesta
 
 /// Returns one record for each PVC that a selected, running pod uses, unless a label excludes the PVC.
 fn pod_volume_backups(world: &World, backup: &Value, namespace: &str) -> Vec<Value> {
-    let selector = backup["spec"]["labelSelector"]["matchLabels"].as_object();
+    let spec = &backup["spec"];
+    let selectors = spec["orLabelSelectors"].as_array().map(Vec::as_slice);
+    let selectors = selectors.unwrap_or(std::slice::from_ref(&spec["labelSelector"]));
     let is_selected = |pod: &Value| {
-        let mut labels = selector.into_iter().flatten();
-        labels.all(|(key, value)| pod["metadata"]["labels"][key] == *value)
+        selectors.iter().any(|selector| {
+            let mut labels = selector["matchLabels"].as_object().into_iter().flatten();
+            labels.all(|(key, value)| pod["metadata"]["labels"][key] == *value)
+        })
     };
     let backup = text(backup, "/metadata/name");
     let pods = world.matching("Pod", |pod| {

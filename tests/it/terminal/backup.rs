@@ -86,17 +86,52 @@ fn a_velero_backup_leads_back_to_a_typed_command() {
     leave(screen);
     screen.send("j\r");
     shows(screen, "through pod grafana-");
+    shows(screen, "because the pod needs ServiceAccount grafana");
+    shows(screen, "also copies the files of prometheus-data");
     screen.proceed();
-    screen.wait("backup proven: Velero backup grafana-");
+    screen.wait("backup proven: Velero backup monitoring-");
     screen.wait("oc delete pvc grafana-data -n monitoring");
     let backups = session.list(&format!("{VELERO}/backups"));
     let mut specs = backups.iter().map(|backup| &backup["spec"]);
     let spec = specs.find(|spec| spec["includedNamespaces"] == json!(["monitoring"]));
-    assert_eq!(
-        spec.unwrap()["labelSelector"]["matchLabels"]["app"],
-        "grafana"
-    );
+    assert!(!spec.unwrap().to_string().contains("abelSelector"));
     assert_eq!(records(&session, "intent").len(), 1);
+}
+
+#[test]
+fn a_pod_that_needs_nothing_else_is_backed_up_with_its_workload_only() {
+    let mut session = Session::open("");
+    let requests = json!({"requests": {"storage": "1Gi"}});
+    let spec = json!({"storageClassName": "lvms-vg1", "accessModes": ["ReadWriteOnce"], "resources": requests});
+    let pvc = json!({"metadata": {"name": "notes"}, "spec": spec});
+    session.create("/api/v1/namespaces/monitoring/persistentvolumeclaims", pvc);
+    let labels = json!({"app": "notes"});
+    let mounts = json!([{"name": "data", "mountPath": "/data"}]);
+    let pod = json!({
+        "containers": [{"name": "one", "image": "busybox", "volumeMounts": mounts}],
+        "volumes": [{"name": "data", "persistentVolumeClaim": {"claimName": "notes"}}],
+    });
+    let spec = json!({"replicas": 1, "selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}});
+    let metadata = json!({"name": "notes", "labels": {"team": "docs"}});
+    let deployments = "/apis/apps/v1/namespaces/monitoring/deployments";
+    session.create(deployments, json!({"metadata": metadata, "spec": spec}));
+    let screen = &mut session.screen;
+    screen.break_glass("a test");
+    screen.row("pvc", "monitoring notes");
+    screen.choose("back up now");
+    screen.wait_until("both ways", |text| {
+        text.contains("▶ VolumeSnapshot") && text.contains("Velero Backup") && !text.contains('⊘')
+    });
+    screen.send("j\r");
+    shows(screen, "holds the pod, its workload");
+    assert!(!screen.text().contains("also copies"));
+    screen.proceed();
+    screen.wait_tray("is Completed");
+    let backups = session.list(&format!("{VELERO}/backups"));
+    let mut all = backups.iter().map(|it| &it["spec"]["orLabelSelectors"]);
+    let selectors = all.find(|selectors| selectors.is_array()).unwrap();
+    assert_eq!(selectors[0]["matchLabels"]["app"], "notes");
+    assert_eq!(selectors[1], json!({"matchLabels": {"team": "docs"}}));
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::{
-    domain::{Claim, Kind, ObjectRef},
+    domain::{Claim, Kind, ObjectRef, join_truncated},
     insight::backup::{NoWay, file_backup, snapshot_class},
     redbutton::{
         DataAtRisk, ImpactLevel, ImpactLine, Refusal, Target,
@@ -20,10 +20,19 @@ pub(in crate::redbutton::operation) fn ways(inputs: &Inputs<'_>, object: &Object
     let Some(pvc) = inputs.inventory.claims.get(&object.key) else {
         return vec![Err(Refusal::Gone(object.clone()).to_string())];
     };
-    vec![
+    let mut ways = vec![
         snapshot(inputs, pvc).map_err(|err| format!("no {SNAPSHOT}: {err}")),
         velero(inputs, pvc).map_err(|err| format!("no {VELERO}: {err}")),
-    ]
+    ];
+    if is_namespace_deleted(inputs, pvc) {
+        // only a Backup brings the namespace back
+        ways.reverse();
+    }
+    ways
+}
+
+fn is_namespace_deleted(inputs: &Inputs<'_>, pvc: &Claim) -> bool {
+    inputs.deleted_namespaces.contains(pvc.meta.namespace())
 }
 
 fn target(pvc: &Claim) -> Target {
@@ -37,7 +46,7 @@ fn target(pvc: &Claim) -> Target {
 
 fn snapshot(inputs: &Inputs<'_>, pvc: &Claim) -> Result<Step, NoWay> {
     let key = &pvc.meta.key;
-    let must_outlive = inputs.deleted_namespaces.contains(&key.namespace);
+    let must_outlive = is_namespace_deleted(inputs, pvc);
     let class = snapshot_class(inputs.inventory, pvc, must_outlive)?;
     let class = &**class.meta.name();
     let spec = json!({
@@ -52,7 +61,7 @@ fn snapshot(inputs: &Inputs<'_>, pvc: &Claim) -> Result<Step, NoWay> {
         &spec,
         snapshot_progress,
     );
-    let impact = vec![
+    let mut impact = vec![
         ImpactLine::new(
             ImpactLevel::Plain,
             format!("takes a snapshot of PVC {key} with the class {class}"),
@@ -63,6 +72,10 @@ fn snapshot(inputs: &Inputs<'_>, pvc: &Claim) -> Result<Step, NoWay> {
         ),
         ImpactLine::new(ImpactLevel::Plain, NOT_QUIESCED),
     ];
+    if must_outlive {
+        let text = "it holds only the data: the namespace's workloads, ConfigMaps and Secrets are not in it";
+        impact.push(ImpactLine::new(ImpactLevel::Caution, text));
+    }
     Ok(Step {
         way: SNAPSHOT.into(),
         at_risk: DataAtRisk::Nothing,
@@ -84,16 +97,25 @@ fn snapshot_progress(snapshot: &Value) -> Progress {
 }
 
 fn velero(inputs: &Inputs<'_>, pvc: &Claim) -> Result<Step, NoWay> {
-    let backup = file_backup(inputs.inventory, pvc)?;
+    let backup = file_backup(inputs.inventory, pvc, is_namespace_deleted(inputs, pvc))?;
     let (key, pod, location) = (&pvc.meta.key, &backup.pod, &backup.location.meta);
-    let place = (location.namespace().as_str(), pod.as_str());
-    let (command, call) = create(inputs, Kind::Backup, place, &backup.spec, velero_progress);
-    let others = if backup.spec["labelSelector"].is_null() {
-        "the rest of its namespace, because the pod has no labels"
-    } else {
-        "the pod's other volumes, and whatever else has its labels"
+    // The PVCs of one namespace share the request for all of it.
+    let (stem, holds) = match &backup.whole_namespace {
+        Some(reason) => (
+            key.namespace.as_str(),
+            format!(
+                "holds the whole namespace {}, because {reason}",
+                key.namespace
+            ),
+        ),
+        None => (
+            pod.as_str(),
+            "holds the pod, its workload, and whatever else has their labels".into(),
+        ),
     };
-    let impact = vec![
+    let place = (location.namespace().as_str(), stem);
+    let (command, call) = create(inputs, Kind::Backup, place, &backup.spec, velero_progress);
+    let mut impact = vec![
         ImpactLine::new(
             ImpactLevel::Plain,
             format!(
@@ -101,7 +123,7 @@ fn velero(inputs: &Inputs<'_>, pvc: &Claim) -> Result<Step, NoWay> {
                 location.name()
             ),
         ),
-        ImpactLine::new(ImpactLevel::Plain, format!("also copies {others}")),
+        ImpactLine::new(ImpactLevel::Plain, holds),
         ImpactLine::new(
             ImpactLevel::Caution,
             "Velero deletes the Backup after its default TTL, usually 30 days",
@@ -112,6 +134,14 @@ fn velero(inputs: &Inputs<'_>, pvc: &Claim) -> Result<Step, NoWay> {
             "Velero's node agent, which copies the files, was not checked",
         ),
     ];
+    if !is_namespace_deleted(inputs, pvc) && !backup.others.is_empty() {
+        let others = backup.others.iter();
+        let others: Vec<String> = others
+            .map(|other| format!("{} ({})", other.meta.name(), other.capacity.bytes()))
+            .collect();
+        let text = format!("also copies the files of {}", join_truncated(&others, 6));
+        impact.insert(2, ImpactLine::new(ImpactLevel::Caution, text));
+    }
     Ok(Step {
         way: VELERO.into(),
         at_risk: DataAtRisk::Nothing,
