@@ -185,4 +185,9 @@ fn library(world: &World, at: Timestamp) {
     library["metadata"]["labels"] = json!({"velero.io/exclude-from-backup": "true"});
     library["status"] = json!({"phase": "Bound", "accessModes": ["ReadWriteMany"], "capacity": {"storage": "11Ti"}});
     put(world, library, at);
+    if let Some(claim) = world.find("PersistentVolumeClaim", "media", "media-library") {
+        world.edit("PersistentVolume", "", "media-library", |volume| {
+            volume["spec"]["claimRef"]["uid"] = claim["metadata"]["uid"].clone();
+        });
+    }
 }

@@ -35,7 +35,7 @@ pub fn tick(world: &World, at: Timestamp) {
     }
     // Run after the workloads are updated, because a crashing provisioner creates no volumes.
     provision::reconcile_pvcs(world, at);
-    provision::reconcile_pvs(world);
+    super::volumes::reconcile(world, at);
     argocd::controller::tick(world, at);
 }
 

@@ -14,3 +14,4 @@ pub(super) mod revisions;
 pub(super) mod schedule;
 mod snapshots;
 pub(super) mod velero;
+mod volumes;

@@ -24,11 +24,14 @@ pub fn reconcile_pvcs(world: &World, at: Timestamp) {
             text(&claim, "/metadata/name"),
         );
         if !claim["metadata"]["deletionTimestamp"].is_null() {
-            release(world, &claim, namespace, name);
+            release(world, namespace, name);
             continue;
         }
         if claim["status"]["phase"] == "Bound" {
             grow(world, &claim);
+            continue;
+        }
+        if super::volumes::bind_existing(world, &claim, at) {
             continue;
         }
         let Some(class) = world.find("StorageClass", "", text(&claim, "/spec/storageClassName"))
@@ -42,21 +45,6 @@ pub fn reconcile_pvcs(world: &World, at: Timestamp) {
             "csi-unreachable" => record_failure(world, &claim, at),
             _ => record_waiting(world, &claim, driver, at),
         }
-    }
-}
-
-/// Releases PVs that are deleted and no longer bound.
-pub fn reconcile_pvs(world: &World) {
-    let is_releasable = |volume: &Value| {
-        let meta = &volume["metadata"];
-        meta["deletionTimestamp"].is_string()
-            && meta["finalizers"] == json!([PROTECTION])
-            && volume["status"]["phase"] != "Bound"
-    };
-    for volume in world.matching(VOLUME, is_releasable) {
-        world.edit(VOLUME, "", text(&volume, "/metadata/name"), |stored| {
-            stored["metadata"]["finalizers"] = json!([])
-        });
     }
 }
 
@@ -197,7 +185,7 @@ fn record_waiting(world: &World, claim: &Value, driver: &str, at: Timestamp) {
     );
 }
 
-fn release(world: &World, claim: &Value, namespace: &str, name: &str) {
+fn release(world: &World, namespace: &str, name: &str) {
     let used = world.all("Pod").iter().any(|pod| {
         // An unscheduled pod does not protect the PVC.
         text(pod, "/metadata/namespace") == namespace
@@ -207,20 +195,9 @@ fn release(world: &World, claim: &Value, namespace: &str, name: &str) {
     if used {
         return;
     }
-    let volume = text(claim, "/spec/volumeName").to_owned();
     world.edit(CLAIM, namespace, name, |claim| {
         claim["metadata"]["finalizers"] = json!([])
     });
-    let retained = world
-        .find(VOLUME, "", &volume)
-        .is_some_and(|stored| stored["spec"]["persistentVolumeReclaimPolicy"] == "Retain");
-    if retained {
-        world.edit(VOLUME, "", &volume, |stored| {
-            stored["status"]["phase"] = json!("Released")
-        });
-    } else if let Some(kind) = crate::lab::kube::kinds::of_kind(VOLUME) {
-        world.remove(kind, "", &volume);
-    }
 }
 
 fn bind(world: &World, claim: &Value, driver: &str, at: Timestamp) {
