@@ -21,6 +21,10 @@ use crate::{
 /// The answer that confirms a change which needs no other text.
 const YES: &str = "yes";
 
+/// The way out of an override that is needed because a PVC's volume is not kept.
+pub(super) const KEEP_FIRST: &str =
+    "after `redbutton volumes keep`, the data of a deleted PVC stays and can be brought back";
+
 /// The reason why a change was not confirmed.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum ConfirmError {
@@ -56,6 +60,9 @@ pub(super) fn print(change: &Summary) {
     }
     complain!("Scope:   {}", clean(&change.describe_scope()));
     complain!("Tier:    {}", change.tier.as_str());
+    if change.volumes.keeping.would_help {
+        complain!("Instead: {KEEP_FIRST}");
+    }
 }
 
 /// Returns the prefix of an impact line.

@@ -12,7 +12,7 @@ mod subject;
 pub use crate::runtime::{
     context::{Ctx, Globals},
     exit::Exit,
-    snapshot::{Snapshot, gather},
+    snapshot::Snapshot,
 };
 pub use deprecated::*;
 
@@ -25,7 +25,7 @@ use crate::{
 };
 use commands::{
     advise, capacity, capture, completions, config, diagnose, doctor, evidence, fix, journal, lab,
-    mcp, new, policy, report, run, runbooks, timeline,
+    mcp, new, policy, report, run, runbooks, timeline, volumes,
 };
 
 /// A terminal console for SREs who run OpenShift, Argo CD, KubeVirt and Proxmox.
@@ -79,6 +79,8 @@ enum Command {
     /// written to the journal. Any other command needs a confirmation at the terminal. Destructive
     /// commands always do, whatever the list says.
     Run(run::RunArgs),
+    /// Keep the data of volumes when their PVCs are deleted, and bring it back
+    Volumes(volumes::VolumesArgs),
     /// Search the journal, add to PROGRESS.md, or verify the audit log
     #[command(subcommand)]
     Journal(journal::JournalCommand),
@@ -110,6 +112,17 @@ enum Command {
     Completions(completions::Completions),
     /// Print the manual page
     Man,
+}
+
+/// Takes a snapshot of the dump or the live cluster.
+///
+/// # Errors
+/// [`Exit::Unreadable`] after the reason was printed.
+pub async fn gather(ctx: &Ctx) -> Result<Snapshot, Exit> {
+    let mut snapshot = crate::runtime::snapshot::gather(ctx).await?;
+    // the released writers keep no volumes, so a plan for them must not count on that
+    snapshot.inventory.set_keeping(Default::default());
+    Ok(snapshot)
 }
 
 /// Number of worker threads in addition to the UI thread. Reading a cluster is I/O-bound, and each
@@ -250,6 +263,7 @@ async fn run_command(mut cli: Cli) -> Result<Exit, Exit> {
         Some(Command::Timeline(args)) => timeline::run(args, &ctx()?).await,
         Some(Command::Run(args)) => run::run(args, &ctx()?).await,
         Some(Command::Mcp(args)) => mcp::run(args, &ctx()?, &secrets).await?,
+        Some(Command::Volumes(args)) => volumes::run(args, &ctx()?).await?,
         Some(Command::Doctor) => doctor::run(&ctx()?).await,
         Some(Command::Journal(command)) => journal::run(command, &ctx()?),
         Some(Command::Runbooks(command)) => runbooks::run(command, &ctx()?),

@@ -15,6 +15,7 @@ mod ssh;
 mod template;
 mod validate;
 mod values;
+mod volumes;
 
 pub(crate) use assistant::AssistantConfig;
 pub use load::{ConfigError, load, parse};

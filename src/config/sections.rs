@@ -11,6 +11,7 @@ use super::{
     AssistantConfig, Config, Field, Invalid, MonitoringConfig, SshConfig,
     commands::{self, CommandConfig},
     expand,
+    volumes::VolumesConfig,
 };
 use crate::domain::user_command::UserCommand;
 
@@ -33,6 +34,8 @@ pub(crate) struct Sections {
     pub assistant: Option<AssistantConfig>,
     /// Shells in Proxmox VE guests.
     pub ssh: SshConfig,
+    /// The volumes that are not kept.
+    pub volumes: VolumesConfig,
 }
 
 /// A local checkout of a Git repository.
@@ -84,7 +87,7 @@ impl RepositoryConfig {
 
 impl Sections {
     /// The top-level keys that belong to this struct.
-    pub(super) const NAMES: [&str; 7] = [
+    pub(super) const NAMES: [&str; 8] = [
         "repository",
         "plugin",
         "prometheus",
@@ -92,6 +95,7 @@ impl Sections {
         "command",
         "assistant",
         "ssh",
+        "volumes",
     ];
 
     /// Returns `[prometheus]` and `[alertmanager]` with their names, as far as the file has them.
@@ -116,6 +120,7 @@ impl Sections {
         }
         self.commands()?;
         self.ssh.validate(&Field::top("ssh"))?;
+        self.volumes.validate(&Field::top("volumes"))?;
         if let Some(assistant) = &self.assistant {
             assistant.validate(&Field::top("assistant"))?;
         }

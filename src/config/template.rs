@@ -121,6 +121,12 @@ pub const TEMPLATE: &str = r##"# Configuration of redbutton. Every setting is op
 #: [tiers]
 #: "pod.delete" = "destroy"
 
+# The volumes that `redbutton volumes keep` leaves alone: PVCs as NAMESPACE/NAME, and StorageClasses.
+# `*` matches any text. The annotation or label redbutton.io/keep: "false" excludes a PVC or PV too.
+#: [volumes]
+#: exclude = ["ci/*", "*/cache-*"]
+#: exclude-classes = ["scratch"]
+
 #: [journal]
 #: dir = "~/.local/state/redbutton"
 #: progress = "~/lab/PROGRESS.md"

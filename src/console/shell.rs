@@ -32,6 +32,9 @@ pub(super) async fn run(id: u64, cleared: Cleared, who: &str, ctx: &Ctx, ui: &Ev
             return;
         }
     };
+    if let Some(notice) = pending.notice() {
+        ui.send(Msg::Notice(notice.into())).await.ok();
+    }
     let CommandResult {
         result,
         error,

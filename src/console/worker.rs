@@ -24,7 +24,8 @@ use crate::{
     journal::{Journal, ProgressLog, ProgressLogError},
     redbutton::Stop,
     runtime::{
-        approvals, context::Ctx, journal, monitoring, policy, runbooks::LazyRunbooks, subprocess,
+        approvals, context::Ctx, journal, keeping, monitoring, policy, runbooks::LazyRunbooks,
+        subprocess,
     },
     sources::config_data::SecretAccess,
     sources::kube::LogQuery,
@@ -81,6 +82,7 @@ impl Worker {
     /// run against the current one, so it is refused.
     pub(super) async fn work(mut self, mut jobs: JobReceiver) {
         self.follow_monitoring();
+        self.follow_keeping();
         while let Some(Stamped { generation, item }) = jobs.recv().await {
             if generation == self.ui.generation() || item.outlives_context() {
                 self.run(item).await;
@@ -99,6 +101,18 @@ impl Worker {
             self.session.alertmanager.clone_from(&monitor.alertmanager);
             self.session.read(monitor.follow(self.ui.queue(), wrap));
         }
+    }
+
+    /// Tells the UI whether the volumes of the cluster are kept.
+    fn follow_keeping(&mut self) {
+        let mut ctx = self.ctx.clone();
+        ctx.globals.context = Some(self.session.context().into());
+        let (mut known, ui) = (keeping::of(&ctx), self.ui.clone());
+        self.session.read(async move {
+            while ui.send(Event::Keeping(known.clone().into())).await.is_ok() {
+                known = keeping::changed(&known).await;
+            }
+        });
     }
 
     /// Runs a job, or starts the task that does.
@@ -386,6 +400,7 @@ impl Worker {
                 tracing::info!(from, to = context, "context switched");
                 self.ctx = ctx;
                 self.follow_monitoring();
+                self.follow_keeping();
             }
             Err(err) => {
                 // the error is not logged: it may quote the kubeconfig

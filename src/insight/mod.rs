@@ -12,6 +12,7 @@ mod drift;
 pub(crate) mod evidence;
 pub(crate) mod fix;
 pub mod incidents;
+pub(crate) mod keeping;
 mod level;
 pub mod policy;
 mod renewal;

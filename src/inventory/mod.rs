@@ -13,6 +13,7 @@ mod described;
 mod details;
 mod dump_summary;
 mod index;
+mod keeping;
 mod kinds;
 mod lookup;
 mod messages;
@@ -33,6 +34,7 @@ pub use deprecated::*;
 pub(crate) use details::{Detail, DetailKey, Details};
 pub(crate) use dump_summary::{DumpSummary, SkippedFile};
 pub use index::{Index, Indexes, RequestTotals};
+pub(crate) use keeping::{Exclusions, KeepChoice, Keeping};
 pub(crate) use messages::{MessageSubject, UNNAMED};
 pub(crate) use monitoring::{FiringAlerts, Monitoring, MonitoringServer, MonitoringUpdate};
 pub(crate) use server_table::{

@@ -130,7 +130,7 @@ impl Ctx {
             .map_err(|err| complain(err.to_string()))?;
         if sections != Sections::default() && !config_file.is_file() {
             return Err(complain(format!(
-                "{}: [prometheus], [alertmanager], [assistant], [ssh], [[repository]], [[plugin]] and [[command]] cannot be read from a pipe: expected a regular file",
+                "{}: [prometheus], [alertmanager], [assistant], [ssh], [volumes], [[repository]], [[plugin]] and [[command]] cannot be read from a pipe: expected a regular file",
                 config_file.display()
             )));
         }

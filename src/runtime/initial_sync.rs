@@ -4,6 +4,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 use tokio::{sync::mpsc, time::Instant};
 
+use super::{context::Ctx, keeping};
 use crate::{
     config::Config,
     domain::{AppVia, Freshness, Key, Kind, Text},
@@ -20,8 +21,9 @@ const OTHER_KINDS_TIMEOUT: Duration = Duration::from_secs(8);
 const BACKENDS_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Applies updates until every source has delivered its data, has failed or has timed out.
-pub(super) async fn receive(rx: &mut mpsc::Receiver<Update>, config: &Config) -> Inventory {
+pub(super) async fn receive(rx: &mut mpsc::Receiver<Update>, ctx: &Ctx) -> Inventory {
     let mut received = Received::default();
+    received.inventory.set_keeping(keeping::of(ctx));
     received
         .wait(rx, TIMEOUT, |received| {
             is_initial_sync_done(&received.inventory)
@@ -39,7 +41,7 @@ pub(super) async fn receive(rx: &mut mpsc::Receiver<Update>, config: &Config) ->
             is_kube_unavailable(inventory) || !inventory.is_loading_other_kinds()
         })
         .await;
-    let backends = backends(config);
+    let backends = backends(&ctx.config);
     received
         .wait(rx, BACKENDS_TIMEOUT, |received| {
             backends.iter().all(|id| received.is_complete(id))

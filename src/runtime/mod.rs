@@ -18,6 +18,7 @@ pub(crate) mod initial_sync;
 pub(crate) mod investigate;
 pub(crate) mod journal;
 mod journal_format;
+pub(crate) mod keeping;
 pub(crate) mod log;
 pub(crate) mod manifests;
 pub(crate) mod monitoring;

@@ -161,7 +161,7 @@ pub(crate) async fn live(
     source.wait_for_plugin().await;
     let (synced, grace) = oneshot::channel();
     let sync = async {
-        let inventory = initial_sync::receive(&mut rx, &ctx.config).await;
+        let inventory = initial_sync::receive(&mut rx, ctx).await;
         tokio::spawn(async move { while rx.recv().await.is_some() {} });
         // a cluster that does not respond has no Route to wait for
         let context = &source.context;

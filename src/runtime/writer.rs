@@ -1,15 +1,18 @@
 //! Selects the client that applies a plan, and the executor that starts it.
 
+use futures::FutureExt;
+
 use super::{
     backends::{CredentialsError, argo_settings, proxmox_settings},
     context::Ctx,
-    journal,
+    journal, keeping,
     snapshot::kube_settings,
 };
 use crate::{
+    inventory::KeepChoice,
     redbutton::{
-        ArgoWriter, Confirmed, DryRun, Executor, KubeWriter, NotStarted, OperationWriter, Outcome,
-        Plan, PveWriter, SilenceWriter, Stop, Target, operation::OperationPlan,
+        ArgoWriter, Confirmed, DryRun, Executor, Keeper, KubeWriter, NotStarted, OperationWriter,
+        Outcome, Plan, PveWriter, SilenceWriter, Stop, Target, operation::OperationPlan,
     },
     sources::{
         kube::{ConnectError, KubeSettings},
@@ -122,7 +125,25 @@ impl Writer {
 
 /// Returns the executor for a change that `who` has confirmed. Every change gets it here.
 pub(crate) async fn executor(ctx: &Ctx, who: &str) -> Executor {
-    Executor::new(journal::of(ctx), who)
+    let (journal, ctx) = (journal::of(ctx), ctx.clone());
+    Executor::new(journal, who).keeping_volumes(Box::new(move |context| {
+        keeper(ctx.clone(), context.to_owned()).boxed()
+    }))
+}
+
+/// Connects to the cluster of a context, if the user keeps its volumes.
+async fn keeper(mut ctx: Ctx, context: String) -> Option<Keeper> {
+    ctx.globals.context = Some(context.clone());
+    let keeping = keeping::of(&ctx);
+    if keeping.choice == KeepChoice::Off || ctx.read_only(&context).is_some() {
+        return None;
+    }
+    let writer = kube_writer(&ctx, &context, Stop::default()).await;
+    Some(Keeper {
+        file: keeping.file?,
+        exclusions: keeping.exclusions,
+        writer: writer.map_err(Into::into),
+    })
 }
 
 /// Connects the writer for a private action. It stops when `stop` is triggered. `alertmanager` is the

@@ -20,7 +20,7 @@ use super::{
 use crate::{
     domain::{ObjectRef, Time},
     insight::{evidence::Evidence, incidents::SharedScan},
-    inventory::{Inventory, MonitoringUpdate, Supplement},
+    inventory::{Inventory, Keeping, MonitoringUpdate, Supplement},
     redbutton::{
         GitWay,
         command::{Assessment, Judgement},
@@ -143,6 +143,8 @@ pub(crate) enum Event {
     Totals(Box<Totals>),
     /// An update from Prometheus or Alertmanager.
     Monitoring(MonitoringUpdate),
+    /// The choice to keep the volumes of the cluster, at first and whenever it changes.
+    Keeping(Box<Keeping>),
     /// The result of [`Effect::Survey`] and the time it took.
     Scanned(Box<SharedScan>, Duration),
     /// A change of the port-forward with this ID.
@@ -203,6 +205,7 @@ impl Event {
             | Self::Reveal(..)
             | Self::Totals(_)
             | Self::Monitoring(_)
+            | Self::Keeping(_)
             | Self::Scanned(..) => false,
         }
     }

@@ -91,6 +91,7 @@ pub(super) fn on_event(app: &mut App, event: Event) -> Vec<Effect> {
             app.inventory.apply_monitoring(update);
             app.link_changed_alerts();
         }
+        Event::Keeping(keeping) => operation::keep::on_choice(app, *keeping),
         Event::Scanned(scan, took) => apply_scan(app, *scan, took),
         Reply::Forward(id, event) => forwards::on_event(app, id, event),
         Reply::ChangeRequested(arrival) => requests::on_arrival(app, *arrival),

@@ -18,3 +18,4 @@ pub(super) mod report;
 pub(super) mod run;
 pub(super) mod runbooks;
 pub(super) mod timeline;
+pub(super) mod volumes;

@@ -23,7 +23,7 @@ mod rules;
 mod score;
 mod storage_classes;
 mod suppress;
-mod wildcard;
+pub(super) mod wildcard;
 mod workload;
 
 use std::collections::BTreeMap;

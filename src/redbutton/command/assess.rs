@@ -80,7 +80,8 @@ impl Assessment {
 
     /// Whether the command is a push that reaches data, and [`Self::of_push`] may narrow that down.
     pub(crate) fn depends_on_git(&self, judgement: &Judgement) -> bool {
-        typed_push(judgement).is_some() && self.data().reaches_data()
+        let data = self.data();
+        typed_push(judgement).is_some() && (data.reaches_data() || data.all_pvcs().next().is_some())
     }
 
     /// Plans the syncs that a push causes, as for the push of a fix. It asks the remote and renders

@@ -5,10 +5,11 @@ use std::{io, path::PathBuf, time::Instant};
 
 use tracing::{Instrument, Span};
 
+use super::keeper::{self, FindKeeper, NotKept};
 use crate::{
     domain::{Time, redacted},
     journal::{EntryKind, InFlight, Journal, Record},
-    redbutton::{Outcome, gate::confirm::Authorization},
+    redbutton::{Outcome, Summary, UNKNOWN, gate::confirm::Authorization},
 };
 
 /// The reason why a confirmed change was not started.
@@ -16,6 +17,8 @@ use crate::{
 pub(crate) enum NotStarted {
     #[error("the journal cannot be written: {}: {source}", path.display())]
     Journal { path: PathBuf, source: io::Error },
+    #[error("{0}. This change counted on it")]
+    NotKept(#[from] NotKept),
 }
 
 impl NotStarted {
@@ -29,6 +32,7 @@ impl NotStarted {
 pub(crate) struct Executor {
     journal: Journal,
     user: String,
+    find_keeper: Option<FindKeeper>,
 }
 
 /// A change whose intent is in the journal, and whose outcome is not yet.
@@ -39,6 +43,7 @@ pub(crate) struct Running {
     span: Span,
     started: Instant,
     if_dropped: Option<&'static str>,
+    notice: Option<String>,
 }
 
 impl Executor {
@@ -46,6 +51,37 @@ impl Executor {
         Self {
             journal,
             user: user.into(),
+            find_keeper: None,
+        }
+    }
+
+    /// Has it keep the newly bound volumes before each change, where the user has chosen that.
+    pub(crate) fn keeping_volumes(self, find_keeper: FindKeeper) -> Self {
+        Self {
+            find_keeper: Some(find_keeper),
+            ..self
+        }
+    }
+
+    /// Keeps the volumes. A failure stops a change that relies on it, and is a notice for any other.
+    async fn keep_volumes(
+        &self,
+        change: &Summary,
+        intent: &Record,
+    ) -> Result<Option<String>, NotKept> {
+        let keeper = match &self.find_keeper {
+            Some(find) if keeper::precedes(change) => find(&change.context).await,
+            _ => None,
+        };
+        let kept = match keeper {
+            Some(keeper) => keeper.keep(change, &self.journal, intent).await,
+            None => Err(NotKept::Off),
+        };
+        match kept {
+            Err(err) if change.volumes.keeping.is_relied_on => Err(err),
+            Ok(()) | Err(NotKept::Off) => Ok(None),
+            Err(err @ NotKept::LeftAlone(_)) => Err(err),
+            Err(err) => Ok(Some(err.to_string())),
         }
     }
 
@@ -59,7 +95,11 @@ impl Executor {
         authorization: &Authorization,
     ) -> Result<Running, NotStarted> {
         let (summary, at) = (authorization.summary(), authorization.at());
-        let intent = authorization.intent(&self.user, &new_id(at), at);
+        let mut intent = authorization.intent(&self.user, &new_id(at), at);
+        let notice = self.keep_volumes(summary, &intent).await?;
+        intent
+            .plan
+            .extend(notice.iter().map(|notice| format!("{UNKNOWN}{notice}")));
         // At this level the span names the action in every line of the change, whatever the filter.
         let span = tracing::error_span!("change", action = summary.name);
         let begin = || span.in_scope(|| self.journal.begin(&intent));
@@ -74,6 +114,7 @@ impl Executor {
             span,
             started: Instant::now(),
             if_dropped: None,
+            notice,
         })
     }
 
@@ -98,6 +139,11 @@ impl Running {
         &self.intent
     }
 
+    /// What went wrong before it began, without stopping it.
+    pub(crate) fn notice(&self) -> Option<&str> {
+        self.notice.as_deref()
+    }
+
     /// Sets the result to journal if it is dropped. Without one, its intent stays open, and the next
     /// start finds out what happened.
     pub(crate) fn or_if_dropped(mut self, result: &'static str) -> Self {
@@ -107,7 +153,10 @@ impl Running {
 
     /// Makes the change and journals its outcome.
     pub(super) async fn complete(self, change: impl Future<Output = Outcome>) -> Outcome {
-        let outcome = change.instrument(self.span.clone()).await;
+        let mut outcome = change.instrument(self.span.clone()).await;
+        if let Some(notice) = &self.notice {
+            outcome.append(&format!("Before it, {notice}"));
+        }
         let result = outcome.describe();
         if matches!(outcome, Outcome::Failed(_) | Outcome::Unknown(_)) {
             let (id, targets) = (&self.intent.id, &self.intent.objects);

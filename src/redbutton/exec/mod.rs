@@ -5,6 +5,7 @@ pub(super) mod argocd;
 mod batch;
 pub(super) mod executor;
 mod http;
+pub(super) mod keeper;
 pub(super) mod kube;
 pub(super) mod operation;
 pub(super) mod proxmox;

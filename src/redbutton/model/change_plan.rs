@@ -2,7 +2,7 @@
 
 use std::ops::{Deref, DerefMut};
 
-use super::data_effect::DeletedPvc;
+use super::data_effect::{DeletedPvc, KeepingUse};
 use crate::redbutton::{Action, DataAtRisk, Plan};
 
 /// What the planner returns. The released [`Plan`] cannot gain fields, so this type extends it.
@@ -10,6 +10,21 @@ use crate::redbutton::{Action, DataAtRisk, Plan};
 pub(crate) struct ChangePlan {
     pub plan: Plan,
     volumes: Vec<DeletedPvc>,
+    /// The PVCs that it deletes or may delete, and that take neither typed text nor a confirmation.
+    spared: Vec<DeletedPvc>,
+    pub(in crate::redbutton) keeping: KeepingUse,
+    /// How certain the deletions are that the planner is adding.
+    pub(in crate::redbutton) certainty: Certainty,
+}
+
+/// How well it is known that a change deletes a PVC, best first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::redbutton) enum Certainty {
+    Known,
+    /// The change is planned, but this depends on manifests that were not read.
+    Possible,
+    /// The effect of a command cannot be computed.
+    WithinReach,
 }
 
 impl ChangePlan {
@@ -21,7 +36,7 @@ impl ChangePlan {
     pub(crate) fn map(self, change: impl FnOnce(Plan) -> Plan) -> Self {
         Self {
             plan: change(self.plan),
-            volumes: self.volumes,
+            ..self
         }
     }
 
@@ -35,10 +50,24 @@ impl ChangePlan {
         self.volumes.push(volume);
     }
 
+    /// Records a PVC that is temporary, or kept and only within reach.
+    pub(in crate::redbutton) fn add_spared(&mut self, volume: DeletedPvc) {
+        if self.spared.iter().all(|known| known.pvc != volume.pvc) {
+            self.spared.push(volume);
+        }
+    }
+
+    pub(in crate::redbutton) fn spared_pvcs(&self) -> impl Iterator<Item = &DeletedPvc> {
+        self.spared.iter()
+    }
+
     /// Adds the impact lines and the volumes of a change that this one causes.
     pub(in crate::redbutton) fn include(&mut self, caused: Self) {
         self.plan.impact.extend(caused.plan.impact);
         self.volumes.extend(caused.volumes);
+        self.spared.extend(caused.spared);
+        self.keeping.is_relied_on |= caused.keeping.is_relied_on;
+        self.keeping.would_help |= caused.keeping.would_help;
     }
 
     /// The PVCs that it deletes.
@@ -57,6 +86,9 @@ impl From<Plan> for ChangePlan {
         Self {
             plan,
             volumes: Vec::new(),
+            spared: Vec::new(),
+            keeping: KeepingUse::default(),
+            certainty: Certainty::Known,
         }
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::{
     domain::{Key, Text},
-    insight::backup::Coverage,
+    insight::backup::{BackupStatus, Coverage},
     redbutton::{ChangePlan, DataAtRisk, ImpactLevel, ImpactLine},
 };
 
@@ -19,6 +19,16 @@ pub(crate) struct DeletedPvc {
 }
 
 impl DeletedPvc {
+    /// Whether its data is deleted, and has no proven backup.
+    pub(crate) fn is_unsaved(&self) -> bool {
+        self.data == DataAtRisk::Lost && self.backup.status != BackupStatus::Proven
+    }
+
+    /// Whether its volume outlives it.
+    pub(crate) fn is_kept(&self) -> bool {
+        self.data == DataAtRisk::Stays
+    }
+
     fn describe_backup(&self) -> String {
         let backup = &self.backup;
         format!("{} ({})", backup.status.as_str(), backup.reason)
@@ -43,12 +53,23 @@ impl DeletedPvc {
     }
 }
 
+/// What the keeping of volumes means for a change.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct KeepingUse {
+    /// Whether it needs less because the gate keeps the volumes first. It must not be sent otherwise.
+    pub is_relied_on: bool,
+    /// Whether volumes are not kept, and keeping them would spare a PVC the override.
+    pub would_help: bool,
+}
+
 /// The volumes that a change deletes or may delete.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct DataEffect {
     pvcs: BTreeMap<Key, DeletedPvc>,
     /// What happens to data without a proven backup, including data that no known PVC holds.
     unsaved: DataAtRisk,
+    spared: Vec<DeletedPvc>,
+    pub keeping: KeepingUse,
 }
 
 impl DataEffect {
@@ -57,6 +78,8 @@ impl DataEffect {
         Self {
             pvcs: pvcs.map(|pvc| (pvc.pvc.clone(), pvc.clone())).collect(),
             unsaved: plan.unsaved,
+            spared: plan.spared_pvcs().cloned().collect(),
+            keeping: plan.keeping,
         }
     }
 
@@ -76,6 +99,11 @@ impl DataEffect {
     /// What happens to data without a proven backup.
     pub(in crate::redbutton) const fn unsaved(&self) -> DataAtRisk {
         self.unsaved
+    }
+
+    /// Like [`Self::pvcs`], followed by those that are temporary, or kept and only within reach.
+    pub(crate) fn all_pvcs(&self) -> impl Iterator<Item = &DeletedPvc> {
+        self.pvcs().chain(&self.spared)
     }
 
     pub(crate) fn needs_override(&self) -> bool {
@@ -139,7 +167,7 @@ impl DataChanged {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{insight::backup::BackupStatus, redbutton::Action};
+    use crate::redbutton::Action;
 
     fn deleting(names: &[&str]) -> ChangePlan {
         let mut plan = ChangePlan::new(Action::DeleteClaim, String::new());

@@ -31,6 +31,17 @@ impl WaitResult {
         Self::Failed(format!("nothing was done: {reason}"))
     }
 
+    /// Appends a sentence to its message.
+    pub(in crate::redbutton) fn followed_by(mut self, sentence: &str) -> Self {
+        let (Self::Reached(message)
+        | Self::Blocked(message)
+        | Self::Stopped(message)
+        | Self::Unknown(message)
+        | Self::Failed(message)) = &mut self;
+        *message = with_sentence(message, sentence);
+        self
+    }
+
     /// The result of a request without a response, with the state that was read afterwards.
     pub(in crate::redbutton) fn lost(err: impl Display, state: &str) -> Self {
         Self::Unknown(with_state(&format!("the response was lost ({err})"), state))
@@ -63,6 +74,16 @@ pub enum Outcome {
 }
 
 impl Outcome {
+    /// Appends a sentence to its message.
+    pub(in crate::redbutton) fn append(&mut self, sentence: &str) {
+        let (Self::Done(message)
+        | Self::Failed(message)
+        | Self::Waiting(message)
+        | Self::Unknown(message)
+        | Self::Stopped(message)) = self;
+        *message = with_sentence(message, sentence);
+    }
+
     /// Describes the outcome for the screen and the journal.
     #[must_use]
     pub fn describe(&self) -> String {

@@ -1,7 +1,7 @@
 //! The definition of each private action.
 
 use super::{
-    backup, install_plan, silence,
+    backup, install_plan, keep, silence,
     step::{Inputs, Ways},
     undo,
 };
@@ -67,12 +67,39 @@ impl Operation {
         ways: install_plan::ways,
     };
 
+    pub(crate) const KEEP_VOLUMES: &'static Self = &Self {
+        name: "volume.keep",
+        label: "keep all volumes",
+        built_in_tier: Tier::Disrupt,
+        kinds: &["PersistentVolumeClaim", "PersistentVolume"],
+        ways: keep::start::ways,
+    };
+
+    pub(crate) const UNKEEP_VOLUMES: &'static Self = &Self {
+        name: "volume.unkeep",
+        label: "stop keeping volumes",
+        built_in_tier: Tier::Disrupt,
+        kinds: &["PersistentVolume"],
+        ways: keep::stop::ways,
+    };
+
+    pub(crate) const FREE_VOLUME: &'static Self = &Self {
+        name: "volume.free",
+        label: "free the volume",
+        built_in_tier: Tier::Catastrophe,
+        kinds: &["PersistentVolume"],
+        ways: keep::free::ways,
+    };
+
     pub(in crate::redbutton) const ALL: &'static [&'static Self] = &[
         Self::BACK_UP_PVC,
         Self::BACK_UP_GUEST,
         Self::UNDO_ROLLOUT,
         Self::APPROVE_INSTALL_PLAN,
         Self::SILENCE,
+        Self::FREE_VOLUME,
+        Self::KEEP_VOLUMES,
+        Self::UNKEEP_VOLUMES,
     ];
 
     /// The operations that all of these objects offer.

@@ -5,6 +5,7 @@
 pub(crate) mod backup;
 mod catalog;
 mod install_plan;
+pub(crate) mod keep;
 mod plan;
 pub(crate) mod silence;
 pub(super) mod step;

@@ -108,7 +108,8 @@ impl OperationPlan {
             .filter(|object| self.targets.iter().all(|target| target.object != **object))
             .map(ObjectRef::short)
             .collect();
-        if !left_out.is_empty() {
+        // an operation on the whole cluster has none of them as its target
+        if !left_out.is_empty() && left_out.len() < objects.len() {
             let text = format!("not possible for {}", join_truncated(&left_out, 3));
             let line = ImpactLine::new(ImpactLevel::Caution, text);
             self.impact.insert(0, line);

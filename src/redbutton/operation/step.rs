@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::{Rollback, silence::SilenceDraft};
 use crate::{
-    domain::{Alert, Kind, Matchers, Text, Time},
+    domain::{Alert, Kind, Matchers, Profile, Text, Time},
     inventory::Inventory,
     redbutton::{
         DataAtRisk, DryRun, ImpactLine, Target, exec::kube::session::Session,
@@ -19,6 +19,8 @@ use crate::{
 /// What an operation is planned from.
 pub(crate) struct Inputs<'a> {
     pub inventory: &'a Inventory,
+    pub profile: &'a Profile,
+    pub now: Time,
     /// The namespaces that the user is about to delete.
     pub deleted_namespaces: &'a [Text],
     /// The silence that the user has drafted, and the time at which it starts.

@@ -14,7 +14,7 @@ use crate::{
         DataAtRisk, ImpactLevel, ImpactLine, Refusal, Target, describe_sources,
         exec::kube::{readiness::rolled_out, status},
         model::target::target,
-        planner::impact::gitops,
+        planner::impact::{gitops, kept},
     },
     text::shell_word,
 };
@@ -187,6 +187,7 @@ fn impact(
         let text = "a StatefulSet may wait for a pod that is not ready: delete that pod afterwards";
         lines.push(ImpactLine::new(Caution, text));
     }
+    lines.extend(kept::of_rollout(inventory, workload));
     let text = "ConfigMaps, Secrets and the data on volumes are not rolled back";
     lines.push(ImpactLine::new(Plain, text));
     lines

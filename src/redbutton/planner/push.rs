@@ -6,7 +6,10 @@ use serde_json::Value;
 
 use super::{
     build,
-    impact::reach::{Extent, plan_reach},
+    impact::{
+        kept,
+        reach::{Extent, plan_reach},
+    },
 };
 use crate::{
     domain::{
@@ -102,8 +105,8 @@ impl<'a> PushPlanner<'a> {
         if reach.deletes_data() {
             self.plan.raise_tier(Tier::Destroy);
             self.add_target(set, reach.unsaved);
-            self.plan.include(reach);
         }
+        self.plan.include(reach);
     }
 
     fn may_prune_unlisted(&mut self) {
@@ -118,7 +121,14 @@ impl<'a> PushPlanner<'a> {
         let text = format!("what app {} deploys: {reason}", app.meta.name());
         self.plan.add_impact(ImpactLevel::Unknown, text);
         if app.resources.is_empty() && !app.history.is_empty() && app.sync == SyncStatus::Unknown {
-            self.add_unchecked(app.reference(), "Argo CD lists none of its resources");
+            let reason = "Argo CD lists none of its resources";
+            if app.deploys_beside_itself() && self.inventory.keeps_volumes() {
+                kept::of_unlisted(&mut self.plan, self.inventory, reason);
+                self.plan.raise_tier(Tier::Destroy);
+                self.add_target(app.reference(), DataAtRisk::Nothing);
+            } else {
+                self.add_unchecked(app.reference(), reason);
+            }
         }
         if prune {
             self.may_prune_unlisted();

@@ -12,7 +12,7 @@ use super::{MONITORING_TIMEOUT, Snapshot, connect, from_dump};
 use crate::{
     domain::{LogBook, Time},
     inventory::{Inventory, Update},
-    runtime::{backends, context::Ctx, exit::Exit, initial_sync, monitoring},
+    runtime::{backends, context::Ctx, exit::Exit, initial_sync, keeping, monitoring},
     sources::{
         config_data::SecretAccess,
         kube::{KubeReader, KubeSource, ListSource},
@@ -92,7 +92,7 @@ async fn follow(
     mut updates: mpsc::Receiver<Update>,
     publisher: watch::Sender<Option<Inventory>>,
 ) {
-    let mut inventory = initial_sync::receive(&mut updates, &ctx.config).await;
+    let mut inventory = initial_sync::receive(&mut updates, &ctx).await;
     if !initial_sync::is_kube_unavailable(&inventory)
         || monitoring::is_any_configured(&ctx, reader.context())
     {
@@ -104,6 +104,7 @@ async fn follow(
             inventory.apply_monitoring(update);
         }
     }
+    let mut choice = inventory.keeping().clone();
     publisher.send_replace(Some(inventory));
     let (tx, mut polled) = mpsc::channel(16);
     let poll = async {
@@ -120,7 +121,13 @@ async fn follow(
             }
         }
     };
-    tokio::join!(poll, apply);
+    let follow_choice = async {
+        loop {
+            choice = keeping::changed(&choice).await;
+            change(&publisher, |all| all.set_keeping(choice.clone()));
+        }
+    };
+    tokio::join!(poll, apply, follow_choice);
 }
 
 fn change(publisher: &watch::Sender<Option<Inventory>>, apply: impl FnOnce(&mut Inventory)) {

@@ -4,6 +4,7 @@ pub(super) mod argocd;
 pub(super) mod content;
 mod format;
 mod incidents;
+mod keeping;
 mod layout;
 mod nodes;
 mod proxmox;

@@ -44,6 +44,7 @@ pub(super) fn pane(app: &App, width: u16, limit: usize) -> Pane {
                 .map(|class| class_line(app, class, &columns, width)),
         );
         lines.extend(backups(app, width));
+        lines.extend(super::keeping::line(app, width));
         lines.extend(stuck(app).map(|claim| stuck_line(app, claim, width)));
         let forecasts = listed_forecasts(app);
         lines.extend(forecasts.iter().map(|one| forecast_line(app, one, width)));

@@ -4,6 +4,7 @@ mod backends;
 mod checklist;
 mod kinds;
 mod monitoring;
+mod volumes;
 
 use crate::runtime::{
     context::Ctx, exit::Exit, journal, runbooks, snapshot::gather_with_monitoring,
@@ -20,6 +21,7 @@ pub async fn run(ctx: &Ctx) -> Exit {
             backends::check(ctx, &snapshot.inventory, &mut checklist);
             monitoring::check(ctx, &snapshot.inventory, &mut checklist);
             kinds::check(&snapshot.inventory, &mut checklist);
+            volumes::check(&snapshot.inventory, &mut checklist);
         }
         Err(exit) => checklist.fail(
             exit,

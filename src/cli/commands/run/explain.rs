@@ -34,6 +34,8 @@ pub(super) struct Impact {
     /// Whether the command needs a confirmation, whatever the approved list says.
     #[serde(skip)]
     pub is_asked: bool,
+    #[serde(skip)]
+    offers_keeping: bool,
 }
 
 /// A PVC that the command would or may delete.
@@ -42,6 +44,8 @@ struct Volume {
     pvc: String,
     backup: BackupStatus,
     why: String,
+    /// Whether its volume outlives it.
+    kept: bool,
 }
 
 #[derive(Serialize)]
@@ -116,16 +120,18 @@ impl Impact {
         };
         lines.extend(note);
         let (data, needs) = (assessment.data(), assessment.needs(judgement));
-        let volumes = data.pvcs().map(|deleted| Volume {
+        let volumes = data.all_pvcs().map(|deleted| Volume {
             pvc: deleted.pvc.to_string(),
             backup: deleted.backup.status,
             why: deleted.backup.reason.clone(),
+            kept: deleted.is_kept(),
         });
         Self {
             lines,
             override_required: needs.is_override,
             volumes: volumes.collect(),
             is_asked: needs.confirmation,
+            offers_keeping: data.keeping.would_help,
         }
     }
 }
@@ -156,5 +162,8 @@ pub(super) fn print_text(judgement: &Judgement, impact: Option<&Impact>) {
     }
     if impact.override_required {
         say!("Confirming needs the typed override: not all data has a proven backup.");
+    }
+    if impact.offers_keeping {
+        say!("Instead: {}.", crate::cli::confirm::KEEP_FIRST);
     }
 }

@@ -213,6 +213,9 @@ async fn execute(ctx: &Ctx, kubeconfig: Option<&KubeconfigRef>, cleared: Cleared
             return Exit::Unreadable;
         }
     };
+    if let Some(notice) = running.notice() {
+        complain!("redbutton: {}", clean(notice));
+    }
     let status = match terminal_use(line) {
         Some(_) => run_attached(&mut command).await,
         None => async { Process::spawn(&mut command)?.wait().await }.await,

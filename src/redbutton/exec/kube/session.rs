@@ -160,6 +160,12 @@ impl<'a> Session<'a> {
         }
     }
 
+    /// The journal and the context of the confirmed change. A dry run has none.
+    pub(in crate::redbutton) fn journal(&self) -> Option<(&Journal, &str)> {
+        let (journal, intent) = self.confirmed?;
+        Some((journal, &intent.context))
+    }
+
     /// Journals a note about an object, under the ID of the change. A dry run journals nothing.
     pub(in crate::redbutton) fn note(
         &self,

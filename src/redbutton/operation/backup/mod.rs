@@ -55,9 +55,7 @@ impl MissingBackups {
         pvcs: impl Iterator<Item = &'a DeletedPvc>,
         deleted_namespaces: Vec<Text>,
     ) -> Option<Self> {
-        let unsaved = pvcs.filter(|pvc| {
-            pvc.data > DataAtRisk::Nothing && pvc.backup.status != BackupStatus::Proven
-        });
+        let unsaved = pvcs.filter(|pvc| pvc.is_unsaved());
         let objects: Vec<ObjectRef> = unsaved.map(|pvc| Kind::Claim.at(&pvc.pvc)).collect();
         (!objects.is_empty()).then_some(Self {
             operation: Operation::BACK_UP_PVC,

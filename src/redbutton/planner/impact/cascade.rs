@@ -5,7 +5,7 @@ use super::{
     definition,
     endpoints::lost_endpoints,
     format::{names, singular_or_plural},
-    last_copy,
+    kept, last_copy,
     ownership::{CRD, Cause, Deletion, root_of},
     pvc::{self, of_data},
     references, vm,
@@ -182,7 +182,10 @@ fn of_root(plan: &mut ChangePlan, cx: &ImpactContext<'_>, root: &ObjectRef) {
     };
     match (are_pvcs_read(inventory, namespace), holds_data) {
         (true, _) => {}
-        (false, true) => of_unread(plan, "PVCs were not read, or their list is out of date"),
+        (false, true) => {
+            let reason = "PVCs were not read, or their list is out of date";
+            kept::of_unlisted(plan, inventory, reason);
+        }
         (false, false) => plan.add_impact(
             ImpactLevel::Unknown,
             "whether it owns PVCs: they were not read",
@@ -216,6 +219,9 @@ fn of_remote_app(plan: &mut ChangePlan, app: &App) {
 }
 
 fn of_pvc(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pvc: &Claim, cause: &Cause) {
+    if !pvc.volume.is_empty() && kept::of_spared(plan, cx, pvc) {
+        return;
+    }
     let key = &pvc.meta.key;
     if let Some(owner) = &cause.unread_owner {
         let text = format!(

@@ -9,6 +9,7 @@ mod definition;
 mod endpoints;
 mod format;
 pub(in crate::redbutton) mod gitops;
+pub(in crate::redbutton) mod kept;
 pub(super) mod last_copy;
 mod node;
 pub(in crate::redbutton) mod ownership;

@@ -178,6 +178,6 @@ pub(super) fn ephemeral_pvcs(pod: &Pod) -> Option<ImpactLine> {
         "its ephemeral PVC {} is deleted with it",
         "its ephemeral PVCs {} are deleted with it",
     );
-    let fact = ImpactLine::new(ImpactLevel::Loss, text).with_plural("lose their ephemeral PVCs");
+    let fact = ImpactLine::new(ImpactLevel::Caution, text).with_plural("lose their ephemeral PVCs");
     (!names.is_empty()).then_some(fact)
 }

@@ -4,6 +4,7 @@ use super::{
     backup::{of_backup, of_unbound, prefix, push},
     context::ImpactContext,
     format::names,
+    kept,
 };
 use crate::{
     domain::{Claim, Kind, PodSpec, Quantity, Volume, VolumeSource, WorkloadKind, counted},
@@ -29,41 +30,36 @@ pub(super) fn of_data(plan: &mut ChangePlan, cx: &ImpactContext<'_>, claim: &Cla
     if claim.volume.is_empty() {
         return of_unbound(plan, claim);
     }
-    let volume = cx.inventory.volumes.find("", &claim.volume);
-    let reclaim = volume.map_or("", |volume| &volume.reclaim);
+    if kept::of_spared(plan, cx, claim) || kept::of_left_alone(plan, cx, claim) {
+        return;
+    }
     let (prefix, size, used) = (
         prefix(plan.verb, claim),
         claim.capacity.bytes(),
         used(plan, cx, claim),
     );
     let data = format!("{prefix}{size}{used} on {}", claim.volume);
-    let (weight, text, several, unsaved) = match reclaim {
-        "Retain" => (
-            ImpactLevel::Plain,
-            format!(
-                "{data} stay (reclaim policy Retain), but a new PVC does not bind to them by itself"
-            ),
-            "leave their data in the storage (reclaim policy Retain)",
-            DataAtRisk::Stays,
-        ),
-        "" => (
-            ImpactLevel::Unknown,
-            format!("{data} may be deleted: the reclaim policy could not be read"),
-            "may lose their data: the reclaim policies could not be read",
-            DataAtRisk::Lost,
-        ),
-        _ => {
+    let (weight, text, several) = match cx.inventory.volumes.find("", &claim.volume) {
+        Some(pv) if kept::will_be_kept(plan, cx.inventory, pv) => {
+            return kept::of_kept(plan, cx, claim, &data);
+        }
+        Some(pv) if !pv.reclaim.is_empty() => {
             plan.raise_tier(Tier::Catastrophe);
             (
                 ImpactLevel::Loss,
-                format!("{data} are deleted (reclaim policy {reclaim})"),
+                format!("{data} are deleted (reclaim policy {})", pv.reclaim),
                 "lose their data (reclaim policy Delete)",
-                DataAtRisk::Lost,
             )
         }
+        _ => (
+            ImpactLevel::Unknown,
+            format!("{data} may be deleted: the reclaim policy could not be read"),
+            "may lose their data: the reclaim policies could not be read",
+        ),
     };
     push(plan, ImpactLine::new(weight, text), several);
-    of_backup(plan, cx, claim, unsaved);
+    of_backup(plan, cx, claim, DataAtRisk::Lost);
+    kept::offer_for(plan, cx.inventory, claim);
 }
 
 /// Adds the pods that use the PVC. Finished pods block its deletion too.
@@ -270,14 +266,16 @@ pub(super) fn of_volume(plan: &mut ChangePlan, cx: &ImpactContext<'_>, volume: &
     }
     let size = volume.capacity.bytes();
     let is_deleted = !matches!(plan.verb, Action::RemoveFinalizers(_));
+    let is_kept = kept::will_be_kept(plan, cx.inventory, volume);
     if !is_deleted {
         let text = format!("{size} may stay in the storage, with nothing referring to them");
         plan.add_impact(ImpactLevel::Loss, text);
-    } else if &*volume.reclaim == "Retain" {
+    } else if is_kept {
         plan.add_impact(
             ImpactLevel::Plain,
             format!("{size} in the storage stay (reclaim policy Retain); only the PV is deleted"),
         );
+        kept::of_manifest(plan, cx.inventory);
     } else {
         plan.add_impact(
             ImpactLevel::Loss,
@@ -306,11 +304,12 @@ pub(super) fn of_volume(plan: &mut ChangePlan, cx: &ImpactContext<'_>, volume: &
             };
             plan.add_impact(ImpactLevel::Caution, text);
             users(plan, cx, claim);
-            if &*volume.reclaim != "Retain" {
+            if !is_kept {
                 of_backup(plan, cx, claim, DataAtRisk::Lost);
+                kept::offer_for(plan, cx.inventory, claim);
             }
         }
-        None if &*volume.reclaim == "Retain" => {
+        None if is_kept => {
             plan.add_impact(
                 ImpactLevel::Plain,
                 format!("its PVC {key} no longer exists"),

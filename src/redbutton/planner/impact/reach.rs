@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 
 use super::{
     argocd,
-    backup::of_backup,
     cascade::{self, are_pvcs_read},
     context::ImpactContext,
     format::names,
+    kept,
     ownership::Deletion,
 };
 use crate::{
@@ -18,7 +18,7 @@ use crate::{
     },
     insight::backup::{self, Backups},
     inventory::Inventory,
-    redbutton::{Action, ChangePlan, DataAtRisk, ImpactLevel},
+    redbutton::{Action, ChangePlan, DataAtRisk, ImpactLevel, model::change_plan::Certainty},
 };
 
 pub(in crate::redbutton) const APP_SET: &str = "ApplicationSet";
@@ -65,6 +65,7 @@ pub(in crate::redbutton) fn plan_reach(
     now: Time,
 ) -> ChangePlan {
     let mut out = ChangePlan::new(Action::Delete { alone: false }, String::new());
+    out.certainty = Certainty::WithinReach;
     let cx = &ImpactContext {
         inventory,
         profile,
@@ -76,6 +77,7 @@ pub(in crate::redbutton) fn plan_reach(
     for (extent, arguments) in extents {
         of_extent(&mut out, cx, extent, arguments);
     }
+    kept::name_spared(&mut out);
     out.sort();
     out
 }
@@ -97,7 +99,11 @@ fn of_extent(plan: &mut ChangePlan, cx: &ImpactContext<'_>, extent: &Extent, arg
         }
         Extent::Dependents(object) => of_dependents(plan, cx, object),
         Extent::Anything => of_anything(plan, cx),
-        Extent::ReclaimPolicy => of_reclaim_policy(plan, cx, arguments),
+        Extent::ReclaimPolicy => {
+            of_reclaim_policy(plan, cx, arguments);
+            let pvs = named_or_all(cx.inventory.volumes.iter(), |pv| &pv.meta, arguments);
+            kept::of_retain_removed(plan, cx, &pvs);
+        }
         Extent::Backups => of_backups(plan, cx, arguments),
     }
 }
@@ -126,11 +132,12 @@ fn of_pvcs(
     is_reached: impl Fn(&Claim) -> bool,
 ) {
     if !are_pvcs_read(cx.inventory, namespace.unwrap_or_default()) {
-        cascade::of_unread(plan, "PVCs were not read, or their list is out of date");
+        let reason = "PVCs were not read, or their list is out of date";
+        kept::of_unlisted(plan, cx.inventory, reason);
     }
     let pvcs = cx.inventory.claims.iter().map(|pvc| &**pvc);
     let pvcs: Vec<&Claim> = pvcs
-        .filter(|pvc| !pvc.volume.is_empty() && is_reached(pvc))
+        .filter(|pvc| !pvc.volume.is_empty() && is_reached(pvc) && !kept::of_spared(plan, cx, pvc))
         .collect();
     if pvcs.is_empty() {
         return;
@@ -143,7 +150,7 @@ fn of_pvcs(
     );
     plan.add_impact(ImpactLevel::Loss, text);
     for pvc in pvcs {
-        of_backup(plan, cx, pvc, DataAtRisk::Lost);
+        kept::of_reached(plan, cx, pvc);
     }
 }
 
@@ -255,7 +262,12 @@ fn of_dependents(plan: &mut ChangePlan, cx: &ImpactContext<'_>, object: &ObjectR
 
 fn of_anything(plan: &mut ChangePlan, cx: &ImpactContext<'_>) {
     of_pvcs(plan, cx, None, |_| true);
-    of_reclaim_policy(plan, cx, &[]);
+    // every deleted PVC leaves a Released PV then, which would have any such command need the override
+    if cx.inventory.keeps_volumes() {
+        plan.keeping.is_relied_on = true;
+    } else {
+        of_reclaim_policy(plan, cx, &[]);
+    }
     of_any_app(plan, cx, |app| !app.deploys_beside_itself());
     if plan.deletes_data() {
         let text = "which objects it changes: its manifests cannot be read here";
@@ -270,7 +282,7 @@ fn of_stateful_sets(
     arguments: &[String],
 ) {
     if !cx.inventory.is_listed(Kind::StatefulSet.as_str()) {
-        return cascade::of_unread(plan, "StatefulSets were not read");
+        return kept::of_unlisted(plan, cx.inventory, "StatefulSets were not read");
     }
     let sets = cx.inventory.workloads(WorkloadKind::StatefulSet).iter();
     let mut sets = named_or_all(sets, |set| &set.meta, arguments);

@@ -11,7 +11,7 @@ use super::{
 use crate::{
     domain::{Conditions, CronJob, Freshness, Job, Kind, Workload, counted},
     insight::capacity,
-    redbutton::{Action, ChangePlan, DataAtRisk, ImpactLevel, ImpactLine},
+    redbutton::{Action, ChangePlan, ImpactLevel, ImpactLine},
 };
 
 /// Adds the impact on a workload.
@@ -120,7 +120,7 @@ fn of_claims(plan: &mut ChangePlan, cx: &ImpactContext<'_>, set: &Workload, repl
     let text = "the pods with the highest ordinals are removed, and their PVCs are deleted (whenScaled: Delete)";
     plan.add_impact(ImpactLevel::Loss, text);
     if !cx.require_kind(plan, Kind::Claim, "PVCs") {
-        plan.require_override(DataAtRisk::Lost);
+        super::kept::of_unlisted(plan, cx.inventory, "PVCs were not read");
     }
     let (before, after) = (
         set.ordinals(set.desired.max(set.current)),

@@ -8,7 +8,7 @@ pub(super) mod view;
 use crossterm::event::{KeyCode, KeyEvent};
 
 use super::{
-    operation::{self, backup, state::Detour},
+    operation::{self, backup, keep, state::Detour},
     start::{ask_reason, is_glass_key, start_dry_run},
     state::{Modal, PendingAction},
 };
@@ -174,6 +174,10 @@ pub(super) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<ConfirmDialog>) 
         && let Some(missing) = backup::missing(app, &dialog.change)
     {
         backup::leave(app, dialog.change.into_work(), missing);
+        return Vec::new();
+    }
+    if keep::is_key(key, &dialog.change) {
+        keep::leave(app, dialog.change.into_work());
         return Vec::new();
     }
     let needs_typed_text = dialog.needs_typed_text();

@@ -15,7 +15,11 @@ use crate::{
     redbutton::{AffectedObject, DryRun, ImpactLevel, ImpactLine, Summary, Target, Work},
     text::{clean, fit, pad, width},
     tui::{
-        app::App, keymap::action::Act, masked_frame::as_typed, modal::operation::backup, requests,
+        app::App,
+        keymap::action::Act,
+        masked_frame::as_typed,
+        modal::operation::{backup, keep},
+        requests,
         theme::Theme,
     },
 };
@@ -202,6 +206,9 @@ fn controls(app: &App, dialog: &ConfirmDialog, room: usize) -> Vec<Line<'static>
     let mut buttons = dialog::buttons(theme, answer.proceed);
     if backup::missing(app, &dialog.change).is_some() {
         buttons.spans.extend(backup::hint(theme));
+    }
+    if keep::is_offered(&dialog.change) {
+        buttons.spans.extend(keep::hint(theme));
     }
     lines.push(buttons);
     lines

@@ -55,15 +55,11 @@ pub(in crate::tui::modal) fn missing(app: &App, change: &Change) -> Option<Missi
 
 /// Leaves a change to offer the backups that it lacks.
 pub(in crate::tui::modal) fn leave(app: &mut App, work: Work, missing: MissingBackups) {
-    let change = match work {
-        Work::Action(plan) => {
-            let objects = plan.targets.iter().map(|target| target.object.clone());
-            LeftChange::Action(plan.verb, objects.collect(), plan.apps.resources.clone())
-        }
-        Work::Command(command) => LeftChange::Command(command.judgement.line),
-        Work::Operation(_) | Work::Git(_) => return,
+    let Some(change) = LeftChange::of(work) else {
+        return;
     };
     let (operation, objects) = (missing.operation, missing.objects.clone());
+    let missing = Some(missing);
     offer(app, operation, &objects, Some(Detour { change, missing }));
 }
 
@@ -109,7 +105,7 @@ pub(super) fn on_ended(app: &mut App, id: u64, outcome: &Result<Outcome, String>
     await_proof(app)
 }
 
-/// Returns to the change if the inventory now proves its backups.
+/// Returns to the change if the inventory now proves its backups, or that volumes are kept.
 pub(crate) fn await_proof(app: &mut App) -> Vec<Effect> {
     let Some(Modal::Operation(dialog)) = &mut app.modal else {
         return Vec::new();
@@ -117,8 +113,14 @@ pub(crate) fn await_proof(app: &mut App) -> Vec<Effect> {
     let (&Stage::Proving(ended, _), Some(detour)) = (&dialog.stage, &dialog.detour) else {
         return Vec::new();
     };
-    let missing = &detour.missing;
-    if let Some(reason) = missing.first_unproven(&app.inventory, &app.profile, app.now) {
+    let unproven = match &detour.missing {
+        Some(missing) => missing.first_unproven(&app.inventory, &app.profile, app.now),
+        None => {
+            let is_on = app.inventory.keeps_volumes();
+            (!is_on).then(|| "the console has not seen the choice".to_owned())
+        }
+    };
+    if let Some(reason) = unproven {
         dialog.stage = if app.now.duration_since(ended).as_secs() < PROOF_SECONDS {
             Stage::Proving(ended, reason)
         } else {

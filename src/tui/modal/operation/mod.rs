@@ -1,6 +1,7 @@
 //! The dialogs of every private action: the choice of a way, and the wait for its dry run.
 
 pub(crate) mod backup;
+pub(crate) mod keep;
 pub(crate) mod protocol;
 pub(super) mod silence;
 pub(crate) mod state;
@@ -65,9 +66,12 @@ fn offers(
     objects: &[ObjectRef],
     detour: Option<&Detour>,
 ) -> Offers {
+    let missing = detour.and_then(|detour| detour.missing.as_ref());
     let inputs = Inputs {
         inventory: &app.inventory,
-        deleted_namespaces: detour.map_or(&[], |detour| &detour.missing.deleted_namespaces),
+        profile: &app.profile,
+        now: app.now,
+        deleted_namespaces: missing.map_or(&[], |missing| &missing.deleted_namespaces),
         silence: None,
     };
     operation.offers(&inputs, objects, &app.rules)
@@ -121,7 +125,7 @@ pub(super) fn key(app: &mut App, key: KeyEvent, dialog: OperationDialog) -> Vec<
     let OperationDialog { stage, detour } = dialog;
     match (stage, key.code) {
         (Stage::Running(_) | Stage::Proving(..), KeyCode::Esc) => {
-            app.notify("no longer waiting: nothing was deleted, and the backup is not undone");
+            app.notify("no longer waiting: nothing was deleted, and what was started continues");
         }
         (Stage::Failed(_), KeyCode::Esc) => app.notify("nothing was deleted"),
         (_, KeyCode::Esc) => return cancel(app, detour),
@@ -175,8 +179,10 @@ pub(super) fn execute(app: &mut App, confirmed: Authorized<OperationPlan>, detou
     app.tray.begin_titled(id, title, app.now);
     if let Some(mut detour) = detour {
         // the way may not be possible for all of them
-        let targets = plan.targets().iter();
-        detour.missing.objects = targets.map(|target| target.object.clone()).collect();
+        if let Some(missing) = &mut detour.missing {
+            let targets = plan.targets().iter();
+            missing.objects = targets.map(|target| target.object.clone()).collect();
+        }
         show(app, Stage::Running(id), Some(detour));
     }
     let who = app.inventory.identity.user.to_string();

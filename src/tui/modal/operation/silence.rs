@@ -88,6 +88,8 @@ pub(super) fn key(app: &mut App, key: KeyEvent, mut form: SilenceForm) {
         KeyCode::Enter => {
             let inputs = Inputs {
                 inventory: &app.inventory,
+                profile: &app.profile,
+                now: app.now,
                 deleted_namespaces: &[],
                 silence: Some((&form.draft, app.now)),
             };

@@ -4,7 +4,7 @@ use super::silence::SilenceForm;
 use crate::{
     domain::{AppResource, ObjectRef, Time},
     redbutton::{
-        Action,
+        Action, Work,
         operation::{Offers, Operation, OperationPlan, Rollback, backup::MissingBackups},
     },
 };
@@ -75,14 +75,33 @@ impl Entry<'_> {
     }
 }
 
-/// A change that was left to make the backups that it lacks.
+/// A change that was left to make the backups that it lacks, or to keep its volumes.
 pub(crate) struct Detour {
     pub(in crate::tui::modal) change: LeftChange,
-    pub(super) missing: MissingBackups,
+    /// `None` if it was left to keep the volumes.
+    pub(super) missing: Option<MissingBackups>,
 }
 
 /// What is needed to plan a change again.
 pub(in crate::tui::modal) enum LeftChange {
     Action(Action, Vec<ObjectRef>, Vec<AppResource>),
     Command(String),
+}
+
+impl LeftChange {
+    /// A push is planned again from its fix, which stays open.
+    pub(super) fn of(work: Work) -> Option<Self> {
+        match work {
+            Work::Action(plan) => {
+                let objects = plan.targets.iter().map(|target| target.object.clone());
+                Some(Self::Action(
+                    plan.verb,
+                    objects.collect(),
+                    plan.apps.resources.clone(),
+                ))
+            }
+            Work::Command(command) => Some(Self::Command(command.judgement.line)),
+            Work::Operation(_) | Work::Git(_) => None,
+        }
+    }
 }

@@ -20,8 +20,19 @@ pub(in crate::tui::modal) fn lines(
     room: usize,
     height: usize,
 ) -> (String, Vec<Line<'static>>) {
-    const RETURNS: &str =
-        "Once the backup is proven, the change is planned again for you to confirm.";
+    let detour = dialog.detour.as_ref();
+    let (waiting, failed, returns) = match detour.is_some_and(|detour| detour.missing.is_none()) {
+        true => (
+            "keeping the volumes",
+            "the volumes were not kept",
+            "Once the volumes are kept, the change is planned again for you to confirm.",
+        ),
+        false => (
+            "waiting for the backup",
+            "the backup did not succeed",
+            "Once the backup is proven, the change is planned again for you to confirm.",
+        ),
+    };
     let theme = &app.theme;
     let (title, state, style, note) = match &dialog.stage {
         Stage::Choosing(choice) => return (choice.operation.label.into(), ways(app, choice, room)),
@@ -33,14 +44,14 @@ pub(in crate::tui::modal) fn lines(
         Stage::Running(id) => {
             let progress = app.tray.progress_of(*id).filter(|text| !text.is_empty());
             let state = format!("◌ {}", progress.unwrap_or("requested"));
-            ("waiting for the backup", state, theme.text(), RETURNS)
+            (waiting, state, theme.text(), returns)
         }
         Stage::Proving(_, reason) => {
             let state = format!("◌ it has ended, and is not proven yet: {reason}");
-            ("waiting for the backup", state, theme.text(), RETURNS)
+            (waiting, state, theme.text(), returns)
         }
         Stage::Failed(reason) => {
-            let (title, note) = ("the backup did not succeed", "Nothing was deleted.");
+            let (title, note) = (failed, "Nothing was deleted.");
             (title, format!("✖ {reason}"), theme.broken(), note)
         }
     };

@@ -4,12 +4,16 @@ use crate::{
     domain::{App, AppResource, AppVia, Kind, Object, ObjectRef, SyncStatus},
     redbutton::{
         ChangePlan, DataAtRisk, ImpactLevel, Tier,
-        model::app_preview::{SYNC_OPTIONS, lists_option},
+        model::{
+            app_preview::{SYNC_OPTIONS, lists_option},
+            change_plan::Certainty,
+        },
         planner::{
             argocd::names,
             impact::{
                 cascade,
                 context::ImpactContext,
+                kept,
                 ownership::{CRD, deletes_resources},
             },
         },
@@ -38,14 +42,18 @@ pub(super) fn of_listed(
     };
     plan.add_impact(ImpactLevel::Loss, text);
     of_resources(plan, cx, app, deleted.iter().copied());
-    of_unlisted(plan, app);
+    of_unlisted(plan, cx, app);
 }
 
 /// An application that cannot be compared may list nothing, while Argo CD still deletes what it tracks.
-pub(super) fn of_unlisted(plan: &mut ChangePlan, app: &App) {
+pub(super) fn of_unlisted(plan: &mut ChangePlan, cx: &ImpactContext<'_>, app: &App) {
     if app.resources.is_empty() && app.sync == SyncStatus::Unknown && !app.history.is_empty() {
-        plan.require_override(DataAtRisk::Lost);
         let name = &app.meta.key.name;
+        if app.deploys_beside_itself() && cx.inventory.keeps_volumes() {
+            let reason = format!("application {name} has no resource list");
+            return kept::of_unlisted(plan, cx.inventory, &reason);
+        }
+        plan.require_override(DataAtRisk::Lost);
         let text = format!(
             "application {name} has no resource list: the data that is deleted with it is not known"
         );
@@ -112,7 +120,7 @@ fn of_contents(
         let names = names(deleted_with(cx, child));
         let text = format!("application {name} is deleted with its resources: {names}");
         plan.add_impact(ImpactLevel::Loss, text);
-        of_unlisted(plan, child);
+        of_unlisted(plan, cx, child);
     }
 }
 
@@ -124,7 +132,10 @@ pub(in crate::redbutton::planner::impact) fn of_possible(
 ) {
     let (tier, existing_lines) = (plan.tier, plan.impact.len());
     let pvcs = plan.deleted_pvcs().count();
+    let certainty = plan.certainty;
+    plan.certainty = certainty.max(Certainty::Possible);
     add_deletions(plan);
+    plan.certainty = certainty;
     let reaches_pvcs = plan.deleted_pvcs().count() > pvcs;
     let mut added = plan.impact.split_off(existing_lines);
     plan.tier = tier;

@@ -62,7 +62,7 @@ pub(super) fn of_unknown_change(plan: &mut ChangePlan, cx: &ImpactContext<'_>, a
     );
     deletion::of_possible(plan, &reason, |plan| {
         deletion::of_resources(plan, cx, app, app.resources.iter());
-        deletion::of_unlisted(plan, app);
+        deletion::of_unlisted(plan, cx, app);
     });
 }
 

@@ -1,0 +1,104 @@
+//! `redbutton volumes list`: the PVs, and whether each outlives its PVC.
+
+use clap::Args;
+use serde::Serialize;
+use serde_json::json;
+
+use crate::{
+    cli::output::{format::OutputFormat, table::Grid},
+    domain::{Time, Volume, ago},
+    insight::keeping::{bound_pvc, describe_choice, is_kept, why_left_alone},
+    inventory::{Inventory, KeepChoice},
+    runtime::{context::Ctx, exit::Exit, print::say},
+    text::clean,
+};
+
+/// Options of `volumes list`.
+#[derive(Debug, Args)]
+pub(super) struct ListArgs {
+    /// Output format
+    #[arg(short, long, value_enum, default_value_t = OutputFormat::Text)]
+    output: OutputFormat,
+}
+
+#[derive(Serialize)]
+struct Row {
+    pv: String,
+    /// Its present or former PVC.
+    pvc: Option<String>,
+    size: String,
+    phase: String,
+    reclaim_policy: String,
+    kept: bool,
+    note: String,
+}
+
+impl Row {
+    fn of(inventory: &Inventory, pv: &Volume, now: Time) -> Self {
+        let keeping = inventory.keeping();
+        let note = match bound_pvc(inventory, pv).filter(|_| !is_kept(pv)) {
+            Some(pvc) => match why_left_alone(pv, pvc, &keeping.exclusions) {
+                Some(reason) => format!("left alone: {reason}"),
+                None if keeping.choice == KeepChoice::On => "is kept before the next change".into(),
+                None => String::new(),
+            },
+            None if &*pv.phase == "Released" => pv
+                .phase_since
+                .map_or_else(String::new, |at| format!("released {}", ago(at, now))),
+            None => pv.message.to_string(),
+        };
+        Self {
+            pv: pv.meta.name().to_string(),
+            pvc: pv.claim.as_ref().map(|(key, _)| key.to_string()),
+            size: pv.capacity.bytes(),
+            phase: pv.phase.to_string(),
+            reclaim_policy: pv.reclaim.to_string(),
+            kept: is_kept(pv),
+            note,
+        }
+    }
+}
+
+pub(super) async fn run(args: &ListArgs, ctx: &Ctx) -> Result<Exit, Exit> {
+    let snapshot = super::read(ctx).await?;
+    let (inventory, namespace) = (&snapshot.inventory, ctx.globals.namespace.as_deref());
+    let volumes = inventory.volumes.iter().filter(|pv| {
+        let pvc = pv.claim.as_ref();
+        namespace.is_none_or(|wanted| pvc.is_some_and(|(key, _)| *key.namespace == *wanted))
+    });
+    let mut rows: Vec<Row> = volumes
+        .map(|pv| Row::of(inventory, pv, snapshot.now))
+        .collect();
+    rows.sort_by(|a, b| a.pvc.cmp(&b.pvc));
+    match args.output {
+        OutputFormat::Text => say!("{}\n{}", grid(rows).text(), summary(inventory)),
+        OutputFormat::Markdown => say!("{}\n{}", grid(rows).markdown(), summary(inventory)),
+        OutputFormat::Json => {
+            let keeping = match inventory.keeping().choice {
+                KeepChoice::Off => "off",
+                KeepChoice::On => "on",
+                KeepChoice::Failing(_) => "failing",
+            };
+            say!("{:#}", json!({"keeping": keeping, "volumes": rows}));
+        }
+    }
+    Ok(snapshot.exit(Exit::Healthy))
+}
+
+fn summary(inventory: &Inventory) -> String {
+    let state = clean(&describe_choice(inventory)).into_owned();
+    match inventory.keeping().choice {
+        KeepChoice::Off if !inventory.is_dump() => format!("{state}: see `redbutton volumes keep`"),
+        _ => state,
+    }
+}
+
+fn grid(rows: Vec<Row>) -> Grid {
+    let mut grid = Grid::new(&["PVC", "PV", ">SIZE", "PHASE", "KEPT", "NOTE"]);
+    for row in rows {
+        let kept = if row.kept { "yes" } else { "no" };
+        let pvc = row.pvc.unwrap_or_default();
+        grid.row([pvc, row.pv, row.size, row.phase, kept.into(), row.note]);
+    }
+    grid
+}

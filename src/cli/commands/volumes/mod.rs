@@ -1,0 +1,104 @@
+//! `redbutton volumes`: lists, keeps and frees volumes. Each verb has a file.
+
+mod free;
+mod keep;
+mod list;
+mod unkeep;
+
+use clap::Subcommand;
+
+use crate::{
+    cli::confirm::make_operation,
+    domain::{Kind, ObjectRef},
+    inventory::Inventory,
+    redbutton::operation::{Inputs, Operation, OperationPlan},
+    runtime::{
+        context::Ctx,
+        exit::Exit,
+        print::complain,
+        snapshot::{Snapshot, gather},
+    },
+    text::clean,
+};
+
+/// Options of `volumes`.
+#[derive(Debug, clap::Args)]
+pub(crate) struct VolumesArgs {
+    #[command(flatten)]
+    list: list::ListArgs,
+    #[command(subcommand)]
+    verb: Option<Verb>,
+}
+
+#[derive(Debug, Subcommand)]
+enum Verb {
+    /// List the volumes, and whether each outlives its PVC (the default)
+    List(list::ListArgs),
+    /// Set the reclaim policy Retain on the bound volumes, now and before every later change
+    Keep(keep::KeepArgs),
+    /// Give the bound volumes their earlier reclaim policy, and stop keeping new ones
+    Unkeep(unkeep::UnkeepArgs),
+    /// Delete the data of a kept volume whose PVC is gone
+    Free(free::FreeArgs),
+}
+
+/// Runs the command.
+pub(crate) async fn run(args: &VolumesArgs, ctx: &Ctx) -> Result<Exit, Exit> {
+    match &args.verb {
+        None => list::run(&args.list, ctx).await,
+        Some(Verb::List(args)) => list::run(args, ctx).await,
+        Some(Verb::Keep(args)) => keep::run(args, ctx).await,
+        Some(Verb::Unkeep(args)) => unkeep::run(args, ctx).await,
+        Some(Verb::Free(args)) => free::run(args, ctx).await,
+    }
+}
+
+/// Reads the cluster or the dump. Fails unless its PVs and PVCs were read.
+async fn read(ctx: &Ctx) -> Result<Snapshot, Exit> {
+    let snapshot = gather(ctx).await?;
+    if let Some(reason) = snapshot.unread(&[Kind::Volume, Kind::Claim]) {
+        complain!("redbutton: {}", clean(&reason));
+        return Err(Exit::Unreadable);
+    }
+    Ok(snapshot)
+}
+
+/// Returns the ways to perform an operation, best first. If there is none, it prints why.
+fn plan_operation(
+    ctx: &Ctx,
+    snapshot: &Snapshot,
+    operation: &'static Operation,
+    objects: &[ObjectRef],
+) -> Result<Vec<OperationPlan>, Exit> {
+    if let Some(reason) = ctx.read_only(&snapshot.inventory.identity.context) {
+        complain!("redbutton: nothing was done: {reason}");
+        return Err(Exit::Critical);
+    }
+    let inputs = Inputs {
+        inventory: &snapshot.inventory,
+        profile: &ctx.profile,
+        now: snapshot.now,
+        deleted_namespaces: &[],
+        silence: None,
+    };
+    let offers = operation.offers(&inputs, objects, &ctx.rules()?);
+    if offers.plans.is_empty() {
+        let reasons = offers.obstacles.join("; ");
+        complain!("redbutton: nothing was done: {}", clean(&reasons));
+        return Err(Exit::Critical);
+    }
+    Ok(offers.plans)
+}
+
+/// Performs an operation on one object in the best way.
+async fn make(
+    ctx: &Ctx,
+    operation: &'static Operation,
+    object: impl FnOnce(&Inventory) -> ObjectRef,
+    yes: bool,
+) -> Result<Exit, Exit> {
+    let snapshot = read(ctx).await?;
+    let objects = [object(&snapshot.inventory)];
+    let plan = plan_operation(ctx, &snapshot, operation, &objects)?.remove(0);
+    Ok(make_operation(ctx, plan, yes).await)
+}

@@ -1,0 +1,21 @@
+//! `redbutton volumes unkeep`: undoes `volumes keep`.
+
+use clap::Args;
+
+use super::make;
+use crate::{
+    redbutton::operation::{Operation, keep::cluster},
+    runtime::{context::Ctx, exit::Exit},
+};
+
+/// Options of `volumes unkeep`.
+#[derive(Debug, Args)]
+pub(super) struct UnkeepArgs {
+    /// Do not ask for the confirmation, unless a PVC has no proven backup
+    #[arg(short, long)]
+    yes: bool,
+}
+
+pub(super) async fn run(args: &UnkeepArgs, ctx: &Ctx) -> Result<Exit, Exit> {
+    make(ctx, Operation::UNKEEP_VOLUMES, cluster, args.yes).await
+}

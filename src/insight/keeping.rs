@@ -1,0 +1,213 @@
+//! The rules for which volumes are kept. The planner and the gate use the same ones.
+
+use std::fmt;
+
+use super::{
+    backup::{BackupStatus, Backups, Coverage},
+    policy::wildcard::glob_matches,
+};
+use crate::{
+    domain::{Claim, Key, Kind, Meta, Object, Owner, Profile, Time, Volume, counted, group_of},
+    inventory::{Exclusions, Inventory, KeepChoice, Supplement},
+};
+
+pub(crate) const RETAIN: &str = "Retain";
+/// The annotation with the reclaim policy that a PV had before it was kept.
+pub(crate) const KEPT_FROM: &str = "redbutton.io/kept-from";
+/// The annotation or label that excludes a PVC or a PV if it is `false`.
+const KEEP: &str = "redbutton.io/keep";
+/// The annotation that names the provisioner of a PV, which also deletes it.
+pub(crate) const PROVISIONED_BY: &str = "pv.kubernetes.io/provisioned-by";
+
+/// The reason why the reclaim policy of a bound volume is not changed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum LeftAlone {
+    /// It lasts only as long as this use of it.
+    Temporary(String),
+    /// The user has excluded it in this way.
+    Excluded(&'static str),
+    /// The Argo CD Application of this name manages the PV, and would revert the change.
+    InGit(String),
+}
+
+impl fmt::Display for LeftAlone {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Temporary(purpose) => write!(f, "it is {purpose}"),
+            Self::Excluded(how) => write!(f, "it is excluded by {how}"),
+            Self::InGit(app) => write!(f, "Argo CD app {app} manages its PV"),
+        }
+    }
+}
+
+/// Whether a PV outlives its PVC as it is.
+pub(crate) fn is_kept(pv: &Volume) -> bool {
+    &*pv.reclaim == RETAIN
+}
+
+/// Whether a PV belongs to a PVC. A new one names its PVC before its phase says so.
+pub(crate) fn is_bound(pv: &Volume) -> bool {
+    match (&*pv.phase, &pv.claim) {
+        (_, None) | ("Released" | "Failed", _) => false,
+        (phase, Some((_, uid))) => phase == "Bound" || !uid.is_empty(),
+    }
+}
+
+/// The PVC that a PV is bound to.
+pub(crate) fn bound_pvc<'a>(inventory: &'a Inventory, pv: &Volume) -> Option<&'a Claim> {
+    let (key, uid) = pv.claim.as_ref().filter(|_| is_bound(pv))?;
+    let pvc = inventory.claims.get(key)?;
+    (uid.is_empty() || pvc.meta.uid.is_empty() || *uid == pvc.meta.uid).then_some(&**pvc)
+}
+
+/// Describes the use of a PVC that its owner creates for one run, and deletes afterwards.
+pub(crate) fn temporary_use(pvc: &Claim) -> Option<String> {
+    let name: &str = pvc.meta.name();
+    let describe = |owner: &Owner| {
+        // the kind of a custom resource may end in its group
+        let kind = owner.kind.split('.').next().unwrap_or_default();
+        let (by, group) = (&*owner.name, group_of(&owner.api_version));
+        let purpose = match (group, kind) {
+            // a StatefulSet gives a PVC to its pod right before it scales down
+            ("", "Pod") if name.ends_with(&format!("-{by}")) => return None,
+            ("", "Pod") if name.starts_with(&format!("{by}-")) => "an ephemeral volume",
+            ("", "Pod") if name.ends_with("-scratch") => "the scratch space",
+            ("", "PersistentVolumeClaim") if name == format!("prime-{}", owner.uid) => {
+                "the staging volume"
+            }
+            ("velero.io", "DataUpload" | "DataDownload") => "the staging volume",
+            ("tekton.dev", "PipelineRun" | "TaskRun") => "a workspace",
+            _ => return None,
+        };
+        let kind = match kind {
+            "Pod" => "pod",
+            "PersistentVolumeClaim" => "PVC",
+            other => other,
+        };
+        Some(format!("{purpose} of {kind} {by}"))
+    };
+    let mut owners = pvc.meta.owners.iter();
+    owners
+        .next()
+        .filter(|_| owners.next().is_none())
+        .and_then(describe)
+}
+
+/// The Argo CD Application whose tracking mark a PV has.
+pub(crate) fn managing_app(pv: &Meta) -> Option<&str> {
+    // Helm and provisioners set the label that Argo CD 2 tracks by, too
+    let is_from_elsewhere = ["meta.helm.sh/release-name", PROVISIONED_BY]
+        .iter()
+        .any(|key| pv.annotations.get(key).is_some());
+    let label = pv.labels.get("app.kubernetes.io/instance");
+    pv.tracking_app()
+        .or(label.filter(|_| !is_from_elsewhere).map(|app| &**app))
+}
+
+/// Returns why the gate does not set Retain on a bound PV, if it does not.
+pub(crate) fn why_left_alone(
+    pv: &Volume,
+    pvc: &Claim,
+    exclusions: &Exclusions,
+) -> Option<LeftAlone> {
+    let opts_out =
+        |meta: &Meta| meta.annotations.is(KEEP, "false") || meta.labels.is(KEEP, "false");
+    let matches = |patterns: &[String], text: &str| {
+        patterns.iter().any(|pattern| glob_matches(pattern, text))
+    };
+    if let Some(purpose) = temporary_use(pvc) {
+        Some(LeftAlone::Temporary(purpose))
+    } else if opts_out(&pv.meta) || opts_out(&pvc.meta) {
+        Some(LeftAlone::Excluded("redbutton.io/keep=false"))
+    } else if matches(&exclusions.pvcs, &pvc.meta.key.to_string())
+        || matches(&exclusions.classes, &pv.class)
+    {
+        Some(LeftAlone::Excluded("the configuration"))
+    } else {
+        managing_app(&pv.meta).map(|app| LeftAlone::InGit(app.into()))
+    }
+}
+
+/// The bound volumes of a cluster, by whether they are kept.
+#[derive(Default)]
+pub(crate) struct BoundVolumes<'a> {
+    /// Those with the reclaim policy Retain.
+    pub kept: Vec<&'a Volume>,
+    /// Those that keeping sets to Retain.
+    pub to_keep: Vec<(&'a Volume, &'a Claim)>,
+    pub left_alone: Vec<(&'a Volume, &'a Claim, LeftAlone)>,
+}
+
+impl<'a> BoundVolumes<'a> {
+    pub(crate) fn of(inventory: &'a Inventory) -> Self {
+        let mut found = Self::default();
+        for pv in inventory.volumes.iter().filter(|pv| is_bound(pv)) {
+            if is_kept(pv) {
+                found.kept.push(pv);
+            } else if let Some(pvc) = bound_pvc(inventory, pv) {
+                match why_left_alone(pv, pvc, &inventory.keeping().exclusions) {
+                    None => found.to_keep.push((pv, pvc)),
+                    Some(reason) => found.left_alone.push((pv, pvc, reason)),
+                }
+            }
+        }
+        found
+    }
+}
+
+/// Describes how many of the bound volumes are kept, and whether new ones will be.
+pub(crate) fn describe_choice(inventory: &Inventory) -> String {
+    let bound = BoundVolumes::of(inventory);
+    let (kept, waiting) = (bound.kept.len(), bound.to_keep.len());
+    let all = counted(kept + waiting + bound.left_alone.len(), "bound volume");
+    match &inventory.keeping().choice {
+        KeepChoice::Off => format!("{kept} of {all} kept"),
+        KeepChoice::On if waiting == 0 => format!("{kept} of {all} kept; new ones will be too"),
+        KeepChoice::On => format!("{kept} of {all} kept, {waiting} more before the next change"),
+        KeepChoice::Failing(reason) => format!("{kept} of {all} kept; keeping failed: {reason}"),
+    }
+}
+
+/// Checks whether the data of a Released PV is in a backup of its former PVC. A copy that was taken
+/// after the release may be that of another PVC with the same name, and does not count.
+pub(crate) fn former_backup(
+    inventory: &Inventory,
+    pv: &Volume,
+    profile: &Profile,
+    now: Time,
+) -> Coverage {
+    let (Some((key, uid)), Some(released)) = (&pv.claim, pv.phase_since) else {
+        let reason = "the PV does not say which PVC it had, or until when";
+        return Coverage::new(BackupStatus::Unknown, reason);
+    };
+    let mut pvc = Claim {
+        class: Some(pv.class.clone()),
+        capacity: pv.capacity,
+        volume_mode: pv.volume_mode.clone(),
+        volume: pv.meta.name().clone(),
+        ..Claim::default()
+    };
+    (pvc.meta.key, pvc.meta.uid, pvc.meta.created) = (key.clone(), uid.clone(), pv.meta.created);
+    let mut former = Supplement::default();
+    former.objects.push(Object::Claim(pvc.clone().into()));
+    let inventory = inventory.with_supplement(&former);
+    let is_later = |at: Time| at.as_second() > released.as_second();
+    let is_later_snapshot = |snapshot: &Key| {
+        let snapshots = inventory.custom(Kind::VolumeSnapshot.as_str());
+        let snapshot = snapshots.and_then(|all| all.get(snapshot));
+        snapshot.is_some_and(|it| it.meta.created.time().is_some_and(is_later))
+    };
+    let backups = Backups::new(&inventory, profile.backup_max_age_days, now);
+    let own = backups.check_after(&pvc, &is_later_snapshot);
+    let found = match own.status {
+        BackupStatus::Proven => own,
+        _ => backups.check(&pvc),
+    };
+    match &found.source {
+        Some((at, name)) if is_later(*at) => Coverage::new(
+            BackupStatus::None,
+            format!("{name} was taken after the PV was released"),
+        ),
+        _ => found,
+    }
+}

@@ -1,0 +1,60 @@
+//! The user's choice to keep the volumes of a cluster. It is stored on this machine, not in the cluster.
+
+use std::{path::PathBuf, sync::Arc};
+
+use super::Inventory;
+use crate::domain::Kind;
+
+/// Whether the gate keeps the newly bound volumes of a cluster, and which it leaves alone.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Keeping {
+    /// The file that stores the choice. A dump has none.
+    pub file: Option<PathBuf>,
+    pub choice: KeepChoice,
+    pub exclusions: Exclusions,
+}
+
+/// The stored choice.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) enum KeepChoice {
+    #[default]
+    Off,
+    On,
+    /// It is on, but the last attempt to keep the volumes failed for this reason.
+    Failing(String),
+}
+
+/// The volumes that the configuration excludes. `*` matches any text.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Exclusions {
+    /// Patterns for `NAMESPACE/NAME` of a PVC.
+    pub pvcs: Vec<String>,
+    /// Patterns for the name of a StorageClass.
+    pub classes: Vec<String>,
+}
+
+impl Inventory {
+    pub(crate) fn keeping(&self) -> &Keeping {
+        &self.keeping
+    }
+
+    pub(crate) fn set_keeping(&mut self, keeping: Keeping) {
+        if *self.keeping != keeping {
+            self.keeping = Arc::new(keeping);
+            self.version += 1;
+            self.facts += 1;
+        }
+    }
+
+    /// Whether a plan can count on the gate to keep the bound volumes before it is sent.
+    pub(crate) fn keeps_volumes(&self) -> bool {
+        self.keeping.choice == KeepChoice::On && self.freshness(Kind::Volume).is_complete()
+    }
+
+    /// Whether keeping is not in effect, and can be offered.
+    pub(crate) fn can_start_keeping(&self) -> bool {
+        self.keeping.file.is_some()
+            && self.keeping.choice != KeepChoice::On
+            && self.freshness(Kind::Volume).is_complete()
+    }
+}

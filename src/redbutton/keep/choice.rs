@@ -1,0 +1,58 @@
+//! The stored choice to keep the volumes of a cluster: one file for each API server, which exists while
+//! the choice holds. It is empty unless the last attempt failed, and then has the reason.
+
+use std::{
+    fs,
+    io::{self, Write},
+    path::{Path, PathBuf},
+};
+
+use sha2::{Digest, Sha256};
+use tokio::sync::{Notify, futures::Notified};
+
+use crate::{inventory::KeepChoice, mask::Masked};
+
+static WRITTEN: Notify = Notify::const_new();
+
+/// Returns the file for an API server in a state directory.
+pub(crate) fn file(state: &Path, server: &str) -> PathBuf {
+    let server = server.trim_end_matches('/').to_lowercase();
+    let digest = Sha256::digest(server.strip_suffix(":443").unwrap_or(&server));
+    state.join("keep-volumes").join(hex::encode(&digest[..12]))
+}
+
+/// Reads a choice. A file that cannot be read is no choice to keep anything.
+pub(crate) fn read(file: &Path) -> KeepChoice {
+    match fs::read_to_string(file) {
+        Ok(reason) if reason.is_empty() => KeepChoice::On,
+        Ok(reason) => KeepChoice::Failing(reason),
+        Err(_) => KeepChoice::Off,
+    }
+}
+
+/// Stores a choice.
+pub(in crate::redbutton) fn write(file: &Path, choice: &KeepChoice) -> io::Result<()> {
+    let written = match choice {
+        KeepChoice::On => replace(file, ""),
+        KeepChoice::Failing(reason) => replace(file, &Masked::message(reason)),
+        KeepChoice::Off => fs::remove_file(file).or_else(|err| match err.kind() {
+            io::ErrorKind::NotFound => Ok(()),
+            _ => Err(err),
+        }),
+    };
+    WRITTEN.notify_waiters();
+    written
+}
+
+fn replace(file: &Path, text: &str) -> io::Result<()> {
+    let folder = file.parent().unwrap_or(Path::new("."));
+    fs::create_dir_all(folder)?;
+    let mut next = tempfile::NamedTempFile::new_in(folder)?;
+    next.write_all(text.as_bytes())?;
+    next.persist(file)?.sync_all()
+}
+
+/// Completes when this process has stored a choice.
+pub(crate) fn written() -> Notified<'static> {
+    WRITTEN.notified()
+}

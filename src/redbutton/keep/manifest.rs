@@ -1,0 +1,247 @@
+//! The manifests of kept PVs in the journal.
+//!
+//! The journal masks every text, and a mask in a manifest would be applied to a cluster. A manifest is
+//! therefore a note with one line for each field, `POINTER JSON`. A field that holds a secret, or that
+//! the journal would alter, has only its pointer.
+
+use std::{collections::BTreeMap, io};
+
+use serde_json::{Value, json};
+
+use super::{metadata, target_of};
+use crate::{
+    domain::Time,
+    journal::{EntryKind, Journal, Record},
+    mask::{Masked, mask_fields},
+    redbutton::{Target, exec::kube::session::Session},
+};
+
+/// The texts by which the notes are found again.
+const SAVED: &str = "manifest of a kept PV";
+const FORGOTTEN: &str = "the PV is no longer kept";
+
+/// The newest manifest of a kept PV.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct SavedVolume {
+    pub name: String,
+    pub uid: String,
+    pub saved: Time,
+    /// Its `apiVersion`, `kind`, name, labels, annotations and `spec`.
+    pub manifest: Value,
+    /// The fields that were left out, because they look like secrets.
+    pub masked: Vec<String>,
+}
+
+/// Journals the manifest of a PV.
+pub(super) fn save(session: &Session<'_>, pv: &Value) -> io::Result<()> {
+    session.note(&target_of(pv), SAVED, lines_of(pv))
+}
+
+/// Journals that the data of a PV no longer outlives it, so that its manifest is of no use.
+pub(in crate::redbutton) fn forget(session: &Session<'_>, pv: &Target) -> io::Result<()> {
+    session.note(pv, FORGOTTEN, Vec::new())
+}
+
+/// Returns the PVs whose manifest differs from the saved one, or was never saved.
+pub(super) fn unsaved(mut pvs: Vec<Value>, saved: &[SavedVolume]) -> Vec<Value> {
+    let saved: BTreeMap<&str, &Value> = saved.iter().map(|it| (&*it.uid, &it.manifest)).collect();
+    pvs.retain(|pv| saved.get(metadata(pv, "uid")) != Some(&&parse(&lines_of(pv)).0));
+    pvs
+}
+
+/// Returns the newest manifest of each PV of a context, unless the PV was freed or is no longer kept.
+pub(crate) fn saved_volumes(journal: &Journal, context: &str) -> io::Result<Vec<SavedVolume>> {
+    let mut newest: BTreeMap<String, Record> = BTreeMap::new();
+    for record in journal.entries()? {
+        let object = record.objects.first().and_then(|it| it.split(' ').next());
+        if let Some(object) = object.map(str::to_owned)
+            && record.kind == EntryKind::Note
+            && record.context == context
+            && [SAVED, FORGOTTEN].contains(&&*record.reason)
+        {
+            newest.insert(object, record);
+        }
+    }
+    let notes = newest.values().filter(|note| note.reason == SAVED);
+    Ok(notes.filter_map(read_note).collect())
+}
+
+fn read_note(note: &Record) -> Option<SavedVolume> {
+    let (manifest, masked) = parse(&note.plan);
+    Some(SavedVolume {
+        name: manifest["metadata"]["name"].as_str()?.into(),
+        uid: note.objects.first()?.rsplit_once(" uid ")?.1.into(),
+        saved: note.at.parse().ok()?,
+        manifest,
+        masked,
+    })
+}
+
+fn lines_of(pv: &Value) -> Vec<String> {
+    let mut manifest = json!({"metadata": {"name": pv["metadata"]["name"]}, "spec": pv["spec"]});
+    for field in ["labels", "annotations"] {
+        if let Some(pairs) = pv["metadata"][field].as_object() {
+            let mut pairs = pairs.clone();
+            pairs.remove("kubectl.kubernetes.io/last-applied-configuration");
+            manifest["metadata"][field] = pairs.into();
+        }
+    }
+    let mut masked = manifest.clone();
+    mask_fields(&mut masked);
+    let mut lines = Vec::new();
+    add_lines(&mut lines, "", &manifest, &masked);
+    lines
+}
+
+fn add_lines(lines: &mut Vec<String>, pointer: &str, value: &Value, masked: &Value) {
+    match value {
+        Value::Object(fields) if !fields.is_empty() => {
+            for (name, value) in fields {
+                let escaped = ESCAPES.iter().fold(name.clone(), |name, (plain, code)| {
+                    name.replace(plain, code)
+                });
+                add_lines(lines, &format!("{pointer}/{escaped}"), value, &masked[name]);
+            }
+        }
+        Value::Array(items) if !items.is_empty() => {
+            for (index, value) in items.iter().enumerate() {
+                add_lines(
+                    lines,
+                    &format!("{pointer}/[{index}]"),
+                    value,
+                    &masked[index],
+                );
+            }
+        }
+        _ => {
+            let line = format!("{pointer} {value}");
+            let is_plain = value == masked && *Masked::command(&line) == *line;
+            lines.push(if is_plain { line } else { pointer.into() });
+        }
+    }
+}
+
+/// The characters of a field's name that have a meaning in a line, each with its replacement.
+const ESCAPES: [(&str, &str); 4] = [("~", "~0"), ("/", "~1"), ("[", "~2"), (" ", "~3")];
+
+/// Returns the manifest, and the pointers of the fields that it lacks.
+fn parse(lines: &[String]) -> (Value, Vec<String>) {
+    let mut manifest = json!({"apiVersion": "v1", "kind": "PersistentVolume"});
+    let mut masked = Vec::new();
+    for line in lines {
+        let (pointer, value) = line.split_once(' ').unwrap_or((line, ""));
+        let value = serde_json::from_str(value).ok();
+        match value.zip(pointer.strip_prefix('/')) {
+            Some((value, path)) => insert(&mut manifest, path, value),
+            None => masked.push(pointer.to_owned()),
+        }
+    }
+    close_gaps(&mut manifest);
+    (manifest, masked)
+}
+
+fn insert(into: &mut Value, path: &str, value: Value) {
+    /// No list of a PV is longer. A damaged line must not allocate without limit.
+    const MAX_ITEMS: usize = 10_000;
+    let (step, rest) = path.split_once('/').unzip();
+    let step = step.unwrap_or(path);
+    let index = step.strip_prefix('[').and_then(|it| it.strip_suffix(']'));
+    let index = index.and_then(|it| it.parse::<usize>().ok());
+    if into.is_null() {
+        *into = if index.is_some() {
+            json!([])
+        } else {
+            json!({})
+        };
+    }
+    let place = match (into, index) {
+        (Value::Array(items), Some(index)) if index < MAX_ITEMS => {
+            items.resize(items.len().max(index + 1), Value::Null);
+            &mut items[index]
+        }
+        (Value::Object(fields), None) => {
+            let escapes = ESCAPES.iter().rev();
+            let name = escapes.fold(step.to_owned(), |name, (plain, code)| {
+                name.replace(code, plain)
+            });
+            fields.entry(name).or_insert(Value::Null)
+        }
+        _ => return,
+    };
+    match rest {
+        Some(rest) => insert(place, rest, value),
+        None => *place = value,
+    }
+}
+
+/// Removes the places of the items that were left out of a list.
+fn close_gaps(value: &mut Value) {
+    match value {
+        Value::Array(items) => {
+            items.retain(|item| !item.is_null());
+            items.iter_mut().for_each(close_gaps);
+        }
+        Value::Object(fields) => fields.values_mut().for_each(close_gaps),
+        _ => {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn through_the_journal(pv: &Value) -> (SavedVolume, String) {
+        let folder = tempfile::tempdir().unwrap();
+        let journal = Journal::in_folder(folder.path());
+        let note = Record {
+            context: "lab".into(),
+            reason: SAVED.into(),
+            objects: vec![target_of(pv).recorded()],
+            plan: lines_of(pv),
+            ..Record::new(EntryKind::Note, "1", "2026-01-01T00:00:00Z")
+        };
+        journal.append(&note).unwrap();
+        assert_eq!(saved_volumes(&journal, "other").unwrap(), []);
+        let saved = saved_volumes(&journal, "lab").unwrap().remove(0);
+        (saved, std::fs::read_to_string(journal.path()).unwrap())
+    }
+
+    #[test]
+    fn a_manifest_without_secrets_is_read_back_unchanged() {
+        let term = json!({"matchExpressions": [{"key": "topology.topolvm.io/node", "operator": "In", "values": ["n1"]}]});
+        let spec = json!({
+            "claimRef": {"namespace": "external-secrets", "name": "token-cache", "uid": "7"},
+            "csi": {
+                "volumeHandle": "0001-0009-rook-ceph-0000000000000002-5b1f6c1e-8d0a-4c55-9f0e-2a7d3c4b5e6f",
+                "nodeStageSecretRef": {"name": "smbcreds1", "namespace": "kube-system"},
+                "volumeAttributes": {"0": "a b", "[1] ~2/x": "", "source": "//nas/share#a"},
+            },
+            "mountOptions": [],
+            "nodeAffinity": {"required": {"nodeSelectorTerms": [term]}},
+        });
+        let annotations = json!({"volume.kubernetes.io/provisioner-deletion-secret-name": "rook-csi-rbd-provisioner"});
+        let pv = json!({"metadata": {"name": "a", "uid": "u", "annotations": annotations}, "spec": spec});
+        let (saved, _) = through_the_journal(&pv);
+        assert_eq!(saved.masked, [""; 0]);
+        assert_eq!(saved.manifest["spec"], spec);
+        assert_eq!(saved.manifest["metadata"]["annotations"], annotations);
+        assert!(unsaved(vec![pv], &[saved]).is_empty());
+    }
+
+    #[test]
+    fn a_secret_is_left_out_and_named() {
+        let pv = json!({"metadata": {"name": "a", "uid": "u"}, "spec": {
+            "csi": {"volumeHandle": "h", "volumeAttributes": {"password": "hunter2"}},
+            "mountOptions": ["password=hunter2", "vers=3.0"],
+        }});
+        let (saved, text) = through_the_journal(&pv);
+        assert!(!text.contains("hunter2"), "{text}");
+        let spec = json!({"csi": {"volumeHandle": "h"}, "mountOptions": ["vers=3.0"]});
+        assert_eq!(saved.manifest["spec"], spec);
+        let masked = [
+            "/spec/csi/volumeAttributes/password",
+            "/spec/mountOptions/[0]",
+        ];
+        assert_eq!(saved.masked, masked);
+    }
+}

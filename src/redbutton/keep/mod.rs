@@ -1,0 +1,233 @@
+//! Keeps the data of volumes: sets the reclaim policy Retain, and journals what is needed to create a
+//! PV again. `insight::keeping` decides which volumes are kept.
+
+pub(crate) mod choice;
+mod manifest;
+
+use std::io;
+
+use serde_json::{Value, json};
+
+use super::{
+    DryRun, Target,
+    exec::kube::session::{RequestError, Session},
+    model::outcome::WaitResult,
+};
+use crate::{
+    domain::{Key, Kind, Object, ObjectRef, counted},
+    insight::keeping::{BoundVolumes, KEPT_FROM, RETAIN, is_bound, is_kept},
+    inventory::{Change, Exclusions, Inventory, Keeping, Update},
+    sources::kube::read_list,
+};
+pub(in crate::redbutton) use manifest::forget;
+pub(crate) use manifest::{SavedVolume, saved_volumes};
+
+const VOLUMES: &str = "/api/v1/persistentvolumes";
+const CLAIMS: &str = "/api/v1/persistentvolumeclaims";
+
+/// The reason why volumes were not kept.
+#[derive(Debug, thiserror::Error)]
+pub(in crate::redbutton) enum KeepError {
+    #[error("cannot list {kind}: {source}")]
+    List {
+        kind: &'static str,
+        source: RequestError,
+    },
+    #[error("the list of {kind} cannot be decoded: {reason}")]
+    Decode { kind: &'static str, reason: String },
+    #[error("cannot set Retain on PV {name}: {source}")]
+    Patch { name: String, source: RequestError },
+    #[error("the journal cannot be used: {0}")]
+    Journal(#[from] io::Error),
+}
+
+impl KeepError {
+    const fn request(&self) -> Option<&RequestError> {
+        match self {
+            Self::List { source, .. } | Self::Patch { source, .. } => Some(source),
+            Self::Decode { .. } | Self::Journal(_) => None,
+        }
+    }
+
+    /// The result of the change that it ends.
+    pub(in crate::redbutton) fn result(&self) -> WaitResult {
+        match self.request() {
+            Some(RequestError::Lost(_)) => WaitResult::Unknown(self.to_string()),
+            Some(RequestError::Stopped) => WaitResult::Stopped(self.to_string()),
+            _ => WaitResult::Failed(self.to_string()),
+        }
+    }
+}
+
+impl From<KeepError> for WaitResult {
+    fn from(err: KeepError) -> Self {
+        err.result()
+    }
+}
+
+impl From<KeepError> for DryRun {
+    fn from(err: KeepError) -> Self {
+        match err.request() {
+            Some(RequestError::Rejected { .. }) => Self::Refused(err.to_string()),
+            _ => Self::Unknown(err.to_string()),
+        }
+    }
+}
+
+/// The API path of a PV.
+pub(in crate::redbutton) fn volume_path(name: &str) -> String {
+    format!("{VOLUMES}/{name}")
+}
+
+/// Describes a failed patch of a PV. If its response was lost, the PV is read to see what it is now.
+pub(in crate::redbutton) async fn after_failed_patch(
+    session: &Session<'_>,
+    name: &str,
+    err: RequestError,
+) -> WaitResult {
+    let RequestError::Lost(err) = err else {
+        return err.into();
+    };
+    let state = match session.get(&volume_path(name)).await {
+        Ok(Some(pv)) => {
+            let policy = pv["spec"]["persistentVolumeReclaimPolicy"].as_str();
+            format!("has the reclaim policy {}", policy.unwrap_or_default())
+        }
+        Ok(None) => "is gone".into(),
+        Err(err) => format!("cannot be read: {err}"),
+    };
+    WaitResult::lost(err, &format!("PV {name} {state}"))
+}
+
+fn metadata<'a>(pv: &'a Value, field: &str) -> &'a str {
+    pv["metadata"][field].as_str().unwrap_or_default()
+}
+
+pub(in crate::redbutton) fn target_of(pv: &Value) -> Target {
+    let object = ObjectRef::new(Kind::Volume.as_str(), "", metadata(pv, "name"));
+    Target::new(object, metadata(pv, "uid"), metadata(pv, "resourceVersion"))
+}
+
+/// Sets Retain on a PV that has another policy, notes that policy on it, and journals its manifest.
+pub(in crate::redbutton) async fn keep_volume(
+    session: &Session<'_>,
+    pv: &Value,
+) -> Result<(), KeepError> {
+    let policy = &pv["spec"]["persistentVolumeReclaimPolicy"];
+    if policy == RETAIN {
+        return Ok(manifest::save(session, pv)?);
+    }
+    // only the UID is a precondition, because controllers keep writing to a new PV
+    let patch = json!({
+        "metadata": {"uid": metadata(pv, "uid"), "annotations": {KEPT_FROM: policy}},
+        "spec": {"persistentVolumeReclaimPolicy": RETAIN},
+    });
+    let name = metadata(pv, "name");
+    let kept = session.patch(&volume_path(name), patch).await;
+    let kept = kept.map_err(|source| KeepError::Patch {
+        name: name.into(),
+        source,
+    })?;
+    Ok(manifest::save(session, &kept)?)
+}
+
+/// What it takes to keep the volumes of a cluster, by the lists of its API server.
+#[derive(Debug)]
+pub(in crate::redbutton) struct Backlog {
+    /// The PVs to set to Retain.
+    pub to_keep: Vec<Value>,
+    /// The PVs with Retain whose present manifest is not in the journal.
+    to_save: Vec<Value>,
+    /// The PVCs whose volumes stay as they are, without Retain.
+    pub left_alone: Vec<Key>,
+}
+
+impl Backlog {
+    /// Lists the PVs, and the PVCs if any PV may have to be kept.
+    pub(in crate::redbutton) async fn read(
+        session: &Session<'_>,
+        exclusions: &Exclusions,
+    ) -> Result<Self, KeepError> {
+        let mut cluster = Inventory::new();
+        cluster.set_keeping(Keeping {
+            exclusions: exclusions.clone(),
+            ..Keeping::default()
+        });
+        let pvs = list(session, &mut cluster, (Kind::Volume, "PVs"), VOLUMES).await?;
+        let may_be_new = cluster
+            .volumes
+            .iter()
+            .any(|pv| is_bound(pv) && !is_kept(pv));
+        if may_be_new {
+            list(session, &mut cluster, (Kind::Claim, "PVCs"), CLAIMS).await?;
+        }
+        let bound = BoundVolumes::of(&cluster);
+        let (retained, mut to_keep): (Vec<Value>, Vec<Value>) = pvs
+            .into_iter()
+            .partition(|pv| pv["spec"]["persistentVolumeReclaimPolicy"] == RETAIN);
+        to_keep.retain(|found| {
+            let mut wanted = bound.to_keep.iter();
+            wanted.any(|(pv, _)| **pv.meta.name() == *metadata(found, "name"))
+        });
+        let saved = match session.journal().filter(|_| !retained.is_empty()) {
+            Some((journal, context)) => saved_volumes(journal, context)?,
+            None => Vec::new(),
+        };
+        let left_alone = bound.left_alone.iter();
+        Ok(Self {
+            to_keep,
+            to_save: manifest::unsaved(retained, &saved),
+            left_alone: left_alone.map(|(_, pvc, _)| pvc.meta.key.clone()).collect(),
+        })
+    }
+
+    /// Keeps the volumes one by one, and describes what was done.
+    pub(in crate::redbutton) async fn work_off(
+        &self,
+        session: &Session<'_>,
+    ) -> Result<String, KeepError> {
+        let mut kept = 0_usize;
+        for pv in &self.to_keep {
+            match keep_volume(session, pv).await {
+                Ok(()) => kept += 1,
+                // it was deleted since the list
+                Err(KeepError::Patch {
+                    source: RequestError::Rejected { code: 404, .. },
+                    ..
+                }) => {}
+                Err(err) => return Err(err),
+            }
+        }
+        for pv in &self.to_save {
+            manifest::save(session, pv)?;
+        }
+        Ok(format!(
+            "set Retain on {} and journalled {}",
+            counted(kept, "PV"),
+            counted(kept + self.to_save.len(), "manifest")
+        ))
+    }
+}
+
+/// Lists a kind, and also adds its objects to `cluster`.
+async fn list(
+    session: &Session<'_>,
+    cluster: &mut Inventory,
+    (kind, label): (Kind, &'static str),
+    path: &str,
+) -> Result<Vec<Value>, KeepError> {
+    let items = session.list(path).await.map_err(|source| KeepError::List {
+        kind: label,
+        source,
+    })?;
+    let body = json!({"items": items}).to_string();
+    let objects: Vec<Object> =
+        read_list(kind, false, body.into()).map_err(|reason| KeepError::Decode {
+            kind: label,
+            reason,
+        })?;
+    cluster.apply(Update::Changes(
+        objects.into_iter().map(Change::Put).collect(),
+    ));
+    Ok(items)
+}

@@ -1,0 +1,177 @@
+//! `volume.free`: has the storage delete the data of a kept volume whose PVC is gone.
+
+use std::{sync::Arc, time::Duration};
+
+use futures::future::BoxFuture;
+use serde_json::{Value, json};
+
+use crate::{
+    domain::{Kind, Object, ObjectRef, Volume},
+    insight::{
+        backup::BackupStatus,
+        keeping::{PROVISIONED_BY, former_backup, is_kept, managing_app},
+    },
+    redbutton::{
+        DataAtRisk, DryRun, ImpactLevel, ImpactLine, Refusal, Target,
+        exec::kube::session::{RequestError, Session},
+        keep::{after_failed_patch, forget, volume_path},
+        model::{outcome::WaitResult, target::target},
+        operation::step::{Call, Inputs, Procedure, Progress, Step, Ways},
+    },
+    text::shell_word,
+};
+
+/// The longest wait for the storage to delete a volume.
+const TIMEOUT: Duration = Duration::from_secs(300);
+
+pub(in crate::redbutton::operation) fn ways(inputs: &Inputs<'_>, object: &ObjectRef) -> Ways {
+    vec![step(inputs, object)]
+}
+
+fn step(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Step, String> {
+    let inventory = inputs.inventory;
+    let found = inventory.object(object);
+    let Some(found @ Object::Volume(pv)) = &found else {
+        return Err(match inventory.why_not_read(Kind::Volume, "") {
+            Some(reason) => format!("PVs were not read ({reason})"),
+            None => Refusal::Gone(object.clone()).to_string(),
+        });
+    };
+    if !matches!(&*pv.phase, "Released" | "Failed") {
+        return Err(format!(
+            "it is {}: only a Released PV can be freed",
+            pv.phase
+        ));
+    }
+    if !is_kept(pv) {
+        let state = format!(
+            "its reclaim policy is already {}. {}",
+            pv.reclaim, pv.message
+        );
+        return Err(state.trim_end_matches(['.', ' ']).into());
+    }
+    if let Some(app) = managing_app(&pv.meta) {
+        return Err(format!(
+            "Argo CD app {app} manages it: change its reclaim policy in Git"
+        ));
+    }
+    let (impact, at_risk) = impact(inputs, pv);
+    let target = target(found);
+    Ok(Step {
+        way: "reclaim policy Delete".into(),
+        command: format!(
+            r#"{} patch pv {} -p '{{"spec":{{"persistentVolumeReclaimPolicy":"Delete"}}}}'"#,
+            inputs.tool(),
+            shell_word(pv.meta.name())
+        ),
+        impact,
+        at_risk,
+        call: Call::Procedure(Arc::new(Free {
+            pv: target.clone(),
+            had_failed: &*pv.phase == "Failed",
+        })),
+        target,
+    })
+}
+
+fn impact(inputs: &Inputs<'_>, pv: &Volume) -> (Vec<ImpactLine>, DataAtRisk) {
+    let (name, size) = (pv.meta.name(), pv.capacity.bytes());
+    let pvc = pv.claim.as_ref();
+    let pvc = pvc.map_or_else(|| format!("PV {name}"), |(key, _)| format!("PVC {key}"));
+    let text = format!("the data that {pvc} had is deleted for good: {size} on {name}");
+    let mut lines = vec![ImpactLine::new(ImpactLevel::Loss, text)];
+    let backup = former_backup(inputs.inventory, pv, inputs.profile, inputs.now);
+    let (level, verdict, at_risk) = match backup.status {
+        BackupStatus::Proven => (ImpactLevel::Plain, "backup proven", DataAtRisk::Nothing),
+        _ => (ImpactLevel::Loss, "no proven backup", DataAtRisk::Lost),
+    };
+    lines.push(ImpactLine::new(
+        level,
+        format!("{pvc}: {verdict}: {}", backup.reason),
+    ));
+    if pv.meta.annotations.get(PROVISIONED_BY).is_none() {
+        let text =
+            format!("no provisioner created {name}, so there may be nothing that can delete it");
+        lines.push(ImpactLine::new(ImpactLevel::Caution, text));
+    }
+    (lines, at_risk)
+}
+
+#[derive(Debug)]
+struct Free {
+    pv: Target,
+    /// Whether its phase was Failed before, and so says nothing about this deletion at first.
+    had_failed: bool,
+}
+
+impl Free {
+    fn path(&self) -> String {
+        volume_path(&self.pv.object.key.name)
+    }
+
+    /// The version is a precondition, because the PV may have been given to a PVC since it was shown.
+    async fn set_delete(&self, session: &Session<'_>) -> Result<Value, RequestError> {
+        let patch = json!({
+            "metadata": {"uid": self.pv.uid, "resourceVersion": self.pv.version},
+            "spec": {"persistentVolumeReclaimPolicy": "Delete"},
+        });
+        session.patch(&self.path(), patch).await
+    }
+
+    async fn progress(&self, session: &Session<'_>) -> Result<Progress, RequestError> {
+        let found = session.get(&self.path()).await?;
+        let Some(pv) = found.filter(|pv| self.pv.check_identity(pv).is_ok()) else {
+            return Ok(Progress::Done("was freed: the PV is gone".into()));
+        };
+        let not_deleted = |reason: &str| {
+            let reason = reason.trim_end_matches('.');
+            format!("was not deleted: {reason}. Its reclaim policy is now Delete")
+        };
+        let status = &pv["status"];
+        Ok(if pv["spec"]["persistentVolumeReclaimPolicy"] != "Delete" {
+            Progress::Failed("was not deleted: its reclaim policy was changed back".into())
+        } else if status["phase"] == "Failed" {
+            let state = not_deleted(status["message"].as_str().unwrap_or("it gives no reason"));
+            match self.had_failed {
+                true => Progress::Retrying(state),
+                false => Progress::Failed(state),
+            }
+        } else if let Some(message) = self.provisioner_error(session).await {
+            Progress::Retrying(not_deleted(&message))
+        } else {
+            Progress::Running("waits for its provisioner to delete it".into())
+        })
+    }
+
+    /// An external provisioner reports a failed deletion only in an event.
+    async fn provisioner_error(&self, session: &Session<'_>) -> Option<String> {
+        let uid = &self.pv.uid;
+        let path =
+            format!("/api/v1/namespaces/default/events?fieldSelector=involvedObject.uid%3D{uid}");
+        let events = session.list(&path).await.ok()?;
+        let mut failures = events
+            .iter()
+            .filter(|it| it["reason"] == "VolumeFailedDelete");
+        Some(failures.next_back()?["message"].as_str()?.to_owned())
+    }
+}
+
+impl Procedure for Free {
+    fn check<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<(), DryRun>> {
+        Box::pin(async move { Ok(self.set_delete(session).await.map(drop)?) })
+    }
+
+    fn run<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<String, WaitResult>> {
+        Box::pin(async move {
+            if let Err(err) = self.set_delete(session).await {
+                return Err(after_failed_patch(session, &self.pv.object.key.name, err).await);
+            }
+            forget(session, &self.pv).map_err(|err| {
+                let state = "its reclaim policy is Delete, but the journal cannot be written";
+                WaitResult::Unknown(format!("{state}: {err}"))
+            })?;
+            let read = || self.progress(session);
+            session.wait_for(&self.pv.title, TIMEOUT, read).await
+        })
+    }
+}

@@ -1,0 +1,217 @@
+//! The PVCs to which the backup rule does not apply: those whose volume is kept, and temporary ones.
+
+use std::sync::Arc;
+
+use super::{
+    backup::{of_backup, prefix, push},
+    cascade,
+    context::ImpactContext,
+    format::names,
+};
+use crate::{
+    domain::{Claim, Volume, Workload, counted},
+    insight::{
+        backup::{BackupStatus, Coverage},
+        keeping::{bound_pvc, is_kept, temporary_use, why_left_alone},
+    },
+    inventory::Inventory,
+    redbutton::{
+        ChangePlan, DataAtRisk, ImpactLevel, ImpactLine, Tier,
+        model::{change_plan::Certainty, data_effect::DeletedPvc},
+    },
+};
+
+/// Whether keeping sets Retain on a PV.
+fn can_be_kept(inventory: &Inventory, pv: &Volume) -> bool {
+    let exclusions = &inventory.keeping().exclusions;
+    bound_pvc(inventory, pv).is_some_and(|pvc| why_left_alone(pv, pvc, exclusions).is_none())
+}
+
+/// Whether a PV has Retain by the time that the change is sent. If that is the gate's doing, the plan
+/// relies on it.
+pub(super) fn will_be_kept(plan: &mut ChangePlan, inventory: &Inventory, pv: &Volume) -> bool {
+    let is_new = !is_kept(pv) && inventory.keeps_volumes() && can_be_kept(inventory, pv);
+    plan.keeping.is_relied_on |= is_new;
+    is_new || is_kept(pv)
+}
+
+fn has_kept_volume(plan: &mut ChangePlan, inventory: &Inventory, pvc: &Claim) -> bool {
+    let pv = inventory.volumes.find("", &pvc.volume);
+    pv.is_some_and(|pv| will_be_kept(plan, inventory, pv))
+}
+
+/// Notes whether keeping would spare a PVC the override.
+pub(super) fn offer_for(plan: &mut ChangePlan, inventory: &Inventory, pvc: &Claim) {
+    let is_unsaved = |it: &DeletedPvc| it.pvc == pvc.meta.key && it.is_unsaved();
+    let is_unsaved = plan.deleted_pvcs().any(is_unsaved);
+    let pv = inventory.volumes.find("", &pvc.volume);
+    plan.keeping.would_help |= is_unsaved
+        && inventory.can_start_keeping()
+        && pv.is_some_and(|pv| can_be_kept(inventory, pv));
+}
+
+fn record(cx: &ImpactContext<'_>, pvc: &Claim, data: DataAtRisk) -> DeletedPvc {
+    DeletedPvc {
+        pvc: pvc.meta.key.clone(),
+        uid: pvc.meta.uid.clone(),
+        data,
+        backup: cx.backups.check(pvc),
+    }
+}
+
+/// Adds a deleted PVC whose volume is kept. `data` describes that volume.
+pub(super) fn of_kept(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pvc: &Claim, data: &str) {
+    plan.raise_tier(Tier::Destroy);
+    let text = format!("{data} stay (reclaim policy Retain), and can be brought back");
+    let several = "leave their data (reclaim policy Retain), and can be brought back";
+    push(plan, ImpactLine::new(ImpactLevel::Plain, text), several);
+    plan.add_volume(record(cx, pvc, DataAtRisk::Stays));
+}
+
+/// Says whether a kept PV can be created again after its deletion.
+pub(super) fn of_manifest(plan: &mut ChangePlan, inventory: &Inventory) {
+    if inventory.keeps_volumes() {
+        plan.keeping.is_relied_on = true;
+        let text = "the journal has its manifest, from which it can be created again";
+        plan.add_impact(ImpactLevel::Plain, text);
+    } else if inventory.can_start_keeping() {
+        let text =
+            "only its manifest says where the data is: `redbutton volumes keep` journals that";
+        plan.add_impact(ImpactLevel::Caution, text);
+    }
+}
+
+/// Adds a bound PVC if deleting it takes no typed text: it is temporary, or only within the reach of a
+/// command while its volume is kept. Returns whether it was added.
+pub(super) fn of_spared(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pvc: &Claim) -> bool {
+    let inventory = cx.inventory;
+    if let Some(purpose) = temporary_use(pvc) {
+        let line = temporary_line(&prefix(plan.verb, pvc), &purpose);
+        push(
+            plan,
+            line,
+            "are temporary: their data is deleted, and needs no backup",
+        );
+        plan.add_spared(DeletedPvc {
+            backup: Coverage::new(BackupStatus::None, format!("it is {purpose}")),
+            ..record(cx, pvc, DataAtRisk::Nothing)
+        });
+        return true;
+    }
+    let is_spared = plan.certainty == Certainty::WithinReach
+        && inventory.keeps_volumes()
+        && has_kept_volume(plan, inventory, pvc);
+    if is_spared {
+        // the gate also keeps the volumes that are bound after this plan
+        plan.keeping.is_relied_on = true;
+        plan.add_spared(record(cx, pvc, DataAtRisk::Stays));
+    }
+    is_spared
+}
+
+fn temporary_line(prefix: &str, purpose: &str) -> ImpactLine {
+    let text = format!("{prefix}it is {purpose}: its data is deleted, and needs no backup");
+    ImpactLine::new(ImpactLevel::Caution, text)
+}
+
+/// Adds a PVC that the user's keeping leaves alone, if the change is not known to delete it. Returns
+/// whether it was added.
+pub(super) fn of_left_alone(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pvc: &Claim) -> bool {
+    let inventory = cx.inventory;
+    let pv = inventory.volumes.find("", &pvc.volume);
+    let reason = pv
+        .filter(|pv| !is_kept(pv))
+        .filter(|_| plan.certainty > Certainty::Known && inventory.keeps_volumes())
+        .and_then(|pv| why_left_alone(pv, pvc, &inventory.keeping().exclusions));
+    let Some(reason) = reason else { return false };
+    let text = format!(
+        "PVC {} is not kept, and would lose its data: {reason}",
+        pvc.meta.key
+    );
+    plan.add_impact(ImpactLevel::Loss, text);
+    plan.keeping.is_relied_on = true;
+    plan.add_volume(record(cx, pvc, DataAtRisk::Lost));
+    true
+}
+
+/// Adds a bound PVC within the reach of a command.
+pub(super) fn of_reached(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pvc: &Claim) {
+    if has_kept_volume(plan, cx.inventory, pvc) {
+        let data = format!(
+            "{}{} on {}",
+            prefix(plan.verb, pvc),
+            pvc.capacity.bytes(),
+            pvc.volume
+        );
+        of_kept(plan, cx, pvc, &data);
+    } else if !of_left_alone(plan, cx, pvc) {
+        of_backup(plan, cx, pvc, DataAtRisk::Lost);
+        offer_for(plan, cx.inventory, pvc);
+    }
+}
+
+/// Adds the bound PVs that may be given another reclaim policy than Retain.
+pub(super) fn of_retain_removed(
+    plan: &mut ChangePlan,
+    cx: &ImpactContext<'_>,
+    pvs: &[&Arc<Volume>],
+) {
+    for pv in pvs {
+        if let Some(pvc) = bound_pvc(cx.inventory, pv)
+            && will_be_kept(plan, cx.inventory, pv)
+        {
+            let (name, key) = (pv.meta.name(), &pvc.meta.key);
+            let text = format!("without Retain on PV {name}, its data is deleted with PVC {key}");
+            plan.add_impact(ImpactLevel::Loss, text);
+            of_backup(plan, cx, pvc, DataAtRisk::Lost);
+        }
+    }
+}
+
+/// Names the kept PVCs within the reach of a command.
+pub(super) fn name_spared(plan: &mut ChangePlan) {
+    let kept = plan.spared_pvcs().filter(|it| it.is_kept());
+    let keys: Vec<String> = kept.map(|it| it.pvc.to_string()).collect();
+    if !keys.is_empty() {
+        let text = format!(
+            "its effect cannot be computed. It may delete {}, whose data stays and can be brought back: {}",
+            counted(keys.len(), "kept PVC"),
+            names(&keys)
+        );
+        plan.add_impact(ImpactLevel::Caution, text);
+    }
+}
+
+/// Adds PVCs of this cluster that a change may delete, and that cannot be listed for this reason.
+pub(in crate::redbutton) fn of_unlisted(
+    plan: &mut ChangePlan,
+    inventory: &Inventory,
+    reason: &str,
+) {
+    if inventory.keeps_volumes() {
+        plan.keeping.is_relied_on = true;
+        let text = format!("which PVCs it deletes: {reason}. The data of kept volumes stays");
+        plan.add_impact(ImpactLevel::Unknown, text);
+    } else {
+        plan.keeping.would_help |= inventory.can_start_keeping();
+        cascade::of_unread(plan, reason);
+    }
+}
+
+/// Names the ephemeral volumes that are deleted when a rollout replaces the pods of a workload.
+pub(in crate::redbutton) fn of_rollout(
+    inventory: &Inventory,
+    workload: &Workload,
+) -> Vec<ImpactLine> {
+    let (itself, namespace) = (workload.reference(), workload.meta.namespace());
+    let describe = |pvc: &Arc<Claim>| {
+        let purpose = temporary_use(pvc)?;
+        let pod = inventory
+            .pods
+            .find(namespace, &pvc.meta.owners.first()?.name)?;
+        let is_replaced = inventory.top_owner(&pod.meta).as_ref() == Some(&itself);
+        is_replaced.then(|| temporary_line(&format!("PVC {}: ", pvc.meta.key), &purpose))
+    };
+    let pvcs = inventory.claims.in_namespace(namespace);
+    pvcs.filter_map(describe).collect()
+}

@@ -1,0 +1,51 @@
+//! Finds out, without a request, whether the user keeps the volumes of the selected cluster.
+
+use std::time::Duration;
+
+use super::{context::Ctx, snapshot::kube_settings};
+use crate::{
+    inventory::{Exclusions, Keeping},
+    redbutton::keep::choice,
+    sources::kube,
+};
+
+/// The time after which a choice that another process has made is seen.
+const POLL_INTERVAL: Duration = Duration::from_secs(2);
+
+/// Reads the choice and the configured exclusions. If the context or the configuration cannot be read,
+/// no PV may be written to, and so nothing counts as kept.
+pub(crate) fn of(ctx: &Ctx) -> Keeping {
+    let read = || {
+        let context = kube::context(&kube_settings(ctx)).ok()?;
+        let file = choice::file(&ctx.paths.state, &context.server);
+        let volumes = ctx.sections().ok()?.volumes;
+        Some(Keeping {
+            exclusions: Exclusions {
+                pvcs: volumes.exclude,
+                classes: volumes.exclude_classes,
+            },
+            choice: choice::read(&file),
+            file: Some(file),
+        })
+    };
+    let is_live = ctx.globals.dump.is_none();
+    is_live.then(read).flatten().unwrap_or_default()
+}
+
+/// Waits until the stored choice differs from this one, and returns it.
+pub(crate) async fn changed(known: &Keeping) -> Keeping {
+    let Some(file) = &known.file else {
+        return std::future::pending().await;
+    };
+    loop {
+        let written = choice::written();
+        let choice = choice::read(file);
+        if choice != known.choice {
+            return Keeping {
+                choice,
+                ..known.clone()
+            };
+        }
+        tokio::time::timeout(POLL_INTERVAL, written).await.ok();
+    }
+}
