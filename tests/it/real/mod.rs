@@ -11,6 +11,7 @@ mod delete;
 mod describe;
 mod fix_dry_run;
 mod generated;
+mod keep;
 mod monitoring;
 mod namespaces;
 mod node_totals;

@@ -16,6 +16,7 @@ mod guest_shell;
 mod inside;
 mod interactive;
 mod journal;
+mod keep;
 mod logs;
 mod matrix;
 mod requests;

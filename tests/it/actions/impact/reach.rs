@@ -164,7 +164,7 @@ fn a_reclaim_policy_deletes_the_data_of_a_released_pv() {
     };
     let command = format!("kubectl patch pv pv-data {DELETE_POLICY}");
     assert_explained(&pv("Released"), &command, true, "PV pv-data is Released");
-    assert_explained(&pv("Bound"), &command, false, "PV pv-data is Bound");
+    assert_explained(&pv("Bound"), &command, true, "without Retain on PV pv-data");
 }
 
 #[test]

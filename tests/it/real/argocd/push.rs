@@ -89,13 +89,13 @@ async fn an_earlier_commit_that_removes_a_pvc_needs_the_override() {
         screen.send("p");
         screen.wait("Reason?");
         screen.send(&format!("the shop is down{BREAK}"));
-        screen.wait("delete shop without a backup");
+        screen.wait("Type \"shop\"");
         screen.wait("app shop syncs this automatically, and prunes");
         screen.wait("PVC shop/data");
         screen.wait("it deletes shop/pvc.yaml");
     });
 
-    // the cool-down leaves the console time to see this
+    // the pause before the dialog accepts keys leaves the console time to see this
     let policy = json!({"spec": {"persistentVolumeReclaimPolicy": "Delete"}});
     argo.patch(PV, policy).await;
     block_in_place(|| {
@@ -126,6 +126,8 @@ async fn a_fix_beside_a_pvc_that_every_sync_recreates_needs_the_override() {
     };
     let home = home(&argo, false);
     let app = shop(&argo, home.path(), PVC).await;
+    let policy = json!({"spec": {"persistentVolumeReclaimPolicy": "Delete"}});
+    argo.patch(PV, policy).await;
     let options = "  annotations: {argocd.argoproj.io/sync-options: 'Force=true,Replace=true'}\n";
     let recreated = PVC.replace("spec:\n", &format!("{options}spec:\n"));
     std::fs::write(app.checkout().join(PVC_FILE), recreated).unwrap();
@@ -133,7 +135,7 @@ async fn a_fix_beside_a_pvc_that_every_sync_recreates_needs_the_override() {
     let before = remote_head(&app);
     let mut screen = start(&argo, home.path(), &["fix", "svc/shop/web", "--push"]);
     let (code, output) = block_in_place(|| {
-        screen.wait_tray("Type delete shop without a backup");
+        screen.wait_tray("Type lose the data of shop");
         screen.send("shop\r");
         screen.end()
     });

@@ -69,6 +69,7 @@ matrix! {
     delete_claim: Claim, "delete the PVC";
     expand: Claim, "expand to";
     delete_volume: Volume, "delete the PV";
+    free_volume: OrphanedVolume, "free the volume";
     remove_finalizers: JobWithFinalizer, "remove its finalizers";
     cordon: Node, "cordon";
     uncordon: CordonedNode, "uncordon";
@@ -98,4 +99,20 @@ matrix! {
     guest_snapshot: Guest, "take a snapshot";
     guest_rollback: Guest, "roll back to";
     guest_drop_snapshot: Guest, "delete";
+}
+
+/// Actions on all volumes, which have no single target that could change or be one of a batch.
+macro_rules! matrix_of_cluster {
+    ($($name:ident: $subject:ident, $entry:literal;)*) => {$(
+        mod $name {
+            use super::*;
+            const ACTION: Action = Action { subject: Subject::$subject, entry: $entry, way: None };
+            matrix!(@ forbidden hung response_lost dry_run_refused glass resized);
+        }
+    )*};
+}
+
+matrix_of_cluster! {
+    keep_volumes: BoundVolume, "keep all volumes";
+    unkeep_volumes: KeptVolume, "stop keeping volumes";
 }

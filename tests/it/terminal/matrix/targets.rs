@@ -20,6 +20,12 @@ pub enum Subject {
     Pod,
     Claim,
     Volume,
+    /// A PV with the policy Delete, and its PVC.
+    BoundVolume,
+    /// Like `BoundVolume`, after it was kept.
+    KeptVolume,
+    /// A kept PV whose PVC is gone.
+    OrphanedVolume,
     Job,
     JobWithFinalizer,
     CronJob,
@@ -56,6 +62,7 @@ impl Subject {
                 "/api/v1/namespaces/media/persistentvolumeclaims",
                 ["plex-config", "sonarr-config"],
             ),
+            BoundVolume | KeptVolume | OrphanedVolume => ("pv", "/api/v1/persistentvolumes", TWINS),
             Volume => ("pv", "/api/v1/persistentvolumes", TWINS),
             Job | JobWithFinalizer => ("jobs", JOBS, TWINS),
             CronJob | SuspendedCronJob => ("cj", "/apis/batch/v1/namespaces/media/cronjobs", TWINS),
@@ -99,6 +106,7 @@ impl Subject {
         let template = json!({"metadata": {"labels": {"app": name}}, "spec": pod});
         let (version, kind, spec) = match self {
             InstallPlan => return Some(install_plan(name)),
+            BoundVolume | KeptVolume | OrphanedVolume => return Some(self.provisioned(name)),
             Deployment | UpdatedDeployment => (
                 "apps/v1",
                 "Deployment",
@@ -119,6 +127,21 @@ impl Subject {
             _ => return None,
         };
         Some(json!({"apiVersion": version, "kind": kind, "metadata": {"name": name}, "spec": spec}))
+    }
+
+    fn provisioned(self, name: &str) -> Value {
+        let mut pv = json!({
+            "metadata": {"name": name, "annotations": {"pv.kubernetes.io/provisioned-by": "csi.example"}},
+            "spec": {"capacity": {"storage": "1Gi"}, "persistentVolumeReclaimPolicy": "Delete", "claimRef": {"namespace": "media", "name": name}},
+        });
+        if self != BoundVolume {
+            pv["metadata"]["annotations"]["redbutton.io/kept-from"] = json!("Delete");
+            pv["spec"]["persistentVolumeReclaimPolicy"] = json!("Retain");
+        }
+        if self == OrphanedVolume {
+            pv["spec"]["claimRef"]["uid"] = json!("deleted");
+        }
+        pv
     }
 
     /// Puts one of the two objects into the state in which the action is offered, and waits for it
@@ -147,6 +170,12 @@ impl Subject {
                 until("/readyReplicas", json!(1));
             }
             Pod => until("/containerStatuses/0/ready", json!(true)),
+            BoundVolume | KeptVolume => {
+                let pvc = json!({"metadata": {"name": name}, "spec": {"volumeName": name}});
+                session.create(Claim.location().1, pvc);
+                until("/phase", json!("Bound"));
+            }
+            OrphanedVolume => until("/phase", json!("Released")),
             Job => until("/succeeded", json!(1)),
             JobWithFinalizer => {
                 until("/succeeded", json!(1));
