@@ -8,11 +8,8 @@ use std::{
 };
 
 use sha2::{Digest, Sha256};
-use tokio::sync::{Notify, futures::Notified};
 
 use crate::{inventory::KeepChoice, mask::Masked};
-
-static WRITTEN: Notify = Notify::const_new();
 
 /// Returns the file for an API server in a state directory.
 pub(crate) fn file(state: &Path, server: &str) -> PathBuf {
@@ -32,16 +29,14 @@ pub(crate) fn read(file: &Path) -> KeepChoice {
 
 /// Stores a choice.
 pub(in crate::redbutton) fn write(file: &Path, choice: &KeepChoice) -> io::Result<()> {
-    let written = match choice {
+    match choice {
         KeepChoice::On => replace(file, ""),
         KeepChoice::Failing(reason) => replace(file, &Masked::message(reason)),
         KeepChoice::Off => fs::remove_file(file).or_else(|err| match err.kind() {
             io::ErrorKind::NotFound => Ok(()),
             _ => Err(err),
         }),
-    };
-    WRITTEN.notify_waiters();
-    written
+    }
 }
 
 fn replace(file: &Path, text: &str) -> io::Result<()> {
@@ -50,9 +45,4 @@ fn replace(file: &Path, text: &str) -> io::Result<()> {
     let mut next = tempfile::NamedTempFile::new_in(folder)?;
     next.write_all(text.as_bytes())?;
     next.persist(file)?.sync_all()
-}
-
-/// Completes when this process has stored a choice.
-pub(crate) fn written() -> Notified<'static> {
-    WRITTEN.notified()
 }

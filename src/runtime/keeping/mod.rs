@@ -9,8 +9,8 @@ use crate::{
     sources::kube,
 };
 
-/// The time after which a choice that another process has made is seen.
-const POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// The time after which a new choice is seen.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Reads the choice and the configured exclusions. If the context or the configuration cannot be read,
 /// no PV may be written to, and so nothing counts as kept.
@@ -38,7 +38,6 @@ pub(crate) async fn changed(known: &Keeping) -> Keeping {
         return std::future::pending().await;
     };
     loop {
-        let written = choice::written();
         let choice = choice::read(file);
         if choice != known.choice {
             return Keeping {
@@ -46,6 +45,6 @@ pub(crate) async fn changed(known: &Keeping) -> Keeping {
                 ..known.clone()
             };
         }
-        tokio::time::timeout(POLL_INTERVAL, written).await.ok();
+        tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
