@@ -79,7 +79,7 @@ pub fn reconcile(world: &World, at: Timestamp) {
     }
 }
 
-/// Releases a PV whose PVC is gone. Only its provisioner can delete it.
+/// Releases a PV whose PVC is gone. Only its provisioner or CSI driver can delete it.
 fn release(world: &World, volume: &Value, at: Timestamp) {
     let name = text(volume, "/metadata/name");
     if volume["status"]["phase"] != "Failed" {
@@ -88,7 +88,8 @@ fn release(world: &World, volume: &Value, at: Timestamp) {
     if volume["spec"]["persistentVolumeReclaimPolicy"] != "Delete" {
         return;
     }
-    if volume["metadata"]["annotations"]["pv.kubernetes.io/provisioned-by"].is_string() {
+    let provisioner = &volume["metadata"]["annotations"]["pv.kubernetes.io/provisioned-by"];
+    if provisioner.is_string() || volume["spec"]["csi"].is_object() {
         return garbage_collector::remove(world, VOLUME, "", name, at);
     }
     world.edit(VOLUME, "", name, |stored| {

@@ -32,8 +32,8 @@ async fn pv_in_phase(cluster: &Cluster, name: &str, phase: &str) -> Value {
     .await
 }
 
-/// Creates a PV with the policy Delete for a PVC, and waits until they are bound. Returns its name.
-async fn provision(cluster: &Cluster, namespace: &str, pvc: &str) -> String {
+/// Creates a PV with the policy Delete for a PVC, and waits until they are bound.
+async fn provision(cluster: &Cluster, namespace: &str, pvc: &str) {
     let name = format!("{namespace}-{pvc}");
     let csi = json!({"driver": "csi.example", "volumeHandle": format!("handle-{name}"), "volumeAttributes": {"password": "hunter2"}});
     let spec = json!({"accessModes": ["ReadWriteOnce"], "capacity": {"storage": "1Gi"}, "persistentVolumeReclaimPolicy": "Delete", "csi": csi, "claimRef": {"namespace": namespace, "name": pvc}});
@@ -49,7 +49,6 @@ async fn provision(cluster: &Cluster, namespace: &str, pvc: &str) -> String {
             .ok_or_else(|| pvc.to_string())
     })
     .await;
-    name
 }
 
 fn pvcs(namespace: &str) -> String {
@@ -60,10 +59,10 @@ fn pvc_spec() -> Value {
     json!({"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}})
 }
 
-async fn bind(cluster: &Cluster, namespace: &str, metadata: Value) -> String {
+async fn bind(cluster: &Cluster, namespace: &str, metadata: Value) {
     let pvc = json!({"metadata": metadata, "spec": pvc_spec()});
     cluster.create(&pvcs(namespace), pvc).await;
-    provision(cluster, namespace, metadata["name"].as_str().unwrap()).await
+    provision(cluster, namespace, metadata["name"].as_str().unwrap()).await;
 }
 
 async fn keep(cluster: &Cluster) {
@@ -97,7 +96,7 @@ async fn a_volume_bound_after_the_choice_outlives_a_script() {
         text(&refused)
     );
     keep(&cluster).await;
-    let pv = bind(&cluster, "media", json!({"name": "new"})).await;
+    bind(&cluster, "media", json!({"name": "new"})).await;
 
     let script = folder.join("tidy");
     fs::write(&script, "#!/bin/sh\n").unwrap();
@@ -138,13 +137,20 @@ async fn a_volume_bound_after_the_choice_outlives_a_script() {
         "{journal}"
     );
 
-    let typed = "lose the data of new";
-    let (code, printed) = in_terminal("admin", &["volumes", "free", &pv], typed, typed);
+    // nothing can delete a share that was added by hand
+    let former = json!({"namespace": "media", "name": "share", "uid": "deleted"});
+    let spec = json!({"accessModes": ["ReadWriteMany"], "capacity": {"storage": "1Gi"}, "nfs": {"server": "nas.example", "path": "/share"}, "claimRef": former});
+    cluster
+        .create(PVS, json!({"metadata": {"name": "share"}, "spec": spec}))
+        .await;
+    pv_in_phase(&cluster, "share", "Released").await;
+    let typed = "lose the data of share";
+    let (code, printed) = in_terminal("admin", &["volumes", "free", "share"], typed, typed);
     assert!(
         code != 0 && printed.contains("no deletable volume plugin matched"),
         "{printed}"
     );
-    pv_in_phase(&cluster, &pv, "Failed").await;
+    pv_in_phase(&cluster, "share", "Failed").await;
 }
 
 /// Everyday commands that delete no data. `DIR` has their files.

@@ -6,7 +6,7 @@ use futures::future::BoxFuture;
 use serde_json::{Value, json};
 
 use crate::{
-    domain::{Kind, Object, ObjectRef, Volume},
+    domain::{Backend, Kind, Object, ObjectRef, Volume},
     insight::{
         backup::BackupStatus,
         keeping::{PROVISIONED_BY, former_backup, is_kept, managing_app},
@@ -89,7 +89,9 @@ fn impact(inputs: &Inputs<'_>, pv: &Volume) -> (Vec<ImpactLine>, DataAtRisk) {
         level,
         format!("{pvc}: {verdict}: {}", backup.reason),
     ));
-    if pv.meta.annotations.get(PROVISIONED_BY).is_none() {
+    // the PV controller leaves every CSI volume to its driver
+    let is_csi = matches!(pv.backend, Backend::Csi { .. });
+    if !is_csi && pv.meta.annotations.get(PROVISIONED_BY).is_none() {
         let text =
             format!("no provisioner created {name}, so there may be nothing that can delete it");
         lines.push(ImpactLine::new(ImpactLevel::Caution, text));

@@ -86,7 +86,7 @@ pub(super) fn of_manifest(plan: &mut ChangePlan, inventory: &Inventory) {
 pub(super) fn of_spared(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pvc: &Claim) -> bool {
     let inventory = cx.inventory;
     if let Some(purpose) = temporary_use(pvc) {
-        let line = temporary_line(&prefix(plan.verb, pvc), &purpose);
+        let line = temporary_line(&prefix(plan.verb, pvc), &purpose, plan.certainty);
         push(
             plan,
             line,
@@ -109,8 +109,12 @@ pub(super) fn of_spared(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pvc: &Cla
     is_spared
 }
 
-fn temporary_line(prefix: &str, purpose: &str) -> ImpactLine {
-    let text = format!("{prefix}it is {purpose}: its data is deleted, and needs no backup");
+fn temporary_line(prefix: &str, purpose: &str, certainty: Certainty) -> ImpactLine {
+    let is = match certainty {
+        Certainty::Known => "is",
+        Certainty::Possible | Certainty::WithinReach => "may be",
+    };
+    let text = format!("{prefix}it is {purpose}: its data {is} deleted, and needs no backup");
     ImpactLine::new(ImpactLevel::Caution, text)
 }
 
@@ -210,7 +214,13 @@ pub(in crate::redbutton) fn of_rollout(
             .pods
             .find(namespace, &pvc.meta.owners.first()?.name)?;
         let is_replaced = inventory.top_owner(&pod.meta).as_ref() == Some(&itself);
-        is_replaced.then(|| temporary_line(&format!("PVC {}: ", pvc.meta.key), &purpose))
+        is_replaced.then(|| {
+            temporary_line(
+                &format!("PVC {}: ", pvc.meta.key),
+                &purpose,
+                Certainty::Known,
+            )
+        })
     };
     let pvcs = inventory.claims.in_namespace(namespace);
     pvcs.filter_map(describe).collect()
