@@ -152,6 +152,9 @@ impl<'a> BoundVolumes<'a> {
             }
         }
         found
+            .to_keep
+            .sort_by(|(_, a), (_, b)| a.meta.key.cmp(&b.meta.key));
+        found
     }
 }
 

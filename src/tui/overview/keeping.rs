@@ -19,7 +19,7 @@ pub(super) fn line(app: &App, width: usize) -> Option<PaneLine> {
     let pv = inventory.volumes.iter().next()?;
     let (level, offer) = match keeping.choice {
         KeepChoice::On => (Level::Ok, ""),
-        KeepChoice::Off => (Level::Off, "; its menu keeps all"),
+        KeepChoice::Off => (Level::Off, " (menu: keep all)"),
         KeepChoice::Failing(_) => (Level::Warning, ""),
     };
     let (symbol, style) = theme.symbol(level);
