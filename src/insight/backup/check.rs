@@ -7,17 +7,20 @@ use serde_json::Value;
 use super::{
     coverage::{BackupStatus, Coverage, Finding},
     filters::Filters,
+    history::{CopyHistory, MIN_LIFETIME, expiry, last_volume_restore},
     method::{Method, method},
     parsed::Backup,
     records::{Record, RecordKind, Records, label_value},
     snapshots,
-    velero::{all, began, ended, expired, objects, phase},
+    velero::{all, began, ended, expired, objects, phase, time},
     volume_policy::VolumePolicies,
 };
 use crate::{
-    domain::{Claim, CompactSort, Custom, Freshness, Key, Kind, Time, ago},
+    domain::{Claim, CompactSort, Custom, Freshness, Key, Kind, Object, Time, ago},
     inventory::Inventory,
 };
+
+const DELETED_TOO: &str = "is deleted by this change too";
 
 /// The backups and snapshots of a cluster, indexed so that many PVCs can be checked.
 pub(crate) struct Backups<'a> {
@@ -76,6 +79,21 @@ impl<'a> Backups<'a> {
         let fallback = self.without_backups(pvc);
         best.filter(|best| best.status >= fallback.status)
             .unwrap_or(fallback)
+    }
+
+    /// The age, expiry and restores of the copy that the coverage of a PVC refers to.
+    pub fn history(&self, pvc: &Claim, coverage: &Coverage) -> Option<CopyHistory> {
+        let Object::Custom(copy) = self.inventory.object(coverage.copy.as_ref()?)? else {
+            return None;
+        };
+        let pvc = Some(&pvc.meta.key);
+        Some(CopyHistory::of(
+            self.inventory,
+            &self.records,
+            &copy,
+            pvc,
+            self.now,
+        ))
     }
 
     /// The newest Backup of the PVC's namespace, if it did not complete.
@@ -169,7 +187,8 @@ impl<'a> Backups<'a> {
         );
         let mut all: Vec<Coverage> = standalone
             .map(|(_, record)| {
-                let (status, state) = match (defect(*record, pvc, is_deleted), record.taken()) {
+                let (status, state) = match (self.defect(*record, pvc, is_deleted), record.taken())
+                {
                     (Some(defect), _) => (BackupStatus::None, defect),
                     (None, _) if is_stale => (
                         BackupStatus::Unknown,
@@ -179,26 +198,92 @@ impl<'a> Backups<'a> {
                         BackupStatus::Unknown,
                         "is ready, but its age is not known".into(),
                     ),
-                    (None, Some(at)) => (
-                        BackupStatus::Proven,
-                        format!(
-                            "({}) is ready, in the same storage as the volume",
-                            ago(at, self.now)
-                        ),
-                    ),
+                    (None, Some(at)) => (BackupStatus::Proven, self.ready(at)),
                 };
                 let source = record
                     .taken()
                     .map(|at| (at, record.object.meta.name().clone()));
+                let holder = self
+                    .records
+                    .disk(*record)
+                    .map(|disk| format!(" of {}", disk.title()));
                 Coverage {
                     status,
-                    reason: format!("{} {state}", record.title()),
+                    reason: format!("{}{} {state}", record.title(), holder.unwrap_or_default()),
                     source,
+                    copy: Some(record.object.reference()),
                 }
             })
+            .chain(self.reported_vm_snapshots(pvc, is_deleted))
             .collect();
-        all.compact_sort_by(|a, b| b.source.cmp(&a.source));
+        // a content has its time in nanoseconds, and comes after its VolumeSnapshot
+        all.compact_sort_by_key(|coverage| {
+            let second = coverage.source.as_ref().map(|(at, _)| at.as_second());
+            let namespace = coverage.copy.as_ref().map(|copy| &copy.key.namespace);
+            std::cmp::Reverse((second, namespace == Some(pvc.meta.namespace())))
+        });
         all.into_iter()
+    }
+
+    /// The copies in VirtualMachineSnapshots whose VolumeSnapshots were not read.
+    fn reported_vm_snapshots(
+        &self,
+        pvc: &Claim,
+        is_deleted: &dyn Fn(&Key) -> bool,
+    ) -> Vec<Coverage> {
+        let disks = self.records.disks.iter();
+        let disks = disks.filter(|disk| disk.is_of(pvc) && disk.is_only_reported(self.inventory));
+        disks
+            .map(|disk| {
+                let (status, state) = match disk.ready_since {
+                    None => (BackupStatus::None, "is not ready to use".into()),
+                    _ if disk.is_being_deleted => (BackupStatus::None, "is being deleted".into()),
+                    _ if is_deleted(&disk.snapshot) => (BackupStatus::None, DELETED_TOO.into()),
+                    Some(at) => (BackupStatus::Proven, self.ready(at)),
+                };
+                Coverage {
+                    status,
+                    reason: format!("{} {state}", disk.title()),
+                    source: disk
+                        .ready_since
+                        .map(|at| (at, disk.holder.meta.name().clone())),
+                    copy: Some(disk.holder.reference()),
+                }
+            })
+            .collect()
+    }
+
+    fn ready(&self, since: Time) -> String {
+        let age = ago(since, self.now);
+        format!("({age}) is ready, in the same storage as the volume")
+    }
+
+    /// Returns the reason that a record does not hold a PVC's data, worded to follow its title.
+    fn defect(
+        &self,
+        record: Record<'_>,
+        pvc: &Claim,
+        is_deleted: &dyn Fn(&Key) -> bool,
+    ) -> Option<String> {
+        if !self.records.is_of(self.inventory, record, pvc) {
+            return Some("belongs to an earlier PVC with the same name".into());
+        }
+        let mut sharing = self.records.contents.sharing(record).iter();
+        let is_lost = (record.kind == RecordKind::VolumeSnapshot
+            && is_deleted(&record.object.meta.key))
+            || sharing.any(|binding| binding.deleted_with().is_some_and(|key| is_deleted(&key)));
+        let defect = self.records.own_defect(record);
+        defect.or_else(|| is_lost.then(|| DELETED_TOO.into()))
+    }
+
+    /// Returns the reason not to rely on a Backup that has the data of a PVC, if there is one.
+    fn doubt(&self, backup: &Custom, pvc: &Claim) -> Option<String> {
+        let expiration = time(backup, "status.expiration");
+        if let Some(at) = expiration.filter(|at| at.duration_since(self.now) < MIN_LIFETIME) {
+            return Some(format!("it {}, too soon to rely on", expiry(at, self.now)));
+        }
+        let attempt = last_volume_restore(self.inventory, &self.records, backup, &pvc.meta.key)?;
+        (phase(attempt) == "Failed").then(|| "its last restore failed".into())
     }
 
     pub(super) fn in_backup(
@@ -220,6 +305,12 @@ impl<'a> Backups<'a> {
             status = status.min(limit);
             reason = format!("{reason}; {caveat}");
         }
+        if status >= BackupStatus::Likely
+            && let Some(doubt) = self.doubt(object, pvc)
+        {
+            status = BackupStatus::Likely;
+            reason = format!("{reason}; {doubt}");
+        }
         let name = object.meta.name();
         let taken = ended(object).or_else(|| began(object));
         let when = taken
@@ -229,6 +320,7 @@ impl<'a> Backups<'a> {
             status,
             reason: format!("Velero backup {name}{when} {reason}"),
             source: taken.map(|at| (at, name.clone())),
+            copy: Some(object.reference()),
         }
     }
 
@@ -241,21 +333,31 @@ impl<'a> Backups<'a> {
     ) -> Option<Finding> {
         let records = self.records.of_pvc(pvc).iter();
         let own = records.filter(|(name, _)| name.as_ref() == Some(&backup.label));
-        let findings = own.map(|(_, record)| match defect(*record, pvc, is_deleted) {
+        let findings = own.map(|(_, record)| match self.defect(*record, pvc, is_deleted) {
             Some(defect) => (
                 BackupStatus::None,
                 format!("lacks the data: {} {defect}", record.title()),
             ),
-            None => (
-                BackupStatus::Proven,
-                format!("has the data: {}", record.title()),
-            ),
+            // Velero copies the files of a pod's volume even if it leaves out the PVC
+            None => match backup.filters.leaves_out(pvc) {
+                Some(reason) if record.kind == RecordKind::PodVolumeBackup => (
+                    BackupStatus::Likely,
+                    format!(
+                        "has the files ({}), but {reason}: a restore fails without the PVC itself",
+                        record.title()
+                    ),
+                ),
+                _ => (
+                    BackupStatus::Proven,
+                    format!("has the data: {}", record.title()),
+                ),
+            },
         });
         findings.max()
     }
 
     /// Judges a PVC by Velero's rules, for a Backup that has no record of it.
-    fn by_rules(&self, backup: &Backup<'_>, pvc: &Claim) -> Finding {
+    pub(super) fn by_rules(&self, backup: &Backup<'_>, pvc: &Claim) -> Finding {
         let knows_file_copies = self
             .inventory
             .is_listed(RecordKind::PodVolumeBackup.as_str());
@@ -329,11 +431,4 @@ pub(super) fn unusable(backup: &Custom, now: Time) -> Option<String> {
         "" => Some("has not started".into()),
         phase => Some(format!("is {phase}")),
     }
-}
-
-fn defect(record: Record<'_>, pvc: &Claim, is_deleted: &dyn Fn(&Key) -> bool) -> Option<String> {
-    let is_lost = || record.deleted_with().is_some_and(|key| is_deleted(&key));
-    record
-        .defect(pvc)
-        .or_else(|| is_lost().then(|| "is deleted by this change too".into()))
 }

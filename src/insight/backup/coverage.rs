@@ -1,6 +1,6 @@
 //! The result of a backup check.
 
-use crate::domain::{Text, Time};
+use crate::domain::{ObjectRef, Text, Time};
 use serde::Serialize;
 
 /// The certainty that a PVC's data is in a backup, worst first.
@@ -11,7 +11,8 @@ pub(crate) enum BackupStatus {
     None,
     /// Something that the status depends on could not be read or reached.
     Unknown,
-    /// Velero's rules select the data, but the evidence could not be read.
+    /// Velero's rules select the data, but the evidence could not be read; or a copy exists, but cannot
+    /// be relied on.
     Likely,
     /// A finished, unexpired copy of this exact PVC is in an available location.
     Proven,
@@ -36,6 +37,8 @@ pub(crate) struct Coverage {
     pub reason: String,
     /// The time and name of the Backup or snapshot that the status refers to.
     pub source: Option<(Time, Text)>,
+    /// That Backup or snapshot.
+    pub copy: Option<ObjectRef>,
 }
 
 impl Coverage {
@@ -44,6 +47,7 @@ impl Coverage {
             status,
             reason: reason.into(),
             source: None,
+            copy: None,
         }
     }
 }

@@ -88,12 +88,19 @@ impl Filters {
             .is_some_and(|(started, created)| started < created)
         {
             Err("is older than the PVC")
-        } else if !self.includes_pvcs {
-            Err("excludes the resource persistentvolumeclaims")
-        } else if is_excluded(&pvc.meta) {
-            Err("skips the PVC, which is labelled velero.io/exclude-from-backup")
         } else {
-            Ok(())
+            self.leaves_out(pvc).map_or(Ok(()), Err)
+        }
+    }
+
+    /// Returns the reason that the PVC object is not in the Backup, although its pod may be.
+    pub fn leaves_out(&self, pvc: &Claim) -> Option<&'static str> {
+        if !self.includes_pvcs {
+            Some("excludes the resource persistentvolumeclaims")
+        } else if is_excluded(&pvc.meta) {
+            Some("skips the PVC, which is labelled velero.io/exclude-from-backup")
+        } else {
+            None
         }
     }
 }

@@ -2,9 +2,11 @@
 //! policy checks all use `Backups::check`. `docs/backups.md` lists the rules.
 
 mod check;
+mod contents;
 mod coverage;
 mod filters;
 mod gaps;
+mod history;
 mod last_copy;
 mod method;
 mod parsed;
@@ -12,13 +14,17 @@ mod records;
 pub(crate) mod restores;
 mod snapshots;
 mod velero;
+mod vm_snapshots;
 mod volume_policy;
 mod ways;
 
 pub(crate) use check::Backups;
 pub(crate) use coverage::{BackupStatus, Coverage};
 pub(crate) use gaps::{CachedGaps, Gaps};
+#[allow(unused_imports)]
+pub(crate) use history::describe_copy;
 pub use velero::{all, began, ended, expired, phase};
+pub(crate) use vm_snapshots::{VM_SNAPSHOT, VM_SNAPSHOT_CONTENT, vm_snapshot_owner};
 pub(crate) use ways::{NoWay, file_backup, snapshot_class};
 
 use crate::{

@@ -5,7 +5,11 @@ use std::collections::HashMap;
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 
-use super::velero::{objects, time};
+use super::{
+    contents::Contents,
+    velero::{objects, time},
+    vm_snapshots::{DiskCopy, disk_copies},
+};
 use crate::{
     domain::{Backend, Claim, Custom, Key, Time},
     inventory::Inventory,
@@ -88,38 +92,7 @@ impl<'a> Record<'a> {
         )
     }
 
-    /// The VolumeSnapshot whose deletion also deletes the copy.
-    pub fn deleted_with(self) -> Option<Key> {
-        match self.kind {
-            RecordKind::VolumeSnapshot => Some(self.object.meta.key.clone()),
-            RecordKind::VolumeSnapshotContent
-                if self.object.text("spec.deletionPolicy") != Some("Retain") =>
-            {
-                self.snapshot()
-            }
-            RecordKind::VolumeSnapshotContent
-            | RecordKind::PodVolumeBackup
-            | RecordKind::DataUpload => None,
-        }
-    }
-
-    /// Returns the reason that the record does not hold this PVC's data, worded to follow
-    /// [`Self::title`].
-    pub fn defect(self, pvc: &Claim) -> Option<String> {
-        let is_of_earlier_pvc = match self.pvc_uid() {
-            Some(uid) if !pvc.meta.uid.is_empty() => uid != &*pvc.meta.uid,
-            _ => self
-                .taken()
-                .zip(pvc.meta.created.time())
-                .is_some_and(|(taken, created)| taken < created),
-        };
-        if is_of_earlier_pvc {
-            return Some("belongs to an earlier PVC with the same name".into());
-        }
-        self.own_defect()
-    }
-
-    /// Like [`Self::defect`], for the reasons that do not depend on the PVC.
+    /// Returns the reason that the object itself holds no data, worded to follow [`Self::title`].
     pub fn own_defect(self) -> Option<String> {
         let text = |path| self.object.text(path).unwrap_or_default();
         if self.object.meta.deleting.is_some() {
@@ -201,12 +174,18 @@ impl<'a> Record<'a> {
 pub(super) struct Records<'a> {
     by_pvc: HashMap<Key, Vec<(Option<String>, Record<'a>)>>,
     per_backup: HashMap<String, HashMap<RecordKind, usize>>,
+    pub contents: Contents<'a>,
+    pub disks: Vec<DiskCopy<'a>>,
 }
 
 impl<'a> Records<'a> {
     pub fn of(inventory: &'a Inventory) -> Self {
-        let by_id = pvcs_by_id(inventory);
-        let mut records = Self::default();
+        let by_id = &pvcs_by_id(inventory);
+        let mut records = Self {
+            contents: Contents::of(inventory),
+            disks: disk_copies(inventory),
+            ..Self::default()
+        };
         for kind in RecordKind::ALL {
             for object in objects(inventory, kind.as_str()) {
                 let record = Record { kind, object };
@@ -219,7 +198,17 @@ impl<'a> Records<'a> {
                         .entry(kind)
                         .or_default() += 1;
                 }
-                if let Some(pvc) = record.pvc(inventory, &by_id) {
+                // an imported snapshot names its PVC only through another object with the same handle
+                let sharing = records.contents.sharing(record).iter();
+                let mut naming = std::iter::once(record).chain(sharing.flat_map(|it| it.records()));
+                let by_handle = records
+                    .contents
+                    .volume_handle(record)
+                    .and_then(|id| by_id.get(id));
+                let pvc = by_handle.map(|key| (*key).clone());
+                let pvc =
+                    pvc.or_else(move || naming.find_map(|record| record.pvc(inventory, by_id)));
+                if let Some(pvc) = pvc {
                     records
                         .by_pvc
                         .entry(pvc)
@@ -233,7 +222,46 @@ impl<'a> Records<'a> {
 
     /// The records that name a PVC, each with the name of its Backup.
     pub fn of_pvc(&self, pvc: &Claim) -> &[(Option<String>, Record<'a>)] {
-        self.by_pvc.get(&pvc.meta.key).map_or(&[], Vec::as_slice)
+        self.at(&pvc.meta.key)
+    }
+
+    /// Like [`Self::of_pvc`], also for a PVC that no longer exists.
+    pub fn at(&self, pvc: &Key) -> &[(Option<String>, Record<'a>)] {
+        self.by_pvc.get(pvc).map_or(&[], Vec::as_slice)
+    }
+
+    /// The disk of a VirtualMachineSnapshot that a snapshot is the copy of.
+    pub fn disk(&self, record: Record<'_>) -> Option<&DiskCopy<'a>> {
+        let bound = self.contents.binding(record).and_then(|it| it.snapshot);
+        let key = &bound.unwrap_or(record.object).meta.key;
+        let mut disks = self.disks.iter();
+        disks.find(|disk| record.kind.is_snapshot() && disk.snapshot == *key)
+    }
+
+    /// Returns the reason that a record holds no data, worded to follow its title.
+    pub fn own_defect(&self, record: Record<'_>) -> Option<String> {
+        let with_vm_snapshot = || {
+            let disk = self.disk(record).filter(|disk| disk.is_being_deleted)?;
+            Some(format!("is being deleted with {}", disk.title()))
+        };
+        record
+            .own_defect()
+            .or_else(|| self.contents.pending_deletion(record))
+            .or_else(with_vm_snapshot)
+    }
+
+    /// Whether a record is of this PVC's volume, and not of an earlier PVC with the same name. The volume
+    /// handle decides where it is known, so a snapshot still counts after its PV was bound again.
+    pub fn is_of(&self, inventory: &Inventory, record: Record<'_>, pvc: &Claim) -> bool {
+        let handles = self.contents.volume_handle(record);
+        match (handles.zip(volume_handle(inventory, pvc)), record.pvc_uid()) {
+            (Some((copied, current)), _) => copied == current,
+            (None, Some(uid)) if !pvc.meta.uid.is_empty() => uid == &*pvc.meta.uid,
+            _ => {
+                let times = record.taken().zip(pvc.meta.created.time());
+                times.is_none_or(|(taken, created)| taken >= created)
+            }
+        }
     }
 
     /// All records that name a PVC, whether or not it exists, each with the name of its Backup.
@@ -254,16 +282,19 @@ impl<'a> Records<'a> {
     }
 }
 
+fn volume_handle<'a>(inventory: &'a Inventory, pvc: &Claim) -> Option<&'a str> {
+    match &inventory.volumes.find("", &pvc.volume)?.backend {
+        Backend::Csi { handle, .. } if !handle.is_empty() => Some(handle),
+        _ => None,
+    }
+}
+
 fn pvcs_by_id(inventory: &Inventory) -> HashMap<&str, &Key> {
     let mut by_id = HashMap::new();
     for pvc in inventory.claims.iter() {
         by_id.insert(&*pvc.meta.uid, &pvc.meta.key);
-        let backend = inventory
-            .volumes
-            .find("", &pvc.volume)
-            .map(|pv| &pv.backend);
-        if let Some(Backend::Csi { handle, .. }) = backend {
-            by_id.insert(&**handle, &pvc.meta.key);
+        if let Some(handle) = volume_handle(inventory, pvc) {
+            by_id.insert(handle, &pvc.meta.key);
         }
     }
     by_id.remove("");

@@ -6,6 +6,7 @@ use crate::{
     domain::{
         ApiKind, Freshness, Kind, Meta, ObjectRef, Owner, Selector, Text, WorkloadKind, group_of,
     },
+    insight::backup::{VM_SNAPSHOT, VM_SNAPSHOT_CONTENT},
     inventory::Inventory,
     redbutton::planner::impact::ownership::{CRD, EVERY_NAME},
 };
@@ -116,6 +117,8 @@ fn kinds(word: &str, name: &str, inventory: &Inventory) -> Vec<Text> {
             return with_objects.map(|kind| kind.as_str().into()).collect();
         }
         "apps" => Some(Kind::App.as_str()),
+        "vmsnapshot" | "vmsnapshots" => Some(VM_SNAPSHOT),
+        "vmsnapshotcontent" | "vmsnapshotcontents" => Some(VM_SNAPSHOT_CONTENT),
         "project" | "projects" => Some(Kind::Namespace.as_str()),
         _ if ApiKind::guessed(CRD, "apiextensions.k8s.io").matches_name(word) || word == "crds" => {
             Some(CRD)

@@ -1,6 +1,6 @@
 //! The rule "no backup, no delete": unless a PVC's backup is proven, deleting it needs the typed override.
 
-use super::context::ImpactContext;
+use super::{context::ImpactContext, copy};
 use crate::{
     domain::Claim,
     insight::backup::{BackupStatus, Coverage, phase},
@@ -49,6 +49,7 @@ pub(super) fn of_backup(
     }
     let fact = ImpactLine::new(weight, format!("{prefix}{head}: {}", backup.reason));
     push(plan, fact, plural);
+    copy::of(plan, cx, pvc, &backup);
     plan.add_volume(deleted(pvc, unsaved, backup));
 }
 

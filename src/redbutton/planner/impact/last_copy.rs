@@ -2,7 +2,7 @@
 
 use super::context::ImpactContext;
 use crate::{
-    domain::Kind,
+    domain::{Kind, counted},
     insight::backup::BackupStatus,
     redbutton::{ChangePlan, DataAtRisk, ImpactLevel},
 };
@@ -27,6 +27,7 @@ pub(in crate::redbutton::planner) fn of(plan: &mut ChangePlan, cx: &ImpactContex
             (Some(BackupStatus::Proven), _) => "is deleted too",
             // its own line reports the missing backup
             (Some(_), _) => continue,
+            (None, None) if !lost.is_known => "is not known",
             (None, None) => missing,
             (None, Some(_)) => {
                 let text = format!("{volume} loses its only backup: {copies}");
@@ -36,6 +37,19 @@ pub(in crate::redbutton::planner) fn of(plan: &mut ChangePlan, cx: &ImpactContex
         };
         plan.require_override(DataAtRisk::Lost);
         let text = format!("{volume} {state}, and the last copy of its data is deleted: {copies}");
+        plan.add_impact(ImpactLevel::Loss, text);
+    }
+    for unknown in cx
+        .backups
+        .unknown_snapshots(&|object| cx.deletion.includes(object))
+    {
+        plan.require_override(DataAtRisk::Lost);
+        let text = format!(
+            "{} may hold the last copy of a deleted PVC: its {} counts {} of which the PVC is not known",
+            unknown.backup,
+            unknown.field,
+            counted(unknown.count, "snapshot")
+        );
         plan.add_impact(ImpactLevel::Loss, text);
     }
 }

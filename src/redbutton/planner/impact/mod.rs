@@ -5,6 +5,7 @@ mod autoscaler;
 mod backup;
 mod cascade;
 pub(super) mod context;
+mod copy;
 mod definition;
 mod endpoints;
 mod format;

@@ -13,6 +13,7 @@ use crate::{
         ApiKind, App, Claim, Key, Kind, Meta, Object, ObjectRef, Owner, Text, WorkloadKind,
         group_of,
     },
+    insight::backup::vm_snapshot_owner,
     inventory::Inventory,
 };
 
@@ -248,6 +249,9 @@ impl<'a> Deletion<'a> {
             vms.find(|vm| vm.data_volumes.contains(name))
                 .map(|vm| Kind::Vm.at(&vm.meta.key))
         };
+        if let Some(owner) = vm_snapshot_owner(self.inventory, object) {
+            return Some(owner);
+        }
         match Kind::parse(&object.kind)? {
             Kind::DataVolume => vm_of_template(),
             Kind::Claim => {

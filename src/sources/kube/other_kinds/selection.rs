@@ -3,7 +3,7 @@
 use crate::domain::{ApiKind, Kind, ReadState};
 
 /// Kinds that diagnosis, VM sizes, backups and upgrades need on every cluster, by plural and group.
-const ESSENTIAL: [&str; 13] = [
+const ESSENTIAL: [&str; 15] = [
     "apiservices.apiregistration.k8s.io",
     "ingressclasses.networking.k8s.io",
     "installplans.operators.coreos.com",
@@ -16,6 +16,8 @@ const ESSENTIAL: [&str; 13] = [
     "validatingwebhookconfigurations.admissionregistration.k8s.io",
     "virtualmachineclusterinstancetypes.instancetype.kubevirt.io",
     "virtualmachineinstancetypes.instancetype.kubevirt.io",
+    "virtualmachinesnapshotcontents.snapshot.kubevirt.io",
+    "virtualmachinesnapshots.snapshot.kubevirt.io",
     "volumesnapshotclasses.snapshot.storage.k8s.io",
 ];
 

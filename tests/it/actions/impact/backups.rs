@@ -21,7 +21,7 @@ fn files() -> Objects {
 }
 
 /// Like [`files`], with a Backup that took one CSI snapshot instead.
-fn snapshots() -> Objects {
+pub fn snapshots() -> Objects {
     files().patch("Backup", json!({"spec": {"defaultVolumesToFsBackup": false}, "status": {"csiVolumeSnapshotsCompleted": 1}}))
 }
 
@@ -30,7 +30,7 @@ fn spec(objects: Objects, spec: Value) -> Objects {
 }
 
 /// Like [`files`], with the PodVolumeBackup of the PVC.
-fn recorded() -> Objects {
+pub fn recorded() -> Objects {
     let metadata = json!({"labels": {"velero.io/backup-name": "nightly", "velero.io/pvc-uid": PVC_UID}, "annotations": {"velero.io/pvc-name": "data"}});
     let record = json!({"metadata": metadata, "spec": {"pod": {"namespace": "media", "name": "gone"}, "volume": "v"}, "status": {"phase": "Completed"}});
     files().add(

@@ -8,6 +8,7 @@ mod cascade;
 mod changes;
 mod commands;
 mod confirmation;
+mod copies;
 mod explain;
 mod pushes;
 mod reach;

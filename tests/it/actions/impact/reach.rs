@@ -51,7 +51,8 @@ pub fn application(sync_policy: &Value, is_in_git: bool) -> Value {
 }
 
 /// Asserts whether a command needs the override, and that its impact has a text.
-fn assert_explained(objects: &Objects, command: &str, needs_override: bool, text: &str) {
+#[track_caller]
+pub fn assert_explained(objects: &Objects, command: &str, needs_override: bool, text: &str) {
     let explained = objects.explain(command);
     assert_eq!(
         explained["override_required"], needs_override,
