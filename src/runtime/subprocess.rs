@@ -7,7 +7,7 @@ use tokio::process::{Child, Command};
 
 use super::{context::Ctx, snapshot::kube_settings};
 use crate::{
-    redbutton::command::{Cleared, pipeline},
+    redbutton::command::{Cleared, is_kubectl, pipeline, program_words},
     sources::kube::{KubeSettings, KubeconfigRef, pointer},
 };
 
@@ -43,7 +43,7 @@ pub fn command(
         let line = pipeline(line).unwrap_or_else(|| line.into());
         Some(vec!["sh".into(), "-c".into(), line])
     } else {
-        shlex::split(line)
+        program_words(line)
     };
     let words = words.unwrap_or_default();
     let Some((program, rest)) = words.split_first() else {
@@ -165,7 +165,7 @@ pub fn spawn_error(line: &str, err: &io::Error) -> String {
 /// Returns the reason why a command would fail to start, for use before asking for confirmation:
 /// its tool or manifest is missing. Not for shell lines, which may start with a shell built-in.
 pub fn missing(line: &str) -> Option<String> {
-    let words = shlex::split(line)?;
+    let words = program_words(line)?;
     let tool = words.first().filter(|tool| !tool.contains('/'))?;
     if !is_installed(tool) {
         return Some(spawn_error(line, &io::ErrorKind::NotFound.into()));
@@ -177,7 +177,7 @@ pub fn missing(line: &str) -> Option<String> {
 fn missing_manifest(words: &[String]) -> Option<String> {
     const READ: [&str; 5] = ["apply", "create", "delete", "diff", "replace"];
     let (tool, verb) = (words.first()?, words.get(1)?);
-    if !matches!(&**tool, "oc" | "kubectl") || !READ.contains(&&**verb) {
+    if !is_kubectl(tool) || !READ.contains(&&**verb) {
         return None;
     }
     let mut words = words.iter();

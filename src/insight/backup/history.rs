@@ -191,7 +191,10 @@ fn restore_of_backup(
     }
 }
 
-fn restores_from<'a>(inventory: &'a Inventory, backup: &'a Custom) -> impl Iterator<Item = &'a Custom> {
+fn restores_from<'a>(
+    inventory: &'a Inventory,
+    backup: &'a Custom,
+) -> impl Iterator<Item = &'a Custom> {
     restores::all(inventory).filter(move |restore| {
         let created = restore.meta.created.time().zip(backup.meta.created.time());
         restore.meta.namespace() == backup.meta.namespace()

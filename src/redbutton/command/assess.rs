@@ -3,18 +3,20 @@
 
 use super::{
     Judgement, Needs, TypedCommand, judge_line,
+    normalize::Context,
     to_plan::{
         extent::reached_by,
-        plan_command,
-        unplanned::{UNCHECKED_DATA, may_delete_unlisted_pvcs},
+        of_refused, plan_command, plan_remaining,
+        unplanned::{Approval, UNCHECKED_DATA, Unknown, may_delete_unlisted_pvcs},
     },
 };
 use crate::{
-    domain::{Profile, Time},
+    domain::{Kind, Profile, Time},
     inventory::Inventory,
     journal::Registry,
     redbutton::{
-        Action, ChangePlan, DataAtRisk, DryRun, ImpactLevel, ImpactLine, Refusal, Tier,
+        Action, ChangePlan, DataAtRisk, DryRun, ImpactLevel, ImpactLine, Plan, Refusal, Rules,
+        Tier,
         git::{ClusterState, TypedPush},
         model::data_effect::{DataChanged, DataEffect},
         planner::{impact::reach::plan_reach, replan::replan},
@@ -37,6 +39,10 @@ pub(crate) struct Reach {
     effect: ChangePlan,
     /// Whether that is the plan of the syncs that a push causes.
     is_push: bool,
+    /// What an approval can do for it, given the volumes that are not kept.
+    approval: Approval,
+    /// The plans that the commands of its line have by themselves.
+    parts: Vec<Plan>,
 }
 
 impl Assessment {
@@ -44,7 +50,7 @@ impl Assessment {
     pub(crate) fn reads_cluster(judgement: &Judgement) -> bool {
         let (nothing, profile) = (Inventory::new(), Profile::default());
         plan_command(judgement, &nothing, &profile, Time::UNIX_EPOCH).is_some()
-            || !reached_by(judgement, &nothing).here.is_empty()
+            || reached_by(judgement, &nothing, Context::Any).depends_on_cluster()
     }
 
     /// The assessment of a command about which nothing is known but its verdict.
@@ -67,15 +73,14 @@ impl Assessment {
     fn unplanned(refusal: Option<Refusal>, effect: ChangePlan) -> Self {
         Self::Unplanned(Box::new(Reach {
             refusal,
-            effect,
-            is_push: false,
+            ..Reach::new(effect)
         }))
     }
 
     /// Whether a command may delete data, however mild its tier is.
     pub(crate) fn may_reach_data(judgement: &Judgement) -> bool {
-        let reached = reached_by(judgement, &Inventory::new());
-        reached.anywhere || !reached.here.is_empty()
+        let reached = reached_by(judgement, &Inventory::new(), Context::Any);
+        reached.anywhere || reached.depends_on_cluster()
     }
 
     /// Whether the command is a push that reaches data, and [`Self::of_push`] may narrow that down.
@@ -89,9 +94,8 @@ impl Assessment {
     pub(crate) async fn of_push(judgement: &Judgement, cluster: &ClusterState) -> Option<Self> {
         let syncs = typed_push(judgement)?.plan(cluster).await?;
         Some(Self::Unplanned(Box::new(Reach {
-            refusal: None,
-            effect: syncs,
             is_push: true,
+            ..Reach::new(syncs)
         })))
     }
 
@@ -107,18 +111,8 @@ impl Assessment {
             Some(Err(refusal)) => Some(refusal),
             None => None,
         };
-        let mut reached = reached_by(judgement, inventory);
-        if refusal.is_some() {
-            // a deletion whose objects were looked up, and do not exist
-            reached.here.retain(|(extent, _)| !extent.is_any_object());
-        }
-        let mut reach = plan_reach(&reached.here, inventory, profile, now);
-        let is_unchecked = reached.anywhere || may_delete_unlisted_pvcs(judgement);
-        if is_unchecked {
-            reach.require_override(DataAtRisk::Lost);
-            reach.add_impact(ImpactLevel::Unknown, UNCHECKED_DATA);
-        }
-        Self::unplanned(refusal, reach)
+        let reach = Reach::of(judgement, inventory, profile, now);
+        Self::Unplanned(Box::new(Reach { refusal, ..reach }))
     }
 
     pub(crate) fn plan(&self) -> Option<&ChangePlan> {
@@ -168,6 +162,31 @@ impl Assessment {
         command.into_change("", None, DryRun::None).needs().clone()
     }
 
+    /// Whether its effect is so uncertain that no approval covers it, or that none is offered for it.
+    pub(super) fn is_uncertain(&self, is_asked: bool) -> bool {
+        let Self::Unplanned(reach) = self else {
+            return false;
+        };
+        reach.approval == Approval::Ignored || (is_asked && reach.approval == Approval::NotOffered)
+    }
+
+    /// The plans that the commands of a line have by themselves.
+    pub(super) fn parts(&self) -> &[Plan] {
+        match self {
+            Self::Planned(_) => &[],
+            Self::Unplanned(reach) => &reach.parts,
+        }
+    }
+
+    /// Gives the commands of a line their configured tiers and cool-down.
+    pub(crate) fn with_rules_for_parts(mut self, rules: &Rules) -> Self {
+        if let Self::Unplanned(reach) = &mut self {
+            let parts = std::mem::take(&mut reach.parts).into_iter();
+            reach.parts = parts.map(|part| rules.applied_to(part)).collect();
+        }
+        self
+    }
+
     /// Whether [`Self::needs`] is final only after a preflight: the newest commit and its manifests may
     /// delete more than Argo CD's last comparison shows.
     pub(crate) fn depends_on_preflight(&self, judgement: &Judgement) -> bool {
@@ -180,6 +199,65 @@ impl Assessment {
         self.push()
             .map_or(Ok(()), |shown| shown.still_deletes_nothing(current.push()))
     }
+}
+
+impl Reach {
+    const fn new(effect: ChangePlan) -> Self {
+        Self {
+            refusal: None,
+            effect,
+            is_push: false,
+            approval: Approval::Possible,
+            parts: Vec::new(),
+        }
+    }
+
+    /// Joins the plans of a line's commands with the data within the reach of the others.
+    fn of(judgement: &Judgement, inventory: &Inventory, profile: &Profile, now: Time) -> Self {
+        let mut reached = reached_by(judgement, inventory, Context::of(inventory));
+        let mut parts = Vec::new();
+        for (action, objects) in reached.actions {
+            match plan_remaining(inventory, profile, action, objects.clone(), now) {
+                Ok(plan) => parts.push(plan),
+                Err(_) => reached.here.extend(of_refused(action, objects, inventory)),
+            }
+        }
+        let plans = parts.iter().map(|part| part.plan.clone()).collect();
+        let mut effect = plan_reach(parts, &reached.here, inventory, profile, now);
+        if reached.anywhere {
+            effect.require_override(DataAtRisk::Lost);
+            effect.add_impact(ImpactLevel::Unknown, UNCHECKED_DATA);
+        }
+        Self {
+            approval: add_unknown(&mut effect, &reached.unknown, inventory),
+            parts: plans,
+            ..Self::new(effect)
+        }
+    }
+}
+
+/// Says what is not known about a command's effect, and returns what an approval can do for it.
+fn add_unknown(effect: &mut ChangePlan, unknown: &[Unknown], inventory: &Inventory) -> Approval {
+    const MAX_LINES: usize = 3;
+    let bound = || inventory.claims.iter().filter(|pvc| !pvc.volume.is_empty());
+    let is_exposed = bound().any(|pvc| {
+        let pv = inventory.volumes.find("", &pvc.volume);
+        pv.is_none_or(|pv| &*pv.reclaim != "Retain")
+    });
+    let is_safe = !is_exposed && inventory.is_listed(Kind::Claim.as_str());
+    let mut unknown: Vec<&Unknown> = unknown.iter().collect();
+    unknown.sort_by_key(|unknown| std::cmp::Reverse(unknown.approval));
+    for unknown in unknown.iter().take(MAX_LINES) {
+        let text = unknown.describe(is_safe && bound().next().is_some());
+        effect.add_impact(ImpactLevel::Unknown, text);
+    }
+    effect.sort();
+    let approvals = unknown.iter().map(|unknown| match unknown.approval {
+        Approval::Ignored if !unknown.is_here || !is_safe => Approval::Ignored,
+        Approval::NotOffered if is_exposed => Approval::NotOffered,
+        _ => Approval::Possible,
+    });
+    approvals.max().unwrap_or(Approval::Possible)
 }
 
 fn typed_push(judgement: &Judgement) -> Option<TypedPush> {

@@ -5,7 +5,7 @@ use crate::{
     domain::counted,
     journal::Registry,
     redbutton::{
-        Change, ChangePlan, DryRun, ImpactLevel, ImpactLine, Route, Tier,
+        Change, ChangePlan, DryRun, ImpactLevel, ImpactLine, Plan, Route, Tier,
         gate::summary::Summary,
         git::{TypedPush, only_changes_checkout},
     },
@@ -51,10 +51,21 @@ impl TypedCommand {
             namespace: namespace.map(str::to_owned),
             is_read_only: runs_freely(judgement),
             is_approved: !is_asked(judgement) && !has_failed,
-            word: destructive_word(judgement),
+            is_uncertain: self.assessment.is_uncertain(is_asked(judgement)),
+            word: self
+                .typed_for_parts()
+                .unwrap_or_else(|| destructive_word(judgement)),
             ..effect
         };
         Change::new(summary, self)
+    }
+
+    /// The texts that the commands of a line need typed by themselves, if there are any.
+    fn typed_for_parts(&self) -> Option<String> {
+        let mut texts: Vec<String> = self.assessment.parts().iter().map(Plan::typed).collect();
+        texts.retain(|text| !text.is_empty());
+        texts.dedup();
+        (!texts.is_empty()).then(|| texts.join(" "))
     }
 
     fn without_plan(&self) -> Summary {
@@ -69,6 +80,8 @@ impl TypedCommand {
             }
             None => (Route::Command, judgement.tier),
         };
+        let parts = || assessment.parts().iter();
+        let tier = parts().map(|part| part.tier).fold(tier, Tier::max);
         let title = match volumes.pvcs().count() {
             0 if assessment.push().is_some() => "Push to Git".into(),
             0 if route == Route::Checkout => "Change the checkout".into(),
@@ -90,6 +103,7 @@ impl TypedCommand {
             targets: effect.targets.clone(),
             impact,
             volumes,
+            cool_down_seconds: parts().map(Plan::cool_down).max().unwrap_or(0),
             ..Summary::new("command", route, tier, "")
         }
     }

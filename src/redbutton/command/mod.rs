@@ -12,6 +12,7 @@ mod classify;
 mod gate;
 mod learn;
 mod lexer;
+mod normalize;
 mod pipeline;
 mod port_forward;
 mod terminal;
@@ -22,12 +23,14 @@ mod words;
 
 pub(crate) use super::gate::needs::Needs;
 pub(crate) use assess::{Assessment, check_plan_again};
+pub(crate) use catalog::is_kubectl;
 pub(crate) use catalog::terminal::TerminalUse;
 pub(crate) use change::TypedCommand;
 pub use classify::{judge_line, judge_words};
 pub use gate::{Cleared, clear, is_asked, objection, runs_freely, typed_for};
 pub use learn::learnable;
 pub use lexer::{Line, Redirect, Simple, Word, lex};
+pub(crate) use normalize::program_words;
 pub use pipeline::pipeline;
 pub(crate) use port_forward::PortForward;
 pub(crate) use terminal::{

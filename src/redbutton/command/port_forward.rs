@@ -129,7 +129,7 @@ impl PortForward {
         let (program, arguments) = words.split_first()?;
         let name = base_name(program);
         let tool = find_tool(name)?;
-        if name != "virtctl" && !std::ptr::eq(tool, find_tool("kubectl")?) {
+        if name != "virtctl" && !super::is_kubectl(name) {
             return None;
         }
         let arguments: Vec<Word> = arguments.iter().map(|word| Word::plain(word)).collect();

@@ -99,7 +99,7 @@ impl<'a> PushPlanner<'a> {
         let name = set.key.name.to_string();
         let text = format!("whether ApplicationSet {name} drops an Application: {reason}");
         let extents = [(Extent::AppSets, vec![name])];
-        let reach = plan_reach(&extents, self.inventory, self.profile, self.now);
+        let reach = plan_reach(Vec::new(), &extents, self.inventory, self.profile, self.now);
         self.plan.add_impact(ImpactLevel::Unknown, text);
         self.may_prune_unlisted();
         if reach.deletes_data() {

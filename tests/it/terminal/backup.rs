@@ -140,7 +140,7 @@ fn a_command_without_a_plan_offers_it_too() {
     session.tool("helm");
     let screen = &mut session.screen;
     screen.break_glass("a test");
-    screen.send(":helm upgrade kuma chart -n uptime-kuma\r");
+    screen.send(":helm upgrade kuma chart -n uptime-kuma --take-ownership\r");
     leave(screen);
     screen.send("\r");
     shows(

@@ -16,7 +16,11 @@ fn run_starts_nothing_if_a_pvc_appears_during_the_prompt() {
     let marker = session.state.path().join("started");
     session.script("helm", &format!("touch '{}'", marker.display()));
     let prompt = || {
-        let mut shell = session.command(&["run", "--", "helm upgrade x ./chart -n media"]);
+        let mut shell = session.command(&[
+            "run",
+            "--",
+            "helm upgrade x ./chart -n media --take-ownership",
+        ]);
         shell.wait("Type delete without a backup to run it");
         shell
     };

@@ -63,7 +63,7 @@ pub(super) async fn assess(
             Assessment::Planned(Box::new(plan.map(|plan| rules.applied_to(plan))))
         }
         (Assessment::Planned(_), _) => Assessment::unknown(),
-        (unplanned, _) => unplanned,
+        (unplanned, _) => unplanned.with_rules_for_parts(rules),
     };
     let mut change = change_of(ctx, judgement, assessment);
     change.reword_git_ways(git_ways);

@@ -222,6 +222,18 @@ pub(super) fn find_tool(name: &str) -> Option<&'static Tool> {
     BY_NAME.get(name).copied()
 }
 
+/// The one name of a client of the cluster, such as `kubectl` for `oc`, `k` and `kubectl.exe`.
+pub(super) fn cluster_tool(name: &str) -> Option<&'static str> {
+    let tool = find_tool(name).or_else(|| find_tool(name.strip_suffix(".exe")?))?;
+    let mut clients = ["kubectl", "helm", "argocd", "velero", "virtctl"].into_iter();
+    clients.find(|client| tool.names.iter().any(|name| name == client))
+}
+
+/// Whether a program is `kubectl` under any of its names.
+pub(crate) fn is_kubectl(program: &str) -> bool {
+    cluster_tool(super::words::base_name(program)) == Some("kubectl")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

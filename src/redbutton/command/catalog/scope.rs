@@ -44,7 +44,7 @@ const DEVICE_TOOLS: [&str; 12] = [
 /// The tier of a destructive call.
 pub(in crate::redbutton::command) fn destructive_tier(call: &Call) -> Tier {
     let is_wide = match call.name {
-        "oc" | "kubectl" | "k" | "kubecolor" => {
+        name if super::is_kubectl(name) => {
             call.has(&["--all", "-A", "--all-namespaces", "--all=true"])
                 || CASCADING_KINDS.contains(&kind(call))
         }

@@ -11,6 +11,7 @@ use crate::redbutton::{
             find_tool,
             flags::Flag,
             invocation::Call,
+            is_kubectl,
             keywords::{self, Keyword},
         },
         port_forward::loopback,
@@ -71,11 +72,6 @@ impl Hazard {
     }
 }
 
-/// Whether a tool is `kubectl` under any of its names.
-pub(super) fn is_client(name: &str) -> bool {
-    find_tool(name).is_some_and(|tool| tool.names.iter().any(|name| name == "kubectl"))
-}
-
 /// Corrects the catalog's verdict on a call that is not a dry run.
 pub(super) fn adjust(call: &Call, found: Part) -> Part {
     let command = &found.command;
@@ -130,9 +126,7 @@ pub(super) fn applied_dry_run(line: &Line) -> Option<Part> {
 
 /// The call of `oc` or `kubectl` in a command, after any wrapper such as `sudo`.
 fn client_call(words: &[Word]) -> Option<Call<'_>> {
-    let start = words
-        .iter()
-        .position(|word| is_client(base_name(&word.text)))?;
+    let start = words.iter().position(|word| is_kubectl(&word.text))?;
     let name = base_name(&words[start].text);
     Some(Call::parse(find_tool(name)?, name, &words[start + 1..]))
 }

@@ -2,6 +2,7 @@
 
 use super::{git, kubernetes};
 use crate::redbutton::Tier;
+use crate::redbutton::command::is_kubectl;
 use crate::redbutton::command::{
     catalog::{flags::Flag, invocation::Call},
     tools::storage,
@@ -15,7 +16,7 @@ pub(in crate::redbutton::command) fn adjust(call: &Call, found: Part) -> Part {
         "git" => git::adjust(call, found),
         "argocd" => argocd(call, found),
         _ if call.dry_run_flag().is_some() => found,
-        name if kubernetes::is_client(name) => kubernetes::adjust(call, found),
+        name if is_kubectl(name) => kubernetes::adjust(call, found),
         "service" | "rc-service" if call.words.get(1..) == Some(&["status"]) => {
             allowed(&found.command, "status")
         }

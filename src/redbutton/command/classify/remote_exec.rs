@@ -5,7 +5,7 @@ use crate::redbutton::{
     Tier,
     command::{
         Word,
-        catalog::{catalog, find_tool, invocation::Call},
+        catalog::{catalog, find_tool, invocation::Call, is_kubectl},
         verdict::{Verdict, allowed, destructive, needs_confirmation, part},
         words::{after_flags, joined, texts},
     },
@@ -45,12 +45,12 @@ pub(super) fn classify_exec(classifier: &mut Classifier, name: &str, words: &[Wo
         return true;
     }
     let starts_container = verb == "run" || before.get(1).is_some_and(|word| word.text == "run");
-    let inner =
-        if starts_container && !matches!(name, "oc" | "kubectl" | "k" | "redbutton" | "toolbox") {
-            container_command(rest)
-        } else {
-            exec_command(name, verb, rest)
-        };
+    let inner = if starts_container && !is_kubectl(name) && !matches!(name, "redbutton" | "toolbox")
+    {
+        container_command(rest)
+    } else {
+        exec_command(name, verb, rest)
+    };
     if inner.is_empty() {
         classifier.report(needs_confirmation(
             &joined(words),
@@ -169,8 +169,8 @@ fn exec_command(name: &str, verb: &str, rest: &[Word]) -> Vec<Word> {
     if let Some(at) = texts(rest).position(|text| text == "--") {
         return rest[at + 1..].to_vec();
     }
-    let only_behind_dashes = matches!(verb, "debug" | "ssh" | "observe")
-        || (verb == "run" && matches!(name, "oc" | "kubectl" | "k"));
+    let only_behind_dashes =
+        matches!(verb, "debug" | "ssh" | "observe") || (verb == "run" && is_kubectl(name));
     if only_behind_dashes {
         return Vec::new();
     }

@@ -5,7 +5,7 @@ use crate::redbutton::{
     Tier,
     command::{
         Simple, Word,
-        catalog::{Wrapper, catalog},
+        catalog::{Wrapper, catalog, is_kubectl},
         verdict::{Verdict, allowed, needs_confirmation, part},
         words::{after_flags, joined, strip_syntax, texts},
     },
@@ -50,9 +50,10 @@ pub(in crate::redbutton::command) fn unwrap(
         "k3s" | "k0s" | "rke2" | "microk8s" | "minikube" => {
             return remote_exec::bundled_client(classifier, arguments);
         }
-        "oc" | "kubectl" | "k" | "kubecolor" | "docker" | "podman" | "nerdctl" | "crictl"
-        | "pct" | "qm" | "docker-compose" | "podman-compose" | "virtctl" | "kubectl.exe"
-        | "toolbox" | "distrobox" | "lxc" | "incus" | "buildah" | "redbutton" => {
+        _ if is_kubectl(name) => return remote_exec::classify_exec(classifier, name, words),
+        "docker" | "podman" | "nerdctl" | "crictl" | "pct" | "qm" | "docker-compose"
+        | "podman-compose" | "virtctl" | "toolbox" | "distrobox" | "lxc" | "incus" | "buildah"
+        | "redbutton" => {
             return remote_exec::classify_exec(classifier, name, words);
         }
         _ => return shells::builtin(classifier, name, arguments),

@@ -1,253 +1,266 @@
-//! Finds what `kubectl apply`, `replace`, `patch` and `edit` can reach. They delete nothing themselves,
-//! but some fields make a controller delete a PVC.
-
-use std::{fs, io::ErrorKind, path::Path};
+//! Finds what `kubectl apply`, `create`, `replace`, `patch` and `edit` can reach. They delete nothing
+//! themselves, but some fields make a controller delete a PVC.
 
 use serde_json::Value;
 
 use super::{
-    extent::{has_flag, namespace},
-    resources::Scope,
-    unplanned::is_stateless,
+    extent::scope,
+    manifests::Reader,
+    unplanned::{Unknown, is_stateless},
 };
 use crate::{
-    domain::{Kind, ObjectRef, group_of},
+    domain::{Kind, Object, ObjectRef, Workload},
     inventory::Inventory,
     redbutton::{
-        command::catalog::invocation::Call,
+        command::{catalog::invocation::Call, normalize::Command},
         planner::impact::{
             ownership::{CRD, EVERY_NAME},
             reach::{APP_SET, Extent},
         },
     },
-    yaml,
 };
 
-/// Larger files are not read.
-const MAX_FILE_BYTES: u64 = 4 << 20;
-
-/// What a line shows of the input of a command.
-#[derive(Clone, Copy)]
-pub(super) struct Input<'a> {
-    /// Its standard input, if the line contains it.
-    pub stdin: Option<&'a str>,
-    /// Whether it runs here and alone, so that it reads its files as they are now.
-    pub reads_local_files: bool,
-    /// Whether a shell may fill in parts of its arguments and input.
-    pub is_expanded: bool,
-}
+/// The prefix of the annotations with which Argo CD is told what it may delete.
+pub(super) const ARGOCD_KEYS: &str = "argocd.argoproj.io/";
 
 /// The fields that a command sets.
+#[derive(Clone)]
 enum Fields {
     Any,
-    /// Those of a patch, as JSON.
-    Patch(String),
-    /// Those of a manifest, as JSON. The fields that it lacks may be removed.
-    Manifest(String),
+    /// Those of a list of patches.
+    Patch(Value),
+    /// Those of a manifest. The fields that it lacks may be removed.
+    Manifest(Value),
 }
 
 impl Fields {
     fn may_set(&self, field: &str) -> bool {
         match self {
             Self::Any => true,
-            Self::Patch(json) | Self::Manifest(json) => json.contains(field),
+            Self::Patch(json) | Self::Manifest(json) => json.to_string().contains(field),
         }
     }
 
     fn may_change(&self, field: &str) -> bool {
         matches!(self, Self::Manifest(_)) || self.may_set(field)
     }
-}
 
-/// Returns the extents that a call can reach, each with the names of its objects.
-pub(super) fn reached(
-    call: &Call,
-    input: Input<'_>,
-    inventory: &Inventory,
-) -> Vec<(Extent, Vec<String>)> {
-    let namespace = namespace(call);
-    let scope = Scope {
-        namespace: namespace.as_deref(),
-        all_namespaces: has_flag(call, &["-A", "--all-namespaces"]),
-        selector: None,
-        selects_many: true,
-    };
-    let changes = match call.verb.as_str() {
-        "apply" | "replace" => of_manifests(call, input, &scope, inventory),
-        "edit" => of_objects(call, input, &scope, inventory, || Fields::Any),
-        "patch" => of_objects(call, input, &scope, inventory, || patch(call, input)),
-        _ => return Vec::new(),
-    };
-    let Some(changes) = changes else {
-        return vec![(Extent::Anything, Vec::new())];
-    };
-    let mut found = Vec::new();
-    for (object, fields) in &changes {
-        let name = Some(object.key.name.to_string()).filter(|name| name != EVERY_NAME);
-        let extents = extents(object, fields).into_iter();
-        found.extend(extents.map(|extent| (extent, Vec::from_iter(name.clone()))));
+    /// Whether it is a patch that does nothing to the spec but keep or raise a number of replicas.
+    fn only_scales_up(&self, current: impl Fn(&str) -> Option<i64>) -> bool {
+        let Self::Patch(Value::Array(patches)) = self else {
+            return false;
+        };
+        let is_raised = |(field, value): (&String, &Value)| {
+            let counts = value.as_i64().zip(current(field));
+            matches!(&**field, "replicas" | "instances")
+                && counts.is_some_and(|(new, old)| new >= old)
+        };
+        patches.iter().all(|patch| {
+            let spec = patch["spec"].as_object();
+            spec.is_some_and(|spec| spec.iter().all(is_raised))
+        })
     }
-    found
-}
 
-/// The rules: which fields of which kinds lead to a deletion.
-fn extents(object: &ObjectRef, fields: &Fields) -> Vec<Extent> {
-    let dependents = || Extent::Dependents(object.clone());
-    let of_kind = match Kind::parse(&object.kind) {
-        Some(Kind::App) => {
-            let may_start_sync = fields.may_set("automated") || fields.may_set("operation");
-            (may_start_sync || fields.may_change("spec")).then_some(Extent::Apps { may_start_sync })
+    /// Whether a StatefulSet keeps all of its pods, and does not start to delete PVCs.
+    fn keeps_replicas(&self, set: &Workload) -> bool {
+        let desired = i64::from(set.desired);
+        let Self::Manifest(manifest) = self else {
+            return self.only_scales_up(|_| Some(desired));
+        };
+        let spec = &manifest["spec"];
+        let start = spec["ordinals"]["start"].as_i64().unwrap_or(0);
+        spec["replicas"].as_i64().unwrap_or(1) >= desired
+            && start == i64::from(set.ordinals(0).start)
+            && (set.drops_claims || !self.may_set_policy())
+    }
+
+    /// Whether it may set `whenScaled: Delete`.
+    fn may_set_policy(&self) -> bool {
+        match self {
+            Self::Manifest(manifest) => {
+                manifest["spec"]["persistentVolumeClaimRetentionPolicy"]["whenScaled"] == "Delete"
+            }
+            _ => self.may_set("whenScaled") && self.may_set("\"Delete\""),
         }
-        Some(Kind::StatefulSet) => {
-            let may_set_policy = fields.may_set("whenScaled") && fields.may_set("\"Delete\"");
-            (may_set_policy || fields.may_change("replicas") || fields.may_set("ordinals"))
-                .then_some(Extent::StatefulSets { may_set_policy })
-        }
-        Some(Kind::Volume) => {
-            (fields.may_set("Delete") || fields.may_set("Recycle")).then_some(Extent::ReclaimPolicy)
-        }
-        Some(Kind::Vm) => fields.may_change("dataVolumeTemplates").then(dependents),
-        // Velero deletes a Backup when it expires
-        Some(Kind::Backup) => fields.may_set("expiration").then_some(Extent::Backups),
-        Some(_) => None,
-        None if &*object.kind == APP_SET => fields.may_change("spec").then_some(Extent::AppSets),
-        None if &*object.kind == CRD => None,
-        // an operator may delete whatever its resource owns
-        None => fields.may_set("spec").then(dependents),
-    };
-    // the garbage collector deletes an object whose owner does not exist
-    let may_be_collected = match fields {
-        Fields::Any => !is_stateless(&object.kind),
-        known => known.may_set("ownerReferences"),
-    };
-    let collected = may_be_collected.then(dependents);
-    of_kind.into_iter().chain(collected).collect()
+    }
 }
 
-/// The objects of `edit` or `patch`, which are named in the arguments or in files.
-fn of_objects(
-    call: &Call,
-    input: Input<'_>,
-    scope: &Scope<'_>,
-    inventory: &Inventory,
-    fields: impl Fn() -> Fields,
-) -> Option<Vec<(ObjectRef, Fields)>> {
-    let words = call.words.get(1..)?;
-    let objects = if words.is_empty() {
-        let manifests = of_manifests(call, input, scope, inventory)?.into_iter();
-        manifests.map(|(object, _)| object).collect()
-    } else if words.first().is_some_and(|kind| is_variable(kind)) {
-        return None;
-    } else {
-        scope.objects(words, inventory)?
+/// An object that a command creates or changes.
+pub(super) struct Change {
+    object: ObjectRef,
+    fields: Fields,
+    /// Whether the command cannot change the object if it exists.
+    only_creates: bool,
+}
+
+/// Returns what a call creates or changes, or `None` if that cannot be read here.
+pub(super) fn of(command: &Command, call: &Call, inventory: &Inventory) -> Option<Vec<Change>> {
+    let (scope, mut reader) = (scope(call), Reader::new(command));
+    let fields = match call.verb.as_str() {
+        "edit" => Some(Fields::Any),
+        "patch" => Some(patch(call, &mut reader)),
+        _ => None,
     };
-    let changes = objects.into_iter().map(|object| (object, fields()));
-    Some(changes.collect())
+    let change = |object, fields| Change {
+        object,
+        fields,
+        only_creates: call.verb == "create",
+    };
+    if let (Some(fields), [_, words @ ..]) = (&fields, call.words.as_slice())
+        && let Some(kind) = words.first()
+    {
+        let objects = scope
+            .objects(words, inventory)
+            .filter(|_| !kind.contains(['$', '`']))?;
+        return Some(
+            objects
+                .into_iter()
+                .map(|object| change(object, fields.clone()))
+                .collect(),
+        );
+    }
+    let changes = reader.manifests(call)?.into_iter().map(|manifest| {
+        let object = manifest.object(&scope, inventory)?;
+        let own = if manifest.is_patched && !manifest.value.to_string().contains("ownerReferences")
+        {
+            Fields::Any
+        } else {
+            Fields::Manifest(manifest.value)
+        };
+        Some(change(object, fields.clone().unwrap_or(own)))
+    });
+    changes.collect()
 }
 
-fn is_variable(text: &str) -> bool {
-    text.contains(['$', '`'])
-}
-
-fn patch(call: &Call, input: Input<'_>) -> Fields {
-    let inline = call.values("-p", "--patch").map(|text| parse(text, input));
-    let files = call
-        .values("--patch-file", "--patch-file")
-        .map(|file| read(file, input));
-    let patches: Option<Vec<Vec<Value>>> = inline.chain(files).collect();
+fn patch(call: &Call, reader: &mut Reader<'_>) -> Fields {
+    let inline = call.values("--patch", "--patch");
+    let mut patches: Vec<_> = inline.map(|text| reader.inline(text)).collect();
+    let files = call.values("--patch-file", "--patch-file");
+    patches.extend(files.map(|file| reader.documents(file, false)));
+    let patches: Option<Vec<Vec<Value>>> = patches.into_iter().collect();
     let patches = patches.unwrap_or_default().concat();
     // a shell may have split or unquoted the patch
     let is_patch = |patch: &Value| patch.is_object() || patch.is_array();
     if patches.is_empty() || !patches.iter().all(is_patch) {
         return Fields::Any;
     }
-    Fields::Patch(Value::Array(patches).to_string())
+    Fields::Patch(Value::Array(patches))
 }
 
-/// The existing objects in the files of a call. Returns `None` if a file cannot be read here.
-fn of_manifests(
-    call: &Call,
-    input: Input<'_>,
-    scope: &Scope<'_>,
-    inventory: &Inventory,
-) -> Option<Vec<(ObjectRef, Fields)>> {
-    let files: Vec<&str> = call.values("-f", "--filename").collect();
-    if files.is_empty() || call.values("-k", "--kustomize").next().is_some() {
-        return None;
+impl Change {
+    /// Whether it can make a later deletion take more with it.
+    pub fn may_widen_deletions(&self) -> bool {
+        !is_stateless(&self.object.kind) || self.may_be_collected()
     }
-    let mut manifests = Vec::new();
-    for file in files.into_iter().flat_map(|list| list.split(',')) {
-        manifests.extend(read(file, input)?);
-    }
-    let mut changes = Vec::new();
-    while let Some(manifest) = manifests.pop() {
-        if let Some(items) = manifest["items"].as_array() {
-            manifests.extend(items.iter().cloned());
-            continue;
-        }
-        let (meta, group) = (&manifest["metadata"], manifest["apiVersion"].as_str());
-        let kind = inventory.kind_in_group(&manifest["kind"].as_str()?.into(), group_of(group?));
-        let scope = Scope {
-            namespace: meta["namespace"].as_str().or(scope.namespace),
-            ..*scope
-        };
-        let object = scope.object(&kind, meta["name"].as_str()?, inventory);
+
+    fn is_new(&self, inventory: &Inventory) -> bool {
+        let (object, mut apps) = (&self.object, inventory.apps.iter());
         // Argo CD's API may list an Application under another key
-        let is_new = Kind::parse(&kind).is_some()
-            && inventory.is_listed(&kind)
-            && inventory.object(&object).is_none()
-            && !inventory
-                .apps
-                .iter()
-                .any(|app| app.meta.key.name == object.key.name);
-        if !is_new {
-            changes.push((object, Fields::Manifest(manifest.to_string())));
+        let is_app = &*object.kind == Kind::App.as_str()
+            && apps.any(|app| app.meta.key.name == object.key.name);
+        Kind::parse(&object.kind).is_some()
+            && object.key.name != EVERY_NAME
+            && inventory.is_listed(&object.kind)
+            && inventory.object(object).is_none()
+            && !is_app
+    }
+
+    /// The garbage collector deletes an object whose owner does not exist. Nobody edits a PVC or a
+    /// namespace to that end.
+    fn may_be_collected(&self) -> bool {
+        let kind = Kind::parse(&self.object.kind);
+        match &self.fields {
+            Fields::Any => {
+                !is_stateless(&self.object.kind)
+                    && !matches!(kind, Some(Kind::Claim | Kind::Namespace))
+            }
+            known => known.may_set("ownerReferences"),
         }
     }
-    Some(changes)
-}
 
-/// The documents of a file, of the files in a directory, or of the standard input.
-fn read(file: &str, input: Input<'_>) -> Option<Vec<Value>> {
-    if matches!(file, "-" | "/dev/stdin") {
-        return parse(input.stdin?, input);
+    /// The rules: which fields of which kinds lead to a deletion. `is_current` says that no earlier
+    /// command of the line can have changed the object.
+    pub fn extents(&self, inventory: &Inventory, is_current: bool) -> Vec<(Extent, Vec<String>)> {
+        let (object, fields) = (&self.object, &self.fields);
+        if self.only_creates || self.is_new(inventory) {
+            return Vec::new();
+        }
+        let dependents = || Extent::Dependents(object.clone());
+        let found = inventory.object(object).filter(|_| is_current);
+        let of_kind = match (Kind::parse(&object.kind), found) {
+            (Some(Kind::App), _) => {
+                let may_start_sync = fields.may_set("automated") || fields.may_set("operation");
+                (may_start_sync || fields.may_change("spec"))
+                    .then_some(Extent::Apps { may_start_sync })
+            }
+            (Some(Kind::StatefulSet), Some(Object::Workload(set)))
+                if fields.keeps_replicas(&set) =>
+            {
+                None
+            }
+            (Some(Kind::StatefulSet), _) => {
+                let may_set_policy = fields.may_set_policy();
+                (may_set_policy || fields.may_change("replicas") || fields.may_set("ordinals"))
+                    .then(|| Extent::StatefulSets {
+                        namespace: object.key.namespace.to_string(),
+                        may_set_policy,
+                    })
+            }
+            (Some(Kind::Volume), _) => (fields.may_set("Delete") || fields.may_set("Recycle"))
+                .then_some(Extent::ReclaimPolicy),
+            (Some(Kind::Vm), _) => fields.may_change("dataVolumeTemplates").then(dependents),
+            // Velero deletes a Backup when it expires
+            (Some(Kind::Backup), _) => fields.may_set("expiration").then_some(Extent::Backups),
+            (Some(_), _) => None,
+            (None, _) if &*object.kind == APP_SET => {
+                fields.may_change("spec").then_some(Extent::AppSets)
+            }
+            (None, _) if &*object.kind == CRD || is_stateless(&object.kind) => None,
+            (None, Some(Object::Custom(found)))
+                if fields.only_scales_up(|field| found.body["spec"][field].as_i64()) =>
+            {
+                None
+            }
+            // an operator may delete whatever its resource owns
+            (None, _) => fields.may_set("spec").then(dependents),
+        };
+        let name = Some(object.key.name.to_string()).filter(|name| name != EVERY_NAME);
+        let extents = of_kind
+            .into_iter()
+            .chain(self.may_be_collected().then(dependents));
+        extents
+            .map(|extent| (extent, Vec::from_iter(name.clone())))
+            .collect()
     }
-    if !input.reads_local_files || file.contains("://") || file.contains(['*', '?', '[']) {
-        return None;
-    }
-    read_path(Path::new(file), input)
-}
 
-fn read_path(path: &Path, input: Input<'_>) -> Option<Vec<Value>> {
-    let metadata = match fs::metadata(path) {
-        // kubectl applies nothing of it
-        Err(err) if err.kind() == ErrorKind::NotFound => return Some(Vec::new()),
-        other => other.ok()?,
-    };
-    if metadata.is_file() && metadata.len() <= MAX_FILE_BYTES {
-        return parse(&fs::read_to_string(path).ok()?, input);
-    }
-    let mut documents = Vec::new();
-    for entry in fs::read_dir(path).ok()? {
-        let path = entry.ok()?.path();
-        let extension = path.extension().and_then(|extension| extension.to_str());
-        if path.is_dir() {
-            // `--recursive` would read it
-            return None;
-        } else if matches!(extension, Some("json" | "yaml" | "yml")) {
-            documents.extend(read_path(&path, input)?);
+    /// What it may lead to beyond its extents.
+    pub fn unknown(&self, inventory: &Inventory) -> Option<Unknown> {
+        let (object, name) = (&self.object, self.object.short());
+        let is_argocd = matches!(&*object.kind, "Application" | APP_SET);
+        let steers_argocd =
+            matches!(self.fields, Fields::Patch(_)) && self.fields.may_set(ARGOCD_KEYS);
+        if is_argocd || steers_argocd {
+            return Some(Unknown::confirmed(format!(
+                "Argo CD acts on the change of {name}"
+            )));
+        }
+        match Kind::parse(&object.kind) {
+            Some(Kind::StatefulSet) if inventory.object(object).is_none() => {
+                let infix = format!("-{}-", object.key.name);
+                let mut pvcs = inventory.claims.in_namespace(&object.key.namespace);
+                let may_adopt = !inventory.is_listed(Kind::Claim.as_str())
+                    || pvcs.any(|pvc| pvc.meta.name().contains(&infix));
+                (may_adopt && self.fields.may_set("\"Delete\"")).then(|| {
+                    Unknown::confirmed(format!("the new {name} may adopt existing PVCs, and its retention policy may delete them"))
+                })
+            }
+            Some(Kind::Claim | Kind::Namespace) if matches!(self.fields, Fields::Any) => {
+                Some(Unknown::shown(format!("it may set any field of {name}")))
+            }
+            None if !is_stateless(&object.kind) && &*object.kind != CRD => Some(Unknown::shown(
+                format!("a controller acts on the change of {name}"),
+            )),
+            _ => None,
         }
     }
-    Some(documents)
-}
-
-fn parse(text: &str, input: Input<'_>) -> Option<Vec<Value>> {
-    if input.is_expanded && is_variable(text) {
-        return None;
-    }
-    if let Ok(json) = serde_json::from_str(text) {
-        return Some(vec![json]);
-    }
-    let (documents, error) = yaml::documents(text);
-    error.is_none().then_some(documents)
 }

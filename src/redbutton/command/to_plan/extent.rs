@@ -1,35 +1,28 @@
-//! Finds what a command can reach where its effect on PVCs depends on files, a chart or a repository.
+//! Finds what the commands of a line can reach, where the line as a whole has no plan.
 
 use super::{
-    changes::{self, Input},
-    unplanned::may_delete_pvcs,
+    kubectl_reach,
+    resources::Scope,
+    unplanned::{Approval, Unknown, is_uninstall},
 };
 use crate::{
-    domain::Kind,
+    domain::ObjectRef,
     inventory::Inventory,
     redbutton::{
-        Tier,
+        Action, Tier,
         command::{
-            Judgement, Part, Verdict, Word,
-            catalog::{find_tool, flags::Flag, invocation::Call},
-            lex,
-            words::{base_name, joined, strip_syntax},
+            Judgement,
+            catalog::{flags::Flag, invocation::Call},
+            normalize::{Command, Context, commands},
+            words::joined,
         },
-        planner::impact::reach::Extent,
+        planner::impact::{
+            reach::Extent,
+            release::{Release, ReleaseChange},
+        },
     },
 };
 
-/// Flags that may send a command to another cluster or Argo CD instance than the one that is read.
-const OTHER_SERVER: [&str; 8] = [
-    "--argocd-context",
-    "--cluster",
-    "--context",
-    "--kube-apiserver",
-    "--kube-context",
-    "--kubeconfig",
-    "--kubecontext",
-    "--server",
-];
 /// Flags of `argocd app set` that change neither the manifests nor when they are deployed.
 const DEPLOY_NOTHING: [&str; 9] = [
     "--app-namespace",
@@ -46,102 +39,107 @@ const DEPLOY_NOTHING: [&str; 9] = [
 /// Where a line may delete data.
 #[derive(Default)]
 pub(in crate::redbutton::command) struct Reached {
+    /// The commands that have a plan of their own.
+    pub actions: Vec<(Action, Vec<ObjectRef>)>,
     /// Extents of this cluster, each with the positional arguments that may name its objects.
     pub here: Vec<(Extent, Vec<String>)>,
     /// Whether it may also do so in a place that cannot be told from the line.
     pub anywhere: bool,
+    /// What is not computed.
+    pub unknown: Vec<Unknown>,
+    /// Whether it changes labels, so that a later selector may match other objects.
+    pub(super) relabels: bool,
+    /// Whether it changes objects in a way that can make a later deletion take more with it.
+    pub(super) widens_deletions: bool,
+}
+
+impl Reached {
+    pub(super) fn add(&mut self, extent: Extent) {
+        self.here.push((extent, Vec::new()));
+    }
+
+    /// Whether the objects of the cluster decide what the line needs.
+    pub fn depends_on_cluster(&self) -> bool {
+        let mut unknown = self.unknown.iter();
+        !self.actions.is_empty()
+            || !self.here.is_empty()
+            || unknown.any(|it| it.approval == Approval::Ignored)
+    }
+
+    /// Whether nothing so far can have changed the objects that hold data.
+    pub(super) fn is_empty(&self) -> bool {
+        self.actions.is_empty() && self.here.is_empty() && !self.widens_deletions
+    }
 }
 
 /// Returns where a line may delete data.
 pub(in crate::redbutton::command) fn reached_by(
     judgement: &Judgement,
     inventory: &Inventory,
+    context: Context<'_>,
 ) -> Reached {
-    let parts = judgement.parts.iter();
-    let changing: Vec<&Part> = parts.filter(|part| part.tier > Tier::Observe).collect();
-    let mut reached = Reached::default();
-    for part in &changing {
-        // a wrapper such as `ssh` or `env` may lead to another cluster
-        let runs_directly = program(&part.command) == program(&judgement.line);
-        let is_here = runs_directly && !judgement.is_interpreted() && changing.len() == 1;
-        add_part(&mut reached, judgement, part, is_here, inventory);
-    }
-    reached
-}
-
-fn program(command: &str) -> Option<&str> {
-    command.split_whitespace().next().map(base_name)
-}
-
-/// Returns the words of a part and its standard input. A part inside a wrapper has lost its quotes.
-fn words_of(judgement: &Judgement, part: &Part) -> (Vec<Word>, Option<String>) {
-    let mut commands = lex(&judgement.line).commands;
-    commands.retain(|simple| joined(strip_syntax(&simple.words)) == part.command);
-    match commands.as_slice() {
-        [simple] => (strip_syntax(&simple.words).to_vec(), simple.input.clone()),
-        _ => (
-            part.command.split_whitespace().map(Word::plain).collect(),
-            None,
-        ),
-    }
-}
-
-fn add_part(
-    reached: &mut Reached,
-    judgement: &Judgement,
-    part: &Part,
-    is_here: bool,
-    inventory: &Inventory,
-) {
-    let (words, stdin) = words_of(judgement, part);
-    let Some((first, arguments)) = words.split_first() else {
-        return;
-    };
-    let name = base_name(&first.text);
-    let Some(tool) = find_tool(name) else { return };
-    let call = Call::parse(tool, name, arguments);
-    // wherever it runs, a push reaches this cluster
-    if moves_branch(&call) {
-        reached.here.push((Extent::Push, Vec::new()));
-        return;
-    }
-    if part.tier <= Tier::Nudge {
-        return;
-    }
-    let is_here = is_here && !has_flag(&call, &OTHER_SERVER) && !has_flag(&call, &["-s"]);
-    let is_kubectl = tool.names.iter().any(|name| name == "kubectl");
-    let extent = match name {
-        "helm" => of_helm(&call),
-        "argocd" => of_argocd(&call, &part.command),
-        "velero" => of_velero(&call),
-        _ if is_kubectl => of_kubectl(&call, part),
-        _ => None,
-    };
-    let names = call.words.iter().skip(call.verb.split(' ').count());
-    // the arguments of `argocd appset create` are files
-    let names = names.filter(|_| extent != Some(Extent::AppSets));
-    let names: Vec<String> = names.map(|name| (*name).to_owned()).collect();
-    let extents = match extent {
-        Some(extent) => vec![(extent, names)],
-        None if is_kubectl => {
-            let input = Input {
-                stdin: stdin.as_deref(),
-                reads_local_files: !judgement.shell
-                    && judgement.parts.len() == 1
-                    && program(&judgement.line) == Some(name),
-                is_expanded: judgement.shell || program(&judgement.line) != Some(name),
-            };
-            // what exists in this cluster says nothing about another
-            let nothing = Inventory::new();
-            changes::reached(&call, input, if is_here { inventory } else { &nothing })
+    let (mut line, nothing) = (Reached::default(), Inventory::new());
+    for command in commands(judgement, context) {
+        if command.is_script {
+            let reason = format!("what `{}` does is not read", command.tool);
+            line.unknown
+                .push(Unknown::new(reason, Approval::NotOffered));
         }
-        None => Vec::new(),
-    };
-    if is_here {
-        reached.here.extend(extents);
-    } else {
-        reached.anywhere |= !extents.is_empty();
+        let Some(call) = command.call() else { continue };
+        // wherever it runs, a push reaches this cluster
+        if moves_branch(&call) {
+            line.add(Extent::Push);
+        } else if command.tier <= Tier::Nudge {
+            continue;
+        }
+        // what exists in this cluster says nothing about another, or about a name in a variable
+        let is_known = command.is_here && command.is_literal;
+        let mut own = of_command(
+            &command,
+            &call,
+            if is_known { inventory } else { &nothing },
+            &line,
+        );
+        if !command.is_here {
+            line.anywhere |= !own.here.is_empty();
+            own.unknown
+                .iter_mut()
+                .for_each(|unknown| unknown.is_here = false);
+            own.here.clear();
+        } else if !command.is_literal && own.here.iter().any(|(extent, _)| !extent.is_deletion()) {
+            own.add(Extent::Anything);
+        }
+        line.actions.append(&mut own.actions);
+        line.here.append(&mut own.here);
+        line.unknown.append(&mut own.unknown);
+        line.relabels |= own.relabels;
+        line.widens_deletions |= own.widens_deletions;
     }
+    line
+}
+
+fn of_command(command: &Command, call: &Call, inventory: &Inventory, earlier: &Reached) -> Reached {
+    let mut own = Reached::default();
+    let names = call.words.iter().skip(call.verb.split(' ').count());
+    let mut names: Vec<String> = names.map(|name| (*name).to_owned()).collect();
+    let extent = match call.name {
+        "kubectl" | "virtctl" => return kubectl_reach::of(command, call, inventory, earlier),
+        "helm" => of_helm(&mut own, call, &names, inventory),
+        "argocd" => of_argocd(&mut own, call, &joined(&command.arguments)),
+        "velero" => of_velero(call),
+        _ => return own,
+    };
+    // the arguments of `argocd appset create` are files
+    if call.verb == "appset create" {
+        names.clear();
+    }
+    own.here.extend(extent.map(|extent| (extent, names)));
+    own.relabels = matches!(
+        call.verb.as_str(),
+        "install" | "upgrade" | "rollback" | "app sync" | "app set" | "app patch"
+    );
+    own.widens_deletions = own.relabels;
+    own
 }
 
 /// Whether a command moves a branch of a remote repository.
@@ -154,13 +152,28 @@ fn moves_branch(call: &Call) -> bool {
     ) || (call.name == "git" && call.dynamic_verb)
 }
 
-fn of_helm(call: &Call) -> Option<Extent> {
-    let verbs = ["upgrade", "rollback", "uninstall", "delete", "del", "un"];
-    verbs
-        .contains(&call.verb.as_str())
-        .then(|| Extent::Release {
-            namespace: namespace(call),
-        })
+fn of_helm(
+    own: &mut Reached,
+    call: &Call,
+    names: &[String],
+    inventory: &Inventory,
+) -> Option<Extent> {
+    let adopts = has_flag(call, &["--force", "--force-replace", "--take-ownership"]);
+    let change = match call.verb.as_str() {
+        _ if is_uninstall(call) => Some(ReleaseChange::Uninstall),
+        "upgrade" | "rollback" if adopts => Some(ReleaseChange::Adopt),
+        "upgrade" | "rollback" => Some(ReleaseChange::Upgrade),
+        "install" => None,
+        _ => return None,
+    };
+    let namespace = namespace(call).map(str::to_owned);
+    let release = Release::find(inventory, namespace.as_deref(), names);
+    own.unknown.push(if release.defines_apps() {
+        Unknown::confirmed("the release defines Argo CD Applications, and its chart is not read")
+    } else {
+        Unknown::shown("the chart and its hooks are not read")
+    });
+    change.map(|change| Extent::Release { namespace, change })
 }
 
 fn of_velero(call: &Call) -> Option<Extent> {
@@ -168,62 +181,58 @@ fn of_velero(call: &Call) -> Option<Extent> {
     matches!(words, ["backup", "delete", ..] | ["delete", "backup", ..]).then_some(Extent::Backups)
 }
 
-fn of_argocd(call: &Call, command: &str) -> Option<Extent> {
+fn of_argocd(own: &mut Reached, call: &Call, arguments: &str) -> Option<Extent> {
     let deploys_nothing = |flag: &Flag| {
         let is_manual = matches!(flag.value().or(flag.next), Some("none" | "manual"));
         DEPLOY_NOTHING.contains(&flag.name()) || (flag.name() == "--sync-policy" && is_manual)
     };
-    if call.words.starts_with(&["appset", "create"]) {
-        return has_flag(call, &["--upsert"]).then_some(Extent::AppSets);
-    }
-    let may_start_sync = match call.verb.strip_prefix("app ")? {
-        "set" if call.flags.iter().all(deploys_nothing) => return None,
-        "create" if !has_flag(call, &["--upsert"]) => return None,
-        "actions" | "terminate-op" => return None,
-        "set" | "unset" | "patch" | "add-source" | "remove-source" => mentions_sync(command),
-        _ => true,
+    let sets_images = |flag: &Flag| flag.name() == "--kustomize-image" || deploys_nothing(flag);
+    let may_start_sync = match call.verb.as_str() {
+        "app create" | "appset create" if !has_flag(call, &["--upsert"]) => {
+            let reason = "a new Application adopts the objects that still carry its name, and may prune them";
+            own.unknown.push(Unknown::confirmed(reason));
+            return None;
+        }
+        "appset create" => return Some(Extent::AppSets),
+        "appset delete" | "appset rm" => return Some(Extent::DeletedAppSets),
+        "app set" if call.flags.iter().all(deploys_nothing) => return None,
+        "app set" if call.flags.iter().all(sets_images) => {
+            own.unknown
+                .push(Unknown::shown("Argo CD syncs manifests that are not read"));
+            return Some(Extent::AppImages);
+        }
+        "app actions" | "app terminate-op" => return None,
+        "app set" | "app unset" | "app patch" | "app add-source" | "app remove-source" => {
+            mentions_sync(arguments)
+        }
+        verb if verb.starts_with("app ") => true,
+        _ => return None,
     };
     Some(Extent::Apps { may_start_sync })
 }
 
 /// Whether flags or a patch may turn auto-sync on or start an operation.
-fn mentions_sync(command: &str) -> bool {
+fn mentions_sync(arguments: &str) -> bool {
     let marks = ["--sync-policy", "syncPolicy", "operation", "--patch-file"];
-    marks.iter().any(|mark| command.contains(mark))
+    marks.iter().any(|mark| arguments.contains(mark))
 }
 
-fn of_kubectl(call: &Call, part: &Part) -> Option<Extent> {
-    let command = part.command.as_str();
-    let kind = call
-        .words
-        .get(1)
-        .and_then(|word| word.split(['/', '.']).next());
-    let is_about = |wanted: Kind| kind.and_then(Kind::typed) == Some(wanted);
-    if part.verdict == Verdict::Destructive && may_delete_pvcs(command) {
-        let namespace = namespace(call).filter(|_| !has_flag(call, &["-A", "--all-namespaces"]));
-        // `-n` does not limit the deletion of a namespace or a PV
-        let is_cluster_scoped = is_about(Kind::Namespace) || is_about(Kind::Volume);
-        Some(Extent::Objects {
-            namespace: namespace.filter(|_| !is_cluster_scoped),
-        })
-    } else if is_about(Kind::StatefulSet) && call.verb == "scale" {
-        Some(Extent::StatefulSets {
-            may_set_policy: false,
-        })
-    } else {
-        None
-    }
-}
-
+/// Whether one of the flags is given, and not turned off.
 pub(super) fn has_flag(call: &Call, names: &[&str]) -> bool {
-    call.flags.iter().any(|flag| names.contains(&flag.name()))
+    let mut flags = call.flags.iter();
+    flags.any(|flag| names.contains(&flag.name()) && flag.value() != Some("false"))
 }
 
-/// The value of the last `-n` or `--namespace`.
-pub(super) fn namespace(call: &Call) -> Option<String> {
-    let value = call.flags.iter().rev().find_map(|flag| match flag.name() {
-        "-n" | "--namespace" => flag.value(),
-        _ => flag.text.strip_prefix("-n"),
-    });
-    value.map(str::to_owned)
+fn namespace<'w>(call: &Call<'w>) -> Option<&'w str> {
+    call.values("--namespace", "--namespace").next()
+}
+
+/// Where a call looks for objects. Without names, it takes all of a kind.
+pub(super) fn scope<'w>(call: &Call<'w>) -> Scope<'w> {
+    Scope {
+        namespace: namespace(call),
+        all_namespaces: has_flag(call, &["-A", "--all-namespaces"]),
+        selector: None,
+        selects_many: true,
+    }
 }

@@ -1,4 +1,4 @@
-//! Plans typed `oc`, `kubectl` and `virtctl` commands.
+//! Plans typed `kubectl` and `virtctl` commands.
 
 use std::collections::BTreeSet;
 
@@ -48,7 +48,7 @@ pub(super) fn plan_of(
 
 /// Plans for the objects that still exist. A deleted or terminating object must not hide the impact
 /// on the others.
-fn plan_remaining(
+pub(in crate::redbutton::command) fn plan_remaining(
     inventory: &Inventory,
     profile: &Profile,
     action: Action,

@@ -1,4 +1,4 @@
-//! Parses an `oc`, `kubectl` or `virtctl` command into an action and its objects.
+//! Parses a normalized `kubectl` or `virtctl` command into an action and its objects.
 
 use super::resources::Scope;
 use crate::{
@@ -26,13 +26,10 @@ pub(super) const IGNORE_DAEMONSETS: &str = "--ignore-daemonsets";
 pub(super) const DELETE_EMPTYDIR_DATA: &str = "--delete-emptydir-data";
 
 /// Flags with a value that do not change which objects a command affects.
-const NEUTRAL: [&str; 8] = [
+const NEUTRAL: [&str; 5] = [
     "--grace-period",
     "--timeout",
-    "--request-timeout",
     "--output",
-    "-o",
-    "-v",
     "--current-replicas",
     "--resource-version",
 ];
@@ -56,7 +53,7 @@ impl KubectlCommand {
     pub(in crate::redbutton::command) fn parse(line: &[String]) -> Option<Self> {
         let (tool, rest) = line.split_first()?;
         let mut typed = Self {
-            tool: tool.rsplit('/').next()?.to_owned(),
+            tool: tool.clone(),
             ..Self::default()
         };
         let mut rest = rest.iter();
@@ -66,27 +63,18 @@ impl KubectlCommand {
                 continue;
             }
             let (flag, value) = match word.split_once('=') {
-                // `-nmedia`, `-lapp=web`
-                _ if ["-n", "-l", "-o"]
-                    .iter()
-                    .any(|short| word.starts_with(short))
-                    && word.len() > 2 =>
-                {
-                    let (flag, value) = word.split_at(2);
-                    (flag, Some(value.trim_start_matches('=').to_owned()))
-                }
                 Some((flag, value)) => (flag, Some(value.to_owned())),
                 None => (word.as_str(), None),
             };
             match flag {
-                "-n" | "--namespace" => {
+                "--namespace" => {
                     typed.namespace = Some(value.or_else(|| rest.next().cloned())?);
                 }
                 "--replicas" => {
                     let count = value.or_else(|| rest.next().cloned())?;
                     typed.replicas = Some(count.parse().ok()?);
                 }
-                "-l" | "--selector" => {
+                "--selector" => {
                     typed.selector =
                         Some(Selector::parse(&value.or_else(|| rest.next().cloned())?)?);
                 }
@@ -117,18 +105,18 @@ impl KubectlCommand {
     pub(super) fn resolve(&self, inventory: &Inventory) -> Option<(Action, Vec<ObjectRef>)> {
         let words: Vec<&str> = self.words.iter().map(String::as_str).collect();
         match (self.tool.as_str(), words.as_slice()) {
-            ("oc" | "kubectl", ["delete", rest @ ..]) => {
+            ("kubectl", ["delete", rest @ ..]) => {
                 let objects = self.scope().objects(rest, inventory)?;
-                Some((self.delete_action(&objects, inventory), objects))
+                Some((delete_action(&objects, self.orphans, inventory), objects))
             }
-            ("oc" | "kubectl", ["scale", rest @ ..]) => Some((
+            ("kubectl", ["scale", rest @ ..]) => Some((
                 Action::Scale(self.replicas?),
                 self.scope().objects(rest, inventory)?,
             )),
-            ("oc" | "kubectl", ["rollout", "restart", rest @ ..]) => {
+            ("kubectl", ["rollout", "restart", rest @ ..]) => {
                 Some((Action::Restart, self.scope().objects(rest, inventory)?))
             }
-            ("oc", ["adm", verb, node]) | ("kubectl", [verb, node]) => {
+            ("kubectl", ["adm", verb, node] | [verb, node]) => {
                 let action = match *verb {
                     "cordon" => Action::Cordon,
                     "uncordon" => Action::Uncordon,
@@ -159,32 +147,8 @@ impl KubectlCommand {
     pub(super) fn edited(&self, inventory: &Inventory) -> Option<Vec<ObjectRef>> {
         let words: Vec<&str> = self.words.iter().map(String::as_str).collect();
         match (self.tool.as_str(), words.as_slice()) {
-            ("oc" | "kubectl", ["edit", rest @ ..]) => self.scope().objects(rest, inventory),
+            ("kubectl", ["edit", rest @ ..]) => self.scope().objects(rest, inventory),
             _ => None,
-        }
-    }
-
-    /// The action that deletes these objects.
-    fn delete_action(&self, objects: &[ObjectRef], inventory: &Inventory) -> Action {
-        let cascades = |object: &ObjectRef| {
-            inventory
-                .object(object)
-                .is_some_and(|app| deletes_resources(app.meta()))
-        };
-        let kind = objects.first().map(|object| &object.kind);
-        let only_kind = kind.filter(|kind| objects.iter().all(|object| object.kind == **kind));
-        match only_kind.and_then(|kind| Kind::parse(kind)) {
-            Some(Kind::Claim) => Action::DeleteClaim,
-            Some(Kind::Volume) => Action::DeleteVolume,
-            Some(Kind::Namespace) => Action::Delete { alone: false },
-            Some(Kind::App) => Action::Delete {
-                alone: !objects.iter().any(cascades),
-            },
-            Some(Kind::Pod) => Action::DeletePod,
-            Some(Kind::Job) if !self.orphans => Action::DeleteJob,
-            _ => Action::Delete {
-                alone: self.orphans,
-            },
         }
     }
 
@@ -198,14 +162,44 @@ impl KubectlCommand {
     }
 }
 
+/// The action that deletes these objects.
+pub(super) fn delete_action(objects: &[ObjectRef], orphans: bool, inventory: &Inventory) -> Action {
+    let cascades = |object: &ObjectRef| {
+        inventory
+            .object(object)
+            .is_some_and(|app| deletes_resources(app.meta()))
+    };
+    let kind = objects.first().map(|object| &object.kind);
+    let only_kind = kind.filter(|kind| objects.iter().all(|object| object.kind == **kind));
+    match only_kind.and_then(|kind| Kind::parse(kind)) {
+        Some(Kind::Claim) => Action::DeleteClaim,
+        Some(Kind::Volume) => Action::DeleteVolume,
+        Some(Kind::Namespace) => Action::Delete { alone: false },
+        Some(Kind::App) => Action::Delete {
+            alone: !objects.iter().any(cascades),
+        },
+        Some(Kind::Pod) => Action::DeletePod,
+        Some(Kind::Job) if !orphans => Action::DeleteJob,
+        _ => Action::Delete { alone: orphans },
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::{
+        journal::Registry,
+        redbutton::command::{
+            judge_line,
+            normalize::{Context, single},
+        },
+    };
 
     pub(super) fn resolve(line: &str) -> Option<(Action, Vec<String>)> {
         let mut inventory = Inventory::default();
         std::sync::Arc::make_mut(&mut inventory.identity).namespace = "media".into();
-        let typed = KubectlCommand::parse(&shlex::split(line).unwrap())?;
+        let judgement = judge_line(line, &Registry::default());
+        let typed = KubectlCommand::parse(&single(&judgement, Context::of(&inventory))?.words())?;
         let (action, objects) = typed.resolve(&inventory)?;
         Some((action, objects.iter().map(ObjectRef::short).collect()))
     }

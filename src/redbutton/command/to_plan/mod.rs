@@ -5,11 +5,20 @@ mod changes;
 pub(super) mod extent;
 mod kubectl;
 mod kubectl_args;
+mod kubectl_reach;
+mod kustomization;
+mod manifests;
 mod proxmox;
 mod resources;
 pub(super) mod unplanned;
 
-use super::Judgement;
+pub(super) use kubectl::plan_remaining;
+pub(super) use kubectl_reach::of_refused;
+
+use super::{
+    Judgement,
+    normalize::{Context, single},
+};
 use crate::{
     domain::{ObjectRef, Profile, Time},
     inventory::Inventory,
@@ -43,15 +52,13 @@ pub(super) fn plan_command(
     }
     let planned = if let Some(words) = proxmox::guest_command_args(judgement) {
         proxmox::plan_of(&words, inventory, profile, now)?
-    } else if judgement.parts.len() == 1 {
-        let line = shlex::split(&judgement.line)?;
-        let plan_of = match line.first()?.as_str() {
+    } else {
+        let command = single(judgement, Context::of(inventory))?;
+        let plan_of = match command.tool.as_str() {
             "argocd" => argocd::plan_of,
             _ => kubectl::plan_of,
         };
-        plan_of(&line, inventory, profile, now)?
-    } else {
-        return None;
+        plan_of(&command.words(), inventory, profile, now)?
     };
     Some(planned.map(|mut plan| {
         plan.commands = vec![judgement.line.clone()];
@@ -69,7 +76,7 @@ pub(super) fn plan_command(
 
 /// Returns the first object of a line that is a single `oc edit` or `kubectl edit`.
 pub(crate) fn edited_object(judgement: &Judgement, inventory: &Inventory) -> Option<ObjectRef> {
-    let words = shlex::split(&judgement.line).filter(|_| !judgement.shell)?;
+    let words = single(judgement, Context::of(inventory))?.words();
     let command = kubectl_args::KubectlCommand::parse(&words)?;
     command.edited(inventory)?.into_iter().next()
 }

@@ -1,82 +1,138 @@
-//! Typed commands that may delete PVCs, but whose objects cannot be worked out in advance.
+//! Typed commands whose effect on volumes is not computed.
 
-use super::as_plan;
+use super::{extent::has_flag, plan_command};
 use crate::{
     domain::{Kind, Profile, Time},
     inventory::Inventory,
-    redbutton::command::{Judgement, Verdict},
+    redbutton::command::{
+        Judgement,
+        catalog::invocation::Call,
+        normalize::{Command, Context, commands},
+    },
 };
 
-/// The warning in the confirmation dialog of such a command.
+/// The warning for a command that deletes data in a place that is not read.
 pub(in crate::redbutton::command) const UNCHECKED_DATA: &str =
     "it may delete PVCs, and which ones cannot be checked for this command";
 
-/// Whether a command may delete PVCs that no plan can list, such as `kubectl delete -f`, `helm
-/// uninstall` or a deletion inside a shell line. Such a command needs the typed override.
-pub(in crate::redbutton::command) fn may_delete_unlisted_pvcs(judgement: &Judgement) -> bool {
-    let mut parts = judgement
-        .parts
-        .iter()
-        .filter(|part| part.verdict == Verdict::Destructive);
-    parts.any(|part| may_delete_pvcs(&part.command))
-        && as_plan(
-            judgement,
-            &Inventory::new(),
-            &Profile::default(),
-            Time::UNIX_EPOCH,
-        )
-        .is_none()
+/// Built-in kinds outside [`Kind`] that hold no data.
+const OTHER_STATELESS: [&str; 8] = [
+    "clusterrole",
+    "clusterrolebinding",
+    "horizontalpodautoscaler",
+    "hpa",
+    "role",
+    "rolebinding",
+    "sa",
+    "serviceaccount",
+];
+
+/// What an approval can do for a command of unknown effect, while some volume is not kept.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::redbutton::command) enum Approval {
+    /// Nothing suggests a deletion.
+    Possible,
+    /// The dialog offers none.
+    NotOffered,
+    /// Such changes are known to delete PVCs, so it is confirmed every time.
+    Ignored,
 }
 
-/// Whether a command deletes objects that may hold data.
-pub(super) fn may_delete_pvcs(command: &str) -> bool {
-    let words: Vec<&str> = command
-        .split_whitespace()
-        .map(|word| word.trim_matches(['\'', '"']))
-        .collect();
-    let has = |wanted: &str| {
-        words
-            .iter()
-            .any(|word| word.split('=').next() == Some(wanted))
-    };
-    let runs = |tool: &str| {
-        words
-            .iter()
-            .any(|word| word.rsplit('/').next() == Some(tool))
-    };
-    if runs("kubectl") || runs("oc") {
-        let after_delete = words.iter().skip_while(|word| **word != "delete").skip(1);
-        let arguments: Vec<&str> = after_delete.copied().collect();
-        has("--prune")
-            || ((has("replace") || has("apply")) && has("--force"))
-            || (has("delete") && !names_only_stateless_kinds(&arguments))
-    } else if runs("helm") {
-        ["uninstall", "delete", "del", "un"].into_iter().any(has)
-    } else {
-        runs("argocd")
-            && (has("app") || has("appset"))
-            && ["delete", "delete-resource", "--prune"]
-                .into_iter()
-                .any(has)
+/// A reason why it is not known whether a command deletes volumes.
+#[derive(Clone, Debug)]
+pub(in crate::redbutton::command) struct Unknown {
+    pub reason: String,
+    pub approval: Approval,
+    /// Whether those volumes are in the cluster that is read.
+    pub is_here: bool,
+}
+
+impl Unknown {
+    pub(super) fn new(reason: impl Into<String>, approval: Approval) -> Self {
+        Self {
+            reason: reason.into(),
+            approval,
+            is_here: true,
+        }
     }
+
+    pub(super) fn shown(reason: impl Into<String>) -> Self {
+        Self::new(reason, Approval::Possible)
+    }
+
+    pub(super) fn confirmed(reason: impl Into<String>) -> Self {
+        Self::new(reason, Approval::Ignored)
+    }
+
+    /// Its impact line. `are_kept` says that every volume of the cluster that is read is kept.
+    pub fn describe(&self, are_kept: bool) -> String {
+        let advice = match (self.is_here, are_kept) {
+            (true, true) => "the volumes are kept, so their data stays",
+            (true, false) => "`redbutton volumes keep` protects them",
+            (false, _) => "`redbutton volumes keep` protects them in the cluster that it goes to",
+        };
+        format!(
+            "it is not known whether it deletes volumes: {}; {advice}",
+            self.reason
+        )
+    }
+}
+
+/// Whether a command without a plan deletes objects that may hold data. Where no cluster is known, it
+/// needs the typed override.
+pub(in crate::redbutton::command) fn may_delete_unlisted_pvcs(judgement: &Judgement) -> bool {
+    let deletes = |command: &Command| {
+        command
+            .call()
+            .is_some_and(|call| deletes_data(command, &call))
+    };
+    let (nothing, profile) = (Inventory::new(), Profile::default());
+    commands(judgement, Context::Named("")).iter().any(deletes)
+        && plan_command(judgement, &nothing, &profile, Time::UNIX_EPOCH).is_none()
+}
+
+/// Whether a command deletes objects that may hold data, judged by its words alone.
+pub(super) fn deletes_data(command: &Command, call: &Call) -> bool {
+    let words = call.words.as_slice();
+    command.is_destructive
+        && match (call.name, words) {
+            ("kubectl", ["delete", arguments @ ..]) => !names_only_stateless_kinds(arguments),
+            ("kubectl", _) => {
+                has_flag(call, &["--prune"]) || recreates(call) || words.contains(&"delete")
+            }
+            ("helm", _) => is_uninstall(call),
+            ("argocd", ["app" | "appset", verb, ..]) => {
+                matches!(*verb, "delete" | "delete-resource" | "rm") || has_flag(call, &["--prune"])
+            }
+            _ => false,
+        }
+}
+
+/// Whether kubectl may delete the objects of its manifests, to create them again.
+pub(super) fn recreates(call: &Call) -> bool {
+    matches!(call.verb.as_str(), "apply" | "replace") && has_flag(call, &["--force"])
+}
+
+pub(super) fn is_uninstall(call: &Call) -> bool {
+    matches!(call.verb.as_str(), "uninstall" | "delete" | "del" | "un")
 }
 
 /// Whether a word names a kind that holds no data.
 pub(super) fn is_stateless(word: &str) -> bool {
-    Kind::typed(word).is_some_and(|kind| {
-        (kind.resource().builtin || kind == Kind::Route)
-            && !matches!(
-                kind,
-                Kind::Claim | Kind::Volume | Kind::Namespace | Kind::StatefulSet
-            )
-    })
+    let Some(kind) = Kind::typed(word) else {
+        let word = word.to_lowercase();
+        return OTHER_STATELESS.contains(&word.strip_suffix('s').unwrap_or(&word));
+    };
+    (kind.resource().builtin || kind == Kind::Route)
+        && !matches!(
+            kind,
+            Kind::Claim | Kind::Volume | Kind::Namespace | Kind::StatefulSet
+        )
 }
 
-/// Whether the arguments of `delete` begin with kinds that hold no data, and name no others.
-fn names_only_stateless_kinds(arguments: &[&str]) -> bool {
-    let mut resources = arguments
-        .iter()
-        .filter(|word| !word.starts_with('-') && !word.contains('='));
+/// Whether the arguments after a verb begin with kinds that hold no data, and name no others.
+pub(super) fn names_only_stateless_kinds(arguments: &[&str]) -> bool {
+    let mut resources = arguments.iter().filter(|word| !word.contains('='));
     let first = arguments.first().and_then(|first| first.split('/').next());
     first.is_some_and(|kinds| kinds.split(',').all(is_stateless))
         && resources.all(|word| {

@@ -20,6 +20,7 @@ pub(super) mod proxmox;
 mod pvc;
 pub(in crate::redbutton) mod reach;
 mod references;
+pub(in crate::redbutton) mod release;
 mod terminating_pvc;
 mod vm;
 mod workload;

@@ -10,36 +10,46 @@ use super::{
     format::names,
     kept,
     ownership::Deletion,
+    release::{Release, ReleaseChange},
 };
 use crate::{
     domain::{
-        App, AppSource, AppVia, Claim, Freshness, Kind, Meta, ObjectRef, Profile, Time,
-        WorkloadKind, counted,
+        App, AppSource, AppVia, Claim, Custom, Freshness, Key, Kind, Meta, ObjectRef, Profile,
+        Time, WorkloadKind, counted,
     },
-    insight::backup::{self, Backups},
+    insight::backup::{self, BackupStatus, Backups},
     inventory::Inventory,
     redbutton::{Action, ChangePlan, DataAtRisk, ImpactLevel, model::change_plan::Certainty},
 };
 
 pub(in crate::redbutton) const APP_SET: &str = "ApplicationSet";
-const HELM_RELEASE: &str = "meta.helm.sh/release-name";
 
 /// The objects that a command can change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::redbutton) enum Extent {
-    /// Any object of a namespace, or of the cluster.
-    Objects { namespace: Option<String> },
+    /// Objects that may be deleted. A namespace stands for any object in it.
+    Deleted(Vec<ObjectRef>),
     /// The objects of a Helm release. The namespace defaults to that of the context.
-    Release { namespace: Option<String> },
+    Release {
+        namespace: Option<String>,
+        change: ReleaseChange,
+    },
     /// The resources of Argo CD Applications. Unless the command starts a sync, only auto-sync deploys
     /// what it changes.
     Apps { may_start_sync: bool },
+    /// The container images of Applications.
+    AppImages,
     /// The resources of the Applications that ApplicationSets generate.
     AppSets,
+    /// Those of ApplicationSets that are deleted.
+    DeletedAppSets,
     /// The resources of the Applications that any push to Git may change.
     Push,
-    /// The replicas of StatefulSets, and possibly their PVC retention policy.
-    StatefulSets { may_set_policy: bool },
+    /// The replicas of StatefulSets, and possibly their PVC retention policy. An empty namespace is any.
+    StatefulSets {
+        namespace: String,
+        may_set_policy: bool,
+    },
     /// An object and whatever depends on it.
     Dependents(ObjectRef),
     /// Any field of any object.
@@ -51,14 +61,15 @@ pub(in crate::redbutton) enum Extent {
 }
 
 impl Extent {
-    pub(in crate::redbutton) const fn is_any_object(&self) -> bool {
-        matches!(self, Self::Objects { .. })
+    pub(in crate::redbutton) const fn is_deletion(&self) -> bool {
+        matches!(self, Self::Deleted(_) | Self::Backups)
     }
 }
 
-/// Returns a plan without targets that has the data within some extents. Each comes with the command's
-/// positional arguments, among which are the names of its objects.
+/// Returns a plan without targets that joins the plans of a line's commands and has the data within some
+/// extents. Each comes with the command's positional arguments, among which are the names of its objects.
 pub(in crate::redbutton) fn plan_reach(
+    parts: Vec<ChangePlan>,
     extents: &[(Extent, Vec<String>)],
     inventory: &Inventory,
     profile: &Profile,
@@ -74,29 +85,96 @@ pub(in crate::redbutton) fn plan_reach(
         deletion: &Deletion::of(inventory, &[]),
         dependent_pvcs: &[],
     };
+    let has_several = parts.len() + extents.len() > 1;
+    let mut deleted = Vec::new();
+    for part in parts {
+        if part.verb.takes_away() && part.verb != (Action::Delete { alone: true }) {
+            deleted.extend(part.targets.iter().map(|target| target.object.clone()));
+        }
+        include_part(&mut out, part);
+    }
     for (extent, arguments) in extents {
         of_extent(&mut out, cx, extent, arguments);
+        match extent {
+            Extent::Deleted(objects) => deleted.extend_from_slice(objects),
+            Extent::Backups => deleted.extend(named_backups(inventory, arguments)),
+            _ => {}
+        }
+    }
+    if has_several && !deleted.is_empty() {
+        of_joint_deletion(&mut out, cx, &deleted);
     }
     kept::name_spared(&mut out);
     out.sort();
     out
 }
 
+fn include_part(plan: &mut ChangePlan, mut part: ChangePlan) {
+    if let [target] = part.targets.as_slice() {
+        let prefix = format!("{}: ", target.object.short());
+        for line in &mut part.impact {
+            line.text.insert_str(0, &prefix);
+        }
+    }
+    plan.require_override(part.unsaved);
+    plan.include(part);
+}
+
+/// One command of a line may delete the backup, or the last other owner, that another relies on.
+fn of_joint_deletion(plan: &mut ChangePlan, cx: &ImpactContext<'_>, objects: &[ObjectRef]) {
+    let reason = "the commands of the line delete more together than each by itself";
+    let deletion = Deletion::of(cx.inventory, objects);
+    let is_new = |(pvc, _): (&Claim, _)| plan.deleted_pvcs().all(|known| known.pvc != pvc.meta.key);
+    let (has_more_pvcs, unsaved) = (deletion.pvcs().any(is_new), plan.unsaved);
+    let mut joint = plan.clone();
+    argocd::of_possible(&mut joint, reason, |plan| {
+        cascade::of_deleted(plan, cx, objects)
+    });
+    let is_lost = |key: &Key| deletion.includes_snapshot(key);
+    let saved = plan.deleted_pvcs();
+    let saved =
+        saved.filter(|it| it.data == DataAtRisk::Lost && it.backup.status == BackupStatus::Proven);
+    for pvc in saved.filter_map(|it| cx.inventory.claims.get(&it.pvc)) {
+        let backup = cx.backups.check_after(pvc, &is_lost);
+        if backup.status != BackupStatus::Proven {
+            joint.require_override(DataAtRisk::Lost);
+            let text = format!("PVC {}: no backup is left: {}", pvc.meta.key, backup.reason);
+            joint.add_impact(ImpactLevel::Loss, text);
+        }
+    }
+    if has_more_pvcs || joint.unsaved > unsaved {
+        *plan = joint;
+    }
+}
+
 fn of_extent(plan: &mut ChangePlan, cx: &ImpactContext<'_>, extent: &Extent, arguments: &[String]) {
     match extent {
-        Extent::Objects { namespace } => {
-            let namespace = namespace.as_deref();
-            of_pvcs(plan, cx, namespace, |pvc| {
-                namespace.is_none_or(|namespace| *pvc.meta.key.namespace == *namespace)
-            });
+        Extent::Deleted(objects) => {
+            let reason = "which objects it deletes cannot be computed";
+            argocd::of_possible(plan, reason, |plan| cascade::of_deleted(plan, cx, objects));
         }
-        Extent::Release { namespace } => of_release(plan, cx, namespace.as_deref(), arguments),
+        Extent::Release { namespace, change } => {
+            let release = Release::find(cx.inventory, namespace.as_deref(), arguments);
+            of_release(plan, cx, &release, *change);
+        }
+        Extent::AppImages => of_images(plan, cx, arguments),
+        Extent::DeletedAppSets => {
+            let mut sets = cx.inventory.apps.iter().filter_map(|app| app_set_of(app));
+            if !sets.any(|set| is_named(&set.key.name, arguments)) {
+                cascade::of_unread(
+                    plan,
+                    "it names no ApplicationSet whose applications were read",
+                );
+            }
+            of_app_sets(plan, cx, arguments);
+        }
         Extent::Apps { may_start_sync } => of_apps(plan, cx, *may_start_sync, arguments),
         Extent::AppSets => of_app_sets(plan, cx, arguments),
         Extent::Push => of_push(plan, cx),
-        Extent::StatefulSets { may_set_policy } => {
-            of_stateful_sets(plan, cx, *may_set_policy, arguments)
-        }
+        Extent::StatefulSets {
+            namespace,
+            may_set_policy,
+        } => of_stateful_sets(plan, cx, namespace, *may_set_policy, arguments),
         Extent::Dependents(object) => of_dependents(plan, cx, object),
         Extent::Anything => of_anything(plan, cx),
         Extent::ReclaimPolicy => {
@@ -154,22 +232,37 @@ fn of_pvcs(
     }
 }
 
-/// Helm marks the objects of a release, but neither its hooks nor the PVCs that its objects own. Only
-/// the PVCs of other releases are therefore out of reach in its namespace.
 fn of_release(
     plan: &mut ChangePlan,
     cx: &ImpactContext<'_>,
-    namespace: Option<&str>,
-    arguments: &[String],
+    release: &Release<'_>,
+    change: ReleaseChange,
 ) {
-    let of_context = Some(&*cx.inventory.identity.namespace).filter(|name| !name.is_empty());
-    let namespace = namespace.or(of_context).unwrap_or("default");
-    of_pvcs(plan, cx, Some(namespace), |pvc| {
-        match pvc.meta.annotations.get(HELM_RELEASE) {
-            Some(release) => arguments.iter().any(|name| **name == **release),
-            None => *pvc.meta.key.namespace == *namespace,
-        }
+    let objects = release.deleted_by(change);
+    let deletion = Deletion::of(cx.inventory, &objects);
+    let cx = &ImpactContext {
+        deletion: &deletion,
+        ..*cx
+    };
+    of_pvcs(plan, cx, Some(release.namespace), |pvc| {
+        release.reaches(change, &deletion, pvc)
     });
+    if change == ReleaseChange::Uninstall {
+        // its PVs, its snapshots, and its Applications in other clusters
+        let reason = "the objects of the release are deleted";
+        argocd::of_possible(plan, reason, |plan| cascade::of_deleted(plan, cx, &objects));
+    }
+}
+
+/// A new image deletes nothing, but the automatic sync that deploys it may.
+fn of_images(plan: &mut ChangePlan, cx: &ImpactContext<'_>, arguments: &[String]) {
+    let apps = cx.inventory.apps.iter();
+    let mut named = apps
+        .filter(|app| is_named(app.meta.name(), arguments))
+        .peekable();
+    if named.peek().is_none() || named.any(|app| argocd::sync_may_delete(cx, app)) {
+        of_apps(plan, cx, false, arguments);
+    }
 }
 
 fn of_apps(
@@ -278,6 +371,7 @@ fn of_anything(plan: &mut ChangePlan, cx: &ImpactContext<'_>) {
 fn of_stateful_sets(
     plan: &mut ChangePlan,
     cx: &ImpactContext<'_>,
+    namespace: &str,
     may_set_policy: bool,
     arguments: &[String],
 ) {
@@ -285,8 +379,11 @@ fn of_stateful_sets(
         return kept::of_unlisted(plan, cx.inventory, "StatefulSets were not read");
     }
     let sets = cx.inventory.workloads(WorkloadKind::StatefulSet).iter();
-    let mut sets = named_or_all(sets, |set| &set.meta, arguments);
-    sets.retain(|set| may_set_policy || set.drops_claims);
+    let sets: Vec<_> = sets
+        .filter(|set| namespace.is_empty() || **set.meta.namespace() == *namespace)
+        .filter(|set| arguments.is_empty() || is_named(set.meta.name(), arguments))
+        .filter(|set| may_set_policy || set.drops_claims)
+        .collect();
     if !sets.is_empty() {
         of_pvcs(plan, cx, None, |pvc| {
             sets.iter().any(|set| {
@@ -329,10 +426,10 @@ fn of_backups(plan: &mut ChangePlan, cx: &ImpactContext<'_>, arguments: &[String
     if !cx.inventory.is_listed(Kind::Backup.as_str()) {
         return cascade::of_unread(plan, "Velero backups were not read");
     }
-    let backups = named_or_all(backup::all(cx.inventory), |found| &found.meta, arguments);
-    let backups: Vec<ObjectRef> = backups
-        .into_iter()
-        .map(|found| Kind::Backup.at(&found.meta.key))
-        .collect();
-    cascade::of_deleted(plan, cx, &backups);
+    cascade::of_deleted(plan, cx, &named_backups(cx.inventory, arguments));
+}
+
+fn named_backups(inventory: &Inventory, arguments: &[String]) -> Vec<ObjectRef> {
+    let backups = named_or_all(backup::all(inventory), |found| &found.meta, arguments);
+    backups.into_iter().map(Custom::reference).collect()
 }

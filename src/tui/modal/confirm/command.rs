@@ -142,6 +142,7 @@ fn assess(app: &App, judgement: &Judgement) -> Assessment {
         &app.profile,
         app.now,
     )
+    .with_rules_for_parts(&app.rules)
 }
 
 /// Runs a command that needs no confirmation.

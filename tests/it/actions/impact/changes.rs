@@ -116,7 +116,7 @@ fn a_patch_is_judged_by_its_fields_and_an_edit_by_its_kind() {
             r#"patch deploy web -n db -p '{"spec": {"replicas": 2}}'"#,
             false,
         ),
-        ("edit pvc data -n db", true),
+        ("edit pvc data -n db", false),
         ("edit application demo -n argocd", true),
         ("edit cm settings -n db", false),
         ("edit deploy web --context other", false),

@@ -117,7 +117,10 @@ fn nothing_runs_if_a_command_reaches_a_pvc_that_was_not_shown() {
     for (command, text) in [
         ("kubectl delete ns db", "lose the data of db"),
         ("kubectl delete pvc --all -n db", "lose the data of data"),
-        ("helm upgrade x ./chart -n db", "delete without a backup"),
+        (
+            "helm upgrade x ./chart -n db --take-ownership",
+            "delete without a backup",
+        ),
     ] {
         let mut app = console(&volume(), "");
         assert!(!type_command(&mut app, command));
@@ -148,7 +151,10 @@ fn an_approved_command_runs_at_once_only_if_it_reaches_no_data() {
         &pruned,
         "argocd app set demo --sync-policy automated --auto-prune"
     ));
-    assert!(!runs(&saved(), "helm upgrade x ./chart -n db"));
+    assert!(!runs(
+        &saved(),
+        "helm upgrade x ./chart -n db --take-ownership"
+    ));
     let options = json!({"argocd.argoproj.io/sync-options": "Force=true,Replace=true"});
     let recreated = with(application(&json!({}), true)).patch(
         "PersistentVolumeClaim",
@@ -160,7 +166,7 @@ fn an_approved_command_runs_at_once_only_if_it_reaches_no_data() {
 #[test]
 fn a_command_that_reaches_data_needs_the_override_and_cannot_be_approved() {
     let mut app = console(&volume(), "");
-    type_command(&mut app, "helm upgrade x ./chart -n db");
+    type_command(&mut app, "helm upgrade x ./chart -n db --take-ownership");
     assert_shows(&mut app, "can delete 1 PVC: db/data");
     assert!(!drawn(&mut app, 160, 50).contains("from now on"));
     assert!(!confirm(&mut app, ""));

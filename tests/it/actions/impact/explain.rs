@@ -135,11 +135,14 @@ fn a_deletion_that_cannot_be_planned_needs_the_override_if_it_may_reach_a_pvc() 
         ("kubectl delete -f app.yaml", true),
         ("kubectl delete pvc root -n media --context other", true),
         ("kubectl get pvc -o name | xargs kubectl delete", true),
-        ("kubectl delete pod a && kubectl delete pvc root", true),
+        (
+            "kubectl delete pod a && kubectl delete pvc root -n media",
+            true,
+        ),
         ("kubectl delete pod/a pvc/b --context other", true),
         ("ssh admin@host kubectl delete ns media", true),
         ("kubectl apply --prune -l app=x -f .", true),
-        ("helm uninstall plex", true),
+        ("helm uninstall plex --kube-context other", true),
         (
             "kubectl delete pods --all --field-selector status.phase=Failed",
             false,

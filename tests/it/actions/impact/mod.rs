@@ -9,6 +9,7 @@ mod changes;
 mod commands;
 mod confirmation;
 mod copies;
+mod everyday;
 mod explain;
 mod pushes;
 mod reach;

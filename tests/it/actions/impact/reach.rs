@@ -111,16 +111,16 @@ fn changing_an_application_with_auto_sync_is_a_sync() {
 }
 
 #[test]
-fn helm_reaches_the_pvcs_of_its_namespace_except_those_of_other_releases() {
+fn helm_reaches_the_pvcs_of_its_release() {
     let of_release = |name: &str| {
         let meta = json!({"metadata": {"annotations": {"meta.helm.sh/release-name": name}}});
         volume().patch("PersistentVolumeClaim", meta)
     };
     for command in ["helm upgrade x ./chart -n db", "helm -n db rollback x 1"] {
         assert_explained(&of_release("x"), command, true, "can delete 1 PVC: db/data");
-        assert_explained(&volume(), command, true, "can delete 1 PVC: db/data");
+        assert_explained(&volume(), command, false, "not known whether");
         assert_explained(&of_release("other"), command, false, "");
-        let saved = with(volume(), [snapshot("copy", NOW)]);
+        let saved = with(of_release("x"), [snapshot("copy", NOW)]);
         assert_explained(&saved, command, false, "PVC db/data: backup proven");
     }
     assert_explained(&volume(), "helm upgrade x ./chart -n web", false, "");

@@ -6,9 +6,10 @@ mod sync;
 
 use super::context::ImpactContext;
 use crate::{
-    domain::{App, AppResource, AppVia, Deployed, short_revision},
+    domain::{App, AppResource, AppVia, Deployed, SyncStatus, short_revision},
     redbutton::{
-        Action, ChangePlan, ImpactLevel, ImpactLine, Tier, model::app_preview::Preview,
+        Action, ChangePlan, ImpactLevel, ImpactLine, Tier,
+        model::app_preview::{FORCE, Preview},
         planner::argocd::names,
     },
 };
@@ -64,6 +65,22 @@ pub(super) fn of_unknown_change(plan: &mut ChangePlan, cx: &ImpactContext<'_>, a
         deletion::of_resources(plan, cx, app, app.resources.iter());
         deletion::of_unlisted(plan, cx, app);
     });
+}
+
+/// Whether a sync of the manifests that Argo CD last compared may delete a resource: one is to be pruned,
+/// is recreated, or differs.
+pub(super) fn sync_may_delete(cx: &ImpactContext<'_>, app: &App) -> bool {
+    let recreates = |option: &str| {
+        let mut resources = app.resources.iter();
+        app.sync_options.iter().any(|own| **own == *option)
+            || resources.any(|resource| deletion::has_option(cx, app, resource, option))
+    };
+    let is_pending =
+        |resource: &AppResource| resource.prune || (resource.hook && &*resource.kind != "Job");
+    app.sync != SyncStatus::Synced
+        || !app.deploys_beside_itself()
+        || app.resources.iter().any(is_pending)
+        || recreates(FORCE)
 }
 
 fn of_refresh(plan: &mut ChangePlan, app: &App) {

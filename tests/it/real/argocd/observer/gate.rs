@@ -86,7 +86,7 @@ async fn auto_prune_and_forced_apply_need_the_override(stage: &Stage) {
 
 async fn a_helm_upgrade_lists_the_pvcs_in_reach(stage: &Stage) {
     Tenant::plain(stage, "chart").await;
-    let line = "helm upgrade x ./chart -n chart --set persistence=false";
+    let line = "helm upgrade x ./chart -n chart --take-ownership --set persistence=false";
     assert_needs_override(stage, line, "PVC chart/data");
 }
 

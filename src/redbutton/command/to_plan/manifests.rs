@@ -1,0 +1,191 @@
+//! Reads the manifests that a kubectl command is given: local files, a kustomization, its input.
+
+use std::{fs, io::ErrorKind, path::Path};
+
+use serde_json::Value;
+
+use super::{extent::has_flag, kustomization, resources::Scope};
+use crate::{
+    domain::{ObjectRef, group_of},
+    inventory::Inventory,
+    redbutton::command::{
+        catalog::invocation::Call,
+        normalize::{Command, Stdin},
+    },
+    yaml,
+};
+
+/// Larger files are not read.
+const MAX_FILE_BYTES: u64 = 4 << 20;
+/// The most files and directories that are visited for one command.
+const MAX_ENTRIES: usize = 2000;
+
+/// One object of a command's input.
+#[derive(Clone)]
+pub(super) struct Manifest {
+    pub value: Value,
+    /// Whether a kustomization may change its other fields.
+    pub is_patched: bool,
+}
+
+impl Manifest {
+    /// The object that it describes.
+    pub fn object(&self, scope: &Scope<'_>, inventory: &Inventory) -> Option<ObjectRef> {
+        let (meta, group) = (&self.value["metadata"], self.value["apiVersion"].as_str()?);
+        let kind = inventory.kind_in_group(&self.value["kind"].as_str()?.into(), group_of(group));
+        let namespace = meta["namespace"].as_str().filter(|name| !name.is_empty());
+        let scope = Scope {
+            namespace: namespace.or(scope.namespace),
+            ..*scope
+        };
+        let name = meta["name"].as_str().or(meta["generateName"].as_str())?;
+        Some(scope.object(&kind, name, inventory))
+    }
+}
+
+/// Reads local files for one command. Every method returns `None` for what cannot be read here.
+pub(super) struct Reader<'a> {
+    command: &'a Command,
+    entries: usize,
+}
+
+impl<'a> Reader<'a> {
+    pub const fn new(command: &'a Command) -> Self {
+        Self {
+            command,
+            entries: 0,
+        }
+    }
+
+    /// The manifests of `-f` and `-k`. A file that does not exist has none.
+    pub fn manifests(&mut self, call: &Call) -> Option<Vec<Manifest>> {
+        let is_recursive = has_flag(call, &["-R", "--recursive"]);
+        let lists = call.values("--filename", "--filename");
+        let files: Vec<&str> = lists.flat_map(|list| list.split(',')).collect();
+        let mut manifests = match call.values("--kustomize", "--kustomize").next() {
+            Some(directory) => self.kustomization(directory)?,
+            None if files.is_empty() => return None,
+            None => Vec::new(),
+        };
+        for file in files {
+            manifests.extend(match &self.command.stdin {
+                Stdin::Kustomization(directory) if is_stdin(file) => {
+                    self.kustomization(directory)?
+                }
+                _ => items(self.documents(file, is_recursive)?),
+            });
+        }
+        Some(manifests)
+    }
+
+    fn kustomization(&mut self, directory: &str) -> Option<Vec<Manifest>> {
+        let mut paths = self.paths(directory)?;
+        paths.retain(|path| path.exists());
+        let built = paths.iter().map(|path| kustomization::build(self, path));
+        let built = built.collect::<Option<Vec<_>>>()?;
+        (!built.is_empty()).then(|| built.concat())
+    }
+
+    /// The documents of a file, of the files in a directory, or of the standard input.
+    pub fn documents(&mut self, file: &str, is_recursive: bool) -> Option<Vec<Value>> {
+        let mut documents = Vec::new();
+        match &self.command.stdin {
+            _ if !is_stdin(file) => {
+                for path in self.paths(file)? {
+                    documents.extend(self.read_path(&path, is_recursive)?);
+                }
+            }
+            Stdin::Text(text) => return self.inline(text),
+            Stdin::Files(files) => {
+                for file in files.iter().filter(|file| !is_stdin(file)) {
+                    documents.extend(self.documents(file, false)?);
+                }
+            }
+            Stdin::Generated => {}
+            Stdin::Unknown | Stdin::Kustomization(_) => return None,
+        }
+        Some(documents)
+    }
+
+    /// The documents of a text in the line.
+    pub fn inline(&self, text: &str) -> Option<Vec<Value>> {
+        let has_variable = self.command.is_expanded && text.contains(['$', '`']);
+        parse(text).filter(|_| !has_variable)
+    }
+
+    /// The places that a path may stand for.
+    fn paths(&self, path: &str) -> Option<Vec<std::path::PathBuf>> {
+        let is_local = !path.contains("://")
+            && !path.contains(['*', '?', '[', '{', '$', '`'])
+            && !path.starts_with('~')
+            && !["/dev/fd/", "/proc/"].iter().any(|it| path.starts_with(it));
+        let directories = self.command.directories.iter();
+        let mut paths: Vec<_> = directories.map(|directory| directory.join(path)).collect();
+        paths.dedup();
+        (is_local && !paths.is_empty()).then_some(paths)
+    }
+
+    fn read_path(&mut self, path: &Path, is_recursive: bool) -> Option<Vec<Value>> {
+        match fs::metadata(path) {
+            Err(err) if err.kind() == ErrorKind::NotFound => return Some(Vec::new()),
+            Ok(metadata) if metadata.is_dir() => {}
+            _ => return parse(&self.text(path)?),
+        }
+        let mut documents = Vec::new();
+        for entry in fs::read_dir(path).ok()? {
+            self.count()?;
+            let entry = entry.ok()?;
+            let path = entry.path();
+            let is_read = if entry.file_type().ok()?.is_dir() {
+                is_recursive && entry.file_name() != ".git"
+            } else {
+                let extension = path.extension().and_then(|extension| extension.to_str());
+                matches!(extension, Some("json" | "yaml" | "yml"))
+            };
+            if is_read {
+                documents.extend(self.read_path(&path, is_recursive)?);
+            }
+        }
+        Some(documents)
+    }
+
+    /// The text of a regular file.
+    pub fn text(&mut self, path: &Path) -> Option<String> {
+        self.count()?;
+        let metadata = fs::metadata(path).ok()?;
+        (metadata.is_file() && metadata.len() <= MAX_FILE_BYTES)
+            .then(|| fs::read_to_string(path).ok())?
+    }
+
+    fn count(&mut self) -> Option<()> {
+        self.entries += 1;
+        (self.entries <= MAX_ENTRIES).then_some(())
+    }
+}
+
+fn is_stdin(file: &str) -> bool {
+    matches!(file, "-" | "/dev/stdin")
+}
+
+pub(super) fn parse(text: &str) -> Option<Vec<Value>> {
+    if let Ok(json) = serde_json::from_str(text) {
+        return Some(vec![json]);
+    }
+    let (documents, error) = yaml::documents(text);
+    error.is_none().then_some(documents)
+}
+
+/// The objects in documents, which may be lists or empty.
+pub(super) fn items(documents: Vec<Value>) -> Vec<Manifest> {
+    let objects = documents
+        .into_iter()
+        .flat_map(|value| match value["items"].as_array() {
+            Some(list) => items(list.clone()),
+            None if value.is_null() => Vec::new(),
+            None => vec![Manifest {
+                value,
+                is_patched: false,
+            }],
+        });
+    objects.collect()
+}
