@@ -22,7 +22,9 @@ pub(in crate::redbutton::planner) fn of(plan: &mut ChangePlan, cx: &ImpactContex
         let (volume, copies) = (&lost.volume, lost.copies.join(", "));
         let deleted = plan
             .deleted_pvcs()
-            .find(|deleted| lost.pvc.as_ref() == Some(&deleted.pvc));
+            .find(|deleted| lost.pvc.as_ref() == Some(&deleted.pvc))
+            // a kept volume outlives its PVC and its copies
+            .filter(|deleted| deleted.data != DataAtRisk::Stays);
         let state = match (deleted.map(|deleted| deleted.backup.status), &lost.pvc) {
             (Some(BackupStatus::Proven), _) => "is deleted too",
             // its own line reports the missing backup

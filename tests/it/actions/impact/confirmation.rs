@@ -171,3 +171,29 @@ fn a_command_that_reaches_data_needs_the_override_and_cannot_be_approved() {
     assert!(!drawn(&mut app, 160, 50).contains("from now on"));
     assert!(!confirm(&mut app, ""));
 }
+
+#[test]
+fn a_shell_line_needs_the_text_that_its_commands_need() {
+    let spec = json!({"spec": {"replicas": 2}});
+    let objects = volume().add("apps/v1", "Deployment", "db/api", spec);
+    let line = "kubectl annotate deploy/api -n db a=b; kubectl scale deploy/api -n db --replicas=0";
+    for (text, is_confirmed) in [("", false), ("api", true)] {
+        let mut app = console(&objects, "");
+        assert!(!type_command(&mut app, line));
+        assert_shows(&mut app, "deploy/db/api: ");
+        assert_eq!(confirm(&mut app, text), is_confirmed, "{text}");
+    }
+}
+
+#[test]
+fn a_change_of_unknown_effect_is_not_offered_for_approval_while_a_volume_is_not_kept() {
+    let line = "kubectl annotate app demo -n argocd argocd.argoproj.io/deletion-approved=now";
+    for (policy, is_offered) in [("Delete", false), ("Retain", true)] {
+        let spec = json!({"spec": {"persistentVolumeReclaimPolicy": policy}});
+        let mut app = console(&volume().patch("PersistentVolume", spec), "");
+        assert!(!type_command(&mut app, line));
+        assert_shows(&mut app, "it is not known whether it deletes volumes");
+        let shown = drawn(&mut app, 160, 50);
+        assert_eq!(shown.contains("from now on"), is_offered, "{shown}");
+    }
+}
