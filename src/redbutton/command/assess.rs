@@ -19,7 +19,10 @@ use crate::{
         Tier,
         git::{ClusterState, TypedPush},
         model::data_effect::{DataChanged, DataEffect},
-        planner::{impact::reach::plan_reach, replan::replan},
+        planner::{
+            impact::reach::{has_exposed_volume, plan_reach},
+            replan::replan,
+        },
     },
 };
 
@@ -239,16 +242,15 @@ impl Reach {
 /// Says what is not known about a command's effect, and returns what an approval can do for it.
 fn add_unknown(effect: &mut ChangePlan, unknown: &[Unknown], inventory: &Inventory) -> Approval {
     const MAX_LINES: usize = 3;
-    let bound = || inventory.claims.iter().filter(|pvc| !pvc.volume.is_empty());
-    let is_exposed = bound().any(|pvc| {
-        let pv = inventory.volumes.find("", &pvc.volume);
-        pv.is_none_or(|pv| &*pv.reclaim != "Retain")
-    });
+    if unknown.is_empty() {
+        return Approval::Possible;
+    }
+    let is_exposed = has_exposed_volume(effect, inventory);
     let is_safe = !is_exposed && inventory.is_listed(Kind::Claim.as_str());
     let mut unknown: Vec<&Unknown> = unknown.iter().collect();
     unknown.sort_by_key(|unknown| std::cmp::Reverse(unknown.approval));
     for unknown in unknown.iter().take(MAX_LINES) {
-        let text = unknown.describe(is_safe && bound().next().is_some());
+        let text = unknown.describe(is_safe && !inventory.claims.is_empty());
         effect.add_impact(ImpactLevel::Unknown, text);
     }
     effect.sort();
@@ -257,7 +259,10 @@ fn add_unknown(effect: &mut ChangePlan, unknown: &[Unknown], inventory: &Invento
         Approval::NotOffered if is_exposed => Approval::NotOffered,
         _ => Approval::Possible,
     });
-    approvals.max().unwrap_or(Approval::Possible)
+    let approval = approvals.max().unwrap_or(Approval::Possible);
+    effect.keeping.would_help |=
+        is_exposed && approval > Approval::Possible && inventory.can_start_keeping();
+    approval
 }
 
 fn typed_push(judgement: &Judgement) -> Option<TypedPush> {

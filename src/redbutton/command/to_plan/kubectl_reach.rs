@@ -50,6 +50,18 @@ pub(super) fn of(
             of_changes(&mut own, command, call, inventory, earlier);
         }
         ["annotate" | "label", arguments @ ..] => of_metadata(&mut own, arguments, inventory),
+        ["set", "env" | "image" | "resources", arguments @ ..]
+        | ["rollout", "undo", arguments @ ..]
+            if is_known =>
+        {
+            let resources = arguments
+                .iter()
+                .copied()
+                .filter(|word| !is_assignment(word));
+            let workloads = scope(call).objects(&resources.collect::<Vec<_>>(), inventory);
+            let rollouts = workloads.into_iter().flatten().map(Extent::Rollout);
+            own.here.extend(rollouts.map(|extent| (extent, Vec::new())));
+        }
         // a plugin
         _ if deletes_data(command, call) => own.add(any_object()),
         _ => {}
@@ -64,6 +76,11 @@ pub(super) fn of(
     }
     own.actions.extend(action);
     own
+}
+
+/// Whether an argument sets or removes a key: `a=b`, `a-`.
+fn is_assignment(word: &str) -> bool {
+    word.contains('=') || word.ends_with('-')
 }
 
 fn any_object() -> Extent {
@@ -205,8 +222,10 @@ fn of_changes(
 
 /// Labels and annotations delete nothing, but tell Argo CD what it may delete.
 fn of_metadata(own: &mut Reached, arguments: &[&str], inventory: &Inventory) {
-    let is_key = |word: &&str| word.contains('=') || word.ends_with('-');
-    let (keys, resources): (Vec<&str>, Vec<&str>) = arguments.iter().copied().partition(is_key);
+    let (keys, resources): (Vec<&str>, Vec<&str>) = arguments
+        .iter()
+        .copied()
+        .partition(|word| is_assignment(word));
     own.relabels = true;
     own.widens_deletions = !names_only_stateless_kinds(&resources);
     let kinds = resources.iter().enumerate().filter_map(|(index, word)| {

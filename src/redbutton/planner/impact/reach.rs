@@ -14,10 +14,13 @@ use super::{
 };
 use crate::{
     domain::{
-        App, AppSource, AppVia, Claim, Custom, Freshness, Key, Kind, Meta, ObjectRef, Profile,
-        Time, WorkloadKind, counted,
+        App, AppSource, AppVia, Claim, Custom, Freshness, Key, Kind, Meta, Object, ObjectRef,
+        Profile, Time, WorkloadKind, counted,
     },
-    insight::backup::{self, BackupStatus, Backups},
+    insight::{
+        backup::{self, BackupStatus, Backups},
+        keeping::temporary_use,
+    },
     inventory::Inventory,
     redbutton::{Action, ChangePlan, DataAtRisk, ImpactLevel, model::change_plan::Certainty},
 };
@@ -50,6 +53,8 @@ pub(in crate::redbutton) enum Extent {
         namespace: String,
         may_set_policy: bool,
     },
+    /// The pods of a workload, which a rollout replaces.
+    Rollout(ObjectRef),
     /// An object and whatever depends on it.
     Dependents(ObjectRef),
     /// Any field of any object.
@@ -109,6 +114,19 @@ pub(in crate::redbutton) fn plan_reach(
     out
 }
 
+/// Whether a bound PVC would lose its data to a deletion that is not predicted.
+pub(in crate::redbutton) fn has_exposed_volume(
+    plan: &mut ChangePlan,
+    inventory: &Inventory,
+) -> bool {
+    let pvcs = inventory.claims.iter();
+    let mut lasting = pvcs.filter(|pvc| !pvc.volume.is_empty() && temporary_use(pvc).is_none());
+    lasting.any(|pvc| {
+        let pv = inventory.volumes.find("", &pvc.volume);
+        !pv.is_some_and(|pv| kept::will_be_kept(plan, inventory, pv))
+    })
+}
+
 fn include_part(plan: &mut ChangePlan, mut part: ChangePlan) {
     if let [target] = part.targets.as_slice() {
         let prefix = format!("{}: ", target.object.short());
@@ -124,8 +142,6 @@ fn include_part(plan: &mut ChangePlan, mut part: ChangePlan) {
 fn of_joint_deletion(plan: &mut ChangePlan, cx: &ImpactContext<'_>, objects: &[ObjectRef]) {
     let reason = "the commands of the line delete more together than each by itself";
     let deletion = Deletion::of(cx.inventory, objects);
-    let is_new = |(pvc, _): (&Claim, _)| plan.deleted_pvcs().all(|known| known.pvc != pvc.meta.key);
-    let (has_more_pvcs, unsaved) = (deletion.pvcs().any(is_new), plan.unsaved);
     let mut joint = plan.clone();
     argocd::of_possible(&mut joint, reason, |plan| {
         cascade::of_deleted(plan, cx, objects)
@@ -142,7 +158,8 @@ fn of_joint_deletion(plan: &mut ChangePlan, cx: &ImpactContext<'_>, objects: &[O
             joint.add_impact(ImpactLevel::Loss, text);
         }
     }
-    if has_more_pvcs || joint.unsaved > unsaved {
+    let count = |plan: &ChangePlan| plan.deleted_pvcs().chain(plan.spared_pvcs()).count();
+    if count(&joint) > count(plan) || joint.unsaved > plan.unsaved {
         *plan = joint;
     }
 }
@@ -156,6 +173,12 @@ fn of_extent(plan: &mut ChangePlan, cx: &ImpactContext<'_>, extent: &Extent, arg
         Extent::Release { namespace, change } => {
             let release = Release::find(cx.inventory, namespace.as_deref(), arguments);
             of_release(plan, cx, &release, *change);
+        }
+        Extent::Rollout(workload) => {
+            if let Some(Object::Workload(workload)) = cx.inventory.object(workload) {
+                plan.impact
+                    .extend(kept::of_rollout(cx.inventory, &workload));
+            }
         }
         Extent::AppImages => of_images(plan, cx, arguments),
         Extent::DeletedAppSets => {

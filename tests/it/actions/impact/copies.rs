@@ -14,12 +14,18 @@ const TAKEN: &str = "2026-11-20T09:00:00Z";
 const DELETE_MEDIA: &str = "kubectl delete pvc data -n media";
 const DELETE_DB: &str = "kubectl delete pvc data -n db";
 
-/// The PVC `db/data` on the CSI volume `vol-1`, and the namespace `clone`.
+/// The PVC `db/data` on the CSI volume `vol-1`, the namespace `clone`, and a Backup of neither.
 fn csi_volume() -> Objects {
     let csi = json!({"driver": "disk.example.com", "volumeHandle": "vol-1"});
     volume()
         .patch("PersistentVolume", json!({"spec": {"csi": csi}}))
         .add("v1", "Namespace", "/clone", json!({}))
+        .add(
+            "velero.io/v1",
+            "Backup",
+            "velero/other",
+            json!({"spec": {"includedNamespaces": ["x"]}}),
+        )
 }
 
 /// Adds the content `name` of the stored snapshot `snap-1`, which names the VolumeSnapshot `snapshot`.

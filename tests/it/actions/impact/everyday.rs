@@ -439,8 +439,7 @@ fn an_effect_that_is_not_computed_is_called_unknown_and_no_approval_covers_it() 
         {
             pv["spec"]["persistentVolumeReclaimPolicy"] = policy.into();
         }
-        let approved =
-            "kubectl *\nkubectl create *\nhelm upgrade *\nargocd app create *\nkubectl annotate *";
+        let approved = "kubectl create *\nhelm upgrade *\nargocd app create *\nkubectl annotate *";
         Desk::new(&objects)
             .file(
                 "old.json",
@@ -502,4 +501,31 @@ fn a_client_is_given_the_file_that_a_tilde_names() {
         expected,
         "{output:?}"
     );
+}
+
+#[test]
+fn every_rollout_names_the_ephemeral_volumes_that_it_deletes() {
+    let set = json!({"metadata": owned_by("apps/v1", "Deployment", "cache")});
+    let volumes = json!([{"name": "tmp", "ephemeral": {"volumeClaimTemplate": {"spec": {}}}}]);
+    let pod = json!({"metadata": owned_by("apps/v1", "ReplicaSet", "cache-1"), "spec": {"volumes": volumes}});
+    let objects = cluster()
+        .add("apps/v1", "ReplicaSet", "eph/cache-1", set)
+        .add("v1", "Pod", "eph/cache-1-a", pod);
+    let desk = Desk::new(&with_pvc(
+        objects,
+        "eph/cache-1-a-tmp",
+        owned_by("v1", "Pod", "cache-1-a"),
+    ));
+    for line in [
+        "kubectl set image deploy/cache app=nginx:1.28 -n eph",
+        "kubectl rollout undo deploy cache -n eph",
+        "kubectl rollout restart deploy/cache -n eph",
+    ] {
+        let impact = desk.explain(line)["impact"].to_string();
+        assert!(
+            impact.contains("an ephemeral volume of pod cache-1-a"),
+            "{line}: {impact}"
+        );
+        desk.assert_override(false, &[line]);
+    }
 }
