@@ -76,7 +76,10 @@ impl<'a> Backups<'a> {
                 best = Some(coverage);
             }
         }
-        let fallback = self.without_backups(pvc);
+        let mut fallback = self.without_backups(pvc);
+        if let Some(best) = best.as_ref().filter(|it| it.reason.ends_with(DELETED_TOO)) {
+            fallback.reason = format!("{}; {}", best.reason, fallback.reason);
+        }
         best.filter(|best| best.status >= fallback.status)
             .unwrap_or(fallback)
     }

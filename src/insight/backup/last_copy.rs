@@ -133,7 +133,12 @@ impl Backups<'_> {
                 .contents
                 .binding(record)
                 .and_then(|it| it.records().next());
-            let own = || first.unwrap_or(record).title();
+            let record = first.unwrap_or(record);
+            let own = || match record.kind {
+                // an imported one may have the same name in another namespace
+                RecordKind::VolumeSnapshot => format!("VolumeSnapshot {}", record.object.meta.key),
+                _ => record.title(),
+            };
             records.disk(record).map_or_else(own, |disk| disk.title())
         };
         let mut attributed = BTreeSet::new();
