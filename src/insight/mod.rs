@@ -15,6 +15,7 @@ pub mod incidents;
 pub(crate) mod keeping;
 mod level;
 pub mod policy;
+pub(crate) mod released;
 mod renewal;
 pub(crate) mod revisions;
 pub(crate) mod scaffold;

@@ -5,12 +5,14 @@ mod guests;
 mod platform;
 mod types;
 
+use std::collections::BTreeSet;
+
 use crate::{
     domain::{
         App, Claim, CompactSort, ConditionStatus, Conditions, ContainerState, Health, Kind,
         ObjectRef, Pod, Profile, SyncStatus, Time, Vm, counted,
     },
-    insight::{Level, capacity, drift, superseded},
+    insight::{Level, capacity, drift, released, superseded},
     inventory::Inventory,
 };
 use types::symptom;
@@ -49,6 +51,7 @@ pub fn symptoms(inventory: &Inventory, profile: &Profile, now: Time) -> Vec<Symp
     found.extend(inventory.vms.iter().filter_map(|vm| vm_symptom(vm)));
     platform::all(inventory, now, &mut found);
     full_volumes(inventory, profile, &mut found);
+    replaced_volumes(inventory, &mut found);
     guests::all(inventory, profile, &mut found);
     filling::all(inventory, now, &mut found);
     found.compact_sort_by(|a, b| {
@@ -312,6 +315,20 @@ fn vm_symptom(vm: &Vm) -> Option<Symptom> {
         why: reason,
         ..symptom(level, vm.reference(), &*vm.status)
     })
+}
+
+fn replaced_volumes(inventory: &Inventory, found: &mut Vec<Symptom>) {
+    let mut seen = BTreeSet::new();
+    for volume in released::released_volumes(inventory) {
+        let pvc = released::successor(inventory, volume);
+        if let Some(pvc) = pvc.filter(|pvc| seen.insert(&pvc.meta.key)) {
+            found.push(Symptom {
+                why: format!("its former PV {} is {}", volume.meta.name(), volume.phase),
+                since: pvc.meta.created.time(),
+                ..symptom(Level::Warning, pvc.reference(), "on a new volume")
+            });
+        }
+    }
 }
 
 fn full_volumes(inventory: &Inventory, profile: &Profile, found: &mut Vec<Symptom>) {

@@ -6,19 +6,21 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use rustc_hash::FxHashMap;
 
 use crate::{
-    domain::{Custom, LogBook, LogKey, Pod, Service, Text, Workload},
+    domain::{Custom, Key, LogBook, LogKey, Pod, Service, Text, Volume, Workload},
     insight::{
         diagnosis::{
             DiagnosisInput,
             engine::namespace_index::NamespaceIndex,
             logs::{digest::Digest, mentions::Mentions},
         },
+        released::{former_pvc, released_volumes},
         status::{self, Status},
     },
     inventory::Inventory,
 };
 
 type ServicesByAddress = FxHashMap<Text, Arc<Service>>;
+type VolumesByPvc = FxHashMap<Key, Vec<Arc<Volume>>>;
 
 /// The shared caches. A digest stays valid while its log is unchanged. The indexes belong to one
 /// state of the inventory, and [`Memo::next_scan`] drops them.
@@ -32,6 +34,7 @@ pub(crate) struct Memo {
     failing: Mutex<Option<Arc<[Arc<Custom>]>>>,
     mentions: Mutex<Option<(u64, Arc<Mentions>)>>,
     addresses: Mutex<Option<Arc<ServicesByAddress>>>,
+    released: Mutex<Option<Arc<VolumesByPvc>>>,
 }
 
 fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -75,6 +78,21 @@ impl Memo {
             Arc::new(pairs.collect())
         });
         index.get(address).cloned()
+    }
+
+    /// Returns the kept volumes by their former PVC, the most recent loss first.
+    pub(crate) fn released_volumes(&self, inventory: &Inventory) -> Arc<VolumesByPvc> {
+        let mut released = locked(&self.released);
+        let index = released.get_or_insert_with(|| {
+            let mut index = VolumesByPvc::default();
+            for volume in released_volumes(inventory) {
+                if let Some(pvc) = former_pvc(volume) {
+                    index.entry(pvc.clone()).or_default().push(volume.clone());
+                }
+            }
+            Arc::new(index)
+        });
+        index.clone()
     }
 
     /// Returns the unfinished pods whose name contains `part`.
@@ -146,6 +164,7 @@ impl Memo {
         locked(&self.namespaces).clear();
         *locked(&self.addresses) = None;
         *locked(&self.failing) = None;
+        *locked(&self.released) = None;
         locked(&self.pods_named).clear();
         locked(&self.provisioners).clear();
         locked(&self.digests).retain(|key, _| logs.at(key).is_some());

@@ -37,7 +37,7 @@ use crate::{
 };
 use kubevirt::{data_volume, vm};
 use network::{routes, service};
-use storage::{pvc, restore, storage_class};
+use storage::{predecessor, pvc, restore, storage_class};
 
 /// Seconds that an object of any kind may take to be deleted.
 const DELETION_GRACE: i64 = 300;
@@ -153,7 +153,8 @@ pub(crate) fn examine_subject(cx: &mut Context<'_>, object: &Object) -> bool {
             Object::Workload(workload) => workload::while_ready(cx, workload),
             Object::Node(_) => warnings::examine(cx, &object.reference(), object.meta(), true),
             _ => false,
-        };
+        }
+        || predecessor::examine(cx, object);
     if !fault {
         pod::throttling::note(cx, object);
     }

@@ -5,6 +5,7 @@ mod comparisons;
 mod logs;
 mod network;
 mod refutation;
+mod replaced_volume;
 mod resolve;
 mod restores;
 mod status;

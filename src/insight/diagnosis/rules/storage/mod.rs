@@ -7,6 +7,7 @@ pub(crate) mod filling;
 pub(crate) mod first_consumer;
 pub(crate) mod lvms;
 pub(crate) mod node_plugin;
+pub(crate) mod predecessor;
 pub(crate) mod provisioner;
 pub(crate) mod pvc;
 pub(crate) mod resize;

@@ -1,0 +1,68 @@
+//! The rule for a PVC that was made again on a new volume, while its former volume is kept.
+
+use crate::{
+    domain::{Key, Object, Volume},
+    insight::{
+        diagnosis::{
+            causes, confidence,
+            engine::{context::Context, signal::field},
+            lookup::workloads,
+        },
+        released::{former_pvc, successor},
+    },
+};
+
+/// Examines the PVCs of a subject that has no other fault. Returns whether one has a predecessor.
+pub(crate) fn examine(cx: &mut Context<'_>, subject: &Object) -> bool {
+    let released = cx.memo.released_volumes(cx.inventory());
+    if released.is_empty() {
+        return false;
+    }
+    let pvcs: Vec<Key> = match subject {
+        Object::Claim(pvc) => vec![pvc.meta.key.clone()],
+        Object::Volume(pv) => former_pvc(pv).cloned().into_iter().collect(),
+        Object::Pod(pod) => pod.claims().collect(),
+        Object::Workload(workload) => {
+            let pods = workloads::pods_of(cx, workload);
+            pods.iter().flat_map(|pod| pod.claims()).collect()
+        }
+        _ => return false,
+    };
+    let before = cx.findings.len();
+    for pvc in &pvcs {
+        let mut former = released.get(pvc).into_iter().flatten();
+        let volume = match subject {
+            Object::Volume(pv) => Some(pv),
+            _ => former.find(|pv| successor(cx.inventory(), pv).is_some()),
+        };
+        if let Some(volume) = volume {
+            report(cx, volume);
+        }
+    }
+    cx.findings.len() > before
+}
+
+fn report(cx: &mut Context<'_>, volume: &Volume) {
+    let Some(pvc) = successor(cx.inventory(), volume) else {
+        return;
+    };
+    cx.depends_on_cluster();
+    let (object, key, name) = (volume.reference(), &pvc.meta.key, volume.meta.name());
+    cx.fail(
+        format!("PVC {key} is bound to a new volume"),
+        format!("its former PV {name} is {}", volume.phase),
+    );
+    let evidence = vec![
+        field(&object, "status.phase", &*volume.phase),
+        field(&object, "spec.claimRef", key.to_string()),
+        field(&pvc.reference(), "spec.volumeName", &*pvc.volume),
+    ];
+    let facts = [
+        ("pvc", &*key.to_string()),
+        ("former", name.as_str()),
+        ("present", pvc.volume.as_str()),
+    ];
+    // The objects do not say whether the new start was intended.
+    let level = confidence::STRONG;
+    cx.report(causes::VOLUME_REPLACED, &object, level, evidence, &facts);
+}

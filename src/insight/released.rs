@@ -1,0 +1,59 @@
+//! Kept volumes whose PVC is gone, and the PVCs that have taken their names.
+
+use std::{cmp::Reverse, sync::Arc};
+
+use super::keeping::{LeftAlone, is_kept, why_left_alone};
+use crate::{
+    domain::{Claim, Key, Volume},
+    inventory::Inventory,
+};
+
+/// Marks a PV whose PVC was replaced on purpose, by a rebind or a restore. Its value is the UID of
+/// that PVC, so the mark lapses when the PV is bound again.
+pub(crate) const DISPLACED: &str = "redbutton.io/displaced";
+/// Marks a PV that was chosen for a rebind. Its value is the name of the PVC.
+pub(crate) const REBOUND: &str = "redbutton.io/rebound";
+
+/// Returns the former PVC of a kept volume that has none now. That includes a volume whose rebind
+/// has not ended.
+pub(crate) fn former_pvc(volume: &Volume) -> Option<&Key> {
+    let has_no_pvc = matches!(&*volume.phase, "Released" | "Failed") || is_reserved(volume);
+    let stays = is_kept(volume) && volume.meta.deleting.is_none();
+    let (pvc, _) = volume.claim.as_ref().filter(|_| has_no_pvc && stays)?;
+    Some(pvc)
+}
+
+/// Whether a rebind has reserved the volume for a PVC that has not bound to it yet.
+pub(crate) fn is_reserved(volume: &Volume) -> bool {
+    matches!(&*volume.phase, "Available" | "Pending") && volume.meta.annotations.has(REBOUND)
+}
+
+/// Whether a rebind or a restore has put another volume in its place.
+pub(crate) fn is_displaced(volume: &Volume) -> bool {
+    let claim = volume.claim.as_ref();
+    claim.is_some_and(|(_, uid)| volume.meta.annotations.is(DISPLACED, uid))
+}
+
+/// Returns the kept volumes whose PVC is gone, the most recent loss first.
+pub(crate) fn released_volumes(inventory: &Inventory) -> Vec<&Arc<Volume>> {
+    let volumes = inventory.volumes.iter();
+    let mut released: Vec<_> = volumes.filter(|pv| former_pvc(pv).is_some()).collect();
+    released.sort_by_key(|pv| Reverse(pv.phase_since));
+    released
+}
+
+/// Returns the PVC that has the name of the volume's former PVC, and gives a pod another volume
+/// although nobody chose that.
+pub(crate) fn successor<'a>(inventory: &'a Inventory, volume: &Volume) -> Option<&'a Arc<Claim>> {
+    let pvc = inventory.claims.get(former_pvc(volume)?)?;
+    let present = inventory.volumes.find("", &pvc.volume)?;
+    let is_new = pvc.phase == "Bound" && present.meta.key != volume.meta.key;
+    let was_chosen = is_displaced(volume) || present.meta.annotations.has(REBOUND);
+    let mut pods = inventory.pods_of_claim(&pvc.meta.key);
+    let is_used = pods.any(|pod| pod.node.is_some() && !pod.is_finished());
+    let is_scratch = matches!(
+        why_left_alone(volume, pvc, &inventory.keeping().exclusions),
+        Some(LeftAlone::Temporary(_) | LeftAlone::Excluded(_))
+    );
+    (is_new && is_used && !was_chosen && !is_scratch).then_some(pvc)
+}

@@ -1,0 +1,82 @@
+//! A workload on a new volume, while the volume of its former PVC is kept.
+
+use serde_json::{Value, json};
+
+use crate::diagnosis::faults::cluster::{Cluster, ago};
+
+const PV: &str = "PersistentVolume";
+const PVC: &str = "PersistentVolumeClaim";
+
+fn volume(pvc_uid: &str, phase: &str, seconds: i64) -> Value {
+    json!({
+        "spec": {
+            "capacity": {"storage": "1Gi"}, "persistentVolumeReclaimPolicy": "Retain",
+            "claimRef": {"namespace": "shop", "name": "data", "uid": pvc_uid},
+        },
+        "status": {"phase": phase, "lastPhaseTransitionTime": ago(seconds)},
+    })
+}
+
+fn replaced() -> Cluster {
+    let pvc = json!({"spec": {"volumeName": "new"}, "status": {"phase": "Bound"}});
+    let volumes = json!([{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]);
+    let bound = volume("PersistentVolumeClaim-data", "Bound", 500);
+    Cluster::healthy()
+        .add("v1", PVC, "data", pvc)
+        .add("v1", PV, "new", bound)
+        .add("v1", PV, "old", volume("former", "Released", 600))
+        .patch("Pod", "api-1-a", json!({"spec": {"volumes": volumes}}))
+}
+
+fn annotated(name: &str, value: &str) -> Value {
+    json!({"metadata": {"annotations": {name: value}}})
+}
+
+#[test]
+fn the_incident_names_the_last_volume_and_both_ways_out() {
+    let cluster = replaced().add("v1", PV, "ancient", volume("first", "Released", 3000));
+    let cause = cluster.assert_one_incident("volume-replaced", "PersistentVolume/old");
+    let advice = cause.fix.steps.join("\n");
+    for command in ["volumes rebind old", "volumes free old"] {
+        assert!(advice.contains(command), "{advice}");
+    }
+    let workload = cluster.diagnose("Deployment", "api");
+    assert!(workload.fault && workload.causes[0].id == "volume-replaced");
+    assert!(!cluster.diagnose("Deployment", "web").fault);
+}
+
+#[test]
+fn a_volume_that_was_replaced_on_purpose_or_is_scratch_is_no_incident() {
+    for (kind, name, patch) in [
+        (PV, "old", annotated("redbutton.io/displaced", "former")),
+        (PV, "new", annotated("redbutton.io/rebound", "shop/data")),
+        (PVC, "data", annotated("redbutton.io/keep", "false")),
+        (PV, "old", json!({"spec": {"claimRef": {"name": "other"}}})),
+        ("Pod", "api-1-a", json!({"spec": {"volumes": null}})),
+    ] {
+        replaced().patch(kind, name, patch).assert_no_incidents();
+    }
+}
+
+#[test]
+fn the_mark_of_an_earlier_displacement_does_not_hide_a_new_loss() {
+    replaced()
+        .patch(PV, "old", annotated("redbutton.io/displaced", "earlier"))
+        .assert_one_incident("volume-replaced", "PersistentVolume/old");
+}
+
+#[test]
+fn a_new_ephemeral_volume_is_no_incident() {
+    let name = "api-1-a-tmp";
+    let owner = json!({"apiVersion": "v1", "kind": "Pod", "name": "api-1-a", "uid": "Pod-api-1-a"});
+    let claim = json!({"spec": {"claimRef": {"name": name}}});
+    let volumes = json!([{"name": "tmp", "ephemeral": {"volumeClaimTemplate": {"spec": {}}}}]);
+    let cluster = replaced()
+        .patch(PVC, "data", json!({"metadata": {"name": name}}))
+        .patch(PV, "old", claim.clone())
+        .patch(PV, "new", claim)
+        .patch("Pod", "api-1-a", json!({"spec": {"volumes": volumes}}));
+    cluster.assert_one_incident("volume-replaced", "PersistentVolume/old");
+    let owned = json!({"metadata": {"ownerReferences": [owner]}});
+    cluster.patch(PVC, name, owned).assert_no_incidents();
+}
