@@ -312,7 +312,10 @@ password = { env = 'PATH' }
         let mut results = Vec::new();
         while results.len() < 3 {
             results.push(match link.recv().await.unwrap() {
-                Event::Msg(Msg::Update(_)) | Event::Monitoring(_) | Event::Keeping(_) => continue,
+                Event::Msg(Msg::Update(_))
+                | Event::Monitoring(_)
+                | Event::Keeping(_)
+                | Event::SavedVolumes(_) => continue,
                 // the command's pane gets an end message, or it would keep waiting
                 Event::Msg(Msg::LogEnd(7, Some(reason))) => reason,
                 Event::Msg(Msg::Deeds(_)) => "journal".into(),

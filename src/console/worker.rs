@@ -22,7 +22,7 @@ use crate::{
     domain::{ObjectRef, Time},
     inventory::Inventory,
     journal::{Journal, ProgressLog, ProgressLogError},
-    redbutton::Stop,
+    redbutton::{Stop, keep::saved_volumes},
     runtime::{
         approvals, context::Ctx, journal, keeping, monitoring, policy, runbooks::LazyRunbooks,
         subprocess,
@@ -81,6 +81,7 @@ impl Worker {
     /// Runs jobs in their order until the queue is closed. A job for a previous context must not
     /// run against the current one, so it is refused.
     pub(super) async fn work(mut self, mut jobs: JobReceiver) {
+        self.read_saved_volumes();
         self.follow_monitoring();
         self.follow_keeping();
         while let Some(Stamped { generation, item }) = jobs.recv().await {
@@ -111,6 +112,19 @@ impl Worker {
         self.session.read(async move {
             while ui.send(Event::Keeping(known.clone().into())).await.is_ok() {
                 known = keeping::changed(&known).await;
+            }
+        });
+    }
+
+    /// Tells the UI which PVs could be created again from the journal.
+    fn read_saved_volumes(&mut self) {
+        let (journal, ui) = (journal::of(&self.ctx), self.ui.clone());
+        let context = self.session.context().to_owned();
+        self.session.read(async move {
+            let reading = tokio::task::spawn_blocking(move || saved_volumes(&journal, &context));
+            // an unreadable journal is reported by the journal commands
+            if let Ok(Ok(saved)) = reading.await {
+                ui.send(Event::SavedVolumes(saved)).await.ok();
             }
         });
     }
@@ -325,6 +339,7 @@ impl Worker {
             Effect::ReadDeeds => {
                 let actions = journal::actions(&ctx, self.session.context());
                 ui.send(Msg::Deeds(actions)).await.ok();
+                self.read_saved_volumes();
             }
             Effect::ReadJournal { about, of } => {
                 let text = journal::format_records(&ctx, of).map_err(|err| err.to_string());
@@ -399,6 +414,7 @@ impl Worker {
             Ok(ctx) => {
                 tracing::info!(from, to = context, "context switched");
                 self.ctx = ctx;
+                self.read_saved_volumes();
                 self.follow_monitoring();
                 self.follow_keeping();
             }

@@ -24,6 +24,7 @@ use crate::{
     redbutton::{
         GitWay,
         command::{Assessment, Judgement},
+        keep::SavedVolume,
         requests::Arrival,
     },
 };
@@ -141,6 +142,8 @@ pub(crate) enum Event {
     Reveal(u64, RevealReply),
     Interactive(InteractiveReply),
     Totals(Box<Totals>),
+    /// The PVs whose manifests are in the journal.
+    SavedVolumes(Vec<SavedVolume>),
     /// An update from Prometheus or Alertmanager.
     Monitoring(MonitoringUpdate),
     /// The choice to keep the volumes of the cluster, at first and whenever it changes.
@@ -171,7 +174,8 @@ impl Event {
                     | Msg::LogEnd(..)
                     | Msg::Progress(..)
                     | Msg::Surveyed(..)
-            ) | Self::Totals(_)
+            ) | Self::SavedVolumes(_)
+                | Self::Totals(_)
                 | Self::Monitoring(_)
                 | Self::Scanned(..)
                 | Self::ChangeRequested(_)
@@ -203,6 +207,7 @@ impl Event {
             | Self::Edit(..)
             | Self::LogRefused(..)
             | Self::Reveal(..)
+            | Self::SavedVolumes(_)
             | Self::Totals(_)
             | Self::Monitoring(_)
             | Self::Keeping(_)

@@ -86,6 +86,7 @@ pub(super) fn on_event(app: &mut App, event: Event) -> Vec<Effect> {
         Reply::Reveal(id, reply) => reveal::update::on_reply(app, id, reply),
         Reply::LogRefused(id, reason) => pager::logs::on_end(app, id, Some(reason)),
         Reply::Interactive(reply) => interactive::on_reply(app, reply),
+        Event::SavedVolumes(saved) => app.saved_volumes = saved,
         Event::Totals(totals) => app.set_totals(*totals),
         Event::Monitoring(update) => {
             app.inventory.apply_monitoring(update);

@@ -3,6 +3,7 @@
 
 pub(crate) mod choice;
 mod manifest;
+pub(in crate::redbutton) mod pvc_record;
 
 use std::io;
 
@@ -21,6 +22,7 @@ use crate::{
 };
 pub(in crate::redbutton) use manifest::forget;
 pub(crate) use manifest::{SavedVolume, saved_volumes};
+pub(in crate::redbutton) use pvc_record::KEPT_PVC;
 
 const VOLUMES: &str = "/api/v1/persistentvolumes";
 const CLAIMS: &str = "/api/v1/persistentvolumeclaims";
@@ -117,9 +119,11 @@ pub(in crate::redbutton) async fn keep_volume(
     if policy == RETAIN {
         return Ok(manifest::save(session, pv)?);
     }
+    let record = pvc_record::read(session, pv).await;
+    let annotations = json!({KEPT_FROM: policy, KEPT_PVC: record});
     // only the UID is a precondition, because controllers keep writing to a new PV
     let patch = json!({
-        "metadata": {"uid": metadata(pv, "uid"), "annotations": {KEPT_FROM: policy}},
+        "metadata": {"uid": metadata(pv, "uid"), "annotations": annotations},
         "spec": {"persistentVolumeReclaimPolicy": RETAIN},
     });
     let name = metadata(pv, "name");

@@ -1,7 +1,7 @@
 //! The definition of each private action.
 
 use super::{
-    backup, install_plan, keep, silence,
+    backup, install_plan, keep, rebind, silence,
     step::{Inputs, Ways},
     undo,
 };
@@ -91,12 +91,21 @@ impl Operation {
         ways: keep::free::ways,
     };
 
+    pub(crate) const REBIND_VOLUME: &'static Self = &Self {
+        name: "volume.rebind",
+        label: "bring the volume back",
+        built_in_tier: Tier::Disrupt,
+        kinds: &["PersistentVolume"],
+        ways: rebind::ways,
+    };
+
     pub(in crate::redbutton) const ALL: &'static [&'static Self] = &[
         Self::BACK_UP_PVC,
         Self::BACK_UP_GUEST,
         Self::UNDO_ROLLOUT,
         Self::APPROVE_INSTALL_PLAN,
         Self::SILENCE,
+        Self::REBIND_VOLUME,
         Self::FREE_VOLUME,
         Self::KEEP_VOLUMES,
         Self::UNKEEP_VOLUMES,

@@ -7,6 +7,7 @@ mod catalog;
 mod install_plan;
 pub(crate) mod keep;
 mod plan;
+pub(crate) mod rebind;
 pub(crate) mod silence;
 pub(super) mod step;
 mod undo;

@@ -92,6 +92,11 @@ impl Offers {
 impl OperationPlan {
     fn add(&mut self, step: Step) {
         self.targets.push(step.target.clone());
+        if let Call::Procedure(procedure) = &step.call
+            && let Some(tier) = procedure.tier()
+        {
+            self.tier = self.tier.max(tier);
+        }
         for line in &step.impact {
             if !self.impact.contains(line) {
                 self.impact.push(line.clone());

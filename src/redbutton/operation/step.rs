@@ -10,8 +10,8 @@ use crate::{
     domain::{Alert, Kind, Matchers, Profile, Text, Time},
     inventory::Inventory,
     redbutton::{
-        DataAtRisk, DryRun, ImpactLine, Target, exec::kube::session::Session,
-        model::outcome::WaitResult,
+        DataAtRisk, DryRun, ImpactLine, Target, Tier, exec::kube::session::Session,
+        keep::SavedVolume, model::outcome::WaitResult,
     },
     text::shell_word,
 };
@@ -25,6 +25,8 @@ pub(crate) struct Inputs<'a> {
     pub deleted_namespaces: &'a [Text],
     /// The silence that the user has drafted, and the time at which it starts.
     pub silence: Option<(&'a SilenceDraft, Time)>,
+    /// The PVs whose manifests are in the journal.
+    pub saved_volumes: &'a [SavedVolume],
 }
 
 impl Inputs<'_> {
@@ -75,6 +77,11 @@ pub(in crate::redbutton) enum Call {
 
 /// Several Kubernetes requests that depend on each other. It sets its own preconditions.
 pub(in crate::redbutton) trait Procedure: Debug + Send + Sync {
+    /// The tier that this run needs, where that is above its operation's.
+    fn tier(&self) -> Option<Tier> {
+        None
+    }
+
     /// Checks that it can run. The session sends every write as a dry run.
     fn check<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<(), DryRun>>;
 

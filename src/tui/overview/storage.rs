@@ -1,4 +1,7 @@
-//! The storage pane: usage by `StorageClass`, PVCs that are stuck or full, and backups.
+//! The storage pane: usage by `StorageClass`, PVCs that are stuck or full, kept volumes whose PVC is
+//! gone, and backups.
+
+use std::sync::Arc;
 
 use ratatui::{style::Style, text::Span};
 
@@ -8,9 +11,13 @@ use super::{
     trends::{forecast_brief, forecast_legend, forecast_line, listed_forecasts},
 };
 use crate::{
-    domain::{Claim, Kind, ObjectRef, Store, Time, VolumeUsage, counted},
-    insight::capacity::{ClassUse, Level},
-    text::{age, bytes, fit, pad, percent, width as cells},
+    domain::{Claim, Kind, ObjectRef, Store, Time, Volume, VolumeUsage, counted},
+    insight::{
+        capacity::{ClassUse, Level},
+        released::{former_pvc, is_displaced, is_reserved, released_volumes},
+    },
+    redbutton::operation::rebind::deleted_volumes,
+    text::{age, bytes, fit, fit_middle, pad, percent, width as cells},
     tui::{
         app::App,
         resources::namespace,
@@ -23,6 +30,8 @@ use crate::{
 const BAR: u16 = 10;
 /// Number of the fullest PVCs that are listed even if they are healthy.
 const FULLEST: usize = 3;
+/// Number of kept volumes without a PVC that are listed by name.
+const RELEASED: usize = 5;
 
 pub(super) fn pane(app: &App, width: u16, limit: usize) -> Pane {
     let inventory = &app.inventory;
@@ -46,6 +55,7 @@ pub(super) fn pane(app: &App, width: u16, limit: usize) -> Pane {
         lines.extend(backups(app, width));
         lines.extend(super::keeping::line(app, width));
         lines.extend(stuck(app).map(|claim| stuck_line(app, claim, width)));
+        lines.extend(released_lines(app, width));
         let forecasts = listed_forecasts(app);
         lines.extend(forecasts.iter().map(|one| forecast_line(app, one, width)));
         let mut legend = forecast_legend(app, &forecasts, width);
@@ -61,6 +71,7 @@ pub(super) fn pane(app: &App, width: u16, limit: usize) -> Pane {
         lines.extend(fullest.into_iter().map(line));
         let required = lines.len();
         lines.extend(legend);
+        lines.extend(deleted_lines(app, width));
         lines.extend(others.into_iter().take(limit).map(line));
         spare = lines.len() - required;
     }
@@ -232,6 +243,61 @@ fn stuck_line(app: &App, claim: &Claim, width: usize) -> PaneLine {
         ),
         object,
     )
+}
+
+/// Lists the kept volumes whose PVC is gone, the most recent loss first.
+fn released_lines(app: &App, width: usize) -> Vec<PaneLine> {
+    let mut volumes = released_volumes(&app.inventory);
+    volumes.retain(|pv| is_shown(app, pv));
+    let listed = volumes.iter().take(RELEASED);
+    let line = |pv: &&Arc<Volume>| {
+        let state = match (is_reserved(pv), is_displaced(pv)) {
+            (true, _) => (Level::Warning, "kept, rebind unfinished"),
+            (_, true) => (Level::Off, "kept, replaced"),
+            _ => (Level::Warning, "kept, PVC deleted"),
+        };
+        released_line(app, pv, state, width)
+    };
+    let mut lines: Vec<_> = listed.map(line).collect();
+    if let Some(next) = volumes.get(RELEASED) {
+        let text = format!("   and {} more without a PVC", volumes.len() - RELEASED);
+        let left = vec![Span::styled(text, app.theme.dim())];
+        let line = spread(left, Vec::new(), width);
+        lines.push(PaneLine::about(line, next.reference()));
+    }
+    lines
+}
+
+/// Lists the kept volumes whose PV object is gone too. Their data may no longer exist.
+fn deleted_lines(app: &App, width: usize) -> impl Iterator<Item = PaneLine> {
+    let deleted = deleted_volumes(&app.inventory, &app.saved_volumes);
+    let shown = deleted.filter(move |pv| is_shown(app, pv)).take(RELEASED);
+    shown.map(move |pv| released_line(app, &pv, (Level::Off, "PV deleted, journalled"), width))
+}
+
+fn is_shown(app: &App, volume: &Volume) -> bool {
+    former_pvc(volume).is_some_and(|pvc| app.shows_namespace(&pvc.namespace))
+}
+
+fn released_line(
+    app: &App,
+    volume: &Volume,
+    (level, state): (Level, &'static str),
+    width: usize,
+) -> PaneLine {
+    let theme = &app.theme;
+    let (symbol, style) = theme.symbol(level);
+    let since = age(volume.phase_since, app.now);
+    let right = format!("{} {since}", volume.capacity.bytes());
+    let name = former_pvc(volume).map_or_else(String::new, ToString::to_string);
+    let room = width.saturating_sub(cells(&right) + cells(" ▲  kept… "));
+    let left = vec![
+        Span::styled(format!(" {symbol} "), style),
+        Span::styled(format!("{} ", fit_middle(&name, room)), theme.text()),
+        Span::styled(state, theme.dim()),
+    ];
+    let right = vec![Span::styled(right, theme.dim())];
+    PaneLine::about(spread(left, right, width), volume.reference())
 }
 
 fn aged(app: &App, since: Option<Time>, style: Style) -> Vec<Span<'static>> {

@@ -19,6 +19,7 @@ mod journal;
 mod keep;
 mod logs;
 mod matrix;
+mod rebind;
 mod requests;
 mod resources;
 mod reveal;

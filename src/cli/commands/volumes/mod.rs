@@ -1,8 +1,9 @@
-//! `redbutton volumes`: lists, keeps and frees volumes. Each verb has a file.
+//! `redbutton volumes`: lists, keeps, rebinds and frees volumes. Each verb has a file.
 
 mod free;
 mod keep;
 mod list;
+mod rebind;
 mod unkeep;
 
 use clap::Subcommand;
@@ -11,10 +12,14 @@ use crate::{
     cli::confirm::make_operation,
     domain::{Kind, ObjectRef},
     inventory::Inventory,
-    redbutton::operation::{Inputs, Operation, OperationPlan},
+    redbutton::{
+        keep::{SavedVolume, saved_volumes},
+        operation::{Inputs, Operation, OperationPlan},
+    },
     runtime::{
         context::Ctx,
         exit::Exit,
+        journal,
         print::complain,
         snapshot::{Snapshot, gather},
     },
@@ -38,6 +43,8 @@ enum Verb {
     Keep(keep::KeepArgs),
     /// Give the bound volumes their earlier reclaim policy, and stop keeping new ones
     Unkeep(unkeep::UnkeepArgs),
+    /// Bring a kept volume back under the name of its former PVC
+    Rebind(rebind::RebindArgs),
     /// Delete the data of a kept volume whose PVC is gone
     Free(free::FreeArgs),
 }
@@ -49,6 +56,7 @@ pub(crate) async fn run(args: &VolumesArgs, ctx: &Ctx) -> Result<Exit, Exit> {
         Some(Verb::List(args)) => list::run(args, ctx).await,
         Some(Verb::Keep(args)) => keep::run(args, ctx).await,
         Some(Verb::Unkeep(args)) => unkeep::run(args, ctx).await,
+        Some(Verb::Rebind(args)) => rebind::run(args, ctx).await,
         Some(Verb::Free(args)) => free::run(args, ctx).await,
     }
 }
@@ -61,6 +69,14 @@ async fn read(ctx: &Ctx) -> Result<Snapshot, Exit> {
         return Err(Exit::Unreadable);
     }
     Ok(snapshot)
+}
+
+/// Reads the manifests of the context's kept PVs from the journal.
+fn saved(ctx: &Ctx, snapshot: &Snapshot) -> Result<Vec<SavedVolume>, Exit> {
+    saved_volumes(&journal::of(ctx), &snapshot.inventory.identity.context).map_err(|err| {
+        complain!("redbutton: cannot read the journal: {err}");
+        Exit::Unreadable
+    })
 }
 
 /// Returns the ways to perform an operation, best first. If there is none, it prints why.
@@ -80,6 +96,7 @@ fn plan_operation(
         now: snapshot.now,
         deleted_namespaces: &[],
         silence: None,
+        saved_volumes: &saved(ctx, snapshot)?,
     };
     let offers = operation.offers(&inputs, objects, &ctx.rules()?);
     if offers.plans.is_empty() {

@@ -16,7 +16,7 @@ use crate::{
     redbutton::{
         DataAtRisk, DryRun, ImpactLevel, ImpactLine, Target,
         exec::kube::session::{RequestError, Session},
-        keep::{after_failed_patch, choice, forget, volume_path},
+        keep::{KEPT_PVC, after_failed_patch, choice, forget, volume_path},
         model::outcome::WaitResult,
         operation::step::{Call, Inputs, Procedure, Step, Ways},
     },
@@ -141,7 +141,7 @@ impl KeptVolume {
                 "metadata": {
                     "uid": self.pv.uid,
                     "resourceVersion": pv["metadata"]["resourceVersion"],
-                    "annotations": {KEPT_FROM: null},
+                    "annotations": {KEPT_FROM: null, KEPT_PVC: null},
                 },
                 "spec": {"persistentVolumeReclaimPolicy": &*self.policy},
             });

@@ -73,6 +73,7 @@ fn offers(
         now: app.now,
         deleted_namespaces: missing.map_or(&[], |missing| &missing.deleted_namespaces),
         silence: None,
+        saved_volumes: &app.saved_volumes,
     };
     operation.offers(&inputs, objects, &app.rules)
 }

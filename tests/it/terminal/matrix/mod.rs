@@ -70,6 +70,7 @@ matrix! {
     expand: Claim, "expand to";
     delete_volume: Volume, "delete the PV";
     free_volume: OrphanedVolume, "free the volume";
+    rebind: OrphanedVolume, "bring the volume back";
     remove_finalizers: JobWithFinalizer, "remove its finalizers";
     cordon: Node, "cordon";
     uncordon: CordonedNode, "uncordon";

@@ -1,0 +1,64 @@
+//! The fields of a PVC that its owner needs to accept it again, and that its PV does not tell. They are
+//! noted on the PV when it is kept.
+
+use serde_json::{Map, Value, json};
+
+use crate::redbutton::exec::kube::session::Session;
+
+/// The annotation of a PV that holds the record.
+pub(in crate::redbutton) const KEPT_PVC: &str = "redbutton.io/kept-pvc";
+/// Labels by which a tool prunes. A PVC that is no longer in Git would be deleted again.
+const PRUNING_LABELS: [&str; 3] = [
+    "app.kubernetes.io/instance",
+    "argocd.argoproj.io/instance",
+    "applyset.kubernetes.io/part-of",
+];
+/// The annotations without which Helm refuses to adopt an object.
+const HELM_PREFIX: &str = "meta.helm.sh/";
+
+/// Returns the labels or annotations whose names are wanted.
+pub(in crate::redbutton) fn filtered(
+    pairs: &Value,
+    is_wanted: impl Fn(&str) -> bool,
+) -> Map<String, Value> {
+    let pairs = pairs.as_object().into_iter().flatten();
+    let wanted = pairs.filter(|(name, _)| is_wanted(name));
+    wanted
+        .map(|(name, value)| (name.clone(), value.clone()))
+        .collect()
+}
+
+/// Returns the record of the PVC that a PV is bound to. If that cannot be read, the volume is kept
+/// without one.
+pub(super) async fn read(session: &Session<'_>, pv: &Value) -> Option<String> {
+    let claim = &pv["spec"]["claimRef"];
+    let (namespace, name) = claim["namespace"].as_str().zip(claim["name"].as_str())?;
+    let path = format!("/api/v1/namespaces/{namespace}/persistentvolumeclaims/{name}");
+    let pvc = session.get(&path).await.ok()??;
+    let meta = &pvc["metadata"];
+    let record = json!({
+        "labels": filtered(&meta["labels"], |name| !PRUNING_LABELS.contains(&name)),
+        "annotations": filtered(&meta["annotations"], |name| name.starts_with(HELM_PREFIX)),
+        "accessModes": pvc["spec"]["accessModes"],
+        // A volume can be larger than the request, and a request cannot be lowered.
+        "storage": pvc["spec"]["resources"]["requests"]["storage"],
+    });
+    (meta["uid"] == claim["uid"]).then(|| record.to_string())
+}
+
+/// Gives a new PVC the fields that were recorded on its PV.
+pub(in crate::redbutton) fn apply(pv: &Value, pvc: &mut Value) {
+    let text = pv["metadata"]["annotations"][KEPT_PVC].as_str();
+    let record: Value = serde_json::from_str(text.unwrap_or_default()).unwrap_or_default();
+    for field in ["labels", "annotations"] {
+        if record[field].is_object() {
+            pvc["metadata"][field] = record[field].clone();
+        }
+    }
+    if record["accessModes"].is_array() {
+        pvc["spec"]["accessModes"] = record["accessModes"].clone();
+    }
+    if record["storage"].is_string() {
+        pvc["spec"]["resources"]["requests"]["storage"] = record["storage"].clone();
+    }
+}
