@@ -1,0 +1,8 @@
+//! Real files in volumes that are really deleted with their PVCs, unless they are kept.
+
+mod observer;
+mod rebind;
+mod sequence;
+mod stage;
+mod tenant;
+mod user;
