@@ -120,7 +120,7 @@ fn the_impact_is_added_to_the_verdict_only_on_request() {
     let reason = "no Velero backup includes namespace media";
     assert_eq!(
         fields.remove("volumes"),
-        Some(json!([{"pvc": "media/root", "backup": "none", "why": reason}]))
+        Some(json!([{"pvc": "media/root", "backup": "none", "why": reason, "kept": false}]))
     );
     assert_eq!(
         explained,
