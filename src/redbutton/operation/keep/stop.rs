@@ -159,13 +159,6 @@ struct Unkeep {
     staying: usize,
 }
 
-fn summary(restored: usize) -> String {
-    format!(
-        "Retain was taken from {}, and is not set on new ones",
-        counted(restored, "PV")
-    )
-}
-
 impl Procedure for Unkeep {
     fn check<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<(), DryRun>> {
         Box::pin(async move {
@@ -189,7 +182,11 @@ impl Procedure for Unkeep {
                     Err(err) => {
                         let name = &volume.pv.object.key.name;
                         let failure = after_failed_patch(session, name, err).await;
-                        return Err(failure.followed_by(&summary(restored)));
+                        let before = counted(restored, "PV");
+                        let state = format!(
+                            "{before} lost Retain before it, and new volumes are no longer kept"
+                        );
+                        return Err(failure.followed_by(&state));
                     }
                 };
                 if is_restored {
@@ -199,7 +196,10 @@ impl Procedure for Unkeep {
                     })?;
                 }
             }
-            let done = format!("volumes are no longer kept. {}", summary(restored));
+            let done = format!(
+                "volumes are no longer kept. Retain was taken from {}",
+                counted(restored, "PV")
+            );
             Ok(match self.staying + self.volumes.len() - restored {
                 0 => done,
                 left => format!(

@@ -62,7 +62,9 @@ impl Subject {
                 "/api/v1/namespaces/media/persistentvolumeclaims",
                 ["plex-config", "sonarr-config"],
             ),
-            BoundVolume | KeptVolume | OrphanedVolume => ("pv", "/api/v1/persistentvolumes", TWINS),
+            // volumes are kept in the order of their names
+            BoundVolume => ("pv", "/api/v1/persistentvolumes", ["a-twin-1", "a-twin-2"]),
+            KeptVolume | OrphanedVolume => ("pv", "/api/v1/persistentvolumes", TWINS),
             Volume => ("pv", "/api/v1/persistentvolumes", TWINS),
             Job | JobWithFinalizer => ("jobs", JOBS, TWINS),
             CronJob | SuspendedCronJob => ("cj", "/apis/batch/v1/namespaces/media/cronjobs", TWINS),
