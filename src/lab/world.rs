@@ -82,6 +82,8 @@ struct State {
     logs: BTreeMap<(String, String, String, bool), String>,
     /// Faults by kind and key. They are not visible in the objects.
     faults: BTreeMap<(String, ObjectKey), String>,
+    /// The objects in Velero's bucket, by the name of their Backup.
+    archives: BTreeMap<String, Vec<Value>>,
 }
 
 /// The object store. All access goes through short closures, and nothing awaits while the lock is
@@ -290,6 +292,23 @@ impl World {
     pub fn remove(&self, kind: &ServedKind, namespace: &str, name: &str) -> Option<Value> {
         let kind = super::kube::kinds::served(kind.group, kind.plural)?;
         self.with(|state| state.drop_object(kind, &(namespace.to_owned(), name.to_owned())))
+    }
+
+    /// Adds objects to a Velero Backup.
+    pub fn archive(&self, backup: &str, objects: Vec<Value>) {
+        self.with(|state| {
+            state
+                .archives
+                .entry(backup.into())
+                .or_default()
+                .extend(objects)
+        });
+    }
+
+    /// Returns the objects in a Velero Backup.
+    #[must_use]
+    pub fn archived(&self, backup: &str) -> Vec<Value> {
+        self.with(|state| state.archives.get(backup).cloned().unwrap_or_default())
     }
 
     /// Stores a container's log.

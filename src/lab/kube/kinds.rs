@@ -428,6 +428,16 @@ pub const KINDS: &[ServedKind] = &[
         true,
         &[],
     ),
+    kind(
+        "velero.io",
+        "v1",
+        "podvolumerestores",
+        "PodVolumeRestore",
+        &[],
+        true,
+        &[],
+    ),
+    kind("velero.io", "v1", "restores", "Restore", &[], true, &[]),
     kind("velero.io", "v1", "schedules", "Schedule", &[], true, &[]),
     kind(
         "velero.io",

@@ -23,6 +23,7 @@ pub fn tick(world: &World, at: Timestamp) {
     super::jobs::tick(world, at);
     super::snapshots::tick(world, at);
     super::velero::tick(world, at);
+    super::restores::tick(world, at);
     super::olm::tick(world, at);
     // The scenario records the first revisions once its workloads are complete.
     if at >= world.began {

@@ -10,6 +10,7 @@ pub(super) mod launcher;
 pub(super) mod migrate;
 mod olm;
 pub(super) mod provision;
+mod restores;
 pub(super) mod revisions;
 pub(super) mod schedule;
 mod snapshots;

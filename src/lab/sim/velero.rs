@@ -60,6 +60,8 @@ pub fn record_volumes(world: &World, backup: &Value, status: &Value, at: Timesta
     }
     let namespaces = backup["spec"]["includedNamespaces"].as_array();
     for namespace in namespaces.into_iter().flatten().filter_map(Value::as_str) {
+        let name = text(backup, "/metadata/name");
+        world.archive(name, super::restores::contents(world, namespace));
         for mut record in pod_volume_backups(world, backup, namespace) {
             record["status"] = json!({"phase": "Completed", "startTimestamp": status["startTimestamp"], "completionTimestamp": status["completionTimestamp"]});
             put(world, record, at);
