@@ -16,6 +16,8 @@ pub(crate) struct DeletedPvc {
     /// What happens to its data in the storage.
     pub data: DataAtRisk,
     pub backup: Coverage,
+    /// Whether its namespace is deleted too.
+    pub with_namespace: bool,
 }
 
 impl DeletedPvc {
@@ -177,6 +179,7 @@ mod tests {
                 uid: (*name).into(),
                 data: DataAtRisk::Lost,
                 backup: Coverage::new(BackupStatus::Proven, "a snapshot"),
+                with_namespace: false,
             });
         }
         plan

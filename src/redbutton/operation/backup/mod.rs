@@ -39,24 +39,22 @@ impl MissingBackups {
                 deleted_namespaces: Vec::new(),
             });
         }
-        let namespaces =
-            targets().filter(|object| matches!(&*object.kind, "Namespace" | "Project"));
-        let namespaces = namespaces.map(|object| object.key.name.clone()).collect();
-        Self::of_pvcs(plan.deleted_pvcs(), namespaces)
+        Self::of_pvcs(plan.deleted_pvcs())
     }
 
     /// Those of a typed command that has no plan.
     pub(crate) fn of_command(assessment: &Assessment) -> Option<Self> {
         let data = assessment.data();
-        Self::of_pvcs(data.pvcs(), Vec::new())
+        Self::of_pvcs(data.pvcs())
     }
 
-    fn of_pvcs<'a>(
-        pvcs: impl Iterator<Item = &'a DeletedPvc>,
-        deleted_namespaces: Vec<Text>,
-    ) -> Option<Self> {
-        let unsaved = pvcs.filter(|pvc| pvc.is_unsaved());
-        let objects: Vec<ObjectRef> = unsaved.map(|pvc| Kind::Claim.at(&pvc.pvc)).collect();
+    fn of_pvcs<'a>(pvcs: impl Iterator<Item = &'a DeletedPvc>) -> Option<Self> {
+        let unsaved: Vec<&DeletedPvc> = pvcs.filter(|pvc| pvc.is_unsaved()).collect();
+        let objects: Vec<ObjectRef> = unsaved.iter().map(|pvc| Kind::Claim.at(&pvc.pvc)).collect();
+        let with_namespace = unsaved.iter().filter(|pvc| pvc.with_namespace);
+        let deleted_namespaces = with_namespace
+            .map(|pvc| pvc.pvc.namespace.clone())
+            .collect();
         (!objects.is_empty()).then_some(Self {
             operation: Operation::BACK_UP_PVC,
             objects,

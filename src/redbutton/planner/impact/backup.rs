@@ -50,7 +50,10 @@ pub(super) fn of_backup(
     let fact = ImpactLine::new(weight, format!("{prefix}{head}: {}", backup.reason));
     push(plan, fact, plural);
     copy::of(plan, cx, pvc, &backup);
-    plan.add_volume(deleted(pvc, unsaved, backup));
+    plan.add_volume(DeletedPvc {
+        with_namespace: cx.deletion.includes_namespace(pvc.meta.namespace()),
+        ..deleted(pvc, unsaved, backup)
+    });
 }
 
 fn deleted(pvc: &Claim, data: DataAtRisk, backup: Coverage) -> DeletedPvc {
@@ -59,6 +62,7 @@ fn deleted(pvc: &Claim, data: DataAtRisk, backup: Coverage) -> DeletedPvc {
         uid: pvc.meta.uid.clone(),
         data,
         backup,
+        with_namespace: false,
     }
 }
 

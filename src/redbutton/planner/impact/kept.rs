@@ -56,6 +56,7 @@ fn record(cx: &ImpactContext<'_>, pvc: &Claim, data: DataAtRisk) -> DeletedPvc {
         uid: pvc.meta.uid.clone(),
         data,
         backup: cx.backups.check(pvc),
+        with_namespace: cx.deletion.includes_namespace(pvc.meta.namespace()),
     }
 }
 

@@ -111,6 +111,11 @@ impl<'a> Deletion<'a> {
         self.includes(&Kind::VolumeSnapshot.at(key))
     }
 
+    /// Whether a namespace is deleted.
+    pub(super) fn includes_namespace(&self, name: &str) -> bool {
+        self.includes(&ObjectRef::new(Kind::Namespace.as_str(), "", name))
+    }
+
     /// Whether an object is deleted.
     pub(super) fn includes(&self, object: &ObjectRef) -> bool {
         self.cause(object).is_some()
