@@ -2,17 +2,22 @@
 
 use std::{cmp::Reverse, sync::Arc};
 
-use super::keeping::{LeftAlone, is_kept, why_left_alone};
+use super::{
+    backup::restores::RESTORE_LABEL,
+    keeping::{LeftAlone, is_kept, why_left_alone},
+};
 use crate::{
     domain::{Claim, Key, Volume},
     inventory::Inventory,
 };
 
-/// Marks a PV whose PVC was replaced on purpose, by a rebind or a restore. Its value is the UID of
+/// Marks a PV whose PVC was replaced on purpose, by a rebind. Its value is the UID of
 /// that PVC, so the mark lapses when the PV is bound again.
 pub(crate) const DISPLACED: &str = "redbutton.io/displaced";
 /// Marks a PV that was chosen for a rebind. Its value is the name of the PVC.
 pub(crate) const REBOUND: &str = "redbutton.io/rebound";
+/// Marks a PVC that was restored from a snapshot. Its value is the copy.
+pub(crate) const RESTORED_FROM: &str = "redbutton.io/restored-from";
 
 /// Returns the former PVC of a kept volume that has none now. That includes a volume whose rebind
 /// has not ended.
@@ -28,7 +33,7 @@ pub(crate) fn is_reserved(volume: &Volume) -> bool {
     matches!(&*volume.phase, "Available" | "Pending") && volume.meta.annotations.has(REBOUND)
 }
 
-/// Whether a rebind or a restore has put another volume in its place.
+/// Whether a rebind has put another volume in its place.
 pub(crate) fn is_displaced(volume: &Volume) -> bool {
     let claim = volume.claim.as_ref();
     claim.is_some_and(|(_, uid)| volume.meta.annotations.is(DISPLACED, uid))
@@ -48,7 +53,8 @@ pub(crate) fn successor<'a>(inventory: &'a Inventory, volume: &Volume) -> Option
     let pvc = inventory.claims.get(former_pvc(volume)?)?;
     let present = inventory.volumes.find("", &pvc.volume)?;
     let is_new = pvc.phase == "Bound" && present.meta.key != volume.meta.key;
-    let was_chosen = is_displaced(volume) || present.meta.annotations.has(REBOUND);
+    let is_restored = pvc.meta.annotations.has(RESTORED_FROM) || pvc.meta.labels.has(RESTORE_LABEL);
+    let was_chosen = is_restored || is_displaced(volume) || present.meta.annotations.has(REBOUND);
     let mut pods = inventory.pods_of_claim(&pvc.meta.key);
     let is_used = pods.any(|pod| pod.node.is_some() && !pod.is_finished());
     let is_scratch = matches!(

@@ -29,7 +29,6 @@ pub(crate) struct CopyHistory {
 }
 
 /// Describes a Backup, a VolumeSnapshot or a VolumeSnapshotContent that is a copy of `pvc`.
-#[allow(dead_code)]
 pub(crate) fn describe_copy(
     inventory: &Inventory,
     copy: &Custom,

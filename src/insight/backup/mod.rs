@@ -3,6 +3,7 @@
 
 mod check;
 mod contents;
+pub(crate) mod copies;
 mod coverage;
 mod filters;
 mod gaps;
@@ -21,7 +22,6 @@ mod ways;
 pub(crate) use check::Backups;
 pub(crate) use coverage::{BackupStatus, Coverage};
 pub(crate) use gaps::{CachedGaps, Gaps};
-#[allow(unused_imports)]
 pub(crate) use history::describe_copy;
 pub use velero::{all, began, ended, expired, phase};
 pub(crate) use vm_snapshots::{VM_SNAPSHOT, VM_SNAPSHOT_CONTENT, vm_snapshot_owner};

@@ -19,7 +19,7 @@ use crate::{
 };
 
 /// The longest wait for one step. Velero allows a file system backup as long.
-pub(super) const STEP_TIMEOUT: Duration = Duration::from_secs(4 * 3600);
+pub(in crate::redbutton) const STEP_TIMEOUT: Duration = Duration::from_secs(4 * 3600);
 
 const OTHER_SERVER: &str = "the request is for another kind of server";
 

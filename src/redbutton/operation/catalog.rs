@@ -1,7 +1,7 @@
 //! The definition of each private action.
 
 use super::{
-    backup, install_plan, keep, rebind, silence,
+    backup, install_plan, keep, rebind, restore, silence,
     step::{Inputs, Ways},
     undo,
 };
@@ -40,6 +40,19 @@ impl Operation {
         built_in_tier: Tier::Disrupt,
         kinds: &["lxc", "qemu"],
         ways: backup::guest::ways,
+    };
+
+    pub(super) const RESTORE: &'static Self = &Self {
+        name: "claim.restore",
+        label: "restore",
+        built_in_tier: Tier::Disrupt,
+        kinds: &[
+            "PersistentVolumeClaim",
+            "VolumeSnapshot",
+            "VolumeSnapshotContent",
+            "Backup",
+        ],
+        ways: restore::ways,
     };
 
     /// It is in the menu of a selected alert, whatever the kind of the alert's object.
@@ -102,6 +115,7 @@ impl Operation {
     pub(in crate::redbutton) const ALL: &'static [&'static Self] = &[
         Self::BACK_UP_PVC,
         Self::BACK_UP_GUEST,
+        Self::RESTORE,
         Self::UNDO_ROLLOUT,
         Self::APPROVE_INSTALL_PLAN,
         Self::SILENCE,

@@ -8,6 +8,7 @@ mod install_plan;
 pub(crate) mod keep;
 mod plan;
 pub(crate) mod rebind;
+pub(crate) mod restore;
 pub(crate) mod silence;
 pub(super) mod step;
 mod undo;

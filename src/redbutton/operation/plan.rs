@@ -2,7 +2,7 @@
 
 use super::{
     Inputs, Operation, Rollback,
-    step::{Call, Step},
+    step::{Call, Step, Ways},
 };
 use crate::{
     domain::{ObjectRef, join_truncated},
@@ -42,9 +42,20 @@ impl Operation {
         objects: &[ObjectRef],
         rules: &Rules,
     ) -> Offers {
+        self.offers_by(|object| (self.ways)(inputs, object), inputs, objects, rules)
+    }
+
+    /// Like [`Self::offers`], with ways that also depend on the user's options.
+    pub(super) fn offers_by(
+        &'static self,
+        ways: impl Fn(&ObjectRef) -> Ways,
+        inputs: &Inputs<'_>,
+        objects: &[ObjectRef],
+        rules: &Rules,
+    ) -> Offers {
         let mut offers = Offers::default();
         for object in objects {
-            for way in (self.ways)(inputs, object) {
+            for way in ways(object) {
                 match way {
                     Ok(step) => offers.add(self, step, inputs, rules),
                     Err(reason) if objects.len() == 1 => offers.obstacles.push(reason),

@@ -148,6 +148,14 @@ pub(in crate::redbutton) enum Progress {
     Failed(String),
 }
 
+/// Returns the `generateName` for an object whose name starts with `stem`.
+pub(super) fn name_prefix(stem: &str) -> String {
+    // the server appends five characters, and Velero copies the name into a label of at most 63
+    const MAX_STEM: usize = 50;
+    let stem: String = stem.chars().take(MAX_STEM).collect();
+    format!("{}-", stem.trim_end_matches(['-', '.']))
+}
+
 /// Returns the command and the request that create an object whose name starts with `stem`.
 pub(super) fn create(
     inputs: &Inputs<'_>,
@@ -156,10 +164,7 @@ pub(super) fn create(
     spec: &Value,
     progress: fn(&Value) -> Progress,
 ) -> (String, Call) {
-    // the server appends five characters, and Velero copies the name into a label of at most 63
-    const MAX_STEM: usize = 50;
-    let stem: String = stem.chars().take(MAX_STEM).collect();
-    let prefix = format!("{}-", stem.trim_end_matches(['-', '.']));
+    let prefix = name_prefix(stem);
     let resource = kind.resource();
     let api_version = format!("{}/{}", resource.group, resource.version);
     let body = serde_json::json!({

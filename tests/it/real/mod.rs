@@ -22,6 +22,7 @@ mod random_cluster;
 mod reader_role;
 mod requests;
 mod resources;
+mod restore;
 mod reveal;
 mod scheduler;
 

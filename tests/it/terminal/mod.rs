@@ -22,6 +22,7 @@ mod matrix;
 mod rebind;
 mod requests;
 mod resources;
+mod restore;
 mod reveal;
 mod rollout;
 mod second_plan;

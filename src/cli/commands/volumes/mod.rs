@@ -4,6 +4,7 @@ mod free;
 mod keep;
 mod list;
 mod rebind;
+mod restore;
 mod unkeep;
 
 use clap::Subcommand;
@@ -47,6 +48,8 @@ enum Verb {
     Rebind(rebind::RebindArgs),
     /// Delete the data of a kept volume whose PVC is gone
     Free(free::FreeArgs),
+    /// Restore a PVC from a snapshot or a Velero Backup, in place of a lost one or beside it
+    Restore(restore::RestoreArgs),
 }
 
 /// Runs the command.
@@ -58,6 +61,7 @@ pub(crate) async fn run(args: &VolumesArgs, ctx: &Ctx) -> Result<Exit, Exit> {
         Some(Verb::Unkeep(args)) => unkeep::run(args, ctx).await,
         Some(Verb::Rebind(args)) => rebind::run(args, ctx).await,
         Some(Verb::Free(args)) => free::run(args, ctx).await,
+        Some(Verb::Restore(args)) => restore::run(args, ctx).await,
     }
 }
 

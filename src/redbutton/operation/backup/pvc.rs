@@ -86,7 +86,7 @@ fn snapshot(inputs: &Inputs<'_>, pvc: &Claim) -> Result<Step, NoWay> {
     })
 }
 
-fn snapshot_progress(snapshot: &Value) -> Progress {
+pub(in crate::redbutton::operation) fn snapshot_progress(snapshot: &Value) -> Progress {
     let status = &snapshot["status"];
     match status["error"]["message"].as_str() {
         _ if status["readyToUse"] == true => Progress::Done("is ready to use".into()),

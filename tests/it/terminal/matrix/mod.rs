@@ -29,9 +29,11 @@ impl Action {
     /// Whether the precondition is the UID rather than the version, as for objects that change
     /// constantly.
     fn checks_uid_only(self) -> bool {
-        use Subject::{CordonedNode, DeletedApp, Node, SyncingApp};
-        matches!(self.subject, Node | CordonedNode | SyncingApp | DeletedApp)
-            || self.is_refresh()
+        use Subject::{CordonedNode, DeletedApp, Node, Snapshot, SyncingApp};
+        matches!(
+            self.subject,
+            Node | CordonedNode | SyncingApp | DeletedApp | Snapshot
+        ) || self.is_refresh()
             || self.entry == "evict the pod"
     }
 
@@ -68,6 +70,7 @@ matrix! {
     evict: Pod, "evict the pod";
     delete_claim: Claim, "delete the PVC";
     expand: Claim, "expand to";
+    restore: Snapshot, "restore" => "beside the original";
     delete_volume: Volume, "delete the PV";
     free_volume: OrphanedVolume, "free the volume";
     rebind: OrphanedVolume, "bring the volume back";

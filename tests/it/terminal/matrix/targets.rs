@@ -19,6 +19,8 @@ pub enum Subject {
     InstallPlan,
     Pod,
     Claim,
+    /// A ready VolumeSnapshot of a PVC that exists.
+    Snapshot,
     Volume,
     /// A PV with the policy Delete, and its PVC.
     BoundVolume,
@@ -65,6 +67,11 @@ impl Subject {
             // volumes are kept in the order of their names
             BoundVolume => ("pv", "/api/v1/persistentvolumes", ["a-twin-1", "a-twin-2"]),
             KeptVolume | OrphanedVolume => ("pv", "/api/v1/persistentvolumes", TWINS),
+            Snapshot => (
+                "volumesnapshots",
+                "/apis/snapshot.storage.k8s.io/v1/namespaces/media/volumesnapshots",
+                TWINS,
+            ),
             Volume => ("pv", "/api/v1/persistentvolumes", TWINS),
             Job | JobWithFinalizer => ("jobs", JOBS, TWINS),
             CronJob | SuspendedCronJob => ("cj", "/apis/batch/v1/namespaces/media/cronjobs", TWINS),
@@ -115,6 +122,12 @@ impl Subject {
                 json!({"replicas": 1, "selector": {"matchLabels": {"app": name}}, "template": template}),
             ),
             Pod => ("v1", "Pod", pod),
+            Snapshot => {
+                let nth = usize::from(name != TWINS[0]);
+                let (pvc, class) = (Claim.location().2[nth], ["lvms-vg1", "truenas-nfs"][nth]);
+                let spec = json!({"volumeSnapshotClassName": class, "source": {"persistentVolumeClaimName": pvc}});
+                ("snapshot.storage.k8s.io/v1", "VolumeSnapshot", spec)
+            }
             Volume => (
                 "v1",
                 "PersistentVolume",
@@ -178,6 +191,7 @@ impl Subject {
                 until("/phase", json!("Bound"));
             }
             OrphanedVolume => until("/phase", json!("Released")),
+            Snapshot => until("/readyToUse", json!(true)),
             Job => until("/succeeded", json!(1)),
             JobWithFinalizer => {
                 until("/succeeded", json!(1));
@@ -217,6 +231,7 @@ impl Subject {
         let (meta, status) = (&object["metadata"], &object["status"]);
         let related = match self {
             CronJob => json!(session.list(JOBS).len()),
+            Snapshot => json!(session.list(Claim.location().1).len()),
             App | SyncingApp => json!([
                 status["history"],
                 status["operationState"]["phase"] == "Failed"

@@ -1,0 +1,129 @@
+//! `redbutton volumes restore`: restores a PVC from a snapshot or a Velero Backup.
+
+use clap::{ArgGroup, Args};
+
+use crate::{
+    cli::confirm::make_operation,
+    domain::{Key, Kind, ObjectRef, Text, is_dns_label},
+    insight::backup::{self, copies::CONTENT},
+    inventory::Inventory,
+    redbutton::operation::{
+        Inputs,
+        restore::{self, Placement, RestoreOptions},
+    },
+    runtime::{context::Ctx, exit::Exit, print::complain},
+    text::clean,
+};
+
+/// Options of `volumes restore`.
+#[derive(Debug, Args)]
+#[command(group = ArgGroup::new("subject").required(true).multiple(true))]
+#[command(group = ArgGroup::new("copy"))]
+pub(super) struct RestoreArgs {
+    /// The PVC, lost or not. Unless a copy is named, its newest one is used
+    #[arg(value_name = "NAMESPACE/PVC", value_parser = parse_key, group = "subject")]
+    pvc: Option<Key>,
+    /// Restore from this VolumeSnapshot
+    #[arg(long, value_name = "NAMESPACE/NAME", value_parser = parse_key, groups = ["subject", "copy"])]
+    snapshot: Option<Key>,
+    /// Restore from this VolumeSnapshotContent, also if its VolumeSnapshot is gone
+    #[arg(long, value_name = "NAME", groups = ["subject", "copy"])]
+    content: Option<String>,
+    /// Restore from this Velero Backup; -n chooses among its namespaces
+    #[arg(long, value_name = "NAME", groups = ["subject", "copy"])]
+    backup: Option<String>,
+    /// Restore beside the original: to a new PVC, or from Velero into a new namespace
+    #[arg(long)]
+    beside: bool,
+    /// Like --beside, with this name for the new PVC or namespace
+    #[arg(long = "as", value_name = "NAME", value_parser = parse_name)]
+    name: Option<Text>,
+    /// The StorageClass of a PVC that is restored from a snapshot
+    #[arg(long, value_name = "NAME")]
+    storage_class: Option<String>,
+    /// Do not ask for a confirmation
+    #[arg(long)]
+    yes: bool,
+}
+
+fn parse_name(text: &str) -> Result<Text, &'static str> {
+    let is_valid = is_dns_label(text);
+    is_valid
+        .then(|| text.into())
+        .ok_or("expected at most 63 lowercase letters, digits and hyphens")
+}
+
+fn parse_key(text: &str) -> Result<Key, &'static str> {
+    let is_part = |part: &str| {
+        let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
+        !part.is_empty() && part.chars().all(is_allowed)
+    };
+    text.split_once('/')
+        .filter(|(namespace, name)| is_dns_label(namespace) && name.split('.').all(is_part))
+        .map(|(namespace, name)| Key::new(namespace, name))
+        .ok_or("expected NAMESPACE/NAME")
+}
+
+impl RestoreArgs {
+    fn copy(&self, inventory: &Inventory) -> Option<ObjectRef> {
+        let snapshot = self.snapshot.iter().map(|key| Kind::VolumeSnapshot.at(key));
+        let content = self
+            .content
+            .iter()
+            .map(|name| ObjectRef::new(CONTENT, "", name));
+        let backup = self.backup.iter().map(|name| {
+            let found = backup::all(inventory).find(|backup| backup.meta.name() == name.as_str());
+            found.map_or_else(|| Kind::Backup.at(&Key::new("", name)), |it| it.reference())
+        });
+        snapshot.chain(content).chain(backup).next()
+    }
+}
+
+pub(super) async fn run(args: &RestoreArgs, ctx: &Ctx) -> Result<Exit, Exit> {
+    let rules = ctx.rules()?;
+    let snapshot = super::read(ctx).await?;
+    let is_beside = args.beside || args.name.is_some();
+    let options = RestoreOptions {
+        copy: args.copy(&snapshot.inventory),
+        namespace: (ctx.globals.namespace.as_deref())
+            .filter(|name| !name.is_empty())
+            .map(Text::from),
+        // A restore beside the original may start pods, so it is never chosen unasked.
+        placement: Some(match is_beside {
+            true => Placement::Beside(args.name.clone()),
+            false => Placement::InPlace,
+        }),
+        storage_class: args.storage_class.as_deref().map(Text::from),
+    };
+    let pvc = args.pvc.as_ref().map(|key| Kind::Claim.at(key));
+    let object = pvc.or_else(|| options.copy.clone()).ok_or(Exit::Usage)?;
+    let inputs = Inputs {
+        inventory: &snapshot.inventory,
+        profile: &ctx.profile,
+        now: snapshot.now,
+        saved_volumes: &[],
+        deleted_namespaces: &[],
+        silence: None,
+    };
+    let mut offers = restore::offers(&inputs, &object, &options, &rules);
+    for obstacle in &offers.obstacles {
+        complain!("⊘ {}", clean(obstacle));
+    }
+    if offers.plans.is_empty() {
+        let hint = if is_beside {
+            ""
+        } else {
+            "; --beside restores next to what exists"
+        };
+        complain!("redbutton: nothing was done: it cannot be restored{hint}");
+        return Err(Exit::Critical);
+    }
+    if args.pvc.is_none() && offers.plans.len() > 1 {
+        for plan in &offers.plans {
+            complain!("· {}", clean(plan.way()));
+        }
+        complain!("redbutton: the Backup has several namespaces: choose one with -n");
+        return Err(Exit::Usage);
+    }
+    Ok(make_operation(ctx, offers.plans.remove(0), args.yes).await)
+}

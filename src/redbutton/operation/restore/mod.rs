@@ -1,0 +1,220 @@
+//! Restores the data of a PVC from a copy, in place of a lost PVC or beside the original. A restore
+//! only creates objects, and is refused where it could write into a volume that exists.
+
+mod follow;
+mod snapshot;
+mod velero;
+mod velero_run;
+
+use super::{
+    Offers, Operation,
+    step::{Inputs, Step, Ways},
+};
+use crate::{
+    domain::{Custom, Key, Kind, Lookup, Object, ObjectRef, Text},
+    insight::backup::{
+        copies::{self, Copies},
+        describe_copy,
+    },
+    inventory::Inventory,
+    redbutton::{ImpactLevel, ImpactLine, Refusal, Rules, Target, model::target::target},
+};
+
+/// The number of copies that are offered for a PVC.
+const MAX_COPIES: usize = 4;
+/// The longest name of a namespace, and of a PVC whose name may become a label.
+const MAX_NAME: usize = 63;
+
+/// The choices that the user has made before a restore is planned.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct RestoreOptions {
+    /// The copy from which to restore a PVC, instead of all that are known to hold it.
+    pub copy: Option<ObjectRef>,
+    /// The one namespace to restore from a Velero Backup.
+    pub namespace: Option<Text>,
+    pub placement: Option<Placement>,
+    pub storage_class: Option<Text>,
+}
+
+/// Where a copy is restored.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Placement {
+    InPlace,
+    /// Under this name or a generated one: of the PVC, or for Velero of the namespace.
+    Beside(Option<Text>),
+}
+
+/// One copy to restore.
+struct Request<'a> {
+    inputs: &'a Inputs<'a>,
+    options: &'a RestoreOptions,
+    copies: &'a Copies<'a>,
+    copy: &'a Custom,
+    /// The PVC whose data is wanted, if it is known.
+    pvc: Option<Key>,
+    /// The object from which the user started: the PVC or the copy.
+    target: Target,
+}
+
+pub(super) fn ways(inputs: &Inputs<'_>, object: &ObjectRef) -> Ways {
+    ways_with(inputs, object, &RestoreOptions::default())
+}
+
+/// Plans the ways that agree with the user's options, for the newest copy first.
+pub(crate) fn offers(
+    inputs: &Inputs<'_>,
+    object: &ObjectRef,
+    options: &RestoreOptions,
+    rules: &Rules,
+) -> Offers {
+    let ways = |object: &ObjectRef| ways_with(inputs, object, options);
+    Operation::RESTORE.offers_by(ways, inputs, std::slice::from_ref(object), rules)
+}
+
+fn ways_with(inputs: &Inputs<'_>, object: &ObjectRef, options: &RestoreOptions) -> Ways {
+    let inventory = inputs.inventory;
+    let copies = Copies::of(inventory);
+    let found = inventory.object(object);
+    let request = |copy, pvc| Request {
+        inputs,
+        options,
+        copies: &copies,
+        copy,
+        pvc,
+        target: (found.as_ref()).map_or_else(|| Target::new(object.clone(), "", ""), target),
+    };
+    if object.kind != Kind::Claim.as_str() {
+        return match &found {
+            Some(Object::Custom(copy)) => request(copy, copies.source_of(copy)).ways(),
+            _ => vec![Err(Refusal::Gone(object.clone()).to_string())],
+        };
+    }
+    let all = match &options.copy {
+        None => copies.of_pvc(&object.key),
+        Some(copy) => match inventory
+            .custom(&copy.kind)
+            .and_then(|all| all.get(&copy.key))
+        {
+            Some(copy) => vec![&**copy],
+            None => return vec![Err(Refusal::Gone(copy.clone()).to_string())],
+        },
+    };
+    if all.is_empty() {
+        return vec![Err(format!(
+            "no VolumeSnapshot, snapshot content or Velero Backup that was read is known to hold PVC {}",
+            object.key
+        ))];
+    }
+    let older = all.len().saturating_sub(MAX_COPIES);
+    let older = (older > 0).then(|| {
+        format!("{older} older copies are not listed: start the restore from one of them")
+    });
+    let newest = all.into_iter().take(MAX_COPIES);
+    let ways = newest.flat_map(|copy| request(copy, Some(object.key.clone())).ways());
+    ways.chain(older.map(Err)).collect()
+}
+
+impl Request<'_> {
+    fn ways(&self) -> Ways {
+        let title = self.title();
+        let ways = match self.copies.defect(self.copy) {
+            Some(defect) => return vec![Err(format!("{title} {defect}"))],
+            None if self.copy.kind == Kind::Backup.as_str() => velero::ways(self),
+            None => vec![snapshot::way(self)],
+        };
+        if self.target.object.kind != Kind::Claim.as_str() {
+            return ways;
+        }
+        // The list of a PVC has several copies.
+        let taken =
+            copies::taken(self.copy).map(|at| at.strftime(" of %b %d %H:%M UTC").to_string());
+        let label = |step: Step| Step {
+            way: format!(
+                "{title}{}, {}",
+                taken.as_deref().unwrap_or_default(),
+                step.way
+            ),
+            ..step
+        };
+        let ways = ways.into_iter();
+        ways.map(|way| {
+            way.map(label)
+                .map_err(|reason| format!("{title}: {reason}"))
+        })
+        .collect()
+    }
+
+    const fn inventory(&self) -> &Inventory {
+        self.inputs.inventory
+    }
+
+    fn title(&self) -> String {
+        format!("{} {}", self.copy.kind, self.copy.meta.name())
+    }
+
+    /// The line with the copy's age and expiry, and whether it was ever restored.
+    fn copy_line(&self) -> ImpactLine {
+        let (pvc, now) = (self.pvc.as_ref(), self.inputs.now);
+        let text = describe_copy(self.inventory(), self.copy, pvc, now);
+        ImpactLine::new(ImpactLevel::Caution, format!("{}: {text}", self.title()))
+    }
+
+    /// Whether a PVC exists.
+    fn pvc_exists(&self, key: &Key) -> Result<bool, String> {
+        match self.inventory().exists(&Kind::Claim.at(key)) {
+            Lookup::Found(()) => Ok(true),
+            Lookup::Absent => Ok(false),
+            Lookup::NotRead(reason) => Err(format!("the PVCs are not known: {reason}")),
+        }
+    }
+
+    /// Refuses a name under which a new PVC would get an existing volume.
+    fn check_unreserved(&self, pvc: &Key) -> Result<(), String> {
+        let is_reserved = |claim: &(Key, Text)| claim.0 == *pvc && claim.1.is_empty();
+        let mut volumes = self.inventory().volumes.iter();
+        match volumes.find(|pv| pv.claim.as_ref().is_some_and(is_reserved)) {
+            Some(pv) => Err(format!(
+                "PV {} is reserved for PVC {pvc}, which would get that volume and its data",
+                pv.meta.name()
+            )),
+            None => Ok(()),
+        }
+    }
+
+    /// The lines about what else could give a lost PVC its data.
+    fn lost_pvc_lines(&self, pvc: &Key) -> Vec<ImpactLine> {
+        let inventory = self.inventory();
+        let is_former = |claim: &(Key, Text)| claim.0 == *pvc;
+        let kept = inventory.volumes.iter().filter(|pv| pv.reclaim == "Retain");
+        let kept = kept.filter(|pv| pv.claim.as_ref().is_some_and(is_former));
+        let kept = kept.map(|pv| {
+            let name = pv.meta.name();
+            format!("PV {name} was kept from PVC {pvc} and may have newer data: rebind it instead, unless that data is damaged")
+        });
+        let reference = Kind::Claim.at(pvc);
+        let apps = inventory.apps.iter().filter(|app| app.auto_sync.is_some());
+        let apps = apps.filter(|app| app.resources.iter().any(|it| it.reference() == reference));
+        let apps = apps.map(|app| {
+            let name = app.meta.name();
+            format!("Argo CD app {name} has auto-sync, and may create an empty PVC {pvc} first")
+        });
+        let texts = kept.chain(apps);
+        texts
+            .map(|text| ImpactLine::new(ImpactLevel::Caution, text))
+            .collect()
+    }
+}
+
+/// Returns `STEM-SUFFIX`, with a number if that is taken.
+fn unused_name(stem: &str, suffix: &str, is_taken: impl Fn(&str) -> bool) -> Text {
+    let name = |suffix: String| {
+        let stem: String = stem.chars().take(MAX_NAME - suffix.len() - 1).collect();
+        format!("{}-{suffix}", stem.trim_end_matches(['-', '.']))
+    };
+    let numbered = (2..).map(|number: u32| format!("{suffix}-{number}"));
+    let mut names = std::iter::once(suffix.to_owned()).chain(numbered).map(name);
+    names
+        .find(|name| !is_taken(name))
+        .unwrap_or_default()
+        .into()
+}
