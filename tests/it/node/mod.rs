@@ -4,6 +4,7 @@
 mod console;
 mod faults;
 mod inside;
+mod velero;
 mod volumes;
 
 use std::{

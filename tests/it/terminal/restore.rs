@@ -10,8 +10,13 @@ const KUMA: &str = "/api/v1/namespaces/uptime-kuma";
 const PVC: &str = "/api/v1/namespaces/uptime-kuma/persistentvolumeclaims/uptime-kuma-data";
 const DEPLOYMENT: &str = "/apis/apps/v1/namespaces/uptime-kuma/deployments/uptime-kuma";
 
+/// Joins the wrapped lines of a dialog.
+fn unwrapped(text: &str) -> String {
+    flat(&text.replace('│', " "))
+}
+
 fn shows(screen: &mut Screen, expected: &str) {
-    screen.wait_until(expected, |text| flat(text).contains(expected));
+    screen.wait_until(expected, |text| unwrapped(text).contains(expected));
 }
 
 /// Opens a session in which the Backup `kuma` holds the namespace, and nothing else manages it.
@@ -55,7 +60,7 @@ fn a_pvc_that_exists_is_restored_only_beside_itself_and_without_its_controller()
     if !screen.text().contains("Proceed?") {
         screen.send("\r");
     }
-    let dialog = flat(&screen.read_dialog());
+    let dialog = unwrapped(&screen.read_dialog());
     for part in [
         "the pods of uptime-kuma run a second time",
         "later writes are not in it",
