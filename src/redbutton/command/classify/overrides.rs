@@ -2,9 +2,8 @@
 
 use super::{git, kubernetes};
 use crate::redbutton::Tier;
-use crate::redbutton::command::is_kubectl;
 use crate::redbutton::command::{
-    catalog::{flags::Flag, invocation::Call},
+    catalog::{flags::Flag, invocation::Call, is_kubectl},
     tools::storage,
     verdict::{Part, Verdict, allowed, destructive, needs_confirmation},
 };

@@ -102,9 +102,9 @@ pub(in crate::redbutton::command) fn reached_by(
         );
         if !command.is_here {
             line.anywhere |= !own.here.is_empty();
-            own.unknown
-                .iter_mut()
-                .for_each(|unknown| unknown.is_here = false);
+            for unknown in &mut own.unknown {
+                unknown.is_here = false;
+            }
             own.here.clear();
         } else if !command.is_literal && own.here.iter().any(|(extent, _)| !extent.is_deletion()) {
             own.add(Extent::Anything);

@@ -1,6 +1,10 @@
 //! Reads the manifests that a kubectl command is given: local files, a kustomization, its input.
 
-use std::{fs, io::ErrorKind, path::Path};
+use std::{
+    fs,
+    io::ErrorKind,
+    path::{Path, PathBuf},
+};
 
 use serde_json::Value;
 
@@ -114,7 +118,7 @@ impl<'a> Reader<'a> {
     }
 
     /// The places that a path may stand for.
-    fn paths(&self, path: &str) -> Option<Vec<std::path::PathBuf>> {
+    fn paths(&self, path: &str) -> Option<Vec<PathBuf>> {
         let is_local = !path.contains("://")
             && !path.contains(['*', '?', '[', '{', '$', '`'])
             && !path.starts_with('~')

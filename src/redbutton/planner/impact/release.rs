@@ -107,11 +107,11 @@ impl<'a> Release<'a> {
         {
             return true;
         }
-        let sets = self.objects.iter().filter_map(|object| match object {
+        let mut sets = self.objects.iter().filter_map(|object| match object {
             Object::Workload(set) if set.meta.namespace() == meta.namespace() => Some(set),
             _ => None,
         });
-        let is_of_set = { sets }.any(|set| set.number_of_claim(meta.name()).is_some());
+        let is_of_set = sets.any(|set| set.number_of_claim(meta.name()).is_some());
         // a new chart may scale a StatefulSet down, with any retention policy
         if is_of_set && change != ReleaseChange::Uninstall {
             return true;
