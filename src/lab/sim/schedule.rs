@@ -69,6 +69,10 @@ fn schedule_pod(world: &World, pod: &Value, at: Timestamp) {
             "0/{all} nodes are available: {reasons}. preemption: 0/{all} nodes are available: {all} Preemption is not helpful for scheduling."
         )
     };
+    if let Some(name) = terminating_claim(world, pod) {
+        let reason = format!("persistentvolumeclaim \"{name}\" is being deleted");
+        return mark_unschedulable(world, pod, &failure_message(&reason), at);
+    }
     if unbound(world, pod) {
         let reason = "pod has unbound immediate PersistentVolumeClaims";
         return mark_unschedulable(world, pod, &failure_message(reason), at);
@@ -256,6 +260,14 @@ fn bind(world: &World, pod: &Value, node: &str, at: Timestamp) {
         &format!("Successfully assigned {namespace}/{name} to {node}"),
         at,
     );
+}
+
+fn terminating_claim<'a>(world: &World, pod: &'a Value) -> Option<&'a str> {
+    let namespace = text(pod, "/metadata/namespace");
+    provision::claims_of(pod).find(|name| {
+        let claim = world.find("PersistentVolumeClaim", namespace, name);
+        claim.is_some_and(|claim| !claim["metadata"]["deletionTimestamp"].is_null())
+    })
 }
 
 fn unbound(world: &World, pod: &Value) -> bool {
