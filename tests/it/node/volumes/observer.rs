@@ -101,7 +101,7 @@ fn lose(tenant: Tenant<'_>, step: Step) -> Lost<'_> {
         match step.prompt {
             Prompt::Shell => drop(user.shell(&["run", "--", &line])),
             Prompt::Console => user.console(name, "pvc", pvc, |screen| {
-                screen.send(&format!(":{line}\r"))
+                screen.send(&format!(":!{line}\r"))
             }),
         }
     }

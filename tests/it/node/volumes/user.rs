@@ -12,6 +12,8 @@ use crate::{
 
 /// The end of a subcommand's question.
 const QUESTION: &str = "anything else to cancel";
+/// The words of a question that has a cool-down.
+const COOLS_DOWN: [&str; 3] = ["Tier: catastrophe", "lose the data", "without a backup"];
 const CHANGED: &str = "changed since it was shown";
 
 #[derive(Clone, Copy)]
@@ -40,7 +42,9 @@ impl User<'_> {
         });
         if let Some(question) = question {
             // A subcommand rejects an answer during the cool-down, and does not show its end.
-            std::thread::sleep(Duration::from_secs(COOL_DOWN_SECONDS));
+            if COOLS_DOWN.iter().any(|sign| question.contains(sign)) {
+                std::thread::sleep(Duration::from_secs(COOL_DOWN_SECONDS));
+            }
             let (_, rest) = question.rsplit_once("Type ").unwrap();
             let (typed, _) = rest.split_once(&format!(", {QUESTION}")).unwrap();
             let (typed, _) = typed.rsplit_once(" to ").unwrap();
