@@ -127,7 +127,8 @@ impl OperationWriter {
     ) -> WaitResult {
         match (self, &step.call) {
             (Self::Kube(writer), Call::Kube(write)) => {
-                writer.run_write(&step.target, write, on_progress).await
+                let session = Session::confirmed(writer, journal, intent, on_progress);
+                writer.run_write(&step.target, write, &session).await
             }
             (Self::Pve(writer), Call::Proxmox(task)) => {
                 writer.run_task(&step.target, task, on_progress).await

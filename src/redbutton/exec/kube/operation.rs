@@ -1,6 +1,6 @@
 //! Sends the Kubernetes request of a private action, and follows the object that it wrote.
 
-use std::time::Duration;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use serde_json::Value;
 use tokio::time::Instant;
@@ -8,22 +8,17 @@ use tokio::time::Instant;
 use super::{
     request::{JSON, KubeCall, MERGE_PATCH, get},
     revert::{SELF_HEAL, revert_message, with_self_heal_caveat},
+    session::Session,
 };
 use crate::redbutton::{
     DryRun, KubeWriter, Target,
     exec::{operation::STEP_TIMEOUT, response::Response},
-    model::outcome::{ProgressFn, WaitResult, with_state},
+    model::outcome::{WaitResult, with_state},
     operation::{
         Rollback,
         step::{Body, KubeWrite, Progress},
     },
 };
-
-const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// How long a controller may retry an error before the step has failed.
-const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
-/// The longest wait for an object that cannot be read.
-const UNREADABLE_TIMEOUT: Duration = Duration::from_secs(60);
 
 impl KubeWrite {
     fn creates(&self) -> bool {
@@ -48,7 +43,7 @@ impl KubeWriter {
         &self,
         target: &Target,
         write: &KubeWrite,
-        on_progress: ProgressFn<'_>,
+        session: &Session<'_>,
     ) -> WaitResult {
         if self.stop.is_requested() {
             return WaitResult::Stopped("it was not started".into());
@@ -58,7 +53,7 @@ impl KubeWriter {
             Err(failure) => return WaitResult::not_sent(failure.describe()),
         };
         match self.send(&call, false).await {
-            Response::Ok(written) => self.follow_written(write, &written, on_progress).await,
+            Response::Ok(written) => self.follow_written(write, &written, session).await,
             Response::Rejected(code, message) => WaitResult::Failed(format!("{message} ({code})")),
             // the name of the new object is not known
             Response::Unknown(err) if write.creates() => {
@@ -125,85 +120,54 @@ impl KubeWriter {
         &self,
         write: &KubeWrite,
         written: &Value,
-        on_progress: ProgressFn<'_>,
+        session: &Session<'_>,
     ) -> WaitResult {
         let name = written["metadata"]["name"].as_str().unwrap_or_default();
         let title = format!("{} {name}", written["kind"].as_str().unwrap_or_default());
-        let read = get(if write.creates() {
+        let path = if write.creates() {
             format!("{}/{name}", write.path)
         } else {
             write.path.clone()
-        });
+        };
         let rollback = write.rollback();
         let self_heal_app = rollback.and_then(Rollback::self_heal_app);
-        let is_reverted = |object: &Value| {
-            rollback.is_some() && object["spec"]["template"] != written["spec"]["template"]
+        let (started, is_reverted) = (Instant::now(), AtomicBool::new(false));
+        let read = || async {
+            let found = session.get(&path).await?;
+            let is_same = |object: &Value| object["metadata"]["uid"] == written["metadata"]["uid"];
+            let Some(object) = found.filter(is_same) else {
+                return Ok(Progress::Failed("was deleted".into()));
+            };
+            if rollback.is_some() && object["spec"]["template"] != written["spec"]["template"] {
+                is_reverted.store(true, Ordering::Relaxed);
+                return Ok(Progress::Failed("was reverted".into()));
+            }
+            let may_be_reverted =
+                self_heal_app.is_some() && started.elapsed() < self.cap_timeout(SELF_HEAL);
+            Ok(match (write.progress)(&object) {
+                Progress::Done(state) if may_be_reverted => {
+                    Progress::Running(format!("{state}, and self-heal may still revert it"))
+                }
+                progress => progress,
+            })
         };
-        let started = Instant::now();
-        let (mut last_read, mut failing_since) = (started, None);
-        loop {
-            let progress = match self.send(&read, false).await {
-                Response::Ok(object) if object["metadata"]["uid"] != written["metadata"]["uid"] => {
-                    Ok(Progress::Failed("was deleted".into()))
-                }
-                Response::Ok(object) if is_reverted(&object) => {
-                    let state = "it has another pod template";
-                    return WaitResult::Failed(revert_message(state, self_heal_app));
-                }
-                Response::Ok(object) => Ok((write.progress)(&object)),
-                Response::Rejected(404, _) => Ok(Progress::Failed("was deleted".into())),
-                Response::Rejected(_, err) | Response::Unknown(err) => Err(err),
-            };
-            if progress.is_ok() {
-                last_read = Instant::now();
+        match session.wait_for(&title, STEP_TIMEOUT, read).await {
+            Ok(done) => WaitResult::Reached(done_message(&title, done, rollback)),
+            Err(_) if is_reverted.load(Ordering::Relaxed) => {
+                WaitResult::Failed(revert_message("it has another pod template", self_heal_app))
             }
-            let state = match progress {
-                Ok(Progress::Done(state))
-                    if self_heal_app.is_some()
-                        && started.elapsed() < self.cap_timeout(SELF_HEAL) =>
-                {
-                    format!("{state}, and self-heal may still revert it")
-                }
-                Ok(Progress::Done(state)) => {
-                    return WaitResult::Reached(done_message(&title, &state, rollback));
-                }
-                Ok(Progress::Failed(state)) => {
-                    return WaitResult::Failed(format!("{title} {state}"));
-                }
-                Ok(Progress::Retrying(state)) => {
-                    if failing_since.get_or_insert(last_read).elapsed() >= RETRY_TIMEOUT {
-                        return WaitResult::Failed(format!("{title} {state}"));
-                    }
-                    state
-                }
-                Ok(Progress::Running(state)) => {
-                    failing_since = None;
-                    state
-                }
-                Err(err) => format!("could not be read: {err}"),
-            };
-            let state = format!("{title} {state}");
-            if self.stop.is_requested() {
-                return WaitResult::Stopped(format!("no longer waiting. Now {state}"));
-            }
-            if started.elapsed() >= self.cap_timeout(STEP_TIMEOUT)
-                || last_read.elapsed() >= UNREADABLE_TIMEOUT
-            {
-                return WaitResult::Unknown(state);
-            }
-            on_progress(state);
-            tokio::time::sleep(POLL_INTERVAL).await;
+            Err(result) => result,
         }
     }
 }
 
-fn done_message(title: &str, state: &str, rollback: Option<&Rollback>) -> String {
+fn done_message(title: &str, reached: String, rollback: Option<&Rollback>) -> String {
     let Some(rollback) = rollback else {
-        return format!("{title} {state}");
+        return reached;
     };
     let number = rollback.undo.number;
     let done = format!("{title} was rolled back to revision {number}");
-    let done = with_state(&done, &format!("it {state}"));
+    let done = with_state(&done, &reached.replacen(title, "it", 1));
     match rollback.self_heal_app() {
         Some(app) => with_self_heal_caveat(&done, app),
         None => done,
