@@ -156,7 +156,7 @@ pub(super) async fn make_operation(ctx: &Ctx, plan: OperationPlan, yes: bool) ->
             *last = message;
         }
     };
-    let executor = executor(ctx, &user()).await;
+    let executor = executor(ctx, &user());
     match writer.execute(authorized, &executor, &on_progress).await {
         Ok(outcome) => {
             say!("{}", clean(&outcome.describe()));

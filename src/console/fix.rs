@@ -102,7 +102,7 @@ impl FixWorker {
             FixJob::Execute(confirmed, who, inventory, now) => {
                 let (fixer, change) = (self.fixer()?, confirmed.work().change());
                 let cluster = fixer.cluster(change, &inventory, now).await;
-                let executor = executor(&self.ctx, &who).await;
+                let executor = executor(&self.ctx, &who);
                 let outcome = git::execute(*confirmed, &cluster, &executor).await;
                 return Ok(FixResult::Executed(outcome.map_err(|err| err.describe())));
             }

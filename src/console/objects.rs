@@ -42,7 +42,7 @@ impl ObjectWorker {
             }
             EditRequest::Open(allowed, who) => {
                 let open = |path, line| editor::open(&self.ui, path, line);
-                match allowed.run(&executor(&self.ctx, &who).await, open).await {
+                match allowed.run(&executor(&self.ctx, &who), open).await {
                     Ok(outcome) => EditReply::Closed(outcome),
                     Err(err) => EditReply::Failed(format!("The editor was not started: {err}.")),
                 }

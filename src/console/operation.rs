@@ -56,7 +56,7 @@ impl OperationWorker {
             .map_err(|err| format!("nothing was done: {err}"))?;
         let (id, ui) = (self.id, self.ui.clone());
         let on_progress = move |message: String| ui.send_progress(Msg::Progress(id, message));
-        let executor = executor(&self.ctx, who).await;
+        let executor = executor(&self.ctx, who);
         let outcome = writer.execute(confirmed, &executor, &on_progress).await;
         match writer {
             OperationWriter::Kube(_) => {}

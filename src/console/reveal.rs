@@ -33,7 +33,7 @@ async fn read(
             RevealReply::Keys(Box::new(SecretKeys::read(reader, object).await?))
         }
         RevealRequest::Value(authorized, who) => {
-            let executor = executor(ctx, &who).await;
+            let executor = executor(ctx, &who);
             RevealReply::Value(Reveal::run(*authorized, reader, &executor).await?)
         }
     })

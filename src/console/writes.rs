@@ -49,7 +49,7 @@ pub(super) async fn execute(ctx: Ctx, change: ConfirmedChange, ui: EventSender) 
     let on_progress = move |message: String| progress.send_progress(Msg::Progress(id, message));
     let outcome = match Writer::of(&ctx, change.confirmed.plan(), change.stop).await {
         Ok(writer) => {
-            let executor = executor(&ctx, &change.who).await;
+            let executor = executor(&ctx, &change.who);
             let outcome = writer
                 .execute(change.confirmed, &executor, &on_progress)
                 .await;

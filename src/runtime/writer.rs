@@ -124,7 +124,7 @@ impl Writer {
 }
 
 /// Returns the executor for a change that `who` has confirmed. Every change gets it here.
-pub(crate) async fn executor(ctx: &Ctx, who: &str) -> Executor {
+pub(crate) fn executor(ctx: &Ctx, who: &str) -> Executor {
     let (journal, ctx) = (journal::of(ctx), ctx.clone());
     Executor::new(journal, who).keeping_volumes(Box::new(move |context| {
         keeper(ctx.clone(), context.to_owned()).boxed()

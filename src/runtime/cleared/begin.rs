@@ -22,5 +22,5 @@ pub(crate) async fn begin(cleared: &Cleared, who: &str, ctx: &Ctx) -> Result<Run
     if let Some(plan) = cleared.plan() {
         Writer::recheck(ctx, plan).await?;
     }
-    Ok(cleared.begin(&executor(ctx, who).await).await?)
+    Ok(cleared.begin(&executor(ctx, who)).await?)
 }

@@ -37,7 +37,7 @@ pub(super) async fn make(
     }
     let authorized = confirm::ask(planned, "", true)?;
     let cluster = cluster(ctx, fixer, change).await;
-    Ok(execute(authorized, &cluster, &executor(ctx, &user()).await).await?)
+    Ok(execute(authorized, &cluster, &executor(ctx, &user())).await?)
 }
 
 /// Reads the cluster as it is now, if the change can reach it.
