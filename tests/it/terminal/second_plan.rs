@@ -15,26 +15,26 @@ fn run_starts_nothing_if_a_pvc_appears_during_the_prompt() {
     let session = Session::open("");
     let marker = session.state.path().join("started");
     session.script("helm", &format!("touch '{}'", marker.display()));
-    let prompt = || {
+    let prompt = |text: &str| {
         let mut shell = session.command(&[
             "run",
             "--",
             "helm upgrade x ./chart -n media --take-ownership",
         ]);
-        shell.wait("Type delete without a backup to run it");
+        shell.wait(&format!("Type {text} to run it"));
         shell
     };
-    let mut shell = prompt();
+    let mut shell = prompt("yes");
     let spec = json!({"volumeName": "later", "accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}});
     let pvc = json!({"metadata": {"name": "later"}, "spec": spec});
     session.create("/api/v1/namespaces/media/persistentvolumeclaims", pvc);
-    shell.send("delete without a backup\r");
+    shell.send("yes\r");
     let difference = "PVC media/later was not shown";
     shell.wait_until(difference, |text| flat(text).contains(difference));
     assert_eq!(shell.end().0, 2);
     assert!(!marker.exists());
 
-    let mut shell = prompt();
+    let mut shell = prompt("delete without a backup");
     shell.send("delete without a backup\r");
     assert_eq!(shell.end().0, 0);
     assert!(marker.exists());
