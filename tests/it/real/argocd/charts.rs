@@ -11,7 +11,7 @@ use super::{
     fix::{DEPLOYMENT, SERVICE, start_the_pod},
     server::ArgoCd,
 };
-use crate::support::{charts::ChartRepository, pty::BREAK};
+use crate::support::charts::ChartRepository;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_chart_in_a_kustomization_is_fixed_from_the_console() {
