@@ -42,6 +42,15 @@ fn lose_pvc(session: &mut Session) {
     session.screen.wait("rows match the filter");
 }
 
+/// Scales down first: a step of the lab that is under way would replace the deleted pod.
+fn delete_workload(session: &Session) {
+    session.patch(DEPLOYMENT, &json!({"spec": {"replicas": 0}}));
+    session.until("no pod", DEPLOYMENT, |deployment| {
+        deployment.unwrap()["status"]["replicas"] == 0
+    });
+    session.delete(DEPLOYMENT);
+}
+
 fn restores(session: &Session) -> Vec<Value> {
     session.list(&format!("{VELERO}/restores"))
 }
@@ -85,17 +94,15 @@ fn a_lost_pvc_is_restored_in_place_once_its_workload_is_gone() {
     lose_pvc(&mut session);
     session.screen.row("backups", "kuma");
     session.screen.choose("restore");
-    shows(
-        &mut session.screen,
-        "would start on an empty PVC uptime-kuma-data",
-    );
-    session.delete(DEPLOYMENT);
+    shows(&mut session.screen, "cannot be restored in place: deploy/");
+    delete_workload(&session);
     let screen = &mut session.screen;
     screen.wait("namespace uptime-kuma in place");
     screen.send("k\r");
     shows(screen, "objects that exist stay as they are");
     screen.proceed();
-    screen.wait_tray("1 pod Ready");
+    screen.wait_tray("done: Restore kuma-");
+    assert!(session.journal().contains("1 pod Ready"));
     assert!(session.get(DEPLOYMENT).is_some());
     assert_eq!(session.get(PVC).unwrap()["status"]["phase"], "Bound");
     assert_eq!(
@@ -107,7 +114,7 @@ fn a_lost_pvc_is_restored_in_place_once_its_workload_is_gone() {
 #[test]
 fn a_pvc_that_appears_during_the_dialog_is_not_written_to() {
     let mut session = backed_up();
-    session.delete(DEPLOYMENT);
+    delete_workload(&session);
     lose_pvc(&mut session);
     let screen = &mut session.screen;
     screen.row("backups", "kuma");

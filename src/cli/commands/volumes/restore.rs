@@ -113,7 +113,7 @@ pub(super) async fn run(args: &RestoreArgs, ctx: &Ctx) -> Result<Exit, Exit> {
         let hint = if is_beside {
             ""
         } else {
-            "; --beside restores next to what exists"
+            " in place; if the PVC exists, use --beside"
         };
         complain!("redbutton: nothing was done: it cannot be restored{hint}");
         return Err(Exit::Critical);
