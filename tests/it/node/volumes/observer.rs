@@ -26,12 +26,15 @@ struct Lost<'a> {
     replacement: Option<Written>,
 }
 
-/// Set `REDBUTTON_SEED` to repeat a run. It has the node to itself, because all volumes are kept.
+/// Like the property tests, it is repeatable. Set `REDBUTTON_SEED` to try another sequence.
+const SEED: u64 = 28426;
+
+/// It has the node to itself, because all volumes are kept.
 #[test]
 fn every_deleted_pvc_comes_back_with_the_same_bytes() {
     with_whole_node(|node| {
         let seed = std::env::var("REDBUTTON_SEED");
-        let seed = seed.map_or_else(|_| fastrand::u64(..), |seed| seed.parse().unwrap());
+        let seed = seed.map_or(SEED, |seed| seed.parse().unwrap());
         println!("REDBUTTON_SEED={seed}");
         let steps = sequence::random(&mut Rng::with_seed(seed));
         let stage = &Stage::new(node);
