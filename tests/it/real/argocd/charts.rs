@@ -11,7 +11,7 @@ use super::{
     fix::{DEPLOYMENT, SERVICE, start_the_pod},
     server::ArgoCd,
 };
-use crate::support::charts::ChartRepository;
+use crate::support::{charts::ChartRepository, pty::BREAK};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_chart_in_a_kustomization_is_fixed_from_the_console() {
@@ -68,6 +68,9 @@ async fn fix_the_selector(layout: fn(&ChartRepository, &str) -> [(&'static str, 
         screen.send("s");
         screen.wait("enter review");
         screen.send("\r");
+        // The push needed no glass, but a sync by hand does.
+        screen.wait("Reason?");
+        screen.send(&format!("the shop is down{BREAK}"));
         screen.proceed();
         screen.wait("Argo CD app shop synced");
         screen.wait_tray("Incident ● resolved");
