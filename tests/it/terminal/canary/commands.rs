@@ -25,6 +25,8 @@ fn runs(name: &str, command: &clap::Command) -> &'static [&'static [&'static str
         "advise" => &[&["ingress", "svc/homer/homer"]],
         "capture" => &[&["capture"]],
         "run" => &[&["--explain", PATCH]],
+        "volumes rebind" | "volumes restore" => &[&["media/plex-config"]],
+        "volumes free" => &[&["pv-1"]],
         "journal add" => &[&["rotated", "with --password CANARYr2"]],
         "journal search" => &[&["rotated"]],
         // `mcp.rs` calls its tools.
