@@ -99,7 +99,7 @@ fn nothing_is_written_to_a_pv_before_the_choice() {
     assert!(succeeds(&session, &["volumes"]).contains("see `redbutton volumes keep`"));
     let (_, doctor) = session.command(&["doctor"]).end();
     assert!(doctor.contains("`redbutton volumes keep`"), "{doctor}");
-    let mut run = session.command(&["run", "--", "oc", "delete", "ns", "homer", "media"]);
+    let mut run = session.command(&["run", "--", "oc", "delete", "ns", "forgejo"]);
     shows(&mut run, "redbutton volumes keep");
     run.wait("Proceed?");
     run.send("no\r");
