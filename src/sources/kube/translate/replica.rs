@@ -21,6 +21,7 @@ const TOKEN_NAME_HEADER: [u8; 2] = [0x0a, (TOKEN_VOLUME.len() + TOKEN_SUFFIX_BYT
 
 /// A pod whose spec is still encoded.
 #[derive(Message)]
+#[prost(skip_debug)]
 struct PodParts {
     #[prost(message, optional, tag = "1")]
     metadata: Option<wire::ObjectMeta>,

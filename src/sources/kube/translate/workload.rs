@@ -157,7 +157,8 @@ impl Translator {
             .and_then(|data| serde_json::from_slice(&data.raw).ok())
             .unwrap_or_default();
         let template = data.pointer("/spec/template").and_then(|template| {
-            let template = serde_json::from_value(template.clone()).ok()?;
+            // Through text, so that the decoders of a pod are not compiled for `Value` too.
+            let template = serde_json::from_str(&template.to_string()).ok()?;
             Some(self.pod_template(Some(template)).0)
         });
         // KubeVirt stores a whole instancetype

@@ -7,112 +7,147 @@ use serde::Deserialize;
 
 use super::*;
 
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct PersistentVolumeClaim {
-    #[prost(message, optional, tag = "1")]
-    pub metadata: Option<ObjectMeta>,
-    #[prost(message, optional, tag = "2")]
-    pub spec: Option<PersistentVolumeClaimSpec>,
-    #[prost(message, optional, tag = "3")]
-    pub status: Option<PersistentVolumeClaimStatus>,
+messages! {
+    struct PersistentVolumeClaim {
+        #[prost(message, optional, tag = "1")]
+        "metadata" => metadata: Option<ObjectMeta>,
+        #[prost(message, optional, tag = "2")]
+        "spec" => spec: Option<PersistentVolumeClaimSpec>,
+        #[prost(message, optional, tag = "3")]
+        "status" => status: Option<PersistentVolumeClaimStatus>,
+    }
+
+    struct PersistentVolumeClaimSpec {
+        #[prost(string, repeated, tag = "1")]
+        "accessModes" => access_modes: Vec<String>,
+        #[prost(message, optional, tag = "2")]
+        "resources" => resources: Option<VolumeResourceRequirements>,
+        #[prost(string, tag = "3")]
+        "volumeName" => volume_name: String,
+        #[prost(message, optional, tag = "4")]
+        "selector" => selector: Option<LabelSelector>,
+        #[prost(string, optional, tag = "5")]
+        "storageClassName" => storage_class_name: Option<String>,
+        #[prost(string, tag = "6")]
+        "volumeMode" => volume_mode: String,
+        #[prost(message, optional, tag = "7")]
+        "dataSource" => data_source: Option<TypedLocalObjectReference>,
+        #[prost(message, optional, tag = "8")]
+        "dataSourceRef" => data_source_ref: Option<TypedObjectReference>,
+    }
+
+    struct VolumeResourceRequirements {
+        #[prost(btree_map = "string, message", tag = "2")]
+        "requests" => requests: BTreeMap<String, Quantity>,
+    }
+
+    struct TypedLocalObjectReference {
+        #[prost(string, tag = "1")]
+        "apiGroup" => api_group: String,
+        #[prost(string, tag = "2")]
+        "kind" => kind: String,
+        #[prost(string, tag = "3")]
+        "name" => name: String,
+    }
+
+    struct TypedObjectReference {
+        #[prost(string, tag = "1")]
+        "apiGroup" => api_group: String,
+        #[prost(string, tag = "2")]
+        "kind" => kind: String,
+        #[prost(string, tag = "3")]
+        "name" => name: String,
+    }
+
+    struct PersistentVolumeClaimStatus {
+        #[prost(string, tag = "1")]
+        "phase" => phase: String,
+        #[prost(string, repeated, tag = "2")]
+        "accessModes" => access_modes: Vec<String>,
+        #[prost(btree_map = "string, message", tag = "3")]
+        "capacity" => capacity: BTreeMap<String, Quantity>,
+        #[prost(message, repeated, tag = "4")]
+        "conditions" => conditions: Vec<Condition>,
+        #[prost(btree_map = "string, string", tag = "7")]
+        "allocatedResourceStatuses" => allocated_resource_statuses: BTreeMap<String, String>,
+    }
+
+    struct PersistentVolume {
+        #[prost(message, optional, tag = "1")]
+        "metadata" => metadata: Option<ObjectMeta>,
+        #[prost(message, optional, tag = "2")]
+        "spec" => spec: Option<PersistentVolumeSpec>,
+        #[prost(message, optional, tag = "3")]
+        "status" => status: Option<PersistentVolumeStatus>,
+    }
+
+    struct PersistentVolumeSource {
+        #[prost(message, optional, tag = "3")]
+        "hostPath" => host_path: Option<HostPathVolumeSource>,
+        #[prost(message, optional, tag = "5")]
+        "nfs" => nfs: Option<NFSVolumeSource>,
+        #[prost(message, optional, tag = "22")]
+        "csi" => csi: Option<CSIPersistentVolumeSource>,
+        #[prost(message, optional, tag = "20")]
+        "local" => local: Option<LocalVolumeSource>,
+    }
+
+    struct CSIPersistentVolumeSource {
+        #[prost(string, tag = "1")]
+        "driver" => driver: String,
+        #[prost(string, tag = "2")]
+        "volumeHandle" => volume_handle: String,
+        #[prost(string, tag = "4")]
+        "fsType" => fs_type: String,
+        #[prost(btree_map = "string, string", tag = "5")]
+        "volumeAttributes" => volume_attributes: BTreeMap<String, String>,
+        #[prost(message, optional, tag = "7")]
+        "nodeStageSecretRef" => node_stage_secret_ref: Option<LocalObjectReference>,
+        #[prost(message, optional, tag = "8")]
+        "nodePublishSecretRef" => node_publish_secret_ref: Option<LocalObjectReference>,
+    }
+
+    struct LocalVolumeSource {
+        #[prost(string, tag = "1")]
+        "path" => path: String,
+    }
+
+    struct ObjectReference {
+        #[prost(string, tag = "1")]
+        "kind" => kind: String,
+        #[prost(string, tag = "2")]
+        "namespace" => namespace: String,
+        #[prost(string, tag = "3")]
+        "name" => name: String,
+        #[prost(string, tag = "4")]
+        "uid" => uid: String,
+        #[prost(string, tag = "5")]
+        "apiVersion" => api_version: String,
+        #[prost(string, tag = "6")]
+        "resourceVersion" => resource_version: String,
+        #[prost(string, tag = "7")]
+        "fieldPath" => field_path: String,
+    }
+
+    struct VolumeNodeAffinity {
+        #[prost(message, optional, tag = "1")]
+        "required" => required: Option<NodeSelector>,
+    }
+
+    struct PersistentVolumeStatus {
+        #[prost(string, tag = "1")]
+        "phase" => phase: String,
+        #[prost(string, tag = "2")]
+        "message" => message: String,
+        #[prost(string, tag = "3")]
+        "reason" => reason: String,
+        #[prost(message, optional, tag = "4")]
+        "lastPhaseTransitionTime" => last_phase_transition_time: Option<Time>,
+    }
 }
 
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct PersistentVolumeClaimSpec {
-    #[serde(rename = "accessModes", deserialize_with = "null")]
-    #[prost(string, repeated, tag = "1")]
-    pub access_modes: Vec<String>,
-    #[prost(message, optional, tag = "2")]
-    pub resources: Option<VolumeResourceRequirements>,
-    #[serde(rename = "volumeName", deserialize_with = "null")]
-    #[prost(string, tag = "3")]
-    pub volume_name: String,
-    #[prost(message, optional, tag = "4")]
-    pub selector: Option<LabelSelector>,
-    #[serde(rename = "storageClassName")]
-    #[prost(string, optional, tag = "5")]
-    pub storage_class_name: Option<String>,
-    #[serde(rename = "volumeMode", deserialize_with = "null")]
-    #[prost(string, tag = "6")]
-    pub volume_mode: String,
-    #[serde(rename = "dataSource")]
-    #[prost(message, optional, tag = "7")]
-    pub data_source: Option<TypedLocalObjectReference>,
-    #[serde(rename = "dataSourceRef")]
-    #[prost(message, optional, tag = "8")]
-    pub data_source_ref: Option<TypedObjectReference>,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct VolumeResourceRequirements {
-    #[serde(deserialize_with = "null")]
-    #[prost(btree_map = "string, message", tag = "2")]
-    pub requests: BTreeMap<String, Quantity>,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct TypedLocalObjectReference {
-    #[serde(rename = "apiGroup", deserialize_with = "null")]
-    #[prost(string, tag = "1")]
-    pub api_group: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "2")]
-    pub kind: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "3")]
-    pub name: String,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct TypedObjectReference {
-    #[serde(rename = "apiGroup", deserialize_with = "null")]
-    #[prost(string, tag = "1")]
-    pub api_group: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "2")]
-    pub kind: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "3")]
-    pub name: String,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct PersistentVolumeClaimStatus {
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "1")]
-    pub phase: String,
-    #[serde(rename = "accessModes", deserialize_with = "null")]
-    #[prost(string, repeated, tag = "2")]
-    pub access_modes: Vec<String>,
-    #[serde(deserialize_with = "null")]
-    #[prost(btree_map = "string, message", tag = "3")]
-    pub capacity: BTreeMap<String, Quantity>,
-    #[serde(deserialize_with = "null")]
-    #[prost(message, repeated, tag = "4")]
-    pub conditions: Vec<Condition>,
-    #[serde(rename = "allocatedResourceStatuses", deserialize_with = "null")]
-    #[prost(btree_map = "string, string", tag = "7")]
-    pub allocated_resource_statuses: BTreeMap<String, String>,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct PersistentVolume {
-    #[prost(message, optional, tag = "1")]
-    pub metadata: Option<ObjectMeta>,
-    #[prost(message, optional, tag = "2")]
-    pub spec: Option<PersistentVolumeSpec>,
-    #[prost(message, optional, tag = "3")]
-    pub status: Option<PersistentVolumeStatus>,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
+#[derive(Clone, Message, Deserialize)]
+#[prost(skip_debug)]
 #[serde(default)]
 pub(crate) struct PersistentVolumeSpec {
     #[serde(deserialize_with = "null")]
@@ -142,99 +177,4 @@ pub(crate) struct PersistentVolumeSpec {
     #[serde(rename = "nodeAffinity")]
     #[prost(message, optional, tag = "9")]
     pub node_affinity: Option<VolumeNodeAffinity>,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct PersistentVolumeSource {
-    #[serde(rename = "hostPath")]
-    #[prost(message, optional, tag = "3")]
-    pub host_path: Option<HostPathVolumeSource>,
-    #[prost(message, optional, tag = "5")]
-    pub nfs: Option<NFSVolumeSource>,
-    #[prost(message, optional, tag = "22")]
-    pub csi: Option<CSIPersistentVolumeSource>,
-    #[prost(message, optional, tag = "20")]
-    pub local: Option<LocalVolumeSource>,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct CSIPersistentVolumeSource {
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "1")]
-    pub driver: String,
-    #[serde(rename = "volumeHandle", deserialize_with = "null")]
-    #[prost(string, tag = "2")]
-    pub volume_handle: String,
-    #[serde(rename = "fsType", deserialize_with = "null")]
-    #[prost(string, tag = "4")]
-    pub fs_type: String,
-    #[serde(rename = "volumeAttributes", deserialize_with = "null")]
-    #[prost(btree_map = "string, string", tag = "5")]
-    pub volume_attributes: BTreeMap<String, String>,
-    #[serde(rename = "nodeStageSecretRef")]
-    #[prost(message, optional, tag = "7")]
-    pub node_stage_secret_ref: Option<LocalObjectReference>,
-    #[serde(rename = "nodePublishSecretRef")]
-    #[prost(message, optional, tag = "8")]
-    pub node_publish_secret_ref: Option<LocalObjectReference>,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct LocalVolumeSource {
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "1")]
-    pub path: String,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct ObjectReference {
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "1")]
-    pub kind: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "2")]
-    pub namespace: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "3")]
-    pub name: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "4")]
-    pub uid: String,
-    #[serde(rename = "apiVersion", deserialize_with = "null")]
-    #[prost(string, tag = "5")]
-    pub api_version: String,
-    #[serde(rename = "resourceVersion", deserialize_with = "null")]
-    #[prost(string, tag = "6")]
-    pub resource_version: String,
-    #[serde(rename = "fieldPath", deserialize_with = "null")]
-    #[prost(string, tag = "7")]
-    pub field_path: String,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct VolumeNodeAffinity {
-    #[prost(message, optional, tag = "1")]
-    pub required: Option<NodeSelector>,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct PersistentVolumeStatus {
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "1")]
-    pub phase: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "2")]
-    pub message: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "3")]
-    pub reason: String,
-    #[serde(rename = "lastPhaseTransitionTime")]
-    #[prost(message, optional, tag = "4")]
-    pub last_phase_transition_time: Option<Time>,
 }

@@ -9,9 +9,10 @@ use super::*;
 pub(crate) const MAGIC: &[u8; 4] = b"k8s\0";
 
 /// A list of one kind.
-#[derive(Clone, PartialEq, Message, Deserialize)]
+#[derive(Clone, Message, Deserialize)]
+#[prost(skip_debug)]
 #[serde(default, bound = "T: Deserialize<'de>")]
-pub(crate) struct List<T: Message + Default + std::fmt::Debug> {
+pub(crate) struct List<T: Message + Default> {
     #[prost(message, optional, tag = "1")]
     pub metadata: Option<ListMeta>,
     #[serde(deserialize_with = "null")]
@@ -20,7 +21,8 @@ pub(crate) struct List<T: Message + Default + std::fmt::Debug> {
 }
 
 /// `runtime.Unknown`.
-#[derive(Clone, PartialEq, Message)]
+#[derive(Clone, Message)]
+#[prost(skip_debug)]
 pub(crate) struct Unknown {
     #[prost(message, optional, tag = "1")]
     pub type_meta: Option<TypeMeta>,
@@ -28,20 +30,25 @@ pub(crate) struct Unknown {
     pub raw: bytes::Bytes,
 }
 
-/// `runtime.TypeMeta`.
-#[derive(Clone, PartialEq, Eq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct TypeMeta {
-    #[serde(rename = "apiVersion", deserialize_with = "null")]
-    #[prost(string, tag = "1")]
-    pub api_version: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "2")]
-    pub kind: String,
+messages! {
+    /// `runtime.TypeMeta`.
+    struct TypeMeta {
+        #[prost(string, tag = "1")]
+        "apiVersion" => api_version: String,
+        #[prost(string, tag = "2")]
+        "kind" => kind: String,
+    }
+
+    /// An object for which only metadata was requested.
+    struct Partial {
+        #[prost(message, optional, tag = "1")]
+        "metadata" => metadata: Option<ObjectMeta>,
+    }
 }
 
 /// `metav1.WatchEvent` in protobuf.
-#[derive(Clone, PartialEq, Message)]
+#[derive(Clone, Message)]
+#[prost(skip_debug)]
 pub(crate) struct WatchEvent {
     #[prost(string, tag = "1")]
     pub kind: String,
@@ -54,14 +61,6 @@ pub(crate) struct WatchEvent {
 pub(crate) struct RawObject {
     #[prost(bytes = "bytes", tag = "1")]
     pub raw: bytes::Bytes,
-}
-
-/// An object for which only metadata was requested.
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct Partial {
-    #[prost(message, optional, tag = "1")]
-    pub metadata: Option<ObjectMeta>,
 }
 
 /// An error while decoding a response body.

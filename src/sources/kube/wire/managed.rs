@@ -12,7 +12,7 @@ use super::*;
 /// The protobuf field number of `managedFields` in `ObjectMeta`.
 const MANAGED_FIELDS: u32 = 17;
 
-#[derive(Clone, Debug, Default, PartialEq, Deserialize)]
+#[derive(Clone, Default, Deserialize)]
 #[serde(default)]
 pub(crate) struct ManagedMeta {
     #[serde(flatten)]
@@ -53,18 +53,15 @@ impl Message for ManagedMeta {
     }
 }
 
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct ManagedFieldsEntry {
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "1")]
-    pub manager: String,
-    #[prost(message, optional, tag = "4")]
-    pub time: Option<Time>,
-    #[serde(rename = "fieldsV1")]
-    #[prost(message, optional, tag = "7")]
-    pub fields: Option<RawExtension>,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "8")]
-    pub subresource: String,
+messages! {
+    struct ManagedFieldsEntry {
+        #[prost(string, tag = "1")]
+        "manager" => manager: String,
+        #[prost(message, optional, tag = "4")]
+        "time" => time: Option<Time>,
+        #[prost(message, optional, tag = "7")]
+        "fieldsV1" => fields: Option<RawExtension>,
+        #[prost(string, tag = "8")]
+        "subresource" => subresource: String,
+    }
 }

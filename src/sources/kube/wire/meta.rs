@@ -2,146 +2,98 @@
 
 use std::collections::BTreeMap;
 
-use prost::Message;
-use serde::Deserialize;
-
 use super::*;
 
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct ObjectMeta {
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "1")]
-    pub name: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "3")]
-    pub namespace: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "5")]
-    pub uid: String,
-    #[serde(rename = "resourceVersion", deserialize_with = "null")]
-    #[prost(string, tag = "6")]
-    pub resource_version: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(int64, tag = "7")]
-    pub generation: i64,
-    #[serde(rename = "creationTimestamp")]
-    #[prost(message, optional, tag = "8")]
-    pub creation_timestamp: Option<Time>,
-    #[serde(rename = "deletionTimestamp")]
-    #[prost(message, optional, tag = "9")]
-    pub deletion_timestamp: Option<Time>,
-    #[serde(deserialize_with = "null")]
-    #[prost(btree_map = "string, string", tag = "11")]
-    pub labels: BTreeMap<String, String>,
-    #[serde(deserialize_with = "null")]
-    #[prost(btree_map = "string, string", tag = "12")]
-    pub annotations: BTreeMap<String, String>,
-    #[serde(rename = "ownerReferences", deserialize_with = "null")]
-    #[prost(message, repeated, tag = "13")]
-    pub owner_references: Vec<OwnerReference>,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, repeated, tag = "14")]
-    pub finalizers: Vec<String>,
-}
+messages! {
+    struct ObjectMeta {
+        #[prost(string, tag = "1")]
+        "name" => name: String,
+        #[prost(string, tag = "3")]
+        "namespace" => namespace: String,
+        #[prost(string, tag = "5")]
+        "uid" => uid: String,
+        #[prost(string, tag = "6")]
+        "resourceVersion" => resource_version: String,
+        #[prost(int64, tag = "7")]
+        "generation" => generation: i64,
+        #[prost(message, optional, tag = "8")]
+        "creationTimestamp" => creation_timestamp: Option<Time>,
+        #[prost(message, optional, tag = "9")]
+        "deletionTimestamp" => deletion_timestamp: Option<Time>,
+        #[prost(btree_map = "string, string", tag = "11")]
+        "labels" => labels: BTreeMap<String, String>,
+        #[prost(btree_map = "string, string", tag = "12")]
+        "annotations" => annotations: BTreeMap<String, String>,
+        #[prost(message, repeated, tag = "13")]
+        "ownerReferences" => owner_references: Vec<OwnerReference>,
+        #[prost(string, repeated, tag = "14")]
+        "finalizers" => finalizers: Vec<String>,
+    }
 
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct OwnerReference {
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "1")]
-    pub kind: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "3")]
-    pub name: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "4")]
-    pub uid: String,
-    #[serde(rename = "apiVersion", deserialize_with = "null")]
-    #[prost(string, tag = "5")]
-    pub api_version: String,
-    #[prost(bool, optional, tag = "6")]
-    pub controller: Option<bool>,
-}
+    struct OwnerReference {
+        #[prost(string, tag = "1")]
+        "kind" => kind: String,
+        #[prost(string, tag = "3")]
+        "name" => name: String,
+        #[prost(string, tag = "4")]
+        "uid" => uid: String,
+        #[prost(string, tag = "5")]
+        "apiVersion" => api_version: String,
+        #[prost(bool, optional, tag = "6")]
+        "controller" => controller: Option<bool>,
+    }
 
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct ListMeta {
-    #[serde(rename = "resourceVersion", deserialize_with = "null")]
-    #[prost(string, tag = "2")]
-    pub resource_version: String,
-    #[serde(rename = "continue", deserialize_with = "null")]
-    #[prost(string, tag = "3")]
-    pub next: String,
-    #[serde(rename = "remainingItemCount")]
-    #[prost(int64, optional, tag = "4")]
-    pub remaining_item_count: Option<i64>,
-}
+    struct ListMeta {
+        #[prost(string, tag = "2")]
+        "resourceVersion" => resource_version: String,
+        #[prost(string, tag = "3")]
+        "continue" => next: String,
+        #[prost(int64, optional, tag = "4")]
+        "remainingItemCount" => remaining_item_count: Option<i64>,
+    }
 
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct LabelSelector {
-    #[serde(rename = "matchLabels", deserialize_with = "null")]
-    #[prost(btree_map = "string, string", tag = "1")]
-    pub match_labels: BTreeMap<String, String>,
-    #[serde(rename = "matchExpressions", deserialize_with = "null")]
-    #[prost(message, repeated, tag = "2")]
-    pub match_expressions: Vec<LabelSelectorRequirement>,
-}
+    struct LabelSelector {
+        #[prost(btree_map = "string, string", tag = "1")]
+        "matchLabels" => match_labels: BTreeMap<String, String>,
+        #[prost(message, repeated, tag = "2")]
+        "matchExpressions" => match_expressions: Vec<LabelSelectorRequirement>,
+    }
 
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct LabelSelectorRequirement {
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "1")]
-    pub key: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "2")]
-    pub operator: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, repeated, tag = "3")]
-    pub values: Vec<String>,
-}
+    struct LabelSelectorRequirement {
+        #[prost(string, tag = "1")]
+        "key" => key: String,
+        #[prost(string, tag = "2")]
+        "operator" => operator: String,
+        #[prost(string, repeated, tag = "3")]
+        "values" => values: Vec<String>,
+    }
 
-/// A condition of a node, Job, pod, namespace or PVC.
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct Condition {
-    #[serde(rename = "type", deserialize_with = "null")]
-    #[prost(string, tag = "1")]
-    pub kind: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "2")]
-    pub status: String,
-    /// Set for nodes only. In protobuf, the other kinds use this field number for their last probe
-    /// time or not at all. That is also a timestamp, so one struct decodes them all.
-    #[serde(rename = "lastHeartbeatTime")]
-    #[prost(message, optional, tag = "3")]
-    pub last_heartbeat_time: Option<Time>,
-    #[serde(rename = "lastTransitionTime")]
-    #[prost(message, optional, tag = "4")]
-    pub last_transition_time: Option<Time>,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "5")]
-    pub reason: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "6")]
-    pub message: String,
-}
+    /// A condition of a node, Job, pod, namespace or PVC.
+    struct Condition {
+        #[prost(string, tag = "1")]
+        "type" => kind: String,
+        #[prost(string, tag = "2")]
+        "status" => status: String,
+        /// Set for nodes only. In protobuf, the other kinds use this field number for their last probe
+        /// time or not at all. That is also a timestamp, so one struct decodes them all.
+        #[prost(message, optional, tag = "3")]
+        "lastHeartbeatTime" => last_heartbeat_time: Option<Time>,
+        #[prost(message, optional, tag = "4")]
+        "lastTransitionTime" => last_transition_time: Option<Time>,
+        #[prost(string, tag = "5")]
+        "reason" => reason: String,
+        #[prost(string, tag = "6")]
+        "message" => message: String,
+    }
 
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct Status {
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "2")]
-    pub status: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "3")]
-    pub message: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "4")]
-    pub reason: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(int32, tag = "6")]
-    pub code: i32,
+    struct Status {
+        #[prost(string, tag = "2")]
+        "status" => status: String,
+        #[prost(string, tag = "3")]
+        "message" => message: String,
+        #[prost(string, tag = "4")]
+        "reason" => reason: String,
+        #[prost(int32, tag = "6")]
+        "code" => code: i32,
+    }
 }

@@ -2,100 +2,68 @@
 
 use std::collections::BTreeMap;
 
-use prost::Message;
-use serde::Deserialize;
-
 use super::*;
 
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct Node {
-    #[prost(message, optional, tag = "1")]
-    pub metadata: Option<ObjectMeta>,
-    #[prost(message, optional, tag = "2")]
-    pub spec: Option<NodeSpec>,
-    #[prost(message, optional, tag = "3")]
-    pub status: Option<NodeStatus>,
-}
+messages! {
+    struct Node {
+        #[prost(message, optional, tag = "1")]
+        "metadata" => metadata: Option<ObjectMeta>,
+        #[prost(message, optional, tag = "2")]
+        "spec" => spec: Option<NodeSpec>,
+        #[prost(message, optional, tag = "3")]
+        "status" => status: Option<NodeStatus>,
+    }
 
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct NodeSpec {
-    #[serde(deserialize_with = "null")]
-    #[prost(message, repeated, tag = "5")]
-    pub taints: Vec<Taint>,
-    #[serde(deserialize_with = "null")]
-    #[prost(bool, tag = "4")]
-    pub unschedulable: bool,
-}
+    struct NodeSpec {
+        #[prost(message, repeated, tag = "5")]
+        "taints" => taints: Vec<Taint>,
+        #[prost(bool, tag = "4")]
+        "unschedulable" => unschedulable: bool,
+    }
 
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct Taint {
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "1")]
-    pub key: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "2")]
-    pub value: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "3")]
-    pub effect: String,
-    #[serde(rename = "timeAdded")]
-    #[prost(message, optional, tag = "4")]
-    pub time_added: Option<Time>,
-}
+    struct Taint {
+        #[prost(string, tag = "1")]
+        "key" => key: String,
+        #[prost(string, tag = "2")]
+        "value" => value: String,
+        #[prost(string, tag = "3")]
+        "effect" => effect: String,
+        #[prost(message, optional, tag = "4")]
+        "timeAdded" => time_added: Option<Time>,
+    }
 
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct NodeStatus {
-    #[serde(deserialize_with = "null")]
-    #[prost(btree_map = "string, message", tag = "1")]
-    pub capacity: BTreeMap<String, Quantity>,
-    #[serde(deserialize_with = "null")]
-    #[prost(btree_map = "string, message", tag = "2")]
-    pub allocatable: BTreeMap<String, Quantity>,
-    #[serde(deserialize_with = "null")]
-    #[prost(message, repeated, tag = "4")]
-    pub conditions: Vec<Condition>,
-    #[serde(deserialize_with = "null")]
-    #[prost(message, repeated, tag = "5")]
-    pub addresses: Vec<NodeAddress>,
-    #[serde(rename = "nodeInfo")]
-    #[prost(message, optional, tag = "7")]
-    pub node_info: Option<NodeSystemInfo>,
-}
+    struct NodeStatus {
+        #[prost(btree_map = "string, message", tag = "1")]
+        "capacity" => capacity: BTreeMap<String, Quantity>,
+        #[prost(btree_map = "string, message", tag = "2")]
+        "allocatable" => allocatable: BTreeMap<String, Quantity>,
+        #[prost(message, repeated, tag = "4")]
+        "conditions" => conditions: Vec<Condition>,
+        #[prost(message, repeated, tag = "5")]
+        "addresses" => addresses: Vec<NodeAddress>,
+        #[prost(message, optional, tag = "7")]
+        "nodeInfo" => node_info: Option<NodeSystemInfo>,
+    }
 
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct NodeAddress {
-    #[serde(rename = "type", deserialize_with = "null")]
-    #[prost(string, tag = "1")]
-    pub kind: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "2")]
-    pub address: String,
-}
+    struct NodeAddress {
+        #[prost(string, tag = "1")]
+        "type" => kind: String,
+        #[prost(string, tag = "2")]
+        "address" => address: String,
+    }
 
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct NodeSystemInfo {
-    #[serde(rename = "machineID", deserialize_with = "null")]
-    #[prost(string, tag = "1")]
-    pub machine_id: String,
-    #[serde(rename = "kernelVersion", deserialize_with = "null")]
-    #[prost(string, tag = "4")]
-    pub kernel_version: String,
-    #[serde(rename = "osImage", deserialize_with = "null")]
-    #[prost(string, tag = "5")]
-    pub os_image: String,
-    #[serde(rename = "containerRuntimeVersion", deserialize_with = "null")]
-    #[prost(string, tag = "6")]
-    pub container_runtime_version: String,
-    #[serde(rename = "kubeletVersion", deserialize_with = "null")]
-    #[prost(string, tag = "7")]
-    pub kubelet_version: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "10")]
-    pub architecture: String,
+    struct NodeSystemInfo {
+        #[prost(string, tag = "1")]
+        "machineID" => machine_id: String,
+        #[prost(string, tag = "4")]
+        "kernelVersion" => kernel_version: String,
+        #[prost(string, tag = "5")]
+        "osImage" => os_image: String,
+        #[prost(string, tag = "6")]
+        "containerRuntimeVersion" => container_runtime_version: String,
+        #[prost(string, tag = "7")]
+        "kubeletVersion" => kubelet_version: String,
+        #[prost(string, tag = "10")]
+        "architecture" => architecture: String,
+    }
 }

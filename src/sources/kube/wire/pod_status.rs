@@ -1,115 +1,79 @@
 //! Wire types of pod statuses.
 
-use prost::Message;
-use serde::Deserialize;
-
 use super::*;
 
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct PodStatus {
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "1")]
-    pub phase: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(message, repeated, tag = "2")]
-    pub conditions: Vec<Condition>,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "3")]
-    pub message: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "4")]
-    pub reason: String,
-    #[serde(rename = "podIP", deserialize_with = "null")]
-    #[prost(string, tag = "6")]
-    pub pod_ip: String,
-    #[serde(rename = "containerStatuses", deserialize_with = "null")]
-    #[prost(message, repeated, tag = "8")]
-    pub container_statuses: Vec<ContainerStatus>,
-    #[serde(rename = "initContainerStatuses", deserialize_with = "null")]
-    #[prost(message, repeated, tag = "10")]
-    pub init_container_statuses: Vec<ContainerStatus>,
-    #[serde(rename = "qosClass", deserialize_with = "null")]
-    #[prost(string, tag = "9")]
-    pub qos_class: String,
-}
+messages! {
+    struct PodStatus {
+        #[prost(string, tag = "1")]
+        "phase" => phase: String,
+        #[prost(message, repeated, tag = "2")]
+        "conditions" => conditions: Vec<Condition>,
+        #[prost(string, tag = "3")]
+        "message" => message: String,
+        #[prost(string, tag = "4")]
+        "reason" => reason: String,
+        #[prost(string, tag = "6")]
+        "podIP" => pod_ip: String,
+        #[prost(message, repeated, tag = "8")]
+        "containerStatuses" => container_statuses: Vec<ContainerStatus>,
+        #[prost(message, repeated, tag = "10")]
+        "initContainerStatuses" => init_container_statuses: Vec<ContainerStatus>,
+        #[prost(string, tag = "9")]
+        "qosClass" => qos_class: String,
+    }
 
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct ContainerStatus {
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "1")]
-    pub name: String,
-    #[prost(message, optional, tag = "2")]
-    pub state: Option<ContainerState>,
-    #[serde(rename = "lastState")]
-    #[prost(message, optional, tag = "3")]
-    pub last_state: Option<ContainerState>,
-    #[serde(deserialize_with = "null")]
-    #[prost(bool, tag = "4")]
-    pub ready: bool,
-    #[serde(rename = "restartCount", deserialize_with = "null")]
-    #[prost(int32, tag = "5")]
-    pub restart_count: i32,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "6")]
-    pub image: String,
-    #[serde(rename = "imageID", deserialize_with = "null")]
-    #[prost(string, tag = "7")]
-    pub image_id: String,
-    #[prost(bool, optional, tag = "9")]
-    pub started: Option<bool>,
-}
+    struct ContainerStatus {
+        #[prost(string, tag = "1")]
+        "name" => name: String,
+        #[prost(message, optional, tag = "2")]
+        "state" => state: Option<ContainerState>,
+        #[prost(message, optional, tag = "3")]
+        "lastState" => last_state: Option<ContainerState>,
+        #[prost(bool, tag = "4")]
+        "ready" => ready: bool,
+        #[prost(int32, tag = "5")]
+        "restartCount" => restart_count: i32,
+        #[prost(string, tag = "6")]
+        "image" => image: String,
+        #[prost(string, tag = "7")]
+        "imageID" => image_id: String,
+        #[prost(bool, optional, tag = "9")]
+        "started" => started: Option<bool>,
+    }
 
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct ContainerState {
-    #[prost(message, optional, tag = "1")]
-    pub waiting: Option<ContainerStateWaiting>,
-    #[prost(message, optional, tag = "2")]
-    pub running: Option<ContainerStateRunning>,
-    #[prost(message, optional, tag = "3")]
-    pub terminated: Option<ContainerStateTerminated>,
-}
+    struct ContainerState {
+        #[prost(message, optional, tag = "1")]
+        "waiting" => waiting: Option<ContainerStateWaiting>,
+        #[prost(message, optional, tag = "2")]
+        "running" => running: Option<ContainerStateRunning>,
+        #[prost(message, optional, tag = "3")]
+        "terminated" => terminated: Option<ContainerStateTerminated>,
+    }
 
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct ContainerStateWaiting {
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "1")]
-    pub reason: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "2")]
-    pub message: String,
-}
+    struct ContainerStateWaiting {
+        #[prost(string, tag = "1")]
+        "reason" => reason: String,
+        #[prost(string, tag = "2")]
+        "message" => message: String,
+    }
 
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct ContainerStateRunning {
-    #[serde(rename = "startedAt")]
-    #[prost(message, optional, tag = "1")]
-    pub started_at: Option<Time>,
-}
+    struct ContainerStateRunning {
+        #[prost(message, optional, tag = "1")]
+        "startedAt" => started_at: Option<Time>,
+    }
 
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct ContainerStateTerminated {
-    #[serde(rename = "exitCode", deserialize_with = "null")]
-    #[prost(int32, tag = "1")]
-    pub exit_code: i32,
-    #[serde(deserialize_with = "null")]
-    #[prost(int32, tag = "2")]
-    pub signal: i32,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "3")]
-    pub reason: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "4")]
-    pub message: String,
-    #[serde(rename = "startedAt")]
-    #[prost(message, optional, tag = "5")]
-    pub started_at: Option<Time>,
-    #[serde(rename = "finishedAt")]
-    #[prost(message, optional, tag = "6")]
-    pub finished_at: Option<Time>,
+    struct ContainerStateTerminated {
+        #[prost(int32, tag = "1")]
+        "exitCode" => exit_code: i32,
+        #[prost(int32, tag = "2")]
+        "signal" => signal: i32,
+        #[prost(string, tag = "3")]
+        "reason" => reason: String,
+        #[prost(string, tag = "4")]
+        "message" => message: String,
+        #[prost(message, optional, tag = "5")]
+        "startedAt" => started_at: Option<Time>,
+        #[prost(message, optional, tag = "6")]
+        "finishedAt" => finished_at: Option<Time>,
+    }
 }

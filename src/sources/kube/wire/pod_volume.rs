@@ -5,7 +5,8 @@ use serde::Deserialize;
 
 use super::*;
 
-#[derive(Clone, PartialEq, Message, Deserialize)]
+#[derive(Clone, Message, Deserialize)]
+#[prost(skip_debug)]
 #[serde(default)]
 pub(crate) struct Volume {
     #[serde(deserialize_with = "null")]
@@ -16,103 +17,227 @@ pub(crate) struct Volume {
     pub volume_source: Option<VolumeSource>,
 }
 
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct VolumeSource {
-    #[serde(rename = "hostPath")]
-    #[prost(message, optional, tag = "1")]
-    pub host_path: Option<HostPathVolumeSource>,
-    #[serde(rename = "emptyDir")]
-    #[prost(message, optional, tag = "2")]
-    pub empty_dir: Option<EmptyDirVolumeSource>,
-    #[prost(message, optional, tag = "6")]
-    pub secret: Option<SecretVolumeSource>,
-    #[prost(message, optional, tag = "7")]
-    pub nfs: Option<NFSVolumeSource>,
-    #[serde(rename = "persistentVolumeClaim")]
-    #[prost(message, optional, tag = "10")]
-    pub persistent_volume_claim: Option<PersistentVolumeClaimVolumeSource>,
-    #[serde(rename = "configMap")]
-    #[prost(message, optional, tag = "19")]
-    pub config_map: Option<ConfigMapVolumeSource>,
-    #[prost(message, optional, tag = "26")]
-    pub projected: Option<ProjectedVolumeSource>,
-    #[prost(message, optional, tag = "28")]
-    pub csi: Option<CSIVolumeSource>,
-    #[prost(message, optional, tag = "29")]
-    pub ephemeral: Option<EphemeralVolumeSource>,
+messages! {
+    struct VolumeSource {
+        #[prost(message, optional, tag = "1")]
+        "hostPath" => host_path: Option<HostPathVolumeSource>,
+        #[prost(message, optional, tag = "2")]
+        "emptyDir" => empty_dir: Option<EmptyDirVolumeSource>,
+        #[prost(message, optional, tag = "6")]
+        "secret" => secret: Option<SecretVolumeSource>,
+        #[prost(message, optional, tag = "7")]
+        "nfs" => nfs: Option<NFSVolumeSource>,
+        #[prost(message, optional, tag = "10")]
+        "persistentVolumeClaim" =>
+            persistent_volume_claim: Option<PersistentVolumeClaimVolumeSource>,
+        #[prost(message, optional, tag = "19")]
+        "configMap" => config_map: Option<ConfigMapVolumeSource>,
+        #[prost(message, optional, tag = "26")]
+        "projected" => projected: Option<ProjectedVolumeSource>,
+        #[prost(message, optional, tag = "28")]
+        "csi" => csi: Option<CSIVolumeSource>,
+        #[prost(message, optional, tag = "29")]
+        "ephemeral" => ephemeral: Option<EphemeralVolumeSource>,
+    }
+
+    struct HostPathVolumeSource {
+        #[prost(string, tag = "1")]
+        "path" => path: String,
+        #[prost(string, tag = "2")]
+        "type" => kind: String,
+    }
+
+    struct EmptyDirVolumeSource {
+        #[prost(string, tag = "1")]
+        "medium" => medium: String,
+        #[prost(message, optional, tag = "2")]
+        "sizeLimit" => size_limit: Option<Quantity>,
+    }
+
+    struct SecretVolumeSource {
+        #[prost(string, tag = "1")]
+        "secretName" => secret_name: String,
+        #[prost(message, repeated, tag = "2")]
+        "items" => items: Vec<KeyToPath>,
+        #[prost(bool, tag = "4")]
+        "optional" => optional: bool,
+    }
+
+    struct KeyToPath {
+        #[prost(string, tag = "1")]
+        "key" => key: String,
+        #[prost(string, tag = "2")]
+        "path" => path: String,
+    }
+
+    struct NFSVolumeSource {
+        #[prost(string, tag = "1")]
+        "server" => server: String,
+        #[prost(string, tag = "2")]
+        "path" => path: String,
+    }
+
+    struct PersistentVolumeClaimVolumeSource {
+        #[prost(string, tag = "1")]
+        "claimName" => claim_name: String,
+        #[prost(bool, tag = "2")]
+        "readOnly" => read_only: bool,
+    }
+
+    struct ProjectedVolumeSource {
+        #[prost(message, repeated, tag = "1")]
+        "sources" => sources: Vec<VolumeProjection>,
+    }
+
+    struct VolumeProjection {
+        #[prost(message, optional, tag = "1")]
+        "secret" => secret: Option<SecretProjection>,
+        #[prost(message, optional, tag = "3")]
+        "configMap" => config_map: Option<ConfigMapProjection>,
+        #[prost(message, optional, tag = "4")]
+        "serviceAccountToken" => service_account_token: Option<ServiceAccountTokenProjection>,
+    }
+
+    struct ServiceAccountTokenProjection {
+        #[prost(string, tag = "3")]
+        "path" => path: String,
+    }
+
+    struct CSIVolumeSource {
+        #[prost(string, tag = "1")]
+        "driver" => driver: String,
+        #[prost(message, optional, tag = "5")]
+        "nodePublishSecretRef" => node_publish_secret_ref: Option<LocalObjectReference>,
+    }
+
+    struct EphemeralVolumeSource {
+        #[prost(message, optional, tag = "1")]
+        "volumeClaimTemplate" => volume_claim_template: Option<PersistentVolumeClaimTemplate>,
+    }
+
+    struct PersistentVolumeClaimTemplate {
+        #[prost(message, optional, tag = "2")]
+        "spec" => spec: Option<PersistentVolumeClaimSpec>,
+    }
+
+    struct Affinity {
+        #[prost(message, optional, tag = "1")]
+        "nodeAffinity" => node_affinity: Option<NodeAffinity>,
+        #[prost(message, optional, tag = "2")]
+        "podAffinity" => pod_affinity: Option<PodAffinity>,
+        #[prost(message, optional, tag = "3")]
+        "podAntiAffinity" => pod_anti_affinity: Option<PodAntiAffinity>,
+    }
+
+    struct NodeAffinity {
+        #[prost(message, optional, tag = "1")]
+        "requiredDuringSchedulingIgnoredDuringExecution" =>
+            required_during_scheduling_ignored_during_execution: Option<NodeSelector>,
+        #[prost(message, repeated, tag = "2")]
+        "preferredDuringSchedulingIgnoredDuringExecution" =>
+            preferred_during_scheduling_ignored_during_execution: Vec<PreferredSchedulingTerm>,
+    }
+
+    struct NodeSelector {
+        #[prost(message, repeated, tag = "1")]
+        "nodeSelectorTerms" => node_selector_terms: Vec<NodeSelectorTerm>,
+    }
+
+    struct NodeSelectorTerm {
+        #[prost(message, repeated, tag = "1")]
+        "matchExpressions" => match_expressions: Vec<NodeSelectorRequirement>,
+        #[prost(message, repeated, tag = "2")]
+        "matchFields" => match_fields: Vec<NodeSelectorRequirement>,
+    }
+
+    struct NodeSelectorRequirement {
+        #[prost(string, tag = "1")]
+        "key" => key: String,
+        #[prost(string, tag = "2")]
+        "operator" => operator: String,
+        #[prost(string, repeated, tag = "3")]
+        "values" => values: Vec<String>,
+    }
+
+    struct PreferredSchedulingTerm {
+        #[prost(int32, tag = "1")]
+        "weight" => weight: i32,
+        #[prost(message, optional, tag = "2")]
+        "preference" => preference: Option<NodeSelectorTerm>,
+    }
+
+    struct PodAffinity {
+        #[prost(message, repeated, tag = "1")]
+        "requiredDuringSchedulingIgnoredDuringExecution" =>
+            required_during_scheduling_ignored_during_execution: Vec<PodAffinityTerm>,
+    }
+
+    struct PodAntiAffinity {
+        #[prost(message, repeated, tag = "1")]
+        "requiredDuringSchedulingIgnoredDuringExecution" =>
+            required_during_scheduling_ignored_during_execution: Vec<PodAffinityTerm>,
+        #[prost(message, repeated, tag = "2")]
+        "preferredDuringSchedulingIgnoredDuringExecution" =>
+            preferred_during_scheduling_ignored_during_execution: Vec<WeightedPodAffinityTerm>,
+    }
+
+    struct PodAffinityTerm {
+        #[prost(message, optional, tag = "1")]
+        "labelSelector" => label_selector: Option<LabelSelector>,
+        #[prost(string, repeated, tag = "2")]
+        "namespaces" => namespaces: Vec<String>,
+        #[prost(string, tag = "3")]
+        "topologyKey" => topology_key: String,
+        #[prost(message, optional, tag = "4")]
+        "namespaceSelector" => namespace_selector: Option<LabelSelector>,
+        #[prost(string, repeated, tag = "5")]
+        "matchLabelKeys" => match_label_keys: Vec<String>,
+        #[prost(string, repeated, tag = "6")]
+        "mismatchLabelKeys" => mismatch_label_keys: Vec<String>,
+    }
+
+    struct WeightedPodAffinityTerm {
+        #[prost(int32, tag = "1")]
+        "weight" => weight: i32,
+        #[prost(message, optional, tag = "2")]
+        "podAffinityTerm" => pod_affinity_term: Option<PodAffinityTerm>,
+    }
+
+    struct Toleration {
+        #[prost(string, tag = "1")]
+        "key" => key: String,
+        #[prost(string, tag = "2")]
+        "operator" => operator: String,
+        #[prost(string, tag = "3")]
+        "value" => value: String,
+        #[prost(string, tag = "4")]
+        "effect" => effect: String,
+        #[prost(int64, optional, tag = "5")]
+        "tolerationSeconds" => toleration_seconds: Option<i64>,
+    }
+
+    struct TopologySpreadConstraint {
+        #[prost(int32, tag = "1")]
+        "maxSkew" => max_skew: i32,
+        #[prost(string, tag = "2")]
+        "topologyKey" => topology_key: String,
+        #[prost(string, tag = "3")]
+        "whenUnsatisfiable" => when_unsatisfiable: String,
+        #[prost(message, optional, tag = "4")]
+        "labelSelector" => label_selector: Option<LabelSelector>,
+        #[prost(int32, optional, tag = "5")]
+        "minDomains" => min_domains: Option<i32>,
+        #[prost(string, tag = "6")]
+        "nodeAffinityPolicy" => node_affinity_policy: String,
+        #[prost(string, tag = "7")]
+        "nodeTaintsPolicy" => node_taints_policy: String,
+        #[prost(string, repeated, tag = "8")]
+        "matchLabelKeys" => match_label_keys: Vec<String>,
+    }
 }
 
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct HostPathVolumeSource {
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "1")]
-    pub path: String,
-    #[serde(rename = "type", deserialize_with = "null")]
-    #[prost(string, tag = "2")]
-    pub kind: String,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct EmptyDirVolumeSource {
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "1")]
-    pub medium: String,
-    #[serde(rename = "sizeLimit")]
-    #[prost(message, optional, tag = "2")]
-    pub size_limit: Option<Quantity>,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct SecretVolumeSource {
-    #[serde(rename = "secretName", deserialize_with = "null")]
-    #[prost(string, tag = "1")]
-    pub secret_name: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(message, repeated, tag = "2")]
-    pub items: Vec<KeyToPath>,
-    #[serde(deserialize_with = "null")]
-    #[prost(bool, tag = "4")]
-    pub optional: bool,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct KeyToPath {
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "1")]
-    pub key: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "2")]
-    pub path: String,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct NFSVolumeSource {
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "1")]
-    pub server: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "2")]
-    pub path: String,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct PersistentVolumeClaimVolumeSource {
-    #[serde(rename = "claimName", deserialize_with = "null")]
-    #[prost(string, tag = "1")]
-    pub claim_name: String,
-    #[serde(rename = "readOnly", deserialize_with = "null")]
-    #[prost(bool, tag = "2")]
-    pub read_only: bool,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
+#[derive(Clone, Message, Deserialize)]
+#[prost(skip_debug)]
 #[serde(default)]
 pub(crate) struct ConfigMapVolumeSource {
     #[serde(flatten)]
@@ -126,36 +251,8 @@ pub(crate) struct ConfigMapVolumeSource {
     pub optional: bool,
 }
 
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct ProjectedVolumeSource {
-    #[serde(deserialize_with = "null")]
-    #[prost(message, repeated, tag = "1")]
-    pub sources: Vec<VolumeProjection>,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct VolumeProjection {
-    #[prost(message, optional, tag = "1")]
-    pub secret: Option<SecretProjection>,
-    #[serde(rename = "configMap")]
-    #[prost(message, optional, tag = "3")]
-    pub config_map: Option<ConfigMapProjection>,
-    #[serde(rename = "serviceAccountToken")]
-    #[prost(message, optional, tag = "4")]
-    pub service_account_token: Option<ServiceAccountTokenProjection>,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct ServiceAccountTokenProjection {
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "3")]
-    pub path: String,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
+#[derive(Clone, Message, Deserialize)]
+#[prost(skip_debug)]
 #[serde(default)]
 pub(crate) struct SecretProjection {
     #[serde(flatten)]
@@ -169,7 +266,8 @@ pub(crate) struct SecretProjection {
     pub optional: bool,
 }
 
-#[derive(Clone, PartialEq, Message, Deserialize)]
+#[derive(Clone, Message, Deserialize)]
+#[prost(skip_debug)]
 #[serde(default)]
 pub(crate) struct ConfigMapProjection {
     #[serde(flatten)]
@@ -181,212 +279,4 @@ pub(crate) struct ConfigMapProjection {
     #[serde(deserialize_with = "null")]
     #[prost(bool, tag = "4")]
     pub optional: bool,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct CSIVolumeSource {
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "1")]
-    pub driver: String,
-    #[serde(rename = "nodePublishSecretRef")]
-    #[prost(message, optional, tag = "5")]
-    pub node_publish_secret_ref: Option<LocalObjectReference>,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct EphemeralVolumeSource {
-    #[serde(rename = "volumeClaimTemplate")]
-    #[prost(message, optional, tag = "1")]
-    pub volume_claim_template: Option<PersistentVolumeClaimTemplate>,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct PersistentVolumeClaimTemplate {
-    #[prost(message, optional, tag = "2")]
-    pub spec: Option<PersistentVolumeClaimSpec>,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct Affinity {
-    #[serde(rename = "nodeAffinity")]
-    #[prost(message, optional, tag = "1")]
-    pub node_affinity: Option<NodeAffinity>,
-    #[serde(rename = "podAffinity")]
-    #[prost(message, optional, tag = "2")]
-    pub pod_affinity: Option<PodAffinity>,
-    #[serde(rename = "podAntiAffinity")]
-    #[prost(message, optional, tag = "3")]
-    pub pod_anti_affinity: Option<PodAntiAffinity>,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct NodeAffinity {
-    #[serde(rename = "requiredDuringSchedulingIgnoredDuringExecution")]
-    #[prost(message, optional, tag = "1")]
-    pub required_during_scheduling_ignored_during_execution: Option<NodeSelector>,
-    #[serde(
-        rename = "preferredDuringSchedulingIgnoredDuringExecution",
-        deserialize_with = "null"
-    )]
-    #[prost(message, repeated, tag = "2")]
-    pub preferred_during_scheduling_ignored_during_execution: Vec<PreferredSchedulingTerm>,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct NodeSelector {
-    #[serde(rename = "nodeSelectorTerms", deserialize_with = "null")]
-    #[prost(message, repeated, tag = "1")]
-    pub node_selector_terms: Vec<NodeSelectorTerm>,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct NodeSelectorTerm {
-    #[serde(rename = "matchExpressions", deserialize_with = "null")]
-    #[prost(message, repeated, tag = "1")]
-    pub match_expressions: Vec<NodeSelectorRequirement>,
-    #[serde(rename = "matchFields", deserialize_with = "null")]
-    #[prost(message, repeated, tag = "2")]
-    pub match_fields: Vec<NodeSelectorRequirement>,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct NodeSelectorRequirement {
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "1")]
-    pub key: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "2")]
-    pub operator: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, repeated, tag = "3")]
-    pub values: Vec<String>,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct PreferredSchedulingTerm {
-    #[serde(deserialize_with = "null")]
-    #[prost(int32, tag = "1")]
-    pub weight: i32,
-    #[prost(message, optional, tag = "2")]
-    pub preference: Option<NodeSelectorTerm>,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct PodAffinity {
-    #[serde(
-        rename = "requiredDuringSchedulingIgnoredDuringExecution",
-        deserialize_with = "null"
-    )]
-    #[prost(message, repeated, tag = "1")]
-    pub required_during_scheduling_ignored_during_execution: Vec<PodAffinityTerm>,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct PodAntiAffinity {
-    #[serde(
-        rename = "requiredDuringSchedulingIgnoredDuringExecution",
-        deserialize_with = "null"
-    )]
-    #[prost(message, repeated, tag = "1")]
-    pub required_during_scheduling_ignored_during_execution: Vec<PodAffinityTerm>,
-    #[serde(
-        rename = "preferredDuringSchedulingIgnoredDuringExecution",
-        deserialize_with = "null"
-    )]
-    #[prost(message, repeated, tag = "2")]
-    pub preferred_during_scheduling_ignored_during_execution: Vec<WeightedPodAffinityTerm>,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct PodAffinityTerm {
-    #[serde(rename = "labelSelector")]
-    #[prost(message, optional, tag = "1")]
-    pub label_selector: Option<LabelSelector>,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, repeated, tag = "2")]
-    pub namespaces: Vec<String>,
-    #[serde(rename = "topologyKey", deserialize_with = "null")]
-    #[prost(string, tag = "3")]
-    pub topology_key: String,
-    #[serde(rename = "namespaceSelector")]
-    #[prost(message, optional, tag = "4")]
-    pub namespace_selector: Option<LabelSelector>,
-    #[serde(rename = "matchLabelKeys", deserialize_with = "null")]
-    #[prost(string, repeated, tag = "5")]
-    pub match_label_keys: Vec<String>,
-    #[serde(rename = "mismatchLabelKeys", deserialize_with = "null")]
-    #[prost(string, repeated, tag = "6")]
-    pub mismatch_label_keys: Vec<String>,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct WeightedPodAffinityTerm {
-    #[serde(deserialize_with = "null")]
-    #[prost(int32, tag = "1")]
-    pub weight: i32,
-    #[serde(rename = "podAffinityTerm")]
-    #[prost(message, optional, tag = "2")]
-    pub pod_affinity_term: Option<PodAffinityTerm>,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct Toleration {
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "1")]
-    pub key: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "2")]
-    pub operator: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "3")]
-    pub value: String,
-    #[serde(deserialize_with = "null")]
-    #[prost(string, tag = "4")]
-    pub effect: String,
-    #[serde(rename = "tolerationSeconds")]
-    #[prost(int64, optional, tag = "5")]
-    pub toleration_seconds: Option<i64>,
-}
-
-#[derive(Clone, PartialEq, Message, Deserialize)]
-#[serde(default)]
-pub(crate) struct TopologySpreadConstraint {
-    #[serde(rename = "maxSkew", deserialize_with = "null")]
-    #[prost(int32, tag = "1")]
-    pub max_skew: i32,
-    #[serde(rename = "topologyKey", deserialize_with = "null")]
-    #[prost(string, tag = "2")]
-    pub topology_key: String,
-    #[serde(rename = "whenUnsatisfiable", deserialize_with = "null")]
-    #[prost(string, tag = "3")]
-    pub when_unsatisfiable: String,
-    #[serde(rename = "labelSelector")]
-    #[prost(message, optional, tag = "4")]
-    pub label_selector: Option<LabelSelector>,
-    #[serde(rename = "minDomains")]
-    #[prost(int32, optional, tag = "5")]
-    pub min_domains: Option<i32>,
-    #[serde(rename = "nodeAffinityPolicy", deserialize_with = "null")]
-    #[prost(string, tag = "6")]
-    pub node_affinity_policy: String,
-    #[serde(rename = "nodeTaintsPolicy", deserialize_with = "null")]
-    #[prost(string, tag = "7")]
-    pub node_taints_policy: String,
-    #[serde(rename = "matchLabelKeys", deserialize_with = "null")]
-    #[prost(string, repeated, tag = "8")]
-    pub match_label_keys: Vec<String>,
 }
