@@ -298,7 +298,7 @@ pub(crate) fn capitalized(text: &str) -> String {
 /// Compiles one of the program's own patterns. An invalid one fails every test that uses it.
 pub(crate) fn pattern(text: &str) -> Option<regex::Regex> {
     let compiled = regex::Regex::new(text);
-    debug_assert!(compiled.is_ok(), "{compiled:?}");
+    assert!(compiled.is_ok(), "{compiled:?}");
     compiled.ok()
 }
 

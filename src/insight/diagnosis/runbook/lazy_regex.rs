@@ -64,7 +64,7 @@ impl LazyRegex {
 
     /// Wraps one of the program's own patterns. An invalid one fails every test that uses it.
     pub(crate) fn built_in(text: String) -> Self {
-        debug_assert!(regex_syntax::parse(&text).is_ok(), "invalid: {text}");
+        assert!(regex_syntax::parse(&text).is_ok(), "invalid: {text}");
         Self::new(text)
     }
 

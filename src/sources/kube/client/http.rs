@@ -292,7 +292,7 @@ impl Getter {
         path: &str,
         review: &serde_json::Value,
     ) -> Result<serde_json::Value, ReadError> {
-        debug_assert!(path.contains("selfsubject"));
+        assert!(path.contains("selfsubject"));
         let request = Request::builder()
             .method(Method::POST)
             .uri(path)
