@@ -2,7 +2,7 @@
 //!
 //! A lab with ten thousand pods is served on loopback. The in-process benchmarks run first, then
 //! the program itself runs in a pseudo-terminal. `cargo bench -- inside`, `failing`, `outside`,
-//! `keys` or `many` runs one part. `cargo bench -- real` measures against the cluster in `KUBECONFIG`, which must be
+//! `outages`, `keys` or `many` runs one part. `cargo bench -- real` measures against the cluster in `KUBECONFIG`, which must be
 //! on loopback. Nothing here passes or fails, because hardware differs. The table shows each result
 //! next to its budget.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
@@ -10,6 +10,7 @@
 mod cluster;
 mod failing;
 mod inside;
+mod outages;
 mod outside;
 mod results;
 
@@ -40,6 +41,9 @@ fn main() {
     }
     if wants("outside") {
         outside::measure(&mut table);
+    }
+    if wants("outages") {
+        outages::measure(&mut table);
     }
     if wants("keys") {
         outside::keys(&mut table);

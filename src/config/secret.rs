@@ -240,19 +240,19 @@ mod tests {
     async fn command_output_is_the_secret_and_errors_name_the_command() {
         let argv = |line: &str| line.split(' ').map(String::from).collect::<Vec<_>>();
         assert_eq!(
-            SecretRef::Command(argv("echo abc"))
+            SecretRef::Command(argv("/bin/echo abc"))
                 .resolve()
                 .await
                 .unwrap()
                 .expose_secret(),
             "abc"
         );
-        let error = SecretRef::Command(argv("false"))
+        let error = SecretRef::Command(argv("/bin/sh -c false"))
             .resolve()
             .await
             .unwrap_err()
             .to_string();
-        assert!(error.contains("`false`"), "{error}");
+        assert!(error.contains("`/bin/sh"), "{error}");
         assert!(
             SecretRef::Env("REDBUTTON_TEST_UNSET".into())
                 .resolve()

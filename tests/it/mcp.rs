@@ -12,7 +12,7 @@ use tokio::runtime::Runtime;
 
 use crate::{
     fix::repository::is_installed,
-    support::{mcp::Client, world::World},
+    support::{mcp::Client, system::search_path, world::World},
 };
 
 const TIMEOUT: Duration = Duration::from_secs(90);
@@ -91,7 +91,7 @@ fn on_dump(options: &[&str]) -> (Client, TempDir) {
 #[test]
 fn every_tool_answers_about_the_lab() {
     let home = tempfile::tempdir().unwrap();
-    let path = std::env::var_os("PATH").unwrap_or_default();
+    let path = search_path();
     let env = [("HOME", home.path().as_os_str()), ("PATH", &*path)];
     let client = &mut Client::with_env(&["--demo", "--fault=all"], &env);
     let tools = client.tools();

@@ -3,12 +3,13 @@
 use std::{
     env,
     fs::{self, Permissions},
-    iter,
     os::unix::fs::PermissionsExt,
     process::{Command, Output, Stdio},
 };
 
 use tempfile::TempDir;
+
+use crate::support::{skip::skip, system::search_path_from};
 
 const PACK: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/scripts/pack");
 
@@ -17,12 +18,11 @@ struct Home(TempDir);
 
 impl Home {
     fn output(&self, words: &[&str]) -> Output {
-        let (home, path) = (self.0.path(), env::var_os("PATH").unwrap());
-        let path = iter::once(home.join("my prefix/bin")).chain(env::split_paths(&path));
+        let home = self.0.path();
         Command::new(words[0])
             .args(&words[1..])
             .env_clear()
-            .env("PATH", env::join_paths(path).unwrap())
+            .env("PATH", search_path_from(&home.join("my prefix/bin")))
             .env("HOME", home)
             // the binary of a test is large
             .env("GZIP_LEVEL", "1")
@@ -123,6 +123,7 @@ fn the_archive_installs_the_program_and_the_plugins_of_kubectl_and_oc() {
         check_plugin(&home, "kubectl", &["kubectl", "redbutton"], &complete);
     } else {
         assert!(env::var_os("REDBUTTON_REQUIRE_SERVERS").is_none());
+        skip("kubectl is not installed, so its plugin is run directly");
         let complete = ["kubectl_complete-redbutton"];
         check_plugin(&home, "kubectl", &["kubectl-redbutton"], &complete);
     }

@@ -9,6 +9,8 @@ use std::{
 use serde_json::json;
 use tempfile::TempDir;
 
+use crate::support::system::search_path;
+
 const CONFIG: &str = ".config/redbutton/config.toml";
 
 /// A home directory with a dump, in which the PVC `data` is bound in `a` and lost in `b`.
@@ -237,7 +239,7 @@ fn a_journal_write_that_fails_halfway_leaves_no_torn_line() {
         let mut command = Command::new("/bin/sh");
         command.args(["-c", &limited, env!("CARGO_BIN_EXE_redbutton"), name]);
         command.env_clear().env("HOME", home.0.path());
-        command.env("PATH", std::env::var_os("PATH").unwrap());
+        command.env("PATH", search_path());
         command.current_dir(home.0.path()).output().unwrap()
     };
     let journal = home.0.path().join(".local/state/redbutton/journal.jsonl");

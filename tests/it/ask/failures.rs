@@ -2,7 +2,7 @@
 
 use std::{
     io::{BufRead, BufReader, Read},
-    process::{Command, Stdio},
+    process::Stdio,
 };
 
 use rustix::process::{Pid, Signal, kill_process};
@@ -12,6 +12,7 @@ use super::{Home, good_answer, scripted};
 use crate::support::{
     mock_server::Response,
     model::{ScriptedModel, says},
+    system::create_fifo,
 };
 
 #[track_caller]
@@ -157,18 +158,12 @@ fn each_failure_of_a_command_is_explained() {
 
 #[test]
 fn an_interrupt_ends_the_command_and_its_children() {
-    let script = "(echo started; exec sleep 60) > pipe & wait";
+    let script = "(echo started; sleep 180 && echo survived) > pipe & wait";
     let home = Home::with_config(&format!(
         "[assistant]\ncommand = ['sh', '-c', '{script}']\n"
     ));
     let pipe = home.0.path().join("pipe");
-    assert!(
-        Command::new("mkfifo")
-            .arg(&pipe)
-            .status()
-            .unwrap()
-            .success()
-    );
+    create_fifo(&pipe);
     let mut command = home.command(&["--ask", "--yes", "-o", "json"]);
     let child = command
         .stdout(Stdio::piped())
@@ -177,12 +172,12 @@ fn an_interrupt_ends_the_command_and_its_children() {
         .unwrap();
     let mut pipe = BufReader::new(std::fs::File::open(pipe).unwrap());
     pipe.read_line(&mut String::new()).unwrap();
-    let started = std::time::Instant::now();
     kill_process(Pid::from_child(&child), Signal::INT).unwrap();
     let output = child.wait_with_output().unwrap();
     // The pipe ends when its last writer does.
-    pipe.read_to_end(&mut Vec::new()).unwrap();
-    assert!(started.elapsed().as_secs() < 50);
+    let mut rest = String::new();
+    pipe.read_to_string(&mut rest).unwrap();
+    assert_eq!(rest, "");
     assert_eq!(output.status.code(), Some(2));
     let output: Value = serde_json::from_slice(&output.stdout).unwrap();
     assert_eq!(output["suggestion_error"], "cancelled");

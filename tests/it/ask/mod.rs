@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 
 use crate::{
     fix::repository::Run,
-    support::{mock_server::Response, model::ScriptedModel},
+    support::{mock_server::Response, model::ScriptedModel, system::search_path},
 };
 
 const POD: &str = "pod/shop/web";
@@ -80,7 +80,7 @@ impl Home {
     fn command(&self, arguments: &[&str]) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_redbutton"));
         command.current_dir(self.0.path()).env_clear();
-        command.envs(std::env::var_os("PATH").map(|path| ("PATH", path)));
+        command.env("PATH", search_path());
         command.env("HOME", self.0.path()).env("KEY", "madeup-key");
         command.args(["--config", "config.toml", "--dump", "dump", "diagnose", POD]);
         command.args(arguments);

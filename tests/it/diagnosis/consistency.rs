@@ -61,7 +61,7 @@ fn every_object_of_an_incident_is_diagnosed_with_its_cause() {
         assert_consistent(&DiagnosisInput {
             inventory: &read.inventory,
             logs: &read.logs,
-            runbooks: &runbooks,
+            runbooks,
             profile: &profile,
             now: newest.filter(|_| name != "dump").unwrap_or_else(lab::now),
         });

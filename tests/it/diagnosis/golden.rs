@@ -129,7 +129,7 @@ fn the_expected_cause_ranks_first_and_healthy_objects_are_not_faults() {
     let (mut calibration, mut failures) = (Calibration::default(), Vec::new());
     for case in cases() {
         let name = case["name"].as_str().unwrap();
-        let Some(found) = handle(&case, &runbooks, Visibility::All) else {
+        let Some(found) = handle(&case, runbooks, Visibility::All) else {
             failures.push(format!("{name}: no diagnosis"));
             continue;
         };
@@ -206,7 +206,7 @@ fn missing_data_never_gives_a_wrong_cause_with_high_confidence() {
     ] {
         let (mut calibration, mut diagnosed) = (Calibration::default(), 0);
         for case in cases() {
-            let Some(found) = handle(&case, &runbooks, visibility) else {
+            let Some(found) = handle(&case, runbooks, visibility) else {
                 continue;
             };
             let Some(first) = found.first().filter(|_| found.fault) else {
@@ -252,7 +252,7 @@ fn a_recovered_service_is_no_longer_blamed() {
             "spec": {"nodeName": "n1", "containers": [{"name": "redis", "image": "redis:8"}]},
             "status": {"phase": "Running", "conditions": [{"type": "Ready", "status": "True", "lastTransitionTime": ready}]},
         }));
-        let found = handle(&case, &runbooks, Visibility::All).unwrap();
+        let found = handle(&case, runbooks, Visibility::All).unwrap();
         let title = &found.first().unwrap().title;
         assert_eq!(
             title.contains("redis has recovered"),

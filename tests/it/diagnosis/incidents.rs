@@ -19,7 +19,7 @@ use redbutton::{
 
 struct Lab {
     dump: Dump,
-    runbooks: Runbooks,
+    runbooks: &'static Runbooks,
     profile: Profile,
 }
 
@@ -36,7 +36,7 @@ impl Lab {
         DiagnosisInput {
             inventory: &self.dump.inventory,
             logs: &self.dump.logs,
-            runbooks: &self.runbooks,
+            runbooks: self.runbooks,
             profile: &self.profile,
             now: now(),
         }

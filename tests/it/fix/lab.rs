@@ -12,7 +12,7 @@ use std::{
 use serde_json::Value;
 
 use super::repository::{Run, is_installed};
-use crate::support::pty::TIMEOUT;
+use crate::support::{pty::TIMEOUT, system::search_path};
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_redbutton");
 const WORKER: &str = "apps/nautobot/base/nautobot-worker-deployment.yaml";
@@ -71,7 +71,7 @@ impl Lab {
                 .args(args)
                 .current_dir(self.checkout())
                 .env_clear()
-                .envs(std::env::var_os("PATH").map(|path| ("PATH", path)))
+                .env("PATH", search_path())
                 .env("HOME", home)
                 .env("KUBECONFIG", home.join("kubeconfig"))
                 .env("REDBUTTON_CONFIG", home.join("config.toml")),
@@ -166,7 +166,7 @@ fn the_demo_has_a_repository_if_git_is_installed_and_leaves_nothing_behind() {
     assert_eq!(run.stderr, "");
     if is_installed("git") {
         let mut fix = demo(&["fix", "deploy/nautobot/nautobot-worker"]);
-        let run = Run::of(fix.env("PATH", std::env::var_os("PATH").unwrap()));
+        let run = Run::of(fix.env("PATH", search_path()));
         assert!(run.stdout.contains(&format!("+++ b/{WORKER}")), "{run:?}");
     }
     assert_eq!(fs::read_dir(temporary.path()).unwrap().count(), 0);
@@ -230,7 +230,7 @@ fn the_demo_writes_nothing_to_the_home_or_the_working_directory() {
     ] {
         let mut command = Command::new(PROGRAM);
         command.arg("--demo").args(line.split(' ')).env_clear();
-        command.envs(std::env::var_os("PATH").map(|path| ("PATH", path)));
+        command.env("PATH", search_path());
         let run = Run::of(command.env("HOME", home.path()).current_dir(&checkout));
         assert_eq!(run.code, code, "{line}: {run:?}");
         assert_eq!(fs::read_dir(home.path()).unwrap().count(), 1, "{line}");

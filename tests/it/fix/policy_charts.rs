@@ -12,6 +12,7 @@ use super::{
 use crate::support::{
     charts::{ChartRepository, METADATA},
     skip::skip,
+    system::search_path,
 };
 
 const DEFAULTS: &str = "tag: latest\n";
@@ -201,11 +202,9 @@ fn a_file_is_not_read_again_for_each_finding() {
         fs::write(repo.join("all.yaml"), operator(deployments)).unwrap();
         // A shell's counters include the children that it has waited for.
         let script = r#""$0" policy --dump repo -o json; cat /proc/$$/io >&2; :"#;
-        let mut shell = Command::new("sh");
+        let mut shell = Command::new("/bin/sh");
         shell.args(["-c", script, env!("CARGO_BIN_EXE_redbutton")]);
-        shell
-            .env_clear()
-            .envs(std::env::var_os("PATH").map(|path| ("PATH", path)));
+        shell.env_clear().env("PATH", search_path());
         let run = Run::of(shell.current_dir(home.path()).env("HOME", home.path()));
         let report: Value = serde_json::from_str(&run.stdout).unwrap();
         let found = places(&report, "image-latest-tag");

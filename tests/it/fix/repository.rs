@@ -8,7 +8,7 @@ use std::{
 
 use serde_json::{Value, json};
 
-use crate::support::skip::skip;
+use crate::support::{skip::skip, system::search_path};
 
 /// The `repoURL` of the Applications. The checkout rewrites it to the bare remote.
 pub const URL: &str = "https://git.example.com/lab/gitops.git";
@@ -162,7 +162,7 @@ impl Repository {
         let mut command = Command::new(program.as_ref());
         command
             .env_clear()
-            .envs(std::env::var_os("PATH").map(|path| ("PATH", path)))
+            .env("PATH", search_path())
             .env("HOME", self.folder.path())
             .env("GIT_CONFIG_NOSYSTEM", "1");
         command

@@ -5,6 +5,7 @@ use std::{fs, process::Command};
 use serde_json::{Value, json};
 
 use super::repository::{Run, is_installed};
+use crate::support::system::search_path;
 
 const WEB: &str = "# The shop.
 apiVersion: v1
@@ -54,7 +55,7 @@ impl Checkout {
                 .args(["--dump", "repo"])
                 .current_dir(self.0.path())
                 .env_clear()
-                .envs(std::env::var_os("PATH").map(|path| ("PATH", path)))
+                .env("PATH", search_path())
                 .env("HOME", self.0.path()),
         )
     }

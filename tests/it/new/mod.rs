@@ -19,7 +19,7 @@ use std::{
 use serde_json::Value;
 use tempfile::TempDir;
 
-use crate::support::pty::flat;
+use crate::support::{pty::flat, system::search_path};
 
 /// The options of an application in the repository that [`application`] and [`set`] name.
 const WIKI: &str = "--image registry.example/wiki:3 --repo-url https://git.example/home.git";
@@ -61,7 +61,7 @@ impl Home {
             .args(shlex::split(line).unwrap())
             .env_clear()
             .env("HOME", self.0.path())
-            .env("PATH", std::env::var_os("PATH").unwrap_or_default())
+            .env("PATH", search_path())
             .current_dir(self.checkout())
             .stdin(Stdio::null())
             .output()

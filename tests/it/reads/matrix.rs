@@ -306,6 +306,7 @@ fn jobs(fault: Fault) -> Vec<Job> {
 }
 
 #[test]
+#[ignore = "starts 30 programs at once; `.ci/run matrix` runs it"]
 fn no_answer_takes_what_was_not_read_for_absent_or_healthy() {
     let rows = COMMANDS.map(|row| row.0.to_owned());
     assert_eq!(

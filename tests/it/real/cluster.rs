@@ -2,9 +2,11 @@
 //! request kube-controller-manager and kube-scheduler.
 
 use std::{
+    collections::BTreeSet,
     net::TcpListener,
     path::{Path, PathBuf},
     process::{Child, Command, Stdio},
+    sync::Mutex,
     time::{Duration, Instant},
 };
 
@@ -88,9 +90,16 @@ pub fn unavailable(reason: &str) {
     skip(reason);
 }
 
+/// Returns a port that no other test gets. The system may offer one again until its server has started.
 pub fn free_port() -> u16 {
-    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
-    listener.local_addr().unwrap().port()
+    static TAKEN: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
+    loop {
+        let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+        let port = listener.local_addr().unwrap().port();
+        if TAKEN.lock().unwrap().insert(port) {
+            return port;
+        }
+    }
 }
 
 fn spawn(assets: &Path, program: &str, arguments: &[String], folder: &Path) -> Server {

@@ -65,11 +65,11 @@ fn incidents(json: &str) -> BTreeMap<String, String> {
         .collect()
 }
 
-/// Returns every diagnosis with its causes, checks and quotes. Numbers are masked, because usage
-/// and ages change between two runs.
+/// Returns every diagnosis with its causes, checks and quotes. Numbers are masked with their units,
+/// because usage and ages change between two runs.
 fn diagnoses_without_numbers(json: &str) -> Vec<String> {
     let report: serde_json::Value = serde_json::from_str(json).unwrap();
-    let number = regex::Regex::new(r"[0-9][0-9.]*").unwrap();
+    let number = regex::Regex::new(r"[0-9][0-9.]*( ?(s|m|min|h|d|days?|[KMGT]iB?)\b)?").unwrap();
     let found = report["diagnoses"].as_array().unwrap().iter();
     let mut all: Vec<String> = found
         .map(|diagnosis| number.replace_all(&diagnosis.to_string(), "N").into())

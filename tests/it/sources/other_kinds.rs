@@ -1,7 +1,7 @@
 //! Kinds known only through discovery are watched, captured and accepted as subjects. Also tests
 //! that `managedFields` identifies the other writer in a self-heal conflict.
 
-use std::{path::Path, process::Output, time::Duration};
+use std::{path::Path, process::Output};
 
 use redbutton::{
     inventory::Inventory,
@@ -9,6 +9,8 @@ use redbutton::{
     sources::kube::{KubeSettings, follow},
 };
 use serde_json::{Value, json};
+
+use crate::support::console::TIMEOUT;
 
 fn subscription(state: &str) -> Value {
     json!({
@@ -66,9 +68,7 @@ async fn discovered_kind_is_watched() {
                 inventory.apply(rx.recv().await.unwrap());
             }
         };
-        tokio::time::timeout(Duration::from_secs(20), wait)
-            .await
-            .expect(state);
+        tokio::time::timeout(TIMEOUT, wait).await.expect(state);
         assert!(
             !found(&inventory)
                 .unwrap()

@@ -22,5 +22,8 @@ pub mod requests;
 pub mod runbooks;
 pub mod screen;
 pub mod secret_sources;
+pub mod shared_lab;
 pub mod skip;
+pub mod system;
+pub mod wait;
 pub mod world;

@@ -19,6 +19,8 @@ use rustix::{
     fs::{Mode, OFlags},
 };
 
+use super::system::search_path_from;
+
 pub const TIMEOUT: Duration = Duration::from_secs(180);
 pub const DOWN: &str = "\u{1b}[B";
 pub const DELETE: &str = "\u{4}";
@@ -65,8 +67,7 @@ pub fn program(arguments: &[&str], state: &Path, kubeconfig: Option<&Path>) -> C
     command.env("XDG_CONFIG_HOME", state);
     command.env("HOME", state);
     // Tests can put their own tools in `bin`.
-    let path = std::env::var("PATH").unwrap_or_default();
-    command.env("PATH", format!("{}:{path}", state.join("bin").display()));
+    command.env("PATH", search_path_from(&state.join("bin")));
     match kubeconfig {
         Some(file) => command.env("KUBECONFIG", file),
         None => command.env_remove("KUBECONFIG"),

@@ -53,7 +53,7 @@ pub fn scan_of(read: &Dump) -> Scan {
     survey(&DiagnosisInput {
         inventory: &read.inventory,
         logs: &read.logs,
-        runbooks: &runbooks(),
+        runbooks: runbooks(),
         profile: &profile("seed-lab").unwrap(),
         now: now(),
     })

@@ -1,5 +1,7 @@
 //! A running lab that tests read and change through its API, independently of the program.
 
+use std::sync::Arc;
+
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use redbutton::lab::{Options, Running, start};
 use serde_json::Value;
@@ -7,12 +9,16 @@ use serde_json::Value;
 pub struct World {
     pub folder: tempfile::TempDir,
     pub client: kube::Client,
-    pub lab: Running,
+    pub lab: Arc<Running>,
 }
 
 impl World {
     pub async fn open() -> Self {
-        let lab = start(&Options::default()).await.unwrap();
+        Self::on(start(&Options::default()).await.unwrap().into()).await
+    }
+
+    /// Connects to a lab, with files of its own.
+    pub async fn on(lab: Arc<Running>) -> Self {
         let folder = tempfile::tempdir().unwrap();
         lab.write_files(folder.path()).unwrap();
         let file = Kubeconfig::read_from(folder.path().join("kubeconfig")).unwrap();

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use crate::{
     support::pty::{TIMEOUT, flat},
+    support::wait::POLL,
     terminal::session::Session,
 };
 
@@ -50,6 +51,7 @@ fn assert_journalled(mut session: Session, count: usize) {
             Instant::now() < deadline,
             "expected at least {count} intents, each with an outcome: {journal}"
         );
+        std::thread::sleep(POLL);
     }
     session.screen.send("q");
     let (code, output) = session.verify_journal();

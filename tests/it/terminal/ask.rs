@@ -1,16 +1,15 @@
 //! "Ask" and "learn" in the console, with a script as the model.
 
-use std::{
-    fs,
-    path::PathBuf,
-    process::Command,
-    time::{Duration, Instant},
-};
+use std::{fs, path::PathBuf};
 
 use serde_json::{Value, json};
 
 use super::Session;
-use crate::support::pty::{BREAK, ESC, Screen, TIMEOUT, flat};
+use crate::support::{
+    pty::{BREAK, ESC, Screen, flat},
+    system::is_running,
+    wait::until,
+};
 
 const CONFIG: &str = "[assistant]\ncommand = ['model']";
 /// Records the question, and answers once the file `answer` exists.
@@ -60,18 +59,6 @@ fn suggestion(object: &str, quotes: &[&str]) -> String {
     .to_string()
 }
 
-/// Polls a condition that does not show on the screen.
-fn until(description: &str, condition: impl Fn() -> bool) {
-    let deadline = Instant::now() + TIMEOUT;
-    while !condition() {
-        assert!(
-            Instant::now() < deadline,
-            "gave up waiting for {description}"
-        );
-        std::thread::sleep(Duration::from_millis(20));
-    }
-}
-
 fn diagnose(screen: &mut Screen) {
     screen.row("deploy", "bitwarden-cli");
     screen.send("d");
@@ -96,7 +83,7 @@ fn resolve(session: &mut Session) {
 
 #[test]
 fn without_an_assistant_the_key_shows_how_to_configure_one() {
-    let mut session = Session::open("");
+    let mut session = Session::reading("", &[]);
     let screen = &mut session.screen;
     screen.send("A");
     screen.wait("No assistant is configured");
@@ -134,15 +121,7 @@ fn nothing_is_sent_without_consent_and_a_question_can_be_cancelled() {
     let pid = fs::read_to_string(pid).unwrap();
     session.screen.send("c");
     session.screen.wait("cancelled: the diagnosis is as it was");
-    until("the end of the model", || {
-        let state = Command::new("ps")
-            .args(["-o", "stat=", "-p", pid.trim()])
-            .output();
-        matches!(
-            state.unwrap().stdout.trim_ascii().first(),
-            None | Some(b'Z')
-        )
-    });
+    until("the end of the model", || !is_running(&pid));
 
     // The consent is kept.
     answer(&session, "I would rather not");

@@ -5,6 +5,7 @@ use std::process::Command;
 use crate::{
     fix::repository::{Run, is_installed},
     support::pty::{Screen, binary},
+    support::system::search_path,
 };
 
 /// A word from the title of each incident, and its cause.
@@ -20,7 +21,7 @@ fn run(arguments: &[&str]) -> Run {
     let home = tempfile::tempdir().unwrap();
     let mut command = Command::new(binary());
     command.args(arguments).env_clear().env("HOME", home.path());
-    Run::of(command.envs(std::env::var_os("PATH").map(|path| ("PATH", path))))
+    Run::of(command.env("PATH", search_path()))
 }
 
 #[test]

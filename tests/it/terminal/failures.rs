@@ -74,9 +74,9 @@ fn hanging_backend_leaves_the_outcome_unknown() {
     let mut session = Session::impatient();
     session.screen.break_glass("it hangs");
     open_restart_dialog(&mut session);
-    session.outage("POST", "/hang?seconds=40");
+    session.outage("POST", "/hang?seconds=600");
     session.screen.proceed();
-    session.screen.wait_tray("no response within 20 s");
+    session.screen.wait_tray("no response within 10 s");
     session.screen.send("q");
     assert_eq!(session.verify_journal().0, 0);
 }
@@ -200,6 +200,7 @@ fn closed_glass_asks_for_a_reason_and_open_glass_can_be_extended_or_closed() {
 }
 
 #[test]
+#[ignore = "the glass stays open for at least a minute; `.ci/run matrix` runs it"]
 fn glass_expiring_during_the_dialog_blocks_the_change() {
     let mut session = Session::open("minutes = 1");
     session.screen.break_glass("not for long");

@@ -1,9 +1,15 @@
 //! Port-forwards in the background, with stand-ins for the tools.
 
-use std::{net::TcpListener, process::Command, time::Instant};
+use std::net::TcpListener;
+
+use rustix::process::Signal;
 
 use super::session::Session;
-use crate::support::pty::{Screen, TIMEOUT, flat, program};
+use crate::support::{
+    pty::{Screen, flat, program},
+    system::{create_fifo, is_running, send_signal},
+    wait::until,
+};
 
 /// Records its process ID, arguments and context, announces its last argument's local port, and
 /// keeps running. It ignores SIGTERM and SIGHUP.
@@ -20,29 +26,13 @@ fn file(session: &Session, name: &str) -> String {
     text.unwrap().trim().into()
 }
 
-fn is_running(pid: &str) -> bool {
-    let state = Command::new("ps").args(["-o", "stat=", "-p", pid]).output();
-    let state = String::from_utf8(state.unwrap().stdout).unwrap();
-    !state.trim().is_empty() && !state.trim().starts_with('Z')
-}
-
 fn wait_until_gone(pid: &str) {
-    let deadline = Instant::now() + TIMEOUT;
-    while is_running(pid) {
-        assert!(Instant::now() < deadline, "the tool is still running");
-    }
-}
-
-fn signal(name: &str, target: &str) {
-    let status = Command::new("kill")
-        .args(["-s", name, "--", target])
-        .status();
-    assert!(status.unwrap().success());
+    until("the end of the tool", || !is_running(pid));
 }
 
 #[test]
 fn a_forward_is_listed_outlives_a_context_switch_and_is_stopped() {
-    let mut session = Session::with("", &["--read-only"]);
+    let mut session = Session::reading("", &["--read-only"]);
     session.script("oc", LISTENS);
     let taken = TcpListener::bind("127.0.0.1:0").unwrap();
     let taken = taken.local_addr().unwrap().port();
@@ -81,15 +71,9 @@ fn a_forward_is_listed_outlives_a_context_switch_and_is_stopped() {
 
 #[test]
 fn a_forward_is_active_only_while_its_tool_says_so() {
-    let mut session = Session::open("");
+    let mut session = Session::reading("", &[]);
     let gate = session.state.path().join("gate");
-    assert!(
-        Command::new("mkfifo")
-            .arg(&gate)
-            .status()
-            .unwrap()
-            .success()
-    );
+    create_fifo(&gate);
     let fails =
         "read -r _ <\"$HOME/gate\"; echo 'error: pod is not running, token=hunter2' >&2; exit 1";
     session.script("kubectl", fails);
@@ -132,7 +116,7 @@ fn a_missing_tool_is_named() {
 
 #[test]
 fn forwards_end_with_the_program() {
-    let session = Session::open("");
+    let session = Session::reading("", &[]);
     session.script("oc", LISTENS);
     for ending in ["q", "\u{3}", "TERM", "HUP", "KILL"] {
         let mut screen = session.another();
@@ -141,9 +125,12 @@ fn forwards_end_with_the_program() {
         screen.wait("1 forward ");
         let pid = file(&session, "pid");
         assert!(is_running(&pid));
-        match ending.len() {
-            1 => screen.send(ending),
-            _ => signal(ending, &screen.child.process_id().unwrap().to_string()),
+        let console = screen.child.process_id().unwrap();
+        match ending {
+            "TERM" => send_signal(console, Signal::TERM),
+            "HUP" => send_signal(console, Signal::HUP),
+            "KILL" => send_signal(console, Signal::KILL),
+            key => screen.send(key),
         }
         screen.end();
         wait_until_gone(&pid);
@@ -153,7 +140,7 @@ fn forwards_end_with_the_program() {
 #[test]
 fn a_forward_survives_ctrl_c_in_a_program_that_has_the_terminal() {
     let config = "[[command]]\nname = 'a'\nkey = 'z'\nrun = ['stern', '{name}']\nterminal = true\n";
-    let mut session = Session::open(config);
+    let mut session = Session::reading(config, &[]);
     session.script("oc", LISTENS);
     session.script(
         "stern",

@@ -30,7 +30,7 @@ pub fn leave_shell(session: &mut Session) -> String {
 
 #[test]
 fn a_container_is_entered_through_its_host_and_a_vm_by_its_address() {
-    let mut session = Session::open("[ssh.guests]\ngitlab = 'git@gitlab.example'");
+    let mut session = Session::reading("[ssh.guests]\ngitlab = 'git@gitlab.example'", &[]);
     install_ssh(&session);
     session.screen.row("guests", "213 netbox");
     session.screen.send("!");

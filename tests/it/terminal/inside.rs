@@ -5,7 +5,10 @@ use std::io::Write;
 use serde_json::json;
 
 use super::Session;
-use crate::support::pty::{BREAK, flat};
+use crate::support::{
+    pty::{BREAK, flat},
+    system::search_path,
+};
 
 /// Records its arguments and its input, and reports a server on 127.0.0.1:8080.
 const ON_LOOPBACK: &str = r#"echo "$@" >"$HOME/arguments"
@@ -64,7 +67,7 @@ fn the_flag_sends_the_fixed_script_and_is_journalled() {
 
 #[test]
 fn a_failure_of_the_tool_is_not_a_clean_result() {
-    let session = Session::open("");
+    let session = Session::reading("", &[]);
     session.script(
         "oc",
         "echo 'Error from server (Forbidden): pods/exec' >&2; exit 1",
@@ -79,7 +82,7 @@ fn a_failure_of_the_tool_is_not_a_clean_result() {
 
 #[test]
 fn read_only_refuses_the_flag_and_the_key() {
-    let mut session = Session::with("", &["--read-only"]);
+    let mut session = Session::reading("", &["--read-only"]);
     session.script("oc", ON_LOOPBACK);
     let (code, output) = diagnose(&session, &["--read-only"]);
     assert_eq!(code, 2);
@@ -119,7 +122,8 @@ fn the_script_takes_its_arguments_as_text() {
     let folder = tempfile::tempdir().unwrap();
     let odd = folder.path().join("a b;$(touch made)*");
     std::fs::create_dir(&odd).unwrap();
-    let mut shell = Command::new("sh")
+    let mut shell = Command::new("/bin/sh")
+        .env("PATH", search_path())
         .args([
             "-s",
             "--",

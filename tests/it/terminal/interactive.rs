@@ -1,11 +1,15 @@
 //! Shells and other commands that get the terminal, with stand-ins for `oc` and `virtctl`.
 
-use std::{os::unix::fs::PermissionsExt, path::Path, process::Command, time::Instant};
+use std::{os::unix::fs::PermissionsExt, path::Path};
 
 use serde_json::Value;
 
 use super::{LEAVE_ALTERNATE_SCREEN, Session};
-use crate::support::pty::{BREAK, Screen, TIMEOUT, program};
+use crate::support::{
+    pty::{BREAK, Screen, program},
+    system::is_stopped,
+    wait::until,
+};
 
 /// Records its arguments and its context, and then runs each line that is typed. Its prompt counts
 /// the calls, because the output of earlier ones stays on the screen.
@@ -32,7 +36,7 @@ fn install_stand_ins(home: &Path) {
 
 /// Opens a console on a Deployment with one running container.
 fn on_homer(arguments: &[&str]) -> Session {
-    let mut session = Session::with("", arguments);
+    let mut session = Session::reading("", arguments);
     install_stand_ins(session.state.path());
     session.screen.row("deploy", "homer");
     session
@@ -179,12 +183,7 @@ fn ctrl_z_suspends_the_console_with_its_child_until_fg() {
     screen.wait("Stopped");
     // Until the child has stopped too, it may read what is meant for the shell.
     let pid = std::fs::read_to_string(state.path().join("pid")).unwrap();
-    let deadline = Instant::now() + TIMEOUT;
-    let mut ps = Command::new("ps");
-    ps.args(["-o", "stat=", "-p", pid.trim()]);
-    while !ps.output().unwrap().stdout.contains(&b'T') {
-        assert!(Instant::now() < deadline, "the child did not stop");
-    }
+    until("the child to stop", || is_stopped(&pid));
     screen.send("fg; exit\rexit 4\r");
     acknowledge(&mut screen, "exit status: 4");
     screen.send("q");

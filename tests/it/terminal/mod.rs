@@ -1,7 +1,7 @@
 //! The program in a pseudo-terminal: the demo opens, every action passes the gate, takes effect in
 //! the lab and is journalled, and the terminal is restored however the program exits.
 
-use crate::support::pty;
+use crate::support::{pty, system::send_signal, wait::until};
 mod actions;
 mod ask;
 mod auto_progress;
@@ -48,7 +48,7 @@ mod usage;
 mod user_commands;
 mod vm_operations;
 
-use std::{io::Read, time::Instant};
+use std::io::Read;
 
 use pty::{ESC, Screen};
 use session::Session;
@@ -157,7 +157,7 @@ fn typeahead_held_keys_and_pastes_do_not_confirm() {
 
 #[test]
 fn read_only_mode_refuses_actions_and_breaking_the_glass() {
-    let mut session = Session::with("", &["--read-only"]);
+    let mut session = Session::reading("", &["--read-only"]);
     let screen = &mut session.screen;
     screen.wait("read-only");
     screen.send(":deploy\r");
@@ -197,11 +197,7 @@ fn sigterm_restores_the_terminal() {
     let mut screen = Screen::open(&["--demo"], state.path());
     screen.wait("Incidents");
     let pid = screen.child.process_id().unwrap();
-    let killed = std::process::Command::new("kill")
-        .args(["-TERM", &pid.to_string()])
-        .status()
-        .unwrap();
-    assert!(killed.success());
+    send_signal(pid, rustix::process::Signal::TERM);
     let (_, raw) = screen.end();
     let (_, after) = raw
         .split_once(LEAVE_ALTERNATE_SCREEN)
@@ -254,12 +250,7 @@ fn closing_the_terminal_ends_the_program() {
     }
     // Like closing the window: nothing keeps the terminal open.
     drop((reader, pair.master));
-    let deadline = Instant::now() + pty::TIMEOUT;
-    while child.try_wait().unwrap().is_none() {
-        assert!(
-            Instant::now() < deadline,
-            "the program kept running without a terminal"
-        );
-        std::thread::yield_now();
-    }
+    until("the program to end without its terminal", || {
+        child.try_wait().unwrap().is_some()
+    });
 }

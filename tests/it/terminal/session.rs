@@ -7,6 +7,8 @@ use tokio::runtime::Runtime;
 
 use crate::{
     support::pty::{REFUSED, Screen, TIMEOUT, flat, is_answerable},
+    support::shared_lab,
+    support::wait::POLL,
     support::world::World,
 };
 
@@ -27,7 +29,7 @@ impl Session {
 
     /// Like `open`, for a test that waits for a request to time out.
     pub fn impatient() -> Self {
-        Self::with("", &["--request-timeout", "20"])
+        Self::with("", &["--request-timeout", "10"])
     }
 
     /// Like `open`, with command-line arguments, for example to select another of the lab's users.
@@ -40,6 +42,17 @@ impl Session {
         let runtime = Runtime::new().unwrap();
         let world = runtime.block_on(World::open());
         setup(&world);
+        Self::start(runtime, world, config, arguments)
+    }
+
+    /// Like `with`, on the shared lab. The test must not change that lab.
+    pub fn reading(config: &str, arguments: &[&str]) -> Self {
+        let runtime = Runtime::new().unwrap();
+        let world = runtime.block_on(World::on(shared_lab::with_faults()));
+        Self::start(runtime, world, config, arguments)
+    }
+
+    fn start(runtime: Runtime, world: World, config: &str, arguments: &[&str]) -> Self {
         let file = world.folder.path().join("config.toml");
         let base = std::fs::read_to_string(&file).unwrap();
         std::fs::write(
@@ -105,6 +118,7 @@ impl Session {
                 return;
             }
             assert!(Instant::now() < deadline, "{description}: {object:#?}");
+            std::thread::sleep(POLL);
         }
     }
 

@@ -70,7 +70,7 @@ fn all_rows_or_a_range_are_marked_in_both_kinds_of_table() {
 
 #[test]
 fn the_aliases_of_k9s_open_tables_and_a_crd_lists_its_objects() {
-    let mut session = Session::open("");
+    let mut session = Session::reading("", &[]);
     let screen = &mut session.screen;
     for (alias, title) in [
         ("dp", "╭ deployments ·"),
@@ -114,7 +114,7 @@ fn a_context_switch_keeps_the_tables_and_nothing_of_their_objects() {
 
 #[test]
 fn a_limited_user_selects_any_namespace_and_learns_which_are_forbidden() {
-    let mut session = Session::open("[kube]\nnamespaces = ['default']");
+    let mut session = Session::reading("[kube]\nnamespaces = ['default']", &[]);
     // without its projects and its namespace, there is no hint of what this user may read
     let file = session.world.folder.path().join("kubeconfig");
     let kubeconfig = std::fs::read_to_string(&file).unwrap();

@@ -82,7 +82,7 @@ fn a_destructive_command_meets_the_red_button() {
 
 #[test]
 fn read_only_mode_runs_only_commands_that_change_nothing() {
-    let mut session = Session::with(COMMANDS, &["--read-only"]);
+    let mut session = Session::reading(COMMANDS, &["--read-only"]);
     session.script("stern", PRINTS);
     session.script("oc", r#": >"$HOME/ran""#);
     let screen = &mut session.screen;

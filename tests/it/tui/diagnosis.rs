@@ -258,7 +258,7 @@ fn cordon_evidence_includes_the_field_name() {
     let input = DiagnosisInput {
         inventory: &cluster.inventory,
         logs: &cluster.logs,
-        runbooks: &runbooks::runbooks(),
+        runbooks: runbooks::runbooks(),
         profile: &Default::default(),
         now: now(),
     };

@@ -50,7 +50,7 @@ async fn an_ha_error_is_an_incident_and_must_be_cleared_before_a_start() {
     let scan = survey(&DiagnosisInput {
         inventory: &inventory,
         logs: &LogBook::new(),
-        runbooks: &runbooks(),
+        runbooks: runbooks(),
         profile: &Profile::default(),
         now: Time::now(),
     });

@@ -32,7 +32,8 @@ const TIMEOUT: Duration = Duration::from_secs(180);
 
 async fn lab() -> lab::Running {
     lab::start(&lab::Options {
-        faults: Some(Vec::new()),
+        // These tests do not use the Kubernetes cluster.
+        scale: Some("nodes=1,pods=0,apps=0".parse().unwrap()),
         ..lab::Options::default()
     })
     .await

@@ -1,19 +1,19 @@
 //! A healthy namespace, `shop`, in which `web` calls `api`, and ways to break it.
 
-use std::{path::Path, sync::LazyLock};
+use std::path::Path;
 
 use redbutton::{
     config::profile,
     domain::{ObjectRef, Time},
     insight::{
-        diagnosis::{Cause, Diagnosis, DiagnosisInput, Runbooks, diagnose},
+        diagnosis::{Cause, Diagnosis, DiagnosisInput, diagnose},
         incidents::{Scan, survey},
     },
     sources::dump,
 };
 use serde_json::{Value, json};
 
-static RUNBOOKS: LazyLock<Runbooks> = LazyLock::new(crate::support::runbooks::runbooks);
+use crate::support::runbooks::runbooks;
 
 fn now() -> Time {
     Cluster::NOW.parse().unwrap()
@@ -256,7 +256,7 @@ impl Cluster {
         work(&DiagnosisInput {
             inventory: &read.inventory,
             logs: &read.logs,
-            runbooks: &RUNBOOKS,
+            runbooks: runbooks(),
             profile: &profile("neutral").unwrap(),
             now: now(),
         })

@@ -45,7 +45,7 @@ impl KubeconfigFixture {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn client_certificate_is_presented() {
-    let fixture = KubeconfigFixture::start().await;
+    let fixture = KubeconfigFixture::shared();
     let (servers, clients) = (
         tls_proxy::Authority::new("servers"),
         tls_proxy::Authority::new("clients"),
@@ -75,7 +75,7 @@ async fn client_certificate_is_presented() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn expired_oidc_token_is_refreshed() {
-    let fixture = KubeconfigFixture::start().await;
+    let fixture = KubeconfigFixture::shared();
     let authority = tls_proxy::Authority::new("servers");
     let fresh = tls_proxy::token(3600);
     let port = fixture
@@ -142,7 +142,7 @@ async fn service_account_is_used_inside_a_pod() {
         crate::support::skip::skip("unshare cannot create a mount namespace here");
         return;
     }
-    let fixture = KubeconfigFixture::start().await;
+    let fixture = KubeconfigFixture::shared();
     let authority = tls_proxy::Authority::new("servers");
     let port = fixture
         .start_proxy(&authority, None, Some("of-the-pod".into()))

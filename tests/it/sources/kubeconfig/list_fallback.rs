@@ -130,8 +130,9 @@ async fn user_with_list_but_not_watch_permission_sees_rows() {
         lab.pod_requests()
     );
     // A server failure is also detected between two lists.
-    lab.fixture.running.fail("500", 3);
+    lab.fixture.running.fail("500", 600);
     lab.until("stale", is_stale).await;
+    lab.fixture.running.fail("500", 0);
     lab.until("listed again", is_listed).await;
     assert!(
         lab.pod_requests() < REQUEST_LIMIT,
@@ -145,8 +146,9 @@ async fn only_the_first_list_of_a_reader_comes_from_the_watch_cache() {
     let mut lab = NoWatchFixture::open(|| StatusCode::FORBIDDEN.into_response()).await;
     lab.until("listed", is_listed).await;
     assert_eq!(lab.take_lists(), [true]);
-    lab.fixture.running.fail("500", 3);
+    lab.fixture.running.fail("500", 600);
     lab.until("stale", is_stale).await;
+    lab.fixture.running.fail("500", 0);
     lab.until("listed again", is_listed).await;
     let later = lab.take_lists();
     assert!(!later.is_empty() && !later.contains(&true), "{later:?}");

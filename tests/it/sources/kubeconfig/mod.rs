@@ -1,7 +1,7 @@
 //! Kubeconfigs are read as kubectl reads them (tokens, token files, exec plugins, proxies,
 //! contexts), and invalid ones produce useful errors.
 
-use crate::support::console;
+use crate::support::{console, shared_lab, system::POSIX_PATH};
 mod auth;
 mod list_fallback;
 mod oidc;
@@ -15,6 +15,7 @@ mod tls_proxy;
 use std::{
     path::{Path, PathBuf},
     process::Output,
+    sync::Arc,
     time::{Duration, Instant},
 };
 
@@ -31,16 +32,24 @@ struct KubeconfigFixture {
     folder: tempfile::TempDir,
     cluster: String,
     token: String,
-    running: Running,
+    running: Arc<Running>,
 }
 
 impl KubeconfigFixture {
+    fn shared() -> Self {
+        Self::on(shared_lab::without_faults())
+    }
+
+    /// Starts a lab that the test may break.
     async fn start() -> Self {
         let options = Options {
             faults: Some(Vec::new()),
             ..Options::default()
         };
-        let lab = start(&options).await.unwrap();
+        Self::on(start(&options).await.unwrap().into())
+    }
+
+    fn on(lab: Arc<Running>) -> Self {
         let text = lab.kubeconfig();
         let part = |from: &str, to: &str| {
             let rest = text.split_once(from).unwrap().1;
@@ -76,7 +85,7 @@ impl KubeconfigFixture {
     fn script(&self, name: &str, body: &str) -> PathBuf {
         use std::os::unix::fs::PermissionsExt;
         let path = self.path(name);
-        std::fs::write(&path, format!("#!/bin/sh\n{body}\n")).unwrap();
+        std::fs::write(&path, format!("#!/bin/sh\nPATH={POSIX_PATH}\n{body}\n")).unwrap();
         std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o755)).unwrap();
         path
     }
@@ -145,7 +154,7 @@ fn exec(command: &Path) -> String {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn token_file_may_be_relative_and_end_in_a_newline() {
-    let fixture = KubeconfigFixture::start().await;
+    let fixture = KubeconfigFixture::shared();
     std::fs::write(fixture.path("token"), format!("{}\n", fixture.token)).unwrap();
     let kubeconfig = fixture.kubeconfig("tokenFile: token", "");
     fixture.assert_accepted(&kubeconfig).await;
@@ -157,7 +166,7 @@ async fn token_file_may_be_relative_and_end_in_a_newline() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn token_file_wins_over_token_if_it_can_be_read() {
-    let fixture = KubeconfigFixture::start().await;
+    let fixture = KubeconfigFixture::shared();
     std::fs::write(fixture.path("token"), &fixture.token).unwrap();
     let kubeconfig = fixture.kubeconfig("token: expired, tokenFile: token", "");
     fixture.assert_accepted(&kubeconfig).await;
@@ -169,7 +178,7 @@ async fn token_file_wins_over_token_if_it_can_be_read() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn kubeconfigs_are_merged_and_the_first_sets_the_context() {
-    let fixture = KubeconfigFixture::start().await;
+    let fixture = KubeconfigFixture::shared();
     let complete = fixture.kubeconfig(&format!("token: {}", fixture.token), "");
     let first = fixture.path("first");
     std::fs::write(
@@ -191,7 +200,7 @@ async fn kubeconfigs_are_merged_and_the_first_sets_the_context() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn exec_plugin_is_non_interactive_and_its_error_is_reported() {
-    let fixture = KubeconfigFixture::start().await;
+    let fixture = KubeconfigFixture::shared();
     let credential = format!(
         "{{\"apiVersion\":\"client.authentication.k8s.io/v1\",\"kind\":\"ExecCredential\",\"status\":{{\"token\":\"{}\"}}}}",
         fixture.token
@@ -228,7 +237,7 @@ async fn exec_plugin_is_non_interactive_and_its_error_is_reported() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn errors_name_the_file_and_field() {
-    let fixture = KubeconfigFixture::start().await;
+    let fixture = KubeconfigFixture::shared();
     let token = format!("token: {}", fixture.token);
     let good = std::fs::read_to_string(fixture.kubeconfig(&token, "")).unwrap();
     let cases = [
@@ -264,7 +273,7 @@ async fn errors_name_the_file_and_field() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn new_credentials_are_picked_up_without_a_restart() {
-    let fixture = KubeconfigFixture::start().await;
+    let fixture = KubeconfigFixture::shared();
     let kubeconfig = fixture.kubeconfig("token: expired", "");
     let settings = KubeSettings {
         kubeconfig: Some(kubeconfig),

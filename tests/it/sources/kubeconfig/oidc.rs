@@ -32,7 +32,7 @@ struct Setup {
 impl Setup {
     /// `trust` turns the provider's CA certificate into a setting of the auth provider.
     async fn start(trust: fn(&str) -> String) -> Self {
-        let fixture = KubeconfigFixture::start().await;
+        let fixture = KubeconfigFixture::shared();
         let cluster = tls_proxy::Authority::new("cluster");
         let authority = tls_proxy::Authority::new("provider");
         let (issued, expired) = (tls_proxy::token(3600), tls_proxy::token(-60));

@@ -48,7 +48,7 @@ fn device_flow() -> String {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_subcommand_shows_the_url_and_names_the_plugin_while_it_waits() {
-    let fixture = KubeconfigFixture::start().await;
+    let fixture = KubeconfigFixture::shared();
     let kubeconfig = fixture.with_plugin(&device_flow());
     let mut command = fixture.command(&kubeconfig.display().to_string());
     command
@@ -68,7 +68,7 @@ async fn a_subcommand_shows_the_url_and_names_the_plugin_while_it_waits() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_subcommand_lets_the_plugin_prompt_and_names_it_if_it_fails() {
-    let fixture = KubeconfigFixture::start().await;
+    let fixture = KubeconfigFixture::shared();
     for (password, expected) in [
         ("sesame\r", "as lab-admin"),
         ("wrong\r", "/plugin: exit status: 9"),
@@ -83,7 +83,7 @@ async fn a_subcommand_lets_the_plugin_prompt_and_names_it_if_it_fails() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_console_prompts_once_for_reading_and_writing() {
-    let fixture = KubeconfigFixture::start().await;
+    let fixture = KubeconfigFixture::shared();
     let mut screen = fixture.screen(&[], PROMPT);
     screen.wait("Password:");
     screen.send("sesame\r");
@@ -98,7 +98,7 @@ async fn the_console_prompts_once_for_reading_and_writing() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_console_lends_the_terminal_to_a_renewal_that_prompts() {
-    let fixture = KubeconfigFixture::start().await;
+    let fixture = KubeconfigFixture::shared();
     fixture.expire_first_token();
     let mut screen = fixture.screen(&[], &format!("if [ ! -e expiry ]; then\n{PROMPT}\nfi"));
     screen.wait("logging in with the credential plugin");
@@ -111,7 +111,7 @@ async fn the_console_lends_the_terminal_to_a_renewal_that_prompts() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_console_shows_the_url_of_a_renewal_and_survives_its_cancellation() {
-    let fixture = KubeconfigFixture::start().await;
+    let fixture = KubeconfigFixture::shared();
     fixture.expire_first_token();
     let body = format!("if [ ! -e expiry ]; then\n{}\nfi", device_flow());
     let mut screen = fixture.screen(&[], &body);

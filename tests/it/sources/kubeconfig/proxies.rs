@@ -85,7 +85,7 @@ async fn assert_accepted_through(fixture: &KubeconfigFixture, url: &str) {
 async fn http_proxy_gets_the_credentials_of_its_url() {
     let (url, mut used) = proxy(Protocol::Http).await;
     let url = url.replace("://", "://me:p%40ss@");
-    assert_accepted_through(&KubeconfigFixture::start().await, &url).await;
+    assert_accepted_through(&KubeconfigFixture::shared(), &url).await;
     let request = used.recv().await.unwrap();
     assert!(request.starts_with("CONNECT 127.0.0.1:"), "{request}");
     let header = format!("Proxy-Authorization: Basic {}", STANDARD.encode("me:p@ss"));
@@ -94,7 +94,7 @@ async fn http_proxy_gets_the_credentials_of_its_url() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn https_proxy_is_verified_with_the_authorities_of_the_cluster() {
-    let mut fixture = KubeconfigFixture::start().await;
+    let mut fixture = KubeconfigFixture::shared();
     let authority = tls_proxy::Authority::new("proxy");
     let (url, mut used) = proxy(Protocol::Https(tls_proxy::acceptor(&authority, None))).await;
     let (server, pem) = fixture.server_and_ca();
@@ -107,13 +107,13 @@ async fn https_proxy_is_verified_with_the_authorities_of_the_cluster() {
 #[tokio::test(flavor = "multi_thread")]
 async fn socks5_proxy_is_used() {
     let (url, mut used) = proxy(Protocol::Socks5).await;
-    assert_accepted_through(&KubeconfigFixture::start().await, &url).await;
+    assert_accepted_through(&KubeconfigFixture::shared(), &url).await;
     assert_eq!(used.recv().await.unwrap(), "127.0.0.1");
 }
 
 #[tokio::test(flavor = "multi_thread")]
 async fn no_proxy_overrides_the_environment_but_not_proxy_url() {
-    let fixture = KubeconfigFixture::start().await;
+    let fixture = KubeconfigFixture::shared();
     let (address, mut used) = proxy(Protocol::Http).await;
     for (cluster, is_proxied) in [
         (String::new(), false),

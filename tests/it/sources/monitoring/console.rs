@@ -19,7 +19,7 @@ fn open(home: &Home) -> Screen {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn alerts_leave_and_return_with_their_context() {
-    let (home, server) = (Home::new().await, MockServer::start(one_alert).await);
+    let (home, server) = (Home::new(), MockServer::start(one_alert).await);
     home.configure(OFF, &(url(&server.url()) + "contexts = ['admin']"));
     let mut screen = open(&home);
     screen.wait("DiskFailing");
@@ -37,7 +37,7 @@ async fn alerts_leave_and_return_with_their_context() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_server_that_fails_is_shown_as_stale_until_it_recovers() {
-    let (home, is_down) = (Home::new().await, Arc::new(AtomicBool::new(false)));
+    let (home, is_down) = (Home::new(), Arc::new(AtomicBool::new(false)));
     let fails = is_down.clone();
     let server = MockServer::start(move |request| match fails.load(Ordering::SeqCst) {
         true => Response::Status(503, String::new()),

@@ -12,7 +12,7 @@ use crate::support::{
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_capture_has_the_alerts_masked_in_format_1() {
-    let (home, server) = (Home::new().await, MockServer::start(one_alert).await);
+    let (home, server) = (Home::new(), MockServer::start(one_alert).await);
     home.configure(OFF, &url(&server.url()));
     let capture = home.path().join("capture");
     let folder = capture.to_str().unwrap();
@@ -36,7 +36,7 @@ async fn a_capture_has_the_alerts_masked_in_format_1() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_rules_of_a_must_gather_give_its_alerts() {
-    let home = Home::new().await;
+    let home = Home::new();
     let dump = home.path().join("must-gather");
     let prometheus = dump.join("image-sha256-0/monitoring/prometheus");
     fs::create_dir_all(&prometheus).unwrap();

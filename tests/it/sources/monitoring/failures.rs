@@ -21,7 +21,7 @@ const fn timeout_for(response: &Response) -> &'static str {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn each_failure_is_named_and_the_rest_of_the_report_stays() {
-    let home = Home::new().await;
+    let home = Home::new();
     home.configure(OFF, OFF);
     let (healthy, exit) = home.report(&["-n", "media"]).await;
     assert_eq!(exit, 0);
@@ -63,7 +63,7 @@ async fn each_failure_is_named_and_the_rest_of_the_report_stays() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_command_that_shows_no_alerts_asks_for_none() {
-    let (home, server) = (Home::new().await, MockServer::start(one_alert).await);
+    let (home, server) = (Home::new(), MockServer::start(one_alert).await);
     home.configure(&url(&server.url()), &url(&server.url()));
     for command in ["policy", "timeline"] {
         assert!(!home.run(&[command]).await.stdout.is_empty());
@@ -73,7 +73,7 @@ async fn a_command_that_shows_no_alerts_asks_for_none() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn without_alertmanager_the_firing_alerts_of_prometheus_count() {
-    let (home, server) = (Home::new().await, MockServer::start(one_alert).await);
+    let (home, server) = (Home::new(), MockServer::start(one_alert).await);
     home.configure(&url(&server.url()), &url(DOWN));
     let (report, _) = home.report(&[]).await;
     assert_eq!(names(&report["alerts"]["firing"]), ["DiskFailing"]);
@@ -90,7 +90,7 @@ async fn without_alertmanager_the_firing_alerts_of_prometheus_count() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_partial_response_or_a_failed_query_limits_the_source() {
-    let home = Home::new().await;
+    let home = Home::new();
     let warned = |warning: &str| {
         let body = json!({"status": "success", "data": {"result": []}, "warnings": [warning]});
         Response::Status(200, body.to_string())

@@ -23,7 +23,7 @@ fn authorization(server: &MockServer) -> Option<String> {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_url_gets_only_its_own_credentials_below_its_prefix() {
-    let home = Home::new().await;
+    let home = Home::new();
     let server = MockServer::start(|request| match request.starts_with("GET /am/api/v2/") {
         true => one_alert(request),
         false => Response::Status(404, String::new()),
@@ -45,7 +45,7 @@ async fn a_url_gets_only_its_own_credentials_below_its_prefix() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_cluster_token_is_sent_on_request_and_only_to_a_trusted_server() {
-    let (home, server) = (Home::new().await, MockServer::start_tls(one_alert).await);
+    let (home, server) = (Home::new(), MockServer::start_tls(one_alert).await);
     let section = url(&server.url()) + CLUSTER_TOKEN;
     home.configure(&section, OFF);
     let found = source(&home.report(&[]).await.0, "prometheus");
@@ -75,7 +75,7 @@ async fn the_cluster_token_is_sent_on_request_and_only_to_a_trusted_server() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_redirect_is_not_followed() {
-    let (home, target) = (Home::new().await, MockServer::start(one_alert).await);
+    let (home, target) = (Home::new(), MockServer::start(one_alert).await);
     let location = format!("{}/api/v2/alerts", target.url());
     let server = MockServer::start(move |_| Response::Redirect(location.clone())).await;
     home.configure(OFF, &(url(&server.url()) + TOKEN));
@@ -86,7 +86,7 @@ async fn a_redirect_is_not_followed() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_missing_secret_is_reported_and_nothing_is_sent() {
-    let (home, server) = (Home::new().await, MockServer::start(one_alert).await);
+    let (home, server) = (Home::new(), MockServer::start(one_alert).await);
     home.configure(
         OFF,
         &(url(&server.url()) + "token = { file = '~/missing' }"),
@@ -106,7 +106,7 @@ async fn a_missing_secret_is_reported_and_nothing_is_sent() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_context_with_a_client_certificate_is_told_that_it_has_no_token() {
-    let (home, server) = (Home::new().await, MockServer::start_tls(one_alert).await);
+    let (home, server) = (Home::new(), MockServer::start_tls(one_alert).await);
     let made = rcgen::generate_simple_self_signed(["admin".to_owned()]).unwrap();
     let write = |name: &str, text: &str| std::fs::write(home.path().join(name), text).unwrap();
     write("admin.crt", &made.cert.pem());

@@ -5,24 +5,22 @@ mod dumps;
 mod failures;
 mod logins;
 
-use std::{path::Path, process::Output};
+use std::{path::Path, process::Output, sync::Arc};
 
-use redbutton::lab::{Options, Running, start};
+use redbutton::lab::Running;
 use serde_json::Value;
+
+use crate::support::shared_lab;
 
 /// A healthy lab, and a home directory with its kubeconfig.
 struct Home {
-    _lab: Running,
+    _lab: Arc<Running>,
     folder: tempfile::TempDir,
 }
 
 impl Home {
-    async fn new() -> Self {
-        let options = Options {
-            faults: Some(Vec::new()),
-            ..Options::default()
-        };
-        let (lab, folder) = (start(&options).await.unwrap(), tempfile::tempdir().unwrap());
+    fn new() -> Self {
+        let (lab, folder) = (shared_lab::without_faults(), tempfile::tempdir().unwrap());
         lab.write_files(folder.path()).unwrap();
         std::fs::create_dir(folder.path().join("redbutton")).unwrap();
         Self { _lab: lab, folder }

@@ -337,7 +337,7 @@ async fn probe_reads_the_certificate_expiry() {
         host: host.into(),
         port: port.parse().unwrap(),
         interval: Duration::from_secs(1),
-        timeout: Duration::from_secs(5),
+        timeout: TIMEOUT,
         tls: true,
         dns: None,
     };
@@ -360,9 +360,9 @@ async fn an_idle_connection_is_closed_by_the_server_and_not_used_again() {
     let lab = lab(PveSetup::default()).await;
     let (url, ..) = lab.pve(PveAccount::Console);
     let address = url.trim_start_matches("https://").to_owned();
+    let started = tokio::time::Instant::now();
     let mut stream = tokio::net::TcpStream::connect(&address).await.unwrap();
     // The server closes an idle connection, even before the TLS handshake.
-    let started = tokio::time::Instant::now();
     let mut byte = [0];
     let end = tokio::io::AsyncReadExt::read(&mut stream, &mut byte);
     assert_eq!(

@@ -32,7 +32,7 @@ const USUAL: [&str; 4] = [
 /// An installation as it was read.
 struct Seen {
     inventory: Inventory,
-    runbooks: Runbooks,
+    runbooks: &'static Runbooks,
 }
 
 fn inject(lab: &Running, faults: &[&str]) {
@@ -79,7 +79,7 @@ impl Seen {
         analysis(&DiagnosisInput {
             inventory: &self.inventory,
             logs: &LogBook::new(),
-            runbooks: &self.runbooks,
+            runbooks: self.runbooks,
             profile: &Profile::default(),
             now: Time::now(),
         })

@@ -7,6 +7,7 @@ use serde_json::Value;
 use super::{Action, Subject};
 use crate::{
     support::pty::{ESC, REFUSED, TIMEOUT, flat, is_answerable},
+    support::wait::POLL,
     terminal::session::Session,
 };
 
@@ -154,6 +155,7 @@ impl Attempt {
         let deadline = Instant::now() + TIMEOUT;
         while !self.action.is_refresh() && self.state() == *before {
             assert!(Instant::now() < deadline, "nothing changed: {before}");
+            std::thread::sleep(POLL);
         }
     }
 }

@@ -8,6 +8,7 @@ use crate::{
     support::{
         alertmanager::{SILENCES, silence},
         pty::{ESC, TIMEOUT, is_answerable},
+        wait::POLL,
     },
     terminal::{
         session::Session,
@@ -62,6 +63,7 @@ fn wait_for_alert(session: &Session, (name, value): (&str, &str), fires: bool) -
             return found.map(|alert| alert["labels"].clone());
         }
         assert!(Instant::now() < deadline, "{}", json!(alerts));
+        std::thread::sleep(POLL);
     }
 }
 

@@ -1,0 +1,45 @@
+//! Processes, pipes and the search path, without the programs that a minimal system lacks.
+
+use std::{env, ffi::OsString, fs, iter, path::Path};
+
+use rustix::{
+    fs::{CWD, Mode, mkfifoat},
+    process::{Pid, Signal, kill_process},
+};
+
+/// The folders of `sh`, `cat` and the other POSIX utilities, which the tests' scripts use.
+pub const POSIX_PATH: &str = "/usr/bin:/bin";
+
+/// Returns the `PATH` for a program that a test starts.
+pub fn search_path() -> OsString {
+    let own = env::var_os("PATH").unwrap_or_default();
+    env::join_paths(env::split_paths(&own).chain(env::split_paths(POSIX_PATH))).unwrap()
+}
+
+/// Like [`search_path`], with a folder of the test's own tools first.
+pub fn search_path_from(tools: &Path) -> OsString {
+    let rest = search_path();
+    env::join_paths(iter::once(tools.to_owned()).chain(env::split_paths(&rest))).unwrap()
+}
+
+/// Returns the kernel's letter for the state of a process, or `None` if it is gone.
+fn state(pid: &str) -> Option<char> {
+    let stat = fs::read_to_string(format!("/proc/{}/stat", pid.trim())).ok()?;
+    stat.rsplit_once(") ")?.1.chars().next()
+}
+
+pub fn is_running(pid: &str) -> bool {
+    !matches!(state(pid), None | Some('Z' | 'X'))
+}
+
+pub fn is_stopped(pid: &str) -> bool {
+    state(pid) == Some('T')
+}
+
+pub fn send_signal(pid: u32, signal: Signal) {
+    kill_process(Pid::from_raw(pid.try_into().unwrap()).unwrap(), signal).unwrap();
+}
+
+pub fn create_fifo(path: &Path) {
+    mkfifoat(CWD, path, Mode::RUSR | Mode::WUSR).unwrap();
+}
