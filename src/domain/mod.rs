@@ -12,6 +12,7 @@ mod deprecated;
 pub(crate) mod edit;
 mod format;
 mod freshness;
+mod iter;
 pub(crate) mod json;
 mod kubernetes;
 mod log_cache;
@@ -40,6 +41,7 @@ pub(crate) use declared::{Declared, DeclaredApp, Documents, application_set, rep
 pub use deprecated::*;
 pub use format::*;
 pub use freshness::*;
+pub(crate) use iter::CompactIter;
 pub(crate) use kubernetes::api_kind::*;
 pub use kubernetes::cluster::*;
 pub use kubernetes::condition::*;

@@ -7,7 +7,10 @@ use super::{
     policy::wildcard::glob_matches,
 };
 use crate::{
-    domain::{Claim, Key, Kind, Meta, Object, Owner, Profile, Time, Volume, counted, group_of},
+    domain::{
+        Claim, CompactSort, Key, Kind, Meta, Object, Owner, Profile, Time, Volume, counted,
+        group_of,
+    },
     inventory::{Exclusions, Inventory, KeepChoice, Supplement},
 };
 
@@ -153,7 +156,7 @@ impl<'a> BoundVolumes<'a> {
         }
         found
             .to_keep
-            .sort_by(|(_, a), (_, b)| a.meta.key.cmp(&b.meta.key));
+            .compact_sort_by(|(_, a), (_, b)| a.meta.key.cmp(&b.meta.key));
         found
     }
 }

@@ -7,7 +7,7 @@ use super::{
     keeping::{LeftAlone, is_kept, why_left_alone},
 };
 use crate::{
-    domain::{Claim, Key, Volume},
+    domain::{Claim, CompactSort, Key, Volume},
     inventory::Inventory,
 };
 
@@ -43,7 +43,7 @@ pub(crate) fn is_displaced(volume: &Volume) -> bool {
 pub(crate) fn released_volumes(inventory: &Inventory) -> Vec<&Arc<Volume>> {
     let volumes = inventory.volumes.iter();
     let mut released: Vec<_> = volumes.filter(|pv| former_pvc(pv).is_some()).collect();
-    released.sort_by_key(|pv| Reverse(pv.phase_since));
+    released.compact_sort_by_key(|pv| Reverse(pv.phase_since));
     released
 }
 

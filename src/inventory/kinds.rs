@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use super::{Inventory, SourceId, Table};
 use crate::domain::{
-    ApiKind, Custom, Freshness, KIND_RECORD, Kind, ObjectRef, ReadState, Text, UNDISCOVERED_KINDS,
-    group_of, known_kind,
+    ApiKind, CompactSort, Custom, Freshness, KIND_RECORD, Kind, ObjectRef, ReadState, Text,
+    UNDISCOVERED_KINDS, group_of, known_kind,
 };
 
 impl Inventory {
@@ -157,7 +157,7 @@ impl Inventory {
             .filter(|kind| kind.matches_name(query))
             .map(|kind| kind.name)
             .collect();
-        others.sort_by_key(|name| name.contains('.'));
+        others.compact_sort_by_key(|name| name.contains('.'));
         let mut names = Vec::new();
         for name in known_kind(query).into_iter().chain(others) {
             if !names.contains(&name) {

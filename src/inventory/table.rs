@@ -4,7 +4,7 @@ use std::{cmp::Ordering, hash::BuildHasher, sync::Arc};
 
 use rustc_hash::FxBuildHasher;
 
-use crate::domain::{HasMeta, Key, Recorder};
+use crate::domain::{CompactIter, HasMeta, Key, Recorder};
 
 /// Maximum number of objects in a part. A part that grows beyond this is split in half.
 const MAX_PART_LEN: usize = 128;
@@ -206,7 +206,7 @@ impl<T: HasMeta> Table<T> {
             true => self.recorder.namespace(""),
             false => self.recorder.cluster(),
         }
-        self.parts.iter().flat_map(|part| part.rows.objects.iter())
+        CompactIter(self.parts.iter().flat_map(|part| part.rows.objects.iter()))
     }
 
     /// Whether it has objects, and none of them has a namespace.
@@ -225,11 +225,12 @@ impl<T: HasMeta> Table<T> {
         let parts = &self.parts[self.part_of(namespace, "")..];
         let first = parts.first();
         let skipped = first.map_or(0, |part| part.count_before(namespace, ""));
-        parts
+        let objects = parts
             .iter()
             .enumerate()
             .flat_map(move |(nth, part)| &part.rows.objects[if nth == 0 { skipped } else { 0 }..])
-            .take_while(move |object| *object.meta().key.namespace == *namespace)
+            .take_while(move |object| *object.meta().key.namespace == *namespace);
+        CompactIter(objects)
     }
 
     /// All keys.

@@ -25,6 +25,7 @@ use std::{
 };
 
 use axum::{Router, extract::State};
+use futures::FutureExt;
 use tokio::sync::watch;
 
 use kube::api;
@@ -116,7 +117,7 @@ pub(crate) async fn start_with(
         idle: None,
         outage: |lab| &lab.outage,
     };
-    tokio::spawn(tls::serve(lab.clone(), server, service));
+    tokio::spawn(tls::serve(lab.clone(), server, service).boxed());
     let service = Router::new().fallback(handle_pve).with_state(lab.clone());
     let pve = start_extra_server(&lab, service, Some(pve::IDLE), |lab| &lab.pve_outage).await?;
     let service = Router::new()
@@ -175,7 +176,7 @@ async fn start_extra_server(
         idle,
         outage,
     };
-    tokio::spawn(tls::serve(lab.clone(), server, service));
+    tokio::spawn(tls::serve(lab.clone(), server, service).boxed());
     Ok((address, fingerprint))
 }
 

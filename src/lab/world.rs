@@ -134,6 +134,8 @@ pub enum WriteError {
     Forbidden(String),
 }
 
+type BoxedEdit<'a> = Box<dyn FnOnce(&mut Value) -> Result<(), WriteError> + 'a>;
+
 impl World {
     fn with<T>(&self, work: impl FnOnce(&mut State) -> T) -> T {
         // A panic in another task leaves only complete objects behind, so the state is still
@@ -222,6 +224,17 @@ impl World {
         namespace: &str,
         name: &str,
         change: impl FnOnce(&mut Value) -> Result<(), WriteError>,
+    ) -> Result<Value, WriteError> {
+        self.change_boxed(kind, namespace, name, Box::new(change))
+    }
+
+    /// The body of `change`, compiled once for its hundred callers.
+    fn change_boxed(
+        &self,
+        kind: &ServedKind,
+        namespace: &str,
+        name: &str,
+        change: BoxedEdit<'_>,
     ) -> Result<Value, WriteError> {
         let Some(kind) = super::kube::kinds::served(kind.group, kind.plural) else {
             return Err(WriteError::NotFound);

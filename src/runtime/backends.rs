@@ -1,6 +1,7 @@
 //! Backends other than Kubernetes: resolves their settings from the configuration and starts
 //! watching them.
 
+use futures::FutureExt;
 use tokio::{sync::mpsc, task::JoinSet};
 
 use super::context::Ctx;
@@ -79,7 +80,7 @@ pub fn follow(ctx: &Ctx, tx: &mpsc::Sender<Update>) -> JoinSet<()> {
         })
         .collect();
     if !endpoints.is_empty() {
-        tasks.spawn(probe::follow(endpoints, tx.clone()));
+        tasks.spawn(probe::follow(endpoints, tx.clone()).boxed());
     }
     tasks
 }

@@ -33,7 +33,7 @@ use super::{
     totals::{Totals, TotalsJob},
 };
 use crate::{
-    domain::{ObjectRef, Profile, Time},
+    domain::{CompactSort, ObjectRef, Profile, Time},
     insight::{
         alerts::Alerts,
         incidents::SharedScan,
@@ -467,7 +467,7 @@ impl App {
                 .collect(),
         };
         // a change that concerns several objects is listed once
-        changes.sort_by(|a, b| (a.at, &a.object, &a.what).cmp(&(b.at, &b.object, &b.what)));
+        changes.compact_sort_by(|a, b| (a.at, &a.object, &a.what).cmp(&(b.at, &b.object, &b.what)));
         changes.dedup();
         self.derived.changes = changes.into_iter().map(Arc::new).collect();
         self.derived.changes_of = Some(inputs);

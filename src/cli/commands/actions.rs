@@ -2,6 +2,7 @@
 
 use crate::{
     cli::output::listing::{entry, paragraph},
+    domain::CompactSort,
     redbutton::{NamedAction, Tier, named_actions},
     runtime::{context::Ctx, exit::Exit, print::say},
     text::width,
@@ -18,7 +19,7 @@ pub(crate) fn run(ctx: &Ctx) -> Result<Exit, Exit> {
     say!("{}\n{}", paragraph(INTRODUCTION), tiers.concat());
 
     let mut actions: Vec<NamedAction> = named_actions().collect();
-    actions.sort_by_key(|action| action.name);
+    actions.compact_sort_by_key(|action| action.name);
     let longest = actions.iter().map(|action| width(action.name)).max();
     let column = longest.unwrap_or(0) + 2;
     let row =

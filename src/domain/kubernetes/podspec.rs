@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::domain::{Labels, List, Quantity, ResourceList, Text};
+use crate::domain::{CompactIter, Labels, List, Quantity, ResourceList, Text};
 
 /// A pod spec, shared by all pods of one template. It omits the node name and the token volume that
 /// the API server adds under a random name.
@@ -63,10 +63,8 @@ impl PodSpec {
 
     /// Init containers first, then main containers.
     pub fn all_containers(&self) -> impl Iterator<Item = &Container> {
-        self.init_containers
-            .iter()
-            .chain(&self.containers)
-            .map(|container| &**container)
+        let containers = self.init_containers.iter().chain(&self.containers);
+        CompactIter(containers.map(|container| &**container))
     }
 
     /// Returns the container with the given name.

@@ -7,7 +7,7 @@ use super::{
     provider::{self, Provider},
 };
 use crate::{
-    domain::{AppResource, Kind, Object, ObjectRef, Text},
+    domain::{AppResource, CompactSort, Kind, Object, ObjectRef, Text},
     insight::{
         Level,
         diagnosis::{Cause, Diagnosis, Evidence, causes, confidence},
@@ -178,7 +178,7 @@ impl<'a> IncidentBuilder<'a> {
     pub(super) fn finish(self) -> Vec<Incident> {
         let mut groups: Vec<Group> = self.groups.into_values().collect();
         // an object's most certain cause absorbs the others, so it must come first
-        groups.sort_by(|a, b| rank(&b.incident).total_cmp(&rank(&a.incident)));
+        groups.compact_sort_by(|a, b| rank(&b.incident).total_cmp(&rank(&a.incident)));
         let mut merged: Vec<Group> = Vec::new();
         let mut explained: BTreeMap<ObjectRef, usize> = BTreeMap::new();
         let mut by_site: BTreeMap<ObjectRef, usize> = BTreeMap::new();
@@ -258,7 +258,7 @@ impl<'a> IncidentBuilder<'a> {
             (group.finish(), suspects)
         });
         let mut incidents: Vec<_> = finished.collect();
-        incidents.sort_by_cached_key(|(incident, _)| {
+        incidents.compact_sort_by_cached_key(|(incident, _)| {
             let weight = (
                 incident.severity,
                 incident.confidence >= confidence::LIKELY && incident.cause != UNEXPLAINED,
@@ -324,7 +324,7 @@ fn causes_first(sorted: Vec<(Incident, Vec<ObjectRef>)>) -> Vec<Incident> {
         }
     }
     let mut placed: Vec<_> = places.into_iter().zip(sorted).collect();
-    placed.sort_by_key(|(place, _)| *place);
+    placed.compact_sort_by_key(|(place, _)| *place);
     placed
         .into_iter()
         .map(|(_, (incident, _))| incident)

@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::{Basis, fit, statistics::points};
 use crate::{
     domain::{
-        FillHistory, Growth, Kind, ObjectRef, Outlook, PoolKey, StorageClass, Store, Text, Time,
-        bytes, counted,
+        CompactSort, FillHistory, Growth, Kind, ObjectRef, Outlook, PoolKey, StorageClass, Store,
+        Text, Time, bytes, counted,
     },
     insight::Level,
     inventory::Inventory,
@@ -234,7 +234,7 @@ fn soonest_first<'a>(
         .filter_map(|store| forecast(inventory, store, now))
         .collect();
     let days = |one: &FillForecast| one.days_left().unwrap_or(f64::MAX);
-    all.sort_by(|a, b| {
+    all.compact_sort_by(|a, b| {
         days(a)
             .total_cmp(&days(b))
             .then(a.is_known().cmp(&b.is_known()))

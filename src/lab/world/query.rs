@@ -1,6 +1,6 @@
 //! Read access to the world: objects by kind and key, and changes since a version.
 
-use std::{borrow::Cow, collections::BTreeSet, ops::Bound, sync::Arc};
+use std::{collections::BTreeSet, ops::Bound, sync::Arc};
 
 use serde_json::Value;
 
@@ -60,8 +60,18 @@ impl World {
     /// Like `matching`, but without copying. For what the simulation reads at every step.
     #[must_use]
     pub fn shared(&self, kind: &str, predicate: impl Fn(&Value) -> bool) -> Vec<Arc<Value>> {
+        self.select(kind, "", &predicate)
+    }
+
+    /// The body of `shared` and `matching_in`, compiled once for all their callers.
+    fn select(
+        &self,
+        kind: &str,
+        namespace: &str,
+        predicate: &dyn Fn(&Value) -> bool,
+    ) -> Vec<Arc<Value>> {
         of_kind(kind).map_or_else(Vec::new, |kind| {
-            self.scan(kind, |all| {
+            self.scan_in(kind, namespace, None, |all| {
                 all.map(StoredObject::share)
                     .filter(|object| predicate(object))
                     .collect()
@@ -136,14 +146,8 @@ impl World {
         namespace: &str,
         predicate: impl Fn(&Value) -> bool,
     ) -> Vec<Value> {
-        of_kind(kind).map_or_else(Vec::new, |kind| {
-            self.scan_in(kind, namespace, None, |all| {
-                all.map(StoredObject::value)
-                    .filter(|object| predicate(object))
-                    .map(Cow::into_owned)
-                    .collect()
-            })
-        })
+        let objects = self.select(kind, namespace, &predicate);
+        objects.into_iter().map(Arc::unwrap_or_clone).collect()
     }
 
     /// Returns the changes to a kind since a version, or `None` if that version was compacted.

@@ -11,7 +11,7 @@ use super::{
     },
 };
 use crate::{
-    domain::{Kind, Profile, Time},
+    domain::{CompactSort, Kind, Profile, Time},
     inventory::Inventory,
     journal::Registry,
     redbutton::{
@@ -248,7 +248,7 @@ fn add_unknown(effect: &mut ChangePlan, unknown: &[Unknown], inventory: &Invento
     let is_exposed = has_exposed_volume(effect, inventory);
     let is_safe = !is_exposed && inventory.is_listed(Kind::Claim.as_str());
     let mut unknown: Vec<&Unknown> = unknown.iter().collect();
-    unknown.sort_by_key(|unknown| std::cmp::Reverse(unknown.approval));
+    unknown.compact_sort_by_key(|unknown| std::cmp::Reverse(unknown.approval));
     for unknown in unknown.iter().take(MAX_LINES) {
         let text = unknown.describe(is_safe && !inventory.claims.is_empty());
         effect.add_impact(ImpactLevel::Unknown, text);

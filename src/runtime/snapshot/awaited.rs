@@ -8,7 +8,7 @@ use std::{
 use tokio::time::Instant;
 
 use crate::{
-    domain::{KIND_RECORD, join_truncated},
+    domain::{CompactSort, KIND_RECORD, join_truncated},
     inventory::{Backend, Inventory, Part, ReadStage, SourceId, Unanswered},
     runtime::context::Ctx,
 };
@@ -173,7 +173,7 @@ impl Progress {
         }
         let end = |read: &Awaited| self.at.get(&read.source).map_or(now, |at| *at + read.limit);
         awaited.retain(|read| end(read) > now);
-        awaited.sort_by(|a, b| a.source.cmp(&b.source));
+        awaited.compact_sort_by(|a, b| a.source.cmp(&b.source));
         awaited.iter().map(end).min()
     }
 }

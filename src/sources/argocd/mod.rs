@@ -10,7 +10,7 @@ mod settings;
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
-use futures::{StreamExt, stream};
+use futures::{FutureExt, StreamExt, stream};
 use secrecy::SecretString;
 use serde_json::Value;
 use tokio::{sync::mpsc, task::JoinSet, time::Instant};
@@ -250,7 +250,7 @@ impl ArgoWatcher {
         let (events, mut feed) = mpsc::channel(64);
         let mut reading = JoinSet::new();
         tracing::debug!(instance = &*self.name, "starting the application stream");
-        reading.spawn(read(client.clone(), events));
+        reading.spawn(read(client.clone(), events).boxed());
         let replay =
             REPLAY_TIME_PER_APP.saturating_mul(u32::try_from(self.known.len()).unwrap_or(u32::MAX));
         let mut relist = Instant::now() + self.relist.min(POLL_INTERVAL + replay + latency);

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
-use futures::future::OptionFuture;
+use futures::{FutureExt, future::OptionFuture};
 use tokio::{
     sync::{Notify, RwLock, mpsc, oneshot, watch},
     task::JoinSet,
@@ -109,13 +109,16 @@ pub(crate) fn follow_with(
     let has_plugin = connection.plugin().is_some();
     let (auth_state_tx, auth_state) = watch::channel(AuthState::Accepted);
     let mut tasks = JoinSet::new();
-    tasks.spawn(refresh::keep_logged_in(
-        settings.clone(),
-        connection.clone(),
-        logins.clone(),
-        getter.clone(),
-        auth_state,
-    ));
+    tasks.spawn(
+        refresh::keep_logged_in(
+            settings.clone(),
+            connection.clone(),
+            logins.clone(),
+            getter.clone(),
+            auth_state,
+        )
+        .boxed(),
+    );
     let (permissions_tx, permissions) = watch::channel(None);
     let needs_permissions = Arc::new(Notify::new());
     let permission_reader = PermissionReader {
@@ -126,7 +129,7 @@ pub(crate) fn follow_with(
         needed: needs_permissions.clone(),
         permissions: permissions_tx,
     };
-    tasks.spawn(permission_reader.run());
+    tasks.spawn(permission_reader.run().boxed());
     let health_checker = HealthChecker {
         getter: getter.clone(),
         tx: tx.clone(),
@@ -136,7 +139,7 @@ pub(crate) fn follow_with(
         namespace: connection.namespace.as_str().into(),
         permissions: permissions.clone(),
     };
-    tasks.spawn(health_checker.run(log));
+    tasks.spawn(health_checker.run(log).boxed());
     let cluster = ClusterTasks {
         settings,
         first_list,
@@ -152,7 +155,7 @@ pub(crate) fn follow_with(
         apis_changed: reader.apis_changed.clone(),
         selected_namespace: reader.selected_namespace.subscribe(),
     };
-    tasks.spawn(Arc::new(cluster).run(preview));
+    tasks.spawn(Arc::new(cluster).run(preview).boxed());
     Ok(KubeSource {
         reader,
         context,
@@ -189,7 +192,7 @@ impl ClusterTasks {
         let mut tasks = JoinSet::new();
         let shown = OptionFuture::from((preview == Preview::PodTable).then(|| {
             let (done, shown) = oneshot::channel();
-            tasks.spawn(self.clone().first_screen(done));
+            tasks.spawn(self.clone().first_screen(done).boxed());
             tokio::time::timeout(FIRST_SCREEN_TIMEOUT, shown)
         }));
         let (served, _) = tokio::join!(self.first_discovery(), shown);
@@ -205,19 +208,22 @@ impl ClusterTasks {
             self.apis_changed.clone(),
         );
         others.announce().await;
-        tasks.spawn(self.clone().usage());
+        tasks.spawn(self.clone().usage().boxed());
         if self.settings.kubelets {
-            tasks.spawn(metrics::kubelets(
-                self.getter.clone(),
-                self.tx.clone(),
-                self.health.clone(),
-            ));
+            tasks.spawn(
+                metrics::kubelets(self.getter.clone(), self.tx.clone(), self.health.clone())
+                    .boxed(),
+            );
         }
-        tasks.spawn(self.clone().identify());
+        tasks.spawn(self.clone().identify().boxed());
         for kind in Kind::ALL.iter().copied() {
-            tasks.spawn(self.clone().watch_kind(kind));
+            tasks.spawn(self.clone().watch_kind(kind).boxed());
         }
-        tasks.spawn(others.run(self.served.clone(), self.discovered.clone()));
+        tasks.spawn(
+            others
+                .run(self.served.clone(), self.discovered.clone())
+                .boxed(),
+        );
         while tasks.join_next().await.is_some() {}
     }
 

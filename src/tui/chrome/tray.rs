@@ -1,6 +1,7 @@
 //! State of the progress tray: changes in progress and, for a while, their outcomes.
 
 use crate::{
+    domain::CompactSort,
     domain::Time,
     redbutton::{Outcome, Plan},
     tui::msg::Effect,
@@ -152,7 +153,7 @@ impl Tray {
     /// Returns the changes to show, oldest first, with the running ones last.
     pub(super) fn shown(&self) -> Vec<&TrayEntry> {
         let mut entries: Vec<&TrayEntry> = self.entries.iter().collect();
-        entries.sort_by_key(|entry| entry.is_running());
+        entries.compact_sort_by_key(|entry| entry.is_running());
         entries.split_off(entries.len().saturating_sub(MAX_SHOWN))
     }
 }

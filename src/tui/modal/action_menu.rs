@@ -9,7 +9,7 @@ use super::{
     state::{ActionRequest, Menu, MenuAction, MenuEntry, Modal},
 };
 use crate::{
-    domain::{ObjectRef, Snapshot},
+    domain::{CompactSort, ObjectRef, Snapshot},
     inventory::{Inventory, Supplement},
     redbutton::{
         Action, Refusal, Tier,
@@ -250,7 +250,7 @@ fn show(
     let entries = entries.flat_map(|entry| entry.by_snapshot(app, &objects));
     let mut entries: Vec<MenuEntry> = entries.collect();
     let deletes = |entry: &MenuEntry| matches!(entry.verb(), Some(Action::Delete { .. }));
-    entries.sort_by_key(|entry| (entry.tier.is_none(), deletes(entry), entry.tier));
+    entries.compact_sort_by_key(|entry| (entry.tier.is_none(), deletes(entry), entry.tier));
     // these come last, so that the keys that lead to a released action stay the same
     entries.extend(operations(app, &objects).map(|operation| MenuEntry::private(app, operation)));
     entries.extend(playbook::applies(&objects).then(MenuEntry::playbook));

@@ -6,6 +6,7 @@ use ratatui::text::{Line, Span};
 
 use super::state::{Modal, WhatIf};
 use crate::{
+    domain::CompactSort,
     domain::Kind,
     insight::capacity::{
         Answer, Footprint, Level, NodeCapacity, Placement, Reason, Share, WorkloadRequest, sizes,
@@ -269,7 +270,7 @@ fn node_lines(app: &App, answer: &Answer, room: usize, max_nodes: usize) -> Vec<
     let theme = &app.theme;
     let mut placements: Vec<&Placement> = answer.landings.iter().collect();
     if placements.len() > max_nodes {
-        placements.sort_by_key(|placement| std::cmp::Reverse(placement.count));
+        placements.compact_sort_by_key(|placement| std::cmp::Reverse(placement.count));
     }
     let hidden = placements.len().saturating_sub(max_nodes);
     placements.truncate(max_nodes);

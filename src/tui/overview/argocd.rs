@@ -10,7 +10,10 @@ use super::{
     source_status,
 };
 use crate::{
-    domain::{App as Application, AppVia, Freshness, Health, Kind, Object, ObjectRef, SyncStatus},
+    domain::{
+        App as Application, AppVia, CompactSort, Freshness, Health, Kind, Object, ObjectRef,
+        SyncStatus,
+    },
     insight::capacity::Level,
     inventory::{Inventory, SourceId, SourceState},
     text::{age, clean, fit, pad, width as cells},
@@ -36,7 +39,7 @@ pub(super) fn pane(app: &App, width: u16, limit: usize, mut free_rows: usize) ->
     let needs_attention = |application: &&Arc<Application>| app_level(application) > Level::Ok;
     let (mut unhealthy, others): (Vec<&Arc<Application>>, Vec<&Arc<Application>>) =
         apps.iter().copied().partition(needs_attention);
-    unhealthy.sort_by_key(|application| std::cmp::Reverse(app_level(application)));
+    unhealthy.compact_sort_by_key(|application| std::cmp::Reverse(app_level(application)));
     let healthy = others.len();
     let listed = unhealthy.iter().chain(others.iter().take(limit));
     let widths = [

@@ -10,7 +10,7 @@ use super::{
     source_status, upgrades,
 };
 use crate::{
-    domain::{Guest, GuestKind, GuestState, ObjectRef, PveNode, PveState, PveStorage},
+    domain::{CompactSort, Guest, GuestKind, GuestState, ObjectRef, PveNode, PveState, PveStorage},
     insight::{self, capacity::Level, pve_health},
     text::{age, bytes, fit, pad, percent, seconds, width as text_width},
     tui::{
@@ -38,7 +38,9 @@ pub(super) fn pane(app: &App, width: u16) -> Pane {
         .flat_map(|state| state.guests.iter().map(move |guest| (&**state, guest)))
         .collect();
     guests.retain(|(_, guest)| !guest.template);
-    guests.sort_by_cached_key(|(state, guest)| (Reverse(guest_level(state, guest)), guest.id));
+    guests.compact_sort_by_cached_key(|(state, guest)| {
+        (Reverse(guest_level(state, guest)), guest.id)
+    });
     let count = |kind: GuestKind| {
         guests
             .iter()

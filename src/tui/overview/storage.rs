@@ -11,7 +11,7 @@ use super::{
     trends::{forecast_brief, forecast_legend, forecast_line, listed_forecasts},
 };
 use crate::{
-    domain::{Claim, Kind, ObjectRef, Store, Time, Volume, VolumeUsage, counted},
+    domain::{Claim, CompactSort, Kind, ObjectRef, Store, Time, Volume, VolumeUsage, counted},
     insight::{
         capacity::{ClassUse, Level},
         released::{former_pvc, is_displaced, is_reserved, released_volumes},
@@ -320,7 +320,7 @@ fn by_fill(app: &App) -> (Vec<&VolumeUsage>, Vec<&VolumeUsage>) {
         .values()
         .filter(|usage| usage.share().is_some() && app.shows_namespace(&usage.claim.namespace))
         .collect();
-    usage.sort_by(|a, b| share(b).total_cmp(&share(a)));
+    usage.compact_sort_by(|a, b| share(b).total_cmp(&share(a)));
     let over = usage
         .iter()
         .filter(|usage| share(usage) >= bounds.storage_warning)

@@ -7,7 +7,7 @@ use super::{
     format::{GAP, INDENT, column, join_fitting, tally, titled},
 };
 use crate::{
-    domain::{Conditions, Kind, Vm, Vmi},
+    domain::{CompactSort, Conditions, Kind, Vm, Vmi},
     insight::capacity::Level,
     text::{bytes, fit_middle, pad},
     tui::{
@@ -41,7 +41,7 @@ pub(super) fn pane(app: &App, width: u16) -> Pane {
         .filter(|vm| app.shows_namespace(vm.meta.namespace()))
         .map(|vm| vm_row(app, vm))
         .collect();
-    rows.sort_by_key(|row| std::cmp::Reverse(row.level));
+    rows.compact_sort_by_key(|row| std::cmp::Reverse(row.level));
     let running = rows
         .iter()
         .filter(|row| &*row.vm.status == "Running")

@@ -6,6 +6,7 @@ use serde_json::{Map, Value};
 
 use super::entry::Tone;
 use crate::{
+    domain::CompactSort,
     insight::diagnosis::{Role, level},
     text::clean_whole,
 };
@@ -67,7 +68,9 @@ pub(super) fn format(line: &str, tone: Tone) -> Option<Vec<Styled>> {
     let mut message = message.trim_end().lines();
     head.push(message.next().unwrap_or_default(), tone);
     let mut block: Vec<Styled> = message.map(|row| indented(row, tone)).collect();
-    fields.sort_by_key(|(key, _)| (!ERROR_KEYS.contains(&&**key), TIME_KEYS.contains(&&**key)));
+    fields.compact_sort_by_key(|(key, _)| {
+        (!ERROR_KEYS.contains(&&**key), TIME_KEYS.contains(&&**key))
+    });
     let mut gap = "  ";
     for (key, value) in &fields {
         let key = key.strip_prefix("fields.").unwrap_or(key);

@@ -1,6 +1,7 @@
 //! Computes column widths. Detail columns are dropped first, and names are truncated last.
 
 use super::spec::Column;
+use crate::domain::CompactSort;
 
 /// Gap between columns. Texts are truncated and details dropped before it shrinks.
 const GAP: u16 = 2;
@@ -106,7 +107,7 @@ pub(in crate::tui) fn lay_out(columns: &[Column], content: &[u16], room: u16) ->
         room.saturating_sub(gap * count(&always)),
     );
     always.iter().for_each(|at| taken(&mut left, cells[*at]));
-    ranked.sort_by_key(|at| columns[*at].rank);
+    ranked.compact_sort_by_key(|at| columns[*at].rank);
     for at in ranked {
         let min_width = least_width(&columns[at], wanted[at]);
         let missing = (min_width + gap).saturating_sub(left);
@@ -128,7 +129,7 @@ pub(in crate::tui) fn lay_out(columns: &[Column], content: &[u16], room: u16) ->
 /// is unused.
 fn fill(columns: &[Column], cells: &mut [u16], content: &[u16], mut left: u16) {
     let mut cut: Vec<usize> = (0..cells.len()).filter(|at| cells[*at] > 0).collect();
-    cut.sort_by_key(|at| (!columns[*at].names, columns[*at].rank));
+    cut.compact_sort_by_key(|at| (!columns[*at].names, columns[*at].rank));
     for at in cut {
         let more = content[at].saturating_sub(cells[at]).min(left);
         cells[at] += more;

@@ -7,7 +7,7 @@ use ratatui::{
     text::Span,
 };
 
-use crate::tui::theme::Theme;
+use crate::{domain::CompactSort, tui::theme::Theme};
 
 /// Returns the style for filter and search matches. It is visible without colour.
 pub(in crate::tui) fn match_style(theme: &Theme) -> Style {
@@ -24,7 +24,7 @@ pub(in crate::tui) fn marked(
     let mut spans = Vec::new();
     let mut from = 0;
     let mut marks: Vec<&Range<usize>> = marks.iter().collect();
-    marks.sort_by_key(|mark| mark.start);
+    marks.compact_sort_by_key(|mark| mark.start);
     for part in marks {
         let start = part.start.max(from);
         let (Some(before), Some(inside)) = (text.get(from..start), text.get(start..part.end))

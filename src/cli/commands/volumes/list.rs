@@ -9,7 +9,7 @@ use crate::{
         output::{format::OutputFormat, reads, table::Grid},
         volume_operation::read,
     },
-    domain::{Time, Volume, ago},
+    domain::{CompactSort, Time, Volume, ago},
     insight::keeping::{bound_pvc, describe_choice, is_kept, why_left_alone},
     inventory::{Inventory, KeepChoice},
     runtime::{context::Ctx, exit::Exit, print::say},
@@ -72,7 +72,7 @@ pub(super) async fn run(args: &ListArgs, ctx: &Ctx) -> Result<Exit, Exit> {
     let mut rows: Vec<Row> = volumes
         .map(|pv| Row::of(inventory, pv, snapshot.now))
         .collect();
-    rows.sort_by(|a, b| a.pvc.cmp(&b.pvc));
+    rows.compact_sort_by(|a, b| a.pvc.cmp(&b.pvc));
     match args.output {
         OutputFormat::Text => say!("{}\n{}", grid(rows).text(), summary(inventory)),
         OutputFormat::Markdown => say!("{}\n{}", grid(rows).markdown(), summary(inventory)),

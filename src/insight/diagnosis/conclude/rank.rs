@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::{
+    domain::CompactSort,
     domain::ObjectRef,
     insight::diagnosis::{causes, confidence, engine::findings::Finding},
     inventory::Inventory,
@@ -53,7 +54,7 @@ pub(super) fn ranked(inventory: &Inventory, findings: Vec<Finding>) -> Vec<Findi
         finding.confidence = (finding.confidence.min(limit) * 100.0).round() / 100.0;
     }
     below_their_causes(&mut findings);
-    findings.sort_by(|a, b| {
+    findings.compact_sort_by(|a, b| {
         b.confidence
             .total_cmp(&a.confidence)
             .then(b.depth.cmp(&a.depth))

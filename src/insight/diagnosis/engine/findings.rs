@@ -2,7 +2,7 @@
 //! them: `conclude` weighs the remarks once all rules have run.
 
 use crate::{
-    domain::{ObjectRef, Text},
+    domain::{CompactIter, ObjectRef, Text},
     insight::diagnosis::{
         Evidence, Facts, confidence,
         engine::{comparison::Comparison, correction::Correction},
@@ -164,7 +164,7 @@ impl Findings {
 
     /// Like [`Self::iter`], for those added after a mark.
     pub fn since(&self, mark: Mark) -> impl Iterator<Item = &Finding> + Clone {
-        self.entries(mark).map(|entry| &entry.finding)
+        CompactIter(self.entries(mark).map(|entry| &entry.finding))
     }
 
     pub fn has_since(&self, mark: Mark) -> bool {

@@ -2,13 +2,16 @@
 
 use std::sync::LazyLock;
 
-use crate::insight::diagnosis::{
-    logs::{
-        error_text::{Errno, ErrorText},
-        line,
+use crate::{
+    domain::CompactSort,
+    insight::diagnosis::{
+        logs::{
+            error_text::{Errno, ErrorText},
+            line,
+        },
+        runbook::lazy_regex::LazyRegex,
+        spec::endpoints::Endpoint,
     },
-    runbook::lazy_regex::LazyRegex,
-    spec::endpoints::Endpoint,
 };
 
 /// How a call failed.
@@ -123,7 +126,7 @@ impl FailedCall {
             (Some(_), ..) => Fault::Other,
         };
         let mut named = own.map_or_else(|| error.endpoints(), |_| Vec::new());
-        named.sort_by_key(|at| at.port.is_none());
+        named.compact_sort_by_key(|at| at.port.is_none());
         if fault.is_lookup() {
             // An IP address in a failed lookup is that of the name server.
             named.retain(|at| at.ip().is_none());

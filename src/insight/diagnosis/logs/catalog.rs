@@ -8,6 +8,7 @@ use super::{
     lines::{Log, shape_hash},
     template::{Keys, Templates, VARIABLE, is_variable},
 };
+use crate::domain::CompactSort;
 
 /// Maximum number of lines that are compared to find the constant words of a template.
 const MAX_SAMPLES: usize = 16;
@@ -98,7 +99,7 @@ fn merge(templates: impl Iterator<Item = Listed>) -> (Vec<Listed>, FxHashMap<usi
             None => listed.push(template),
         }
     }
-    listed.sort_by_key(|it| Reverse(it.count));
+    listed.compact_sort_by_key(|it| Reverse(it.count));
     (listed, merged)
 }
 

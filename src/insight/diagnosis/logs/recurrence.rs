@@ -5,12 +5,15 @@ use std::{cmp::Reverse, ops::Range};
 
 use rustc_hash::FxHashMap;
 
-use crate::insight::diagnosis::logs::{
-    clock::Stamp,
-    line::Role,
-    outcome::Outcome,
-    template::{Template, Templates},
-    wording::{Sense, Wording},
+use crate::{
+    domain::CompactSort,
+    insight::diagnosis::logs::{
+        clock::Stamp,
+        line::Role,
+        outcome::Outcome,
+        template::{Template, Templates},
+        wording::{Sense, Wording},
+    },
 };
 
 /// An error that occurs less often is not repeated.
@@ -91,9 +94,9 @@ pub(super) fn find(templates: &Templates<'_>) -> Vec<Recurrence> {
     let mut repeated: Vec<&Template> = templates.all.iter().filter(is_repeated).collect();
     let fails_requests = repeated.iter().any(|template| template.is_request);
     // Old errors must not crowd out current ones.
-    repeated.sort_by_key(|template| Reverse(template.last));
+    repeated.compact_sort_by_key(|template| Reverse(template.last));
     repeated.truncate(MAX_ERRORS);
-    repeated.sort_by_key(|template| Reverse(template.count));
+    repeated.compact_sort_by_key(|template| Reverse(template.count));
     let follow = |template| Course::new(templates, template).summary(fails_requests);
     repeated.into_iter().map(follow).collect()
 }

@@ -3,7 +3,10 @@
 use std::cmp::Reverse;
 
 use crate::{
-    domain::{Archive, Guest, GuestBackup, GuestKind, GuestState, ObjectRef, PveStorage, Time},
+    domain::{
+        Archive, CompactSort, Guest, GuestBackup, GuestKind, GuestState, ObjectRef, PveStorage,
+        Time,
+    },
     redbutton::{
         DataAtRisk, ImpactLevel, ImpactLine, Refusal, Target,
         model::guest_terms::ON_HOST,
@@ -39,7 +42,7 @@ pub(in crate::redbutton::operation) fn ways(inputs: &Inputs<'_>, object: &Object
             "no storage with the content type backup is visible on {node}"
         ))];
     }
-    storages.sort_by_key(|storage| Reverse((storage.shared, free(storage))));
+    storages.compact_sort_by_key(|storage| Reverse((storage.shared, free(storage))));
     let way = |storage: &PveStorage| match storage.active {
         Some(false) => Err(format!("storage {} is not active", storage.name)),
         _ => Ok(vzdump(guest, target(inventory, guest, object), storage)),

@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use super::step::{Call, Inputs, Step, Ways};
 use crate::{
-    domain::{Backend, Claim, Key, Kind, Lookup, ObjectRef, Pod, Volume},
+    domain::{Backend, Claim, CompactSort, Key, Kind, Lookup, ObjectRef, Pod, Volume},
     insight::{
         keeping::{is_kept, managing_app},
         released::{former_pvc, is_reserved},
@@ -112,7 +112,9 @@ fn plan(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Rebind, String> {
         // PVC protection ignores pods that have no node.
         let pods = inventory.pods_of_claim(&rebind.pvc);
         rebind.pods = pods.filter(|pod| pod.node.is_some()).cloned().collect();
-        rebind.pods.sort_by(|a, b| a.meta.key.cmp(&b.meta.key));
+        rebind
+            .pods
+            .compact_sort_by(|a, b| a.meta.key.cmp(&b.meta.key));
     }
     obstacle(inventory, &rebind).map_or(Ok(rebind), Err)
 }

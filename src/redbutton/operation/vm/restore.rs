@@ -17,7 +17,9 @@ use super::{
     vm_at, vmi_at,
 };
 use crate::{
-    domain::{Custom, Key, Kind, Lookup, Object, ObjectRef, Time, Vm, ago, json::texts},
+    domain::{
+        CompactSort, Custom, Key, Kind, Lookup, Object, ObjectRef, Time, Vm, ago, json::texts,
+    },
     insight::{
         backup::{VM_SNAPSHOT, VM_SNAPSHOT_CONTENT},
         vm_fate::{RunStrategy, has_pending_start},
@@ -60,7 +62,7 @@ fn from_vm(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Ways, String> {
         return Err("it has no VirtualMachineSnapshot".into());
     }
     check_stopped(inventory, key, Some(vm))?;
-    snapshots.sort_by_key(|snapshot| Reverse(taken(snapshot)));
+    snapshots.compact_sort_by_key(|snapshot| Reverse(taken(snapshot)));
     let older = snapshots.len().saturating_sub(MAX_SNAPSHOTS);
     let older = (older > 0).then(|| {
         format!("{older} more are not listed: start the restore from one of those snapshots")
@@ -161,7 +163,7 @@ fn step(
     if let Some(vm) = vm {
         impact.extend(of_present_disks(inventory, vm, &contents, &deletion));
     }
-    impact.sort_by_key(|line| Reverse(line.weight));
+    impact.compact_sort_by_key(|line| Reverse(line.weight));
     // without FailImmediate, a restore waits for the VM to stop and then overwrites it
     let spec = json!({"target": reference(key), "virtualMachineSnapshotName": name, "targetReadinessPolicy": "FailImmediate"});
     let (version, namespace) = (&snapshot.api_version, &key.namespace);

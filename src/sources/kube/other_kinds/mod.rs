@@ -14,6 +14,7 @@ mod slim;
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
+use futures::FutureExt;
 use tokio::{
     sync::{Notify, RwLock, mpsc, watch},
     task::{AbortHandle, JoinSet},
@@ -28,7 +29,7 @@ use super::{
     translate::SharedTranslator,
 };
 use crate::{
-    domain::{ApiKind, KIND_RECORD, ReadState, Text, UNDISCOVERED_KINDS},
+    domain::{ApiKind, CompactSort, KIND_RECORD, ReadState, Text, UNDISCOVERED_KINDS},
     inventory::{Change, Update},
 };
 use kind_watcher::KindWatcher;
@@ -146,7 +147,7 @@ impl OtherKinds {
         let is_new = |kind: &ApiKind| !registered.contains_key(&kind.name);
         let mut new: Vec<_> = kinds.into_iter().filter(is_new).collect();
         // Permits are granted in request order, so start the essential kinds first.
-        new.sort_by_key(|kind| !selection::is_essential(kind));
+        new.compact_sort_by_key(|kind| !selection::is_essential(kind));
         changes.extend(
             new.iter()
                 .map(|kind| record(kind, &selection::initial_state(kind))),
@@ -155,7 +156,7 @@ impl OtherKinds {
         for kind in new {
             let watcher = (selection::initial_state(&kind) == ReadState::Loading).then(|| {
                 let watcher = Arc::new(KindWatcher::new(self.shared.clone(), kind.clone()));
-                (watcher.clone(), tasks.spawn(watcher.run()))
+                (watcher.clone(), tasks.spawn(watcher.run().boxed()))
             });
             registered.insert(kind.name.clone(), RegisteredKind { kind, watcher });
         }

@@ -13,7 +13,7 @@ use super::{
     target::Target,
 };
 use crate::{
-    domain::{Key, Pod, Text, Time, counted},
+    domain::{CompactSort, Key, Pod, Text, Time, counted},
     inventory::Inventory,
     tui::pager::entry::{Entry, Source},
 };
@@ -103,7 +103,7 @@ impl PodLogs {
                 markers.extend(stream.lifecycle.markers(&stream.source, &member.pod));
             }
         }
-        markers.sort_by_key(|marker| marker.order);
+        markers.compact_sort_by_key(|marker| marker.order);
         markers
     }
 
@@ -161,7 +161,7 @@ impl PodLogs {
         let mut total = self.streams().count();
         let mut active = self.streams().filter(|stream| !stream.is_done()).count();
         if active < MAX_STREAMS {
-            waiting.sort_by_cached_key(|pod| {
+            waiting.compact_sort_by_cached_key(|pod| {
                 let is_running = &*pod.phase == "Running";
                 let is_healthy = pod.is_ready() || &*pod.phase == "Succeeded";
                 (!is_running, is_healthy, Reverse(pod.meta.created.time()))

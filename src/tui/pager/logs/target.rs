@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use super::marks::MarkStyle;
 use crate::{
-    domain::{App, Key, Kind, Object, ObjectRef, Pod, Selector, Text, counted},
+    domain::{App, CompactSort, Key, Kind, Object, ObjectRef, Pod, Selector, Text, counted},
     inventory::Inventory,
 };
 
@@ -80,7 +80,7 @@ impl Target {
                 }
             }
         };
-        pods.sort_by(|a, b| a.meta.key.cmp(&b.meta.key));
+        pods.compact_sort_by(|a, b| a.meta.key.cmp(&b.meta.key));
         pods.dedup_by(|a, b| a.meta.key == b.meta.key);
         pods
     }

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use crate::{
-    domain::{Container, ContainerState, ObjectRef, Pod, Time},
+    domain::{CompactSort, Container, ContainerState, ObjectRef, Pod, Time},
     insight::{
         diagnosis::{
             Evidence, causes,
@@ -74,8 +74,9 @@ struct Outdated {
 pub(crate) fn examine(cx: &mut Context<'_>) {
     let mut findings = cx.findings.weighed();
     findings.retain(|found| !found.is_note);
-    findings
-        .sort_by(|a, b| (a.symptom.cmp(&b.symptom)).then(b.confidence.total_cmp(&a.confidence)));
+    findings.compact_sort_by(|a, b| {
+        (a.symptom.cmp(&b.symptom)).then(b.confidence.total_cmp(&a.confidence))
+    });
     let sites: BTreeSet<&ObjectRef> = findings.iter().filter_map(site).collect();
     for object in sites.into_iter().take(MAX_PODS) {
         let pod = cx.inventory().pods.get(&object.key);

@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use super::callee::{Call, Tie};
 use crate::{
-    domain::{Conditions, ContainerState, Kind, ObjectRef, Pod, Service, Text},
+    domain::{CompactSort, Conditions, ContainerState, Kind, ObjectRef, Pod, Service, Text},
     insight::diagnosis::{
         Evidence, causes, confidence,
         engine::{
@@ -214,7 +214,7 @@ pub(super) fn ready_pods(
 ) -> Vec<Arc<Pod>> {
     let mut pods = service::live_pods(cx, service);
     pods.retain(|pod| pod.is_ready() && pod.meta.key != call.failure.pod.meta.key);
-    pods.sort_by_cached_key(|pod| !repeated_errors::keeps_failing(cx, pod));
+    pods.compact_sort_by_cached_key(|pod| !repeated_errors::keeps_failing(cx, pod));
     pods.truncate(MAX_PODS);
     if let Some(pod) = pods.first().filter(|_| call.is_certain()) {
         for container in &pod.spec.containers {
