@@ -1,0 +1,60 @@
+# Runs and times the stages of .ci/run. Source it from bash, in the project's root.
+
+LOGS=$PWD/target/ci
+RESULTS=$LOGS/results
+
+start_results() {
+    rm -rf "$LOGS"
+    mkdir -p "$LOGS"
+    : >"$RESULTS"
+}
+
+# Usage: stages NAME...
+# Runs the functions stage_NAME one after the other, and records how each ended. Stages may run side by
+# side, so the output of each is printed at its end. Do not call this as a condition, which would turn
+# off `set -e` inside the stages.
+stages() {
+    local name started result
+    for name; do
+        echo "== $name started; its output goes to target/ci/$name.log"
+        started=$SECONDS
+        timed "$name" 2>"$LOGS/$name.time" &
+        wait $! && result=passed || result=FAILED
+        [ "$result" = passed ] && grep -q '^SKIPPED the real' "$LOGS/$name.log" && result=skipped
+        echo "$name $result $started $(cat "$LOGS/$name.time")" >>"$RESULTS"
+        printf '== %s %s\n%s\n' "$name" "$result" "$(cat "$LOGS/$name.log")"
+    done
+}
+
+# Runs one stage, and prints its elapsed, user and system seconds, also if it fails.
+timed() {
+    local TIMEFORMAT='%0R %0U %0S'
+    set +e
+    time { (set -e && "stage_$1") </dev/null &>"$LOGS/$1.log"; }
+}
+
+all_passed() {
+    # A stage that was killed has a log, but no result.
+    local logs=("$LOGS"/*.log)
+    [ "$(grep -vc FAILED "$RESULTS")" = "${#logs[@]}" ]
+}
+
+print_results() {
+    local name result started took user system
+    local row='%-8s %-8s %6s %6s %6s\n'
+    while read -r name _; do
+        sed -En 's/^test ([^ ]+) .* <([0-9.]+)s>$/\2 \1/p' "$LOGS/$name.log" | sort -rn |
+            awk -v name="$name" 'NR == 1 { print "\nThe slowest tests of " name ":" }
+                NR <= 10 { printf "%5.0f s  %s\n", $1, $2 }'
+    done <"$RESULTS"
+    printf "\n$row" stage result start time CPU
+    sort -n -k3 "$RESULTS" | while read -r name result started took user system; do
+        printf "$row" "$name" "$result" "$(clock "$started")" "$(clock "$took")" "$(clock $((user + system)))"
+    done
+    printf "$row" total "" "" "$(clock "$SECONDS")" ""
+}
+
+# Prints seconds as MINUTES:SECONDS.
+clock() {
+    printf '%d:%02d' $(($1 / 60)) $(($1 % 60))
+}
