@@ -9,6 +9,8 @@ use redbutton::{
     redbutton::command::{Verdict, judge_line, judge_words, lex},
 };
 
+use crate::support::system::search_path;
+
 fn registry() -> Registry {
     Registry::bundled("seed-lab")
 }
@@ -59,6 +61,7 @@ fn run_read_only(line: &str) -> std::process::Output {
     let folder = tempfile::tempdir().unwrap();
     Command::new(env!("CARGO_BIN_EXE_redbutton"))
         .args(["--read-only", "run", "--", line])
+        .env("PATH", search_path())
         .env("HOME", folder.path())
         .env("XDG_STATE_HOME", folder.path())
         .env_remove("KUBECONFIG")

@@ -74,7 +74,7 @@ impl Setup {
     /// Replaces the admin's token with a credential plugin that prints a message and fails.
     fn use_failing_plugin(&self) {
         let plugin = format!(
-            "exec: {{apiVersion: client.authentication.k8s.io/v1, command: sh, \
+            "exec: {{apiVersion: client.authentication.k8s.io/v1, command: /bin/sh, \
              args: [-c, \"echo {PLUGIN_OUTPUT}; echo {PLUGIN_OUTPUT} >&2; exit 3\"]}}"
         );
         let token = format!("token: admin-{}", self.secret());
