@@ -3,11 +3,11 @@
 //! Every journalled change passes through here, whether it is an action or a typed command, so this
 //! is also where its start and end are logged.
 
-use std::{fs::File, io, path::PathBuf};
+use std::{io, path::PathBuf};
 
 use super::{
     audit::{Journal, Record},
-    lock,
+    lock::{self, Lock},
 };
 use crate::domain::redacted;
 
@@ -16,7 +16,7 @@ use crate::domain::redacted;
 pub struct InFlight {
     journal: Journal,
     file: PathBuf,
-    _lock: File,
+    _lock: Lock,
 }
 
 impl Journal {

@@ -20,17 +20,53 @@ pub(super) fn path(journal: &Path, id: &str) -> PathBuf {
         .join(format!("{name}.lock"))
 }
 
-/// Creates and locks a lock file. It stays locked until the returned file is dropped.
-pub(super) fn acquire(path: &Path) -> io::Result<File> {
+/// A lock that is held until it is dropped.
+#[derive(Debug)]
+pub(super) struct Lock(File);
+
+impl Drop for Lock {
+    /// Closing the file is not enough. A process that another thread is starting has a copy of
+    /// its descriptor, and would hold the lock until its `exec`.
+    fn drop(&mut self) {
+        self.0.unlock().ok();
+    }
+}
+
+/// Creates and locks a lock file.
+pub(super) fn acquire(path: &Path) -> io::Result<Lock> {
     if let Some(folder) = path.parent() {
         std::fs::create_dir_all(folder)?;
     }
     let file = File::create(path)?;
     file.lock()?;
-    Ok(file)
+    Ok(Lock(file))
 }
 
-/// Whether a process holds the lock.
+/// Whether a process holds the lock. It asks for a shared lock, so that two readers do not take
+/// each other for the change.
 pub(super) fn is_held(path: &Path) -> bool {
-    File::open(path).is_ok_and(|file| matches!(file.try_lock(), Err(TryLockError::WouldBlock)))
+    File::open(path)
+        .is_ok_and(|file| matches!(file.try_lock_shared(), Err(TryLockError::WouldBlock)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_copy_of_the_descriptor_does_not_keep_the_lock() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let lock = acquire(file.path()).unwrap();
+        let _inherited = lock.0.try_clone().unwrap();
+        assert!(is_held(file.path()));
+        drop(lock);
+        assert!(!is_held(file.path()));
+    }
+
+    #[test]
+    fn another_reader_is_not_taken_for_the_change() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        file.as_file().lock_shared().unwrap();
+        assert!(!is_held(file.path()));
+    }
 }
