@@ -174,7 +174,7 @@ fn failure(err: &std::io::Error) -> ProbeOutcome {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use tokio::net::{TcpListener, UdpSocket};
+    use tokio::net::{TcpListener, TcpSocket, UdpSocket};
 
     fn endpoint(port: u16) -> ProbeSettings {
         ProbeSettings {
@@ -196,7 +196,10 @@ mod tests {
             probe(&endpoint(port)).await,
             (ProbeOutcome::Open(_), None)
         ));
-        drop(listener);
+        // A socket that does not listen keeps other tests from taking its port.
+        let closed = TcpSocket::new_v4().unwrap();
+        closed.bind(([127, 0, 0, 1], 0).into()).unwrap();
+        let port = closed.local_addr().unwrap().port();
         assert_eq!(probe(&endpoint(port)).await.0, ProbeOutcome::Refused);
     }
 

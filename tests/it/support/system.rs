@@ -1,6 +1,8 @@
 //! Processes, pipes and the search path, without the programs that a minimal system lacks.
 
-use std::{env, ffi::OsString, fs, iter, path::Path};
+use std::{
+    env, ffi::OsString, fs, iter, os::unix::fs::PermissionsExt, path::Path, process::Command,
+};
 
 use rustix::{
     fs::{CWD, Mode, mkfifoat},
@@ -42,4 +44,16 @@ pub fn send_signal(pid: u32, signal: Signal) {
 
 pub fn create_fifo(path: &Path) {
     mkfifoat(CWD, path, Mode::RUSR | Mode::WUSR).unwrap();
+}
+
+/// Writes a shell script that can be run at once. A child writes it: if this process had the file open
+/// while another test starts a program, running it could fail with "Text file busy".
+pub fn write_script(path: &Path, body: &str) {
+    let written = Command::new("/bin/sh")
+        .args(["-c", r#"printf '#!/bin/sh\n%s\n' "$1" >"$0""#])
+        .arg(path)
+        .arg(body)
+        .status();
+    assert!(written.unwrap().success(), "{}", path.display());
+    fs::set_permissions(path, fs::Permissions::from_mode(0o755)).unwrap();
 }

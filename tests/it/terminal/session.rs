@@ -5,11 +5,12 @@ use std::{path::PathBuf, time::Instant};
 use serde_json::Value;
 use tokio::runtime::Runtime;
 
-use crate::{
-    support::pty::{REFUSED, Screen, TIMEOUT, flat, is_answerable},
-    support::shared_lab,
-    support::wait::POLL,
-    support::world::World,
+use crate::support::{
+    pty::{REFUSED, Screen, TIMEOUT, flat, is_answerable},
+    shared_lab,
+    system::write_script,
+    wait::POLL,
+    world::World,
 };
 
 pub struct Session {
@@ -89,12 +90,9 @@ impl Session {
 
     /// Installs a shell script with this name in the console's `PATH`.
     pub fn script(&self, name: &str, body: &str) {
-        use std::os::unix::fs::PermissionsExt;
         let tools = self.state.path().join("bin");
         std::fs::create_dir_all(&tools).unwrap();
-        std::fs::write(tools.join(name), format!("#!/bin/sh\n{body}\n")).unwrap();
-        let executable = std::fs::Permissions::from_mode(0o755);
-        std::fs::set_permissions(tools.join(name), executable).unwrap();
+        write_script(&tools.join(name), body);
     }
 
     pub fn get(&self, path: &str) -> Option<Value> {

@@ -1,7 +1,10 @@
 //! Kubeconfigs are read as kubectl reads them (tokens, token files, exec plugins, proxies,
 //! contexts), and invalid ones produce useful errors.
 
-use crate::support::{console, shared_lab, system::POSIX_PATH};
+use crate::support::{
+    console, shared_lab,
+    system::{POSIX_PATH, write_script},
+};
 mod auth;
 mod list_fallback;
 mod oidc;
@@ -83,10 +86,8 @@ impl KubeconfigFixture {
 
     /// Writes an executable shell script.
     fn script(&self, name: &str, body: &str) -> PathBuf {
-        use std::os::unix::fs::PermissionsExt;
         let path = self.path(name);
-        std::fs::write(&path, format!("#!/bin/sh\nPATH={POSIX_PATH}\n{body}\n")).unwrap();
-        std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o755)).unwrap();
+        write_script(&path, &format!("PATH={POSIX_PATH}\n{body}"));
         path
     }
 
