@@ -51,7 +51,7 @@ pub fn put(world: &World, object: Value, at: jiff::Timestamp) {
 
 /// Builds a Namespace.
 pub fn namespace(name: &str) -> Value {
-    json!({"kind": "Namespace", "metadata": {"name": name, "labels": {"kubernetes.io/metadata.name": name}, "annotations": {"openshift.io/sa.scc.uid-range": "1000650000/10000"}}, "spec": {"finalizers": ["kubernetes"]}, "status": {"phase": "Active"}})
+    json!({"kind": "Namespace", "metadata": {"name": name, "labels": {"kubernetes.io/metadata.name": name}}, "spec": {"finalizers": ["kubernetes"]}, "status": {"phase": "Active"}})
 }
 
 /// Builds a Node.

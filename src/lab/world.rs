@@ -21,6 +21,7 @@ use git_store::Git;
 pub use identity::{digest, name_suffix, template_hash, uid};
 pub use stored_object::{ObjectKey, StoredObject};
 
+const UID_RANGE: &str = "openshift.io/sa.scc.uid-range";
 /// Number of changes kept for watches. Older versions get 410 Gone.
 const MAX_CHANGES: usize = 4000;
 
@@ -65,6 +66,8 @@ pub struct Change {
 #[derive(Debug, Default)]
 struct State {
     objects: BTreeMap<(&'static str, &'static str), BTreeMap<ObjectKey, StoredObject>>,
+    /// The number of UID ranges that namespaces were given.
+    uid_ranges: u64,
     /// Whether objects written from now on are stored as text.
     packs: bool,
     /// The keys of the pods on each node.
@@ -188,10 +191,17 @@ impl World {
         let Some(kind) = object["kind"].as_str().and_then(of_kind) else {
             return Err(WriteError::NotFound);
         };
+        let is_namespace = object["kind"] == "Namespace";
         self.with(|state| {
             state.created_count += 1;
             let serial = state.created_count;
             let meta = &mut object["metadata"];
+            // OpenShift gives it a free range, whatever an earlier namespace of that name had.
+            if is_namespace && meta["annotations"][UID_RANGE].is_null() {
+                state.uid_ranges += 1;
+                let first = 1_001_000_000 + 10_000 * state.uid_ranges;
+                meta["annotations"][UID_RANGE] = json!(format!("{first}/10000"));
+            }
             if meta["name"].as_str().is_none_or(str::is_empty) {
                 let prefix = meta["generateName"].as_str().unwrap_or("lab-").to_owned();
                 meta["name"] = json!(format!("{prefix}{}", name_suffix(serial)));

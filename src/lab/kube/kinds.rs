@@ -340,6 +340,15 @@ pub const KINDS: &[ServedKind] = &[
     kind(
         "kubevirt.io",
         "v1",
+        "kubevirts",
+        "KubeVirt",
+        &["kv"],
+        true,
+        &["status"],
+    ),
+    kind(
+        "kubevirt.io",
+        "v1",
         "virtualmachines",
         "VirtualMachine",
         &["vm"],

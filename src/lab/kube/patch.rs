@@ -123,6 +123,12 @@ pub fn json(target: &mut Value, operations: &Value) -> Result<(), PatchError> {
                     _ => return Err(missing()),
                 }
             }
+            "copy" => {
+                let from = operation["from"].as_str().unwrap_or_default();
+                let value = target.pointer(from).ok_or_else(missing)?;
+                let add = serde_json::json!([{"op": "add", "path": path, "value": value}]);
+                json(target, &add)?;
+            }
             "remove" => match target.pointer_mut(parent).ok_or_else(missing)? {
                 Value::Object(fields) => {
                     fields.remove(&last).ok_or_else(missing)?;

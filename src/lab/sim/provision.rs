@@ -3,6 +3,7 @@
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
+use super::snapshots;
 use crate::lab::{
     objects::{event, mebi, put, text},
     world::World,
@@ -41,7 +42,12 @@ pub fn reconcile_pvcs(world: &World, at: Timestamp) {
         let driver = text(&class, "/provisioner");
         let fault = world.fault(&class).unwrap_or_default();
         match fault.as_str() {
-            "" if is_provisioner_ready(world, driver) => bind(world, &claim, driver, at),
+            "" if is_provisioner_ready(world, driver) => {
+                match snapshots::missing_source(world, &claim) {
+                    Some(message) => event(world, &claim, true, "ProvisioningFailed", &message, at),
+                    None => bind(world, &claim, &class, at),
+                }
+            }
             "csi-unreachable" => record_failure(world, &claim, at),
             _ => record_waiting(world, &claim, driver, at),
         }
@@ -113,7 +119,7 @@ pub fn bind_by_class(world: &World, namespace: &str, name: &str, at: Timestamp) 
         return;
     };
     if let Some(class) = world.find("StorageClass", "", text(&claim, "/spec/storageClassName")) {
-        bind(world, &claim, text(&class, "/provisioner"), at);
+        bind(world, &claim, &class, at);
     }
 }
 
@@ -199,7 +205,9 @@ fn release(world: &World, namespace: &str, name: &str) {
     });
 }
 
-fn bind(world: &World, claim: &Value, driver: &str, at: Timestamp) {
+fn bind(world: &World, claim: &Value, class: &Value, at: Timestamp) {
+    let driver = text(class, "/provisioner");
+    let policy = class["reclaimPolicy"].as_str().unwrap_or("Delete");
     let (namespace, name) = (
         text(claim, "/metadata/namespace"),
         text(claim, "/metadata/name"),
@@ -210,9 +218,13 @@ fn bind(world: &World, claim: &Value, driver: &str, at: Timestamp) {
     if driver.contains("nfs") {
         backend["volumeAttributes"] = json!({"server": "172.16.160.100", "share": format!("/mnt/tank/k8s/{volume}"), "node_attach_driver": "nfs"});
     }
+    if let Some(protocol) = driver.strip_prefix("org.democratic-csi.truenas-") {
+        backend["volumeAttributes"]["provisioner_driver"] =
+            json!(format!("freenas-api-{protocol}"));
+    }
     put(
         world,
-        json!({"kind": VOLUME, "metadata": {"name": volume, "annotations": {"pv.kubernetes.io/provisioned-by": driver}, "finalizers": [PROTECTION]}, "spec": {"accessModes": claim["spec"]["accessModes"], "capacity": {"storage": size}, "claimRef": {"kind": CLAIM, "namespace": namespace, "name": name, "uid": claim["metadata"]["uid"]}, "csi": backend, "persistentVolumeReclaimPolicy": "Delete", "storageClassName": claim["spec"]["storageClassName"], "volumeMode": "Filesystem"}, "status": {"phase": "Bound"}}),
+        json!({"kind": VOLUME, "metadata": {"name": volume, "annotations": {"pv.kubernetes.io/provisioned-by": driver}, "finalizers": [PROTECTION]}, "spec": {"accessModes": claim["spec"]["accessModes"], "capacity": {"storage": size}, "claimRef": {"kind": CLAIM, "namespace": namespace, "name": name, "uid": claim["metadata"]["uid"]}, "csi": backend, "persistentVolumeReclaimPolicy": policy, "storageClassName": claim["spec"]["storageClassName"], "volumeMode": "Filesystem"}, "status": {"phase": "Bound"}}),
         at,
     );
     world.edit(CLAIM, namespace, name, |claim| {

@@ -2,11 +2,13 @@
 //! writes files only through a pod that it creates.
 
 use jiff::Timestamp;
+use regex::Regex;
 use serde_json::{Value, json};
 
 use super::velero::NAMESPACE;
 use crate::lab::{
-    objects::{namespace, put, stamp, text},
+    kube::patch,
+    objects::{items, namespace, put, stamp, text},
     world::World,
 };
 
@@ -79,7 +81,9 @@ fn start(world: &World, restore: &Value, at: Timestamp) -> Value {
     for object in world.archived(backup) {
         let from = text(&object, "/metadata/namespace");
         let kind = KINDS.iter().find(|(kind, _)| object["kind"] == *kind);
+        // KubeVirt's plugin skips the pod of a VM
         if includes("includedNamespaces", from)
+            && object["metadata"]["labels"]["kubevirt.io"] != "virt-launcher"
             && kind.is_some_and(|(_, plural)| includes("includedResources", plural))
         {
             let into = spec["namespaceMapping"][from].as_str().unwrap_or(from);
@@ -115,16 +119,21 @@ fn create(world: &World, restore: &Value, stored: &Value, into: &str, at: Timest
             json!({})
         };
     }
-    let Ok(created) = world.create(object, &stamp(at)) else {
-        return;
-    };
     let copies = world.matching_in("PodVolumeBackup", NAMESPACE, |copy| {
         let pod = &copy["spec"]["pod"];
         copy["metadata"]["labels"]["velero.io/backup-name"] == restore["spec"]["backupName"]
             && (&pod["kind"], &pod["namespace"], &pod["name"])
                 == (&stored["kind"], &meta["namespace"], &meta["name"])
     });
-    for copy in copies {
+    modify(world, restore, &mut object, !copies.is_empty());
+    let Ok(created) = world.create(object, &stamp(at)) else {
+        return;
+    };
+    let is_restorable = |copy: &&Value| {
+        let mut volumes = items(&created["spec"]["volumes"]).iter();
+        !volumes.any(|it| it["name"] == copy["spec"]["volume"] && it["downwardAPI"].is_object())
+    };
+    for copy in copies.iter().filter(is_restorable) {
         let restore = text(restore, "/metadata/name");
         let pod = json!({"kind": "Pod", "namespace": into, "name": name, "uid": created["metadata"]["uid"]});
         let transfer = json!({
@@ -133,6 +142,54 @@ fn create(world: &World, restore: &Value, stored: &Value, into: &str, at: Timest
             "spec": {"pod": pod, "volume": copy["spec"]["volume"], "sourceNamespace": meta["namespace"]},
         });
         put(world, transfer, at);
+    }
+}
+
+/// Applies the resource modifiers of a Restore. They see the init container of a pod that `has_files`,
+/// which the lab then leaves out.
+fn modify(world: &World, restore: &Value, object: &mut Value, has_files: bool) {
+    let Some(config) = world.find(
+        "ConfigMap",
+        NAMESPACE,
+        text(restore, "/spec/resourceModifier/name"),
+    ) else {
+        return;
+    };
+    let parse =
+        |value: &Value| serde_json::from_str(text(value, "")).unwrap_or_else(|_| value.clone());
+    let data = config["data"]
+        .as_object()
+        .and_then(|data| data.values().next());
+    let rules: Value = data.map(parse).unwrap_or_default();
+    if has_files {
+        let helper = json!({"name": "restore-wait", "image": "velero"});
+        object["spec"]["initContainers"] =
+            json!([&[helper], items(&object["spec"]["initContainers"])].concat());
+    }
+    let plural = format!("{}s", text(object, "/kind").to_lowercase());
+    for rule in items(&rules["resourceModifierRules"]) {
+        let names = Regex::new(text(rule, "/conditions/resourceNameRegex"));
+        if !["**", &plural].contains(&text(rule, "/conditions/groupResource"))
+            || !names.is_ok_and(|names| names.is_match(text(object, "/metadata/name")))
+        {
+            continue;
+        }
+        for merge in items(&rule["mergePatches"]) {
+            patch::merge(object, &parse(&merge["patchData"]));
+        }
+        let operation = |it: &Value| json!({"op": it["operation"], "from": it["from"], "path": it["path"], "value": parse(&it["value"])});
+        let mut patched = object.clone();
+        if patch::json(
+            &mut patched,
+            &items(&rule["patches"]).iter().map(operation).collect(),
+        )
+        .is_ok()
+        {
+            *object = patched;
+        }
+    }
+    if let Some(Value::Array(containers)) = object.pointer_mut("/spec/initContainers") {
+        containers.retain(|it| it["name"] != "restore-wait");
     }
 }
 

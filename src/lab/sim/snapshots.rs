@@ -25,6 +25,9 @@ pub fn tick(world: &World, at: Timestamp) {
                 json!({"readyToUse": false, "error": {"message": message, "time": stamp(at)}})
             }
             Ok(pvc) if is_due => {
+                if is_in_dataset(world, &snapshot) {
+                    world.archive(&content, vec![pvc.clone()]);
+                }
                 json!({"boundVolumeSnapshotContentName": content, "readyToUse": true, "creationTime": stamp(at), "restoreSize": pvc["status"]["capacity"]["storage"]})
             }
             Ok(_) => json!({"boundVolumeSnapshotContentName": content, "readyToUse": false}),
@@ -35,6 +38,35 @@ pub fn tick(world: &World, at: Timestamp) {
             stored["status"] = status;
         });
     }
+}
+
+/// Whether democratic-csi takes it inside the volume's ZFS dataset.
+fn is_in_dataset(world: &World, snapshot: &Value) -> bool {
+    let class = world.find(
+        "VolumeSnapshotClass",
+        "",
+        text(snapshot, "/spec/volumeSnapshotClassName"),
+    );
+    class.is_some_and(|class| {
+        text(&class, "/driver").starts_with("org.democratic-csi.")
+            && class["parameters"]["detachedSnapshots"] != "true"
+    })
+}
+
+/// Returns the driver's error for a PVC whose snapshot was destroyed with its dataset. The VolumeSnapshot
+/// stays ready.
+pub fn missing_source(world: &World, pvc: &Value) -> Option<String> {
+    let (namespace, name) = (
+        text(pvc, "/metadata/namespace"),
+        text(pvc, "/spec/dataSource/name"),
+    );
+    let snapshot = world.find("VolumeSnapshot", namespace, name)?;
+    let original = world
+        .archived(text(&snapshot, "/status/boundVolumeSnapshotContentName"))
+        .pop()?;
+    let volume = text(&original, "/spec/volumeName");
+    let is_gone = world.find("PersistentVolume", "", volume).is_none();
+    is_gone.then(|| format!("failed to provision volume: rpc error: code = NotFound desc = dataset {volume} does not exist"))
 }
 
 /// Returns the PVC of a snapshot, or the error that keeps it from being taken.

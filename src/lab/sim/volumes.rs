@@ -12,8 +12,8 @@ use crate::lab::{
 const CLAIM: &str = "PersistentVolumeClaim";
 const VOLUME: &str = "PersistentVolume";
 
-/// Binds a pending PVC to the PV that it names, or that is reserved for it. Returns whether the PVC
-/// needs no new volume.
+/// Binds a pending PVC to the PV that it names, that is reserved for it, or that is free in its class.
+/// Returns whether the PVC needs no new volume.
 pub fn bind_existing(world: &World, claim: &Value, at: Timestamp) -> bool {
     let (meta, wanted) = (&claim["metadata"], text(claim, "/spec/volumeName"));
     let fits = |volume: &Value| {
@@ -22,6 +22,12 @@ pub fn bind_existing(world: &World, claim: &Value, at: Timestamp) -> bool {
             && reference["name"] == meta["name"]
             && (reference["uid"].is_null() || reference["uid"] == meta["uid"]);
         let is_wanted = match wanted {
+            "" if reference.is_null() => {
+                let spec = &volume["spec"];
+                ["storageClassName", "accessModes"]
+                    .iter()
+                    .all(|it| spec[it] == claim["spec"][it])
+            }
             "" => is_reserved,
             name => volume["metadata"]["name"] == name && (is_reserved || reference.is_null()),
         };
@@ -30,7 +36,8 @@ pub fn bind_existing(world: &World, claim: &Value, at: Timestamp) -> bool {
             && mebi(text(volume, "/spec/capacity/storage"))
                 >= mebi(text(claim, "/spec/resources/requests/storage"))
     };
-    let Some(volume) = world.matching(VOLUME, fits).into_iter().next() else {
+    let fitting = world.matching(VOLUME, fits).into_iter();
+    let Some(volume) = fitting.min_by_key(|it| it["spec"]["claimRef"].is_null()) else {
         return !wanted.is_empty();
     };
     let name = text(&volume, "/metadata/name");

@@ -9,6 +9,9 @@ use crate::lab::{
     world::World,
 };
 
+/// Marks a DataVolume whose PVC someone else creates.
+pub(super) const PRE_POPULATED: &str = "cdi.kubevirt.io/storage.prePopulated";
+
 /// Creates the DataVolumes of a VM and their PVCs. Returns whether all are ready.
 pub(super) fn reconcile(world: &World, vm: &Value, at: Timestamp) -> bool {
     let (namespace, _) = key(vm);
@@ -16,7 +19,11 @@ pub(super) fn reconcile(world: &World, vm: &Value, at: Timestamp) -> bool {
     for template in items(&vm["spec"]["dataVolumeTemplates"]) {
         let name = text(template, "/metadata/name");
         match world.find(DATA_VOLUME, namespace, name) {
-            Some(found) if found["status"]["phase"] == "Succeeded" => continue,
+            Some(found)
+                if found["status"]["phase"] == "Succeeded" && has_own_pvc(world, &found) =>
+            {
+                continue;
+            }
             Some(found) => populate(world, &found, at),
             None => {
                 let new = json!({"kind": DATA_VOLUME, "metadata": {"namespace": namespace, "name": name, "ownerReferences": owned_by(vm)}, "spec": template["spec"], "status": {"phase": "Pending"}});
@@ -28,10 +35,21 @@ pub(super) fn reconcile(world: &World, vm: &Value, at: Timestamp) -> bool {
     are_ready
 }
 
+fn has_own_pvc(world: &World, data_volume: &Value) -> bool {
+    let (namespace, name) = key(data_volume);
+    let pvc = world.find(CLAIM, namespace, name);
+    pvc.is_some_and(|pvc| {
+        pvc["metadata"]["ownerReferences"][0]["uid"] == data_volume["metadata"]["uid"]
+    })
+}
+
 /// Creates the PVC of a DataVolume, or adopts one that a restore has filled.
 fn populate(world: &World, data_volume: &Value, at: Timestamp) {
     let (namespace, name) = key(data_volume);
     let Some(pvc) = world.find(CLAIM, namespace, name) else {
+        if data_volume["metadata"]["annotations"][PRE_POPULATED].is_string() {
+            return;
+        }
         let spec = &data_volume["spec"];
         let spec = spec.get("storage").unwrap_or(&spec["pvc"]);
         let meta = json!({"namespace": namespace, "name": name, "ownerReferences": owned_by(data_volume), "finalizers": ["kubernetes.io/pvc-protection"]});

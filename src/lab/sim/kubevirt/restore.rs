@@ -5,8 +5,8 @@ use jiff::Timestamp;
 use serde_json::{Value, json};
 
 use super::{
-    CLAIM, DATA_VOLUME, RESTORE, SNAPSHOT, VM, VMI, holds, key, owned_by, progress_conditions,
-    set_condition, set_status, snapshot, update, vm,
+    CLAIM, DATA_VOLUME, RESTORE, SNAPSHOT, VM, VMI, data_volume::PRE_POPULATED, holds, key,
+    owned_by, progress_conditions, set_condition, set_status, snapshot, update, vm,
 };
 use crate::lab::{
     objects::{items, put, stamp, text},
@@ -14,6 +14,7 @@ use crate::lab::{
     world::World,
 };
 
+const LAST_RESTORE: &str = "restore.kubevirt.io/lastRestoreUID";
 const NOT_OFF: &str = "Restore target VMI must be powered off before restore operation";
 
 /// The reason why a restore is not complete.
@@ -72,11 +73,24 @@ fn run(world: &World, restore: &Value, at: Timestamp) -> Result<(Value, Value), 
     let (mut restores, mut are_bound) = (Vec::new(), true);
     for backup in items(&content["spec"]["volumeBackups"]) {
         let disk = text(backup, "/volumeName");
-        let pvc = format!("restore-{}-{disk}", text(restore, "/metadata/uid"));
+        let uid = text(restore, "/metadata/uid");
+        let pvc = match text(restore, "/spec/volumeRestorePolicy") {
+            "InPlace" => key(&backup["persistentVolumeClaim"]).1.to_owned(),
+            _ => format!("restore-{uid}-{disk}"),
+        };
         match world.find(CLAIM, namespace, &pvc) {
+            Some(found) if found["metadata"]["annotations"][LAST_RESTORE] != uid => {
+                world.edit(DATA_VOLUME, namespace, &pvc, |stored| {
+                    stored["metadata"]["annotations"][PRE_POPULATED] = json!(pvc);
+                });
+                garbage_collector::remove(world, CLAIM, namespace, &pvc, at);
+                are_bound = false;
+            }
             Some(found) => are_bound &= found["status"]["phase"] == "Bound",
             None => {
-                put(world, new_pvc(backup, &pvc, target.as_ref()), at);
+                let mut new = new_pvc(backup, &pvc, target.as_ref());
+                new["metadata"]["annotations"] = json!({LAST_RESTORE: uid});
+                put(world, new, at);
                 are_bound = false;
             }
         }
