@@ -44,7 +44,7 @@ rules:
   - {apiGroups: [security.openshift.io], resources: [securitycontextconstraints], verbs: [list]}
   # Argo CD and KubeVirt
   - {apiGroups: [argoproj.io], resources: [applications], verbs: *read}
-  - {apiGroups: [kubevirt.io], resources: [virtualmachines, virtualmachineinstances, virtualmachineinstancemigrations], verbs: *read}
+  - {apiGroups: [kubevirt.io], resources: [kubevirts, virtualmachines, virtualmachineinstances, virtualmachineinstancemigrations], verbs: *read}
   - {apiGroups: [instancetype.kubevirt.io], resources: [virtualmachineinstancetypes, virtualmachineclusterinstancetypes], verbs: *read}
   - {apiGroups: [snapshot.kubevirt.io], resources: [virtualmachinesnapshots, virtualmachinesnapshotcontents], verbs: *read}
   - {apiGroups: [cdi.kubevirt.io], resources: [datavolumes], verbs: *read}

@@ -1,17 +1,21 @@
-//! Reads the volumes, and plans and performs an operation on them, for `volumes` and `init`.
+//! Reads the volumes, and plans and performs an operation on them, for `volumes`, `init` and `doctor`.
 
-use super::{confirm::make_operation, output::reads};
+use super::{checklist::Checklist, confirm::make_operation, output::reads};
 use crate::{
     domain::{Kind, ObjectRef},
-    inventory::Inventory,
+    insight::{
+        Level,
+        keeping::{class::describe_classes, describe_choice},
+    },
+    inventory::{Inventory, KeepChoice},
     redbutton::{
-        keep::{SavedVolume, saved_volumes},
+        keep::SavedVolume,
         operation::{Inputs, Operation, OperationPlan},
     },
     runtime::{
         context::Ctx,
         exit::Exit,
-        journal,
+        keeping,
         print::complain,
         snapshot::{Snapshot, gather_cluster},
     },
@@ -44,11 +48,34 @@ pub(super) fn check_answered(snapshot: &Snapshot) -> Result<(), Exit> {
     }
 }
 
-/// Reads the manifests of the context's kept PVs from the journal.
+/// Reads the manifests of the cluster's kept PVs from the journal.
 pub(super) fn saved(ctx: &Ctx, snapshot: &Snapshot) -> Result<Vec<SavedVolume>, Exit> {
-    saved_volumes(&journal::of(ctx), &snapshot.inventory.identity.context).map_err(|err| {
+    keeping::saved(ctx, &snapshot.inventory.identity.context).map_err(|err| {
         complain!("redbutton: cannot read the journal: {err}");
         Exit::Unreadable
+    })
+}
+
+pub(super) fn inputs<'a>(
+    ctx: &'a Ctx,
+    snapshot: &'a Snapshot,
+    saved: &'a [SavedVolume],
+) -> Inputs<'a> {
+    Inputs {
+        inventory: &snapshot.inventory,
+        profile: &ctx.profile,
+        now: snapshot.now,
+        missing_backups: None,
+        silence: None,
+        saved_volumes: saved,
+    }
+}
+
+/// Prints why an operation is not possible, and returns the exit code.
+pub(super) fn refuse(snapshot: &Snapshot, reason: &str) -> Exit {
+    check_answered(snapshot).err().unwrap_or_else(|| {
+        complain!("redbutton: nothing was done: {}", clean(reason));
+        Exit::Critical
     })
 }
 
@@ -63,20 +90,10 @@ pub(super) fn plan_operation(
         complain!("redbutton: nothing was done: {reason}");
         return Err(Exit::Critical);
     }
-    let inputs = Inputs {
-        inventory: &snapshot.inventory,
-        profile: &ctx.profile,
-        now: snapshot.now,
-        deleted_namespaces: &[],
-        silence: None,
-        saved_volumes: &saved(ctx, snapshot)?,
-    };
-    let offers = operation.offers(&inputs, objects, &ctx.rules()?);
+    let saved = saved(ctx, snapshot)?;
+    let offers = operation.offers(&inputs(ctx, snapshot, &saved), objects, &ctx.rules()?);
     if offers.plans.is_empty() {
-        check_answered(snapshot)?;
-        let reasons = offers.obstacles.join("; ");
-        complain!("redbutton: nothing was done: {}", clean(&reasons));
-        return Err(Exit::Critical);
+        return Err(refuse(snapshot, &offers.obstacles.join("; ")));
     }
     Ok(offers.plans)
 }
@@ -92,4 +109,23 @@ pub(super) async fn make(
     let objects = [object(&snapshot.inventory)];
     let plan = plan_operation(ctx, &snapshot, operation, &objects)?.remove(0);
     Ok(make_operation(ctx, plan, yes).await)
+}
+
+/// Says whether volumes outlive their PVCs. Not keeping them is a choice, and so only a note.
+pub(super) fn report_keeping(inventory: &Inventory, checklist: &mut Checklist) {
+    let (level, state) = describe_choice(inventory);
+    match inventory.keeping().choice {
+        KeepChoice::On if level == Level::Ok => checklist.pass(&state),
+        KeepChoice::On => checklist.warn(&state, "a push that removes such a PVC deletes its data; run `redbutton volumes keep`"),
+        KeepChoice::Off => checklist.note(&format!(
+            "{state}; `redbutton volumes keep` lets the data outlive a deleted PVC"
+        )),
+        KeepChoice::Failing(_) => checklist.warn(
+            &state,
+            "it needs permission to list PVs and PVCs and to patch PVs; `redbutton volumes keep` tries again",
+        ),
+    }
+    for class in describe_classes(inventory) {
+        checklist.note(&class);
+    }
 }

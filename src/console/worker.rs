@@ -22,7 +22,7 @@ use crate::{
     domain::{ObjectRef, Time},
     inventory::Inventory,
     journal::{Journal, ProgressLog, ProgressLogError},
-    redbutton::{Stop, command::broken_rules, keep::saved_volumes},
+    redbutton::{Stop, command::broken_rules},
     runtime::{
         approvals, context::Ctx, journal, keeping, monitoring, policy, runbooks::LazyRunbooks,
         subprocess,
@@ -136,10 +136,10 @@ impl Worker {
 
     /// Tells the UI which PVs could be created again from the journal.
     fn read_saved_volumes(&mut self) {
-        let (journal, ui) = (journal::of(&self.ctx), self.ui.clone());
+        let (ctx, ui) = (self.ctx.clone(), self.ui.clone());
         let context = self.session.context().to_owned();
         self.session.read(async move {
-            let reading = tokio::task::spawn_blocking(move || saved_volumes(&journal, &context));
+            let reading = tokio::task::spawn_blocking(move || keeping::saved(&ctx, &context));
             // an unreadable journal is reported by the journal commands
             if let Ok(Ok(saved)) = reading.await {
                 ui.send(Event::SavedVolumes(saved)).await.ok();

@@ -180,6 +180,7 @@ fn is_default(path: &FieldPath, value: &Value, live: &Value) -> bool {
         "restartPolicy" => json!("Always"),
         "dnsPolicy" => json!("ClusterFirst"),
         "concurrencyPolicy" => json!("Allow"),
+        "reclaimPolicy" => json!("Delete"),
         "volumeMode" => json!("Filesystem"),
         "serviceAccountName" => json!("default"),
         _ => return false,

@@ -4,10 +4,10 @@ use std::{cmp::Reverse, sync::Arc};
 
 use super::{
     backup::restores::RESTORE_LABEL,
-    keeping::{LeftAlone, is_kept, why_left_alone},
+    keeping::{LeftAlone, is_kept, note::UseNote, why_left_alone},
 };
 use crate::{
-    domain::{Claim, CompactSort, Key, Volume},
+    domain::{Claim, CompactSort, Key, Time, Vm, Volume, ago, counted},
     inventory::Inventory,
 };
 
@@ -39,6 +39,54 @@ pub(crate) fn is_displaced(volume: &Volume) -> bool {
     claim.is_some_and(|(_, uid)| volume.meta.annotations.is(DISPLACED, uid))
 }
 
+/// Says how long a volume without a PVC was in use, counted from its creation to its last release.
+pub(crate) fn describe_use(volume: &Volume) -> String {
+    const UNITS: [(i64, &str); 4] = [
+        (365 * 86_400, "year"),
+        (86_400, "day"),
+        (3600, "hour"),
+        (60, "minute"),
+    ];
+    let noted = UseNote::of(volume).and_then(|note| note.since.parse::<Time>().ok());
+    let released = volume
+        .phase_since
+        .filter(|_| !is_reserved(volume) && volume.phase != "Bound");
+    match (noted.or(volume.meta.created.time()), released) {
+        (Some(from), Some(until)) => {
+            let seconds = until.duration_since(from).as_secs().max(0);
+            let unit = UNITS.into_iter().find(|(length, _)| seconds >= 2 * length);
+            let (length, unit) = unit.unwrap_or((1, "second"));
+            format!("in use for {}", counted(seconds / length, unit))
+        }
+        (Some(from), None) => format!("in use from {}", from.strftime("%F")),
+        (None, _) => "in use for an unknown time".into(),
+    }
+}
+
+/// Says how long a volume was in use and how it lost its PVC. With `now`, it also says when.
+pub(crate) fn describe_release(volume: &Volume, now: Option<Time>) -> String {
+    let used = describe_use(volume);
+    let how = match &*volume.phase {
+        "Bound" => return used,
+        _ if is_reserved(volume) => "reserved by an unfinished rebind",
+        _ if is_displaced(volume) => "displaced by a rebind",
+        _ => "released",
+    };
+    match volume.phase_since.zip(now) {
+        Some((at, now)) => format!("{used}, {how} {}", ago(at, now)),
+        None => format!("{used}, {how}"),
+    }
+}
+
+/// Returns a VM that has a PVC of this name as a disk, whether or not it runs.
+pub(crate) fn vm_of<'a>(inventory: &'a Inventory, pvc: &Key) -> Option<&'a Arc<Vm>> {
+    let mut vms = inventory.vms.in_namespace(&pvc.namespace);
+    vms.find(|vm| {
+        let mut disks = vm.spec.disks.iter();
+        disks.any(|disk| disk.source.claim() == Some(&pvc.name))
+    })
+}
+
 /// Returns the kept volumes whose PVC is gone, the most recent loss first.
 pub(crate) fn released_volumes(inventory: &Inventory) -> Vec<&Arc<Volume>> {
     let volumes = inventory.volumes.iter();
@@ -47,7 +95,7 @@ pub(crate) fn released_volumes(inventory: &Inventory) -> Vec<&Arc<Volume>> {
     released
 }
 
-/// Returns the PVC that has the name of the volume's former PVC, and gives a pod another volume
+/// Returns the PVC that has the name of the volume's former PVC, and gives a pod or a VM another volume
 /// although nobody chose that.
 pub(crate) fn successor<'a>(inventory: &'a Inventory, volume: &Volume) -> Option<&'a Arc<Claim>> {
     let pvc = inventory.claims.get(former_pvc(volume)?)?;
@@ -56,7 +104,8 @@ pub(crate) fn successor<'a>(inventory: &'a Inventory, volume: &Volume) -> Option
     let is_restored = pvc.meta.annotations.has(RESTORED_FROM) || pvc.meta.labels.has(RESTORE_LABEL);
     let was_chosen = is_restored || is_displaced(volume) || present.meta.annotations.has(REBOUND);
     let mut pods = inventory.pods_of_claim(&pvc.meta.key);
-    let is_used = pods.any(|pod| pod.node.is_some() && !pod.is_finished());
+    let is_used = pods.any(|pod| pod.node.is_some() && !pod.is_finished())
+        || vm_of(inventory, &pvc.meta.key).is_some();
     let is_scratch = matches!(
         why_left_alone(volume, pvc, &inventory.keeping().exclusions),
         Some(LeftAlone::Temporary(_) | LeftAlone::Excluded(_))

@@ -10,13 +10,14 @@ use super::{channel::Event, node_names::NodeNames, queue::EventSender};
 use crate::{
     domain::{Profile, Text, Time},
     insight::{
+        Level,
         backup::CachedGaps,
         capacity,
         keeping::describe_choice,
         symptoms::{Symptom, symptoms},
         trends::{self, FillForecast},
     },
-    inventory::{Inventory, KeepChoice},
+    inventory::Inventory,
 };
 
 /// Seconds after which the totals are computed again even without a change, because some symptoms
@@ -41,7 +42,7 @@ pub(crate) struct Totals {
     /// The PVCs without a proven backup.
     pub backups: CachedGaps,
     /// Whether volumes outlive their PVCs, and how many do. `None` if that cannot be chosen.
-    pub keeping: Option<(KeepChoice, String)>,
+    pub keeping: Option<(Level, String)>,
     /// The time it took to compute them.
     pub took: Duration,
     /// The version of the inventory and the time; `None` before the first computation.
@@ -103,7 +104,7 @@ impl TotalsJob {
         let (inventory, profile, now) = (&self.inventory, &self.profile, self.now);
         let nodes = capacity::nodes(inventory, profile);
         self.backups.update(inventory, profile, now);
-        let keeping = Some(inventory.keeping()).filter(|keeping| keeping.file.is_some());
+        let can_keep = inventory.keeping().file.is_some();
         Totals {
             cluster: capacity::cluster(inventory, profile, &nodes),
             node_names: NodeNames::new(&nodes),
@@ -116,7 +117,7 @@ impl TotalsJob {
             symptoms: symptoms(inventory, profile, now),
             classes: capacity::classes(inventory, profile),
             forecasts: trends::forecasts(inventory, now),
-            keeping: keeping.map(|keeping| (keeping.choice.clone(), describe_choice(inventory))),
+            keeping: can_keep.then(|| describe_choice(inventory)),
             backups: self.backups,
             inputs: Some((inventory.version_without_repeats(), now)),
             took: began.elapsed(),

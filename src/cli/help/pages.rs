@@ -143,14 +143,16 @@ const PAGES: &[Page] = &[
     ]),
     page("volumes rebind", "context", &[
         ("redbutton volumes rebind shop/data", "Bring back a deleted PVC whose volume was kept"),
+        ("redbutton volumes rebind pvc-6f1d2a --to store/data", "Give a renamed app its data"),
     ]),
     page("volumes restore", "context namespace", &[
-        ("redbutton volumes restore shop/data", "Restore a lost PVC from its newest copy"),
+        ("redbutton volumes restore shop/data", "Restore a PVC from its newest copy"),
         ("redbutton volumes restore shop/data --beside", "Restore a copy next to the PVC"),
         ("redbutton volumes restore --backup nightly -n shop", "Restore a deleted namespace from Velero"),
     ]),
     page("volumes free", "context", &[
         ("redbutton volumes free pvc-6f1d2a", "Give up the data of a deleted PVC"),
+        ("redbutton volumes free --temporary", "Free old boot images and scratch volumes"),
     ]),
     page("volumes unkeep", "context", &[
         ("redbutton volumes unkeep", "Undo `volumes keep`"),

@@ -110,6 +110,11 @@ impl Meta {
         self.labels.is("kubevirt.io", "virt-launcher")
     }
 
+    /// Whether this is a pod through which a VM has its disks, including hot-plugged ones.
+    pub(crate) fn holds_vm_disks(&self) -> bool {
+        self.carries_machine() || self.labels.is("kubevirt.io", "hotplug-disk")
+    }
+
     /// The Argo CD application that tracks this object, as the tracking annotation or label names it.
     ///
     /// The annotation is `[namespace_]app:group/kind:namespace/name`.

@@ -112,6 +112,12 @@ pub(super) fn candidates<'v>(
             ranked.push((rank, edits));
         }
     }
+    for edits in keys_beside_name(&keys, object, edit) {
+        ranked.push((
+            (Distance::Beside, Reverse(Fit::Shape), 0, Reverse(0)),
+            edits,
+        ));
+    }
     let in_use = workload_keys(own, object, edit, &context);
     for (position, edits) in in_use.into_iter().take(MAX_BESIDE).enumerate() {
         let rank = (Distance::Beside, Reverse(Fit::Shape), position, Reverse(0));
@@ -215,6 +221,28 @@ fn workload_keys(
     }
     found.compact_sort_by_key(|(rank, _)| *rank);
     found.into_iter().map(|(_, edits)| edits).collect()
+}
+
+/// Supposes that a mapping with the name of an object also takes its top-level fields and its metadata,
+/// as an item in a chart's list of StorageClasses does.
+fn keys_beside_name(
+    keys: &[(FieldPath, &Value)],
+    object: &Value,
+    edit: &FieldEdit,
+) -> Vec<Vec<FieldEdit>> {
+    let field = match edit.path.0.as_slice() {
+        [PathStep::Key(first), rest @ ..] if first == "metadata" => rest,
+        field @ [_] => field,
+        _ => return Vec::new(),
+    };
+    let named = keys
+        .iter()
+        .filter(|(_, value)| value["name"] == name(object));
+    let edit = |(key, _): &(FieldPath, &Value)| FieldEdit {
+        path: FieldPath([&key.0[..], field].concat()),
+        op: edit.op.clone(),
+    };
+    named.map(|found| vec![edit(found)]).collect()
 }
 
 /// Whether a mapping of the values has the containers or the image of a workload, and is no container.

@@ -5,15 +5,19 @@ use jiff::SignedDuration;
 use serde_json::Value;
 
 use super::{
+    contents::handle,
     coverage::{BackupStatus, Coverage, Finding},
     filters::Filters,
     history::{CopyHistory, MIN_LIFETIME, expiry, last_volume_restore},
     method::{Method, method},
     parsed::Backup,
-    records::{Record, RecordKind, Records, label_value},
+    records::{Record, RecordKind, Records, THROUGH_VM_POD, label_value},
     snapshots,
+    survival::{TiedToVolume, outlives_volume},
     velero::{all, began, ended, expired, objects, phase, time},
+    vm_snapshots::DiskCopy,
     volume_policy::VolumePolicies,
+    ways::SNAPSHOT_CLASS,
 };
 use crate::{
     domain::{Claim, CompactSort, Custom, Freshness, Key, Kind, Object, Time, ago},
@@ -21,6 +25,9 @@ use crate::{
 };
 
 const DELETED_TOO: &str = "is deleted by this change too";
+
+/// If a change deletes the volume, a test for the VolumeSnapshots that it deletes too.
+type Deleted<'a> = Option<&'a dyn Fn(&Key) -> bool>;
 
 /// The backups and snapshots of a cluster, indexed so that many PVCs can be checked.
 pub(crate) struct Backups<'a> {
@@ -30,6 +37,8 @@ pub(crate) struct Backups<'a> {
     /// Newest first.
     pub(super) backups: Vec<Backup<'a>>,
     pub(super) records: Records<'a>,
+    /// The VirtualMachineSnapshot that is restored before anything is deleted.
+    restored: Option<&'a Key>,
 }
 
 impl<'a> Backups<'a> {
@@ -49,22 +58,33 @@ impl<'a> Backups<'a> {
             max_age_days,
             backups,
             records: Records::of(inventory),
+            restored: None,
         }
+    }
+
+    /// Counts the copies in a VirtualMachineSnapshot with any driver, because new disks hold them by then.
+    pub const fn after_restoring(mut self, vm_snapshot: &'a Key) -> Self {
+        self.restored = Some(vm_snapshot);
+        self
     }
 
     /// Checks whether the data of a PVC is in a backup.
     pub fn check(&self, pvc: &Claim) -> Coverage {
-        self.check_after(pvc, &|_| false)
+        self.check_without(pvc, None)
     }
 
-    /// Like [`Self::check`], but as if the VolumeSnapshots for which `is_deleted` is true were
-    /// deleted.
+    /// Like [`Self::check`], but as if the PVC's volume were deleted, and also the VolumeSnapshots for
+    /// which `is_deleted` is true.
     pub fn check_after(&self, pvc: &Claim, is_deleted: &dyn Fn(&Key) -> bool) -> Coverage {
+        self.check_without(pvc, Some(is_deleted))
+    }
+
+    fn check_without(&self, pvc: &Claim, deleted: Deleted<'_>) -> Coverage {
         let backups = self
             .of_namespace(pvc)
-            .map(|backup| self.in_backup(backup, pvc, is_deleted));
+            .map(|backup| self.in_backup(backup, pvc, deleted));
         let mut best: Option<Coverage> = None;
-        for coverage in backups.chain(self.snapshots(pvc, is_deleted)) {
+        for coverage in backups.chain(self.snapshots(pvc, deleted)) {
             let coverage = self.limit_age(coverage);
             if coverage.status == BackupStatus::Proven {
                 return coverage;
@@ -77,7 +97,10 @@ impl<'a> Backups<'a> {
             }
         }
         let mut fallback = self.without_backups(pvc);
-        if let Some(best) = best.as_ref().filter(|it| it.reason.ends_with(DELETED_TOO)) {
+        if let Some(best) = best
+            .as_ref()
+            .filter(|it| deleted.is_some() && it.copy.is_some())
+        {
             fallback.reason = format!("{}; {}", best.reason, fallback.reason);
         }
         best.filter(|best| best.status >= fallback.status)
@@ -177,7 +200,7 @@ impl<'a> Backups<'a> {
     fn snapshots(
         &self,
         pvc: &Claim,
-        is_deleted: &dyn Fn(&Key) -> bool,
+        deleted: Deleted<'_>,
     ) -> impl Iterator<Item = Coverage> + use<> {
         let is_known = |name: &String| self.backups.iter().any(|backup| backup.label == *name);
         let records = self.records.of_pvc(pvc).iter();
@@ -190,9 +213,8 @@ impl<'a> Backups<'a> {
         );
         let mut all: Vec<Coverage> = standalone
             .map(|(_, record)| {
-                let (status, state) = match (self.defect(*record, pvc, is_deleted), record.taken())
-                {
-                    (Some(defect), _) => (BackupStatus::None, defect),
+                let (status, state) = match (self.defect(*record, pvc, deleted), record.taken()) {
+                    (Some(defect), _) => defect,
                     (None, _) if is_stale => (
                         BackupStatus::Unknown,
                         "was ready before the connection was lost".into(),
@@ -217,7 +239,7 @@ impl<'a> Backups<'a> {
                     copy: Some(record.object.reference()),
                 }
             })
-            .chain(self.reported_vm_snapshots(pvc, is_deleted))
+            .chain(self.reported_vm_snapshots(pvc, deleted))
             .collect();
         // a content has its time in nanoseconds, and comes after its VolumeSnapshot
         all.compact_sort_by_key(|coverage| {
@@ -229,11 +251,7 @@ impl<'a> Backups<'a> {
     }
 
     /// The copies in VirtualMachineSnapshots whose VolumeSnapshots were not read.
-    fn reported_vm_snapshots(
-        &self,
-        pvc: &Claim,
-        is_deleted: &dyn Fn(&Key) -> bool,
-    ) -> Vec<Coverage> {
+    fn reported_vm_snapshots(&self, pvc: &Claim, deleted: Deleted<'_>) -> Vec<Coverage> {
         let disks = self.records.disks.iter();
         let disks = disks.filter(|disk| disk.is_of(pvc) && disk.is_only_reported(self.inventory));
         disks
@@ -241,8 +259,13 @@ impl<'a> Backups<'a> {
                 let (status, state) = match disk.ready_since {
                     None => (BackupStatus::None, "is not ready to use".into()),
                     _ if disk.is_being_deleted => (BackupStatus::None, "is being deleted".into()),
-                    _ if is_deleted(&disk.snapshot) => (BackupStatus::None, DELETED_TOO.into()),
-                    Some(at) => (BackupStatus::Proven, self.ready(at)),
+                    _ if deleted.is_some_and(|it| it(&disk.snapshot)) => {
+                        (BackupStatus::None, DELETED_TOO.into())
+                    }
+                    Some(at) => match outlives_volume(self.inventory, pvc, None, None) {
+                        Err(tie) if deleted.is_some() && !self.is_restored(disk) => tied(&tie),
+                        _ => (BackupStatus::Proven, self.ready(at)),
+                    },
                 };
                 Coverage {
                     status,
@@ -261,22 +284,43 @@ impl<'a> Backups<'a> {
         format!("({age}) is ready, in the same storage as the volume")
     }
 
-    /// Returns the reason that a record does not hold a PVC's data, worded to follow its title.
-    fn defect(
-        &self,
-        record: Record<'_>,
-        pvc: &Claim,
-        is_deleted: &dyn Fn(&Key) -> bool,
-    ) -> Option<String> {
+    fn is_restored(&self, disk: &DiskCopy<'_>) -> bool {
+        self.restored == Some(&disk.holder.meta.key)
+    }
+
+    /// Returns the reason that a record is no proof of a PVC's data, worded to follow its title.
+    fn defect(&self, record: Record<'_>, pvc: &Claim, deleted: Deleted<'_>) -> Option<Finding> {
+        let none = |reason: &str| Some((BackupStatus::None, reason.to_owned()));
         if !self.records.is_of(self.inventory, record, pvc) {
-            return Some("belongs to an earlier PVC with the same name".into());
+            return none("belongs to an earlier PVC with the same name");
         }
-        let mut sharing = self.records.contents.sharing(record).iter();
-        let is_lost = (record.kind == RecordKind::VolumeSnapshot
-            && is_deleted(&record.object.meta.key))
-            || sharing.any(|binding| binding.deleted_with().is_some_and(|key| is_deleted(&key)));
-        let defect = self.records.own_defect(record);
-        defect.or_else(|| is_lost.then(|| DELETED_TOO.into()))
+        if let Some(defect) = self.records.own_defect(record) {
+            return none(&defect);
+        }
+        if record.is_of_vm_pod(self.inventory) {
+            return none(THROUGH_VM_POD);
+        }
+        let is_deleted = deleted.filter(|_| record.kind.is_snapshot())?;
+        let sharing = self.records.contents.sharing(record);
+        let handle = sharing.iter().find_map(|it| Some(handle(it.content)?.1));
+        let class = record.object.text("spec.volumeSnapshotClassName");
+        let class = class.and_then(|name| self.inventory.custom(SNAPSHOT_CLASS)?.find("", name));
+        let is_cloned = self
+            .records
+            .disk(record)
+            .is_some_and(|disk| self.is_restored(disk));
+        let tie = outlives_volume(self.inventory, pvc, handle, class.map(|it| &**it));
+        let own =
+            (record.kind == RecordKind::VolumeSnapshot).then(|| record.object.meta.key.clone());
+        let mut keys = sharing
+            .iter()
+            .filter_map(|binding| binding.deleted_with())
+            .chain(own);
+        match tie.err().filter(|_| !is_cloned) {
+            Some(tie @ TiedToVolume::Known(_)) => Some(tied(&tie)),
+            _ if keys.any(|key| is_deleted(&key)) => none(DELETED_TOO),
+            tie => tie.as_ref().map(tied),
+        }
     }
 
     /// Returns the reason not to rely on a Backup that has the data of a PVC, if there is one.
@@ -293,13 +337,13 @@ impl<'a> Backups<'a> {
         &self,
         backup: &Backup<'_>,
         pvc: &Claim,
-        is_deleted: &dyn Fn(&Key) -> bool,
+        deleted: Deleted<'_>,
     ) -> Coverage {
         let object = backup.object;
         let (mut status, mut reason) = match unusable(object, self.now) {
             Some(reason) => (BackupStatus::None, reason),
             None => self
-                .by_records(backup, pvc, is_deleted)
+                .by_records(backup, pvc, deleted)
                 .unwrap_or_else(|| self.by_rules(backup, pvc)),
         };
         if status >= BackupStatus::Likely
@@ -332,15 +376,16 @@ impl<'a> Backups<'a> {
         &self,
         backup: &Backup<'_>,
         pvc: &Claim,
-        is_deleted: &dyn Fn(&Key) -> bool,
+        deleted: Deleted<'_>,
     ) -> Option<Finding> {
         let records = self.records.of_pvc(pvc).iter();
         let own = records.filter(|(name, _)| name.as_ref() == Some(&backup.label));
-        let findings = own.map(|(_, record)| match self.defect(*record, pvc, is_deleted) {
-            Some(defect) => (
+        let findings = own.map(|(_, record)| match self.defect(*record, pvc, deleted) {
+            Some((BackupStatus::None, defect)) => (
                 BackupStatus::None,
                 format!("lacks the data: {} {defect}", record.title()),
             ),
+            Some((status, doubt)) => (status, format!("has {}, which {doubt}", record.title())),
             // Velero copies the files of a pod's volume even if it leaves out the PVC
             None => match backup.filters.leaves_out(pvc) {
                 Some(reason) if record.kind == RecordKind::PodVolumeBackup => (
@@ -423,6 +468,14 @@ impl<'a> Backups<'a> {
         };
         Some((status, format!("its storage location {name} {state}")))
     }
+}
+
+fn tied(tie: &TiedToVolume) -> Finding {
+    let status = match tie {
+        TiedToVolume::Known(_) => BackupStatus::None,
+        TiedToVolume::UnknownDriver(_) | TiedToVolume::NoDriver => BackupStatus::Likely,
+    };
+    (status, tie.to_string())
 }
 
 /// Returns the reason that nothing can be restored from a Backup, if there is one.

@@ -25,6 +25,8 @@ pub(crate) struct CopiedVolume {
     pub pvc: Option<Text>,
     /// For a file system backup, the pod and its name for the volume.
     pub through: Option<(Text, Text)>,
+    /// Whether that pod belongs to a VM, so that the copy cannot be restored.
+    pub is_of_vm_pod: bool,
 }
 
 /// The Velero Backups, VolumeSnapshots and VolumeSnapshotContents of a cluster.
@@ -129,7 +131,7 @@ impl<'a> Copies<'a> {
         let held = records
             .filter(|record| record.backup().as_ref() == Some(&name))
             .filter(|record| record.own_defect().is_none());
-        held.filter_map(|record| copied_volume(record.object))
+        held.filter_map(|record| copied_volume(record.object, record.is_of_vm_pod(self.inventory)))
             .collect()
     }
 
@@ -152,18 +154,20 @@ impl<'a> Copies<'a> {
     }
 }
 
-fn copied_volume(record: &Custom) -> Option<CopiedVolume> {
+fn copied_volume(record: &Custom, is_of_vm_pod: bool) -> Option<CopiedVolume> {
     let Some(pod) = pod_of(record) else {
         return Some(CopiedVolume {
             namespace: record.text("spec.sourceNamespace")?.into(),
             pvc: Some(record.text("spec.sourcePVC")?.into()),
             through: None,
+            is_of_vm_pod,
         });
     };
     Some(CopiedVolume {
         namespace: pod.namespace,
         pvc: record.meta.annotations.get("velero.io/pvc-name").cloned(),
         through: Some((pod.name, record.text("spec.volume")?.into())),
+        is_of_vm_pod,
     })
 }
 

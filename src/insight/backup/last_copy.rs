@@ -216,7 +216,7 @@ impl Backups<'_> {
     fn add_likely_copies(&self, copies: &mut Copies, is_deleted: &dyn Fn(&Custom) -> bool) {
         for pvc in self.inventory.claims.iter() {
             for backup in self.of_namespace(pvc) {
-                if self.in_backup(backup, pvc, &|_| false).status == BackupStatus::Likely {
+                if self.in_backup(backup, pvc, None).status == BackupStatus::Likely {
                     let key = &pvc.meta.key;
                     let volume = (format!("PVC {key}"), Some(key.clone()));
                     let copy = (title(backup.object), is_deleted(backup.object));

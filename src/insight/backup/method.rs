@@ -140,6 +140,9 @@ fn file_system(filters: &Filters, pods: &[&Pod], pvc: &Claim, pv: Option<&Volume
     if pv.is_some_and(|pv| matches!(pv.backend, Backend::HostPath(_))) {
         return skipped("skips hostPath PVs");
     }
+    if pods.iter().all(|pod| pod.meta.holds_vm_disks()) {
+        return skipped("cannot restore a VM's disk");
+    }
     if !filters.includes_pods {
         return skipped("works through pods, and it excludes the resource pods");
     }

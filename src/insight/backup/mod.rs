@@ -14,6 +14,7 @@ mod parsed;
 mod records;
 pub(crate) mod restores;
 mod snapshots;
+mod survival;
 mod velero;
 mod vm_snapshots;
 mod volume_policy;
@@ -23,9 +24,11 @@ pub(crate) use check::Backups;
 pub(crate) use coverage::{BackupStatus, Coverage};
 pub(crate) use gaps::{CachedGaps, Gaps};
 pub(crate) use history::describe_copy;
+pub(crate) use records::THROUGH_VM_POD;
+pub(crate) use survival::outlives_volume;
 pub use velero::{all, began, ended, expired, phase};
 pub(crate) use vm_snapshots::{VM_SNAPSHOT, VM_SNAPSHOT_CONTENT, vm_snapshot_owner};
-pub(crate) use ways::{NoWay, file_backup, snapshot_class};
+pub(crate) use ways::{NoWay, Outlive, file_backup, snapshot_class};
 
 use crate::{
     domain::{Claim, Custom, Kind, Object, ObjectRef, Profile, Text, Time},

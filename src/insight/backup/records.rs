@@ -15,6 +15,10 @@ use crate::{
     inventory::Inventory,
 };
 
+/// Velero writes files back only through the same pod, which KubeVirt's plugin does not restore.
+pub(crate) const THROUGH_VM_POD: &str =
+    "was copied through a VM's pod, which is never restored, so the disk would come back empty";
+
 /// The kind of a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum RecordKind {
@@ -109,6 +113,17 @@ impl<'a> Record<'a> {
             "Completed" => None,
             "" => Some("has not started".into()),
             phase => Some(format!("is {phase}")),
+        }
+    }
+
+    /// Whether it is a file system backup of a VM's disk. Of a pod that is gone, only the name is known.
+    pub fn is_of_vm_pod(self, inventory: &Inventory) -> bool {
+        let Some(key) = self.key("spec.pod.namespace", "spec.pod.name") else {
+            return false;
+        };
+        match inventory.pods.get(&key) {
+            Some(pod) => pod.meta.holds_vm_disks(),
+            None => key.name.starts_with("virt-launcher-") || key.name.starts_with("hp-volume-"),
         }
     }
 

@@ -6,6 +6,7 @@ use super::{
     filters::Filters,
     method::{Method, method},
     records::RecordKind,
+    survival::{TiedToVolume, outlives_volume},
     velero::{objects, phase},
     volume_policy::VolumePolicies,
 };
@@ -17,7 +18,7 @@ use crate::{
     inventory::Inventory,
 };
 
-const SNAPSHOT_CLASS: &str = "VolumeSnapshotClass";
+pub(super) const SNAPSHOT_CLASS: &str = "VolumeSnapshotClass";
 const DEFAULT_CLASS: &str = "snapshot.storage.kubernetes.io/is-default-class";
 
 /// The reason why a PVC cannot be backed up in one way.
@@ -45,6 +46,21 @@ pub(crate) enum NoWay {
     NoLocation,
     #[error("a new one {0}")]
     Skipped(String),
+    #[error("a new one {0}")]
+    Tied(#[from] TiedToVolume),
+    #[error(
+        "a file system backup cannot restore a VM's disk. Snapshot the VM, or make a CSI backup with Velero's data mover (--snapshot-move-data)"
+    )]
+    VmDisk,
+}
+
+/// What a new copy has to outlive.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Outlive {
+    Nothing,
+    Volume,
+    /// The volume, and the objects in its namespace.
+    Namespace,
 }
 
 /// A Velero Backup that would copy the files of a PVC.
@@ -64,7 +80,7 @@ pub(crate) struct FileBackup<'a> {
 pub(crate) fn snapshot_class<'a>(
     inventory: &'a Inventory,
     pvc: &Claim,
-    must_outlive_namespace: bool,
+    outlive: Outlive,
 ) -> Result<&'a Custom, NoWay> {
     require_bound(pvc)?;
     if pvc.meta.deleting.is_some() {
@@ -83,8 +99,17 @@ pub(crate) fn snapshot_class<'a>(
     } else if classes.is_empty() {
         return Err(NoWay::Unread("the VolumeSnapshotClasses"));
     }
-    classes
-        .retain(|class| !must_outlive_namespace || class.text("deletionPolicy") == Some("Retain"));
+    if outlive >= Outlive::Volume {
+        let survives = |class: &Custom| outlives_volume(inventory, pvc, None, Some(class));
+        let tie = classes.iter().find_map(|class| survives(class).err());
+        classes.retain(|class| survives(class).is_ok());
+        if let Some(tie) = tie.filter(|_| classes.is_empty()) {
+            return Err(tie.into());
+        }
+    }
+    classes.retain(|class| {
+        outlive < Outlive::Namespace || class.text("deletionPolicy") == Some("Retain")
+    });
     let is_default = |class: &Custom| class.meta.annotations.is(DEFAULT_CLASS, "true");
     classes
         .into_iter()
@@ -101,6 +126,10 @@ pub(crate) fn file_backup<'a>(
 ) -> Result<FileBackup<'a>, NoWay> {
     require_bound(pvc)?;
     require_read(inventory, Kind::Backup, "Velero")?;
+    let mut pods = inventory.pods_of_claim(&pvc.meta.key);
+    if pods.any(|pod| pod.meta.holds_vm_disks()) {
+        return Err(NoWay::VmDisk);
+    }
     if !inventory.is_listed(Kind::BackupLocation.as_str()) {
         return Err(NoWay::Unread("the BackupStorageLocations"));
     }

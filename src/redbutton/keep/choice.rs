@@ -13,9 +13,14 @@ use crate::{inventory::KeepChoice, mask::Masked};
 
 /// Returns the file for an API server in a state directory.
 pub(crate) fn file(state: &Path, server: &str) -> PathBuf {
+    state.join("keep-volumes").join(server_id(server))
+}
+
+/// Identifies an API server without its address, which may hold credentials.
+pub(super) fn server_id(server: &str) -> String {
     let server = server.trim_end_matches('/').to_lowercase();
     let digest = Sha256::digest(server.strip_suffix(":443").unwrap_or(&server));
-    state.join("keep-volumes").join(hex::encode(&digest[..12]))
+    hex::encode(&digest[..12])
 }
 
 /// Reads a choice. A file that cannot be read is no choice to keep anything.

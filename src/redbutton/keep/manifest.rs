@@ -8,7 +8,7 @@ use std::{collections::BTreeMap, io};
 
 use serde_json::{Value, json};
 
-use super::{metadata, target_of};
+use super::{choice::server_id, metadata, target_of};
 use crate::{
     domain::Time,
     journal::{EntryKind, Journal, Record},
@@ -32,14 +32,40 @@ pub(crate) struct SavedVolume {
     pub masked: Vec<String>,
 }
 
+/// The objects of a note: the PV, and its cluster.
+fn objects(pv: &Target, server: &str) -> Vec<String> {
+    vec![pv.recorded(), cluster(server)]
+}
+
+fn cluster(server: &str) -> String {
+    format!("cluster/{}", server_id(server))
+}
+
+/// Whether a note is about this API server. One from an earlier release has only the name of its context,
+/// which for `oc` is `PROJECT/HOST:PORT/USER` with hyphens for the dots.
+fn is_of_cluster(note: &Record, context: &str, server: &str) -> bool {
+    if let Some(own) = note.objects.get(1) {
+        return *own == cluster(server);
+    }
+    let host = server.split('/').nth(2).unwrap_or(server).replace('.', "-");
+    let named = note.context.split('/').nth(1);
+    note.context == context
+        || named
+            .is_some_and(|named| named.trim_end_matches(":443") == host.trim_end_matches(":443"))
+}
+
 /// Journals the manifest of a PV.
 pub(super) fn save(session: &Session<'_>, pv: &Value) -> io::Result<()> {
-    session.note(&target_of(pv), SAVED, lines_of(pv))
+    session.note(
+        objects(&target_of(pv), session.server()),
+        SAVED,
+        lines_of(pv),
+    )
 }
 
 /// Journals that the data of a PV no longer outlives it, so that its manifest is of no use.
 pub(in crate::redbutton) fn forget(session: &Session<'_>, pv: &Target) -> io::Result<()> {
-    session.note(pv, FORGOTTEN, Vec::new())
+    session.note(objects(pv, session.server()), FORGOTTEN, Vec::new())
 }
 
 /// Returns the PVs whose manifest differs from the saved one, or was never saved.
@@ -49,15 +75,19 @@ pub(super) fn unsaved(mut pvs: Vec<Value>, saved: &[SavedVolume]) -> Vec<Value> 
     pvs
 }
 
-/// Returns the newest manifest of each PV of a context, unless the PV was freed or is no longer kept.
-pub(crate) fn saved_volumes(journal: &Journal, context: &str) -> io::Result<Vec<SavedVolume>> {
+/// Returns the newest manifest of each PV of a cluster, unless the PV was freed or is no longer kept.
+pub(crate) fn saved_volumes(
+    journal: &Journal,
+    context: &str,
+    server: &str,
+) -> io::Result<Vec<SavedVolume>> {
     let mut newest: BTreeMap<String, Record> = BTreeMap::new();
     for record in journal.entries()? {
         let object = record.objects.first().and_then(|it| it.split(' ').next());
         if let Some(object) = object.map(str::to_owned)
             && record.kind == EntryKind::Note
-            && record.context == context
             && [SAVED, FORGOTTEN].contains(&&*record.reason)
+            && is_of_cluster(&record, context, server)
         {
             newest.insert(object, record);
         }
@@ -190,19 +220,42 @@ fn close_gaps(value: &mut Value) {
 mod tests {
     use super::*;
 
+    const SERVER: &str = "https://api.lab.example:6443";
+
+    #[test]
+    fn a_note_without_a_cluster_is_found_by_its_context_or_the_server_in_that() {
+        for (context, is_found) in [
+            ("admin", true),
+            ("wiki/api-lab-example:6443/me", true),
+            ("wiki/api-other-example:6443/me", false),
+            ("other", false),
+        ] {
+            let note = Record {
+                context: context.into(),
+                ..Record::new(EntryKind::Note, "1", "")
+            };
+            assert_eq!(is_of_cluster(&note, "admin", SERVER), is_found, "{context}");
+        }
+    }
+
     fn through_the_journal(pv: &Value) -> (SavedVolume, String) {
         let folder = tempfile::tempdir().unwrap();
         let journal = Journal::in_folder(folder.path());
         let note = Record {
             context: "lab".into(),
             reason: SAVED.into(),
-            objects: vec![target_of(pv).recorded()],
+            objects: objects(&target_of(pv), SERVER),
             plan: lines_of(pv),
             ..Record::new(EntryKind::Note, "1", "2026-01-01T00:00:00Z")
         };
         journal.append(&note).unwrap();
-        assert_eq!(saved_volumes(&journal, "other").unwrap(), []);
-        let saved = saved_volumes(&journal, "lab").unwrap().remove(0);
+        assert_eq!(
+            saved_volumes(&journal, "lab", "https://other.example").unwrap(),
+            []
+        );
+        let saved = saved_volumes(&journal, "renamed", SERVER)
+            .unwrap()
+            .remove(0);
         (saved, std::fs::read_to_string(journal.path()).unwrap())
     }
 

@@ -15,8 +15,14 @@ use super::{
     model::outcome::WaitResult,
 };
 use crate::{
-    domain::{Key, Kind, Object, ObjectRef, counted},
-    insight::keeping::{BoundVolumes, KEPT_FROM, RETAIN, is_bound, is_kept},
+    domain::{Key, Kind, Object, ObjectRef, Volume, counted},
+    insight::{
+        keeping::{
+            BoundVolumes, KEPT_FROM, LeftAlone, PROVISIONED_BY, RETAIN, bound_pvc, is_bound,
+            is_kept, note::UseNote, why_left_alone,
+        },
+        released::DISPLACED,
+    },
     inventory::{Change, Exclusions, Inventory, Keeping, Update},
     sources::kube::read_list,
 };
@@ -24,7 +30,7 @@ pub(in crate::redbutton) use manifest::forget;
 pub(crate) use manifest::{SavedVolume, saved_volumes};
 pub(in crate::redbutton) use pvc_record::KEPT_PVC;
 
-const VOLUMES: &str = "/api/v1/persistentvolumes";
+pub(in crate::redbutton) const VOLUMES: &str = "/api/v1/persistentvolumes";
 const CLAIMS: &str = "/api/v1/persistentvolumeclaims";
 
 /// The reason why volumes were not kept.
@@ -110,17 +116,36 @@ pub(in crate::redbutton) fn target_of(pv: &Value) -> Target {
     Target::new(object, metadata(pv, "uid"), metadata(pv, "resourceVersion"))
 }
 
-/// Sets Retain on a PV that has another policy, notes that policy on it, and journals its manifest.
+/// Sets Retain on a PV, notes its earlier policy and its PVC on it, and journals its manifest.
 pub(in crate::redbutton) async fn keep_volume(
     session: &Session<'_>,
     pv: &Value,
 ) -> Result<(), KeepError> {
+    keep_marked(session, pv, None).await
+}
+
+/// Keeps the volume whose PVC is about to be deleted, and marks it as replaced on purpose.
+pub(in crate::redbutton) async fn displace(
+    session: &Session<'_>,
+    pv: &Value,
+) -> Result<(), KeepError> {
+    keep_marked(session, pv, Some(DISPLACED)).await
+}
+
+/// `mark` is an annotation that gets the UID of the PVC.
+async fn keep_marked(
+    session: &Session<'_>,
+    pv: &Value,
+    mark: Option<&str>,
+) -> Result<(), KeepError> {
+    let mut annotations = pvc_record::read(session, pv).await.unwrap_or(json!({}));
     let policy = &pv["spec"]["persistentVolumeReclaimPolicy"];
-    if policy == RETAIN {
-        return Ok(manifest::save(session, pv)?);
+    if policy != RETAIN {
+        annotations[KEPT_FROM] = policy.clone();
     }
-    let record = pvc_record::read(session, pv).await;
-    let annotations = json!({KEPT_FROM: policy, KEPT_PVC: record});
+    if let Some(mark) = mark {
+        annotations[mark] = pv["spec"]["claimRef"]["uid"].clone();
+    }
     // only the UID is a precondition, because controllers keep writing to a new PV
     let patch = json!({
         "metadata": {"uid": metadata(pv, "uid"), "annotations": annotations},
@@ -140,7 +165,9 @@ pub(in crate::redbutton) async fn keep_volume(
 pub(in crate::redbutton) struct Backlog {
     /// The PVs to set to Retain.
     pub to_keep: Vec<Value>,
-    /// The PVs with Retain whose present manifest is not in the journal.
+    /// The PVs with Retain, such as from their class, on which their PVC is not noted.
+    to_note: Vec<Value>,
+    /// The other PVs with Retain whose present manifest is not in the journal.
     to_save: Vec<Value>,
     /// The PVCs whose volumes stay as they are, without Retain.
     pub left_alone: Vec<Key>,
@@ -161,7 +188,7 @@ impl Backlog {
         let may_be_new = cluster
             .volumes
             .iter()
-            .any(|pv| is_bound(pv) && !is_kept(pv));
+            .any(|pv| is_bound(pv) && (!is_kept(pv) || lacks_note(pv)));
         if may_be_new {
             list(session, &mut cluster, (Kind::Claim, "PVCs"), CLAIMS).await?;
         }
@@ -173,13 +200,22 @@ impl Backlog {
             let mut wanted = bound.to_keep.iter();
             wanted.any(|(pv, _)| **pv.meta.name() == *metadata(found, "name"))
         });
+        let (to_note, retained): (Vec<Value>, Vec<Value>) =
+            retained.into_iter().partition(|found| {
+                let pv = cluster.volumes.find("", metadata(found, "name"));
+                let pv = pv.filter(|pv| lacks_note(pv));
+                let reason = pv
+                    .and_then(|pv| Some(why_left_alone(pv, bound_pvc(&cluster, pv)?, exclusions)));
+                matches!(reason, Some(None | Some(LeftAlone::Temporary(_))))
+            });
         let saved = match session.journal().filter(|_| !retained.is_empty()) {
-            Some((journal, context)) => saved_volumes(journal, context)?,
+            Some((journal, context)) => saved_volumes(journal, context, session.server())?,
             None => Vec::new(),
         };
         let left_alone = bound.left_alone.iter();
         Ok(Self {
             to_keep,
+            to_note,
             to_save: manifest::unsaved(retained, &saved),
             left_alone: left_alone.map(|(_, pvc, _)| pvc.meta.key.clone()).collect(),
         })
@@ -202,15 +238,29 @@ impl Backlog {
                 Err(err) => return Err(err),
             }
         }
+        for pv in &self.to_note {
+            match keep_volume(session, pv).await {
+                // its data is safe without the note
+                Err(KeepError::Patch { .. }) => manifest::save(session, pv)?,
+                result => result?,
+            }
+        }
         for pv in &self.to_save {
             manifest::save(session, pv)?;
         }
         Ok(format!(
             "set Retain on {} and journalled {}",
             counted(kept, "PV"),
-            counted(kept + self.to_save.len(), "manifest")
+            counted(kept + self.to_note.len() + self.to_save.len(), "manifest")
         ))
     }
+}
+
+/// A PV that someone made by hand with Retain is never written to.
+fn lacks_note(pv: &Volume) -> bool {
+    let annotations = &pv.meta.annotations;
+    (annotations.has(PROVISIONED_BY) || annotations.has(KEPT_FROM))
+        && UseNote::of_last_pvc(pv).is_none()
 }
 
 /// Lists a kind, and also adds its objects to `cluster`.

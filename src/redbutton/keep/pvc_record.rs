@@ -3,16 +3,26 @@
 
 use serde_json::{Map, Value, json};
 
-use crate::redbutton::exec::kube::session::Session;
+use crate::{
+    domain::json::text_at,
+    insight::keeping::{
+        note::{KEPT_USE, UseNote, ranges_from},
+        temporary_use,
+    },
+    redbutton::exec::kube::session::Session,
+    sources::kube::{decode_pv, decode_pvc},
+};
 
 /// The annotation of a PV that holds the record.
 pub(in crate::redbutton) const KEPT_PVC: &str = "redbutton.io/kept-pvc";
 /// Labels by which a tool prunes. A PVC that is no longer in Git would be deleted again.
-const PRUNING_LABELS: [&str; 3] = [
+pub(in crate::redbutton) const PRUNING_LABELS: [&str; 3] = [
     "app.kubernetes.io/instance",
     "argocd.argoproj.io/instance",
     "applyset.kubernetes.io/part-of",
 ];
+/// The annotation by which Argo CD prunes.
+pub(in crate::redbutton) const TRACKING_ID: &str = "argocd.argoproj.io/tracking-id";
 /// The annotations without which Helm refuses to adopt an object.
 const HELM_PREFIX: &str = "meta.helm.sh/";
 
@@ -28,13 +38,15 @@ pub(in crate::redbutton) fn filtered(
         .collect()
 }
 
-/// Returns the record of the PVC that a PV is bound to. If that cannot be read, the volume is kept
-/// without one.
-pub(super) async fn read(session: &Session<'_>, pv: &Value) -> Option<String> {
+/// Returns the annotations that describe the PVC of a PV and its namespace. If the PVC cannot be read,
+/// the volume is kept without them.
+pub(super) async fn read(session: &Session<'_>, pv: &Value) -> Option<Value> {
     let claim = &pv["spec"]["claimRef"];
     let (namespace, name) = claim["namespace"].as_str().zip(claim["name"].as_str())?;
-    let path = format!("/api/v1/namespaces/{namespace}/persistentvolumeclaims/{name}");
-    let pvc = session.get(&path).await.ok()??;
+    let namespace = format!("/api/v1/namespaces/{namespace}");
+    let path = format!("{namespace}/persistentvolumeclaims/{name}");
+    let (pvc, namespace) = tokio::join!(session.get(&path), session.get(&namespace));
+    let (pvc, namespace) = (pvc.ok()??, namespace.ok().flatten().unwrap_or_default());
     let meta = &pvc["metadata"];
     let record = json!({
         "labels": filtered(&meta["labels"], |name| !PRUNING_LABELS.contains(&name)),
@@ -43,7 +55,15 @@ pub(super) async fn read(session: &Session<'_>, pv: &Value) -> Option<String> {
         // A volume can be larger than the request, and a request cannot be lowered.
         "storage": pvc["spec"]["resources"]["requests"]["storage"],
     });
-    (meta["uid"] == claim["uid"]).then(|| record.to_string())
+    let earlier = UseNote::of(&*decode_pv(pv)?).map(|note| note.since);
+    let note = UseNote {
+        pvc_uid: text_at(meta, "/uid").into(),
+        since: earlier.unwrap_or_else(|| text_at(pv, "/metadata/creationTimestamp").into()),
+        namespace: ranges_from(|name| namespace["metadata"]["annotations"][name].as_str()),
+        temporary: temporary_use(&*decode_pvc(&pvc)?),
+    };
+    let annotations = json!({KEPT_PVC: record.to_string(), KEPT_USE: json!(note).to_string()});
+    (meta["uid"] == claim["uid"]).then_some(annotations)
 }
 
 /// Gives a new PVC the fields that were recorded on its PV.

@@ -54,7 +54,9 @@ impl Operation {
         name: "claim.restore",
         label: "restore",
         built_in_tier: Tier::Disrupt,
-        stakes: Stakes::deletes_nothing("delete what it creates"),
+        stakes: Stakes::deletes_nothing(
+            "rebind the volume that it displaces, or delete what it creates",
+        ),
         kinds: &[
             "PersistentVolumeClaim",
             "VolumeSnapshot",

@@ -87,7 +87,19 @@ impl Offers {
         if let Some(plan) = self.plans.iter_mut().find(|plan| plan.way == step.way) {
             return plan.add(step);
         }
-        let mut plan = OperationPlan {
+        self.plans
+            .push(OperationPlan::of(operation, step, inputs, rules));
+    }
+}
+
+impl OperationPlan {
+    pub(super) fn of(
+        operation: &'static Operation,
+        step: Step,
+        inputs: &Inputs<'_>,
+        rules: &Rules,
+    ) -> Self {
+        let mut plan = Self {
             operation,
             way: step.way.clone(),
             context: inputs.inventory.identity.context.to_string(),
@@ -98,11 +110,9 @@ impl Offers {
             impact: Vec::new(),
         };
         plan.add(step);
-        self.plans.push(plan);
+        plan
     }
-}
 
-impl OperationPlan {
     fn add(&mut self, step: Step) {
         self.targets.push(step.target.clone());
         if let Call::Procedure(procedure) = &step.call

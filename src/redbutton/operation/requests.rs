@@ -30,6 +30,46 @@ pub(super) fn path(kind: Kind, key: &Key) -> String {
     ApiKind::of(kind).object_path(&key.namespace, &key.name)
 }
 
+/// The path of a collection of the core group.
+pub(super) fn core(namespace: &str, plural: &str) -> String {
+    format!("/api/v1/namespaces/{namespace}/{plural}")
+}
+
+pub(super) fn is_deleted(object: &Value) -> bool {
+    !object["metadata"]["deletionTimestamp"].is_null()
+}
+
+/// Whether a pod uses a PVC.
+pub(super) fn uses(pod: &Value, pvc: &str) -> bool {
+    let mut volumes = pod["spec"]["volumes"].as_array().into_iter().flatten();
+    volumes.any(|volume| volume["persistentVolumeClaim"]["claimName"] == pvc)
+}
+
+/// The command that creates an object.
+pub(super) fn create_command(tool: &str, object: &Value) -> String {
+    format!("{tool} create -f - <<< {}", shell_word(&object.to_string()))
+}
+
+/// The command that keeps a PV.
+pub(super) fn retain_command(tool: &str, pv: &str) -> String {
+    let patch = r#"{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}"#;
+    format!("{tool} patch pv {} -p '{patch}'", shell_word(pv))
+}
+
+/// Reads the PV that holds the data of a PVC.
+pub(super) async fn bound_pv(
+    session: &Session<'_>,
+    pvc: &Value,
+) -> Result<Option<Value>, RequestError> {
+    let Some(name) = pvc["spec"]["volumeName"].as_str() else {
+        return Ok(None);
+    };
+    let pv = session
+        .get(&path(Kind::Volume, &Key::new("", name)))
+        .await?;
+    Ok(pv.filter(|pv| pv["spec"]["claimRef"]["uid"] == pvc["metadata"]["uid"]))
+}
+
 /// The reason of a condition that has this status. Snapshots and restores put their messages there.
 pub(super) fn reason<'v>(object: &'v Value, kind: &str, status: &str) -> Option<&'v str> {
     let mut conditions = object["status"]["conditions"].as_array()?.iter();
@@ -119,10 +159,7 @@ impl NewObject {
     }
 
     pub(super) fn command(&self, tool: &str) -> String {
-        format!(
-            "{tool} create -f - <<< {}",
-            shell_word(&self.body.to_string())
-        )
+        create_command(tool, &self.body)
     }
 
     pub(super) async fn create(&self, session: &Session<'_>) -> Result<Value, RequestError> {

@@ -5,7 +5,7 @@ use std::{fmt::Debug, sync::Arc};
 use futures::future::BoxFuture;
 use serde_json::Value;
 
-use super::{Rollback, silence::SilenceDraft};
+use super::{Rollback, backup::MissingBackups, silence::SilenceDraft};
 use crate::{
     domain::{Alert, Kind, Matchers, Profile, Text, Time},
     inventory::Inventory,
@@ -21,8 +21,8 @@ pub(crate) struct Inputs<'a> {
     pub inventory: &'a Inventory,
     pub profile: &'a Profile,
     pub now: Time,
-    /// The namespaces that the user is about to delete.
-    pub deleted_namespaces: &'a [Text],
+    /// The backups that a deletion waits for.
+    pub missing_backups: Option<&'a MissingBackups>,
     /// The silence that the user has drafted, and the time at which it starts.
     pub silence: Option<(&'a SilenceDraft, Time)>,
     /// The PVs whose manifests are in the journal.

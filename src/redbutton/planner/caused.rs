@@ -4,16 +4,17 @@ use std::collections::BTreeSet;
 
 use super::impact::{self, context::ImpactContext, ownership::Deletion};
 use crate::{
-    domain::{ObjectRef, Profile, Time, Vmi},
+    domain::{Key, ObjectRef, Profile, Time, Vmi},
     insight::{backup::Backups, graph::Graph},
     inventory::Inventory,
     redbutton::{Action, ChangePlan, DataChanged, ImpactLine, model::data_effect::DataEffect},
 };
 
-/// Objects that a controller deletes, and what that does to volumes.
+/// Objects that KubeVirt deletes once it has restored a snapshot, and what that does to volumes.
 #[derive(Debug)]
 pub(in crate::redbutton) struct CausedDeletion {
     objects: Vec<ObjectRef>,
+    vm_snapshot: Key,
     pub plan: ChangePlan,
 }
 
@@ -22,13 +23,20 @@ impl CausedDeletion {
         inventory: &Inventory,
         profile: &Profile,
         objects: Vec<ObjectRef>,
+        vm_snapshot: &Key,
         now: Time,
     ) -> Self {
         let action = Action::Delete { alone: false };
-        let plan = plan(inventory, profile, action, now, |plan, cx| {
+        let backups =
+            Backups::new(inventory, profile.backup_max_age_days, now).after_restoring(vm_snapshot);
+        let plan = plan(inventory, profile, action, &backups, |plan, cx| {
             impact::of_caused_deletion(plan, cx, &objects);
         });
-        Self { objects, plan }
+        Self {
+            objects,
+            vm_snapshot: vm_snapshot.clone(),
+            plan,
+        }
     }
 
     /// Compares its volumes and their backups with those in a later inventory.
@@ -38,7 +46,13 @@ impl CausedDeletion {
         profile: &Profile,
         now: Time,
     ) -> Result<(), DataChanged> {
-        let current = Self::of(inventory, profile, self.objects.clone(), now);
+        let current = Self::of(
+            inventory,
+            profile,
+            self.objects.clone(),
+            &self.vm_snapshot,
+            now,
+        );
         DataEffect::of(&self.plan).compare(&DataEffect::of(&current.plan))
     }
 }
@@ -50,7 +64,8 @@ pub(in crate::redbutton) fn power_off(
     vmi: &Vmi,
     now: Time,
 ) -> Vec<ImpactLine> {
-    let planned = plan(inventory, profile, Action::Stop, now, |plan, cx| {
+    let backups = Backups::new(inventory, profile.backup_max_age_days, now);
+    let planned = plan(inventory, profile, Action::Stop, &backups, |plan, cx| {
         impact::of_power_off(plan, cx, vmi);
     });
     planned.plan.impact
@@ -61,7 +76,7 @@ fn plan(
     inventory: &Inventory,
     profile: &Profile,
     action: Action,
-    now: Time,
+    backups: &Backups<'_>,
     add_impact: impl FnOnce(&mut ChangePlan, &ImpactContext<'_>),
 ) -> ChangePlan {
     let mut out = ChangePlan::new(action, String::new());
@@ -70,7 +85,7 @@ fn plan(
         graph: &Graph::new(inventory),
         profile,
         targets: &BTreeSet::new(),
-        backups: &Backups::new(inventory, profile.backup_max_age_days, now),
+        backups,
         deletion: &Deletion::of(inventory, &[]),
         dependent_pvcs: &[],
     };

@@ -207,6 +207,17 @@ impl Fixer {
         )?)
     }
 
+    /// Proposes the reclaim policy Retain for a StorageClass.
+    pub(crate) async fn propose_retain(
+        &self,
+        inventory: &Inventory,
+        class: &ObjectRef,
+    ) -> Result<Proposal, FixError> {
+        let manifests = self.declared_manifest(inventory, class).await?;
+        let manifest = |object: &ObjectRef| manifests.get(object).cloned();
+        Ok(fix::for_class(inventory, &manifest, class)?)
+    }
+
     /// Proposes the pod template of an earlier revision for a workload.
     pub(crate) async fn propose_undo(
         &self,
@@ -238,8 +249,9 @@ impl Fixer {
         inventory: &Inventory,
         proposal: Proposal,
     ) -> Result<PreparedFix, FixError> {
-        // A chart may have a key for the limit and none for the request.
+        // A chart may have a key for the main field, and none for the one that goes with it.
         let fallback = proposal.without_kept_request();
+        let fallback = fallback.or_else(|| proposal.without_sync_options());
         match (self.prepare_exactly(inventory, proposal).await, fallback) {
             (Err(err), Some(fallback)) if err.is_not_editable() => {
                 self.prepare_exactly(inventory, fallback).await

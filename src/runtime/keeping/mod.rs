@@ -1,16 +1,26 @@
 //! Finds out, without a request, whether the user keeps the volumes of the selected cluster.
 
-use std::time::Duration;
+use std::{io, time::Duration};
 
-use super::{context::Ctx, snapshot::kube_settings};
+use super::{context::Ctx, journal, snapshot::kube_settings};
 use crate::{
     inventory::{Exclusions, Keeping},
-    redbutton::keep::choice,
+    redbutton::keep::{SavedVolume, choice, saved_volumes},
     sources::kube,
 };
 
 /// The time after which a new choice is seen.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Reads the manifests of the kept PVs of a context's cluster from the journal.
+pub(crate) fn saved(ctx: &Ctx, context: &str) -> io::Result<Vec<SavedVolume>> {
+    let settings = kube::KubeSettings {
+        context: Some(context.into()),
+        ..kube_settings(ctx)
+    };
+    let server = kube::context(&settings).map(|found| found.server);
+    saved_volumes(&journal::of(ctx), context, &server.unwrap_or_default())
+}
 
 /// Reads the choice and the configured exclusions. If the context or the configuration cannot be read,
 /// no PV may be written to, and so nothing counts as kept.

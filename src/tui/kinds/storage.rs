@@ -9,6 +9,7 @@ use crate::{
     insight::{
         backup::{BackupStatus, Backups, Coverage},
         capacity::Level,
+        released::{describe_release, former_pvc},
         trends::{FillForecast, class_forecasts},
     },
     inventory::Inventory,
@@ -188,10 +189,13 @@ pub(super) static VOLUMES: TableSpec<Volume> = TableSpec {
             .rank(3)
             .detail("modes"),
         age(),
-        ColumnSpec::<Volume>::new("REASON", |_, volume| Cell::text(&*volume.message))
-            .between(20, 100)
-            .rank(6)
-            .detail("reason"),
+        ColumnSpec::<Volume>::new("REASON", |_, volume| match former_pvc(volume) {
+            Some(_) if volume.message.is_empty() => Cell::text(describe_release(volume, None)),
+            _ => Cell::text(&*volume.message),
+        })
+        .between(20, 100)
+        .rank(6)
+        .detail("reason"),
         labels(),
     ],
     each: |source, _, row| source.inventory.volumes.iter().for_each(row),

@@ -14,7 +14,8 @@ use crate::{
     domain::{Claim, CompactSort, Kind, ObjectRef, Store, Time, Volume, VolumeUsage, counted},
     insight::{
         capacity::{ClassUse, Level},
-        released::{former_pvc, is_displaced, is_reserved, released_volumes},
+        keeping::former_temporary_use,
+        released::{describe_release, former_pvc, is_displaced, is_reserved, released_volumes},
     },
     redbutton::operation::rebind::deleted_volumes,
     text::{age, bytes, clean, fit_middle, pad, percent, width as cells},
@@ -81,6 +82,7 @@ pub(super) fn pane(app: &App, width: u16, limit: usize) -> Pane {
     }
     let levels = claims.iter().map(|claim| claim_level(inventory, claim));
     let mut brief = tally(&app.theme, levels);
+    brief.extend(super::keeping::brief(app));
     brief.extend(forecast_brief(app));
     Pane {
         title: titled(
@@ -253,16 +255,28 @@ fn stuck_line(app: &App, claim: &Claim, width: usize) -> PaneLine {
 fn released_lines(app: &App, width: usize) -> Vec<PaneLine> {
     let mut volumes = released_volumes(&app.inventory);
     volumes.retain(|pv| is_shown(app, pv));
+    let is_temporary = |pv: &Volume| former_temporary_use(&app.inventory, pv).is_some();
+    volumes.compact_sort_by_cached_key(|pv| is_temporary(pv));
     let listed = volumes.iter().take(RELEASED);
-    let line = |pv: &&Arc<Volume>| {
-        let state = match (is_reserved(pv), is_displaced(pv)) {
+    let describe = |pv: &&Arc<Volume>| {
+        let (level, state) = match (is_reserved(pv), is_displaced(pv)) {
             (true, _) => (Level::Warning, "kept, rebind unfinished"),
-            (_, true) => (Level::Off, "kept, replaced"),
+            (_, true) => (Level::Off, "kept, displaced"),
+            _ if is_temporary(pv) => (Level::Off, "kept, temporary"),
             _ => (Level::Warning, "kept, PVC deleted"),
         };
-        released_line(app, pv, state, width)
+        let history = format!("   {}", describe_release(pv, None));
+        let history = spread(
+            vec![Span::styled(history, app.theme.dim())],
+            Vec::new(),
+            width,
+        );
+        [
+            released_line(app, pv, (level, state), width),
+            PaneLine::plain(history),
+        ]
     };
-    let mut lines: Vec<_> = listed.map(line).collect();
+    let mut lines: Vec<_> = listed.flat_map(describe).collect();
     if let Some(next) = volumes.get(RELEASED) {
         let text = format!("   and {} more without a PVC", volumes.len() - RELEASED);
         let left = vec![Span::styled(text, app.theme.dim())];

@@ -14,5 +14,6 @@ mod policy_charts;
 mod printed;
 pub mod repository;
 mod settled;
+mod storage_class;
 mod unapplied;
 mod values;

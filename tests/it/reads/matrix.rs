@@ -65,7 +65,7 @@ const COMMANDS: [Row; 20] = [
     ("volumes unkeep", "", CLUSTER, 2, "are not being kept"),
     ("volumes rebind", "pv-ghost", CLUSTER, 2, "there is no PersistentVolume pv-ghost"),
     ("volumes free", "pv-ghost", CLUSTER, 2, "there is no PersistentVolume pv-ghost"),
-    ("volumes restore", "media/sabnzbd-config", CLUSTER, 2, "no PVC is lost"),
+    ("volumes restore", "media/sabnzbd-config", CLUSTER, 2, "is kept first"),
 ];
 
 /// Questions whose normal answer is that something is fine or absent, for one failing source.

@@ -195,6 +195,19 @@ impl Cluster {
         }
     }
 
+    /// Connects to a cluster that is already running.
+    pub async fn existing(assets: &Path, kubeconfig: &Path) -> Self {
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::copy(kubeconfig, folder.path().join("kubeconfig")).unwrap();
+        let client = ready(folder.path(), &mut []).await;
+        Self {
+            servers: Vec::new(),
+            folder,
+            assets: assets.to_owned(),
+            client,
+        }
+    }
+
     /// Adds kube-scheduler with its default profile. It deletes the victims of a preemption before it
     /// nominates a node, so that a test that sees the nomination sees its effects too.
     pub async fn with_scheduler(self) -> Self {

@@ -3,10 +3,10 @@
 //! `REDBUTTON_REQUIRE_SERVERS=1`.
 
 use crate::support::actions;
-mod argocd;
+pub mod argocd;
 mod backup;
 mod cascade;
-mod cluster;
+pub mod cluster;
 mod delete;
 mod describe;
 mod details;

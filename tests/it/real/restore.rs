@@ -182,14 +182,14 @@ async fn a_retained_content_brings_back_a_pvc_whose_namespace_is_gone() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_pvc_that_exists_is_never_replaced() {
+async fn a_pvc_that_exists_is_not_replaced_without_its_typed_name() {
     let Some(cluster) = with_snapshot().await else {
         return;
     };
     let original = format!("{}/library", pvcs("media"));
     let before = get(&cluster, &original).await.unwrap();
     let output = restore(&cluster, &["media/library"]).await;
-    assert_says(&output, false, &["a restore replaces nothing", "--beside"]);
+    assert_says(&output, false, &["nothing was done"]);
     let output = restore(&cluster, &["media/library", "--as", "library"]).await;
     assert_says(&output, false, &["PVC media/library exists"]);
 

@@ -17,6 +17,7 @@ pub mod olm;
 pub mod picture;
 pub mod proxmox;
 pub mod pty;
+pub mod question;
 pub mod render;
 pub mod requests;
 pub mod runbooks;

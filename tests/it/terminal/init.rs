@@ -360,7 +360,7 @@ fn an_interrupted_setup_continues_and_a_finished_one_changes_nothing() {
     answer(&mut screen, &[("Address of Alertmanager", "")]);
     let (code, third) = screen.end();
     assert!(
-        code == 0 && flat(&third).contains("new ones will be too"),
+        code == 0 && flat(&third).contains("`redbutton fix sc/truenas-nfs`"),
         "{code}: {third}"
     );
     assert_eq!(fs::read_to_string(&dotfile).unwrap(), written);

@@ -173,7 +173,7 @@ fn a_deletion_that_counted_on_a_failed_keeping_is_not_sent() {
     keep(&session);
     let pv = bind(&session, "notes", json!({}));
     let screen = &mut session.screen;
-    screen.wait("kept, 1 more");
+    screen.wait("not kept: homer/notes");
     screen.break_glass("a test");
     screen.row("pvc", "homer notes");
     screen.send(DELETE);

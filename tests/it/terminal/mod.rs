@@ -23,6 +23,7 @@ mod interactive;
 mod journal;
 mod keep;
 mod logs;
+mod lost_volumes;
 mod matrix;
 mod memory;
 mod new;

@@ -24,6 +24,8 @@ fn backed_up() -> Session {
     let mut session = Session::open("");
     let app = "/apis/argoproj.io/v1alpha1/namespaces/openshift-gitops/applications/uptime-kuma";
     session.patch(app, &json!({"spec": {"syncPolicy": {"automated": null}}}));
+    let tracking = json!({"argocd.argoproj.io/tracking-id": "uptime-kuma:/PersistentVolumeClaim:uptime-kuma/uptime-kuma-data"});
+    session.patch(PVC, &json!({"metadata": {"annotations": tracking}}));
     let spec = json!({"includedNamespaces": ["uptime-kuma"], "defaultVolumesToFsBackup": true, "storageLocation": "default"});
     let backup = json!({"apiVersion": "velero.io/v1", "kind": "Backup", "metadata": {"name": "kuma"}, "spec": spec});
     session.create(&format!("{VELERO}/backups"), backup);
@@ -56,7 +58,7 @@ fn restores(session: &Session) -> Vec<Value> {
 }
 
 #[test]
-fn a_pvc_that_exists_is_restored_only_beside_itself_and_without_its_controller() {
+fn a_copy_beside_the_original_has_no_controller_and_no_tracking() {
     let mut session = backed_up();
     let before = session.get(PVC);
     let screen = &mut session.screen;
@@ -86,6 +88,29 @@ fn a_pvc_that_exists_is_restored_only_beside_itself_and_without_its_controller()
             .is_empty()
     );
     assert_eq!(session.get(PVC), before);
+    let copy = session.get(&PVC.replace("namespaces/uptime-kuma", into));
+    let is_tracked = |pvc: Option<Value>| {
+        pvc.unwrap()["metadata"]["annotations"]["argocd.argoproj.io/tracking-id"].is_string()
+    };
+    assert!(is_tracked(before) && !is_tracked(copy));
+}
+
+#[test]
+fn a_pvc_in_use_gets_the_copy_and_its_volume_is_kept() {
+    let (session, pvc) = (backed_up(), "uptime-kuma/uptime-kuma-data");
+    let damaged = session.volume_of(pvc, "");
+    session.expect(
+        "volumes restore --backup kuma",
+        true,
+        &["no application or restore hook runs", "is kept first"],
+    );
+    session.volume_of(pvc, &damaged);
+    session.until_released(&damaged);
+    session.until(
+        "the temporary namespace is gone",
+        &format!("{KUMA}-restoring"),
+        |found| found.is_none(),
+    );
 }
 
 #[test]
@@ -94,7 +119,10 @@ fn a_lost_pvc_is_restored_in_place_once_its_workload_is_gone() {
     lose_pvc(&mut session);
     session.screen.row("backups", "kuma");
     session.screen.choose("restore");
-    shows(&mut session.screen, "cannot be restored in place: deploy/");
+    shows(
+        &mut session.screen,
+        "PVC uptime-kuma-data of uptime-kuma in place",
+    );
     delete_workload(&session);
     let screen = &mut session.screen;
     screen.wait("namespace uptime-kuma in place");

@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::Session;
 use crate::support::{
-    kubevirt::{INSTANCES, MIGRATIONS, SUBRESOURCES, VMS, migration, vm},
+    kubevirt::{INSTANCES, MIGRATIONS, SNAPSHOTS, SUBRESOURCES, VMS, migration, snapshot, vm},
     pty::{REFUSED, Screen, is_answerable},
 };
 
@@ -220,4 +220,59 @@ fn a_migration_is_cancelled_a_stop_is_forced_and_a_snapshot_is_restored() {
     take_a_snapshot(&mut session);
     restore_over_a_new_disk(&mut session);
     assert_eq!(session.verify_journal().0, 0);
+}
+
+#[test]
+fn under_self_heal_a_restore_keeps_the_names_of_the_disks_or_is_refused() {
+    const KUBEVIRTS: &str = "/apis/kubevirt.io/v1/namespaces/vms/kubevirts";
+    let mut session = Session::with_working_nas();
+    session.create(
+        PVCS,
+        json!({"metadata": {"name": "archive"}, "spec": storage()}),
+    );
+    session.create(VMS, vm("ledger", "Halted"));
+    let mut patch = with_disks(&["root"]);
+    patch["spec"]["dataVolumeTemplates"][0]["spec"]["storage"]["storageClassName"] =
+        json!("truenas-nfs");
+    patch["metadata"] = json!({"annotations": {"argocd.argoproj.io/tracking-id": "linux-servers:kubevirt.io/VirtualMachine:vms/ledger"}});
+    let path = format!("{VMS}/ledger");
+    session.patch(&path, &patch);
+    let disks = ["vms/ledger-root", "vms/archive"].map(|pvc| (pvc, session.volume_of(pvc, "")));
+    session.create(SNAPSHOTS, snapshot("before", "ledger"));
+    let spec = session.get(&path).unwrap()["spec"].take();
+    session.create(KUBEVIRTS, json!({"metadata": {"name": "kubevirt"}}));
+    let install = |session: &Session, version: &str| {
+        session.patch(
+            &format!("{KUBEVIRTS}/kubevirt/status"),
+            &json!({"status": {"operatorVersion": version}}),
+        );
+    };
+    install(&session, "v1.5.2");
+    session.screen.resize(60, 200);
+    session.screen.break_glass("a test");
+    session.screen.row("vms", "ledger");
+    session.screen.choose("restore the VM");
+    session.screen.wait("KubeVirt before 1.6 renames the disks");
+
+    install(&session, "v1.6.1");
+    session.screen.wait("▶ before");
+    session.screen.send("\r");
+    let (dialog, outcome) = confirm(&mut session);
+    assert_has(
+        &dialog,
+        &["InPlace", "the present PVC vms/archive is deleted"],
+    );
+    assert_has(
+        &outcome,
+        &[
+            "done: ",
+            "Disk root is PVC ledger-root",
+            "The VM uses the restored disks",
+        ],
+    );
+    assert_eq!(session.get(&path).unwrap()["spec"], spec);
+    for (pvc, old) in disks {
+        session.volume_of(pvc, &old);
+        session.until_released(&old);
+    }
 }

@@ -10,11 +10,12 @@ use clap::{Args, ValueEnum};
 
 use crate::{
     cli::subject,
-    domain::{ObjectRef, edit::Proposal},
+    domain::{Kind, ObjectRef, edit::Proposal},
     gitops::Location,
     insight::{
         diagnosis::Runbooks,
         fix::{Assignment, ValueError},
+        keeping::class::deletes_volumes,
     },
     redbutton::{
         Outcome,
@@ -183,8 +184,16 @@ async fn prepare(
 ) -> Result<PreparedFix, NoPatch> {
     let mut proposal = if args.set.is_empty() {
         let (rule, repo) = (args.rule.as_deref(), args.repo.as_deref());
-        let problem = problem::choose(ctx, snapshot, runbooks, object, rule, repo).await?;
-        propose(args, fixer, snapshot, runbooks, &problem).await?
+        let class = snapshot.inventory.classes.get(&object.key);
+        let can_retain = object.kind == Kind::StorageClass.as_str()
+            && class.is_some_and(|class| deletes_volumes(class));
+        match problem::choose(ctx, snapshot, runbooks, object, rule, repo).await {
+            // The policy Delete is a finding only once the user keeps volumes.
+            Err(ProblemError::Nothing { .. }) if can_retain => {
+                fixer.propose_retain(&snapshot.inventory, object).await?
+            }
+            problem => propose(args, fixer, snapshot, runbooks, &problem?).await?,
+        }
     } else {
         let (inventory, replaced) = (&snapshot.inventory, args.replace.as_deref());
         let proposal = fixer.propose_assignments(inventory, object, &args.set, replaced);

@@ -4,9 +4,8 @@ use toml_edit::value;
 
 use super::{InitError, Setup, entry, heading, steps, unless_skipped};
 use crate::{
-    cli::volume_operation::make,
+    cli::volume_operation::{make, report_keeping},
     domain::{Freshness, Kind, join_truncated},
-    insight::keeping::describe_choice,
     inventory::{Inventory, SourceId, SourceState},
     redbutton::operation::{Operation, keep::cluster},
     runtime::{
@@ -158,18 +157,11 @@ pub(super) async fn offer_keeping(setup: &mut Setup) -> Result<(), InitError> {
             .into_iter()
             .all(|kind| inventory.freshness(kind).is_complete())
     };
-    let Some(inventory) = setup.inventory().filter(is_read) else {
+    let Some(inventory) = &setup.inventory().filter(is_read).cloned() else {
         return Ok(());
     };
     heading("Volumes");
-    let state = describe_choice(inventory);
-    if inventory.keeps_volumes() {
-        setup.checklist.pass(&state);
-        return Ok(());
-    }
-    setup.checklist.note(&format!(
-        "{state}; `redbutton volumes keep` lets the data outlive a deleted PVC"
-    ));
+    report_keeping(inventory, &mut setup.checklist);
     let is_possible =
         inventory.can_start_keeping() && setup.ctx.read_only(&inventory.identity.context).is_none();
     if is_possible

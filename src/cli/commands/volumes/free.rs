@@ -1,24 +1,57 @@
-//! `redbutton volumes free`: deletes the data of a kept volume whose PVC is gone.
+//! `redbutton volumes free`: deletes the data of kept volumes whose PVCs are gone.
 
 use clap::Args;
 
 use crate::{
-    cli::volume_operation::make,
+    cli::{
+        confirm::make_operation,
+        volume_operation::{plan_operation, read},
+    },
     domain::{Kind, ObjectRef},
+    insight::{
+        keeping::former_temporary_use,
+        released::{former_pvc, released_volumes},
+    },
+    inventory::Inventory,
     redbutton::operation::Operation,
-    runtime::{context::Ctx, exit::Exit},
+    runtime::{context::Ctx, exit::Exit, print::say},
 };
 
 /// Options of `volumes free`.
 #[derive(Debug, Args)]
 pub(super) struct FreeArgs {
-    /// Name of a Released PV
-    #[arg(value_name = "PV")]
-    name: String,
+    /// Names of Released PVs
+    #[arg(value_name = "PV", required_unless_present = "temporary")]
+    names: Vec<String>,
+    /// Free all released volumes that were temporary, such as old boot images
+    #[arg(long, conflicts_with = "names")]
+    temporary: bool,
 }
 
 pub(super) async fn run(args: &FreeArgs, ctx: &Ctx) -> Result<Exit, Exit> {
-    let name = args.name.strip_prefix("pv/").unwrap_or(&args.name);
-    let pv = ObjectRef::new(Kind::Volume.as_str(), "", name);
-    make(ctx, Operation::FREE_VOLUME, |_| pv, false).await
+    let snapshot = read(ctx).await?;
+    let pvs = if args.temporary {
+        temporary(&snapshot.inventory, ctx.globals.namespace.as_deref())
+    } else {
+        let names = args.names.iter().map(|name| name.trim_start_matches("pv/"));
+        names
+            .map(|name| ObjectRef::new(Kind::Volume.as_str(), "", name))
+            .collect()
+    };
+    if pvs.is_empty() {
+        say!("no released volume is known to be temporary");
+        return Ok(snapshot.exit(Exit::Healthy));
+    }
+    let plan = plan_operation(ctx, &snapshot, Operation::FREE_VOLUME, &pvs)?.remove(0);
+    Ok(make_operation(ctx, plan, false).await)
+}
+
+fn temporary(inventory: &Inventory, namespace: Option<&str>) -> Vec<ObjectRef> {
+    let is_wanted = |own: &str| namespace.is_none_or(|wanted| ["", own].contains(&wanted));
+    released_volumes(inventory)
+        .into_iter()
+        .filter(|pv| former_pvc(pv).is_some_and(|pvc| is_wanted(&pvc.namespace)))
+        .filter(|pv| former_temporary_use(inventory, pv).is_some())
+        .map(|pv| pv.reference())
+        .collect()
 }

@@ -9,8 +9,12 @@ use crate::{
         output::{format::OutputFormat, reads, table::Grid},
         volume_operation::read,
     },
-    domain::{CompactSort, Time, Volume, ago},
-    insight::keeping::{bound_pvc, describe_choice, is_kept, why_left_alone},
+    domain::{CompactSort, Time, Volume},
+    insight::{
+        Level,
+        keeping::{bound_pvc, describe_choice, former_temporary_use, is_kept, why_left_alone},
+        released::{describe_release, is_reserved},
+    },
     inventory::{Inventory, KeepChoice},
     runtime::{context::Ctx, exit::Exit, print::say},
     text::clean,
@@ -42,12 +46,16 @@ impl Row {
         let note = match bound_pvc(inventory, pv).filter(|_| !is_kept(pv)) {
             Some(pvc) => match why_left_alone(pv, pvc, &keeping.exclusions) {
                 Some(reason) => format!("left alone: {reason}"),
-                None if keeping.choice == KeepChoice::On => "is kept before the next change".into(),
+                None if keeping.choice == KeepChoice::On => {
+                    "not kept yet: run `redbutton volumes keep`".into()
+                }
                 None => String::new(),
             },
-            None if &*pv.phase == "Released" => pv
-                .phase_since
-                .map_or_else(String::new, |at| format!("released {}", ago(at, now))),
+            None if pv.phase == "Released" || is_reserved(pv) => {
+                let purpose =
+                    former_temporary_use(inventory, pv).map(|it| format!("; it was {it}"));
+                describe_release(pv, Some(now)) + &purpose.unwrap_or_default()
+            }
             None => pv.message.to_string(),
         };
         Self {
@@ -90,10 +98,12 @@ pub(super) async fn run(args: &ListArgs, ctx: &Ctx) -> Result<Exit, Exit> {
 }
 
 fn summary(inventory: &Inventory) -> String {
-    let state = clean(&describe_choice(inventory)).into_owned();
-    match inventory.keeping().choice {
-        KeepChoice::Off if !inventory.is_dump() => format!("{state}: see `redbutton volumes keep`"),
-        _ => state,
+    let (level, state) = describe_choice(inventory);
+    let state = clean(&state);
+    match level {
+        Level::Off if !inventory.is_dump() => format!("{state}: see `redbutton volumes keep`"),
+        Level::Warning => format!("▲ {state}"),
+        _ => state.into_owned(),
     }
 }
 

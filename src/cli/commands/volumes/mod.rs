@@ -9,7 +9,10 @@ mod unkeep;
 
 use clap::Subcommand;
 
-use crate::runtime::{context::Ctx, exit::Exit};
+use crate::{
+    domain::{Key, is_dns_label},
+    runtime::{context::Ctx, exit::Exit},
+};
 
 /// Options of `volumes`.
 #[derive(Debug, clap::Args)]
@@ -28,11 +31,11 @@ enum Verb {
     Keep(keep::KeepArgs),
     /// Give the bound volumes their earlier reclaim policy, and stop keeping new ones
     Unkeep(unkeep::UnkeepArgs),
-    /// Bring a kept volume back under the name of its former PVC
+    /// Put a kept volume behind its former PVC, or behind another
     Rebind(rebind::RebindArgs),
     /// Delete the data of a kept volume whose PVC is gone
     Free(free::FreeArgs),
-    /// Restore a PVC from a snapshot or a Velero Backup, in place of a lost one or beside it
+    /// Restore a PVC from a snapshot or a Velero Backup, in place or beside it
     Restore(restore::RestoreArgs),
 }
 
@@ -47,4 +50,15 @@ pub(crate) async fn run(args: &VolumesArgs, ctx: &Ctx) -> Result<Exit, Exit> {
         Some(Verb::Free(args)) => free::run(args, ctx).await,
         Some(Verb::Restore(args)) => restore::run(args, ctx).await,
     }
+}
+
+fn parse_key(text: &str) -> Result<Key, &'static str> {
+    let is_part = |part: &str| {
+        let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
+        !part.is_empty() && part.chars().all(is_allowed)
+    };
+    text.split_once('/')
+        .filter(|(namespace, name)| is_dns_label(namespace) && name.split('.').all(is_part))
+        .map(|(namespace, name)| Key::new(namespace, name))
+        .ok_or("expected NAMESPACE/NAME")
 }

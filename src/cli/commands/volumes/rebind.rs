@@ -1,21 +1,30 @@
-//! `redbutton volumes rebind`: brings a kept volume back under the name of its former PVC.
+//! `redbutton volumes rebind`: puts a kept volume behind its former PVC, or behind another.
+
+use std::sync::Arc;
 
 use clap::Args;
 
+use super::parse_key;
 use crate::{
     cli::{
         confirm::make_operation,
-        volume_operation::{plan_operation, read, saved},
+        volume_operation::{inputs, read, refuse, saved},
     },
-    domain::{Key, Kind, ObjectRef, ago},
-    insight::released::{former_pvc, is_displaced, is_reserved, released_volumes},
+    domain::{Key, Kind, ObjectRef, Volume},
+    insight::{
+        keeping::former_temporary_use,
+        released::{REBOUND, describe_release, former_pvc, is_displaced, released_volumes},
+    },
     redbutton::{
         keep::SavedVolume,
-        operation::{Operation, rebind::deleted_volumes},
+        operation::rebind::{self, Obstacle, deleted_volumes, gives_up_volume},
     },
-    runtime::{context::Ctx, exit::Exit, print::complain, snapshot::Snapshot},
+    runtime::{context::Ctx, exit::Exit, git_way, print::complain, snapshot::Snapshot},
     text::clean,
 };
+
+/// The number of volumes of other PVCs that are suggested.
+const MAX_OTHERS: usize = 5;
 
 /// Options of `volumes rebind`.
 #[derive(Debug, Args)]
@@ -23,6 +32,9 @@ pub(super) struct RebindArgs {
     /// The PV, or NAMESPACE/NAME of its former PVC
     #[arg(value_name = "PV|NS/PVC")]
     volume: String,
+    /// Put the volume behind this PVC, as after an app was renamed
+    #[arg(long, value_name = "NAMESPACE/PVC", value_parser = parse_key)]
+    to: Option<Key>,
     /// Do not ask, unless a PVC has to be replaced
     #[arg(long)]
     yes: bool,
@@ -30,56 +42,100 @@ pub(super) struct RebindArgs {
 
 pub(super) async fn run(args: &RebindArgs, ctx: &Ctx) -> Result<Exit, Exit> {
     let snapshot = read(ctx).await?;
+    let saved = saved(ctx, &snapshot)?;
     let pv = match args.volume.split_once('/') {
         Some((namespace, name)) => only_volume_of(
             &snapshot,
-            &saved(ctx, &snapshot)?,
+            &saved,
             &Key::new(namespace, name),
+            args.to.as_ref(),
         )?,
-        None => args.volume.clone(),
+        None => ObjectRef::new(Kind::Volume.as_str(), "", &args.volume),
     };
-    let objects = [ObjectRef::new(Kind::Volume.as_str(), "", &pv)];
-    let plan = plan_operation(ctx, &snapshot, Operation::REBIND_VOLUME, &objects)?.remove(0);
-    Ok(make_operation(ctx, plan, args.yes).await)
+    let inputs = inputs(ctx, &snapshot, &saved);
+    let reason = match rebind::plan(&inputs, &pv, args.to.as_ref(), &ctx.rules()?) {
+        Ok(plan) => return Ok(make_operation(ctx, plan, args.yes).await),
+        Err(Obstacle::Plain(reason)) => reason,
+        Err(Obstacle::InGit(way)) => {
+            git_way::describe(ctx, snapshot.reader(), &snapshot.inventory, &[way])
+                .await
+                .concat()
+        }
+    };
+    Err(refuse(&snapshot, &reason))
 }
 
-/// Returns the volume that a PVC had. If there are several, the user must choose.
-fn only_volume_of(snapshot: &Snapshot, saved: &[SavedVolume], pvc: &Key) -> Result<String, Exit> {
-    let (inventory, now) = (&snapshot.inventory, snapshot.now);
-    let mut released = released_volumes(inventory);
-    released.retain(|pv| former_pvc(pv) == Some(pvc));
-    let released = released.into_iter().map(|pv| {
-        let state = match (is_reserved(pv), is_displaced(pv)) {
-            (true, _) => "reserved",
-            (_, true) => "replaced",
-            _ => "released",
-        };
-        let since = pv.phase_since.map(|at| ago(at, now)).unwrap_or_default();
-        (
-            pv.meta.name().to_string(),
-            format!("{}, {state} {since}", pv.capacity.bytes()),
-        )
+/// Returns the volume that a PVC had, but never one that a rebind displaced. If there are several, the
+/// user must choose.
+fn only_volume_of(
+    snapshot: &Snapshot,
+    saved: &[SavedVolume],
+    key: &Key,
+    to: Option<&Key>,
+) -> Result<ObjectRef, Exit> {
+    let inventory = &snapshot.inventory;
+    let released = released_volumes(inventory).into_iter().cloned();
+    let all = released.chain(deleted_volumes(inventory, saved));
+    let (own, mut others): (Vec<_>, Vec<_>) = all.partition(|pv| former_pvc(pv) == Some(key));
+    let (displaced, mut candidates): (Vec<_>, Vec<_>) =
+        own.into_iter().partition(|pv| is_displaced(pv));
+    let pvc = inventory.claims.get(key);
+    let present = pvc.and_then(|pvc| inventory.volumes.find("", &pvc.volume));
+    let is_leaving = pvc.is_some_and(|pvc| gives_up_volume(inventory, pvc, to.unwrap_or(key)));
+    candidates.extend(
+        present
+            .filter(|pv| is_leaving && pv.phase == "Bound" && !is_displaced(pv))
+            .cloned(),
+    );
+    let chosen = present.filter(|pv| {
+        !is_leaving && pv.phase == "Bound" && pv.meta.annotations.is(REBOUND, &key.to_string())
     });
-    let deleted = deleted_volumes(inventory, saved).filter(|pv| former_pvc(pv) == Some(pvc));
-    let deleted = deleted.map(|pv| {
-        let state = format!("{}, deleted and in the journal", pv.capacity.bytes());
-        (pv.meta.name().to_string(), state)
-    });
-    match released.chain(deleted).collect::<Vec<_>>().as_slice() {
-        [(name, _)] => return Ok(name.clone()),
-        [] => complain!(
-            "redbutton: no kept volume has lost PVC {}: see `redbutton volumes`",
-            clean(&pvc.to_string())
-        ),
-        several => {
-            complain!(
-                "redbutton: several volumes had PVC {}. Name one:",
-                clean(&pvc.to_string())
+    let (message, listed) = match (candidates.as_slice(), chosen) {
+        (_, Some(pv)) => {
+            let name = pv.meta.name();
+            let message = format!(
+                "PVC {key} already has its data, from the rebind of PV {name}. To swap back, name the other PV"
             );
-            for (name, state) in several {
-                complain!("  {}  {state}", clean(name));
-            }
+            (message, [candidates, displaced].concat())
         }
+        ([pv], _) => return Ok(pv.reference()),
+        ([], _) if displaced.is_empty() => {
+            others.retain(|pv| !is_displaced(pv) && former_temporary_use(inventory, pv).is_none());
+            others.truncate(MAX_OTHERS);
+            let message = format!(
+                "no kept volume has lost PVC {key}: see `redbutton volumes`. If the PVC had another name, run `redbutton volumes rebind PV --to {key}`"
+            );
+            (message, others)
+        }
+        ([], _) => (
+            format!("only displaced volumes had PVC {key}. Name one to use it anyway:"),
+            displaced,
+        ),
+        _ => (
+            format!("several volumes had PVC {key}. Name one:"),
+            [candidates, displaced].concat(),
+        ),
+    };
+    complain!("redbutton: {}", clean(&message));
+    for pv in &listed {
+        complain!("  {}", clean(&describe(snapshot, pv)));
     }
     Err(Exit::Usage)
+}
+
+fn describe(snapshot: &Snapshot, pv: &Arc<Volume>) -> String {
+    let pvc = pv
+        .claim
+        .as_ref()
+        .map(|(key, _)| key.to_string())
+        .unwrap_or_default();
+    let (name, size) = (pv.meta.name(), pv.capacity.bytes());
+    let text = format!(
+        "{name}  {pvc}, {size}, {}",
+        describe_release(pv, Some(snapshot.now))
+    );
+    match snapshot.inventory.volumes.get(&pv.meta.key) {
+        Some(_) => text,
+        None => format!("{text}, deleted and in the journal"),
+    }
 }

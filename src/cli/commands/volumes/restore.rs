@@ -2,18 +2,16 @@
 
 use clap::{ArgGroup, Args};
 
+use super::parse_key;
 use crate::{
     cli::{
         confirm::make_operation,
-        volume_operation::{check_answered, read},
+        volume_operation::{check_answered, inputs, read, saved},
     },
     domain::{Key, Kind, ObjectRef, Text, is_dns_label},
     insight::backup::{self, copies::CONTENT},
     inventory::Inventory,
-    redbutton::operation::{
-        Inputs,
-        restore::{self, Placement, RestoreOptions},
-    },
+    redbutton::operation::restore::{self, Placement, RestoreOptions},
     runtime::{context::Ctx, exit::Exit, print::complain},
     text::clean,
 };
@@ -44,7 +42,7 @@ pub(super) struct RestoreArgs {
     /// The StorageClass of a PVC that is restored from a snapshot
     #[arg(long, value_name = "NAME")]
     storage_class: Option<String>,
-    /// Do not ask for a confirmation
+    /// Do not ask, unless a PVC has to be replaced
     #[arg(long)]
     yes: bool,
 }
@@ -54,17 +52,6 @@ fn parse_name(text: &str) -> Result<Text, &'static str> {
     is_valid
         .then(|| text.into())
         .ok_or("expected at most 63 lowercase letters, digits and hyphens")
-}
-
-fn parse_key(text: &str) -> Result<Key, &'static str> {
-    let is_part = |part: &str| {
-        let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
-        !part.is_empty() && part.chars().all(is_allowed)
-    };
-    text.split_once('/')
-        .filter(|(namespace, name)| is_dns_label(namespace) && name.split('.').all(is_part))
-        .map(|(namespace, name)| Key::new(namespace, name))
-        .ok_or("expected NAMESPACE/NAME")
 }
 
 impl RestoreArgs {
@@ -100,14 +87,8 @@ pub(super) async fn run(args: &RestoreArgs, ctx: &Ctx) -> Result<Exit, Exit> {
     };
     let pvc = args.pvc.as_ref().map(|key| Kind::Claim.at(key));
     let object = pvc.or_else(|| options.copy.clone()).ok_or(Exit::Usage)?;
-    let inputs = Inputs {
-        inventory: &snapshot.inventory,
-        profile: &ctx.profile,
-        now: snapshot.now,
-        saved_volumes: &[],
-        deleted_namespaces: &[],
-        silence: None,
-    };
+    let saved = saved(ctx, &snapshot)?;
+    let inputs = inputs(ctx, &snapshot, &saved);
     let mut offers = restore::offers(&inputs, &object, &options, &rules);
     if offers.plans.is_empty() {
         check_answered(&snapshot)?;
@@ -116,11 +97,7 @@ pub(super) async fn run(args: &RestoreArgs, ctx: &Ctx) -> Result<Exit, Exit> {
         complain!("⊘ {}", clean(obstacle));
     }
     if offers.plans.is_empty() {
-        let hint = if is_beside {
-            ""
-        } else {
-            " in place; if the PVC exists, use --beside"
-        };
+        let hint = if is_beside { "" } else { " in place" };
         complain!("redbutton: nothing was done: it cannot be restored{hint}");
         return Err(Exit::Critical);
     }

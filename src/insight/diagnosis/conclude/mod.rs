@@ -4,6 +4,7 @@
 mod advice;
 mod counter_evidence;
 mod evidence_chain;
+mod kept;
 pub(super) mod mask;
 mod outdated;
 mod place;
@@ -50,6 +51,7 @@ pub(super) fn settle(cx: &mut Context<'_>, fault: bool) -> Vec<Finding> {
     let mut findings = rank::ranked(cx.inventory(), findings);
     for finding in &mut findings {
         advice::look_up(cx, finding);
+        kept::look_up(cx, finding);
     }
     if let Some(first) = findings.first_mut().filter(|_| fault) {
         mention::add(cx, first);

@@ -9,7 +9,7 @@ mod probes;
 use serde_json::Value;
 
 use super::{
-    FixInput, NoFix, mounts,
+    FixInput, NoFix, for_class, mounts,
     target::{Target, plain},
 };
 use crate::{
@@ -23,6 +23,9 @@ use crate::{
 /// Proposes the edits that remove a finding.
 pub(crate) fn for_finding(input: &FixInput<'_>, finding: &Finding) -> Result<Proposal, NoFix> {
     let object = finding.object.object();
+    if finding.id == "storage-class-not-retain" {
+        return for_class(input.inventory, input.manifest, &object);
+    }
     let patch = finding.fix.patch.as_deref();
     let Some(patch) = patch.and_then(|patch| crate::yaml::from_str::<Value>(patch).ok()) else {
         return Err(without_patch(input, finding));
@@ -63,6 +66,7 @@ fn without_patch(input: &FixInput<'_>, finding: &Finding) -> NoFix {
             format!("in Proxmox VE, at {}", object.short())
         }
         _ if object.kind == "Node" => format!("on node {}", object.key.name),
+        "storage-volume-not-kept" => "in the cluster".into(),
         "image-docker-hub-unauthenticated" => "in the cluster's global pull secret".into(),
         id => {
             let id = id.to_owned();

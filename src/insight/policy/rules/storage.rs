@@ -9,6 +9,10 @@ use crate::{
     domain::{Backend, Claim, Kind, Text, Volume, VolumeUsage, bytes},
     insight::{
         backup::{BackupStatus, Backups},
+        keeping::{
+            BoundVolumes, KEPT_FROM,
+            class::{deleting_classes, remedy},
+        },
         policy::{
             Finding, Severity,
             context::PolicyContext,
@@ -17,7 +21,9 @@ use crate::{
             pvc_users::{is_used, mounts_claim, used_by_databases},
             wildcard::glob_matches,
         },
+        released::describe_release,
     },
+    inventory::KeepChoice,
 };
 
 const BACKUP_LABEL: &str = "velero.io/backup";
@@ -57,6 +63,7 @@ pub(super) fn find(cx: &PolicyContext<'_>) -> Vec<Finding> {
         found.extend(library(cx, volume));
         found.extend(released(cx, volume));
     }
+    found.extend(not_kept(cx));
     found.extend(
         cx.inventory
             .volume_usage
@@ -223,12 +230,48 @@ fn library(cx: &PolicyContext<'_>, volume: &Volume) -> Vec<Finding> {
     found
 }
 
+/// Reports the gaps in keeping volumes, for a user who has chosen that. A dump shows the choice only in
+/// its PVs.
+fn not_kept(cx: &PolicyContext<'_>) -> Vec<Finding> {
+    let bound = BoundVolumes::of(cx.inventory);
+    let is_chosen = match cx.inventory.keeping() {
+        keeping if keeping.file.is_some() => keeping.choice != KeepChoice::Off,
+        _ => bound
+            .kept
+            .iter()
+            .any(|pv| pv.meta.annotations.has(KEPT_FROM)),
+    };
+    if !is_chosen {
+        return Vec::new();
+    }
+    let pvcs = bound
+        .exposed()
+        .filter(|pvc| cx.in_scope(pvc.meta.namespace()));
+    let pvcs = pvcs.map(|pvc| {
+        claim_finding(cx, "storage-volume-not-kept", Severity::Medium, pvc).with_evidence(
+            format!("PV {}", pvc.volume),
+            "its reclaim policy is not Retain",
+        )
+    });
+    let classes = deleting_classes(cx.inventory).filter(|_| cx.only_namespace.is_none());
+    let classes = classes.map(|class| {
+        let kind = Kind::StorageClass.as_str();
+        cx.finding("storage-class-not-retain", Severity::Low, kind, &class.meta)
+            .with_evidence("reclaimPolicy", format!("Delete; {}", remedy(class)))
+    });
+    pvcs.chain(classes).collect()
+}
+
 fn released(cx: &PolicyContext<'_>, volume: &Volume) -> Option<Finding> {
     if !matches!(&*volume.phase, "Released" | "Failed") {
         return None;
     }
     let status = match &volume.claim {
-        Some((key, _)) => format!("{}; it was bound to {key}", volume.phase),
+        Some((key, _)) => format!(
+            "{}; it was bound to {key} ({})",
+            volume.phase,
+            describe_release(volume, None)
+        ),
         None => volume.phase.to_string(),
     };
     Some(

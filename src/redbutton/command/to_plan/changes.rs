@@ -9,7 +9,10 @@ use super::{
     unplanned::{Unknown, is_stateless},
 };
 use crate::{
-    domain::{Kind, Object, ObjectRef, Workload},
+    domain::{
+        Kind, Object, ObjectRef, Workload, WorkloadKind,
+        json::{items, text},
+    },
     inventory::Inventory,
     redbutton::{
         command::{catalog::invocation::Call, normalize::Command},
@@ -74,6 +77,32 @@ impl Fields {
             && (set.drops_claims || !self.may_set_policy())
     }
 
+    /// Whether a PV may no longer be reserved for the same name. Removing only the UID keeps it so.
+    fn may_drop_claim_ref(&self, replaces: bool) -> bool {
+        let drops = |patch: &Value| match (patch, patch["spec"].get("claimRef")) {
+            (Value::Array(operations), _) => operations.iter().any(|operation| {
+                let paths = [
+                    "/spec",
+                    "/spec/claimRef",
+                    "/spec/claimRef/name",
+                    "/spec/claimRef/namespace",
+                ];
+                operation["op"] != "test" && paths.contains(&text(&operation["path"]))
+            }),
+            (_, Some(Value::Object(fields))) => ["name", "namespace", "$patch"]
+                .iter()
+                .any(|it| fields.contains_key(*it)),
+            (_, reference) => reference.is_some(),
+        };
+        match self {
+            Self::Any => false,
+            Self::Patch(patches) => items(patches).iter().any(drops),
+            Self::Manifest(manifest) => manifest["spec"]
+                .get("claimRef")
+                .map_or(replaces, Value::is_null),
+        }
+    }
+
     /// Whether it may set `whenScaled: Delete`.
     fn may_set_policy(&self) -> bool {
         match self {
@@ -91,6 +120,8 @@ pub(super) struct Change {
     fields: Fields,
     /// Whether the command cannot change the object if it exists.
     only_creates: bool,
+    /// Whether the object loses all fields that its manifest lacks.
+    replaces: bool,
 }
 
 /// Returns what a call creates or changes, or `None` if that cannot be read here.
@@ -105,6 +136,7 @@ pub(super) fn of(command: &Command, call: &Call, inventory: &Inventory) -> Optio
         object,
         fields,
         only_creates: call.verb == "create",
+        replaces: call.verb == "replace",
     };
     if let (Some(fields), [_, words @ ..]) = (&fields, call.words.as_slice())
         && let Some(kind) = words.first()
@@ -182,8 +214,9 @@ impl Change {
     /// command of the line can have changed the object.
     pub fn extents(&self, inventory: &Inventory, is_current: bool) -> Vec<(Extent, Vec<String>)> {
         let (object, fields) = (&self.object, &self.fields);
+        let scaled = self.scaled_set(inventory, is_current);
         if self.only_creates || self.is_new(inventory) {
-            return Vec::new();
+            return Vec::from_iter(scaled);
         }
         let dependents = || Extent::Dependents(object.clone());
         let found = inventory.object(object).filter(|_| is_current);
@@ -225,12 +258,47 @@ impl Change {
             (None, _) => fields.may_set("spec").then(dependents),
         };
         let name = Some(object.key.name.to_string()).filter(|name| name != EVERY_NAME);
+        let is_unreserved =
+            object.kind == Kind::Volume.as_str() && fields.may_drop_claim_ref(self.replaces);
         let extents = of_kind
             .into_iter()
+            .chain(is_unreserved.then_some(Extent::ClaimRef))
             .chain(self.may_be_collected().then(dependents));
         extents
             .map(|extent| (extent, Vec::from_iter(name.clone())))
+            .chain(scaled)
             .collect()
+    }
+
+    /// The StatefulSet that an autoscaler may scale down after this change.
+    fn scaled_set(&self, inventory: &Inventory, is_current: bool) -> Option<(Extent, Vec<String>)> {
+        let (field, default) = match Kind::parse(&self.object.kind)? {
+            Kind::Autoscaler => ("minReplicas", 1),
+            Kind::ScaledObject => ("minReplicaCount", 0),
+            _ => return None,
+        };
+        let live = inventory.object(&self.object);
+        let (spec, minimum) = match (&self.fields, &live) {
+            (Fields::Manifest(new), _) => {
+                (&new["spec"], new["spec"][field].as_i64().unwrap_or(default))
+            }
+            (fields, Some(Object::Custom(live))) if fields.may_set("spec") => {
+                (&live.body["spec"], 0)
+            }
+            _ => return None,
+        };
+        let (target, namespace) = (&spec["scaleTargetRef"], &self.object.key.namespace);
+        let name = text(&target["name"]);
+        let set = inventory
+            .workloads(WorkloadKind::StatefulSet)
+            .find(namespace, name);
+        let keeps_all = is_current && set.is_some_and(|set| minimum >= i64::from(set.desired));
+        let extent = Extent::StatefulSets {
+            namespace: namespace.to_string(),
+            may_set_policy: false,
+        };
+        (target["kind"] == Kind::StatefulSet.as_str() && !keeps_all)
+            .then(|| (extent, vec![name.into()]))
     }
 
     /// What it may lead to beyond its extents.

@@ -10,7 +10,7 @@ use super::{
     unplanned::{Unknown, deletes_data, is_stateless, names_only_stateless_kinds, recreates},
 };
 use crate::{
-    domain::{Kind, ObjectRef, Selector},
+    domain::{Kind, ObjectRef, Selector, WorkloadKind},
     inventory::Inventory,
     redbutton::{
         Action,
@@ -69,7 +69,7 @@ pub(super) fn of(
     let typed = KubectlCommand::parse(&command.words()).filter(|_| is_known);
     let action = typed.as_ref().and_then(|typed| typed.resolve(inventory));
     let is_selection_stale = earlier.relabels && has_flag(call, &["--selector"]);
-    if let ["scale", arguments @ ..] = call.words.as_slice()
+    if let ["scale" | "autoscale", arguments @ ..] = call.words.as_slice()
         && (action.is_none() || is_selection_stale)
     {
         of_scaled(&mut own, command, call, arguments, inventory);
@@ -246,7 +246,7 @@ fn of_metadata(own: &mut Reached, arguments: &[&str], inventory: &Inventory) {
     }
 }
 
-/// The StatefulSets of a `scale` that has no plan.
+/// The StatefulSets of an `autoscale`, or of a `scale` that has no plan.
 fn of_scaled(
     own: &mut Reached,
     command: &Command,
@@ -260,7 +260,19 @@ fn of_scaled(
         scope(call).objects(arguments, inventory)
     };
     let every = || vec![ObjectRef::new(Kind::StatefulSet.as_str(), "", EVERY_NAME)];
-    own.here.extend(scaled_sets(&objects.unwrap_or_else(every)));
+    let mut objects = objects.unwrap_or_else(every);
+    let minimum = call
+        .values("--min", "--min")
+        .last()
+        .and_then(|it| it.parse::<i32>().ok());
+    objects.retain(|object| {
+        let set = inventory
+            .workloads(WorkloadKind::StatefulSet)
+            .get(&object.key);
+        set.zip(minimum)
+            .is_none_or(|(set, minimum)| minimum < set.desired)
+    });
+    own.here.extend(scaled_sets(&objects));
 }
 
 fn scaled_sets(objects: &[ObjectRef]) -> Vec<(Extent, Vec<String>)> {

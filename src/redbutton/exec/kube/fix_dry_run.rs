@@ -9,12 +9,13 @@ use crate::{
 };
 
 /// Phrases with which the API server refuses to change a field of an existing object.
-const IMMUTABLE: [&str; 5] = [
+const IMMUTABLE: [&str; 6] = [
     "immutable",
     "may not change",
     "cannot change roleRef",
     "cannot be changed",
     "updates to statefulset spec",
+    "updates to reclaimPolicy",
 ];
 
 /// Phrases of a refusal that is about the request, whatever the manifest says.

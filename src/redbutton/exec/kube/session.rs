@@ -10,7 +10,7 @@ use crate::{
     domain::{Key, Time},
     journal::{EntryKind, Journal, Record},
     redbutton::{
-        DryRun, KubeWriter, Target,
+        DryRun, KubeWriter,
         exec::response::Response,
         model::outcome::{ProgressFn, WaitResult},
         operation::step::Progress,
@@ -200,10 +200,15 @@ impl<'a> Session<'a> {
         Some((journal, &intent.context))
     }
 
-    /// Journals a note about an object, under the ID of the change. A dry run journals nothing.
+    /// The address of the API server.
+    pub(in crate::redbutton) fn server(&self) -> &str {
+        &self.writer.server
+    }
+
+    /// Journals a note about objects, under the ID of the change. A dry run journals nothing.
     pub(in crate::redbutton) fn note(
         &self,
-        target: &Target,
+        objects: Vec<String>,
         text: &str,
         lines: Vec<String>,
     ) -> io::Result<()> {
@@ -214,7 +219,7 @@ impl<'a> Session<'a> {
             who: intent.who.clone(),
             context: intent.context.clone(),
             reason: text.into(),
-            objects: vec![target.recorded()],
+            objects,
             plan: lines,
             ..Record::new(EntryKind::Note, &intent.id, &Time::now().to_string())
         };

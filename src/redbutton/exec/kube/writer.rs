@@ -6,7 +6,7 @@ use tokio::sync::Semaphore;
 
 use crate::{
     redbutton::Stop,
-    sources::kube::{ConnectError, KubeSettings, Logins, connect},
+    sources::kube::{ConnectError, KubeSettings, Logins, connect, context},
 };
 
 /// The maximum number of concurrent requests.
@@ -15,6 +15,8 @@ const MAX_CONCURRENT: usize = 16;
 /// The client that writes to a Kubernetes cluster.
 pub struct KubeWriter {
     pub(super) client: kube::Client,
+    /// The address of the API server.
+    pub(super) server: String,
     pub(super) timeout: Duration,
     pub(super) stop: Stop,
     pub(super) permits: Semaphore,
@@ -37,6 +39,7 @@ impl KubeWriter {
     ) -> Result<Self, ConnectError> {
         Ok(Self {
             client: connect(settings, logins).await?,
+            server: context(settings)?.server,
             timeout: logins.timeout().get(),
             stop: Stop::default(),
             permits: Semaphore::new(MAX_CONCURRENT),

@@ -4,10 +4,16 @@ use serde_json::{Value, json};
 
 use crate::{
     domain::{Claim, Kind, ObjectRef, join_truncated},
-    insight::backup::{NoWay, file_backup, snapshot_class},
+    insight::{
+        backup::{NoWay, Outlive, file_backup, outlives_volume, snapshot_class},
+        released::vm_of,
+    },
     redbutton::{
         DataAtRisk, ImpactLevel, ImpactLine, Refusal, Target,
-        operation::step::{Inputs, Progress, Step, Ways, create},
+        operation::{
+            step::{Inputs, Progress, Step, Ways, create},
+            vm,
+        },
     },
 };
 
@@ -30,11 +36,35 @@ pub(in crate::redbutton::operation) fn ways(inputs: &Inputs<'_>, object: &Object
         // only a Backup brings the namespace back
         ways.reverse();
     }
+    // KubeVirt chooses the snapshot class, so the copy is not known to outlive a deletion
+    if let Some(found) =
+        vm_of(inputs.inventory, &object.key).filter(|_| inputs.missing_backups.is_none())
+    {
+        let steps = vm::snapshot::ways(inputs, &found.reference())
+            .into_iter()
+            .flatten();
+        ways.extend(steps.map(|step| {
+            Ok(Step {
+                target: target(pvc),
+                ..step
+            })
+        }));
+    }
     ways
 }
 
+fn must_outlive(inputs: &Inputs<'_>, pvc: &Claim) -> Outlive {
+    match inputs.missing_backups {
+        Some(missing) if missing.deleted_namespaces.contains(pvc.meta.namespace()) => {
+            Outlive::Namespace
+        }
+        Some(_) => Outlive::Volume,
+        None => Outlive::Nothing,
+    }
+}
+
 fn is_namespace_deleted(inputs: &Inputs<'_>, pvc: &Claim) -> bool {
-    inputs.deleted_namespaces.contains(pvc.meta.namespace())
+    must_outlive(inputs, pvc) == Outlive::Namespace
 }
 
 fn target(pvc: &Claim) -> Target {
@@ -48,8 +78,8 @@ fn target(pvc: &Claim) -> Target {
 
 fn snapshot(inputs: &Inputs<'_>, pvc: &Claim) -> Result<Step, NoWay> {
     let key = &pvc.meta.key;
-    let must_outlive = is_namespace_deleted(inputs, pvc);
-    let class = snapshot_class(inputs.inventory, pvc, must_outlive)?;
+    let class = snapshot_class(inputs.inventory, pvc, must_outlive(inputs, pvc))?;
+    let survival = outlives_volume(inputs.inventory, pvc, None, Some(class));
     let class = &**class.meta.name();
     let spec = json!({
         "volumeSnapshotClassName": class,
@@ -71,7 +101,13 @@ fn snapshot(inputs: &Inputs<'_>, pvc: &Claim) -> Result<Step, NoWay> {
         ImpactLine::new(ImpactLevel::Caution, SAME_STORAGE),
         ImpactLine::new(ImpactLevel::Plain, NOT_QUIESCED),
     ];
-    if must_outlive {
+    if let Err(tie) = survival {
+        impact.push(ImpactLine::new(
+            ImpactLevel::Caution,
+            format!("the snapshot {tie}"),
+        ));
+    }
+    if is_namespace_deleted(inputs, pvc) {
         let text = "it holds only the data: the namespace's workloads, ConfigMaps and Secrets are not in it";
         impact.push(ImpactLine::new(ImpactLevel::Caution, text));
     }

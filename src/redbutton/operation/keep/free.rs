@@ -9,7 +9,8 @@ use crate::{
     domain::{Backend, Kind, Object, ObjectRef, Volume},
     insight::{
         backup::BackupStatus,
-        keeping::{PROVISIONED_BY, former_backup, is_kept, managing_app},
+        keeping::{PROVISIONED_BY, former_backup, former_temporary_use, is_kept, managing_app},
+        released::describe_release,
     },
     redbutton::{
         DataAtRisk, DryRun, ImpactLevel, ImpactLine, Refusal, Target,
@@ -78,17 +79,23 @@ fn impact(inputs: &Inputs<'_>, pv: &Volume) -> (Vec<ImpactLine>, DataAtRisk) {
     let (name, size) = (pv.meta.name(), pv.capacity.bytes());
     let pvc = pv.claim.as_ref();
     let pvc = pvc.map_or_else(|| format!("PV {name}"), |(key, _)| format!("PVC {key}"));
-    let text = format!("the data that {pvc} had is deleted for good: {size} on {name}");
+    let history = describe_release(pv, Some(inputs.now));
+    let text = format!("the data that {pvc} had is deleted for good: {size} on {name}, {history}");
     let mut lines = vec![ImpactLine::new(ImpactLevel::Loss, text)];
-    let backup = former_backup(inputs.inventory, pv, inputs.profile, inputs.now);
-    let (level, verdict, at_risk) = match backup.status {
-        BackupStatus::Proven => (ImpactLevel::Plain, "backup proven", DataAtRisk::Nothing),
-        _ => (ImpactLevel::Loss, "no proven backup", DataAtRisk::Lost),
+    let (is_safe, verdict) = match former_temporary_use(inputs.inventory, pv) {
+        Some(purpose) => (true, format!("needs no backup: it was {purpose}")),
+        None => match former_backup(inputs.inventory, pv, inputs.profile, inputs.now) {
+            backup if backup.status == BackupStatus::Proven => {
+                (true, format!("backup proven: {}", backup.reason))
+            }
+            backup => (false, format!("no proven backup: {}", backup.reason)),
+        },
     };
-    lines.push(ImpactLine::new(
-        level,
-        format!("{pvc}: {verdict}: {}", backup.reason),
-    ));
+    let (level, at_risk) = match is_safe {
+        true => (ImpactLevel::Plain, DataAtRisk::Nothing),
+        false => (ImpactLevel::Loss, DataAtRisk::Lost),
+    };
+    lines.push(ImpactLine::new(level, format!("{pvc}: {verdict}")));
     // the PV controller leaves every CSI volume to its driver
     let is_csi = matches!(pv.backend, Backend::Csi { .. });
     if !is_csi && pv.meta.annotations.get(PROVISIONED_BY).is_none() {

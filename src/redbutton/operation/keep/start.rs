@@ -7,7 +7,7 @@ use futures::future::BoxFuture;
 use super::{MAX_NAMES, choice_file, cluster_target};
 use crate::{
     domain::{Claim, Kind, ObjectRef, Quantity, Volume, counted, join_truncated},
-    insight::keeping::{BoundVolumes, LeftAlone},
+    insight::keeping::{BoundVolumes, LeftAlone, class::describe_classes},
     inventory::{Exclusions, Inventory, KeepChoice},
     redbutton::{
         DataAtRisk, DryRun, ImpactLevel, ImpactLine, describe_sources,
@@ -56,13 +56,13 @@ fn impact(inventory: &Inventory) -> Vec<ImpactLine> {
     }
     if !bound.kept.is_empty() {
         let count = counted(bound.kept.len(), "PV");
-        add(
-            Plain,
-            format!("already Retain, and only journalled: {count}"),
-        );
+        add(Plain, format!("already Retain, and only recorded: {count}"));
     }
-    let text = "from now on, newly bound volumes are kept before every change, command and push";
+    let text = "from now on, newly bound volumes are kept before every change that redbutton makes, but not before a plain git push";
     add(Plain, text.into());
+    for text in describe_classes(inventory) {
+        add(Caution, text);
+    }
     let text = "a deleted PVC no longer frees its space: you free its volume yourself";
     add(Caution, text.into());
     let mut others = Vec::new();

@@ -10,7 +10,7 @@ use crate::{
     domain::{Claim, Key, ObjectRef, Text, Volume, counted, join_truncated},
     insight::{
         backup::{BackupStatus, Backups},
-        keeping::{KEPT_FROM, RETAIN, bound_pvc, is_kept},
+        keeping::{KEPT_FROM, RETAIN, bound_pvc, is_kept, note::KEPT_USE},
     },
     inventory::KeepChoice,
     redbutton::{
@@ -66,7 +66,7 @@ fn step(inputs: &Inputs<'_>) -> Result<Step, String> {
         );
     }
     let backups = Backups::new(inventory, inputs.profile.backup_max_age_days, inputs.now);
-    pvcs.retain(|pvc| backups.check(pvc).status != BackupStatus::Proven);
+    pvcs.retain(|pvc| backups.check_after(pvc, &|_| false).status != BackupStatus::Proven);
     let mut target = cluster_target(inventory);
     if let [first, more @ ..] = pvcs.as_slice() {
         let (count, names) = names(&pvcs);
@@ -141,7 +141,7 @@ impl KeptVolume {
                 "metadata": {
                     "uid": self.pv.uid,
                     "resourceVersion": pv["metadata"]["resourceVersion"],
-                    "annotations": {KEPT_FROM: null, KEPT_PVC: null},
+                    "annotations": {KEPT_FROM: null, KEPT_PVC: null, KEPT_USE: null},
                 },
                 "spec": {"persistentVolumeReclaimPolicy": &*self.policy},
             });

@@ -2,27 +2,49 @@
 
 use serde_json::{Value, json};
 
-use super::{NamespaceState, Rebind, bound_volume, manifest};
+use super::{
+    Rebind,
+    destination::{Destination, Occupant, bound_volume},
+    manifest,
+    namespace::NamespaceState,
+};
 use crate::{
-    domain::{Claim, Pod, VolumeSource, ago},
-    insight::released::{former_pvc, is_reserved, released_volumes},
-    redbutton::{ImpactLevel, ImpactLine, operation::Inputs},
+    domain::{Kind, Pod, VolumeSource},
+    insight::{
+        keeping::managing_app,
+        released::{describe_release, former_pvc, is_displaced, released_volumes, vm_of},
+    },
+    inventory::Inventory,
+    redbutton::{
+        ImpactLevel::{Caution, Plain, Unknown},
+        ImpactLine,
+        operation::{
+            Inputs,
+            requests::{create_command, retain_command},
+        },
+    },
     text::{shell_word, shell_words},
 };
 
 pub(super) fn impact(inputs: &Inputs<'_>, rebind: &Rebind) -> Vec<ImpactLine> {
-    use ImpactLevel::{Caution, Plain, Unknown};
-    let (key, volume, pv) = (&rebind.pvc, &rebind.volume, rebind.pv());
+    let (to, volume, pv) = (&rebind.to, &rebind.volume, rebind.pv());
+    let (inventory, key, now) = (inputs.inventory, &to.pvc, Some(inputs.now));
     let mut lines = Vec::new();
     let mut add = |level, text: String| lines.push(ImpactLine::new(level, text));
 
-    let since = volume.phase_since.filter(|_| !is_reserved(volume));
-    let since = since.map(|at| format!(", released {}", ago(at, inputs.now)));
-    let facts = format!("{}{}", volume.capacity.bytes(), since.unwrap_or_default());
-    add(
-        Plain,
-        format!("PVC {key} gets its data back from PV {pv} ({facts})"),
+    let source = format!(
+        "PV {pv} ({}, {})",
+        volume.capacity.bytes(),
+        describe_release(volume, now)
     );
+    match &volume.claim {
+        Some((former, _)) if former != key => add(
+            Plain,
+            format!("PVC {key} gets the data of PVC {former} from {source}"),
+        ),
+        _ if is_displaced(volume) => add(Caution, format!("PVC {key} swaps back to {source}")),
+        _ => add(Plain, format!("PVC {key} gets its data back from {source}")),
+    }
     if rebind.saved.is_some() {
         add(
             Caution,
@@ -33,68 +55,115 @@ pub(super) fn impact(inputs: &Inputs<'_>, rebind: &Rebind) -> Vec<ImpactLine> {
             "whether the storage still has its data was not checked".into(),
         );
     }
-    let namespace = &key.namespace;
-    let without = "without its former labels and objects";
-    match rebind.namespace {
-        NamespaceState::Exists => {}
-        NamespaceState::Missing => {
-            add(Caution, format!("creates namespace {namespace}, {without}"))
-        }
-        NamespaceState::Terminating => add(
+    if let Some(holder) = &rebind.holder {
+        add(
             Caution,
             format!(
-                "waits until the Terminating namespace {namespace} is gone, and creates it again, {without}"
+                "deletes PVC {}, which has the volume now",
+                holder.pvc.meta.key
             ),
-        ),
-        NamespaceState::NotRead => add(
-            Unknown,
-            format!("namespaces were not read: {namespace} is created if it is missing"),
-        ),
-    }
-    match (rebind.replaced(), &rebind.present) {
-        (Some(pvc), _) => lines.extend(replacement(inputs, rebind, pvc)),
-        (None, Some(pvc)) => add(
-            Plain,
-            format!("the present PVC is {}, and binds to it", pvc.phase),
-        ),
-        (None, None) => add(Plain, "creates the PVC; no data is deleted".into()),
-    }
-    let class = rebind.present.as_ref().and_then(|pvc| pvc.class_name());
-    if let Some(class) = class.filter(|class| **class != volume.class) {
-        let text = format!(
-            "the PVC names StorageClass {class}, but the data stays in \"{}\"",
-            volume.class
         );
-        lines.push(ImpactLine::new(Caution, text));
-    }
-    for other in released_volumes(inputs.inventory) {
-        let name = other.meta.name();
-        if *name != *pv && former_pvc(other) == Some(key) {
-            let since = other
-                .phase_since
-                .map(|at| format!(" until {}", ago(at, inputs.now)));
-            let since = since.unwrap_or_default();
-            let text = format!("PV {name} also had this name{since}, and stays as it is");
-            lines.push(ImpactLine::new(Plain, text));
+        for pod in &holder.pods {
+            add(Caution, format!("deletes its pod {}", pod.meta.name()));
         }
     }
+    let class = to.present.as_ref().and_then(|pvc| pvc.class_name());
+    if let Some(class) = class.filter(|class| **class != volume.class) {
+        add(
+            Caution,
+            format!(
+                "the PVC names StorageClass {class}, but the data stays in \"{}\"",
+                volume.class
+            ),
+        );
+    }
+    let is_awaited = to.present.is_some() || inventory.pods_of_claim(key).next().is_some();
+    if rebind.is_to_former_pvc() && !is_awaited {
+        add(
+            Plain,
+            format!(
+                "if the app was renamed, run `redbutton volumes rebind {pv} --to NAMESPACE/PVC` instead"
+            ),
+        );
+    }
+    for other in released_volumes(inventory) {
+        let name = other.meta.name();
+        if *name != *pv && former_pvc(other) == Some(key) {
+            let history = describe_release(other, now);
+            add(
+                Plain,
+                format!("PV {name} also had this name ({history}), and stays as it is"),
+            );
+        }
+    }
+    lines.splice(1..1, to.impact(inventory, pv));
     lines
 }
 
+impl Destination {
+    /// The effect on the namespace, the present PVC and its pods. `pv` is the volume that it gets.
+    pub(in crate::redbutton::operation) fn impact(
+        &self,
+        inventory: &Inventory,
+        pv: &str,
+    ) -> Vec<ImpactLine> {
+        let mut lines: Vec<ImpactLine> = self.namespace.impact().collect();
+        let key = &self.pvc;
+        match (&self.replaced, &self.present) {
+            (Some(replaced), _) => lines.extend(replacement(inventory, replaced, pv)),
+            (None, Some(pvc)) => lines.push(ImpactLine::new(
+                Plain,
+                format!("the present PVC is {}, and binds to it", pvc.phase),
+            )),
+            (None, None) => lines.push(ImpactLine::new(
+                Plain,
+                "creates the PVC; no data is deleted",
+            )),
+        }
+        if self.has_data_volume {
+            let vm = vm_of(inventory, key).map(|vm| format!(" of VM {}", vm.meta.name()));
+            let text = format!(
+                "DataVolume {key}{} adopts the new PVC, and imports nothing",
+                vm.unwrap_or_default()
+            );
+            lines.push(ImpactLine::new(Plain, text));
+        }
+        lines
+    }
+}
+
 /// The effect on the PVC that has to make room, and on its pods.
-fn replacement(inputs: &Inputs<'_>, rebind: &Rebind, pvc: &Claim) -> Vec<ImpactLine> {
-    let text = match bound_volume(inputs.inventory, pvc) {
-        Some(pv) => format!(
+fn replacement(inventory: &Inventory, replaced: &Occupant, pv: &str) -> Vec<ImpactLine> {
+    let pvc = &replaced.pvc;
+    let displaced = bound_volume(inventory, pvc).filter(|_| pvc.volume != pv);
+    let mut texts = vec![match displaced {
+        Some(present) => format!(
             "deletes the present PVC and creates it again. Its PV {} is kept first: \
              what was written there stays, and is not merged",
-            pv.meta.name()
+            present.meta.name()
         ),
-        None => "deletes the present PVC, which has no volume, and creates it again".into(),
-    };
-    let mut lines = vec![ImpactLine::new(ImpactLevel::Caution, text)];
-    let pods = rebind.pods.iter();
-    lines.extend(pods.map(|pod| ImpactLine::new(ImpactLevel::Caution, restart(pod))));
-    lines
+        None if pvc.volume.is_empty() => {
+            "deletes the present PVC, which has no volume, and creates it again".into()
+        }
+        None => "lets the present PVC go and creates it again; no data is deleted".into(),
+    }];
+    texts.extend(replaced.pods.iter().map(|pod| restart(pod)));
+    if let Some(app) = inventory
+        .apps_managing(Kind::Claim.as_str(), &pvc.meta)
+        .first()
+    {
+        let name = app.meta.name();
+        if pvc.meta.deleting.is_some() {
+            texts.push(format!("Argo CD app {name} does not prune the new PVC, and manages it again once it is in Git"));
+        }
+        if displaced.is_some_and(|present| managing_app(&present.meta).is_some()) {
+            texts.push(format!("if Argo CD app {name} sets the PVC's volumeName, its sync fails until you change that in Git"));
+        }
+    }
+    texts
+        .into_iter()
+        .map(|text| ImpactLine::new(Caution, text))
+        .collect()
 }
 
 fn restart(pod: &Pod) -> String {
@@ -121,50 +190,65 @@ fn restart(pod: &Pod) -> String {
 }
 
 pub(super) fn command(inputs: &Inputs<'_>, rebind: &Rebind) -> String {
-    let (key, pv) = (&rebind.pvc, shell_word(rebind.pv()));
-    let namespace = shell_word(&key.namespace);
-    let patch = |name: &str, spec: Value| {
-        let patch = json!({ "spec": spec }).to_string();
-        format!("patch pv {name} -p {}", shell_word(&patch))
+    let (tool, to, key) = (inputs.tool(), &rebind.to, &rebind.to.pvc);
+    let patch = |object: &str, patch: Value| {
+        format!(
+            "{tool} patch {} -p {}",
+            shell_word(object),
+            shell_word(&patch.to_string())
+        )
     };
-    let create = |object: Value| format!("create -f - <<< {}", shell_word(&object.to_string()));
+    let delete = |occupant: &Occupant| {
+        let meta = &occupant.pvc.meta;
+        let mut objects = vec![format!("pvc/{}", meta.name())];
+        objects.extend(
+            occupant
+                .pods
+                .iter()
+                .map(|pod| format!("pod/{}", pod.meta.name())),
+        );
+        format!(
+            "{tool} delete -n {} {}",
+            shell_word(meta.namespace()),
+            shell_words(&objects)
+        )
+    };
     let mut commands = Vec::new();
     if matches!(
-        rebind.namespace,
+        to.namespace.state,
         NamespaceState::Missing | NamespaceState::Terminating
     ) {
-        commands.push(format!("create namespace {namespace}"));
+        commands.push(create_command(tool, &to.namespace.manifest()));
     }
-    let replaced = rebind.replaced();
-    if let Some(present) = replaced.and_then(|pvc| bound_volume(inputs.inventory, pvc)) {
-        let retain = json!({"persistentVolumeReclaimPolicy": "Retain"});
-        commands.push(patch(&shell_word(present.meta.name()), retain));
+    let occupants = rebind.holder.iter().chain(&to.replaced);
+    for pv in occupants.filter_map(|it| bound_volume(inputs.inventory, &it.pvc)) {
+        commands.push(retain_command(tool, pv.meta.name()));
     }
-    commands.push(match &rebind.saved {
-        Some(saved) => create(manifest::reserved_pv(saved, key, None)),
+    commands.extend(rebind.holder.iter().map(delete));
+    let reserve = match &rebind.saved {
+        Some(saved) => create_command(tool, &manifest::reserved_pv(saved, key, None)),
         None => patch(
-            &pv,
-            json!({"claimRef": {"uid": null, "resourceVersion": null}}),
+            &format!("pv/{}", rebind.pv()),
+            json!({"spec": manifest::reservation(key, None)}),
         ),
-    });
-    if replaced.is_some() {
-        let pods = rebind
-            .pods
-            .iter()
-            .map(|pod| format!("pod/{}", pod.meta.name()));
-        let objects: Vec<_> = [format!("pvc/{}", key.name)]
-            .into_iter()
-            .chain(pods)
-            .collect();
-        commands.push(format!("delete -n {namespace} {}", shell_words(&objects)));
+    };
+    let (first, last) = if to.has_data_volume {
+        let mark = patch(&format!("dv/{}", key.name), manifest::populated(key));
+        (
+            format!("{mark} --type=merge -n {}", shell_word(&key.namespace)),
+            Some(reserve),
+        )
+    } else {
+        (reserve, None)
+    };
+    commands.push(first);
+    commands.extend(to.replaced.iter().map(delete));
+    if to.replaces_pvc() || to.present.is_none() {
+        commands.push(create_command(
+            tool,
+            &manifest::new_pvc(rebind, &Value::Null, None),
+        ));
     }
-    if replaced.is_some() || rebind.present.is_none() {
-        commands.push(create(manifest::plain_pvc(key, &rebind.volume)));
-    }
-    let tool = inputs.tool();
-    let commands: Vec<_> = commands
-        .iter()
-        .map(|rest| format!("{tool} {rest}"))
-        .collect();
+    commands.extend(last);
     commands.join(" && ")
 }

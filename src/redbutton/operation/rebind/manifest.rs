@@ -1,14 +1,21 @@
 //! The objects that a rebind creates.
 
+use std::sync::Arc;
+
 use serde_json::{Value, json};
 
+use super::{Rebind, destination::POPULATED_FOR};
 use crate::{
-    domain::{Key, Meta, Quantity, Text, Volume},
+    domain::{Key, Volume},
     insight::released::REBOUND,
-    redbutton::keep::{
-        SavedVolume,
-        pvc_record::{self, filtered},
+    redbutton::{
+        keep::{
+            SavedVolume,
+            pvc_record::{self, PRUNING_LABELS, TRACKING_ID, filtered},
+        },
+        operation::requests::is_deleted,
     },
+    sources::kube::decode_pv,
 };
 
 /// The annotations that Kubernetes writes while it provisions and binds one PVC.
@@ -19,8 +26,45 @@ const BINDING_PREFIXES: [&str; 4] = [
     "volume.alpha.kubernetes.io/",
 ];
 
+const CONTENT_TYPE: &str = "cdi.kubevirt.io/storage.contentType";
+
+/// Returns the PVC that gets the volume, in place of the `present` one if there is one.
+pub(super) fn new_pvc(rebind: &Rebind, pv: &Value, present: Option<&Value>) -> Value {
+    let to = &rebind.to;
+    if let Some(present) = present.filter(|_| !to.has_data_volume) {
+        return same_pvc(present, rebind.pv());
+    }
+    let mut pvc = plain_pvc(&to.pvc, &rebind.volume);
+    if let Some(class) = pv["spec"].get("volumeAttributesClassName") {
+        pvc["spec"]["volumeAttributesClassName"] = class.clone();
+    }
+    if let Some(meta) = present.map(|present| &present["metadata"]) {
+        // Its other annotations and its data source would start an import.
+        pvc["metadata"]["labels"] =
+            filtered(&meta["labels"], |name| !PRUNING_LABELS.contains(&name)).into();
+        pvc["metadata"]["annotations"] =
+            filtered(&meta["annotations"], |name| name == CONTENT_TYPE).into();
+    } else if rebind.is_to_former_pvc() || rebind.holder.is_some() {
+        pvc_record::apply(pv, &mut pvc);
+    }
+    if to.has_data_volume {
+        pvc["metadata"]["annotations"][POPULATED_FOR] = json!(to.pvc.name);
+    }
+    pvc
+}
+
+/// The patch after which CDI creates no PVC for a DataVolume, as in KubeVirt's own restores.
+pub(super) fn populated(data_volume: &Key) -> Value {
+    json!({"metadata": {"annotations": {"cdi.kubevirt.io/storage.prePopulated": data_volume.name}}})
+}
+
+/// The change to the spec of a PV that reserves it for a name, or for the one PVC with this UID.
+pub(super) fn reservation(key: &Key, uid: Option<&str>) -> Value {
+    json!({"claimRef": {"namespace": key.namespace, "name": key.name, "uid": uid, "resourceVersion": null}})
+}
+
 /// Returns a PVC that fits a volume, and can bind to no other.
-pub(super) fn plain_pvc(key: &Key, volume: &Volume) -> Value {
+fn plain_pvc(key: &Key, volume: &Volume) -> Value {
     let modes: Vec<&str> = volume.modes.iter().map(|mode| &**mode).collect();
     let mut pvc = json!({
         "apiVersion": "v1",
@@ -39,20 +83,16 @@ pub(super) fn plain_pvc(key: &Key, volume: &Volume) -> Value {
     pvc
 }
 
-/// Returns the former PVC of a PV, as far as it was recorded when the volume was kept.
-pub(super) fn former_pvc(key: &Key, volume: &Volume, pv: &Value) -> Value {
-    let mut pvc = plain_pvc(key, volume);
-    if let Some(class) = pv["spec"].get("volumeAttributesClassName") {
-        pvc["spec"]["volumeAttributesClassName"] = class.clone();
-    }
-    pvc_record::apply(pv, &mut pvc);
-    pvc
-}
-
-/// Returns a PVC as its owner made it, but for another PV.
-pub(super) fn same_pvc(present: &Value, pv: &str) -> Value {
+/// Returns a PVC as its owner made it, but for another PV. One that was already being deleted loses the
+/// marks and the owners by which that would happen again.
+fn same_pvc(present: &Value, pv: &str) -> Value {
     let meta = &present["metadata"];
     let is_binding = |name: &str| BINDING_PREFIXES.iter().any(|it| name.starts_with(it));
+    let is_pruned =
+        |name: &str| is_deleted(present) && (name == TRACKING_ID || PRUNING_LABELS.contains(&name));
+    let owners = meta["ownerReferences"]
+        .as_array()
+        .filter(|_| !is_deleted(present));
     let mut spec = present["spec"].clone();
     spec["volumeName"] = pv.into();
     json!({
@@ -61,9 +101,9 @@ pub(super) fn same_pvc(present: &Value, pv: &str) -> Value {
         "metadata": {
             "namespace": meta["namespace"],
             "name": meta["name"],
-            "labels": filtered(&meta["labels"], |_| true),
-            "annotations": filtered(&meta["annotations"], |name| !is_binding(name)),
-            "ownerReferences": meta["ownerReferences"].as_array().cloned().unwrap_or_default(),
+            "labels": filtered(&meta["labels"], |name| !is_pruned(name)),
+            "annotations": filtered(&meta["annotations"], |name| !is_binding(name) && !is_pruned(name)),
+            "ownerReferences": owners.cloned().unwrap_or_default(),
         },
         "spec": spec,
     })
@@ -86,33 +126,10 @@ pub(super) fn reserved_pv(saved: &Value, key: &Key, pvc_uid: Option<&str>) -> Va
     pv
 }
 
-/// Returns the fields of a saved PV that a plan reads.
-pub(super) fn as_released(saved: &SavedVolume) -> Volume {
-    let spec = &saved.manifest["spec"];
-    let text = |value: &Value| Text::from(value.as_str().unwrap_or_default());
-    let size = spec["capacity"]["storage"].as_str();
-    let claim = &spec["claimRef"];
-    let names = claim["namespace"].as_str().zip(claim["name"].as_str());
-    Volume {
-        meta: Meta {
-            key: Key::new("", &saved.name),
-            uid: saved.uid.as_str().into(),
-            ..Meta::default()
-        },
-        class: text(&spec["storageClassName"]),
-        capacity: size
-            .and_then(|size| size.parse::<Quantity>().ok())
-            .unwrap_or_default(),
-        modes: spec["accessModes"]
-            .as_array()
-            .into_iter()
-            .flatten()
-            .map(text)
-            .collect(),
-        volume_mode: text(&spec["volumeMode"]),
-        reclaim: "Retain".into(),
-        claim: names.map(|(namespace, name)| (Key::new(namespace, name), text(&claim["uid"]))),
-        phase: "Released".into(),
-        ..Volume::default()
-    }
+/// Returns a saved PV as it would be if it were Released.
+pub(super) fn as_released(saved: &SavedVolume) -> Option<Arc<Volume>> {
+    let mut pv = saved.manifest.clone();
+    pv["metadata"]["uid"] = json!(saved.uid);
+    pv["status"] = json!({"phase": "Released"});
+    decode_pv(&pv)
 }

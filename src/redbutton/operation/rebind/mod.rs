@@ -1,26 +1,42 @@
-//! Brings a kept volume back under the name of its former PVC.
+//! Puts a volume behind a PVC: a kept volume behind its former PVC or another, or a restored copy behind
+//! the original. The volume that it displaces is kept.
 //!
 //! A PV whose `claimRef` has a name but no UID is reserved: the next PVC of that name binds to it,
 //! whoever creates it. So the PV is reserved first, and a race with a controller does no harm.
 
+mod destination;
 mod dialog;
 mod manifest;
+mod namespace;
+mod obstacle;
 mod procedure;
+mod removal;
+mod trail;
 
 use std::sync::Arc;
 
 use serde_json::Value;
 
-use super::step::{Call, Inputs, Step, Ways};
+use super::{
+    Operation, OperationPlan,
+    step::{Call, Inputs, Step, Ways},
+};
 use crate::{
-    domain::{Backend, Claim, CompactSort, Key, Kind, Lookup, ObjectRef, Pod, Volume},
+    domain::{Backend, Claim, Key, Kind, Lookup, ObjectRef, Volume},
     insight::{
-        keeping::{is_kept, managing_app},
-        released::{former_pvc, is_reserved},
+        backup::restores::RESTORE_LABEL,
+        keeping::bound_pvc,
+        released::{RESTORED_FROM, former_pvc, vm_of},
     },
     inventory::Inventory,
-    redbutton::{DataAtRisk, Refusal, Target, keep::SavedVolume},
+    redbutton::{DataAtRisk, Refusal, Rules, Target, keep::SavedVolume},
 };
+use destination::Occupant;
+pub(super) use destination::{Destination, reserved_for};
+pub(super) use namespace::{NAMESPACES, NamespacePlan, NamespaceState};
+pub(crate) use obstacle::Obstacle;
+pub(super) use obstacle::check_can_be_kept;
+pub(super) use procedure::swap_in;
 
 /// A rebind as its dialog shows it.
 #[derive(Debug)]
@@ -28,20 +44,9 @@ struct Rebind {
     volume: Arc<Volume>,
     /// The manifest to create the PV from, if the object was deleted.
     saved: Option<Value>,
-    pvc: Key,
-    namespace: NamespaceState,
-    /// The PVC that has the name now.
-    present: Option<Arc<Claim>>,
-    /// The pods that keep the present PVC from being deleted.
-    pods: Vec<Arc<Pod>>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum NamespaceState {
-    Exists,
-    Terminating,
-    Missing,
-    NotRead,
+    /// The PVC of another name that still has the volume.
+    holder: Option<Occupant>,
+    to: Destination,
 }
 
 impl Rebind {
@@ -49,88 +54,119 @@ impl Rebind {
         self.volume.meta.name()
     }
 
-    /// The present PVC, if it has to make room.
-    fn replaced(&self) -> Option<&Claim> {
-        self.present.as_deref().filter(|pvc| {
-            let has_other_volume = !pvc.volume.is_empty() && pvc.volume != *self.pv();
-            has_other_volume || pvc.meta.deleting.is_some()
-        })
+    fn is_to_former_pvc(&self) -> bool {
+        self.volume
+            .claim
+            .as_ref()
+            .is_some_and(|(key, _)| *key == self.to.pvc)
     }
 }
 
 pub(super) fn ways(inputs: &Inputs<'_>, object: &ObjectRef) -> Ways {
-    let step = plan(inputs, object).map(|rebind| Step {
-        way: "under its old name".into(),
+    vec![step(inputs, object, None).map_err(String::from)]
+}
+
+/// Plans the rebind of a PV to a PVC, by default to its former one.
+pub(crate) fn plan(
+    inputs: &Inputs<'_>,
+    pv: &ObjectRef,
+    to: Option<&Key>,
+    rules: &Rules,
+) -> Result<OperationPlan, Obstacle> {
+    Ok(OperationPlan::of(
+        Operation::REBIND_VOLUME,
+        step(inputs, pv, to)?,
+        inputs,
+        rules,
+    ))
+}
+
+fn step(inputs: &Inputs<'_>, object: &ObjectRef, to: Option<&Key>) -> Result<Step, Obstacle> {
+    let inventory = inputs.inventory;
+    let (volume, saved) = find_volume(inputs, object)?;
+    let bound = bound_pvc(inventory, &volume).and_then(|pvc| inventory.claims.get(&pvc.meta.key));
+    let leaving = bound.filter(|pvc| {
+        volume.meta.deleting.is_none()
+            && gives_up_volume(inventory, pvc, to.unwrap_or(&pvc.meta.key))
+    });
+    let former = former_pvc(&volume).or(leaving.map(|pvc| &pvc.meta.key));
+    let to = to.unwrap_or(former.ok_or_else(|| why_not_released(&volume))?);
+    let holder = leaving.filter(|pvc| pvc.meta.key != *to);
+    let holder = holder.map(|pvc| Occupant::of(inventory, pvc)).transpose()?;
+    if let Some(holder) = holder.as_ref().filter(|it| it.pvc.meta.deleting.is_some()) {
+        obstacle::check_pods(inventory, holder)?;
+    }
+    let to = Destination::plan(inputs, to, Some(&volume))?;
+    let rebind = Rebind {
+        volume,
+        saved,
+        holder,
+        to,
+    };
+    let meta = &rebind.volume.meta;
+    Ok(Step {
+        way: match rebind.is_to_former_pvc() {
+            true => "under its old name".into(),
+            false => format!("as PVC {}", rebind.to.pvc),
+        },
         target: Target {
-            called: rebind.pvc.name.to_string(),
-            ..Target::new(
-                object.clone(),
-                &*rebind.volume.meta.uid,
-                &*rebind.volume.meta.resource_version,
-            )
+            called: rebind.to.pvc.name.to_string(),
+            ..Target::new(object.clone(), &*meta.uid, &*meta.resource_version)
         },
         command: dialog::command(inputs, &rebind),
         impact: dialog::impact(inputs, &rebind),
         at_risk: DataAtRisk::Nothing,
         call: Call::Procedure(Arc::new(rebind)),
-    });
-    vec![step]
+    })
 }
 
-fn plan(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Rebind, String> {
+/// Whether a bound PVC may lose its volume to a PVC with the name `to`: it is Terminating, or it is a
+/// restored copy that nothing has taken over.
+pub(crate) fn gives_up_volume(inventory: &Inventory, pvc: &Claim, to: &Key) -> bool {
+    let meta = &pvc.meta;
+    let is_copy = meta.annotations.has(RESTORED_FROM) || meta.labels.has(RESTORE_LABEL);
+    let mut pods = inventory.pods_of_claim(&meta.key);
+    let is_taken_over = pods.any(|pod| !pod.meta.owners.is_empty())
+        || vm_of(inventory, &meta.key).is_some()
+        || !inventory
+            .apps_managing(Kind::Claim.as_str(), meta)
+            .is_empty();
+    meta.deleting.is_some() || (is_copy && meta.key != *to && !is_taken_over)
+}
+
+/// Returns a PV, with its saved manifest if the object was deleted.
+fn find_volume(
+    inputs: &Inputs<'_>,
+    object: &ObjectRef,
+) -> Result<(Arc<Volume>, Option<Value>), String> {
     let inventory = inputs.inventory;
-    let (volume, saved) = match inventory.look_up(Kind::Volume, &inventory.volumes, &object.key) {
-        Lookup::Found(volume) => (volume.clone(), None),
-        Lookup::NotRead(reason) => return Err(format!("PVs were not read ({reason})")),
+    match inventory.look_up(Kind::Volume, &inventory.volumes, &object.key) {
+        Lookup::Found(volume) => Ok((volume.clone(), None)),
+        Lookup::NotRead(reason) => Err(format!("PVs were not read ({reason})")),
         Lookup::Absent => {
             let mut all = inputs.saved_volumes.iter();
             let saved = all.find(|saved| object.key.name == *saved.name);
             let saved = saved.ok_or_else(|| Refusal::Gone(object.clone()).to_string())?;
-            (deleted(inventory, saved)?, Some(saved.manifest.clone()))
+            Ok((deleted(inventory, saved)?, Some(saved.manifest.clone())))
         }
-    };
-    let pvc = former_pvc(&volume).ok_or_else(|| why_not_released(inventory, &volume))?;
-    let namespace = namespace_state(inventory, &pvc.namespace);
-    let present = match inventory.look_up(Kind::Claim, &inventory.claims, pvc) {
-        Lookup::NotRead(reason) => return Err(format!("PVC {pvc} was not read ({reason})")),
-        // It goes with its namespace.
-        _ if namespace == NamespaceState::Terminating => None,
-        found => found.found().cloned(),
-    };
-    let mut rebind = Rebind {
-        pvc: pvc.clone(),
-        volume,
-        saved,
-        namespace,
-        present,
-        pods: Vec::new(),
-    };
-    if rebind.replaced().is_some() {
-        if let Some(reason) = inventory.why_not_read(Kind::Pod, &rebind.pvc.namespace) {
-            return Err(format!("the pods that use it were not read ({reason})"));
-        }
-        // PVC protection ignores pods that have no node.
-        let pods = inventory.pods_of_claim(&rebind.pvc);
-        rebind.pods = pods.filter(|pod| pod.node.is_some()).cloned().collect();
-        rebind
-            .pods
-            .compact_sort_by(|a, b| a.meta.key.cmp(&b.meta.key));
     }
-    obstacle(inventory, &rebind).map_or(Ok(rebind), Err)
 }
 
 /// Returns the saved PVs that no longer exist, each as it would be if it were Released.
 pub(crate) fn deleted_volumes<'a>(
     inventory: &'a Inventory,
     saved: &'a [SavedVolume],
-) -> impl Iterator<Item = Volume> + 'a {
+) -> impl Iterator<Item = Arc<Volume>> + 'a {
     let is_gone = move |saved: &&SavedVolume| {
         let key = Key::new("", &saved.name);
         inventory
             .look_up(Kind::Volume, &inventory.volumes, &key)
             .is_absent()
     };
-    saved.iter().filter(is_gone).map(manifest::as_released)
+    saved
+        .iter()
+        .filter(is_gone)
+        .filter_map(manifest::as_released)
 }
 
 /// Returns a PV that the journal has saved, as it would be if the object had not been deleted.
@@ -140,7 +176,8 @@ fn deleted(inventory: &Inventory, saved: &SavedVolume) -> Result<Arc<Volume>, St
             "its PV was deleted, and the journal lacks {field}, which looked like a secret"
         ));
     }
-    let volume = manifest::as_released(saved);
+    let volume =
+        manifest::as_released(saved).ok_or("its manifest in the journal is not that of a PV")?;
     let csi = &saved.manifest["spec"]["csi"];
     let has_same_storage = |other: &&Arc<Volume>| {
         matches!(&other.backend, Backend::Csi { driver, handle, .. }
@@ -148,111 +185,21 @@ fn deleted(inventory: &Inventory, saved: &SavedVolume) -> Result<Arc<Volume>, St
     };
     match inventory.volumes.iter().find(has_same_storage) {
         Some(other) => Err(format!("PV {} has its storage now", other.meta.name())),
-        None => Ok(Arc::new(volume)),
+        None => Ok(volume),
     }
 }
 
-fn why_not_released(inventory: &Inventory, volume: &Volume) -> String {
+fn why_not_released(volume: &Volume) -> String {
     let Some((key, _)) = &volume.claim else {
         return "it does not name a former PVC".into();
     };
-    let pvc = inventory.claims.get(key);
     match &*volume.phase {
-        "Bound" if pvc.is_some_and(|pvc| pvc.meta.deleting.is_some()) => {
-            format!("PVC {key} is still Terminating: rebind the volume once that is gone")
-        }
-        "Bound" => format!("it is bound to PVC {key}"),
         _ if volume.meta.deleting.is_some() => "it is being deleted".into(),
+        "Bound" => format!("it is bound to PVC {key}"),
         "Released" | "Failed" => format!(
             "it is not kept: with the reclaim policy {} its data is being deleted",
             volume.reclaim
         ),
         phase => format!("it is {phase}, and already reserved for PVC {key}"),
-    }
-}
-
-fn namespace_state(inventory: &Inventory, name: &str) -> NamespaceState {
-    let key = Key::new("", name);
-    match inventory.look_up(Kind::Namespace, &inventory.namespaces, &key) {
-        Lookup::Found(found) if found.meta.deleting.is_some() => NamespaceState::Terminating,
-        Lookup::Found(_) => NamespaceState::Exists,
-        Lookup::Absent => NamespaceState::Missing,
-        Lookup::NotRead(_) => NamespaceState::NotRead,
-    }
-}
-
-/// Returns the reason why the rebind would lose something, or would not hold.
-fn obstacle(inventory: &Inventory, rebind: &Rebind) -> Option<String> {
-    let key = &rebind.pvc;
-    if inventory.data_volumes.get(key).is_some() {
-        return Some(format!(
-            "DataVolume {key} could import over the data: keep its volume and delete it first"
-        ));
-    }
-    let mut others = inventory.volumes.iter();
-    let rival = others.find(|other| {
-        *other.meta.name() != *rebind.pv() && is_reserved(other) && former_pvc(other) == Some(key)
-    });
-    if let Some(rival) = rival {
-        let name = rival.meta.name();
-        return Some(format!(
-            "PV {name} is reserved for PVC {key}: finish its rebind first"
-        ));
-    }
-    let present = rebind.present.as_ref()?;
-    if let Some(owner) = present.meta.controller().filter(|it| it.kind == "Pod") {
-        return Some(format!("PVC {key} ends with pod {}", owner.name));
-    }
-    if let Some(wish) = mismatch(present, &rebind.volume) {
-        return Some(format!(
-            "the present PVC {key} {wish}, and would be made again like that: \
-             change or stop what creates it, and delete it first"
-        ));
-    }
-    let displaced = rebind
-        .replaced()
-        .and_then(|pvc| bound_volume(inventory, pvc));
-    if let Some(pv) = displaced.filter(|pv| !is_kept(pv))
-        && let Some(app) = managing_app(&pv.meta)
-    {
-        return Some(format!(
-            "the present PV {} must be kept, and Argo CD application {app} manages it: \
-             set its reclaim policy to Retain in Git first",
-            pv.meta.name()
-        ));
-    }
-    rebind.pods.iter().find_map(|pod| {
-        let name = pod.meta.name();
-        if pod.meta.carries_machine() {
-            Some(format!("a VM uses PVC {key} in pod {name}: stop it first"))
-        } else if pod.meta.controller().is_none() && pod.meta.deleting.is_none() {
-            Some(format!(
-                "pod {name} uses PVC {key}, and no controller would recreate it: delete it first"
-            ))
-        } else {
-            None
-        }
-    })
-}
-
-/// Returns the PV that holds the data of a PVC.
-fn bound_volume<'a>(inventory: &'a Inventory, pvc: &Claim) -> Option<&'a Arc<Volume>> {
-    let volume = inventory.volumes.find("", &pvc.volume)?;
-    let (_, uid) = volume.claim.as_ref()?;
-    (*uid == pvc.meta.uid).then_some(volume)
-}
-
-/// Returns what a PVC asks for that the volume lacks. Kubernetes ignores a reservation then, and
-/// provisions a new volume. It does not compare the StorageClass of a reserved PV.
-fn mismatch(pvc: &Claim, volume: &Volume) -> Option<String> {
-    let is_block = |mode: &str| mode == "Block";
-    if pvc.requested > volume.capacity {
-        let (wanted, size) = (pvc.requested.bytes(), volume.capacity.bytes());
-        Some(format!("requests {wanted} of a volume that has {size}"))
-    } else if is_block(&pvc.volume_mode) != is_block(&volume.volume_mode) {
-        Some(format!("has the volumeMode {}", pvc.volume_mode))
-    } else {
-        let lacking = pvc.modes.iter().find(|mode| !volume.modes.contains(mode));
-        lacking.map(|mode| format!("needs the access mode {mode}"))
     }
 }

@@ -1,131 +1,62 @@
 //! The requests of a rebind. Each leaves a state from which a new rebind can go on.
 
-use std::time::Duration;
+use std::{slice, time::Duration};
 
 use futures::future::BoxFuture;
 use serde_json::{Value, json};
 
-use super::{NamespaceState, Rebind, manifest};
+use super::{
+    Rebind,
+    destination::{Destination, Occupant},
+    manifest,
+    namespace::{NAMESPACES, NamespaceState},
+    obstacle::Mismatch,
+    removal::{DELETION_TIMEOUT, remove, uid},
+    trail::{Halt, Trail},
+};
 use crate::{
-    domain::json::name,
-    insight::released::{DISPLACED, REBOUND},
+    domain::{
+        Key, Kind,
+        json::{name, text_at},
+    },
+    insight::{
+        keeping::is_kept,
+        released::{DISPLACED, REBOUND},
+    },
     redbutton::{
         DryRun, Tier,
         exec::kube::session::{RequestError, Session},
-        keep::{KeepError, keep_volume},
-        model::outcome::{WaitResult, with_sentence, with_state},
-        operation::step::{Procedure, Progress},
+        keep::{VOLUMES, displace, keep_volume, volume_path},
+        model::outcome::{WaitResult, with_sentence},
+        operation::{
+            requests::{bound_pv, core, is_deleted, path},
+            step::{Procedure, Progress},
+        },
     },
+    sources::kube::{decode_pv, decode_pvc},
 };
 
-const NAMESPACES: &str = "/api/v1/namespaces";
-const PVS: &str = "/api/v1/persistentvolumes";
-/// The longest wait for a deletion, which includes the grace periods of pods.
-const DELETION_TIMEOUT: Duration = Duration::from_secs(600);
 /// The longest wait for the PV controller, which looks at every object each 15 seconds.
 const BINDING_TIMEOUT: Duration = Duration::from_secs(120);
-const RUN_AGAIN: &str = "No volume was deleted, and the rebind can be run again";
 
-/// The reason why a rebind does not go on.
-#[derive(Debug, thiserror::Error)]
-enum Halt {
-    #[error("{0} changed since it was shown")]
-    Changed(String),
-    #[error("PV {0} does not exist")]
-    Gone(String),
-    #[error(transparent)]
-    Request(#[from] RequestError),
-    #[error(transparent)]
-    Keep(#[from] KeepError),
-}
-
-impl From<Halt> for DryRun {
-    fn from(halt: Halt) -> Self {
-        match halt {
-            Halt::Changed(_) | Halt::Gone(_) => Self::Refused(halt.to_string()),
-            Halt::Request(err) => err.into(),
-            Halt::Keep(err) => err.into(),
-        }
-    }
-}
-
-impl From<Halt> for WaitResult {
-    fn from(halt: Halt) -> Self {
-        match halt {
-            Halt::Changed(_) | Halt::Gone(_) => Self::Failed(halt.to_string()),
-            Halt::Request(err) => err.into(),
-            Halt::Keep(err) => err.into(),
-        }
-    }
-}
-
-/// The objects right before the first write. They agree with the dialog.
-struct Live {
+/// A rebind with its objects as they were just read. They agree with the dialog.
+struct Live<'a> {
+    rebind: &'a Rebind,
     /// The PV, or its saved manifest.
     pv: Value,
     namespace: NamespaceState,
     pvc: Option<Value>,
-}
-
-/// What has been done, and what is being done.
-#[derive(Default)]
-struct Trail {
-    done: Vec<String>,
-    doing: Option<String>,
-}
-
-impl Trail {
-    /// Awaits the requests that lead to `state`.
-    async fn step<T, E>(
-        &mut self,
-        state: String,
-        requests: impl Future<Output = Result<T, E>>,
-    ) -> Result<T, E> {
-        self.doing = Some(state);
-        let result = requests.await?;
-        self.done.extend(self.doing.take());
-        Ok(result)
-    }
-
-    fn has_sent_nothing(&self) -> bool {
-        self.done.is_empty() && self.doing.is_none()
-    }
-
-    /// Adds what is left behind to a result that is no success.
-    fn explain(&self, mut result: WaitResult, now: &str) -> WaitResult {
-        let doubt = match result {
-            WaitResult::Unknown(_) => "Not known: whether",
-            _ => "Not reached:",
-        };
-        let (WaitResult::Reached(message)
-        | WaitResult::Blocked(message)
-        | WaitResult::Stopped(message)
-        | WaitResult::Unknown(message)
-        | WaitResult::Failed(message)) = &mut result;
-        let doing = self.doing.iter().map(|state| format!("{doubt} {state}"));
-        let done = (!self.done.is_empty()).then(|| format!("So far: {}", self.done.join("; ")));
-        for sentence in doing.chain(done) {
-            *message = with_sentence(message, &sentence);
-        }
-        *message = with_sentence(&with_state(message, now), RUN_AGAIN);
-        result
-    }
-}
-
-fn uid(object: &Value) -> &str {
-    object["metadata"]["uid"].as_str().unwrap_or_default()
+    replaced: Option<&'a Occupant>,
+    /// The other PV that the replaced PVC has.
+    displaced: Option<Value>,
 }
 
 fn volume_name(pvc: &Value) -> &str {
-    pvc["spec"]["volumeName"].as_str().unwrap_or_default()
+    text_at(pvc, "/spec/volumeName")
 }
 
 fn phase(object: &Value) -> &str {
     object["status"]["phase"].as_str().unwrap_or("Pending")
-}
-
-fn is_terminating(object: &Value) -> bool {
-    !object["metadata"]["deletionTimestamp"].is_null()
 }
 
 /// Accepts the response with this status code, which says that someone else was faster.
@@ -138,18 +69,27 @@ fn or_done(code: u16, result: Result<Value, RequestError>) -> Result<(), Request
 
 impl Procedure for Rebind {
     fn tier(&self) -> Option<Tier> {
-        self.replaced().map(|_| Tier::Destroy)
+        (self.to.replaces_pvc() || self.holder.is_some()).then_some(Tier::Destroy)
     }
 
     fn check<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<(), DryRun>> {
-        Box::pin(async move { Ok(self.dry_run(session).await?) })
+        Box::pin(async move {
+            let (live, trail) = (self.read(session).await?, &mut Trail::default());
+            live.prepare(session, trail).await?;
+            live.reserve(session, trail).await?;
+            let occupants = Vec::from_iter(self.holder.iter().chain(live.replaced));
+            remove(session, &occupants, trail).await?;
+            if live.namespace == NamespaceState::Exists && live.pvc.is_none() {
+                live.create_pvc(session).await?;
+            }
+            Ok(())
+        })
     }
 
     fn run<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<String, WaitResult>> {
         Box::pin(async move {
             let mut trail = Trail::default();
-            let result = self.execute(session, &mut trail).await;
-            match result {
+            match execute(session, slice::from_ref(self), &mut trail).await {
                 Ok(state) => Ok(state),
                 Err(WaitResult::Failed(reason) | WaitResult::Unknown(reason))
                     if trail.has_sent_nothing() =>
@@ -162,76 +102,223 @@ impl Procedure for Rebind {
     }
 }
 
-impl Rebind {
-    fn namespace_path(&self) -> String {
-        format!("{NAMESPACES}/{}", self.pvc.namespace)
+/// Moves the volume of each restored PVC to its destination.
+pub(in crate::redbutton::operation) async fn swap_in(
+    session: &Session<'_>,
+    copies: &[(Key, Destination)],
+) -> Result<String, WaitResult> {
+    let mut rebinds = Vec::new();
+    for (copy, to) in copies {
+        let pvc = session
+            .get(&path(Kind::Claim, copy))
+            .await?
+            .unwrap_or_default();
+        let pv = bound_pv(session, &pvc).await?;
+        let Some((volume, pvc)) = pv.as_ref().and_then(decode_pv).zip(decode_pvc(&pvc)) else {
+            return Err(WaitResult::Failed(format!(
+                "the restored PVC {copy} has no volume"
+            )));
+        };
+        if let Some(Mismatch { problem, .. }) = Mismatch::of(to, &volume) {
+            return Err(WaitResult::Failed(format!(
+                "the copy is in PVC {copy}, but PVC {} {problem}",
+                to.pvc
+            )));
+        }
+        let holder = Some(Occupant {
+            pvc,
+            pods: Vec::new(),
+        });
+        rebinds.push(Rebind {
+            volume,
+            saved: None,
+            holder,
+            to: to.clone(),
+        });
     }
+    let mut trail = Trail::default();
+    execute(session, &rebinds, &mut trail)
+        .await
+        .map_err(|result| {
+            let command =
+                |it: &Rebind| format!("`redbutton volumes rebind {} --to {}`", it.pv(), it.to.pvc);
+            let commands: Vec<String> = rebinds.iter().map(command).collect();
+            trail.explain(
+                result,
+                &format!("the copy waits for {}", commands.join(" and ")),
+            )
+        })
+}
 
-    fn pv_path(&self) -> String {
-        format!("{PVS}/{}", self.pv())
+impl Destination {
+    /// Tries the deletions of a swap in a dry run, before a copy is made for it.
+    pub(in crate::redbutton::operation) async fn dry_run(
+        &self,
+        session: &Session<'_>,
+    ) -> Result<(), DryRun> {
+        Ok(remove(
+            session,
+            &Vec::from_iter(&self.replaced),
+            &mut Trail::default(),
+        )
+        .await?)
     }
+}
 
-    fn pvcs_path(&self) -> String {
-        format!("{}/persistentvolumeclaims", self.namespace_path())
+/// Takes all rebinds through each step together, so that no pod starts on a mix of old and new volumes.
+async fn execute(
+    session: &Session<'_>,
+    rebinds: &[Rebind],
+    trail: &mut Trail,
+) -> Result<String, WaitResult> {
+    for rebind in rebinds {
+        let live = rebind.read(session).await?;
+        if phase(&live.pv) == "Bound" {
+            let state = format!("PV {} is kept", rebind.pv());
+            trail.step(state, keep_volume(session, &live.pv)).await?;
+        }
     }
-
-    fn pvc_path(&self) -> String {
-        format!("{}/{}", self.pvcs_path(), self.pvc.name)
+    let holders = Vec::from_iter(rebinds.iter().flat_map(|it| &it.holder));
+    remove(session, &holders, trail).await?;
+    let mut all = Vec::new();
+    for rebind in rebinds {
+        rebind.wait_until_free(session).await?;
+        let live = rebind.read(session).await?;
+        live.prepare(session, trail).await?;
+        if !rebind.to.has_data_volume {
+            live.reserve(session, trail).await?;
+            // Until the PV controller has seen the reservation, it would provision for a new PVC.
+            rebind
+                .wait_for_phase(session, &["Available", "Bound"])
+                .await?;
+        }
+        all.push(live);
     }
+    let replaced = Vec::from_iter(all.iter().flat_map(|it| it.replaced));
+    remove(session, &replaced, trail).await?;
+    let mut states = Vec::new();
+    for live in &all {
+        states.push(live.bind(session, trail).await?);
+    }
+    Ok(states.join(". "))
+}
 
-    async fn dry_run(&self, session: &Session<'_>) -> Result<(), Halt> {
-        let trail = &mut Trail::default();
-        let live = self.read(session).await?;
-        self.reserve(session, &live, trail).await?;
-        if let Some(pvc) = self.to_replace(&live) {
-            self.make_room(session, pvc, trail).await?;
-        } else if live.namespace == NamespaceState::Exists && live.pvc.is_none() {
-            self.create_pvc(session, &live).await?;
+impl Live<'_> {
+    /// Creates the namespace, keeps the present volume, and tells CDI to create no PVC.
+    async fn prepare(&self, session: &Session<'_>, trail: &mut Trail) -> Result<(), Halt> {
+        let (to, key) = (&self.rebind.to, &self.rebind.to.pvc);
+        if self.namespace == NamespaceState::Missing {
+            let create = async {
+                or_done(
+                    409,
+                    session.create(NAMESPACES, to.namespace.manifest()).await,
+                )
+            };
+            trail
+                .step(format!("namespace {} was created", key.namespace), create)
+                .await?;
+        }
+        if let Some(present) = &self.displaced {
+            let state = format!("the present PV {} is kept", name(present));
+            trail.step(state, displace(session, present)).await?;
+        }
+        if to.has_data_volume {
+            let path = path(Kind::DataVolume, key);
+            let mark = async { or_done(404, session.patch(&path, manifest::populated(key)).await) };
+            trail
+                .step(format!("DataVolume {key} is marked as populated"), mark)
+                .await?;
         }
         Ok(())
     }
 
-    async fn execute(
-        &self,
-        session: &Session<'_>,
-        trail: &mut Trail,
-    ) -> Result<String, WaitResult> {
-        let (key, pv) = (&self.pvc, self.pv());
-        if self.namespace == NamespaceState::Terminating {
-            let title = format!("namespace {}", key.namespace);
-            let read = || self.namespace_deletion(session);
-            session.wait_for(&title, DELETION_TIMEOUT, read).await?;
+    async fn reserve(&self, session: &Session<'_>, trail: &mut Trail) -> Result<(), Halt> {
+        let (key, pv) = (&self.rebind.to.pvc, self.rebind.pv());
+        // A PVC that has lost its PV binds again only by its UID.
+        let waiting = self
+            .pvc
+            .as_ref()
+            .filter(|pvc| self.replaced.is_none() && volume_name(pvc) == pv);
+        let waiting = waiting.map(uid);
+        let state = format!("PV {pv} is reserved for PVC {key}");
+        if self.rebind.saved.is_some() {
+            let reserved = manifest::reserved_pv(&self.pv, key, waiting);
+            trail.step(state, session.create(VOLUMES, reserved)).await?;
+        } else {
+            let metadata = json!({
+                "uid": uid(&self.pv),
+                "resourceVersion": self.pv["metadata"]["resourceVersion"],
+                "annotations": {REBOUND: key.to_string(), DISPLACED: null},
+            });
+            let patch = json!({"metadata": metadata, "spec": manifest::reservation(key, waiting)});
+            trail
+                .step(state, session.patch(&volume_path(pv), patch))
+                .await?;
         }
-        let live = self.read(session).await?;
-        let displaced = self.reserve(session, &live, trail).await?;
-        // Until the PV controller has seen the reservation, it would provision for a new PVC.
-        let read = || self.reservation(session);
-        session
-            .wait_for(&format!("PV {pv}"), BINDING_TIMEOUT, read)
-            .await?;
+        Ok(())
+    }
 
-        let title = format!("PVC {key}");
-        let replaced = self.to_replace(&live);
-        if let Some(pvc) = replaced {
-            self.make_room(session, pvc, trail).await?;
-            let read = || self.pvc_deletion(session, uid(pvc));
-            session.wait_for(&title, DELETION_TIMEOUT, read).await?;
+    async fn create_pvc(&self, session: &Session<'_>) -> Result<(), RequestError> {
+        let pvc = manifest::new_pvc(self.rebind, &self.pv, self.pvc.as_ref());
+        let collection = core(&self.rebind.to.pvc.namespace, "persistentvolumeclaims");
+        or_done(409, session.create(&collection, pvc).await)
+    }
+
+    /// Creates the PVC once its name is free, and waits until it has the volume.
+    async fn bind(&self, session: &Session<'_>, trail: &mut Trail) -> Result<String, WaitResult> {
+        let (rebind, title) = (self.rebind, format!("PVC {}", self.rebind.to.pvc));
+        if let Some(replaced) = self.replaced {
+            replaced.wait_until_gone(session).await?;
+            if replaced.pvc.volume == rebind.pv()
+                && rebind.to.has_data_volume
+                && rebind.saved.is_none()
+            {
+                rebind
+                    .wait_for_phase(session, &["Released", "Available"])
+                    .await?;
+            }
         }
-        if replaced.is_some() || live.pvc.is_none() {
-            let state = format!("PVC {key} was created");
-            trail.step(state, self.create_pvc(session, &live)).await?;
+        if self.replaced.is_some() || self.pvc.is_none() {
+            trail
+                .step(format!("{title} was created"), self.create_pvc(session))
+                .await?;
         }
-        let read = || self.binding(session);
-        let bound = session.wait_for(&title, BINDING_TIMEOUT, read).await?;
-        Ok(match displaced {
-            Some(name) => with_sentence(&bound, &format!("Its previous PV {name} is kept")),
+        if rebind.to.has_data_volume {
+            // Only now, and only if the PVC is not one into which CDI would import.
+            rebind.read(session).await?.reserve(session, trail).await?;
+        }
+        let read = || rebind.binding(session);
+        let mut bound = session.wait_for(&title, BINDING_TIMEOUT, read).await?;
+        // The records of the volume still name its former PVC.
+        if !rebind.is_to_former_pvc()
+            && let Ok(Some(pv)) = session.get(&rebind.pv_path()).await
+            && let Err(err) = keep_volume(session, &pv).await
+        {
+            bound = with_sentence(&bound, &format!("That was not recorded: {err}"));
+        }
+        Ok(match &self.displaced {
+            Some(pv) => with_sentence(&bound, &format!("Its previous PV {} is kept", name(pv))),
             None => bound,
         })
     }
+}
+
+impl Rebind {
+    fn namespace_path(&self) -> String {
+        format!("{NAMESPACES}/{}", self.to.pvc.namespace)
+    }
+
+    fn pv_path(&self) -> String {
+        volume_path(self.pv())
+    }
+
+    fn pvc_path(&self) -> String {
+        path(Kind::Claim, &self.to.pvc)
+    }
 
     /// Reads the objects, and refuses them if the rebind would do more than was shown.
-    async fn read(&self, session: &Session<'_>) -> Result<Live, Halt> {
-        let key = &self.pvc;
+    async fn read(&self, session: &Session<'_>) -> Result<Live<'_>, Halt> {
+        let (to, key) = (&self.to, &self.to.pvc);
         let pv = match (session.get(&self.pv_path()).await?, &self.saved) {
             (None, Some(saved)) => saved.clone(),
             (Some(pv), None) if self.is_as_shown(&pv) => pv,
@@ -239,13 +326,13 @@ impl Rebind {
             _ => return Err(Halt::Changed(format!("PV {}", self.pv()))),
         };
         let namespace = match session.get(&self.namespace_path()).await? {
-            Some(found) if is_terminating(&found) => NamespaceState::Terminating,
+            Some(found) if is_deleted(&found) => NamespaceState::Terminating,
             Some(_) => NamespaceState::Exists,
             None => NamespaceState::Missing,
         };
         let was_shown = match namespace {
-            NamespaceState::Terminating => self.namespace == namespace,
-            NamespaceState::Missing => self.namespace != NamespaceState::Exists,
+            NamespaceState::Terminating => to.namespace.state == namespace,
+            NamespaceState::Missing => to.namespace.state != NamespaceState::Exists,
             NamespaceState::Exists | NamespaceState::NotRead => true,
         };
         if !was_shown {
@@ -255,134 +342,79 @@ impl Rebind {
             NamespaceState::Exists => session.get(&self.pvc_path()).await?,
             _ => None,
         };
-        let live = Live { pv, namespace, pvc };
-        if let Some(pvc) = self.to_replace(&live) {
-            let shown = self.replaced();
-            if !shown.is_some_and(|it| it.meta.uid == *uid(pvc) && it.volume == *volume_name(pvc)) {
-                return Err(Halt::Changed(format!("PVC {key}")));
-            }
-            let is_shown = |pod: &Value| self.pods.iter().any(|it| it.meta.uid == *uid(pod));
-            if !self.users(session).await?.iter().all(is_shown) {
-                return Err(Halt::Changed(format!("the set of pods that use PVC {key}")));
-            }
+        let (mut replaced, mut displaced) = (None, None);
+        let is_in_the_way =
+            |pvc: &&Value| decode_pvc(pvc).is_none_or(|pvc| !to.can_bind(&pvc, self.pv()));
+        if let Some(pvc) = pvc.as_ref().filter(is_in_the_way) {
+            let shown = to
+                .replaced
+                .as_ref()
+                .filter(|it| it.pvc.meta.uid == uid(pvc));
+            replaced = Some(shown.ok_or_else(|| Halt::Changed(format!("PVC {key}")))?);
+            displaced = bound_pv(session, pvc)
+                .await?
+                .filter(|it| name(it) != self.pv());
         }
-        Ok(live)
+        for occupant in self.holder.iter().chain(replaced) {
+            occupant.expected_pods(session).await?;
+        }
+        Ok(Live {
+            rebind: self,
+            pv,
+            namespace,
+            pvc,
+            replaced,
+            displaced,
+        })
     }
 
+    /// Its version is not compared, because keeping and releasing it are part of the rebind.
     fn is_as_shown(&self, pv: &Value) -> bool {
-        let shown = &self.volume.meta;
-        shown.uid == *uid(pv) && pv["metadata"]["resourceVersion"] == *shown.resource_version
+        decode_pv(pv).is_some_and(|pv| {
+            (&pv.meta.uid, &pv.claim) == (&self.volume.meta.uid, &self.volume.claim)
+                && pv.meta.deleting.is_none()
+                && (is_kept(&pv) || pv.phase == "Bound")
+        })
     }
 
-    /// The PVC that has the name and will not bind to the volume.
-    fn to_replace<'a>(&self, live: &'a Live) -> Option<&'a Value> {
-        let pvc = live.pvc.as_ref();
-        pvc.filter(|pvc| is_terminating(pvc) || !["", self.pv()].contains(&volume_name(pvc)))
-    }
-
-    /// Returns the pods that keep the PVC from being deleted.
-    async fn users(&self, session: &Session<'_>) -> Result<Vec<Value>, RequestError> {
-        let path = format!("{}/pods", self.namespace_path());
-        let mut pods = session.list(&path).await?;
-        pods.retain(|pod| {
-            let mut volumes = pod["spec"]["volumes"].as_array().into_iter().flatten();
-            pod["spec"]["nodeName"].is_string()
-                && volumes.any(|it| it["persistentVolumeClaim"]["claimName"] == *self.pvc.name)
-        });
-        Ok(pods)
-    }
-
-    /// Does all that deletes nothing: creates the namespace, keeps the present volume and reserves the
-    /// PV. Returns the name of the present volume.
-    async fn reserve(
-        &self,
-        session: &Session<'_>,
-        live: &Live,
-        trail: &mut Trail,
-    ) -> Result<Option<String>, Halt> {
-        let (key, pv) = (&self.pvc, self.pv());
-        if live.namespace == NamespaceState::Missing {
-            let metadata = json!({"name": &*key.namespace});
-            let namespace = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": metadata});
-            let create = async { or_done(409, session.create(NAMESPACES, namespace).await) };
-            trail
-                .step(format!("namespace {} was created", key.namespace), create)
-                .await?;
+    /// Waits until no other PVC has the volume, and a Terminating namespace is gone.
+    async fn wait_until_free(&self, session: &Session<'_>) -> Result<(), WaitResult> {
+        if let Some(holder) = &self.holder {
+            holder.wait_until_gone(session).await?;
+            self.wait_for_phase(session, &["Released"]).await?;
         }
-        let mut displaced = None;
-        if let Some(pvc) = self.to_replace(live)
-            && let Some(present) = bound_pv(session, pvc).await?
-        {
-            let state = format!("the present PV {} is kept", name(&present));
-            trail.step(state, displace(session, &present)).await?;
-            displaced = Some(name(&present).to_owned());
-        }
-        // A PVC that has lost its PV binds again only by its UID.
-        let waiting = live
-            .pvc
-            .as_ref()
-            .filter(|pvc| volume_name(pvc) == pv && !is_terminating(pvc));
-        let waiting = waiting.map(uid);
-        let state = format!("PV {pv} is reserved for PVC {key}");
-        if self.saved.is_some() {
-            let reserved = manifest::reserved_pv(&live.pv, key, waiting);
-            trail.step(state, session.create(PVS, reserved)).await?;
-        } else {
-            let metadata = json!({
-                "uid": uid(&live.pv),
-                "resourceVersion": live.pv["metadata"]["resourceVersion"],
-                "annotations": {REBOUND: key.to_string(), DISPLACED: null},
-            });
-            let claim = json!({"uid": waiting, "resourceVersion": null});
-            let patch = json!({"metadata": metadata, "spec": {"claimRef": claim}});
-            trail
-                .step(state, session.patch(&self.pv_path(), patch))
-                .await?;
-        }
-        Ok(displaced)
-    }
-
-    /// Deletes the present PVC before its pods, so that no new pod starts on it.
-    async fn make_room(
-        &self,
-        session: &Session<'_>,
-        pvc: &Value,
-        trail: &mut Trail,
-    ) -> Result<(), Halt> {
-        let delete = async { or_done(404, session.delete(&self.pvc_path(), uid(pvc)).await) };
-        trail
-            .step("the present PVC was deleted".into(), delete)
-            .await?;
-        for pod in &self.pods {
-            let path = format!("{}/pods/{}", self.namespace_path(), pod.meta.name());
-            let delete = async {
-                match session.delete(&path, &pod.meta.uid).await {
-                    // It has ended by itself, and a new pod may have its name.
-                    Err(RequestError::Rejected {
-                        code: 404 | 409, ..
-                    }) => Ok(()),
-                    result => result.map(drop),
-                }
-            };
-            trail
-                .step(format!("pod {} was deleted", pod.meta.name()), delete)
-                .await?;
+        if self.to.namespace.state == NamespaceState::Terminating {
+            let title = format!("namespace {}", self.to.pvc.namespace);
+            let read = || self.namespace_deletion(session);
+            session.wait_for(&title, DELETION_TIMEOUT, read).await?;
         }
         Ok(())
     }
 
-    async fn create_pvc(&self, session: &Session<'_>, live: &Live) -> Result<(), RequestError> {
-        let pvc = match &live.pvc {
-            Some(present) => manifest::same_pvc(present, self.pv()),
-            None => manifest::former_pvc(&self.pvc, &self.volume, &live.pv),
+    async fn wait_for_phase(
+        &self,
+        session: &Session<'_>,
+        wanted: &[&str],
+    ) -> Result<(), WaitResult> {
+        let read = || async {
+            let pv = session.get(&self.pv_path()).await?;
+            Ok(match pv.as_ref().map(phase) {
+                None => Progress::Failed("was deleted".into()),
+                Some(phase) if wanted.contains(&phase) => Progress::Done(format!("is {phase}")),
+                Some(phase) => Progress::Running(format!("is still {phase}")),
+            })
         };
-        or_done(409, session.create(&self.pvcs_path(), pvc).await)
+        let title = format!("PV {}", self.pv());
+        session
+            .wait_for(&title, BINDING_TIMEOUT, read)
+            .await
+            .map(drop)
     }
 
     /// Describes the PV and the PVC as they are now.
     async fn state(&self, session: &Session<'_>) -> String {
         let describe = |read: Result<Option<Value>, RequestError>| match read {
-            Ok(Some(found)) if is_terminating(&found) => "is Terminating".to_owned(),
+            Ok(Some(found)) if is_deleted(&found) => "is Terminating".to_owned(),
             Ok(Some(found)) => format!("is {}", phase(&found)),
             Ok(None) => "does not exist".into(),
             Err(_) => "could not be read".into(),
@@ -394,38 +426,9 @@ impl Rebind {
 
     async fn namespace_deletion(&self, session: &Session<'_>) -> Result<Progress, RequestError> {
         Ok(match session.get(&self.namespace_path()).await? {
-            Some(found) if is_terminating(&found) => {
-                Progress::Running("is still Terminating".into())
-            }
+            Some(found) if is_deleted(&found) => Progress::Running("is still Terminating".into()),
             _ => Progress::Done("is gone".into()),
         })
-    }
-
-    async fn reservation(&self, session: &Session<'_>) -> Result<Progress, RequestError> {
-        let Some(pv) = session.get(&self.pv_path()).await? else {
-            return Ok(Progress::Failed("was deleted".into()));
-        };
-        Ok(match phase(&pv) {
-            phase @ ("Available" | "Bound") => Progress::Done(format!("is {phase}")),
-            phase => Progress::Running(format!("is still {phase}")),
-        })
-    }
-
-    async fn pvc_deletion(
-        &self,
-        session: &Session<'_>,
-        deleted: &str,
-    ) -> Result<Progress, RequestError> {
-        let pvc = session.get(&self.pvc_path()).await?;
-        if pvc.is_none_or(|pvc| uid(&pvc) != deleted) {
-            return Ok(Progress::Done("is gone".into()));
-        }
-        let pods = self.users(session).await?;
-        let pods: Vec<&str> = pods.iter().map(name).collect();
-        Ok(Progress::Running(match pods.as_slice() {
-            [] => "is Terminating".into(),
-            pods => format!("is Terminating, and used by {}", pods.join(", ")),
-        }))
     }
 
     async fn binding(&self, session: &Session<'_>) -> Result<Progress, RequestError> {
@@ -437,33 +440,12 @@ impl Rebind {
             _ if !["", pv].contains(&volume) => {
                 Progress::Failed(format!("has got PV {volume} instead"))
             }
-            _ if is_terminating(&pvc) => {
-                Progress::Failed("is being deleted by someone else".into())
+            _ if is_deleted(&pvc) => Progress::Failed("is being deleted by someone else".into()),
+            "Bound" if self.is_to_former_pvc() => {
+                Progress::Done(format!("is Bound to PV {pv} again"))
             }
-            "Bound" => Progress::Done(format!("is Bound to PV {pv} again")),
+            "Bound" => Progress::Done(format!("is Bound to PV {pv}")),
             phase => Progress::Running(format!("is {phase}")),
         })
     }
-}
-
-/// Reads the PV that holds the data of a PVC.
-async fn bound_pv(session: &Session<'_>, pvc: &Value) -> Result<Option<Value>, RequestError> {
-    if volume_name(pvc).is_empty() {
-        return Ok(None);
-    }
-    let pv = session.get(&format!("{PVS}/{}", volume_name(pvc))).await?;
-    Ok(pv.filter(|pv| pv["spec"]["claimRef"]["uid"] == uid(pvc)))
-}
-
-/// Keeps the volume whose PVC is about to be deleted, and marks it as replaced on purpose.
-async fn displace(session: &Session<'_>, pv: &Value) -> Result<(), Halt> {
-    keep_volume(session, pv).await?;
-    // Keeping has changed the resourceVersion. The policy is repeated, so that it holds after this
-    // patch whatever happened in between.
-    let patch = json!({
-        "metadata": {"uid": uid(pv), "annotations": {DISPLACED: pv["spec"]["claimRef"]["uid"]}},
-        "spec": {"persistentVolumeReclaimPolicy": "Retain"},
-    });
-    session.patch(&format!("{PVS}/{}", name(pv)), patch).await?;
-    Ok(())
 }

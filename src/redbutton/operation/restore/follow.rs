@@ -2,6 +2,7 @@
 
 use serde_json::Value;
 
+use super::in_place::SELECTED_NODE;
 use crate::{
     domain::{
         Custom, Key, Text,
@@ -14,17 +15,15 @@ use crate::{
             operation::STEP_TIMEOUT,
         },
         model::outcome::WaitResult,
-        operation::step::Progress,
+        operation::{
+            requests::{core, is_deleted, uses},
+            step::Progress,
+        },
     },
 };
 
 /// The gRPC codes with which a CSI driver says that asking again is useless.
 const FINAL_CODES: [&str; 4] = ["NotFound", "InvalidArgument", "OutOfRange", "Unimplemented"];
-
-/// The path of a collection of the core group.
-pub(super) fn core(namespace: &str, plural: &str) -> String {
-    format!("/api/v1/namespaces/{namespace}/{plural}")
-}
 
 pub(super) fn pvc_path(pvc: &Key) -> String {
     let collection = core(&pvc.namespace, "persistentvolumeclaims");
@@ -72,10 +71,6 @@ impl ShownCopy {
             Some(_) => Ok(()),
         }
     }
-}
-
-pub(super) fn is_deleted(object: &Value) -> bool {
-    !object["metadata"]["deletionTimestamp"].is_null()
 }
 
 /// Returns the newest event about an object that matches. Events are only an
@@ -170,7 +165,8 @@ pub(super) async fn pvc_progress(
 /// Whether a PVC gets its volume only once a pod uses it, and none does.
 pub(super) async fn awaits_first_pod(session: &Session<'_>, pvc: &Value) -> bool {
     let class = text_at(pvc, "/spec/storageClassName");
-    if pvc["status"]["phase"] == "Bound" || class.is_empty() {
+    let has_node = pvc["metadata"]["annotations"][SELECTED_NODE].is_string();
+    if pvc["status"]["phase"] == "Bound" || class.is_empty() || has_node {
         return false;
     }
     let class = format!("/apis/storage.k8s.io/v1/storageclasses/{class}");
@@ -183,11 +179,6 @@ pub(super) async fn awaits_first_pod(session: &Session<'_>, pvc: &Value) -> bool
     let pods = core(text_at(pvc, "/metadata/namespace"), "pods");
     let pods = session.list(&pods).await;
     pods.is_ok_and(|pods| !pods.iter().any(|pod| uses(pod, name(pvc))))
-}
-
-pub(super) fn uses(pod: &Value, pvc: &str) -> bool {
-    let mut volumes = pod["spec"]["volumes"].as_array().into_iter().flatten();
-    volumes.any(|volume| volume["persistentVolumeClaim"]["claimName"] == pvc)
 }
 
 /// Waits until a restored PVC is bound, unless only a pod can make that happen.

@@ -1,13 +1,14 @@
-//! Restores the data of a PVC from a copy, in place of a lost PVC or beside the original. A restore
-//! only creates objects, and is refused where it could write into a volume that exists.
+//! Restores the data of a PVC from a copy, in place or beside the original. A restore writes only into
+//! new volumes.
 
 mod follow;
+mod in_place;
 mod snapshot;
 mod velero;
-mod velero_run;
 
 use super::{
     Offers, Operation,
+    rebind::reserved_for,
     step::{Inputs, Step, Ways},
 };
 use crate::{
@@ -16,6 +17,7 @@ use crate::{
         copies::{self, Copies},
         describe_copy,
     },
+    insight::released::{describe_release, former_pvc, is_displaced, released_volumes},
     inventory::Inventory,
     redbutton::{ImpactLevel, ImpactLine, Refusal, Rules, Target, model::target::target},
 };
@@ -120,7 +122,7 @@ impl Request<'_> {
         let ways = match self.copies.defect(self.copy) {
             Some(defect) => return vec![Err(format!("{title} {defect}"))],
             None if self.copy.kind == Kind::Backup.as_str() => velero::ways(self),
-            None => vec![snapshot::way(self)],
+            None => snapshot::ways(self),
         };
         if self.target.object.kind != Kind::Claim.as_str() {
             return ways;
@@ -169,9 +171,7 @@ impl Request<'_> {
 
     /// Refuses a name under which a new PVC would get an existing volume.
     fn check_unreserved(&self, pvc: &Key) -> Result<(), String> {
-        let is_reserved = |claim: &(Key, Text)| claim.0 == *pvc && claim.1.is_empty();
-        let mut volumes = self.inventory().volumes.iter();
-        match volumes.find(|pv| pv.claim.as_ref().is_some_and(is_reserved)) {
+        match reserved_for(self.inventory(), pvc).next() {
             Some(pv) => Err(format!(
                 "PV {} is reserved for PVC {pvc}, which would get that volume and its data",
                 pv.meta.name()
@@ -180,27 +180,36 @@ impl Request<'_> {
         }
     }
 
-    /// The lines about what else could give a lost PVC its data.
-    fn lost_pvc_lines(&self, pvc: &Key) -> Vec<ImpactLine> {
-        let inventory = self.inventory();
-        let is_former = |claim: &(Key, Text)| claim.0 == *pvc;
-        let kept = inventory.volumes.iter().filter(|pv| pv.reclaim == "Retain");
-        let kept = kept.filter(|pv| pv.claim.as_ref().is_some_and(is_former));
-        let kept = kept.map(|pv| {
-            let name = pv.meta.name();
-            format!("PV {name} was kept from PVC {pvc} and may have newer data: rebind it instead, unless that data is damaged")
-        });
-        let reference = Kind::Claim.at(pvc);
+    /// Whether a copy can be made under the name of a PVC: that is gone, and neither CDI nor Argo CD would
+    /// create it meanwhile.
+    fn is_name_free(&self, pvc: &Key) -> Result<bool, String> {
+        let (inventory, reference) = (self.inventory(), Kind::Claim.at(pvc));
         let apps = inventory.apps.iter().filter(|app| app.auto_sync.is_some());
-        let apps = apps.filter(|app| app.resources.iter().any(|it| it.reference() == reference));
-        let apps = apps.map(|app| {
-            let name = app.meta.name();
-            format!("Argo CD app {name} has auto-sync, and may create an empty PVC {pvc} first")
-        });
-        let texts = kept.chain(apps);
-        texts
-            .map(|text| ImpactLine::new(ImpactLevel::Caution, text))
-            .collect()
+        let mut synced = apps.flat_map(|app| &app.resources);
+        Ok(!self.pvc_exists(pvc)?
+            && inventory.data_volumes.get(pvc).is_none()
+            && !synced.any(|resource| resource.reference() == reference))
+    }
+
+    /// The lines about the kept volumes that could give a PVC its data instead.
+    fn kept_volume_lines(&self, pvc: &Key) -> Vec<ImpactLine> {
+        let kept = released_volumes(self.inventory()).into_iter();
+        let kept = kept.filter(|pv| former_pvc(pv) == Some(pvc));
+        kept.map(|pv| {
+            let (name, history) = (pv.meta.name(), describe_release(pv, Some(self.inputs.now)));
+            let (level, advice) = match is_displaced(pv) {
+                true => (ImpactLevel::Plain, "stays as it is"),
+                false => (
+                    ImpactLevel::Caution,
+                    "may have newer data: rebind it instead, unless that data is damaged",
+                ),
+            };
+            ImpactLine::new(
+                level,
+                format!("PV {name} was kept from PVC {pvc} ({history}) and {advice}"),
+            )
+        })
+        .collect()
     }
 }
 

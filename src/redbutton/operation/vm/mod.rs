@@ -1,6 +1,7 @@
 //! Operations on KubeVirt VMs.
 
 pub(super) mod cancel_migration;
+mod disk_names;
 pub(super) mod force_stop;
 pub(super) mod restore;
 mod restore_run;

@@ -2,15 +2,16 @@
 //!
 //! KubeVirt gives the VM the definition in the snapshot, and a new PVC for each disk that the snapshot
 //! holds. It then deletes the DataVolumes that the new definition has no template for, and the old PVC
-//! of the TPM and EFI state. Other PVCs stay.
+//! of the TPM and EFI state. Other PVCs stay, unless a restored disk takes their name.
 
 use std::{cmp::Reverse, sync::Arc};
 
 use serde_json::{Value, json};
 
 use super::{
+    disk_names::{DiskNames, STATE},
     find,
-    requests::{NewObject, Shown},
+    requests::{NewObject, Shown, retain_command},
     restore_run::Restore,
     selected_vm,
     snapshot::{not_frozen, reference},
@@ -34,8 +35,6 @@ use crate::{
 
 /// The number of snapshots that are offered for a VM.
 const MAX_SNAPSHOTS: usize = 5;
-/// The label that names the VM on the PVC of its TPM and EFI state, and the start of that volume's name.
-const STATE: &str = "persistent-state-for";
 
 pub(in crate::redbutton::operation) fn ways(inputs: &Inputs<'_>, object: &ObjectRef) -> Ways {
     let ways = if object.kind == Kind::Vm.as_str() {
@@ -155,9 +154,15 @@ fn step(
     if let Some(defect) = defect(status, is_deleted, vm.map(|vm| vm.meta.uid.as_str())) {
         return Err(format!("{VM_SNAPSHOT} {name} {defect}"));
     }
-    let contents = Contents::of(inventory, snapshot);
+    let contents = Contents::of(inventory, snapshot, vm)?;
     let deleted = vm.map_or_else(Vec::new, |vm| contents.deleted_from(inventory, vm));
-    let deletion = CausedDeletion::of(inventory, inputs.profile, deleted, inputs.now);
+    let deletion = CausedDeletion::of(
+        inventory,
+        inputs.profile,
+        deleted,
+        &snapshot.meta.key,
+        inputs.now,
+    );
     let mut impact = contents.lines(inputs, key, vm.is_some());
     impact.extend(deletion.plan.impact.iter().cloned());
     if let Some(vm) = vm {
@@ -165,7 +170,10 @@ fn step(
     }
     impact.compact_sort_by_key(|line| Reverse(line.weight));
     // without FailImmediate, a restore waits for the VM to stop and then overwrites it
-    let spec = json!({"target": reference(key), "virtualMachineSnapshotName": name, "targetReadinessPolicy": "FailImmediate"});
+    let mut spec = json!({"target": reference(key), "virtualMachineSnapshotName": name, "targetReadinessPolicy": "FailImmediate"});
+    if matches!(contents.names, DiskNames::Old(_)) {
+        spec["volumeRestorePolicy"] = "InPlace".into();
+    }
     let (version, namespace) = (&snapshot.api_version, &key.namespace);
     let stem = Key::new(namespace, &format!("restore-{name}"));
     let restore = Restore {
@@ -177,11 +185,21 @@ fn step(
         vm: vm.cloned(),
         new: NewObject::new(version, "VirtualMachineRestore", &stem, inputs.now, &spec),
         deletion,
+        names: contents.names,
     };
+    let present = restore
+        .names
+        .old()
+        .iter()
+        .filter_map(|(_, pvc)| pvc.as_ref());
+    let keep = present
+        .filter(|pvc| !pvc.volume.is_empty())
+        .map(|pvc| retain_command(inputs.tool(), &pvc.volume));
+    let commands: Vec<String> = keep.chain([restore.new.command(inputs.tool())]).collect();
     Ok(Step {
         way,
         target,
-        command: restore.new.command(inputs.tool()),
+        command: commands.join(" && "),
         impact,
         at_risk: restore.deletion.plan.unsaved,
         call: Call::Procedure(Arc::new(restore)),
@@ -197,20 +215,22 @@ struct Contents<'a> {
     excluded: Vec<&'a str>,
     /// The spec of the VM, if it was read.
     spec: Option<&'a Value>,
+    names: DiskNames,
 }
 
 impl<'a> Contents<'a> {
-    fn of(inventory: &'a Inventory, snapshot: &'a Custom) -> Self {
+    fn of(inventory: &'a Inventory, snapshot: &'a Custom, vm: Option<&Vm>) -> Result<Self, String> {
         let volumes = &snapshot.body["status"]["snapshotVolumes"];
         let name = snapshot.text("status.virtualMachineSnapshotContentName");
         let contents = inventory.custom(VM_SNAPSHOT_CONTENT).zip(name);
         let content = contents.and_then(|(all, name)| all.find(snapshot.meta.namespace(), name));
-        Self {
+        Ok(Self {
             snapshot,
+            names: DiskNames::choose(inventory, vm, content.map(|it| &**it))?,
             included: texts(&volumes["includedVolumes"]),
             excluded: texts(&volumes["excludedVolumes"]),
             spec: content.and_then(|content| content.at("spec.source.virtualMachine.spec")),
-        }
+        })
     }
 
     /// The volumes that keep their PVC or DataVolume in the restored definition, as far as known.
@@ -224,10 +244,11 @@ impl<'a> Contents<'a> {
 
     /// Whether the restored definition is known to use a PVC or a DataVolume under its present name.
     fn still_uses(&self, name: &str) -> bool {
-        self.unchanged_volumes().any(|volume| {
-            volume["dataVolume"]["name"] == name
-                || volume["persistentVolumeClaim"]["claimName"] == name
-        })
+        self.names.keeps(name)
+            || self.unchanged_volumes().any(|volume| {
+                volume["dataVolume"]["name"] == name
+                    || volume["persistentVolumeClaim"]["claimName"] == name
+            })
     }
 
     /// Whether the restored definition is known to have the template of a DataVolume.
@@ -247,7 +268,9 @@ impl<'a> Contents<'a> {
         let mut volumes = self.included.iter().chain(&self.excluded);
         let has_state = volumes.any(|volume| volume.starts_with(STATE));
         let pvcs = inventory.claims.in_namespace(namespace);
-        let state = pvcs.filter(|pvc| has_state && pvc.meta.labels.is(STATE, name));
+        let state = pvcs.filter(|pvc| {
+            has_state && pvc.meta.labels.is(STATE, name) && !self.names.keeps(pvc.meta.name())
+        });
         data_volumes
             .chain(state.map(|pvc| Kind::Claim.at(&pvc.meta.key)))
             .collect()
@@ -270,7 +293,27 @@ impl<'a> Contents<'a> {
         }];
         let mut add = |level, text: String| lines.push(ImpactLine::new(level, text));
         let name = &key.name;
-        for disk in &self.included {
+        for (pvc, present) in self.names.old() {
+            add(
+                ImpactLevel::Plain,
+                format!("PVC {pvc} is restored under its old name"),
+            );
+            if let Some(pv) = present
+                .as_ref()
+                .map(|it| &it.volume)
+                .filter(|pv| !pv.is_empty())
+            {
+                let text = format!(
+                    "the present PVC {pvc} is deleted. Its PV {pv} is kept first, and stays until you free it"
+                );
+                add(ImpactLevel::Caution, text);
+            }
+        }
+        for disk in self
+            .included
+            .iter()
+            .filter(|_| matches!(self.names, DiskNames::New))
+        {
             let text = format!("disk {disk} of {name} becomes a new PVC, restore-UID-{disk}");
             add(ImpactLevel::Plain, text);
         }
@@ -321,6 +364,9 @@ fn of_present_disks(
     }
     if let Some(app) = inventory.apps_managing(Kind::Vm.as_str(), &vm.meta).first() {
         lines.push(of_changed_field(app, "the VM's definition"));
+        if contents.names.are_those_of(vm) {
+            return lines;
+        }
         let old = match deletion.plan.deleted_pvcs().next() {
             Some(_) => "its DataVolumes are recreated, WITHOUT their data",
             None => "it uses its old disks again",

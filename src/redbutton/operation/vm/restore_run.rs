@@ -4,14 +4,19 @@ use futures::future::BoxFuture;
 use serde_json::Value;
 
 use super::{
-    requests::{NewObject, Shown, not_sent, path, reason},
+    disk_names::{DiskNames, STATE},
+    requests::{NewObject, Shown, bound_pv, not_sent, path, reason},
     restore::defect,
 };
 use crate::{
-    domain::{Key, Kind, Vm, json::texts},
+    domain::{
+        Key, Kind, Vm,
+        json::{items, name, text, texts},
+    },
     redbutton::{
         DryRun, Tier,
         exec::kube::session::{RequestError, Session},
+        keep::displace,
         model::outcome::{WaitResult, with_sentence},
         operation::step::{Procedure, Progress},
         planner::caused::CausedDeletion,
@@ -28,6 +33,7 @@ pub(super) struct Restore {
     pub vm: Option<Vm>,
     pub new: NewObject,
     pub deletion: CausedDeletion,
+    pub names: DiskNames,
 }
 
 impl Restore {
@@ -55,19 +61,72 @@ impl Restore {
         }
     }
 
-    /// Returns the restored PVCs that have no volume yet. KubeVirt does not wait for those that get one
-    /// only when a pod first uses them.
-    async fn unbound_pvcs(&self, session: &Session<'_>) -> Result<Vec<String>, RequestError> {
+    /// Returns the PVs of the PVCs that KubeVirt replaces, if those are the ones that were shown.
+    async fn displaced_volumes(&self, session: &Session<'_>) -> Result<Vec<Value>, DryRun> {
+        let mut volumes = Vec::new();
+        for (key, shown) in self.names.old() {
+            let Some(pvc) = session.get(&path(Kind::Claim, key)).await? else {
+                continue;
+            };
+            if shown
+                .as_ref()
+                .is_none_or(|shown| pvc["metadata"]["uid"] != *shown.meta.uid)
+            {
+                return Err(DryRun::Refused(format!(
+                    "PVC {key} changed since it was shown"
+                )));
+            }
+            volumes.extend(bound_pv(session, &pvc).await?);
+        }
+        Ok(volumes)
+    }
+
+    /// Reads the VM and its PVCs after the restore, which is `done`. KubeVirt does not wait for a PVC that
+    /// gets its volume only when a pod first uses it.
+    async fn verify(&self, session: &Session<'_>, done: &str) -> Result<WaitResult, RequestError> {
+        let failed = |problem: String| Ok(WaitResult::Failed(with_sentence(done, &problem)));
         let restore = self.new.read(session).await?.unwrap_or_default();
-        let mut unbound = Vec::new();
-        for (_, name) in restored(&restore) {
-            let key = Key::new(&self.key.namespace, name);
-            let pvc = session.get(&path(Kind::Claim, &key)).await?;
-            if pvc.is_none_or(|pvc| pvc["status"]["phase"] != "Bound") {
-                unbound.push(name.to_owned());
+        let Some(vm) = session.get(&path(Kind::Vm, &self.key)).await? else {
+            return failed(format!("But VM {} does not exist", self.key));
+        };
+        let (vm, mut unbound) = (decode_vm(&vm), Vec::new());
+        for disk in items(&restore["status"]["restores"]) {
+            let key = Key::new(&self.key.namespace, text(&disk["persistentVolumeClaim"]));
+            let is_used = vm
+                .spec
+                .disks
+                .iter()
+                .any(|it| it.source.claim() == Some(&key.name));
+            if !is_used && !text(&disk["volumeName"]).starts_with(STATE) {
+                return failed(format!(
+                    "But VM {} does not use the restored PVC {}",
+                    self.key, key.name
+                ));
+            }
+            let pvc = session
+                .get(&path(Kind::Claim, &key))
+                .await?
+                .unwrap_or_default();
+            if pvc["spec"]["dataSource"]["name"] != disk["volumeSnapshotName"] {
+                return failed(format!(
+                    "But PVC {key} is gone, or was not made from the snapshot"
+                ));
+            }
+            if pvc["status"]["phase"] != "Bound" {
+                unbound.push(key.name.to_string());
             }
         }
-        Ok(unbound)
+        if unbound.is_empty() {
+            return Ok(WaitResult::Reached(with_sentence(
+                done,
+                "The VM uses the restored disks",
+            )));
+        }
+        let caveat = format!(
+            "Not Bound yet: {}. Keep the snapshot until the VM has started",
+            unbound.join(", ")
+        );
+        Ok(WaitResult::Blocked(with_sentence(done, &caveat)))
     }
 }
 
@@ -127,25 +186,37 @@ impl Procedure for Restore {
     fn check<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<(), DryRun>> {
         Box::pin(async move {
             self.check_preconditions(session).await?;
-            Ok(self.new.create(session).await.map(drop)?)
+            for pv in self.displaced_volumes(session).await? {
+                displace(session, &pv).await?;
+            }
+            // The server drops a field that it does not know.
+            let created = self.new.create(session).await?;
+            if matches!(self.names, DiskNames::Old(_))
+                && created["spec"]["volumeRestorePolicy"] != "InPlace"
+            {
+                let reason = "this KubeVirt would rename the disks. For that, switch off auto-sync first, and let redbutton list `kubevirts`. Or restore each disk with `redbutton volumes restore`";
+                return Err(DryRun::Refused(reason.into()));
+            }
+            Ok(())
         })
     }
 
     fn run<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<String, WaitResult>> {
         Box::pin(async move {
             self.check_preconditions(session).await.map_err(not_sent)?;
-            let done = self.new.create_and_follow(session, progress).await?;
-            match self.unbound_pvcs(session).await {
-                Ok(unbound) if unbound.is_empty() => Ok(done),
-                Ok(unbound) => {
-                    let caveat = format!(
-                        "Not Bound yet: {}. Keep the snapshot until the VM has started",
-                        unbound.join(", ")
-                    );
-                    Err(WaitResult::Blocked(with_sentence(&done, &caveat)))
-                }
+            let displaced = self.displaced_volumes(session).await.map_err(not_sent)?;
+            for pv in &displaced {
+                displace(session, pv).await?;
+            }
+            let mut done = self.new.create_and_follow(session, progress).await?;
+            for pv in &displaced {
+                done = with_sentence(&done, &format!("The previous PV {} is kept", name(pv)));
+            }
+            match self.verify(session, &done).await {
+                Ok(WaitResult::Reached(done)) => Ok(done),
+                Ok(other) => Err(other),
                 Err(err) => {
-                    let caveat = format!("Its PVCs could not be read: {err}");
+                    let caveat = format!("The VM and its PVCs could not be read: {err}");
                     Err(WaitResult::Unknown(with_sentence(&done, &caveat)))
                 }
             }

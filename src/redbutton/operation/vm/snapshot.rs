@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     domain::{Conditions, Disk, DiskSource, Key, Kind, Lookup, ObjectRef, Vm, json::texts},
-    insight::backup::{NoWay, VM_SNAPSHOT, snapshot_class},
+    insight::backup::{NoWay, Outlive, VM_SNAPSHOT, snapshot_class},
     inventory::Inventory,
     redbutton::{
         DataAtRisk, DryRun, ImpactLevel, ImpactLine,
@@ -126,7 +126,7 @@ fn of_disk(inventory: &Inventory, vm: &Key, disk: &Disk) -> Result<Option<Impact
         Lookup::Absent => return Err(format!("{title}: PVC {key} does not exist")),
         Lookup::NotRead(reason) => return unknown(&format!("its PVC was not read ({reason})")),
     };
-    match snapshot_class(inventory, pvc, false) {
+    match snapshot_class(inventory, pvc, Outlive::Nothing) {
         Ok(_) => {
             let text = format!(
                 "takes a snapshot of {title}: PVC {key}, {}",

@@ -13,6 +13,7 @@ use crate::{
     insight::{
         backup::{BackupStatus, Coverage},
         keeping::{bound_pvc, is_kept, temporary_use, why_left_alone},
+        released::describe_use,
     },
     inventory::Inventory,
     redbutton::{
@@ -55,7 +56,12 @@ fn record(cx: &ImpactContext<'_>, pvc: &Claim, data: DataAtRisk) -> DeletedPvc {
         pvc: pvc.meta.key.clone(),
         uid: pvc.meta.uid.clone(),
         data,
-        backup: cx.backups.check(pvc),
+        backup: match data {
+            DataAtRisk::Lost => cx
+                .backups
+                .check_after(pvc, &|key| cx.deletion.includes_snapshot(key)),
+            DataAtRisk::Nothing | DataAtRisk::Stays => cx.backups.check(pvc),
+        },
         with_namespace: cx.deletion.includes_namespace(pvc.meta.namespace()),
     }
 }
@@ -87,12 +93,14 @@ pub(super) fn of_manifest(plan: &mut ChangePlan, inventory: &Inventory) {
 pub(super) fn of_spared(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pvc: &Claim) -> bool {
     let inventory = cx.inventory;
     if let Some(purpose) = temporary_use(pvc) {
-        let line = temporary_line(&prefix(plan.verb, pvc), &purpose, plan.certainty);
-        push(
-            plan,
-            line,
-            "are temporary: their data is deleted, and needs no backup",
+        let line = temporary_line(
+            inventory,
+            pvc,
+            &prefix(plan.verb, pvc),
+            &purpose,
+            plan.certainty,
         );
+        push(plan, line, "are temporary, and need no backup");
         plan.add_spared(DeletedPvc {
             backup: Coverage::new(BackupStatus::None, format!("it is {purpose}")),
             ..record(cx, pvc, DataAtRisk::Nothing)
@@ -110,12 +118,20 @@ pub(super) fn of_spared(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pvc: &Cla
     is_spared
 }
 
-fn temporary_line(prefix: &str, purpose: &str, certainty: Certainty) -> ImpactLine {
-    let is = match certainty {
-        Certainty::Known => "is",
-        Certainty::Possible | Certainty::WithinReach => "may be",
+fn temporary_line(
+    inventory: &Inventory,
+    pvc: &Claim,
+    prefix: &str,
+    purpose: &str,
+    certainty: Certainty,
+) -> ImpactLine {
+    let pv = inventory.volumes.find("", &pvc.volume);
+    let fate = match certainty {
+        _ if pv.is_some_and(|pv| is_kept(pv)) => "stays until it is freed",
+        Certainty::Known => "is deleted",
+        Certainty::Possible | Certainty::WithinReach => "may be deleted",
     };
-    let text = format!("{prefix}it is {purpose}: its data {is} deleted, and needs no backup");
+    let text = format!("{prefix}it is {purpose}: its data {fate}, and needs no backup");
     ImpactLine::new(ImpactLevel::Caution, text)
 }
 
@@ -173,6 +189,23 @@ pub(super) fn of_retain_removed(
     }
 }
 
+/// Adds the PVs that may lose the `claimRef` which reserves their data.
+pub(super) fn of_claim_ref_removed(plan: &mut ChangePlan, pvs: &[&Arc<Volume>]) {
+    for pv in pvs {
+        let Some((pvc, _)) = &pv.claim else { continue };
+        let (name, class, used) = (pv.meta.name(), &pv.class, describe_use(pv));
+        plan.require_override(DataAtRisk::Lost);
+        let text = format!(
+            "PV {name} holds the data of PVC {pvc} ({used}). Without that claimRef, any new PVC of the class \"{class}\" can take the volume and write to it"
+        );
+        plan.add_impact(ImpactLevel::Loss, text);
+        let text = format!(
+            "`redbutton volumes rebind {name}` gives it to its own PVC instead, or with --to to one that you name"
+        );
+        plan.add_impact(ImpactLevel::Caution, text);
+    }
+}
+
 /// Names the kept PVCs within the reach of a command.
 pub(super) fn name_spared(plan: &mut ChangePlan) {
     let kept = plan.spared_pvcs().filter(|it| it.is_kept());
@@ -217,6 +250,8 @@ pub(in crate::redbutton) fn of_rollout(
         let is_replaced = inventory.top_owner(&pod.meta).as_ref() == Some(&itself);
         is_replaced.then(|| {
             temporary_line(
+                inventory,
+                pvc,
                 &format!("PVC {}: ", pvc.meta.key),
                 &purpose,
                 Certainty::Known,

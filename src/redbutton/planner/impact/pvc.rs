@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     domain::{Claim, Kind, PodSpec, Quantity, Volume, VolumeSource, WorkloadKind, counted},
-    insight::capacity,
+    insight::{capacity, released::describe_release},
     redbutton::{
         Action, ChangePlan, DataAtRisk, ImpactLevel, ImpactLine, Tier, model::action::size,
     },
@@ -312,7 +312,10 @@ pub(super) fn of_volume(plan: &mut ChangePlan, cx: &ImpactContext<'_>, volume: &
         None if is_kept => {
             plan.add_impact(
                 ImpactLevel::Plain,
-                format!("its PVC {key} no longer exists"),
+                format!(
+                    "its PVC {key} no longer exists ({})",
+                    describe_release(volume, None)
+                ),
             );
         }
         None => {

@@ -62,6 +62,8 @@ pub(in crate::redbutton) enum Extent {
     Anything,
     /// The reclaim policy of PVs.
     ReclaimPolicy,
+    /// The PVC for which PVs are reserved.
+    ClaimRef,
     /// Velero Backups.
     Backups,
 }
@@ -206,6 +208,13 @@ fn of_extent(plan: &mut ChangePlan, cx: &ImpactContext<'_>, extent: &Extent, arg
             of_reclaim_policy(plan, cx, arguments);
             let pvs = named_or_all(cx.inventory.volumes.iter(), |pv| &pv.meta, arguments);
             kept::of_retain_removed(plan, cx, &pvs);
+        }
+        Extent::ClaimRef if !cx.inventory.is_listed(Kind::Volume.as_str()) => {
+            cascade::of_unread(plan, "PVs were not read")
+        }
+        Extent::ClaimRef => {
+            let pvs = named_or_all(cx.inventory.volumes.iter(), |pv| &pv.meta, arguments);
+            kept::of_claim_ref_removed(plan, &pvs);
         }
         Extent::Backups => of_backups(plan, cx, arguments),
     }

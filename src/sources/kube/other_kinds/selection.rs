@@ -3,10 +3,11 @@
 use crate::domain::{ApiKind, Kind, ReadState};
 
 /// Kinds that diagnosis, VM sizes, backups and upgrades need on every cluster, by plural and group.
-const ESSENTIAL: [&str; 15] = [
+const ESSENTIAL: [&str; 16] = [
     "apiservices.apiregistration.k8s.io",
     "ingressclasses.networking.k8s.io",
     "installplans.operators.coreos.com",
+    "kubevirts.kubevirt.io",
     "mutatingwebhookconfigurations.admissionregistration.k8s.io",
     "podvolumebackups.velero.io",
     "podvolumerestores.velero.io",

@@ -71,7 +71,7 @@ fn offers(
         inventory: &app.inventory,
         profile: &app.profile,
         now: app.now,
-        deleted_namespaces: missing.map_or(&[], |missing| &missing.deleted_namespaces),
+        missing_backups: missing,
         silence: None,
         saved_volumes: &app.saved_volumes,
     };

@@ -90,7 +90,7 @@ pub(super) fn key(app: &mut App, key: KeyEvent, mut form: SilenceForm) {
                 inventory: &app.inventory,
                 profile: &app.profile,
                 now: app.now,
-                deleted_namespaces: &[],
+                missing_backups: None,
                 silence: Some((&form.draft, app.now)),
                 saved_volumes: &[],
             };

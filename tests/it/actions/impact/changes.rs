@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::{
     explain::Objects,
     object,
-    reach::{application, volume},
+    reach::{application, assert_explained, volume},
 };
 
 /// The PVC `db/data`, which belongs to an Application that the ApplicationSet `apps` generates.
@@ -124,4 +124,67 @@ fn a_patch_is_judged_by_its_fields_and_an_edit_by_its_kind() {
         assert_reaches(&generated(), &format!("kubectl {command}"), is_reached);
     }
     assert_reaches(&generated(), "argocd appset create set.yaml --upsert", true);
+}
+
+#[test]
+fn removing_a_claim_ref_puts_the_data_at_risk_but_removing_its_uid_does_not() {
+    let spec = json!({"persistentVolumeReclaimPolicy": "Retain", "claimRef": {"namespace": "db", "name": "old", "uid": "1"}});
+    let objects = volume().patch(
+        "PersistentVolume",
+        json!({"spec": spec, "status": {"phase": "Released"}}),
+    );
+    for (patch, is_at_risk) in [
+        (r#"'{"spec":{"claimRef":null}}'"#, true),
+        (
+            r#"'[{"op":"remove","path":"/spec/claimRef"}]' --type=json"#,
+            true,
+        ),
+        (r#"'{"spec":{"claimRef":{"uid":null}}}'"#, false),
+        (
+            r#"'[{"op":"remove","path":"/spec/claimRef/uid"}]' --type=json"#,
+            false,
+        ),
+    ] {
+        let text = if is_at_risk {
+            "volumes rebind pv-data"
+        } else {
+            ""
+        };
+        assert_explained(
+            &objects,
+            &format!("kubectl patch pv pv-data -p {patch}"),
+            is_at_risk,
+            text,
+        );
+    }
+}
+
+#[test]
+fn an_autoscaler_reaches_the_pvcs_of_a_stateful_set_that_it_can_scale_down() {
+    let spec = json!({"replicas": 3, "persistentVolumeClaimRetentionPolicy": {"whenScaled": "Delete"}, "volumeClaimTemplates": [{"metadata": {"name": "data"}}]});
+    let objects = Objects(super::claim("data-pg-2").into()).add(
+        "apps/v1",
+        "StatefulSet",
+        "db/pg",
+        json!({"spec": spec}),
+    );
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("hpa.json");
+    for (minimum, reached) in [(1, &["db/data-pg-2"][..]), (3, &[])] {
+        let spec = json!({"scaleTargetRef": {"kind": "StatefulSet", "name": "pg"}, "minReplicas": minimum, "maxReplicas": 5});
+        let hpa = object(
+            "autoscaling/v2",
+            "HorizontalPodAutoscaler",
+            ("db", "pg"),
+            json!({"spec": spec}),
+        );
+        std::fs::write(&file, hpa.to_string()).unwrap();
+        for command in [
+            format!("kubectl autoscale sts pg -n db --min={minimum} --max=5"),
+            format!("kubectl autoscale --min {minimum} --max 5 sts/pg -n db"),
+            format!("kubectl apply -f {}", file.display()),
+        ] {
+            assert_eq!(objects.deleted_by(&command), reached, "{command}");
+        }
+    }
 }

@@ -16,7 +16,7 @@ const DELETE_DB: &str = "kubectl delete pvc data -n db";
 
 /// The PVC `db/data` on the CSI volume `vol-1`, the namespace `clone`, and a Backup of neither.
 fn csi_volume() -> Objects {
-    let csi = json!({"driver": "disk.example.com", "volumeHandle": "vol-1"});
+    let csi = json!({"driver": "topolvm.io", "volumeHandle": "vol-1"});
     volume()
         .patch("PersistentVolume", json!({"spec": {"csi": csi}}))
         .add("v1", "Namespace", "/clone", json!({}))
@@ -32,7 +32,7 @@ fn csi_volume() -> Objects {
 fn content(objects: Objects, name: &str, snapshot: &str, spec: Value) -> Objects {
     let (namespace, snapshot) = snapshot.split_once('/').unwrap();
     let mut fields = json!({
-        "spec": {"driver": "disk.example.com", "volumeSnapshotRef": {"namespace": namespace, "name": snapshot}},
+        "spec": {"driver": "topolvm.io", "volumeSnapshotRef": {"namespace": namespace, "name": snapshot}},
         "status": {"readyToUse": true, "snapshotHandle": "snap-1", "creationTime": TAKEN},
     });
     for (key, value) in spec.as_object().unwrap() {
@@ -161,7 +161,7 @@ fn snapshots_with_one_driver_and_handle_are_one_copy() {
         "kubectl delete ns clone",
         "PVC db/data loses its only backup",
     );
-    let objects = shared("Delete", "disk.example.com");
+    let objects = shared("Delete", "topolvm.io");
     assert_explained(&objects, command, false, loss);
     assert_explained(
         &objects,
@@ -175,7 +175,7 @@ fn snapshots_with_one_driver_and_handle_are_one_copy() {
         true,
         "deleted by this change too",
     );
-    assert!(!impact(&shared("Retain", "disk.example.com"), command).contains(loss));
+    assert!(!impact(&shared("Retain", "topolvm.io"), command).contains(loss));
     assert!(!impact(&shared("Delete", "other.example.com"), command).contains(loss));
 
     let mut going = objects;
@@ -185,7 +185,7 @@ fn snapshots_with_one_driver_and_handle_are_one_copy() {
 
 #[test]
 fn an_imported_snapshot_can_be_the_last_copy() {
-    let driver = "disk.example.com";
+    let driver = "topolvm.io";
     let command = "kubectl delete ns clone";
     let alone = |policy| imported(csi_volume(), "clone/s", policy, driver);
     assert_explained(
@@ -299,5 +299,64 @@ fn a_virtual_machine_snapshot_counts_as_the_copies_that_it_holds() {
         let deleting = json!({"metadata": {"deletionTimestamp": NOW}});
         let going = objects().patch("VirtualMachineSnapshot", deleting);
         assert_explained(&going, DELETE_DB, true, "");
+    }
+}
+
+#[test]
+fn a_snapshot_is_proof_only_if_its_driver_is_known_to_keep_it_without_the_volume() {
+    let zfs = json!({"provisioner_driver": "freenas-api-iscsi"});
+    let other = json!({"provisioner_driver": "synology-iscsi"});
+    for (driver, attributes, handle, verdict) in [
+        ("nas", &zfs, "vol-1@snap", "inside the volume's ZFS dataset"),
+        ("nas", &zfs, "vol-1/snap", "backup proven"),
+        (
+            "org.democratic-csi.iscsi",
+            &other,
+            "/lun/1/2",
+            "may not outlive",
+        ),
+        (
+            "driver.longhorn.io",
+            &Value::Null,
+            "snap://vol-1/a",
+            "does not outlive",
+        ),
+        (
+            "driver.longhorn.io",
+            &Value::Null,
+            "bak://vol-1/a",
+            "backup proven",
+        ),
+        (
+            "rook-ceph.rbd.csi.ceph.com",
+            &Value::Null,
+            "1",
+            "backup proven",
+        ),
+        ("disk.example.com", &Value::Null, "1", "may not outlive"),
+    ] {
+        let csi = json!({"driver": driver, "volumeAttributes": attributes});
+        let objects = taken(csi_volume(), "Retain")
+            .patch("PersistentVolume", json!({"spec": {"csi": csi}}))
+            .patch(
+                "VolumeSnapshotContent",
+                json!({"spec": {"driver": driver}, "status": {"snapshotHandle": handle}}),
+            );
+        for command in [DELETE_DB, "kubectl delete namespace db"] {
+            assert_explained(&objects, command, verdict != "backup proven", verdict);
+        }
+    }
+}
+
+#[test]
+fn files_that_were_copied_through_the_pod_of_a_vm_are_no_proof() {
+    for pod in ["virt-launcher-ledger-x7k2p", "hp-volume-x7k2p"] {
+        let pod = json!({"spec": {"pod": {"namespace": "media", "name": pod}}});
+        assert_explained(
+            &recorded().patch("PodVolumeBackup", pod),
+            DELETE_MEDIA,
+            true,
+            "the disk would come back empty",
+        );
     }
 }

@@ -38,7 +38,7 @@ fn with_pvc(objects: Objects, key: &str, metadata: Value) -> Objects {
     let (namespace, name) = key.split_once('/').unwrap();
     let (pv, size) = (format!("pv-{namespace}-{name}"), json!({"storage": "1Gi"}));
     let pvc = json!({"metadata": metadata, "spec": {"volumeName": pv}, "status": {"phase": "Bound", "capacity": size}});
-    let spec = json!({"capacity": size, "persistentVolumeReclaimPolicy": "Delete", "claimRef": {"namespace": namespace, "name": name}});
+    let spec = json!({"capacity": size, "persistentVolumeReclaimPolicy": "Delete", "csi": {"driver": "topolvm.io"}, "claimRef": {"namespace": namespace, "name": name}});
     let volume = json!({"spec": spec, "status": {"phase": "Bound"}});
     objects.add("v1", "PersistentVolumeClaim", key, pvc).add(
         "v1",

@@ -60,7 +60,7 @@ fn claim(name: &str) -> [Value; 2] {
             "v1",
             "PersistentVolume",
             ("", &volume),
-            json!({"spec": {"capacity": size, "persistentVolumeReclaimPolicy": "Delete"}, "status": {"phase": "Bound"}}),
+            json!({"spec": {"capacity": size, "persistentVolumeReclaimPolicy": "Delete", "csi": {"driver": "topolvm.io"}}, "status": {"phase": "Bound"}}),
         ),
     ]
 }

@@ -80,3 +80,49 @@ fn a_new_ephemeral_volume_is_no_incident() {
     let owned = json!({"metadata": {"ownerReferences": [owner]}});
     cluster.patch(PVC, name, owned).assert_no_incidents();
 }
+
+#[test]
+fn a_terminating_pvc_leads_with_the_rebind_only_if_its_volume_is_kept() {
+    let deleted = json!({"metadata": {"deletionTimestamp": ago(900), "finalizers": ["kubernetes.io/pvc-protection"]}});
+    for (policy, first) in [
+        ("Retain", "volumes rebind shop/data"),
+        ("Delete", "Back up the data"),
+    ] {
+        let cluster = replaced()
+            .without(PV, "old")
+            .patch(PVC, "data", deleted.clone());
+        let cluster = cluster.patch(
+            PV,
+            "new",
+            json!({"spec": {"persistentVolumeReclaimPolicy": policy}}),
+        );
+        let cause = cluster.diagnose(PVC, "data").causes.remove(0);
+        assert_eq!(cause.id, "pvc-protection-in-use");
+        assert!(cause.fix.summary.contains(first), "{cause:#?}");
+        assert_eq!(
+            cause.fix.steps.concat().contains("lost"),
+            policy == "Delete"
+        );
+    }
+}
+
+#[test]
+fn a_missing_pvc_with_a_kept_volume_leads_with_the_rebind() {
+    let message = r#"0/1 nodes are available: persistentvolumeclaim "data" not found."#;
+    let condition = json!({"type": "PodScheduled", "status": "False", "reason": "Unschedulable", "message": message});
+    let pending = json!({"spec": {"nodeName": null}, "status": {"phase": "Pending", "conditions": [condition], "containerStatuses": null}});
+    let cluster = replaced()
+        .without(PVC, "data")
+        .without(PV, "new")
+        .patch("Pod", "api-1-a", pending);
+    let cause = cluster.diagnose("Pod", "api-1-a").causes.remove(0);
+    assert_eq!(cause.id, "pvc-missing");
+    assert!(
+        cause.title.contains("its data is kept on PV old"),
+        "{cause:#?}"
+    );
+    assert!(
+        cause.fix.summary.contains("volumes rebind shop/data"),
+        "{cause:#?}"
+    );
+}

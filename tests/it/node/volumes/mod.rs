@@ -3,6 +3,6 @@
 mod observer;
 mod rebind;
 mod sequence;
-mod stage;
+pub mod stage;
 mod tenant;
-mod user;
+pub mod user;

@@ -152,7 +152,7 @@ fn a_rebind_that_is_stopped_halfway_says_so_and_can_be_run_again() {
             "exceeded quota",
             &format!("the present PV {} is kept", new.pv),
             &format!("PV {} is reserved", old.pv),
-            "the present PVC was deleted",
+            "/data was deleted",
             "can be run again",
         ] {
             assert!(output.contains(state), "{state}: {output}");

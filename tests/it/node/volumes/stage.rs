@@ -9,10 +9,11 @@ use std::{
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 
-use crate::node::{Node, eventually, text};
+use crate::{
+    node::{Node, eventually, text},
+    support::question::COOL_DOWN_SECONDS,
+};
 
-/// The shortest cool-down that the configuration accepts.
-pub const COOL_DOWN_SECONDS: u64 = 3;
 /// The name of the file in each volume.
 pub const FILE: &str = "bytes";
 

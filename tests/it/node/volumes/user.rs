@@ -1,19 +1,13 @@
 //! A user who starts a change in the real program and confirms whatever it asks.
 
-use std::time::Duration;
-
 use serde_json::Value;
 
-use super::stage::{COOL_DOWN_SECONDS, Stage};
+use super::stage::Stage;
 use crate::{
     node::eventually,
     support::pty::{Screen, flat, is_answerable, program},
 };
 
-/// The end of a subcommand's question.
-const QUESTION: &str = "anything else to cancel";
-/// The words of a question that has a cool-down.
-const COOLS_DOWN: [&str; 3] = ["Tier: catastrophe", "lose the data", "without a backup"];
 const CHANGED: &str = "changed since it was shown";
 
 #[derive(Clone, Copy)]
@@ -31,27 +25,7 @@ impl User<'_> {
 
     /// Runs a subcommand and answers its question, if it has one. Returns its exit code and output.
     pub fn attempt(self, arguments: &[&str]) -> (u32, String) {
-        let mut screen = self.start(arguments);
-        let question = eventually(|| {
-            let text = flat(&screen.latest());
-            match screen.child.try_wait().unwrap() {
-                Some(_) => Ok(None),
-                None if text.contains(QUESTION) => Ok(Some(text)),
-                None => Err(format!("{arguments:?} neither asks nor ends: {text}")),
-            }
-        });
-        if let Some(question) = question {
-            // A subcommand rejects an answer during the cool-down, and does not show its end.
-            if COOLS_DOWN.iter().any(|sign| question.contains(sign)) {
-                std::thread::sleep(Duration::from_secs(COOL_DOWN_SECONDS));
-            }
-            let (_, rest) = question.rsplit_once("Type ").unwrap();
-            let (typed, _) = rest.split_once(&format!(", {QUESTION}")).unwrap();
-            let (typed, _) = typed.rsplit_once(" to ").unwrap();
-            screen.send(&format!("{typed}\r"));
-        }
-        let (code, output) = screen.end();
-        (code, flat(&output))
+        self.start(arguments).answer_and_end()
     }
 
     /// Like [`Self::attempt`], for a subcommand that must succeed.

@@ -9,5 +9,5 @@ mod init;
 mod new;
 mod observer;
 mod push;
-mod server;
+pub mod server;
 mod user;

@@ -47,7 +47,15 @@ impl ArgoCd {
             return None;
         }
         let cluster = Cluster::start(&assets).await;
-        let cluster = cluster.with_controller_manager().await;
+        Some(Self::on(cluster.with_controller_manager().await, assets).await)
+    }
+
+    /// Starts it for the real node, whose network namespace has no route out.
+    pub async fn start_for(assets: PathBuf, kubeconfig: &Path) -> Self {
+        Self::on(Cluster::existing(&assets, kubeconfig).await, assets).await
+    }
+
+    async fn on(cluster: Cluster, assets: PathBuf) -> Self {
         install(&cluster).await;
         let port = free_port();
         let mut argo = Self {
@@ -57,7 +65,7 @@ impl ArgoCd {
             port,
         };
         argo.wait_until_ready().await;
-        Some(argo)
+        argo
     }
 
     async fn wait_until_ready(&mut self) {

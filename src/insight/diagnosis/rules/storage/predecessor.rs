@@ -8,7 +8,7 @@ use crate::{
             engine::{context::Context, signal::field},
             lookup::workloads,
         },
-        released::{former_pvc, successor},
+        released::{describe_release, former_pvc, successor},
     },
 };
 
@@ -25,6 +25,12 @@ pub(crate) fn examine(cx: &mut Context<'_>, subject: &Object) -> bool {
         Object::Workload(workload) => {
             let pods = workloads::pods_of(cx, workload);
             pods.iter().flat_map(|pod| pod.claims()).collect()
+        }
+        Object::Vm(vm) => {
+            let names = vm.spec.disks.iter().filter_map(|disk| disk.source.claim());
+            names
+                .map(|name| Key::new(vm.meta.namespace(), name))
+                .collect()
         }
         _ => return false,
     };
@@ -59,6 +65,7 @@ fn report(cx: &mut Context<'_>, volume: &Volume) {
     let facts = [
         ("pvc", &*key.to_string()),
         ("former", name.as_str()),
+        ("history", &describe_release(volume, None)),
         ("present", pvc.volume.as_str()),
     ];
     // The objects do not say whether the new start was intended.

@@ -6,6 +6,7 @@ use crate::{
         Evidence, causes, confidence,
         engine::{comparison::Comparison, context::Context, signal::field},
     },
+    insight::released::{describe_release, former_pvc},
 };
 
 /// Whether a StorageClass has no dynamic provisioner.
@@ -143,7 +144,15 @@ fn already_claimed(cx: &mut Context<'_>, claim: &Claim, near: Candidate) {
     let name = field(&near.volume, "metadata.name", &near.detail);
     let evidence = [vec![near.evidence], binding_events(cx, claim)].concat();
     let values = Comparison::against(evidence.first(), &name);
-    let facts = [("volume", &*near.detail), ("claim", claim.meta.name())];
+    let key = claim.meta.key.to_string();
+    let mut facts = vec![("volume", &*near.detail), ("claim", claim.meta.name())];
+    let pv = cx.inventory().volumes.get(&near.volume.key);
+    let history = pv
+        .filter(|pv| former_pvc(pv).is_some())
+        .map(|pv| describe_release(pv, None));
+    if let Some(history) = &history {
+        facts.extend([("pvc", &*key), ("history", history)]);
+    }
     let cause = causes::STATIC_PV_ALREADY_CLAIMED;
     cx.confirm(values, cause, &near.volume, near.weight, evidence, &facts);
 }

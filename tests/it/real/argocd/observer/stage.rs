@@ -148,7 +148,7 @@ impl Stage {
             "capacity": {"storage": "1Gi"},
             "accessModes": ["ReadWriteOnce"],
             "persistentVolumeReclaimPolicy": "Delete",
-            "csi": {"driver": "csi.example", "volumeHandle": name},
+            "csi": {"driver": "hostpath.csi.k8s.io", "volumeHandle": name},
             "claimRef": {"namespace": namespace, "name": pvc},
         }});
         let cluster = &self.argo.cluster;

@@ -8,10 +8,7 @@ use std::{collections::BTreeSet, time::Duration};
 use futures::future::BoxFuture;
 use serde_json::Value;
 
-use super::follow::{
-    ShownCopy, awaits_first_pod, core, is_deleted, pod_state, pvc_path, pvc_progress, refuse, uses,
-    wait_until_bound,
-};
+use super::new_namespace::{self, NewNamespace};
 use crate::{
     domain::{
         Key, Text, bytes, counted,
@@ -19,13 +16,24 @@ use crate::{
     },
     insight::backup::restores::{RESTORE_LABEL, TransferState},
     redbutton::{
-        DryRun,
+        DryRun, Tier,
         exec::{
             kube::session::{RequestError, Session},
             operation::STEP_TIMEOUT,
         },
         model::outcome::{WaitResult, with_sentence},
-        operation::step::{Procedure, Progress},
+        operation::{
+            rebind::{Destination, swap_in},
+            requests::{core, is_deleted, uses},
+            restore::{
+                follow::{
+                    ShownCopy, awaits_first_pod, pod_state, pvc_path, pvc_progress, refuse,
+                    wait_until_bound,
+                },
+                in_place::swap_command,
+            },
+            step::{Procedure, Progress},
+        },
     },
 };
 
@@ -38,9 +46,14 @@ pub(super) struct VeleroRestore {
     pub restore: Value,
     /// The namespace that gets the objects.
     pub into: Text,
-    pub is_in_place: bool,
+    /// That namespace, unless it is the original one.
+    pub new_namespace: Option<NewNamespace>,
     /// The PVCs that must exist afterwards.
     pub pvcs: BTreeSet<Text>,
+    /// The PVCs whose copies have a record.
+    pub recorded: BTreeSet<Text>,
+    /// The restored PVCs whose volumes are then moved, each with its destination.
+    pub swaps: Vec<(Key, Destination)>,
     /// For each volume of a file system backup, its pod and its PVC.
     pub file_copies: Vec<(Text, Option<Text>)>,
 }
@@ -68,7 +81,7 @@ impl VeleroRestore {
         let into = &self.into;
         match session.get(&format!("/api/v1/namespaces/{into}")).await? {
             None => return Ok(()),
-            Some(_) if !self.is_in_place => {
+            Some(_) if self.new_namespace.is_some() => {
                 return refuse(format!("namespace {into} exists by now"));
             }
             Some(found) if is_deleted(&found) => {
@@ -208,11 +221,20 @@ impl VeleroRestore {
             }
         }
         let is_new = |pvc: &&Value| pvc["metadata"]["labels"][RESTORE_LABEL] == restore;
-        let restored: Vec<&Value> = pvcs.iter().filter(is_new).collect();
+        let is_wanted = |pvc: &&Value| self.swaps.is_empty() || self.pvcs.contains(name(pvc));
+        let restored: Vec<&Value> = pvcs.iter().filter(is_new).filter(is_wanted).collect();
         if restored.is_empty() {
             return Err(WaitResult::Failed("it created no PVC".into()));
         }
         for pvc in &restored {
+            let has_data = self.recorded.contains(name(pvc))
+                || pvc["spec"]["dataSource"]["kind"] == "VolumeSnapshot";
+            if !has_data && !self.swaps.is_empty() {
+                return Err(WaitResult::Failed(format!(
+                    "nothing shows that PVC {} was restored with its data",
+                    name(pvc)
+                )));
+            }
             wait_until_bound(session, pvc).await?;
         }
         Ok(restored.len())
@@ -247,6 +269,53 @@ impl VeleroRestore {
     async fn restore(&self, session: &Session<'_>) -> Result<String, WaitResult> {
         let checked = self.check_preconditions(session).await;
         checked.map_err(|failure| WaitResult::not_sent(failure.describe()))?;
+        let Some(new) = &self.new_namespace else {
+            let (restore, done) = self.restore_volumes(session).await?;
+            let read = || self.pods_progress(session, &restore);
+            return session
+                .wait_for(&format!("{done};"), READY_TIMEOUT, read)
+                .await;
+        };
+        let namespace = new.create(session).await?;
+        if self.swaps.is_empty() {
+            let (_, done) = self.restore_volumes(session).await?;
+            return Ok(match self.file_copies.is_empty() {
+                true => done,
+                false => with_sentence(
+                    &done,
+                    "Its pods run beside the originals until you delete them",
+                ),
+            });
+        }
+        let left = format!("Namespace {} is left", self.into);
+        let (restore, _) = self
+            .restore_volumes(session)
+            .await
+            .map_err(|result| self.not_swapped(result).followed_by(&left))?;
+        let bound = swap_in(session, &self.swaps)
+            .await
+            .map_err(|result| result.followed_by(&left))?;
+        let done = format!("Restore {restore} is Completed. {bound}");
+        Ok(match new_namespace::remove(session, &namespace).await {
+            Ok(()) => done,
+            Err(err) => with_sentence(&done, &format!("{left}: {err}")),
+        })
+    }
+
+    fn not_swapped(&self, result: WaitResult) -> WaitResult {
+        let commands = self
+            .swaps
+            .iter()
+            .map(|(copy, to)| swap_command(copy, &to.pvc));
+        let commands = commands.collect::<Vec<_>>().join(" && ");
+        match result.followed_by("No PVC was replaced") {
+            failed @ WaitResult::Failed(_) => failed,
+            open => open.followed_by(&format!("If the Restore completes, run `{commands}`")),
+        }
+    }
+
+    /// Creates the Restore and waits for its volumes. Returns its name, and what it did.
+    async fn restore_volumes(&self, session: &Session<'_>) -> Result<(String, String), WaitResult> {
         let created = match session.create(&self.restores(), self.restore.clone()).await {
             Err(RequestError::Lost(err)) => {
                 let state = "a Restore may be running: look before you start another";
@@ -270,29 +339,35 @@ impl VeleroRestore {
             counted(count, "PVC"),
             self.into
         );
-        if self.is_in_place {
-            let read = || self.pods_progress(session, restore);
-            return session
-                .wait_for(&format!("{done};"), READY_TIMEOUT, read)
-                .await;
-        }
-        Ok(match self.file_copies.is_empty() {
-            true => done,
-            false => with_sentence(
-                &done,
-                "Its pods run beside the originals until you delete them",
-            ),
-        })
+        Ok((restore.into(), done))
     }
 }
 
 impl Procedure for VeleroRestore {
+    fn tier(&self) -> Option<Tier> {
+        let mut swaps = self.swaps.iter();
+        swaps
+            .any(|(_, to)| to.replaces_pvc())
+            .then_some(Tier::Destroy)
+    }
+
     fn check<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<(), DryRun>> {
         Box::pin(async move {
             self.check_preconditions(session).await?;
-            session
+            let created = session
                 .create(&self.restores(), self.restore.clone())
                 .await?;
+            if let Some(new) = &self.new_namespace {
+                if created["spec"]["resourceModifier"].is_null() {
+                    return refuse(
+                        "this Velero has no resource modifiers, so Argo CD could prune the copy: it takes Velero 1.13",
+                    );
+                }
+                new.create(session).await?;
+            }
+            for (_, to) in &self.swaps {
+                to.dry_run(session).await?;
+            }
             Ok(())
         })
     }

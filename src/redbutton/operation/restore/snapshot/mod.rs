@@ -1,13 +1,15 @@
 //! Restores a CSI snapshot into a new PVC. A content whose VolumeSnapshot is gone is imported first.
 
+mod run;
+
 use std::sync::Arc;
 
-use futures::future::BoxFuture;
 use serde_json::{Value, json};
 
 use super::{
     Placement, Request,
-    follow::{self, ShownCopy, core, pvc_path, refuse},
+    follow::ShownCopy,
+    in_place::{SELECTED_NODE, swap_command},
     unused_name,
 };
 use crate::{
@@ -17,23 +19,17 @@ use crate::{
     },
     insight::{backup::copies::CONTENT, released::RESTORED_FROM},
     redbutton::{
-        DataAtRisk, DryRun, ImpactLevel, ImpactLine,
-        exec::{
-            kube::session::{RequestError, Session},
-            operation::STEP_TIMEOUT,
-        },
-        model::outcome::{WaitResult, with_sentence},
+        DataAtRisk, ImpactLevel, ImpactLine,
         operation::{
-            backup::pvc::snapshot_progress,
-            step::{Call, Procedure, Progress, Step},
+            rebind::{Destination, NamespacePlan, NamespaceState},
+            requests::create_command,
+            step::{Call, Step, Ways},
         },
     },
-    text::shell_word,
 };
 
 const GROUP: &str = "snapshot.storage.k8s.io";
 const VERSION: &str = "snapshot.storage.k8s.io/v1";
-const NAMESPACES: &str = "/api/v1/namespaces";
 
 /// The objects to create.
 #[derive(Debug)]
@@ -45,6 +41,8 @@ struct SnapshotRestore {
     /// The content and the VolumeSnapshot that import the copy, if it has no VolumeSnapshot.
     import: Option<[Value; 2]>,
     pvc: Value,
+    /// The PVC that gets the new volume afterwards.
+    swap: Option<Destination>,
 }
 
 /// What is known of the volume of which a snapshot was taken.
@@ -56,21 +54,36 @@ struct Original {
     size: Quantity,
 }
 
-pub(super) fn way(request: &Request<'_>) -> Result<Step, String> {
-    let (inventory, copy) = (request.inventory(), request.copy);
+pub(super) fn ways(request: &Request<'_>) -> Ways {
+    let is_lost = request
+        .pvc
+        .as_ref()
+        .map(|pvc| request.pvc_exists(pvc) == Ok(false));
+    let placements = match (&request.options.placement, is_lost) {
+        (Some(chosen), _) => vec![chosen.clone()],
+        (None, None) => vec![Placement::Beside(None)],
+        (None, Some(true)) => vec![Placement::InPlace],
+        (None, Some(false)) => vec![Placement::Beside(None), Placement::InPlace],
+    };
+    placements.iter().map(|it| way(request, it)).collect()
+}
+
+fn way(request: &Request<'_>, placement: &Placement) -> Result<Step, String> {
+    let copy = request.copy;
     let (snapshot, content) = if copy.kind == CONTENT {
         (request.copies.snapshot_of(copy), Some(copy))
     } else {
         (Some(copy), request.copies.content_of(copy))
     };
-    let (key, is_in_place) = destination(request)?;
+    let (key, is_in_place) = (
+        new_name(request, placement)?,
+        *placement == Placement::InPlace,
+    );
     request.check_unreserved(&key)?;
-    let namespace = inventory.namespaces.find("", &key.namespace);
-    if namespace.is_some_and(|namespace| namespace.meta.deleting.is_some()) {
+    let namespace = NamespacePlan::of(request.inputs, &key.namespace, None);
+    if namespace.state == NamespaceState::Terminating {
         return Err(format!("namespace {} is being deleted", key.namespace));
     }
-    let is_namespace_gone = inventory.exists(&Kind::Namespace.at(&Key::new("", &key.namespace)));
-    let is_namespace_gone = is_namespace_gone.is_absent();
     let snapshot = snapshot.filter(|snapshot| *snapshot.meta.namespace() == key.namespace);
     let import = match snapshot {
         Some(_) => None,
@@ -81,7 +94,7 @@ pub(super) fn way(request: &Request<'_>) -> Result<Step, String> {
         (None, import) => import.as_ref().map_or("", |[_, snapshot]| name(snapshot)),
     };
     let mut impact = Vec::new();
-    let pvc = new_pvc(request, content, &key, source, &mut impact)?;
+    let mut pvc = new_pvc(request, content, &key, source, &mut impact)?;
     impact.insert(1, request.copy_line());
     let mut add = |level, text: String| impact.push(ImpactLine::new(level, text));
     match &request.pvc {
@@ -96,37 +109,63 @@ pub(super) fn way(request: &Request<'_>) -> Result<Step, String> {
             "the name of the original PVC is not recorded: `redbutton volumes restore NAMESPACE/PVC --content NAME` restores under a given name".into(),
         ),
     }
-    if is_namespace_gone {
-        let text = format!(
-            "creates the namespace {}, with nothing else in it",
-            key.namespace
-        );
-        add(ImpactLevel::Plain, text);
-    }
     if import.is_some() {
         let text = format!(
             "imports the snapshot as VolumeSnapshot {source}, with the deletionPolicy Retain so that deleting it leaves the copy"
         );
         add(ImpactLevel::Plain, text);
     }
-    if is_in_place {
-        impact.extend(request.lost_pvc_lines(&key));
+    let mut swap = None;
+    if let Some(original) = request.pvc.as_ref().filter(|it| is_in_place && **it != key) {
+        let text = format!(
+            "then moves that volume behind PVC {original}, without what was written since the copy"
+        );
+        add(ImpactLevel::Caution, text);
+        if let Some(node) = request.node_for_copy(original, text_at(&pvc, "/spec/storageClassName"))
+        {
+            add(
+                ImpactLevel::Plain,
+                format!("the volume is made for node {node}"),
+            );
+            pvc["metadata"]["annotations"][SELECTED_NODE] = json!(node);
+        }
+        swap = Some(request.plan_swap(original, &mut impact)?);
+    } else {
+        let class = request
+            .inventory()
+            .classes
+            .find("", text_at(&pvc, "/spec/storageClassName"));
+        if class.is_some_and(|class| class.binding == "WaitForFirstConsumer") {
+            let text =
+                "the volume is made only when a pod first uses the PVC (WaitForFirstConsumer)";
+            add(ImpactLevel::Plain, text.into());
+        }
+        impact.extend(
+            namespace
+                .impact()
+                .filter(|_| namespace.state != NamespaceState::NotRead),
+        );
+        impact.extend(request.kept_volume_lines(&key));
     }
-    let namespace =
-        json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": &*key.namespace}});
     let restore = SnapshotRestore {
         copy: ShownCopy::of(copy),
-        namespace: is_namespace_gone.then_some(namespace),
+        namespace: (namespace.state == NamespaceState::Missing).then(|| namespace.manifest()),
         key,
         import,
         pvc,
+        swap,
     };
-    let tool = request.inputs.tool();
-    let command =
-        |object: &Value| format!("{tool} create -f - <<< {}", shell_word(&object.to_string()));
-    let commands: Vec<String> = restore.objects().map(command).collect();
+    let creations = restore
+        .objects()
+        .map(|it| create_command(request.inputs.tool(), it));
+    let swap = restore
+        .swap
+        .iter()
+        .map(|to| swap_command(&restore.key, &to.pvc));
+    let commands: Vec<String> = creations.chain(swap).collect();
     Ok(Step {
         way: match (is_in_place, &request.pvc) {
+            (true, _) if restore.swap.is_some() => "in place",
             (true, _) => "in place of the lost PVC",
             (false, Some(_)) => "beside the original",
             (false, None) => "as a new PVC",
@@ -140,8 +179,8 @@ pub(super) fn way(request: &Request<'_>) -> Result<Step, String> {
     })
 }
 
-/// Returns the PVC to create, and whether it takes the place of the original.
-fn destination(request: &Request<'_>) -> Result<(Key, bool), String> {
+/// Returns the name of the PVC to create.
+fn new_name(request: &Request<'_>, placement: &Placement) -> Result<Key, String> {
     let copy = request.copy;
     let snapshot = match copy.text("spec.volumeSnapshotRef.name") {
         Some(name) => Key::new(
@@ -152,24 +191,19 @@ fn destination(request: &Request<'_>) -> Result<(Key, bool), String> {
         None => copy.meta.key.clone(),
     };
     let original = request.pvc.as_ref().unwrap_or(&snapshot);
-    let is_lost = request.pvc.is_some() && !request.pvc_exists(original)?;
     let beside = |name: &str| Key::new(&original.namespace, name);
-    match &request.options.placement {
-        None | Some(Placement::InPlace) if is_lost => Ok((original.clone(), true)),
-        Some(Placement::InPlace) if request.pvc.is_none() => {
+    match placement {
+        Placement::InPlace if request.pvc.is_none() => {
             Err("the name of its PVC is not recorded".into())
         }
-        Some(Placement::InPlace) => Err(format!(
-            "PVC {original} exists, and a restore replaces nothing"
-        )),
-        Some(Placement::Beside(Some(name))) if request.pvc_exists(&beside(name))? => {
+        Placement::InPlace if request.is_name_free(original)? => Ok(original.clone()),
+        Placement::Beside(Some(name)) if request.pvc_exists(&beside(name))? => {
             Err(format!("PVC {} exists", beside(name)))
         }
-        Some(Placement::Beside(Some(name))) => Ok((beside(name), false)),
-        None | Some(Placement::Beside(None)) => {
+        Placement::Beside(Some(name)) => Ok(beside(name)),
+        Placement::InPlace | Placement::Beside(None) => {
             let is_taken = |name: &str| request.inventory().claims.get(&beside(name)).is_some();
-            let name = unused_name(&original.name, "restored", is_taken);
-            Ok((beside(&name), false))
+            Ok(beside(&unused_name(&original.name, "restored", is_taken)))
         }
     }
 }
@@ -279,11 +313,6 @@ fn new_pvc(
     let text =
         format!("creates PVC {key} ({bytes}, StorageClass {class}) with the data of {title}");
     impact.push(ImpactLine::new(ImpactLevel::Plain, text));
-    let found = request.inventory().classes.find("", &class);
-    if found.is_some_and(|class| class.binding == "WaitForFirstConsumer") {
-        let text = "the volume is made only when a pod first uses the PVC (WaitForFirstConsumer)";
-        impact.push(ImpactLine::new(ImpactLevel::Plain, text));
-    }
     let assumed = assumed.into_iter();
     impact.extend(assumed.map(|text| ImpactLine::new(ImpactLevel::Unknown, text)));
     Ok(json!({
@@ -344,142 +373,4 @@ fn storage_class(
         ));
     }
     Ok(name.clone())
-}
-
-impl SnapshotRestore {
-    /// The objects in the order in which they are created.
-    fn objects(&self) -> impl Iterator<Item = &Value> {
-        let import = self.import.iter().flatten();
-        self.namespace.iter().chain(import).chain([&self.pvc])
-    }
-
-    fn collection(&self, object: &Value) -> String {
-        let namespace = &self.key.namespace;
-        match text_at(object, "/kind") {
-            "Namespace" => NAMESPACES.into(),
-            CONTENT => format!("/apis/{VERSION}/volumesnapshotcontents"),
-            "VolumeSnapshot" => format!("/apis/{VERSION}/namespaces/{namespace}/volumesnapshots"),
-            _ => core(namespace, "persistentvolumeclaims"),
-        }
-    }
-
-    async fn check_preconditions(&self, session: &Session<'_>) -> Result<(), DryRun> {
-        self.copy.check(session).await?;
-        match session.get(&pvc_path(&self.key)).await? {
-            Some(_) => refuse(format!("PVC {} exists by now", self.key)),
-            None => Ok(()),
-        }
-    }
-
-    /// Creates an object. After a lost response, says whether it exists.
-    async fn create(&self, session: &Session<'_>, object: &Value) -> Result<Value, WaitResult> {
-        let collection = self.collection(object);
-        let err = match session.create(&collection, object.clone()).await {
-            Err(RequestError::Lost(err)) => err,
-            result => return Ok(result?),
-        };
-        let state = match session.get(&format!("{collection}/{}", name(object))).await {
-            Ok(Some(_)) => "exists",
-            Ok(None) => "does not exist",
-            Err(_) => "cannot be read",
-        };
-        let state = format!("{} {} {state}", text_at(object, "/kind"), name(object));
-        Err(WaitResult::lost(err, &state))
-    }
-
-    async fn wait_for_import(
-        &self,
-        session: &Session<'_>,
-        snapshot: &Value,
-    ) -> Result<(), WaitResult> {
-        let path = format!("{}/{}", self.collection(snapshot), name(snapshot));
-        let read = || async {
-            let found = session.get(&path).await?;
-            let deleted = || Progress::Failed("was deleted".into());
-            Ok(found.as_ref().map_or_else(deleted, snapshot_progress))
-        };
-        let title = format!("VolumeSnapshot {}", name(snapshot));
-        session.wait_for(&title, STEP_TIMEOUT, read).await.map(drop)
-    }
-
-    /// Kubernetes binds a PVC to any free PV that fits, whatever its data source is.
-    async fn check_volume_is_new(&self, session: &Session<'_>) -> Result<(), WaitResult> {
-        const CREATED: &str = "/metadata/creationTimestamp";
-        let key = &self.key;
-        let unread = |err| {
-            WaitResult::Unknown(format!(
-                "PVC {key} is Bound, but its PV was not checked: {err}"
-            ))
-        };
-        let pvc = session.get(&pvc_path(key)).await.map_err(unread)?;
-        let pvc = pvc.unwrap_or_default();
-        let volume = text_at(&pvc, "/spec/volumeName");
-        if volume.ends_with(text_at(&pvc, "/metadata/uid")) {
-            return Ok(());
-        }
-        let path = format!("/api/v1/persistentvolumes/{volume}");
-        match session.get(&path).await.map_err(unread)? {
-            Some(pv) if text_at(&pv, CREATED) < text_at(&pvc, CREATED) => {
-                Err(WaitResult::Failed(format!(
-                    "PVC {key} was bound to the older PV {volume}, which does not hold the copy"
-                )))
-            }
-            _ => Ok(()),
-        }
-    }
-
-    async fn restore(
-        &self,
-        session: &Session<'_>,
-        created: &mut Vec<String>,
-    ) -> Result<(), WaitResult> {
-        for object in self.objects() {
-            let (object, kind) = (
-                self.create(session, object).await?,
-                text_at(object, "/kind"),
-            );
-            created.push(format!("{kind} {}", name(&object)));
-            match kind {
-                "VolumeSnapshot" => self.wait_for_import(session, &object).await?,
-                "PersistentVolumeClaim" => follow::wait_until_bound(session, &object).await?,
-                _ => {}
-            }
-        }
-        self.check_volume_is_new(session).await
-    }
-}
-
-impl Procedure for SnapshotRestore {
-    fn check<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<(), DryRun>> {
-        Box::pin(async move {
-            self.check_preconditions(session).await?;
-            // Nothing can be tried in a namespace that does not exist yet.
-            let can_be_tried = |object: &&Value| {
-                self.namespace.is_none() || object["metadata"]["namespace"].is_null()
-            };
-            let objects: Vec<&Value> = self.objects().filter(can_be_tried).collect();
-            for object in objects {
-                session
-                    .create(&self.collection(object), object.clone())
-                    .await?;
-            }
-            Ok(())
-        })
-    }
-
-    fn run<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<String, WaitResult>> {
-        Box::pin(async move {
-            let checked = self.check_preconditions(session).await;
-            checked.map_err(|failure| WaitResult::not_sent(failure.describe()))?;
-            let mut created = Vec::new();
-            match self.restore(session, &mut created).await {
-                Ok(()) => Ok(format!("PVC {} was restored and is Bound", self.key)),
-                Err(WaitResult::Failed(message)) if !created.is_empty() => {
-                    let left = format!("Created and left: {}", created.join(", "));
-                    Err(WaitResult::Failed(with_sentence(&message, &left)))
-                }
-                Err(other) => Err(other),
-            }
-        })
-    }
 }

@@ -1,5 +1,7 @@
 //! Backing up and restoring with a real Velero. `.ci/node/velero/run` starts it in a cluster of its own.
 
+mod gitops;
+
 use std::{
     fs,
     path::{Path, PathBuf},
@@ -131,13 +133,10 @@ fn a_deleted_namespace_is_restored_with_the_same_bytes() {
         let namespace = namespace.ready();
         assert_eq!(checksum(&namespace), before);
 
-        // What is written now survives both another attempt in place and a restore beside it.
+        // What is written now survives both --yes, which replaces no PVC, and a restore beside it.
         fs::write(second.join("book"), "later").unwrap();
         let (is_done, printed) = restore(node, &pvc, &[]);
-        assert!(
-            !is_done && printed.contains("a restore replaces nothing"),
-            "{printed}"
-        );
+        assert!(!is_done && printed.contains("is kept first"), "{printed}");
         let third = add_volume(node, "third");
         let (is_done, printed) = restore(node, &pvc, &["--beside"]);
         assert!(
@@ -150,6 +149,19 @@ fn a_deleted_namespace_is_restored_with_the_same_bytes() {
         assert_eq!(
             node.kubectl(&["-n", &beside, "get", "deploy", "-o", "name"]),
             ""
+        );
+
+        let copies = node.kubectl(&[
+            "-n",
+            &beside,
+            "get",
+            "pvc,cm",
+            "-o",
+            "jsonpath={..labels} {..argocd\\.argoproj\\.io/tracking-id}",
+        ]);
+        assert!(
+            copies.contains("velero.io") && !copies.contains("tracked"),
+            "{copies}"
         );
 
         a_lost_repository_is_diagnosed(node, Path::new(&bucket), &namespace.name);

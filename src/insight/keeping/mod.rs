@@ -1,18 +1,23 @@
 //! The rules for which volumes are kept. The planner and the gate use the same ones.
 
+pub(crate) mod class;
+pub(crate) mod note;
+mod temporary;
+
 use std::fmt;
 
 use super::{
+    Level,
     backup::{BackupStatus, Backups, Coverage},
     policy::wildcard::glob_matches,
 };
 use crate::{
     domain::{
-        Claim, CompactSort, Key, Kind, Meta, Object, Owner, Profile, Time, Volume, counted,
-        group_of,
+        Claim, CompactSort, Key, Kind, Meta, Object, Profile, Time, Volume, counted, join_truncated,
     },
     inventory::{Exclusions, Inventory, KeepChoice, Supplement},
 };
+pub(crate) use temporary::{former_temporary_use, temporary_use};
 
 pub(crate) const RETAIN: &str = "Retain";
 /// The annotation with the reclaim policy that a PV had before it was kept.
@@ -61,39 +66,6 @@ pub(crate) fn bound_pvc<'a>(inventory: &'a Inventory, pv: &Volume) -> Option<&'a
     let (key, uid) = pv.claim.as_ref().filter(|_| is_bound(pv))?;
     let pvc = inventory.claims.get(key)?;
     (uid.is_empty() || pvc.meta.uid.is_empty() || *uid == pvc.meta.uid).then_some(&**pvc)
-}
-
-/// Describes the use of a PVC that its owner creates for one run, and deletes afterwards.
-pub(crate) fn temporary_use(pvc: &Claim) -> Option<String> {
-    let name: &str = pvc.meta.name();
-    let describe = |owner: &Owner| {
-        // the kind of a custom resource may end in its group
-        let kind = owner.kind.split('.').next().unwrap_or_default();
-        let (by, group) = (&*owner.name, group_of(&owner.api_version));
-        let purpose = match (group, kind) {
-            // a StatefulSet gives a PVC to its pod right before it scales down
-            ("", "Pod") if name.ends_with(&format!("-{by}")) => return None,
-            ("", "Pod") if name.starts_with(&format!("{by}-")) => "an ephemeral volume",
-            ("", "Pod") if name.ends_with("-scratch") => "the scratch space",
-            ("", "PersistentVolumeClaim") if name == format!("prime-{}", owner.uid) => {
-                "the staging volume"
-            }
-            ("velero.io", "DataUpload" | "DataDownload") => "the staging volume",
-            ("tekton.dev", "PipelineRun" | "TaskRun") => "a workspace",
-            _ => return None,
-        };
-        let kind = match kind {
-            "Pod" => "pod",
-            "PersistentVolumeClaim" => "PVC",
-            other => other,
-        };
-        Some(format!("{purpose} of {kind} {by}"))
-    };
-    let mut owners = pvc.meta.owners.iter();
-    owners
-        .next()
-        .filter(|_| owners.next().is_none())
-        .and_then(describe)
 }
 
 /// The Argo CD Application whose tracking mark a PV has.
@@ -159,18 +131,49 @@ impl<'a> BoundVolumes<'a> {
             .compact_sort_by(|(_, a), (_, b)| a.meta.key.cmp(&b.meta.key));
         found
     }
+
+    /// The PVCs whose volumes should be kept, and are not.
+    pub(crate) fn exposed(&self) -> impl Iterator<Item = &'a Claim> {
+        let left_alone = self.left_alone.iter();
+        let in_git = left_alone.filter(|(.., reason)| matches!(reason, LeftAlone::InGit(_)));
+        let to_keep = self.to_keep.iter().map(|(_, pvc)| *pvc);
+        to_keep.chain(in_git.map(|(_, pvc, _)| *pvc))
+    }
 }
 
-/// Describes how many of the bound volumes are kept, and whether new ones will be.
-pub(crate) fn describe_choice(inventory: &Inventory) -> String {
+/// Describes how many of the bound volumes are kept, and whether new ones will be. The level is `Off`
+/// unless the user has chosen to keep them.
+pub(crate) fn describe_choice(inventory: &Inventory) -> (Level, String) {
     let bound = BoundVolumes::of(inventory);
-    let (kept, waiting) = (bound.kept.len(), bound.to_keep.len());
-    let all = counted(kept + waiting + bound.left_alone.len(), "bound volume");
+    let kept = bound.kept.len();
+    let all = counted(
+        kept + bound.to_keep.len() + bound.left_alone.len(),
+        "bound volume",
+    );
+    let count = format!("{kept} of {all} kept");
+    let exposed: Vec<String> = bound
+        .exposed()
+        .map(|pvc| pvc.meta.key.to_string())
+        .collect();
     match &inventory.keeping().choice {
-        KeepChoice::Off => format!("{kept} of {all} kept"),
-        KeepChoice::On if waiting == 0 => format!("{kept} of {all} kept; new ones will be too"),
-        KeepChoice::On => format!("{kept} of {all} kept, {waiting} more before the next change"),
-        KeepChoice::Failing(reason) => format!("{kept} of {all} kept; keeping failed: {reason}"),
+        KeepChoice::Off => (Level::Off, count),
+        KeepChoice::Failing(reason) => {
+            (Level::Warning, format!("{count}; keeping failed: {reason}"))
+        }
+        KeepChoice::On if !exposed.is_empty() => (
+            Level::Warning,
+            format!("not kept: {}; {count}", join_truncated(&exposed, 3)),
+        ),
+        KeepChoice::On => {
+            let new = match class::deleting_classes(inventory).next() {
+                Some(_) => "; new ones may not be",
+                None if inventory.is_listed(Kind::StorageClass.as_str()) => {
+                    "; new ones will be too"
+                }
+                None => "",
+            };
+            (Level::Ok, count + new)
+        }
     }
 }
 
@@ -207,7 +210,7 @@ pub(crate) fn former_backup(
     let own = backups.check_after(&pvc, &is_later_snapshot);
     let found = match own.status {
         BackupStatus::Proven => own,
-        _ => backups.check(&pvc),
+        _ => backups.check_after(&pvc, &|_| false),
     };
     match &found.source {
         Some((at, name)) if is_later(*at) => Coverage::new(

@@ -1,0 +1,93 @@
+//! The rules by which Velero changes objects before it creates them in another namespace.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Map, Value, json};
+
+use crate::{
+    domain::Text,
+    insight::backup::copies::CopiedVolume,
+    redbutton::keep::pvc_record::{PRUNING_LABELS, TRACKING_ID},
+};
+
+fn conditions(resource: &str, name: Option<&str>) -> Value {
+    let mut conditions = json!({"groupResource": resource});
+    if let Some(name) = name {
+        conditions["resourceNameRegex"] = format!("^{}$", name.replace('.', "[.]")).into();
+    }
+    conditions
+}
+
+/// A merge patch for the objects of a resource, or for one of them.
+pub(super) fn merge(resource: &str, name: Option<&str>, patch: &Value) -> Value {
+    json!({"conditions": conditions(resource, name), "mergePatches": [{"patchData": patch.to_string()}]})
+}
+
+/// Argo CD would take a copy with these marks for its own, and prune it.
+pub(super) fn without_tracking() -> Value {
+    let labels: Map<String, Value> = PRUNING_LABELS
+        .iter()
+        .map(|name| ((*name).into(), Value::Null))
+        .collect();
+    let metadata = json!({"labels": labels, "annotations": {TRACKING_ID: null}});
+    merge("**", None, &json!({"metadata": metadata}))
+}
+
+/// Has Velero write the files of the wanted PVCs and no others, without starting any application.
+pub(super) fn only_files(volumes: &[CopiedVolume], wanted: &[Text]) -> Vec<Value> {
+    // A pod gets no node unless a later rule has taken out its containers. Its annotations have the
+    // restore hooks and the extra networks.
+    let spec = json!({
+        "schedulerName": "none",
+        "terminationGracePeriodSeconds": 1,
+        "affinity": {"podAffinity": null, "podAntiAffinity": null},
+    });
+    let mut rules = vec![merge(
+        "pods",
+        None,
+        &json!({"metadata": {"annotations": null}, "spec": spec}),
+    )];
+    let mut pods: BTreeMap<&Text, Vec<_>> = BTreeMap::new();
+    for volume in volumes {
+        if let Some((pod, name)) = &volume.through {
+            let pvc = volume.pvc.as_ref().filter(|pvc| wanted.contains(pvc));
+            pods.entry(pod).or_default().push((name, pvc));
+        }
+    }
+    rules.extend(pods.iter().map(|(pod, volumes)| only_helper(pod, volumes)));
+    rules
+}
+
+/// Leaves nothing of a pod but the init container that Velero has added, and a second copy of that
+/// which waits for good. Each copied volume comes with its PVC if it is wanted.
+fn only_helper(pod: &str, copied: &[(&Text, Option<&Text>)]) -> Value {
+    let (mut volumes, mut mounts) = (Vec::new(), Vec::new());
+    for (name, pvc) in copied {
+        volumes.push(match pvc {
+            Some(pvc) => json!({"name": name, "persistentVolumeClaim": {"claimName": pvc}}),
+            // Velero writes to a volume of any other type
+            None => json!({"name": name, "downwardAPI": {}}),
+        });
+        mounts.extend(pvc.map(|_| json!({"name": name, "mountPath": format!("/restores/{name}")})));
+    }
+    let set = |path: &str, value: &str| json!({"operation": "add", "path": path, "value": value});
+    let copy = |from: &str, path: &str| json!({"operation": "copy", "from": from, "path": path});
+    let mut patches = vec![
+        json!({"operation": "test", "path": "/spec/initContainers/0/name", "value": "restore-wait"}),
+        set("/spec/volumes", &json!(volumes).to_string()),
+        set(
+            "/spec/initContainers/0/volumeMounts",
+            &json!(mounts).to_string(),
+        ),
+        set("/spec/containers", "[]"),
+        copy("/spec/initContainers/0", "/spec/containers/0"),
+        set("/spec/initContainers", "[]"),
+        copy("/spec/containers/0", "/spec/initContainers/0"),
+        set("/spec/containers/0/name", "idle"),
+        set("/spec/containers/0/args", r#"["never"]"#),
+    ];
+    if !mounts.is_empty() {
+        patches.push(set("/spec/schedulerName", "default-scheduler"));
+    }
+    json!({"conditions": conditions("pods", Some(pod)), "patches": patches})
+}
