@@ -74,7 +74,7 @@ impl Procedure for Rebind {
 
     fn check<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<(), DryRun>> {
         Box::pin(async move {
-            let (live, trail) = (self.read(session).await?, &mut Trail::default());
+            let (live, trail) = (self.read_first(session).await?, &mut Trail::default());
             live.prepare(session, trail).await?;
             live.reserve(session, trail).await?;
             let occupants = Vec::from_iter(self.holder.iter().chain(live.replaced));
@@ -172,7 +172,7 @@ async fn execute(
     trail: &mut Trail,
 ) -> Result<String, WaitResult> {
     for rebind in rebinds {
-        let live = rebind.read(session).await?;
+        let live = rebind.read_first(session).await?;
         if phase(&live.pv) == "Bound" {
             let state = format!("PV {} is kept", rebind.pv());
             trail.step(state, keep_volume(session, &live.pv)).await?;
@@ -366,6 +366,17 @@ impl Rebind {
             replaced,
             displaced,
         })
+    }
+
+    /// Like [`Self::read`], before the first write. Only a bound PV may have changed by then, because the
+    /// gate keeps it.
+    async fn read_first(&self, session: &Session<'_>) -> Result<Live<'_>, Halt> {
+        let (live, shown) = (self.read(session).await?, &self.volume);
+        let version = text_at(&live.pv, "/metadata/resourceVersion");
+        match shown.phase == "Bound" || shown.meta.resource_version == version {
+            true => Ok(live),
+            false => Err(Halt::Changed(format!("PV {}", self.pv()))),
+        }
     }
 
     /// Its version is not compared, because keeping and releasing it are part of the rebind.
