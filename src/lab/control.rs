@@ -2,7 +2,8 @@
 //! off.
 //!
 //! `POST /lab/outage/KIND?seconds=N&server=NAME` starts an outage of the API server, or of `argocd`,
-//! `proxmox`, `prometheus` or `alertmanager`. `DELETE /lab/outage` ends it.
+//! `proxmox`, `prometheus` or `alertmanager`. `DELETE /lab/outage` ends it. The kind `openshift-apiserver`
+//! takes down only Routes and Projects.
 //!
 //! | kind | server | effect |
 //! |---|---|---|

@@ -68,6 +68,9 @@ pub async fn handle(
     if let Some(denied) = role.refuse_anonymous(&path) {
         return denied;
     }
+    if let Some(failing) = outage::without_openshift_apiserver(&lab, &path, &accept) {
+        return failing;
+    }
     if let Some(found) = non_resource_routes(&path, &accept) {
         return found;
     }
@@ -129,6 +132,14 @@ fn proxied_routes(
         ["apis", "project.openshift.io", "v1", "projects", name @ ..] => {
             Some(projects(lab, role, name.first().copied(), accept))
         }
+        [
+            "apis",
+            "security.openshift.io",
+            "v1",
+            "namespaces",
+            namespace,
+            "podsecuritypolicysubjectreviews",
+        ] => Some(super::scc::review(&lab.world, role, namespace, body)),
         ["api", "v1", "nodes", node, "proxy", "stats", "summary"] => {
             Some(usage::summary(lab, role, node))
         }
@@ -242,17 +253,9 @@ fn non_resource_routes(path: &[&str], accept: &str) -> Option<Response> {
             );
             Some(response)
         }
-        ["api" | "apis"] if aggregated => {
-            let mut response =
-                response::json_response(StatusCode::OK, &discovery::aggregated(path[0] == "api"));
-            response.headers_mut().insert(
-                header::CONTENT_TYPE,
-                HeaderValue::from_static(
-                    "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList",
-                ),
-            );
-            Some(response)
-        }
+        ["api" | "apis"] if aggregated => Some(discovery::aggregated_response(
+            &discovery::aggregated(path[0] == "api"),
+        )),
         ["api"] => ok(&discovery::core_versions()),
         ["apis"] => ok(&discovery::group_list()),
         ["api", "v1"] => ok(&discovery::resource_list("", "v1")?),

@@ -2,6 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use axum::{
+    http::{HeaderValue, StatusCode, header},
+    response::Response,
+};
 use serde_json::{Value, json};
 
 use super::{
@@ -44,7 +48,7 @@ fn groups() -> BTreeMap<&'static str, (&'static str, Vec<&'static ServedKind>)> 
 }
 
 /// The resources that `kubectl get all` lists.
-const ALL: [&str; 9] = [
+const ALL: [&str; 14] = [
     "pods",
     "replicationcontrollers",
     "services",
@@ -54,6 +58,11 @@ const ALL: [&str; 9] = [
     "statefulsets",
     "jobs",
     "cronjobs",
+    "horizontalpodautoscalers",
+    "routes",
+    "virtualmachines",
+    "virtualmachineinstances",
+    "datavolumes",
 ];
 
 fn categories(kind: &ServedKind) -> Value {
@@ -236,4 +245,14 @@ fn aggregated_resource(kind: &ServedKind) -> Value {
         out["subresources"] = json!(sub);
     }
     out
+}
+
+/// Sends aggregated discovery with the content type by which clients recognize it.
+pub fn aggregated_response(list: &Value) -> Response {
+    let mut response = super::response::json_response(StatusCode::OK, list);
+    let content_type = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
+    response
+        .headers_mut()
+        .insert(header::CONTENT_TYPE, HeaderValue::from_static(content_type));
+    response
 }

@@ -12,6 +12,7 @@ mod protobuf;
 mod request;
 pub(super) mod response;
 pub(super) mod role;
+pub(super) mod scc;
 pub(super) mod selector;
 mod stream;
 mod table;

@@ -7,8 +7,39 @@ use axum::{
 };
 use serde_json::json;
 
-use super::response;
+use super::{discovery, response};
 use crate::lab::state::Lab;
+
+/// The outage of the server behind OpenShift's aggregated APIs.
+const OPENSHIFT_APISERVER: &str = "openshift-apiserver";
+const AGGREGATED_GROUPS: [&str; 2] = ["project.openshift.io", "route.openshift.io"];
+
+/// Answers for the aggregated APIs while their server is down: discovery calls them stale.
+pub fn without_openshift_apiserver(lab: &Lab, path: &[&str], accept: &str) -> Option<Response> {
+    lab.api_outage()
+        .filter(|outage| outage.kind == OPENSHIFT_APISERVER)?;
+    match path {
+        ["apis"] if accept.contains("as=APIGroupDiscoveryList") => {
+            let mut list = discovery::aggregated(false);
+            for group in list["items"].as_array_mut()? {
+                if AGGREGATED_GROUPS
+                    .iter()
+                    .any(|name| group["metadata"]["name"] == *name)
+                {
+                    group["versions"] = json!([{"version": "v1", "freshness": "Stale"}]);
+                }
+            }
+            Some(discovery::aggregated_response(&list))
+        }
+        ["apis", group, ..] if AGGREGATED_GROUPS.contains(group) => Some(response::failure(
+            503,
+            "ServiceUnavailable",
+            "the server is currently unable to handle the request",
+            json!({}),
+        )),
+        _ => None,
+    }
+}
 
 /// Returns the admission webhook's response to any write during a `deny` outage.
 pub fn denied(lab: &Lab) -> Option<Response> {
@@ -36,7 +67,7 @@ pub fn drop_if_lost(lab: &Lab, response: Response) -> Response {
 pub async fn outage_response(lab: &Lab) -> Option<Response> {
     let outage = lab
         .api_outage()
-        .filter(|outage| !outage.affects_only_writes())?;
+        .filter(|outage| !outage.affects_only_writes() && outage.kind != OPENSHIFT_APISERVER)?;
     Some(match outage.kind.as_str() {
         "429" => {
             let mut response = response::failure(

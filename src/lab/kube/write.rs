@@ -91,9 +91,15 @@ fn create(lab: &Lab, request: &KubeRequest, mut object: Value, dry: bool) -> Res
         .as_str()
         .unwrap_or_default()
         .to_owned();
-    // Every kind is checked, although the real server is less strict for some, such as RBAC kinds.
-    if let Some(rejection) = response::bad_name(request.kind, &name).filter(|_| !name.is_empty()) {
+    // The names of RBAC objects may have colons.
+    let is_checked = !name.is_empty() && request.kind.group != "rbac.authorization.k8s.io";
+    if let Some(rejection) = response::bad_name(request.kind, &name).filter(|_| is_checked) {
         return rejection;
+    }
+    if request.kind.kind == "Pod"
+        && let Err(refusal) = super::scc::admit(&lab.world, &mut object, super::scc::Creator::Admin)
+    {
+        return response::failure(403, "Forbidden", &refusal, json!({}));
     }
     if let Some(rejection) = kubevirt::admit(&lab.world, &mut object) {
         return rejection;

@@ -50,6 +50,7 @@ pub fn build(world: &World, wanted: &[String], baseline: Baseline) {
     }
     configuration::build(world, long_ago);
     revisions::record(world, long_ago);
+    super::kube::scc::install(world, long_ago);
 }
 
 /// Builds the healthy state that the lab was in for weeks.

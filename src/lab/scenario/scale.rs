@@ -89,7 +89,7 @@ pub fn build(world: &World, scale: &Scale, seed: u64) {
     applications(world, scale.apps, now);
     let namespaces = (scale.pods / 100).max(1);
     for nth in 0..namespaces {
-        put(world, namespace(&format!("team-{nth:04}")), now);
+        put(world, team_namespace(&format!("team-{nth:04}")), now);
     }
     for nth in 0..scale.pods.div_ceil(REPLICAS) {
         let app = App::new(nth, namespaces, &stamp(now));
@@ -190,7 +190,7 @@ const HISTORY_ENTRIES: i64 = 10;
 fn applications(world: &World, count: usize, now: jiff::Timestamp) {
     for nth in 0..count {
         let (name, app_namespace) = (format!("app-{nth:05}"), format!("scale-{nth:05}"));
-        put(world, namespace(&app_namespace), now);
+        put(world, team_namespace(&app_namespace), now);
         let config = format!("{name}-config");
         put(
             world,
@@ -227,4 +227,11 @@ fn applications(world: &World, count: usize, now: jiff::Timestamp) {
     // Compare once so that the applications are stable, then drop the change history of the setup.
     crate::lab::argocd::controller::tick(world, now);
     world.compact();
+}
+
+/// Returns a namespace whose UID range has the user of the generated pods.
+fn team_namespace(name: &str) -> serde_json::Value {
+    let mut object = namespace(name);
+    object["metadata"]["annotations"]["openshift.io/sa.scc.uid-range"] = "1000660000/10000".into();
+    object
 }

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use super::{kubelet, provision, schedule};
 use crate::lab::{
     argocd,
+    kube::scc::{self, Creator},
     objects::{event, put, stamp, text},
     scenario::workloads,
     world::{World, template_hash},
@@ -344,23 +345,22 @@ fn new_pod(world: &World, kind: &str, workload: &Value, owner: &Value, nth: usiz
             meta["name"] = json!(format!("{owner_name}-{node}"));
         }
     }
-    meta["annotations"]["openshift.io/scc"] = json!(constraint(&spec));
-    put(
-        world,
-        json!({"kind": "Pod", "metadata": meta, "spec": spec, "status": {"phase": "Pending", "qosClass": "Burstable"}}),
-        at,
-    );
+    let mut pod = json!({"kind": "Pod", "metadata": meta, "spec": spec, "status": {"phase": "Pending", "qosClass": "Burstable"}});
+    match scc::admit(world, &mut pod, Creator::Controller) {
+        Ok(()) => {
+            put(world, pod, at);
+        }
+        Err(refusal) => report_refusal(world, owner, &refusal, at),
+    }
 }
 
-/// Returns the SCC under which OpenShift admits a pod.
-fn constraint(spec: &Value) -> &'static str {
-    let containers = spec["containers"].as_array().into_iter().flatten();
-    let mut contexts = containers.map(|container| &container["securityContext"]);
-    if contexts.any(|context| context["privileged"] == true) {
-        "privileged"
-    } else if spec["securityContext"]["runAsUser"] == 0 {
-        "anyuid"
-    } else {
-        "restricted-v2"
+/// Records once that a controller cannot create its pod.
+fn report_refusal(world: &World, owner: &Value, refusal: &str, at: Timestamp) {
+    let message = format!("Error creating: {refusal}");
+    let earlier = world.matching_in("Event", text(owner, "/metadata/namespace"), |event| {
+        event["message"] == message
+    });
+    if earlier.is_empty() {
+        event(world, owner, true, "FailedCreate", &message, at);
     }
 }
