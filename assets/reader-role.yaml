@@ -41,7 +41,7 @@ rules:
   - {apiGroups: [route.openshift.io], resources: [routes], verbs: *read}
   - {apiGroups: [build.openshift.io], resources: [builds], verbs: *read}
   - {apiGroups: [tekton.dev], resources: [pipelineruns, taskruns], verbs: *read}
-  - {apiGroups: [security.openshift.io], resources: [securitycontextconstraints], verbs: [list]}
+  - {apiGroups: [security.openshift.io], resources: [securitycontextconstraints], verbs: *read}
   # Argo CD and KubeVirt
   - {apiGroups: [argoproj.io], resources: [applications], verbs: *read}
   - {apiGroups: [kubevirt.io], resources: [kubevirts, virtualmachines, virtualmachineinstances, virtualmachineinstancemigrations], verbs: *read}

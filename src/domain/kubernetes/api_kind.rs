@@ -13,6 +13,9 @@ pub(crate) const KIND_RECORD: &str = "(kind)";
 /// The name of the record that stands for all other kinds until discovery completes.
 pub(crate) const UNDISCOVERED_KINDS: &str = "custom resources";
 
+/// The start of the name of the record that stands for the unknown kinds of a group.
+const STALE_GROUP: &str = "API group ";
+
 /// Short names of common kinds, for dumps, which have no discovery.
 const SHORT_NAMES: [(&str, &str); 20] = [
     ("AppProject", "appproj"),
@@ -69,6 +72,9 @@ pub(crate) struct ApiKind {
     pub listable: bool,
     /// Whether it has a status subresource.
     pub has_status: bool,
+    /// Whether it is in the category `all`, as in `oc get all`.
+    #[serde(default)]
+    pub is_in_all: bool,
 }
 
 /// Progress of reading the objects of a kind.
@@ -109,6 +115,20 @@ impl ApiKind {
             short_names: short.map(|(_, short)| (*short).into()).collect(),
             ..Self::default()
         }
+    }
+
+    /// Returns the placeholder for the kinds of a group whose discovery is stale.
+    pub(crate) fn of_stale_group(group: &str) -> Self {
+        Self {
+            name: format!("{STALE_GROUP}{group}").into(),
+            group: group.into(),
+            ..Self::default()
+        }
+    }
+
+    /// Whether a name is that of such a placeholder.
+    pub(crate) fn names_stale_group(name: &str) -> bool {
+        name.starts_with(STALE_GROUP)
     }
 
     /// Describes one of the kinds that are always watched.

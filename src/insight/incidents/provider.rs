@@ -1,8 +1,8 @@
-//! The provider behind a cause: a node, a registry or a CSI driver. One fix there ends the same
-//! failure in many workloads, so those form one incident.
+//! The provider behind a cause: a node, a registry, a CSI driver or an API server. One fix there ends
+//! the same failure in many objects, so those form one incident.
 
 use crate::{
-    domain::{Backend, Pod, Text},
+    domain::{Backend, Key, Pod, Text},
     insight::diagnosis::{Cause, causes},
     inventory::Inventory,
 };
@@ -15,6 +15,8 @@ pub(super) enum Provider {
     /// The credentials of a namespace for a registry.
     Login(Text, Text),
     CsiDriver(Text),
+    /// The Service behind aggregated APIs.
+    ApiBackend(Key),
 }
 
 /// Returns the provider at which a cause has to be fixed, if it was found on a pod that only uses it.
@@ -55,6 +57,13 @@ pub(super) fn of(inventory: &Inventory, cause: &Cause) -> Option<Provider> {
         }
         causes::CSI_NODE_PLUGIN_NOT_RUNNING if cause.object.kind != "DaemonSet" => {
             csi_driver(inventory, pod()?).map(Provider::CsiDriver)
+        }
+        _ if cause.object.kind == "APIService" => {
+            let api = inventory.custom("APIService")?.get(&cause.object.key)?;
+            Some(Provider::ApiBackend(Key::new(
+                api.text("spec.service.namespace")?,
+                api.text("spec.service.name")?,
+            )))
         }
         _ => None,
     }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::{Backend, Part};
 use crate::{
-    domain::{Freshness, HasMeta, Key, Kind, Lookup, ObjectRef, Text, is_proxmox_kind},
+    domain::{ApiKind, Freshness, HasMeta, Key, Kind, Lookup, ObjectRef, Text, is_proxmox_kind},
     inventory::{Inventory, SourceId, SourceState, Table},
 };
 
@@ -25,7 +25,12 @@ impl Inventory {
         let record = self.read_record();
         let mut entries = record.unanswered.iter();
         let entry = entries.find(|entry| match (&entry.backend, &entry.part) {
-            (Backend::Kubernetes, Part::Kind(name)) => name == kind,
+            (Backend::Kubernetes, Part::Kind(name)) => {
+                name == kind
+                    || ApiKind::names_stale_group(name)
+                        && !is_proxmox
+                        && self.api_kind(kind).is_none()
+            }
             (Backend::Kubernetes, Part::All) => !is_proxmox,
             (Backend::Kubernetes, Part::Details) => !is_proxmox && !self.is_listed(kind),
             (Backend::Argo(_), _) => is_app,

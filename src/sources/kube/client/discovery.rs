@@ -1,6 +1,6 @@
 //! API discovery: the kinds that the server has, and their versions.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use futures::{StreamExt, stream};
 use serde_json::Value;
@@ -24,6 +24,8 @@ pub(crate) struct Served {
     pub metrics: bool,
     /// Every kind in its preferred version; complete only after [`discover_all`].
     pub kinds: Vec<ApiKind>,
+    /// The groups that exist, but whose kinds are not known because their server does not answer.
+    pub stale_groups: BTreeSet<String>,
 }
 
 impl Served {
@@ -103,6 +105,9 @@ fn aggregated(groups: Json<'_>, served: &mut Served) {
         served.metrics |= name == "metrics.k8s.io";
         // Versions are listed in the server's order of preference.
         for version in group.list("versions") {
+            if version.text("freshness") == "Stale" && version.list("resources").next().is_none() {
+                add_stale(served, name, version.text("version"));
+            }
             for resource in version.list("resources") {
                 let mut subresources = resource.list("subresources");
                 let kind = ApiKind {
@@ -131,6 +136,9 @@ fn common_fields(group: &str, version: &str, plural: &str, resource: Json<'_>) -
         version: version.into(),
         plural: plural.into(),
         short_names: resource.texts("shortNames").map(String::from).collect(),
+        is_in_all: resource
+            .texts("categories")
+            .any(|category| category == "all"),
         listable: resource.texts("verbs").any(|verb| verb == "list"),
         ..ApiKind::default()
     }
@@ -144,6 +152,17 @@ fn add(served: &mut Served, kind: ApiKind, resource: Json<'_>) {
     let is_readable = kind.listable || resource.texts("verbs").any(|verb| verb == "get");
     if is_readable && !is_repeated && !kind.kind.is_empty() {
         served.kinds.push(kind);
+    }
+}
+
+/// Records a group whose kinds are not known. Those in [`Kind::ALL`] are asked for all the same, so that
+/// their lists report the failure.
+fn add_stale(served: &mut Served, group: &str, version: &str) {
+    served.stale_groups.insert(group.into());
+    for resource in Kind::ALL.iter().map(|kind| kind.resource()) {
+        if (resource.group, resource.version) == (group, version) {
+            record_prefix(served, group, version, resource.plural);
+        }
     }
 }
 
@@ -187,8 +206,10 @@ async fn legacy(
         .buffered(CONCURRENT_REQUESTS);
     while let Some((group, version, response)) = responses.next().await {
         // One broken aggregated API must not hide the others.
-        if let Ok(list) = response {
-            resource_list(served, &group, &version, Json(&list));
+        match response {
+            Ok(list) => resource_list(served, &group, &version, Json(&list)),
+            Err(ReadError::NotFound(_) | ReadError::Forbidden(..)) => {}
+            Err(_) => add_stale(served, &group, &version),
         }
     }
 }

@@ -93,7 +93,7 @@ impl OtherKinds {
         let mut registered = BTreeMap::new();
         let mut is_first = true;
         while !self.shared.tx.is_closed() {
-            let found = match discover_all(&self.shared.getter).await {
+            let mut found = match discover_all(&self.shared.getter).await {
                 Ok(found) => found,
                 Err(err) => {
                     tracing::debug!(error = ?err.for_log(), retry_ms = REDISCOVERY_DELAY.as_millis(), "discovery failed");
@@ -109,7 +109,20 @@ impl OtherKinds {
             };
             is_first = false;
             tracing::debug!(kinds = found.kinds.len(), "discovery completed");
-            let kinds = found.kinds.clone();
+            // A kind does not go away because its server is down.
+            for old in &served.read().await.kinds {
+                if found.stale_groups.contains(&old.group)
+                    && !old.name.is_empty()
+                    && !found.kinds.iter().any(|kind| kind.name == old.name)
+                {
+                    found.kinds.push(old.clone());
+                }
+            }
+            let stale = found
+                .stale_groups
+                .iter()
+                .map(|group| ApiKind::of_stale_group(group));
+            let kinds = found.kinds.iter().cloned().chain(stale).collect();
             *served.write().await = found;
             discovered.notify_waiters();
             self.reconcile(&mut registered, kinds, &mut tasks).await;

@@ -51,8 +51,8 @@ impl KubeReader {
             .find(|known| known.name == kind)
             .cloned()
         else {
-            return match served.kinds.is_empty() {
-                true => Lookup::NotRead("the server's kinds are not known".into()),
+            return match served.kinds.is_empty() || !served.stale_groups.is_empty() {
+                true => Lookup::NotRead("the server's kinds are not all known".into()),
                 false => Lookup::Absent,
             };
         };

@@ -3,7 +3,7 @@
 use crate::domain::{ApiKind, Kind, ReadState};
 
 /// Kinds that diagnosis, VM sizes, backups and upgrades need on every cluster, by plural and group.
-const ESSENTIAL: [&str; 16] = [
+const ESSENTIAL: [&str; 17] = [
     "apiservices.apiregistration.k8s.io",
     "ingressclasses.networking.k8s.io",
     "installplans.operators.coreos.com",
@@ -12,6 +12,7 @@ const ESSENTIAL: [&str; 16] = [
     "podvolumebackups.velero.io",
     "podvolumerestores.velero.io",
     "restores.velero.io",
+    "securitycontextconstraints.security.openshift.io",
     "serviceaccounts",
     "subscriptions.operators.coreos.com",
     "validatingwebhookconfigurations.admissionregistration.k8s.io",
@@ -115,6 +116,8 @@ pub(super) fn filter(kind: &ApiKind) -> &'static str {
 pub(super) fn initial_state(kind: &ApiKind) -> ReadState {
     let reason = if Kind::parse(&kind.name).is_some() {
         return ReadState::Core;
+    } else if ApiKind::names_stale_group(&kind.name) && !is_among(kind, &BULKY) {
+        return ReadState::Failed("its API server does not answer, so discovery is stale".into());
     } else if !kind.listable {
         "it cannot be listed"
     } else if is_essential(kind) || is_backup_record(kind) {
