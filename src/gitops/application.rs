@@ -83,9 +83,17 @@ impl AppSource {
         text(&self.spec["path"])
     }
 
-    /// The name of the chart, if the repository is a Helm repository.
+    /// The name of the chart, if the source is not in Git.
     pub(super) fn chart(&self) -> Option<&str> {
-        self.spec["chart"].as_str().filter(|name| !name.is_empty())
+        let named = self.spec["chart"].as_str().filter(|name| !name.is_empty());
+        self.artifact().map(|(_, name)| name).or(named)
+    }
+
+    /// Splits an `oci://` URL before its last part. It names the artifact itself, whatever `chart` says.
+    pub(super) fn artifact(&self) -> Option<(&str, &str)> {
+        let url = text(&self.spec["repoURL"]).trim_end_matches('/');
+        url.rsplit_once('/')
+            .filter(|(registry, _)| registry.starts_with("oci://"))
     }
 
     /// Whether it renders nothing, and only lends its files to other sources.
@@ -95,6 +103,7 @@ impl AppSource {
 
     pub(super) fn describe(&self) -> String {
         match (self.chart(), self.path()) {
+            (Some(_), _) if self.artifact().is_some() => self.repository(),
             (Some(chart), _) => format!("the chart {chart} of {}", self.repository()),
             (None, "" | ".") => self.repository(),
             (None, path) => format!("{path} of {}", self.repository()),

@@ -44,6 +44,10 @@ pub(crate) enum SourceError {
         "the chart {chart} is neither in the checkout nor in the cache (`redbutton fix --fetch` pulls it)"
     )]
     ChartMissing { chart: String },
+    #[error(
+        "{0} comes from an OCI registry and is not a Helm chart: change the files that it is built from, and push a new version"
+    )]
+    InRegistry(String),
     #[error("helm cannot pull the chart {chart}: {message}")]
     ChartNotPulled { chart: String, message: String },
     #[error("{source}. The likely change, not checked: {}", .advice.join("; "))]

@@ -49,7 +49,9 @@ pub(crate) use hydrate::{HelmError, run_helm};
 pub(crate) use manifest_file::ManifestFile;
 pub(crate) use patch::{FileChange, Location, Patch, PatchCheck};
 pub(crate) use revision::{Branch, ManifestDiff, Revisions};
-pub(crate) use survey::{Addition, Reach, Survey, survey};
+pub(crate) use survey::{
+    Addition, OtherSource, Reach, SourceEffect, Survey, other_sources, survey,
+};
 pub(crate) use target::Target;
 
 pub(crate) use crate::text::git_url::{same_repository, without_credentials};

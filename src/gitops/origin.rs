@@ -66,7 +66,7 @@ impl Origin {
 }
 
 /// Opens one of an Application's sources in its checkout.
-fn open(
+pub(super) fn open(
     checkouts: &Checkouts,
     application: &Value,
     source: &AppSource,

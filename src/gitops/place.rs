@@ -52,6 +52,13 @@ impl Place {
         place
     }
 
+    pub(super) fn parent(&self) -> Self {
+        let mut place = self.clone();
+        let path = place.inline.as_mut();
+        path.map_or(&mut place.path, |(_, path)| path).0.pop();
+        place
+    }
+
     pub(super) fn key(&self, key: &str) -> Self {
         self.join(&[PathStep::Key(key.into())])
     }

@@ -222,7 +222,7 @@ fn may_read(checkouts: &Checkouts, draft: Draft, source: &AppSource, changed: &[
 }
 
 /// Whether a source outside the branch may take one of the changed files from another source.
-fn may_borrow(source: &AppSource, changed: &[&str]) -> bool {
+pub(super) fn may_borrow(source: &AppSource, changed: &[&str]) -> bool {
     let helm = &source.spec["helm"];
     let parameters = items(&helm["fileParameters"]).iter();
     let paths = items(&helm["valueFiles"]).iter();

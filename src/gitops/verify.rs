@@ -12,7 +12,7 @@ use super::{
 };
 use crate::domain::{edit::FieldEdit, json::name};
 
-fn is_same_object(left: &Value, right: &Value) -> bool {
+pub(super) fn is_same_object(left: &Value, right: &Value) -> bool {
     reference(left) == reference(right) && group(left) == group(right)
 }
 

@@ -1,6 +1,7 @@
 //! Pure functions of the inventory: no I/O, no clock, no globals; time is an argument.
 
 pub(crate) mod addresses;
+pub(crate) mod admission;
 pub mod advise;
 pub(crate) mod alerts;
 pub mod backup;

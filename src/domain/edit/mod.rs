@@ -59,6 +59,26 @@ impl FieldPath {
         self
     }
 
+    /// Returns the limits that bound the request at this path, or the requests that a limit bounds.
+    pub(crate) fn counterparts(&self) -> Vec<Self> {
+        let other = |step: &PathStep| match step {
+            PathStep::Key(key) if key == "requests" => Some("limits"),
+            PathStep::Key(key) if key == "limits" => Some("requests"),
+            _ => None,
+        };
+        let mut steps = self.0.iter().enumerate().rev();
+        let Some((depth, list)) = steps.find_map(|(depth, step)| Some((depth, other(step)?)))
+        else {
+            return Vec::new();
+        };
+        let resources = match self.0.get(depth + 1) {
+            Some(PathStep::Key(resource)) => vec![resource.as_str()],
+            _ => vec!["memory", "cpu"],
+        };
+        let path = |resource| Self(self.0[..depth].to_vec()).keys(&[list, resource]);
+        resources.into_iter().map(path).collect()
+    }
+
     /// Returns the value at this path.
     pub(crate) fn get<'v>(&self, root: &'v Value) -> Option<&'v Value> {
         self.0.iter().try_fold(root, |parent, step| match step {
@@ -126,4 +146,15 @@ pub(crate) struct Proposal {
     pub new_manifest: Option<Value>,
     /// What the commit alone does not achieve, such as recreating a PVC whose field is immutable.
     pub notes: Vec<String>,
+}
+
+impl Proposal {
+    /// Returns a manifest with the edits.
+    pub(crate) fn applied_to(&self, manifest: &Value) -> Result<Value, EditError> {
+        let mut edited = manifest.clone();
+        self.edits
+            .iter()
+            .try_for_each(|edit| edit.apply(&mut edited))?;
+        Ok(edited)
+    }
 }

@@ -84,6 +84,7 @@ extra_fields! {
         /// `preemptionPolicy: Never`.
         pub never_preempts: bool,
         pub has_resource_claims: bool,
+        pub supplemental_groups: List<i64>,
         /// The `nodeName` of a workload's pod template.
         pub template_node: Option<Text>,
     }

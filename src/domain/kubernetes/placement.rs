@@ -55,6 +55,11 @@ impl PodSpec {
         self.extra().is_none_or(|extra| !extra.never_preempts)
     }
 
+    /// The `supplementalGroups` of its security context.
+    pub(crate) fn supplemental_groups(&self) -> &[i64] {
+        self.extra().map_or(&[], |extra| &extra.supplemental_groups)
+    }
+
     /// Whether it uses dynamic resource allocation.
     pub(crate) fn has_resource_claims(&self) -> bool {
         self.extra().is_some_and(|extra| extra.has_resource_claims)

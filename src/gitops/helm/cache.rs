@@ -15,6 +15,12 @@ use crate::{
 
 /// The root of a cache that holds nothing.
 const NOWHERE: &str = "/dev/null";
+/// Phrases with which a pull fails if the artifact is something other than a chart.
+const NOT_A_CHART: [&str; 3] = [
+    "mediatype",
+    "minimum number of descriptors",
+    "no Chart.yaml",
+];
 
 /// A chart in a Helm repository or an OCI registry.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -57,6 +63,9 @@ impl Remote {
             (Some(alias), None) if is_word(alias) => vec![format!("{alias}/{name}")],
             (None, Some(("http" | "https", _))) => {
                 vec![name.clone(), format!("--repo={repository}")]
+            }
+            (None, Some(("oci", _))) if self.version.starts_with("sha256:") => {
+                return Some(vec![format!("{repository}/{name}@{}", self.version)]);
             }
             (None, Some(("oci", _))) => vec![format!("{repository}/{name}")],
             // An Application names a registry without a scheme.
@@ -140,6 +149,11 @@ impl ChartCache {
 
 /// Returns the error for a chart that `helm pull` did not get.
 pub(super) fn not_pulled(chart: &Remote, message: &str) -> SourceError {
+    if chart.repository.starts_with("oci://")
+        && NOT_A_CHART.iter().any(|phrase| message.contains(phrase))
+    {
+        return SourceError::InRegistry(format!("{}/{}", chart.repository, chart.name));
+    }
     SourceError::ChartNotPulled {
         chart: chart.to_string(),
         message: without_credentials(message),

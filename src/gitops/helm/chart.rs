@@ -111,9 +111,18 @@ impl Chart {
         application: &Value,
         source: &AppSource,
     ) -> Result<Opened, SourceError> {
+        let has_manifests = !matches!(source.path(), "" | "." | "./")
+            || ["kustomize", "directory", "plugin"]
+                .iter()
+                .any(|tool| source.spec[tool].is_object());
+        let repository = match source.artifact() {
+            Some(_) if has_manifests => return Err(SourceError::InRegistry(source.repository())),
+            Some((registry, _)) => registry.into(),
+            None => source.repository(),
+        };
         // For a range, Argo CD reports the version that it took.
         let name = source.chart().unwrap_or_default();
-        let remote = |version: &str| Remote::new(&source.repository(), name, version);
+        let remote = |version: &str| Remote::new(&repository, name, version);
         let (declared, synced) = (
             remote(text(&source.spec["targetRevision"])),
             remote(&source.synced),

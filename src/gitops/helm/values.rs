@@ -123,7 +123,14 @@ impl Chart {
             let mut holders = layers.iter().filter(|layer| layer.has(&key));
             let at = |layer: &Layer| layer.root.join(&key.0);
             if let Some(value) = value {
-                let winner = holders.next_back().or_else(|| beside(&key));
+                let holder = holders.next_back();
+                if holder.is_none()
+                    && let Some(added) = self.parameters_beside(draft, &key, value)?
+                {
+                    writes.extend(added);
+                    continue;
+                }
+                let winner = holder.or_else(|| with_counterpart(&layers, beside(&key), &key));
                 let winner = winner.or(defaults.as_ref());
                 writes.extend(winner.map(|layer| (at(layer), EditOp::Set(value.clone()))));
                 continue;
@@ -149,6 +156,30 @@ impl Chart {
             draft.write(&place, op)?;
         }
         Ok(first)
+    }
+
+    /// Returns new parameters for a request or a limit, if a parameter sets its counterpart.
+    fn parameters_beside(
+        &self,
+        draft: &Draft,
+        key: &FieldPath,
+        value: &Value,
+    ) -> Result<Option<Vec<(Place, EditOp)>>, SourceError> {
+        let (list, parameters) = self.option(draft, "parameters")?;
+        let counterparts = key.counterparts();
+        let is_counterpart =
+            |parameter: &Value| counterparts.contains(&parameter_path(text(&parameter["name"])));
+        let added = changed_keys(key, &json!({}), value)
+            .into_iter()
+            .map(|(key, value)| {
+                let parameter = json!({"name": key.to_string(), "value": scalar_text(value?)?});
+                Some((list.clone(), EditOp::Append(parameter)))
+            });
+        Ok(items(&parameters)
+            .iter()
+            .any(is_counterpart)
+            .then(|| added.collect())
+            .flatten())
     }
 
     /// Returns the changes to the parameters, and applies their new values to `old`.
@@ -182,6 +213,20 @@ impl Chart {
         }
         Ok(writes)
     }
+}
+
+/// Returns the layer for a new key: `usual`, unless a stronger one has the limit that bounds it, or the
+/// request that it bounds.
+fn with_counterpart<'l>(
+    layers: &'l [Layer],
+    usual: Option<&Layer>,
+    key: &FieldPath,
+) -> Option<&'l Layer> {
+    let counterparts = key.counterparts();
+    layers.iter().rfind(|layer| {
+        usual.is_some_and(|usual| usual.root == layer.root)
+            || counterparts.iter().any(|other| layer.has(other))
+    })
 }
 
 fn merge(values: &mut Value, stronger: Value) {

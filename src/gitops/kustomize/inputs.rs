@@ -62,6 +62,18 @@ impl Inputs {
         Ok(inputs)
     }
 
+    /// Returns the directory and the inputs of each kustomization that can be built alone.
+    pub(in crate::gitops) fn of_all(draft: &Draft) -> Result<Vec<(String, Self)>, SourceError> {
+        let files = draft.all_files()?;
+        let dirs = files
+            .iter()
+            .filter(|file| is_file(file) && !is_component(draft, file))
+            .map(|file| parent(file));
+        Ok(dirs
+            .filter_map(|dir| Some((dir.into(), Self::of(draft, dir, None).ok()?)))
+            .collect())
+    }
+
     fn add(
         &mut self,
         draft: &Draft,
@@ -138,13 +150,8 @@ pub(in crate::gitops) fn notes(
     overrides: Option<&FieldPath>,
 ) -> Result<Vec<String>, SourceError> {
     let own = Inputs::of(draft, dir, overrides)?;
-    let files = draft.all_files()?;
-    let others = files.iter().filter(|file| {
-        is_file(file) && !own.dirs.contains(parent(file)) && !is_component(draft, file)
-    });
-    let others: Vec<(&str, Inputs)> = others
-        .filter_map(|file| Some((parent(file), Inputs::of(draft, parent(file), None).ok()?)))
-        .collect();
+    let mut others = Inputs::of_all(draft)?;
+    others.retain(|(dir, _)| !own.dirs.contains(dir));
     let mut notes = Vec::new();
     for change in draft
         .changes
@@ -155,7 +162,7 @@ pub(in crate::gitops) fn notes(
             .iter()
             .filter(|(_, inputs)| inputs.files.contains(&change.file));
         let users: Vec<&str> = users
-            .map(|(dir, _)| if dir.is_empty() { "." } else { dir })
+            .map(|(dir, _)| if dir.is_empty() { "." } else { dir.as_str() })
             .collect();
         if !users.is_empty() {
             let (file, users) = (&change.file, join_truncated(&users, 5));

@@ -1,5 +1,6 @@
 //! Sources whose manifests are files: a plain directory or a kustomization.
 
+mod beside;
 mod directory;
 mod new_file;
 mod traced;

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::{Effect, Layer, Traced};
+use super::{Effect, Layer, Traced, beside};
 use crate::{
     domain::{
         edit::{EditOp, FieldEdit, FieldPath, PathStep},
@@ -91,6 +91,12 @@ pub(super) fn write(
         }
         _ => edit.path.clone(),
     };
+    if let EditOp::Set(value) = &op
+        && let Some((place, op)) = beside::counterpart(objects, object, &path, value)
+    {
+        draft.write(&place, op)?;
+        return Ok(place);
+    }
     loop {
         let (winner, below) = find(objects, object, layers, &path);
         let place = match (winner, &op) {
@@ -154,6 +160,27 @@ fn declared_name(objects: &[Traced], kind_of: &str, reference: &str) -> Option<S
     Some(name(&object.declared).into())
 }
 
+/// Returns the position of the layer that decides a field, unless the manifest does.
+pub(super) fn deciding_layer(
+    objects: &[Traced],
+    object: &Traced,
+    path: &FieldPath,
+) -> Option<usize> {
+    match find(objects, object, &object.layers, path) {
+        (Winner::Value(place), []) if place == object.manifest.join(&path.0) => None,
+        (_, below) => Some(below.len()),
+    }
+}
+
+/// Whether the layer at a place changes several objects.
+pub(super) fn is_shared(objects: &[Traced], place: &Place) -> bool {
+    let layers = objects.iter().flat_map(|object| &object.layers);
+    layers
+        .filter(|layer| layer.place == *place)
+        .nth(1)
+        .is_some()
+}
+
 /// Returns the last of `layers` that decides the field, or else the manifest, and the layers below.
 fn find<'a>(
     objects: &[Traced],
@@ -167,9 +194,8 @@ fn find<'a>(
         let winner = match effect {
             Effect::Chart => Some(Winner::Chart(place.clone())),
             Effect::Merge { patch, before } => {
-                let users = objects.iter().flat_map(|object| &object.layers);
-                let is_shared = users.filter(|layer| layer.place == *place).nth(1).is_some();
-                decides(patch, before, path, is_shared).then(|| Winner::Value(place.join(&path.0)))
+                decides(patch, before, path, is_shared(objects, place))
+                    .then(|| Winner::Value(place.join(&path.0)))
             }
             Effect::Operation {
                 op,
@@ -284,7 +310,7 @@ fn restore_key(path: &mut FieldPath, changed: &[String], replaced: &Value, after
 }
 
 /// Returns the steps of a path as a JSON pointer has them. A missing item matches no position.
-fn pointer(path: &FieldPath, root: &Value) -> Vec<String> {
+pub(super) fn pointer(path: &FieldPath, root: &Value) -> Vec<String> {
     let steps = path.0.iter().enumerate().map(|(depth, step)| match step {
         PathStep::Key(key) => key.clone(),
         PathStep::Index(index) => index.to_string(),

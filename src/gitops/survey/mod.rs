@@ -1,6 +1,7 @@
-//! Lists the objects that a directory declares, and checks that new files would be deployed.
+//! Lists the objects that a directory declares, and finds what new or changed files reach.
 
 mod files;
+mod others;
 mod patches;
 mod placement;
 mod project;
@@ -8,7 +9,10 @@ mod reach;
 
 use std::path::Path;
 
-pub(crate) use self::reach::{Addition, Reach};
+pub(crate) use self::{
+    others::{OtherSource, SourceEffect, other_sources},
+    reach::{Addition, Reach},
+};
 use super::Checkout;
 use crate::domain::{CompactSort, Declared, Documents, repo_path::inside};
 

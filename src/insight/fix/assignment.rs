@@ -5,7 +5,7 @@ use std::str::FromStr;
 use serde_json::Value;
 
 use super::{
-    NoFix, check_resources,
+    NoFix, check_template,
     given::check,
     no_fix::undecided,
     setting,
@@ -103,7 +103,7 @@ pub(crate) fn for_assignments(
     let summary = check(&target, object, &edits)?;
     // A value that the cluster has already may be a manual change that Git still lacks.
     let mut proposal = target.proposal(summary, "The value was given with --set.".into(), edits);
-    check_resources(&proposal, &target.manifest)?;
+    check_template(&proposal, &target.manifest)?;
     let typos = assignments.iter().filter_map(|one| one.typo_note(&target));
     proposal.notes.extend(typos);
     Ok(proposal)

@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::{
     NoFix,
     assignment::edit_in_file,
-    check_resources,
+    check_template,
     no_fix::undecided,
     target::{Target, plain, remove, set},
 };
@@ -75,7 +75,7 @@ pub(crate) fn for_values(
     let edits = edits.collect::<Result<Vec<_>, _>>()?;
     let summary = check(&target, object, &edits)?;
     let proposal = target.propose(summary, reason.into(), edits)?;
-    check_resources(&proposal, &target.manifest)?;
+    check_template(&proposal, &target.manifest)?;
     Ok(proposal)
 }
 

@@ -11,12 +11,12 @@ mod given;
 mod mounts;
 mod no_fix;
 mod probe_handler;
-mod resources;
 mod retain;
 mod setting;
 mod target;
 mod template;
 mod undo;
+mod validity;
 mod value;
 
 use serde_json::Value;
@@ -35,10 +35,10 @@ pub(crate) use causes::{
 pub(crate) use findings::for_finding;
 pub(crate) use given::{FieldValue, for_values};
 pub(crate) use no_fix::NoFix;
-pub(crate) use resources::check_resources;
 pub(crate) use retain::for_class;
 pub(crate) use target::declared_object;
 pub(crate) use undo::for_undo;
+pub(crate) use validity::check_template;
 pub(crate) use value::ValueError;
 
 /// Everything that a fix is derived from.

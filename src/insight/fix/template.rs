@@ -3,9 +3,12 @@
 use serde_json::Value;
 
 use super::target::Target;
-use crate::domain::{
-    edit::FieldPath,
-    json::{items, text},
+use crate::{
+    domain::{
+        edit::FieldPath,
+        json::{items, text},
+    },
+    insight::admission::template,
 };
 
 /// A container in a manifest.
@@ -33,12 +36,7 @@ impl TemplateContainer<'_> {
 impl Target {
     /// Returns the path of a field of the pod spec.
     pub fn pod_field(&self, keys: &[&str]) -> FieldPath {
-        let spec: &[&str] = match &*self.object.kind {
-            "Pod" => &["spec"],
-            "CronJob" => &["spec", "jobTemplate", "spec", "template", "spec"],
-            _ => &["spec", "template", "spec"],
-        };
-        FieldPath::of(spec).keys(keys)
+        template::path(&self.object.kind).keys(&["spec"]).keys(keys)
     }
 
     /// Returns all containers, regular ones first.

@@ -35,6 +35,20 @@ pub(crate) enum FixError {
     Source(Box<SourceError>),
     #[error("the API server would reject the fix: {0}")]
     Rejected(String),
+    #[error("\"{fix}\" is not offered, because the new pods fail a check ({check}): {reason}")]
+    PodsRefused {
+        fix: String,
+        check: &'static str,
+        reason: String,
+    },
+    #[error(
+        "the change to {file} is not offered, because it would break {other}: {reason}. Set the value where it applies to this object alone"
+    )]
+    BreaksOther {
+        file: String,
+        other: String,
+        reason: String,
+    },
     #[error("interrupted: {0}")]
     Task(#[from] tokio::task::JoinError),
 }
@@ -55,7 +69,8 @@ impl FixError {
 
     /// Whether the source has no place that sets one of the fields, and only that field.
     pub(super) fn is_not_editable(&self) -> bool {
-        matches!(self, Self::Source(source)
+        matches!(self, Self::BreaksOther { .. })
+            || matches!(self, Self::Source(source)
             if matches!(**source, SourceError::NotEditable { .. } | SourceError::CheckFailed { .. }))
     }
 }

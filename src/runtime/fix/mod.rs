@@ -2,7 +2,7 @@
 
 mod application;
 mod checkout;
-mod dry_run;
+mod checks;
 mod error;
 mod guests;
 mod manifests;
@@ -16,10 +16,11 @@ use std::{
     sync::Arc,
 };
 
-use futures::{StreamExt, stream};
+use futures::{FutureExt, StreamExt, stream};
 use serde_json::Value;
 use tokio::task::spawn_blocking;
 
+use self::checks::Checker;
 use super::context::Ctx;
 use crate::{
     config::{ConfigError, PluginRuns, chart_cache, expand},
@@ -32,7 +33,7 @@ use crate::{
     },
     insight::{
         diagnosis::{Conclusion, Runbooks},
-        fix::{self, Assignment, FieldValue, FixInput},
+        fix::{self, Assignment, FieldValue, FixInput, NoFix},
         policy::Finding,
         revisions::Undo,
     },
@@ -155,21 +156,54 @@ impl Fixer {
         };
         let manifests = self.manifests(inventory, &objects).await?;
         let peak = self.peak(inventory, subject).await;
-        let input = FixInput {
-            inventory,
-            profile: &self.ctx.profile,
-            runbooks,
-            now,
-            peak: &peak,
-            manifest: &|object| manifests.get(object).cloned(),
-        };
-        Ok(match subject {
-            FixSubject::Cause(diagnosis, index) => {
-                let cause = diagnosis.causes.get(*index).ok_or(FixError::NoCause)?;
-                fix::for_cause(&input, diagnosis, cause)
+        let proposed = {
+            let input = FixInput {
+                inventory,
+                profile: &self.ctx.profile,
+                runbooks,
+                now,
+                peak: &peak,
+                manifest: &|object| manifests.get(object).cloned(),
+            };
+            match subject {
+                FixSubject::Cause(diagnosis, index) => {
+                    let cause = diagnosis.causes.get(*index).ok_or(FixError::NoCause)?;
+                    fix::for_cause(&input, diagnosis, cause)
+                }
+                FixSubject::Finding(finding) => fix::for_finding(&input, finding),
             }
-            FixSubject::Finding(finding) => fix::for_finding(&input, finding),
-        }?)
+        };
+        match proposed {
+            Err(NoFix::Choices { question, options }) => {
+                let options = self
+                    .admitted(inventory, &manifests, options)
+                    .boxed()
+                    .await?;
+                Err(NoFix::Choices { question, options }.into())
+            }
+            proposed => Ok(proposed?),
+        }
+    }
+
+    /// Leaves out the options whose pods would be refused. If none is left, that is the error.
+    async fn admitted(
+        &self,
+        inventory: &Inventory,
+        manifests: &BTreeMap<ObjectRef, Value>,
+        options: Vec<Proposal>,
+    ) -> Result<Vec<Proposal>, FixError> {
+        let checker = Checker::connect(self, inventory).await;
+        let (mut admitted, mut refusal) = (Vec::new(), None);
+        for option in options {
+            let live = manifests.get(&option.object).unwrap_or_default();
+            match checker.new_pods(live, &option).await {
+                Ok(_) => admitted.push(option),
+                Err(err) => refusal = refusal.or(Some(err)),
+            }
+        }
+        refusal
+            .filter(|_| admitted.is_empty())
+            .map_or(Ok(admitted), Err)
     }
 
     /// Proposes given field values for an object, or for the workload that generates it.
@@ -273,7 +307,7 @@ impl Fixer {
             return Err(FixError::Secret);
         }
         let live = self.live_object(inventory, &proposal.object).await?;
-        fix::check_resources(&proposal, &live.manifest)?;
+        fix::check_template(&proposal, &live.manifest)?;
         let (manifest, app) = (live.manifest.clone(), live.application.as_ref());
         let app = app.map(|(app, _)| app.clone());
         let edits = proposal.clone();
@@ -285,7 +319,8 @@ impl Fixer {
             proposal,
             app,
         };
-        self.dry_run(inventory, manifest, &mut fix).await?;
+        let checker = Checker::connect(self, inventory).await;
+        checker.run(&manifest, &mut fix).boxed().await?;
         Ok(fix)
     }
 
@@ -336,12 +371,23 @@ impl Fixer {
         }
     }
 
-    /// Reads the manifests that can be read. The plan of a push says which ones could not.
+    /// Reads the manifests that can be read. The caller says which ones could not.
     async fn readable(
         &self,
         inventory: &Inventory,
         objects: BTreeSet<ObjectRef>,
     ) -> BTreeMap<Key, Value> {
+        if self.ctx.globals.dump.is_some() {
+            // One pass over the dump finds them all.
+            let read = self
+                .manifests(inventory, &Vec::from_iter(objects))
+                .await
+                .unwrap_or_default();
+            return read
+                .into_iter()
+                .map(|(object, manifest)| (object.key, manifest))
+                .collect();
+        }
         let reads = objects
             .into_iter()
             .map(|object| self.read(inventory, object));

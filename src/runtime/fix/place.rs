@@ -39,7 +39,9 @@ impl Fixer {
             FixError::NoFix(NoFix::Choices { options, .. }) => {
                 return self.place_of(inventory, options.first()?).await;
             }
-            FixError::NoFix(NoFix::Undecided(_) | NoFix::NoEdit { .. } | NoFix::Unreadable(_)) => {}
+            FixError::PodsRefused { .. }
+            | FixError::NoFix(NoFix::Undecided(_) | NoFix::NoEdit { .. } | NoFix::Unreadable(_)) => {
+            }
             _ => return None,
         }
         // The object of a cause may be one that is missing. Then the subject refers to it.

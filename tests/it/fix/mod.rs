@@ -1,5 +1,6 @@
 //! `redbutton fix`, run against a dump and a temporary Git repository.
 
+pub mod admission;
 pub mod ansible;
 mod charts;
 mod choices;
@@ -10,9 +11,11 @@ mod edits;
 mod findings;
 mod given;
 mod lab;
+pub mod overlays;
 mod policy_charts;
 mod printed;
 pub mod repository;
+mod scc;
 mod settled;
 mod storage_class;
 mod unapplied;

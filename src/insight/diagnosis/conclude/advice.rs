@@ -7,10 +7,7 @@ use regex::Regex;
 use serde_json::Value;
 
 use crate::{
-    domain::{
-        Conditions, Custom, Meta, Object, ObjectRef, Pod, PodSpec, VolumeSource,
-        secret_patterns::is_secret_name,
-    },
+    domain::{Conditions, Custom, Meta, Object, ObjectRef, Pod, secret_patterns::is_secret_name},
     insight::{
         diagnosis::{
             Cause, Evidence, causes,
@@ -70,11 +67,6 @@ fn facts_for(cx: &Context<'_>, finding: &Finding) -> Option<Vec<Fact>> {
     let inventory = cx.inventory();
     let object = || inventory.object(&finding.object);
     match &*finding.runbook {
-        causes::SCC_FORBIDDEN => match object()? {
-            Object::Workload(workload) => Some(scc(&workload.template)),
-            Object::Job(job) => Some(scc(&job.template)),
-            _ => None,
-        },
         causes::SERVICEACCOUNT_MISSING | causes::MISSING_CONFIGMAP | causes::MISSING_SECRET => {
             Some(vec![("near", similar_name(inventory, &finding.object)?)])
         }
@@ -93,6 +85,14 @@ fn facts_for(cx: &Context<'_>, finding: &Finding) -> Option<Vec<Fact>> {
             }
             _ => None,
         },
+        causes::APISERVICE_UNREACHABLE => {
+            let api = inventory.custom("APIService")?.get(&finding.object.key)?;
+            let service = [
+                api.text("spec.service.namespace")?,
+                api.text("spec.service.name")?,
+            ];
+            Some(vec![("api_backend", service.join("/"))])
+        }
         causes::KUBELET_SERVING_CERT_MISSING => serving_requests(inventory),
         causes::ONEPASSWORD_CREDENTIALS_ENCODING => {
             let store = cx.seen().find(|seen| seen.kind.ends_with("SecretStore"))?;
@@ -104,25 +104,6 @@ fn facts_for(cx: &Context<'_>, finding: &Finding) -> Option<Vec<Fact>> {
         _ if lvms::is_lvm(finding) => Some(vec![lvms::volume_fact(cx, finding)?]),
         _ => None,
     }
-}
-
-/// Finds the least permissive of OpenShift's own SCCs that a pod needs for its access to the node.
-/// Any other pod can usually do without the fields that were refused.
-fn scc(spec: &PodSpec) -> Vec<Fact> {
-    let is_privileged = (spec.all_containers()).any(|own| own.security.privileged == Some(true));
-    let has_host_path =
-        (spec.volumes.iter()).any(|volume| matches!(volume.source, VolumeSource::HostPath(..)));
-    let needed = match (has_host_path, spec.host_network) {
-        _ if is_privileged => Some("privileged"),
-        _ if spec.host_pid || spec.host_ipc => Some("hostaccess"),
-        (true, true) => Some("hostaccess"),
-        (true, false) => Some("hostmount-anyuid"),
-        (false, true) => Some("hostnetwork-v2"),
-        (false, false) => None,
-    };
-    let account = ("account", spec.service_account_name().to_owned());
-    let needed = needed.map(|name| ("scc", name.to_owned()));
-    needed.into_iter().chain([account]).collect()
 }
 
 /// Tells whether a pod has no pull secret, names one that does not exist, or has been refused with it.

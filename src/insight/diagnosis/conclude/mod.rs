@@ -10,6 +10,7 @@ mod outdated;
 mod place;
 mod rank;
 mod render;
+mod scc;
 mod title;
 
 use crate::{
@@ -52,6 +53,7 @@ pub(super) fn settle(cx: &mut Context<'_>, fault: bool) -> Vec<Finding> {
     for finding in &mut findings {
         advice::look_up(cx, finding);
         kept::look_up(cx, finding);
+        scc::look_up(cx.inventory(), finding);
     }
     if let Some(first) = findings.first_mut().filter(|_| fault) {
         mention::add(cx, first);
@@ -73,6 +75,7 @@ pub(super) fn describe(
         leads::name_in(cx, finding, first);
         advice::quote_named_fields(cx.inventory(), first);
         evidence_chain::complete(cx, subject, first);
+        scc::abridge(&mut first.evidence);
     }
     causes
 }

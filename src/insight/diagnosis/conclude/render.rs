@@ -173,7 +173,7 @@ fn fix(runbook: &Runbook, display_facts: &Facts, facts: &Facts) -> Fix {
     {
         let app = facts.get("app").map_or("", String::as_str);
         steps.push(format!(
-            "Commit and push under {path}, then let Argo CD sync {app}"
+            "Commit and push, then let Argo CD sync {app}. It renders {path}; `redbutton fix` (f in the console) finds the file to change"
         ));
     }
     steps.extend(

@@ -27,8 +27,11 @@ const MAX_CONFIG_OBJECTS: usize = 40;
 /// Maximum number of namespaces whose bindings are read for one diagnosis.
 const MAX_NAMESPACES: usize = 4;
 /// Phrases of the API server when it denies an identity.
-const DENIALS: [&str; 3] = ["forbidden: User", "system:serviceaccount:", SCC_REFUSAL];
-const SCC_REFUSAL: &str = "security context constraint";
+const DENIALS: [&str; 3] = [
+    "forbidden: User",
+    "system:serviceaccount:",
+    "security context constraint",
+];
 
 /// What diagnoses need, most important first. It includes what was already read.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -115,7 +118,7 @@ fn list(kind: &str, namespace: &str) -> DetailKey {
     }
 }
 
-/// Returns the bindings, roles and SCCs that explain a denial in the evidence, if there is one.
+/// Returns the bindings and roles that explain a denial in the evidence, if there is one.
 fn permissions(diagnosis: &Diagnosis) -> Vec<DetailKey> {
     let evidence = diagnosis.causes.iter().flat_map(|cause| &cause.evidence);
     let denials: Vec<&str> = evidence
@@ -131,14 +134,10 @@ fn permissions(diagnosis: &Diagnosis) -> Vec<DetailKey> {
     let own = involved::objects(diagnosis).map(|object| object.key.namespace.clone());
     let namespaces = named.flatten().chain(own).filter(|name| !name.is_empty());
     let namespaces = distinct(namespaces).take(MAX_NAMESPACES);
-    let mut lists: Vec<DetailKey> = namespaces
+    namespaces
         .flat_map(|namespace| ["RoleBinding", "Role"].map(|kind| list(kind, &namespace)))
         .chain(["ClusterRoleBinding", "ClusterRole"].map(|kind| list(kind, "")))
-        .collect();
-    if denials.iter().any(|denial| denial.contains(SCC_REFUSAL)) {
-        lists.push(list("SecurityContextConstraints", ""));
-    }
-    lists
+        .collect()
 }
 
 /// Returns the name of a namespace that follows `lead`, with or without quotes.

@@ -226,6 +226,9 @@ fn admitted(inventory: &Inventory, pod: &Pod, finding: &Finding) -> Option<Lead>
         Area::Container => format!(
             "Fix this container where {author} defines it, or opt the pod out: it is not in the pod template"
         ),
+        Area::Security if author.starts_with("SCC ") => format!(
+            "{author} assigns these values and may refuse others: adapt the program to them, or grant its ServiceAccount another SCC"
+        ),
         _ => format!(
             "These values come from {author}, not from the pod template: set them there, or change that policy"
         ),

@@ -2,7 +2,7 @@
 
 use super::{
     failing::Failing,
-    limits::{ceiling, quota_note, request_notes, running_request},
+    limits::{ceiling, request_notes, running_request},
 };
 use crate::{
     domain::{Quantity, edit::Proposal},
@@ -58,7 +58,5 @@ pub(super) fn raise_limit(input: &FixInput<'_>, cause: &Cause) -> Result<Proposa
     let mut proposal = target.propose(summary, reason, edits)?;
     proposal.notes.push(guess_note(&label));
     proposal.notes.extend(request_notes(&failing, has_request));
-    let quota = quota_note(input.inventory, &failing, "cpu", new);
-    proposal.notes.extend(quota);
     Ok(proposal)
 }

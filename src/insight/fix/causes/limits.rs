@@ -1,4 +1,4 @@
-//! The bounds on a new resource limit: LimitRanges, nodes and quotas.
+//! The bounds on a new resource limit: LimitRanges and nodes.
 
 use super::failing::Failing;
 use crate::{
@@ -65,26 +65,4 @@ pub(super) fn request_notes(failing: &Failing<'_>, is_declared: bool) -> Vec<Str
     let written = (!is_declared).then_some(REQUEST_WRITTEN);
     let class = (failing.pod.qos == "Guaranteed").then_some(BURSTABLE);
     written.into_iter().chain(class).map(String::from).collect()
-}
-
-/// Warns if a ResourceQuota has no room for the new limit.
-pub(super) fn quota_note(
-    inventory: &Inventory,
-    failing: &Failing<'_>,
-    resource: &str,
-    new: Quantity,
-) -> Option<String> {
-    let name = format!("limits.{resource}");
-    let added = new - failing.container.limits.of(resource);
-    let mut quotas = inventory.quotas.in_namespace(failing.pod.meta.namespace());
-    quotas.find_map(|quota| {
-        let left = quota.hard.get(&name)? - quota.used.of(&name);
-        (left < added).then(|| {
-            format!(
-                "ResourceQuota {} has {} of {name} left: raise it too, or the new pod is refused.",
-                quota.meta.name(),
-                left.max(Quantity::ZERO).in_manifest()
-            )
-        })
-    })
 }

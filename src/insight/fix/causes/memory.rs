@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::{
     failing::Failing,
-    limits::{ceiling, quota_note, request_notes, running_request},
+    limits::{ceiling, request_notes, running_request},
     peak::Peak,
 };
 use crate::{
@@ -103,7 +103,6 @@ pub(super) fn raise_limit(input: &FixInput<'_>, cause: &Cause) -> Result<Proposa
         notes.extend(request_notes(&failing, declared.is_some()));
     }
     notes.extend(heap.map(|option| format!("Keep the heap that {option} sets below the limit.")));
-    notes.extend(quota_note(input.inventory, &failing, "memory", new));
     let summary = format!("Raise the memory limit of {label} to {amount}");
     let mut proposal = target.propose(summary, reason, edits)?;
     proposal.notes.extend(notes);

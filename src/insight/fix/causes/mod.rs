@@ -12,6 +12,7 @@ pub(super) mod peak;
 mod placement;
 mod probes;
 mod routes;
+mod scc;
 mod service;
 mod settled;
 pub(super) mod storage;
@@ -92,6 +93,7 @@ fn propose(input: &FixInput<'_>, diagnosis: &Conclusion, cause: &Cause) -> Resul
         causes::OOM_KILLED | causes::CHILD_OOM_KILLED | causes::SANDBOX_OOM_KILLED => {
             memory::raise_limit(input, cause)
         }
+        causes::SCC_FORBIDDEN => scc::admit(input, cause),
         causes::CPU_THROTTLED => cpu::raise_limit(input, cause),
         causes::LIVENESS_PROBE_PORT => probes::port(input, &review, cause, "liveness"),
         causes::READINESS_PROBE_PORT => probes::port(input, &review, cause, "readiness"),

@@ -4,6 +4,11 @@ use serde_json::json;
 
 use crate::{
     domain::{Container, Text, VolumeSource},
+    insight::admission::{
+        Privilege,
+        scc::{self, Sccs},
+        template,
+    },
     insight::policy::{
         Finding, Severity,
         context::PolicyContext,
@@ -41,13 +46,33 @@ pub(super) fn find(cx: &PolicyContext<'_>) -> Vec<Finding> {
                 found.extend(check.capabilities());
             }
         }
-        if !forced.hardened {
+        let scc = scc_of(cx, workload);
+        let profile = Privilege::Seccomp("RuntimeDefault".into(), String::new());
+        let forbids_profile =
+            |scc| Sccs::of(cx.inventory, workload.meta.namespace()).forbids(scc, &profile);
+        if !forced.hardened && !scc.is_some_and(forbids_profile) {
             found.extend(no_seccomp(cx, workload));
         }
         found.extend(shares_host(cx, workload));
-        found.extend(default_account(cx, workload));
+        found.extend(default_account(cx, workload, scc));
     }
     found
+}
+
+/// Returns the SCC of a workload's newest pod, or else the narrowest that admits its template.
+fn scc_of<'a>(cx: &PolicyContext<'a>, workload: &PolicyWorkload<'a>) -> Option<&'a str> {
+    let namespace = workload.meta.namespace();
+    match workload
+        .pods
+        .iter()
+        .max_by_key(|pod| pod.meta.created.time())
+    {
+        Some(pod) => scc::admitted_under(pod),
+        None if scc::apply_in(cx.inventory, namespace) => {
+            Sccs::of(cx.inventory, namespace).narrowest(&template::of_spec(workload.spec))
+        }
+        None => None,
+    }
 }
 
 /// The settings that OpenShift enforces on a workload's pods, even if the manifest omits them.
@@ -301,7 +326,11 @@ fn shares_host(cx: &PolicyContext<'_>, workload: &PolicyWorkload<'_>) -> Option<
     })
 }
 
-fn default_account(cx: &PolicyContext<'_>, workload: &PolicyWorkload<'_>) -> Option<Finding> {
+fn default_account(
+    cx: &PolicyContext<'_>,
+    workload: &PolicyWorkload<'_>,
+    scc: Option<&str>,
+) -> Option<Finding> {
     let account = &workload.spec.service_account;
     if !account.is_empty() && &**account != "default" {
         return None;
@@ -312,9 +341,15 @@ fn default_account(cx: &PolicyContext<'_>, workload: &PolicyWorkload<'_>) -> Opt
     } else {
         "default"
     };
-    Some(
-        cx.workload_finding("default-service-account", Severity::Medium, workload)
-            .with_evidence(workload.path("serviceAccountName"), quote)
-            .with_patch(workload.patch_pod_spec(json!({"serviceAccountName": name}))),
-    )
+    let field = workload.path("serviceAccountName");
+    let finding = cx
+        .workload_finding("default-service-account", Severity::Medium, workload)
+        .with_evidence(&field, quote);
+    Some(match scc.filter(|scc| !scc.starts_with("restricted")) {
+        Some(scc) => finding.with_evidence(
+            field,
+            format!("another ServiceAccount first needs a grant of SCC {scc}"),
+        ),
+        None => finding.with_patch(workload.patch_pod_spec(json!({"serviceAccountName": name}))),
+    })
 }

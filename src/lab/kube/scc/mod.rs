@@ -35,8 +35,7 @@ static SHIPPED: LazyLock<Vec<Arc<Value>>> = LazyLock::new(|| {
             parts
                 .into_iter()
                 .filter_map(Value::as_object)
-                .cloned()
-                .flatten()
+                .flat_map(Clone::clone)
                 .collect(),
         )
     };

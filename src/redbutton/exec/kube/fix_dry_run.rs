@@ -1,10 +1,11 @@
 //! Asks the API server whether it would accept a fix. Every request is a dry run.
 
-use serde_json::{Map, Value};
+use serde_json::{Map, Value, json};
 
 use super::request::{JSON, KubeCall, MERGE_PATCH};
 use crate::{
-    domain::{ApiKind, redacted},
+    domain::{ApiKind, Lookup, redacted},
+    insight::admission::{scc::Account, template::service_account},
     redbutton::{KubeWriter, exec::response::Response},
 };
 
@@ -19,7 +20,8 @@ const IMMUTABLE: [&str; 6] = [
 ];
 
 /// Phrases of a refusal that is about the request, whatever the manifest says.
-const NOT_ABOUT_THE_MANIFEST: [&str; 3] = [
+const NOT_ABOUT_THE_MANIFEST: [&str; 4] = [
+    "attempting to grant RBAC permissions",
     "cannot patch resource",
     "cannot create resource",
     "does not support dry run",
@@ -65,6 +67,38 @@ impl KubeWriter {
             },
         };
         verdict(self.send(&call, true).await)
+    }
+
+    /// Asks OpenShift which SCC would admit a pod for its ServiceAccount. A dry run of the pod would
+    /// also count the SCCs of the user who sends it.
+    pub(crate) async fn review_scc(&self, namespace: &str, pod: &Value) -> Lookup<String> {
+        let account = Account {
+            namespace,
+            name: service_account(pod),
+        };
+        let call = KubeCall {
+            method: "POST",
+            path: format!(
+                "/apis/security.openshift.io/v1/namespaces/{namespace}/podsecuritypolicysubjectreviews"
+            ),
+            content_type: JSON,
+            body: json!({
+                "apiVersion": "security.openshift.io/v1",
+                "kind": "PodSecurityPolicySubjectReview",
+                "spec": {"user": account.user(), "groups": account.groups(), "template": {"spec": pod["spec"]}},
+            }),
+        };
+        match self.send(&call, true).await {
+            Response::Ok(review) if review["spec"].is_object() => {
+                review["status"]["allowedBy"]["name"]
+                    .as_str()
+                    .map_or(Lookup::Absent, |name| Lookup::Found(name.into()))
+            }
+            Response::Ok(_) => Lookup::NotRead("the response is not a review".into()),
+            Response::Unknown(message) | Response::Rejected(_, message) => {
+                Lookup::NotRead(without_object(&message).into())
+            }
+        }
     }
 }
 

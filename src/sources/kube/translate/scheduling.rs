@@ -15,6 +15,12 @@ impl Translator {
             limits: self.amounts(&resources.limits),
             never_preempts: spec.preemption_policy == "Never",
             has_resource_claims: !spec.resource_claims.is_empty(),
+            supplemental_groups: spec
+                .security_context
+                .iter()
+                .flat_map(|context| &context.supplemental_groups)
+                .copied()
+                .collect_list(),
             // For a pod, `nodeName` was already removed from the spec, so this only applies to
             // templates.
             template_node: self.strings.some(&spec.node_name),

@@ -219,3 +219,58 @@ fn a_tls_secret_without_a_route_is_followed_to_its_certificate() {
         .add("cert-manager.io/v1", "Certificate", "site", certificate)
         .assert_one_incident("resource-health-degraded", "Certificate/site");
 }
+
+#[test]
+fn api_services_with_one_backend_are_one_incident() {
+    let mut cluster = Cluster::healthy();
+    for (group, backend) in [("apps", "api"), ("route", "api"), ("user", "oauth")] {
+        let body = json!({
+            "spec": {"service": {"namespace": "platform", "name": backend}},
+            "status": {"conditions": [condition("Available", "False", "FailedDiscoveryCheck", 900)]},
+        });
+        cluster = cluster.add(
+            "apiregistration.k8s.io/v1",
+            "APIService",
+            &format!("v1.{group}.openshift.io"),
+            body,
+        );
+    }
+    assert_eq!(cluster.scan().incidents.len(), 2);
+}
+
+#[test]
+fn an_idled_workload_is_called_idled() {
+    let stopped = json!({"spec": {"replicas": 0}, "status": null});
+    let idled =
+        json!({"metadata": {"annotations": {"idling.alpha.openshift.io/idled-at": ago(900)}}});
+    let cluster = Cluster::healthy()
+        .patch("Deployment", "web", stopped)
+        .patch("Service", "web", idled)
+        .without("Pod", "web-1-a");
+    let causes = format!("{:?}", cluster.diagnose("Service", "web").causes);
+    assert!(causes.contains("has been idled"), "{causes}");
+}
+
+#[test]
+fn root_is_not_advised_under_an_scc_that_forbids_it() {
+    let restricted = json!({"metadata": {"annotations": {"openshift.io/scc": "restricted-v2"}}});
+    let cluster = Cluster::healthy()
+        .container(
+            "web",
+            json!({"securityContext": {"runAsUser": 1_000_700_000}}),
+        )
+        .patch("Pod", "web-1-a", restricted)
+        .crashing("web")
+        .log(
+            "web",
+            "chown: changing ownership of '/srv': Operation not permitted",
+        );
+    let steps = cluster.diagnose("Deployment", "web").causes[0]
+        .fix
+        .steps
+        .join("\n");
+    assert!(
+        steps.contains("forbids root") && !steps.contains("runAsUser: 0"),
+        "{steps}"
+    );
+}

@@ -302,6 +302,7 @@ fn scaled_to_zero(cx: &mut Context<'_>, service: &Service, stopped: &Workload) -
     let as_in_git = managed.iter().any(|app| app.sync == SyncStatus::Synced);
     let confidence = match (&usage.error_line, &usage.client) {
         (Some(_), _) => confidence::CERTAIN,
+        _ if idled_since(service).is_some() => 0.0,
         (None, Some(_)) if !as_in_git => confidence::SUPPORTED,
         _ if usage.is_used() || was_just_scaled(cx, stopped) => 0.0,
         _ => {
@@ -326,6 +327,7 @@ pub(crate) fn report_stopped(
     let facts = [
         ("service", &**service.meta.name()),
         ("stopped", &**stopped.meta.name()),
+        ("idled", idled_since(service).unwrap_or_default()),
     ];
     if confidence > 0.0 {
         cx.overrule(
@@ -374,4 +376,14 @@ fn starts_on_demand(cx: &Context<'_>, stopped: &Workload) -> bool {
     marked
         || scalers
             .any(|scaler| scaler.text("spec.scaleTargetRef.name") == Some(stopped.meta.name()))
+}
+
+/// Returns when `oc idle` stopped the workloads of a Service. Its next request starts them again.
+fn idled_since(service: &Service) -> Option<&str> {
+    Some(
+        service
+            .meta
+            .annotations
+            .get("idling.alpha.openshift.io/idled-at")?,
+    )
 }

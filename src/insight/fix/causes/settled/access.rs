@@ -56,7 +56,9 @@ fn add_mode(case: &Case<'_>, bits: i64, adjective: &str) -> Option<Vec<Change>> 
 
 /// Runs a container that changes owners as root. That is settled only for an init container.
 pub(super) fn chown(case: &Case<'_>) -> Option<Vec<Change>> {
-    let container = case.container()?;
+    let container = case
+        .container()
+        .filter(|_| case.fact("rootless_scc").is_none())?;
     let field = |key: &str| container.field(&["securityContext", key]);
     let mut edits = vec![set(field("runAsUser"), 0)];
     let of_pod = case.target.pod_field(&["securityContext", "runAsNonRoot"]);
@@ -72,10 +74,7 @@ pub(super) fn chown(case: &Case<'_>) -> Option<Vec<Change>> {
     let init = items(case.target.at(&case.target.pod_field(&["initContainers"])));
     let is_init = init.iter().any(|other| other["name"] == container.name);
     let summary = format!("Run {} as root", case.target.label(container.name));
-    let note = "A restricted SCC or Pod Security level refuses root. There, remove the chown and set fsGroup.";
-    Some(vec![
-        Change::new(summary, edits).noting(note).open_if(!is_init),
-    ])
+    Some(vec![Change::new(summary, edits).open_if(!is_init)])
 }
 
 pub(super) fn capability(case: &Case<'_>) -> Option<Vec<Change>> {
@@ -95,11 +94,8 @@ pub(super) fn capability(case: &Case<'_>) -> Option<Vec<Change>> {
         case.target.label(container.name),
         needed.join(", ")
     );
-    let note = "The namespace's SCC or Pod Security level must allow this.";
     Some(vec![
-        Change::new(summary, edits)
-            .noting(note)
-            .open_if(FAR_REACHING.contains(&capability)),
+        Change::new(summary, edits).open_if(FAR_REACHING.contains(&capability)),
     ])
 }
 

@@ -2,28 +2,27 @@
 
 use serde_json::Value;
 
-use super::{FixError, Fixer};
+use super::Checker;
 use crate::{
     domain::{ApiKind, AppVia, Kind, edit::Proposal},
     gitops::PatchCheck,
+    insight::admission::Admission,
     inventory::Inventory,
-    redbutton::{FixDryRun, KubeWriter, ManifestChange, git::PreparedFix},
-    runtime::snapshot::kube_settings,
-    sources::kube::KubeSettings,
+    redbutton::{FixDryRun, ManifestChange, git::PreparedFix},
+    runtime::fix::FixError,
 };
 
-impl Fixer {
+impl Checker<'_> {
     /// Dry-runs a fix against the `live` object and records the result in its patch.
     ///
     /// # Errors
     /// The server would reject the fix.
     pub(super) async fn dry_run(
         &self,
-        inventory: &Inventory,
-        live: Value,
+        live: &Value,
         fix: &mut PreparedFix,
     ) -> Result<(), FixError> {
-        let (ran, detail) = match self.ask_server(inventory, live, &fix.proposal).await {
+        let (ran, detail) = match self.ask_server(live, &fix.proposal).await {
             FixDryRun::Rejected(message) => return Err(FixError::Rejected(message)),
             FixDryRun::Accepted => (true, "the API server accepts the change".into()),
             FixDryRun::NotRun(reason) => (false, reason),
@@ -43,28 +42,23 @@ impl Fixer {
         Ok(())
     }
 
-    async fn ask_server(
-        &self,
-        inventory: &Inventory,
-        live: Value,
-        proposal: &Proposal,
-    ) -> FixDryRun {
-        let context = &*inventory.identity.context;
-        // The server authorizes and audits a dry run as a write.
-        if let Some(reason) = self.ctx.read_only(context) {
-            return FixDryRun::NotRun(reason.to_string());
-        }
-        if self.is_in_another_cluster(inventory, &live, proposal).await {
+    async fn ask_server(&self, live: &Value, proposal: &Proposal) -> FixDryRun {
+        let inventory = self.inventory;
+        let writer = match &self.writer {
+            Ok(writer) => writer,
+            Err(reason) => return FixDryRun::NotRun(reason.clone()),
+        };
+        if self.is_in_another_cluster(live, proposal).await {
             return FixDryRun::NotRun("the Application was not found in this cluster".into());
         }
-        let mut edited = live.clone();
-        if let Err(err) = proposal
-            .edits
-            .iter()
-            .try_for_each(|edit| edit.apply(&mut edited))
-        {
-            return FixDryRun::NotRun(format!("the edit does not apply to the live object: {err}"));
-        }
+        let edited = match proposal.applied_to(live) {
+            Ok(edited) => edited,
+            Err(err) => {
+                return FixDryRun::NotRun(format!(
+                    "the edit does not apply to the live object: {err}"
+                ));
+            }
+        };
         let mut changes = Vec::new();
         if let Some(mut new) = proposal.new_manifest.clone() {
             let namespace = &live["metadata"]["namespace"];
@@ -77,17 +71,8 @@ impl Fixer {
             changes.push(change(inventory, None, new));
         }
         if !proposal.edits.is_empty() {
-            changes.push(change(inventory, Some(live), edited));
+            changes.push(change(inventory, Some(live.clone()), edited));
         }
-        // the kubeconfig's current context may have changed since the cluster was read
-        let settings = KubeSettings {
-            context: Some(context.into()),
-            ..kube_settings(&self.ctx)
-        };
-        let writer = match KubeWriter::connect_with(&settings, self.ctx.logins()).await {
-            Ok(writer) => writer,
-            Err(err) => return FixDryRun::NotRun(err.to_string()),
-        };
         let mut worst = FixDryRun::Accepted;
         for change in &changes {
             worst = worst.max(writer.dry_run_fix(change).await);
@@ -95,17 +80,49 @@ impl Fixer {
         worst
     }
 
+    /// Dry-runs the creation of an object as it is after a change and, if that is rejected, before it.
+    pub(super) async fn dry_run_creation(&self, [before, after]: [&Value; 2]) -> Admission {
+        match self.create(after).await {
+            FixDryRun::Accepted | FixDryRun::Immutable => {
+                Admission::Passed("the API server accepts it".into())
+            }
+            FixDryRun::NotRun(reason) => Admission::Open(reason),
+            FixDryRun::Rejected(reason)
+                if !before.is_null()
+                    && matches!(self.create(before).await, FixDryRun::Rejected(_)) =>
+            {
+                Admission::failed_before(&reason)
+            }
+            FixDryRun::Rejected(reason) => Admission::Refused(reason),
+        }
+    }
+
+    async fn create(&self, object: &Value) -> FixDryRun {
+        let verdict = match &self.writer {
+            Ok(writer) => {
+                writer
+                    .dry_run_fix(&change(self.inventory, None, object.clone()))
+                    .await
+            }
+            Err(reason) => FixDryRun::NotRun(reason.clone()),
+        };
+        match verdict {
+            // These come after all other checks, and only say that there is no room for one more.
+            FixDryRun::Rejected(reason)
+                if reason.contains("exceeded quota") || reason.ends_with("already exists") =>
+            {
+                FixDryRun::Accepted
+            }
+            verdict => verdict,
+        }
+    }
+
     /// Whether the object is an Application that only an Argo CD API has.
-    async fn is_in_another_cluster(
-        &self,
-        inventory: &Inventory,
-        live: &Value,
-        proposal: &Proposal,
-    ) -> bool {
-        let app = inventory.apps.get(&proposal.object.key);
+    async fn is_in_another_cluster(&self, live: &Value, proposal: &Proposal) -> bool {
+        let app = self.inventory.apps.get(&proposal.object.key);
         let is_from_api =
             app.is_some_and(|app| app.via == AppVia::Api && app.reference() == proposal.object);
-        let Some(reader) = self.reader.as_ref().filter(|_| is_from_api) else {
+        let Some(reader) = self.fixer.reader.as_ref().filter(|_| is_from_api) else {
             return false;
         };
         let uid = reader.uid(&proposal.object).await.ok().flatten();
