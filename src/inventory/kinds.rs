@@ -20,6 +20,19 @@ impl Inventory {
         }
     }
 
+    /// Returns the ClusterServiceVersion of which an unlisted one may be a copy. OLM puts copies into
+    /// every namespace that an operator watches, and they are not read.
+    pub(crate) fn original_csv(&self, object: &ObjectRef) -> Option<ObjectRef> {
+        let all = self.custom(&object.kind).filter(|all| {
+            object.kind == "ClusterServiceVersion" && all.get(&object.key).is_none()
+        })?;
+        Some(
+            all.iter()
+                .find(|csv| csv.meta.key.name == object.key.name)?
+                .reference(),
+        )
+    }
+
     /// Whether a kind is outside [`Kind::ALL`] and, as far as known, belongs to an operator rather
     /// than to Kubernetes.
     pub(crate) fn is_operator_kind(&self, kind: &str) -> bool {

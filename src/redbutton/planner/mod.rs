@@ -108,7 +108,11 @@ pub(in crate::redbutton) fn plan_typed(
     let found = objects
         .iter()
         .map(|object| match find_target(inventory, action, object) {
-            Err(Refusal::Gone(_)) if action.takes_away() && !inventory.is_listed(&object.kind) => {
+            Err(Refusal::Gone(_))
+                if action.takes_away()
+                    && (!inventory.is_listed(&object.kind)
+                        || inventory.original_csv(object).is_some()) =>
+            {
                 Ok(placeholder(object))
             }
             Ok(found) => kubevirt::typed_objection(action, &found).map_or(Ok(found), Err),

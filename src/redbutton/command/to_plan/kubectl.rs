@@ -37,6 +37,16 @@ pub(super) fn plan_of(
         let text = format!("objects of kind {kind} were not read, or their list is out of date");
         facts.push((ImpactLevel::Unknown, text));
     }
+    for original in objects
+        .iter()
+        .filter_map(|object| inventory.original_csv(object))
+    {
+        let text = format!(
+            "it can only be a copy of {}: OLM restores a copy, and the operator keeps running",
+            original.short()
+        );
+        facts.push((ImpactLevel::Plain, text));
+    }
     let planned = plan_remaining(inventory, profile, action, objects, now);
     Some(planned.map(|mut plan| {
         for (weight, text) in facts {

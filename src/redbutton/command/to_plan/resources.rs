@@ -4,23 +4,25 @@ use std::collections::BTreeSet;
 
 use crate::{
     domain::{
-        ApiKind, Freshness, Kind, Meta, ObjectRef, Owner, Selector, Text, WorkloadKind, group_of,
+        ApiKind, Freshness, Kind, Meta, ObjectRef, Owner, Selector, Text, WorkloadKind, distinct,
+        group_of,
     },
     insight::backup::{VM_SNAPSHOT, VM_SNAPSHOT_CONTENT},
     inventory::Inventory,
     redbutton::planner::impact::ownership::{CRD, EVERY_NAME},
 };
 
-/// The kinds in the category `all` whose deletion can delete a PVC or cause downtime. Their
-/// dependents are deleted with them.
-const ALL: [Kind; 9] = [
+/// The usual kinds in the category `all`. Discovery adds others, but a dump has none.
+const ALL: [Kind; 11] = [
     Kind::Deployment,
     Kind::StatefulSet,
     Kind::DaemonSet,
     Kind::CronJob,
     Kind::Job,
     Kind::Pod,
+    Kind::ReplicaSet,
     Kind::Service,
+    Kind::Route,
     Kind::Vm,
     Kind::DataVolume,
 ];
@@ -111,10 +113,21 @@ impl Scope<'_> {
 fn kinds(word: &str, name: &str, inventory: &Inventory) -> Vec<Text> {
     let alias = match word.to_lowercase().as_str() {
         "all" => {
-            let with_objects = ALL
-                .into_iter()
-                .filter(|kind| *kind == Kind::StatefulSet || !inventory.keys_of(*kind).is_empty());
-            return with_objects.map(|kind| kind.as_str().into()).collect();
+            let discovered = inventory
+                .discovered_kinds()
+                .filter(|(kind, _)| kind.is_in_all)
+                .map(|(kind, _)| kind.name);
+            let all = distinct(
+                ALL.map(|kind| Text::from(kind.as_str()))
+                    .into_iter()
+                    .chain(discovered),
+            );
+            return all
+                .filter(|kind| {
+                    kind == Kind::StatefulSet.as_str()
+                        || !inventory.objects_of_kind(kind).is_empty()
+                })
+                .collect();
         }
         "apps" => Some(Kind::App.as_str()),
         "vmsnapshot" | "vmsnapshots" => Some(VM_SNAPSHOT),

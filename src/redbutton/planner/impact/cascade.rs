@@ -27,6 +27,7 @@ pub(super) fn of_object(
     // the fate of a VMI's guest says whether it returns
     if let Some(owner) = object.meta().controller()
         && !matches!(object, Object::Vmi(_))
+        && !cx.deletes_controllers_of(object.meta())
     {
         let text = format!("{} {} owns it and may recreate it", owner.kind, owner.name);
         let line = ImpactLine::new(ImpactLevel::Caution, text);
@@ -42,7 +43,9 @@ pub(super) fn of_object(
         }
         Object::App(_) => {}
         Object::Node(node) => of_node(plan, cx, node.meta.name()),
-        Object::Vmi(vmi) => vm::of_vmi_deletion(plan, cx, vmi),
+        Object::Vmi(vmi) if !cx.deletes_controllers_of(&vmi.meta) => {
+            vm::of_vmi_deletion(plan, cx, vmi)
+        }
         _ if orphans => plan.add_impact(
             ImpactLevel::Caution,
             "its dependents are orphaned: they stay, and nothing manages them",

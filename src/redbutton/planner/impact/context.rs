@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use super::ownership::{Cause, Deletion};
 use crate::{
-    domain::{Claim, CompactSort, Freshness, Key, Kind, Labels, Profile, Service},
+    domain::{Claim, CompactSort, Freshness, Key, Kind, Labels, Meta, Profile, Service},
     insight::{backup::Backups, graph::Graph},
     inventory::Inventory,
     redbutton::{ImpactLevel, Plan},
@@ -26,6 +26,23 @@ pub(in crate::redbutton::planner) struct ImpactContext<'a> {
 }
 
 impl ImpactContext<'_> {
+    /// Whether the plan also deletes the controllers that would recreate an object.
+    pub(super) fn deletes_controllers_of(&self, meta: &Meta) -> bool {
+        let controller = |meta: &Meta| {
+            Some(
+                self.inventory
+                    .owner_reference(meta.controller()?, meta.namespace()),
+            )
+        };
+        let parent = controller(meta);
+        let grandparent = parent
+            .as_ref()
+            .and_then(|parent| controller(self.inventory.object(parent)?.meta()));
+        grandparent
+            .or(parent)
+            .is_some_and(|top| self.deletion.includes(&top))
+    }
+
     /// Adds a line if a kind was not read completely, and returns whether any of its objects are known.
     pub(super) fn require_kind(&self, plan: &mut Plan, kind: Kind, label: &str) -> bool {
         let freshness = self.inventory.freshness(kind);

@@ -15,7 +15,16 @@ use crate::{
 
 /// Adds the impact on a pod and its clients.
 pub(super) fn of_pod(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pod: &Pod) {
+    let loses_controller =
+        matches!(plan.verb, Action::Delete { .. }) && cx.deletes_controllers_of(&pod.meta);
     match (Launcher::of(cx.inventory, pod), controller_name(pod)) {
+        _ if loses_controller => plan.impact.push(
+            ImpactLine::new(
+                ImpactLevel::Loss,
+                "its controller is deleted too: nothing recreates this pod",
+            )
+            .with_plural("are deleted with their controllers"),
+        ),
         (Some(launcher), _) => vm::of_launcher(plan, cx, launcher),
         (None, Some(owner)) => plan.impact.push(
             ImpactLine::new(ImpactLevel::Plain, format!("{owner} creates a new pod"))
@@ -41,7 +50,7 @@ pub(super) fn of_pod(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pod: &Pod) {
     plan.impact.extend(ephemeral_pvcs(pod));
     terminating_pvc::of_pod(plan, cx, pod);
     let stays = plan.verb == Action::Evict && is_delayed_by_pdb(cx, pod);
-    if !is_launcher(pod) && !stays && pod.is_ready() {
+    if !is_launcher(pod) && !stays && !loses_controller && pod.is_ready() {
         plan.impact.extend(lost_endpoints(cx, pod));
     }
 }

@@ -23,7 +23,9 @@ pub(super) fn of(plan: &mut Plan, cx: &ImpactContext<'_>, object: &Object) {
             let text = "not checked: programs and custom resources that use it through the API";
             plan.add_impact(ImpactLevel::Unknown, text);
         }
-        ("Service", _) => of_service(plan, &users(cx, used)),
+        ("Service", _) => { let mut remaining = users(cx, used);
+remaining.retain(|user| !cx.deletion.includes(&user.reference()));
+of_service(plan, &remaining); }
         ("StorageClass", _) => of_class(plan, cx, used),
         ("RoleBinding" | "ClusterRoleBinding", Object::Custom(binding)) => of_binding(plan, binding),
         ("Role" | "ClusterRole", _) => {
