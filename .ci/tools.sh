@@ -4,7 +4,7 @@
 use_tools() {
     if [ -z "${KUBEBUILDER_ASSETS:-}" ] && command -v micromamba >/dev/null; then
         local prefix="$PWD/target/servers"
-        local packages=(etcd kubernetes-server=1.34 kubernetes-client=1.34 argocd-cli=3.4 redis-server kustomize kubernetes-helm)
+        local packages=(etcd kubernetes-server=1.34 kubernetes-client=1.34 argocd-cli=3.4 redis-server kustomize kubernetes-helm openshift-cli=4.20)
         if [ "$(cat "$prefix/.packages" 2>/dev/null)" != "${packages[*]}" ]; then
             rm -rf "$prefix"
             micromamba create --quiet --yes --prefix "$prefix" --channel conda-forge "${packages[@]}"

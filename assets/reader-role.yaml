@@ -4,7 +4,7 @@
 #   kubectl create clusterrolebinding redbutton-reader --clusterrole=redbutton-reader --user=USER
 #
 # It leaves out these permissions, which are optional:
-#   get, list, watch on other custom resources     their diagnosis; needed in all namespaces
+#   get, list, watch on other custom resources     their status conditions; needed in all namespaces
 #   list on configmaps, customresourcedefinitions  the policy checks that read them
 #   get on nodes/proxy          how full each PVC is. It opens the kubelet API, which is more than
 #                               read access. Without it, set no-kubelet-stats under [kube].
@@ -36,27 +36,38 @@ rules:
   # OpenShift
   - {apiGroups: [config.openshift.io], resources: [clusterversions, clusteroperators], verbs: *read}
   - {apiGroups: [machineconfiguration.openshift.io], resources: [machineconfigpools], verbs: *read}
-  - {apiGroups: [operators.coreos.com], resources: [subscriptions, installplans], verbs: *read}
+  - {apiGroups: [operators.coreos.com], resources: [subscriptions, installplans, clusterserviceversions, catalogsources, operatorgroups], verbs: *read}
   - {apiGroups: [olm.operatorframework.io], resources: [clusterextensions, clustercatalogs], verbs: *read}
   - {apiGroups: [route.openshift.io], resources: [routes], verbs: *read}
   - {apiGroups: [build.openshift.io], resources: [builds], verbs: *read}
   - {apiGroups: [tekton.dev], resources: [pipelineruns, taskruns], verbs: *read}
   - {apiGroups: [security.openshift.io], resources: [securitycontextconstraints], verbs: *read}
+  - {apiGroups: [apps.openshift.io], resources: [deploymentconfigs], verbs: *read}
+  - {apiGroups: [operator.openshift.io], resources: [ingresscontrollers], verbs: *read}
+  - {apiGroups: [imageregistry.operator.openshift.io], resources: [configs], verbs: *read}
   # Argo CD and KubeVirt
-  - {apiGroups: [argoproj.io], resources: [applications], verbs: *read}
+  - {apiGroups: [argoproj.io], resources: [applications, applicationsets, argocds, workflows, eventbus, eventsources, sensors], verbs: *read}
   - {apiGroups: [kubevirt.io], resources: [kubevirts, virtualmachines, virtualmachineinstances, virtualmachineinstancemigrations], verbs: *read}
   - {apiGroups: [instancetype.kubevirt.io], resources: [virtualmachineinstancetypes, virtualmachineclusterinstancetypes], verbs: *read}
-  - {apiGroups: [snapshot.kubevirt.io], resources: [virtualmachinesnapshots, virtualmachinesnapshotcontents], verbs: *read}
+  - {apiGroups: [snapshot.kubevirt.io], resources: [virtualmachinesnapshots, virtualmachinesnapshotcontents, virtualmachinerestores], verbs: *read}
   - {apiGroups: [cdi.kubevirt.io], resources: [datavolumes], verbs: *read}
   # Storage and backups
-  - {apiGroups: [lvm.topolvm.io], resources: [lvmclusters, lvmvolumegroupnodestatuses], verbs: *read}
+  - {apiGroups: [lvm.topolvm.io], resources: [lvmclusters, lvmvolumegroups, lvmvolumegroupnodestatuses], verbs: *read}
   - {apiGroups: [snapshot.storage.k8s.io], resources: [volumesnapshots, volumesnapshotcontents, volumesnapshotclasses], verbs: *read}
   - {apiGroups: [velero.io], resources: [backups, schedules, backupstoragelocations, podvolumebackups, datauploads], verbs: *read}
-  - {apiGroups: [velero.io], resources: [restores, podvolumerestores, datadownloads], verbs: *read}
+  - {apiGroups: [velero.io], resources: [restores, podvolumerestores, datadownloads, backuprepositories], verbs: *read}
+  - {apiGroups: [oadp.openshift.io], resources: [dataprotectionapplications], verbs: *read}
+  - {apiGroups: [ceph.rook.io], resources: [cephclusters], verbs: *read}
+  # Gateways and Flux
+  - {apiGroups: [gateway.networking.k8s.io], resources: [gatewayclasses, gateways, httproutes, grpcroutes, tcproutes, tlsroutes, udproutes], verbs: *read}
+  - {apiGroups: [networking.istio.io], resources: [virtualservices], verbs: *read}
+  - {apiGroups: [source.toolkit.fluxcd.io], resources: [gitrepositories, helmcharts, helmrepositories, ocirepositories], verbs: *read}
+  - {apiGroups: [helm.toolkit.fluxcd.io], resources: [helmreleases], verbs: *read}
+  - {apiGroups: [kustomize.toolkit.fluxcd.io], resources: [kustomizations], verbs: *read}
   # Certificates, secret operators and autoscalers
-  - {apiGroups: [cert-manager.io], resources: [certificates, issuers, clusterissuers], verbs: *read}
+  - {apiGroups: [cert-manager.io], resources: [certificates, issuers, certificaterequests, clusterissuers], verbs: *read}
   - {apiGroups: [acme.cert-manager.io], resources: [orders, challenges], verbs: *read}
-  - {apiGroups: [external-secrets.io], resources: [externalsecrets], verbs: *read}
+  - {apiGroups: [external-secrets.io], resources: [externalsecrets, pushsecrets, secretstores, clustersecretstores], verbs: *read}
   - {apiGroups: [bitnami.com], resources: [sealedsecrets], verbs: *read}
   - {apiGroups: [keda.sh], resources: [scaledobjects], verbs: *read}
   - {apiGroups: [autoscaling.k8s.io], resources: [verticalpodautoscalers], verbs: *read}

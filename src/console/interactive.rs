@@ -118,6 +118,7 @@ impl InteractiveWorker {
             self.ui.send(Msg::Outcome(run.id, Ok(outcome))).await.ok();
         }
         self.ui.send(Event::Interactive(reply)).await.ok();
+        super::login::follow(&run.cleared, succeeded, &self.ctx, &self.ui).await;
         // last, so that no other notice replaces it
         if let Err(err) = recorded {
             self.ui.send(Msg::Notice(err.to_string())).await.ok();

@@ -1,11 +1,13 @@
-//! Lends the console's terminal to credential plugins.
+//! Lends the console's terminal to credential plugins, and follows the logins that the user types.
 
 use tokio::sync::mpsc;
 
 use crate::{
+    redbutton::command::Cleared,
+    runtime::{context::Ctx, subprocess},
     sources::kube::{Logins, TerminalRequest},
     text::clean,
-    tui::{Event, EventSender, Handover, Pause},
+    tui::{Event, EventSender, Handover, InteractiveReply, Pause},
 };
 
 /// Passes each later request of a plugin for the terminal to the UI.
@@ -28,4 +30,14 @@ pub(super) fn lend_terminal(logins: &Logins, ui: EventSender) {
             ui.send(Event::Handover(handover)).await.ok();
         }
     });
+}
+
+/// Tidies up after a command, and has the console follow what it did to the kubeconfig.
+pub(super) async fn follow(cleared: &Cleared, succeeded: bool, ctx: &Ctx, ui: &EventSender) {
+    subprocess::remove_credentials(ctx);
+    if succeeded && let Some(context) = subprocess::context_after(cleared, ctx) {
+        ui.send(Event::Interactive(InteractiveReply::Reconnect(context)))
+            .await
+            .ok();
+    }
 }

@@ -73,6 +73,7 @@ impl Session {
     /// If no client for the cluster can be created.
     pub(super) fn open(ctx: &Ctx) -> Result<(Self, mpsc::Receiver<Update>), ConnectError> {
         let (tx, updates) = mpsc::channel(QUEUE);
+        crate::runtime::subprocess::remove_credentials(ctx);
         let (kube, tasks) = start_sources(ctx, &tx, Preview::PodTable, ListSource::WatchCache)?;
         let session = Self {
             kube,

@@ -53,6 +53,7 @@ pub(super) async fn run(id: u64, cleared: Cleared, who: &str, ctx: &Ctx, ui: &Ev
     if cleared.is_recorded() {
         ui.send(Msg::Outcome(id, Ok(outcome))).await.ok();
     }
+    super::login::follow(&cleared, succeeded, ctx, ui).await;
 }
 
 /// The result of a command.

@@ -244,7 +244,14 @@ impl OutputMasker {
 /// Whether a command may print a secret without the name by which it could be recognized.
 fn prints_bare_secret(command: &str) -> bool {
     let is_secret = names_secret(command);
-    if is_secret && (command.contains("--to=-") || command.contains("--to -")) {
+    // The manifest that `extract` is given may name a Secret.
+    let from_file = command.contains(" extract ")
+        && (command.contains(" -f") || command.contains("--filename"));
+    if (is_secret || from_file) && (command.contains("--to=-") || command.contains("--to -")) {
+        return true;
+    }
+    let resolves_variables = command.contains(" env ") && command.contains("--resolve");
+    if resolves_variables || command.contains(" view-secret") {
         return true;
     }
     let starts = SELECTORS.iter().filter_map(|part| command.find(part));
@@ -308,4 +315,15 @@ fn is_encoded_text(value: &str) -> bool {
     let bytes = STANDARD.decode(value).unwrap_or_default();
     let is_text = |byte: &u8| byte.is_ascii_graphic() || byte.is_ascii_whitespace();
     bytes.len() >= 4 && bytes.iter().all(is_text)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn resolved_variables_are_hidden() {
+        assert!(prints_bare_secret("oc set env deploy/web --list --resolve"));
+        assert!(!prints_bare_secret("oc set env deploy/web --list"));
+    }
 }

@@ -15,6 +15,7 @@ mod translate;
 mod watch;
 mod wire;
 
+pub(crate) use client::kubeconfig::server_of;
 pub use client::kubeconfig::{
     ConnectError, KubeSettings, KubeconfigRef, context_name, contexts, pointer,
 };

@@ -71,6 +71,8 @@ pub(crate) enum InteractiveReply {
     GuestCommand(ObjectRef, Result<Vec<String>, String>),
     /// The playbooks for the request with this ID, or the reason why there are none.
     Playbooks(u64, Result<Vec<PlaybookRun>, String>),
+    /// A command has chosen this context, or changed its login.
+    Reconnect(String),
     /// The rules that the profile of the context has for typed commands, if it has any.
     Rules(Arc<[CommandRule]>),
     /// The result of an [`InspectionRun`] for this subject.

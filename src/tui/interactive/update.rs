@@ -18,6 +18,7 @@ pub(crate) fn on_reply(app: &mut App, reply: InteractiveReply) -> Vec<Effect> {
         InteractiveReply::Ended { status, took } => on_ended(app, status, took),
         InteractiveReply::GuestCommand(object, command) => guest::on_command(app, &object, command),
         InteractiveReply::Playbooks(id, found) => return playbook::on_found(app, id, found),
+        InteractiveReply::Reconnect(context) => return vec![Effect::SwitchContext(context)],
         InteractiveReply::Rules(rules) => app.interactive.rules = rules,
         InteractiveReply::Inspected(subject, inspection, outcome) => {
             on_inspected(app, &subject, &inspection, outcome);

@@ -16,6 +16,7 @@ mod keep;
 mod monitoring;
 mod namespaces;
 mod node_totals;
+mod oc_login;
 mod operations;
 mod other_kinds;
 mod panes;
@@ -26,6 +27,7 @@ mod resources;
 mod restore;
 mod reveal;
 mod scheduler;
+mod shared_files;
 
 use std::process::Output;
 

@@ -75,3 +75,45 @@ fn the_reader_role_has_every_kind_that_is_watched() {
     // These are never watched.
     assert_eq!(missing, ["configmaps", "secrets"]);
 }
+
+/// A rule that follows a reference, or a runbook, names each kind that it needs.
+#[test]
+fn the_reader_role_has_every_kind_that_a_diagnosis_names() {
+    let kinds = regex::Regex::new(
+        r#"(?m)^applies = \[[^\]]*\]|\b(?:custom|list_of|list|is_listed)\(\s*"\w+""#,
+    )
+    .unwrap();
+    let quoted = regex::Regex::new(r#""([A-Z]\w+)""#).unwrap();
+    let role = role().to_string();
+    let mut named = 0;
+    let mut missing = std::collections::BTreeSet::new();
+    for files in [
+        "assets/runbooks/*.toml",
+        "src/insight/diagnosis/**/*.rs",
+        "src/insight/admission/**/*.rs",
+    ] {
+        for file in glob::glob(files).unwrap() {
+            let text = std::fs::read_to_string(file.unwrap()).unwrap();
+            for found in kinds
+                .find_iter(&text)
+                .flat_map(|place| quoted.captures_iter(place.as_str()))
+            {
+                named += 1;
+                let kind = found[1].to_lowercase();
+                let plurals = [
+                    format!("{kind}s"),
+                    format!("{kind}es"),
+                    format!("{}ies", kind.trim_end_matches('y')),
+                    kind,
+                ];
+                if !plurals
+                    .iter()
+                    .any(|plural| role.contains(&format!("\"{plural}\"")))
+                {
+                    missing.insert(found[1].to_owned());
+                }
+            }
+        }
+    }
+    assert!(named > 50 && missing.is_empty(), "of {named}: {missing:?}");
+}

@@ -234,6 +234,7 @@ async fn execute(ctx: &Ctx, kubeconfig: Option<&KubeconfigRef>, cleared: Cleared
         Some(_) => run_attached(&mut command).await,
         None => async { Process::spawn(&mut command)?.wait().await }.await,
     };
+    subprocess::remove_credentials(ctx);
     let result = match &status {
         Ok(status) => status.to_string(),
         Err(err) => format!("failed: {}", subprocess::spawn_error(line, err)),

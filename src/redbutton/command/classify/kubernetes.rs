@@ -20,6 +20,8 @@ use crate::redbutton::{
     },
 };
 
+pub(super) const MUST_GATHER: &str = "creates a namespace, and a pod with the role cluster-admin";
+
 const CLUSTER_ADMIN: &str = "cluster-admin";
 
 /// Flags of `oc adm upgrade` that start an update.
@@ -79,6 +81,10 @@ pub(super) fn adjust(call: &Call, found: Part) -> Part {
         return hazard.part(command);
     }
     match group(call) {
+        "adm" if call.verb == "adm must-gather" => Part {
+            firm: call.has(&["--image", "--image-stream", "--all-images"]),
+            ..needs_confirmation(command, MUST_GATHER, "must-gather")
+        },
         // an unknown subcommand is classified by its words
         "adm" if call.verb == "adm" => match keywords::classify_first(&call.words[1..]) {
             Keyword::Destroys(word) => destructive(command, &word),

@@ -10,6 +10,7 @@ mod manifest;
 mod overrides;
 mod remote_exec;
 mod scripts;
+mod secret_output;
 mod shells;
 mod sql;
 mod stdin;

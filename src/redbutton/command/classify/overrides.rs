@@ -1,6 +1,6 @@
 //! Per-tool corrections that the catalog cannot express.
 
-use super::{git, kubernetes};
+use super::{git, kubernetes, secret_output};
 use crate::redbutton::Tier;
 use crate::redbutton::command::{
     catalog::{flags::Flag, invocation::Call, is_kubectl},
@@ -14,6 +14,12 @@ pub(in crate::redbutton::command) fn adjust(call: &Call, found: Part) -> Part {
         "rsync" => rsync(call, found),
         "git" => git::adjust(call, found),
         "argocd" => argocd(call, found),
+        name if is_kubectl(name)
+            && found.tier == Tier::Observe
+            && secret_output::prints_secret(call) =>
+        {
+            secret_output::part(&found)
+        }
         _ if call.dry_run_flag().is_some() => found,
         name if is_kubectl(name) => kubernetes::adjust(call, found),
         "service" | "rc-service" if call.words.get(1..) == Some(&["status"]) => {

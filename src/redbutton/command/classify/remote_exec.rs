@@ -61,6 +61,12 @@ pub(super) fn classify_exec(classifier: &mut Classifier, name: &str, words: &[Wo
     }
     let mark = classifier.mark();
     classifier.classify_words(&inner);
+    if verb == "must-gather" {
+        classifier.report(
+            needs_confirmation(&joined(words), super::kubernetes::MUST_GATHER, verb)
+                .always_confirm(),
+        );
+    }
     if starts_container && name != "redbutton" && classifier.worst_since(mark) < Some(Verdict::Ask)
     {
         classifier.report(needs_confirmation(
@@ -151,7 +157,7 @@ fn exec_verb(before: &[Word]) -> Option<(&str, &[Word])> {
     .then_some((verb, rest))
 }
 
-/// `adm must-gather -- CMD`. Without a command it is read-only.
+/// `adm must-gather -- CMD`. Without a command, the catalog decides.
 fn must_gather(before: &[Word]) -> Option<(&str, &[Word])> {
     let [group, verb, rest @ ..] = before else {
         return None;

@@ -490,3 +490,8 @@ fn in_cluster(settings: &KubeSettings) -> Result<Context, ConnectError> {
         from: ContextOrigin::Pod,
     })
 }
+
+/// Returns the address of the selected context's API server.
+pub(crate) fn server_of(settings: &KubeSettings) -> Result<String, ConnectError> {
+    context(settings).map(|context| context.server)
+}

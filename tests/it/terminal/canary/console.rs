@@ -115,6 +115,7 @@ fn typed_commands_leave_no_secret_on_the_screen_or_in_the_journal() {
     session.screen.resize(120, 220);
     let pretty = |object: Value| format!("{object:#}");
     let (pod, config_map) = (pretty(pod()), pretty(config_map()));
+    session.screen.break_glass("rotating");
     for (command, output, expected) in [
         ("get secret a -o yaml", SECRET_YAML, "blob: ***"),
         ("get -f a.yaml -o yaml", SECRET_YAML, "blob: ***"),
@@ -135,7 +136,7 @@ fn typed_commands_leave_no_secret_on_the_screen_or_in_the_journal() {
     }
     let echo = r#"echo 'Invalid value: "map[data:map[blob:CANARYj0]]"' >&2; exit 1"#;
     session.script("kubectl", echo);
-    session.screen.break_glass("rotating");
+
     for command in [
         r#"patch secret leaky -n homer -p '{"stringData":{"blob":"CANARYj1"}}'"#,
         r#"patch secret/leaky -n homer --patch="{\"data\":{\"blob\":\"Q0FOQVJZajI=\"}}""#,

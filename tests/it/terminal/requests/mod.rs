@@ -67,7 +67,7 @@ fn a_request_takes_no_key_and_passes_glass_and_confirmation() {
         (action("scale", "deploy/homer"), "the number of replicas"),
         (action("drain", "deploy/homer"), "cannot drain"),
         (action("delete", "lxc/210"), "cannot be destroyed from here"),
-        (command("oc get secret -A -o yaml"), "changes nothing"),
+        (command("oc get pods -A -o yaml"), "changes nothing"),
         (command("oc rsh -n homer deploy/homer"), "needs a terminal"),
         (command("oc label ns a b=c\nrm x"), "expected one line"),
     ] {

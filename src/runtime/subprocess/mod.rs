@@ -1,10 +1,12 @@
 //! Builds child processes that use the same kubeconfig context as the console.
 
-use std::{io, os::unix::fs::PermissionsExt, path::PathBuf, process::ExitStatus};
+mod kubeconfig;
 
-use sha2::{Digest, Sha256};
+use std::{io, process::ExitStatus};
+
 use tokio::process::{Child, Command};
 
+pub(crate) use self::kubeconfig::{context_after, remove_credentials};
 use super::{context::Ctx, snapshot::kube_settings};
 use crate::{
     redbutton::{
@@ -53,8 +55,8 @@ pub fn command(
         return Err(io::Error::other("the command line cannot be parsed"));
     };
     let mut command = Command::new(program);
+    kubeconfig::pass(&mut command, (line, needs_shell), ctx, kubeconfig)?;
     command.args(rest);
-    set_kubeconfig(&mut command, ctx, kubeconfig)?;
     if let Some(dir) = ctx.globals.demo_dir() {
         command.env("KUBECACHEDIR", dir.join("kube-cache"));
     }
@@ -226,48 +228,6 @@ fn spawn_error_with(line: &str, err: &io::Error, is_available: &dyn Fn(&str) -> 
         return format!("{missing}: use kubectl instead");
     }
     missing
-}
-
-/// Sets `KUBECONFIG` so that every tool gets the context, even in a pipeline or script. With
-/// several files, the first one that defines a context or sets the current context wins.
-fn set_kubeconfig(
-    command: &mut Command,
-    ctx: &Ctx,
-    context: Option<&KubeconfigRef>,
-) -> io::Result<()> {
-    let given = ctx.globals.kubeconfig.clone().map(PathBuf::into_os_string);
-    let Some(pointer) = context else {
-        if let Some(kubeconfig) = given {
-            command.env("KUBECONFIG", kubeconfig);
-        }
-        return Ok(());
-    };
-    let rest = given
-        .or_else(|| std::env::var_os("KUBECONFIG").filter(|files| !files.is_empty()))
-        .or_else(|| {
-            let user = directories::BaseDirs::new()?;
-            Some(user.home_dir().join(".kube/config").into_os_string())
-        });
-    let mut list: Vec<PathBuf> = vec![write_context_file(pointer, ctx)?];
-    list.extend(rest.iter().flat_map(std::env::split_paths));
-    let joined = std::env::join_paths(list).map_err(io::Error::other)?;
-    command.env("KUBECONFIG", joined);
-    Ok(())
-}
-
-fn write_context_file(context: &KubeconfigRef, ctx: &Ctx) -> io::Result<PathBuf> {
-    std::fs::create_dir_all(&ctx.paths.state)?;
-    let text = serde_json::to_string(&context.kubeconfig)?;
-    // named by content hash: consoles on different contexts get different files, and identical
-    // content shares one
-    let hash = hex::encode(&Sha256::digest(&text)[..8]);
-    let path = ctx.paths.state.join(format!("context-{hash}.kubeconfig"));
-    if !std::fs::read_to_string(&path).is_ok_and(|existing| existing == text) {
-        std::fs::write(&path, text)?;
-        // `oc login` saves a new user's token in the first file of the list
-        std::fs::set_permissions(&path, PermissionsExt::from_mode(0o600))?;
-    }
-    Ok(path)
 }
 
 #[cfg(test)]

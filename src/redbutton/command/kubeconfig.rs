@@ -1,0 +1,62 @@
+//! Recognizes the commands whose purpose is to change the user's kubeconfig.
+
+use super::{
+    Word,
+    catalog::{find_tool, invocation::Call},
+    is_kubectl, lex,
+    words::{base_name, strip_syntax},
+};
+use crate::redbutton::Tier;
+
+/// What a command does to the kubeconfig.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum KubeconfigChange {
+    /// `oc login`. Without a server, it takes that of the current context, whatever `--context` says.
+    Login {
+        names_server: bool,
+    },
+    Logout,
+    Project,
+    UseContext,
+    /// Any other change by `config`.
+    Edit,
+}
+
+/// Returns an entry for each call of `oc` or `kubectl` in a line, which is `None` unless it changes the
+/// kubeconfig.
+pub(crate) fn kubeconfig_changes(line: &str) -> Vec<Option<KubeconfigChange>> {
+    let line = lex(line);
+    let calls = line
+        .commands
+        .iter()
+        .filter_map(|command| call_of(&command.words));
+    calls.map(|call| change_by(&call)).collect()
+}
+
+fn call_of(words: &[Word]) -> Option<Call<'_>> {
+    let (program, arguments) = strip_syntax(words).split_first()?;
+    let name = Some(base_name(&program.text)).filter(|name| is_kubectl(name))?;
+    Some(Call::parse(find_tool(name)?, name, arguments))
+}
+
+fn change_by(call: &Call<'_>) -> Option<KubeconfigChange> {
+    if call.shows_help() || call.has(&["--kubeconfig"]) || call.tier().0 == Tier::Observe {
+        return None;
+    }
+    Some(match call.words[..] {
+        ["login", ref servers @ ..] => KubeconfigChange::Login {
+            names_server: !servers.is_empty() || call.has(&["-s", "--server"]),
+        },
+        ["logout", ..] => KubeconfigChange::Logout,
+        ["project", _, ..] => KubeconfigChange::Project,
+        ["config", "use-context" | "use", ..] => KubeconfigChange::UseContext,
+        ["config", verb, ..]
+            if ["set", "unset", "delete", "rename"]
+                .iter()
+                .any(|start| verb.starts_with(start)) =>
+        {
+            KubeconfigChange::Edit
+        }
+        _ => return None,
+    })
+}
