@@ -84,7 +84,7 @@ impl ArgoError {
                 "fix this, or log in again with `argocd login`; the file is reloaded automatically",
             ),
             Self::Status(403, _) => Some(
-                "the account can log in but has no permission to read applications: give it the role readonly (argocd-rbac-cm)",
+                "the account can log in but has no permission to read applications: give it the role readonly (in a new key policy.NAME.csv of argocd-rbac-cm)",
             ),
             _ => None,
         }

@@ -430,7 +430,7 @@ impl ArgoWatcher {
         let mut out = Vec::new();
         match (self.sees_all, self.known.is_empty()) {
             (true, _) => {}
-            (false, true) => out.push("no applications are shown, but there may be many: the account has no permission to read all projects → give it the role readonly (argocd-rbac-cm)"),
+            (false, true) => out.push("no applications are shown, but there may be many: the account has no permission to read all projects → give it the role readonly (in a new key policy.NAME.csv of argocd-rbac-cm)"),
             (false, false) => out.push("there may be more applications: the account has no permission to read all projects"),
         }
         if self.stream == AppStreamState::Stalled {

@@ -242,3 +242,24 @@ patches:
     let annotations = &ingress["metadata"]["annotations"];
     assert_eq!(annotations["cert-manager.io/cluster-issuer"], "live");
 }
+
+#[test]
+fn the_configured_checkout_is_used_from_another_folder() {
+    use crate::fix::repository::{Repository, Run, URL};
+    let Some(repository) = Repository::with_files(&[("README", "")]) else {
+        return;
+    };
+    std::fs::write(
+        repository.path("config.toml"),
+        format!("[[repository]]\nurl = '{URL}'\ncheckout = 'checkout'\n"),
+    )
+    .unwrap();
+    let line = "--config ../config.toml new app wiki --image registry.example/wiki:2.5 --print";
+    let run = Run::of(
+        repository
+            .redbutton()
+            .args(line.split(' '))
+            .current_dir(repository.path("dump")),
+    );
+    assert!(run.stdout.contains(URL), "{run:?}");
+}

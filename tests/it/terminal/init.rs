@@ -181,7 +181,7 @@ fn without_a_terminal_it_reports_and_contacts_nothing_that_it_found() {
     for text in [
         "kubectl -n obs port-forward service/obs-alerts 9093:9093",
         format!("is a checkout of {repository}").as_str(),
-        "kubectl -n cd patch configmap argocd-cm",
+        "oc -n cd patch configmap argocd-cm",
         "--roles PVEAuditor --tokens 'redbutton@pve!console'",
         "redbutton init --role",
         "Nothing was changed",
@@ -417,4 +417,22 @@ fn an_entry_that_fails_is_repaired_in_place() {
         format!("username = \"{username}\"\npassword = {{ command = [\"printenv\", \"SECRET\"] }}");
     let after = entry(fingerprint, "# from the vault\n", &login);
     assert_eq!(fs::read_to_string(user.config()).unwrap(), after);
+}
+
+#[test]
+fn the_account_of_an_argocd_that_an_operator_manages_goes_into_its_resource() {
+    let user = User::new();
+    let mut server = route("cd/argocd-server", "cd.lab.example", "");
+    server["metadata"]["ownerReferences"] =
+        json!([{"kind": "ArgoCD", "name": "gitops", "uid": "1"}]);
+    user.world.lab.bring_in(&[server]);
+    let (_, printed) = user.script(&[]);
+    for step in [
+        "oc -n cd patch argocd gitops",
+        "extraConfig",
+        "argocd login cd.lab.example --sso",
+    ] {
+        assert!(printed.contains(step), "{step}: {printed}");
+    }
+    assert!(!printed.contains("argocd-cm"), "{printed}");
 }

@@ -1,10 +1,10 @@
-//! The checkout of the repository from which Argo CD deploys, which `f` and `fix` patch.
+//! The checkouts of the repository from which Argo CD deploys, and of the one with the playbooks.
 
 use std::path::Path;
 
 use super::{InitError, Setup, heading};
 use crate::{
-    config::expand,
+    config::{expand, load_all},
     domain::join_truncated,
     gitops::{Checkout, GitError},
     text::git_url::same_repository,
@@ -57,6 +57,39 @@ pub(super) fn choose(setup: &mut Setup) -> Result<(), InitError> {
             editor.add_repository(url, root);
         }
     })
+}
+
+/// Asks for the checkout with the Ansible files, if there is a Proxmox VE and no other was asked for.
+pub(super) fn choose_for_ansible(setup: &mut Setup) -> Result<(), InitError> {
+    if !setup.prompter.can_ask
+        || !setup.repositories.is_empty()
+        || !setup.ctx.profile.git.checkout.is_empty()
+    {
+        return Ok(());
+    }
+    let (config, sections) = load_all(&setup.ctx.config_file, false)?;
+    if config.proxmox.is_empty() || !sections.repository.is_empty() {
+        return Ok(());
+    }
+    heading("Ansible checkout");
+    loop {
+        let folder = setup.prompter.line(
+            "Folder of a clone with the guests' inventory and playbooks",
+            None,
+        )?;
+        match Checkout::open(&expand(Path::new(&folder)))
+            .and_then(|checkout| Ok((checkout.remotes()?, checkout)))
+        {
+            Ok((remotes, checkout)) => {
+                let root = checkout.root();
+                let url = remotes
+                    .first()
+                    .map_or_else(|| root.display().to_string(), |(_, url)| url.clone());
+                return setup.save(|editor| editor.add_repository(&url, root));
+            }
+            Err(err) => setup.reject(&err.to_string()),
+        }
+    }
 }
 
 /// Reports the configured checkouts, and returns the repositories that have none that can be opened.

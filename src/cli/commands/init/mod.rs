@@ -146,6 +146,7 @@ impl Setup {
         server::monitoring(self, MonitoringServer::Prometheus).await?;
         server::monitoring(self, MonitoringServer::Alertmanager).await?;
         server::proxmox(self).await?;
+        unless_skipped(checkout::choose_for_ansible(self))?;
         unless_skipped(cluster::offer_keeping(self).await)?;
         steps::print(&self.steps);
         if self.prompter.can_ask {
@@ -190,7 +191,9 @@ impl Setup {
     /// Notes the Git repositories from which the Applications are deployed.
     fn add_repositories(&mut self, inventory: &Inventory) {
         let sources = inventory.apps.iter().flat_map(|app| &app.sources);
-        let in_git = sources.filter(|source| source.chart.is_empty() && !source.repo.is_empty());
+        let in_git = sources.filter(|source| {
+            source.chart.is_empty() && !source.repo.is_empty() && !source.repo.starts_with("oci://")
+        });
         self.repositories
             .extend(in_git.map(|source| without_credentials(&source.repo)));
     }

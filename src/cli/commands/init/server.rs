@@ -45,9 +45,17 @@ pub(super) async fn argocd(setup: &mut Setup) -> Result<(), InitError> {
             "Applications are read through Kubernetes, without their resource trees and diffs",
         );
     }
-    if !found.is_empty() || apps != Some(&Freshness::NotInstalled) {
-        let namespace = found.first().map(|address| address.key.namespace.as_str());
-        setup.steps.push(steps::argocd_account(namespace));
+    if !found.is_empty()
+        || apps != Some(&Freshness::NotInstalled)
+            && (apps.is_some() || setup.exit == Exit::Unreadable)
+    {
+        let operator = setup
+            .inventory()
+            .zip(found.first())
+            .and_then(|(inventory, server)| argocd_resource(inventory, &server.key.namespace));
+        setup
+            .steps
+            .push(steps::argocd_account(found.first(), operator.as_deref()));
     }
     Ok(())
 }
@@ -278,4 +286,22 @@ async fn test_and_save(
         SourceState::Refused { .. } => TestResult::Refused,
         _ => TestResult::Failed,
     })
+}
+
+/// Returns the name of the ArgoCD resource from which an operator runs Argo CD in a namespace.
+fn argocd_resource(inventory: &Inventory, namespace: &str) -> Option<String> {
+    let routes = inventory
+        .custom_objects_in(namespace)
+        .map(|object| &object.meta);
+    let services = inventory
+        .services
+        .in_namespace(namespace)
+        .map(|service| &service.meta);
+    let mut owners = routes.chain(services).flat_map(|meta| meta.owners.iter());
+    Some(
+        owners
+            .find(|owner| owner.kind == "ArgoCD")?
+            .name
+            .to_string(),
+    )
 }

@@ -5,7 +5,8 @@ use std::io;
 use super::heading;
 use crate::{
     config::ProxmoxConfig,
-    domain::{MissingRight, distinct},
+    domain::{Kind, MissingRight, distinct},
+    insight::addresses::FoundAddress,
     inventory::MonitoringServer,
     mask::Masked,
     runtime::print::write_line,
@@ -49,18 +50,38 @@ fn bind_reader_role(user: &str) -> String {
     )
 }
 
-pub(super) fn argocd_account(namespace: Option<&str>) -> String {
-    let namespace = shell_word(namespace.unwrap_or("argocd"));
+/// `operator` names the ArgoCD resource, if one owns the server. Its operator rewrites all of
+/// `argocd-cm`, but leaves further policy files in `argocd-rbac-cm` alone.
+pub(super) fn argocd_account(server: Option<&FoundAddress>, operator: Option<&str>) -> String {
+    let namespace = shell_word(server.map_or("argocd", |server| &server.key.namespace));
+    let host = server.and_then(|server| server.url.split('/').nth(2));
+    let host = shell_word(host.unwrap_or("HOST"));
+    let is_openshift = server.is_some_and(|server| server.kind == Kind::Route);
+    let tool = if is_openshift { "oc" } else { "kubectl" };
+    let (object, patch) = match operator {
+        Some(name) => (
+            format!("argocd {}", shell_word(name)),
+            r#"{"spec":{"extraConfig":{"accounts.redbutton":"apiKey"}}}"#,
+        ),
+        None => (
+            "configmap argocd-cm".into(),
+            r#"{"data":{"accounts.redbutton":"apiKey"}}"#,
+        ),
+    };
+    let login = match operator.filter(|_| is_openshift) {
+        Some(_) => "--sso --grpc-web   # as a member of the group cluster-admins",
+        None => "--grpc-web   # as an administrator",
+    };
     format!(
         r#"Argo CD: create an account that can read, and its token
-  kubectl -n {namespace} patch configmap argocd-cm --type merge \
-    -p '{{"data":{{"accounts.redbutton":"apiKey"}}}}'
-  kubectl -n {namespace} patch configmap argocd-rbac-cm --type merge \
+  {tool} -n {namespace} patch {object} --type merge \
+    -p '{patch}'
+  {tool} -n {namespace} patch configmap argocd-rbac-cm --type merge \
     -p '{{"data":{{"policy.redbutton.csv":"p, redbutton, applications, get, */*, allow"}}}}'
+  argocd login {host} {login}
   (umask 077; argocd account generate-token --account redbutton > ~/.argocd-token)
   # To sync and roll back, add the same line with sync; to switch auto-sync, with update.
-  # If an operator manages Argo CD, as in OpenShift GitOps, put the account in spec.extraConfig
-  # and the line in spec.rbac.policy of the ArgoCD resource instead."#
+  # If these objects are in Git, change them there."#
     )
 }
 

@@ -107,7 +107,7 @@ fn generate(
         NewCommand::Vm(args) => &args.common,
         NewCommand::Operator(args) => &args.common,
     };
-    let directory = repository::directory(common, ctx);
+    let directory = repository::directory(common, ctx)?;
     let survey = gitops::survey(&directory);
     let destination = repository::destination(common, ctx, &directory, &survey.objects)?;
     let no_cluster = Inventory::new();

@@ -11,12 +11,49 @@ use crate::{
     runtime::context::Ctx,
 };
 
-/// Returns `--repo`, otherwise the profile's checkout, otherwise the current directory.
-pub(super) fn directory(args: &CommonArgs, ctx: &Ctx) -> PathBuf {
-    match (&args.repo, ctx.profile.git.checkout.as_str()) {
-        (Some(directory), _) => directory.clone(),
-        (None, "") => ".".into(),
-        (None, checkout) => config::expand(Path::new(checkout)),
+/// Returns the URL and the directory of each checkout in the profile and in the configuration.
+fn configured(ctx: &Ctx) -> Vec<(String, PathBuf)> {
+    let git = &ctx.profile.git;
+    let of_profile = (!git.checkout.is_empty()).then(|| {
+        (
+            git.repository.clone(),
+            config::expand(Path::new(&git.checkout)),
+        )
+    });
+    let entries = ctx
+        .sections()
+        .into_iter()
+        .flat_map(|sections| sections.repository);
+    of_profile
+        .into_iter()
+        .chain(entries.map(|entry| (entry.url.clone(), entry.directory(&ctx.config_file))))
+        .collect()
+}
+
+/// Returns `--repo`, or the profile's checkout, or the current directory if that is in a checkout, or
+/// the configuration's checkout.
+pub(super) fn directory(args: &CommonArgs, ctx: &Ctx) -> Result<PathBuf, ScaffoldError> {
+    let mut known = configured(ctx);
+    if let Some(directory) = &args.repo {
+        return Ok(directory.clone());
+    }
+    if !ctx.profile.git.checkout.is_empty() {
+        known.truncate(1);
+    } else if Checkout::open(Path::new("."))
+        .is_ok_and(|here| here.remotes().is_ok_and(|remotes| !remotes.is_empty()))
+    {
+        known.clear();
+    } else if let Some(wanted) = &args.repo_url {
+        known.retain(|(url, _)| same_repository(url, wanted));
+    }
+    known.dedup_by_key(|(_, directory)| directory.clone());
+    match &known[..] {
+        [] => Ok(".".into()),
+        [(_, directory)] => Ok(directory.clone()),
+        _ => Err(ScaffoldError::Missing {
+            flag: "--repo",
+            reason: "the configuration has several checkouts",
+        }),
     }
 }
 
@@ -31,12 +68,13 @@ pub(super) fn destination(
     let remotes = checkout.as_ref().and_then(|one| one.remotes().ok());
     let url = args.repo_url.clone().or_else(|| {
         let git = &ctx.profile.git;
-        // The profile knows its own checkout, whose remote may be an SSH alias or a mirror.
-        let is_known =
-            args.repo.is_none() && !git.checkout.is_empty() && !git.repository.is_empty();
-        let url = match is_known {
-            true => git.repository.clone(),
-            false => own_url(&git.repository, &remotes.unwrap_or_default())?,
+        // The remote of a configured checkout may be an SSH alias or a mirror.
+        let known = configured(ctx).into_iter().find(|(url, checkout)| {
+            args.repo.is_none() && !url.is_empty() && checkout == directory
+        });
+        let url = match known {
+            Some((url, _)) => url,
+            None => own_url(&git.repository, &remotes.unwrap_or_default())?,
         };
         // Argo CD finds credentials by the form of the URL.
         Some(forms_of(&url, neighbours).into_iter().next().unwrap_or(url))
