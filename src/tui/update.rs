@@ -186,7 +186,10 @@ fn step(app: &mut App, msg: Msg) -> Vec<Effect> {
         }
         Msg::Yaml(object, result) => pager::update::on_document(app, &object, result),
         Msg::AppDetails(object, response) => on_app_details(app, &object, &response),
-        Msg::LogPart(id, part) => pager::logs::on_part(app, id, &part),
+        Msg::LogPart(id, part) => {
+            interactive::playbook::on_output(app, id, &part);
+            pager::logs::on_part(app, id, &part);
+        }
         Msg::LogEnd(id, reason) => {
             pager::logs::on_end(app, id, reason);
             return pager::logs::sync(app);

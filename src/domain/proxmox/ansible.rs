@@ -93,6 +93,8 @@ pub(crate) struct PlaybookRun {
     pub unchecked_tasks: Vec<FileLine>,
     /// The tasks that were seen to act on another host.
     pub delegated_tasks: Vec<FileLine>,
+    /// The first place at which it was seen to ask a question.
+    pub prompt: Option<FileLine>,
     /// A hash of the files that it may read.
     pub digest: u64,
 }

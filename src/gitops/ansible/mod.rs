@@ -8,6 +8,7 @@ mod inventory;
 mod playbook;
 mod runs;
 mod sizes;
+mod tasks;
 mod variable;
 mod variable_files;
 

@@ -1,18 +1,18 @@
 //! Works out how the playbooks of a guest are run for its host alone.
 
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::BTreeMap,
     hash::{DefaultHasher, Hash, Hasher},
     path::{Path, PathBuf},
-    rc::Rc,
 };
 
 use super::{
     Projects,
-    files::{File, Files, Position, extension},
+    files::{Files, extension},
     host::Host,
     inventory,
-    playbook::{Playbook, Reference},
+    playbook::Reference,
+    tasks::{first_prompt, leaves_check_mode, lines_with, task_files},
 };
 use crate::{
     domain::{
@@ -135,6 +135,7 @@ fn runs_for(
             skipped,
             unchecked_tasks: lines_with(&tasks, leaves_check_mode),
             delegated_tasks: lines_with(&tasks, |key, _| has_word("delegate_to local_action", key)),
+            prompt: tasks.iter().find_map(first_prompt),
             digest: hasher.finish(),
         });
     }
@@ -216,46 +217,4 @@ fn digest(files: &Files, directory: &Path, host: &Host) -> u64 {
         (&name, file.as_ref().map(|file| &file.text)).hash(&mut hasher);
     }
     hasher.finish()
-}
-
-/// Returns a playbook with the files and the roles that it names. What those include is not followed.
-fn task_files(files: &Files, playbook: &Playbook) -> Vec<Rc<File>> {
-    let is_separator = |c: char| c.is_whitespace() || "\"',:[]{}".contains(c);
-    let words: BTreeSet<&str> = playbook.file.text.split(is_separator).collect();
-    let is_yaml = |name: &&str| matches!(extension(name), "yml" | "yaml");
-    let beside = Path::new(&playbook.file.name);
-    let included = words.iter().copied().filter(is_yaml);
-    let mut names: BTreeSet<String> = included
-        .flat_map(|word| files.at(&beside.with_file_name(word)))
-        .collect();
-    let is_of_named_role = |name: &&str| {
-        let mut parts = name.split('/').skip_while(|part| *part != "roles");
-        parts.nth(1).is_some_and(|role| words.contains(role))
-    };
-    let of_roles = files.names().filter(is_yaml).filter(is_of_named_role);
-    names.extend(of_roles.map(str::to_owned));
-    names.remove(&playbook.file.name);
-    let others = names.iter().filter_map(|name| files.read(name).ok());
-    std::iter::once(playbook.file.clone())
-        .chain(others)
-        .collect()
-}
-
-fn leaves_check_mode(key: &str, value: &str) -> bool {
-    key == "check_mode" && !has_word("true yes on", &value.to_lowercase())
-}
-
-/// Returns the lines whose key, with the first word of its value, is wanted.
-fn lines_with(files: &[Rc<File>], is_wanted: impl Fn(&str, &str) -> bool) -> Vec<FileLine> {
-    let mut found = Vec::new();
-    for file in files {
-        for (line, text) in (1..).zip(file.text.lines()) {
-            if let Some((key, value)) = text.trim_start_matches([' ', '-']).split_once(':')
-                && is_wanted(key, value.split_whitespace().next().unwrap_or_default())
-            {
-                found.push(Position::Line(file.clone(), line).line());
-            }
-        }
-    }
-    found
 }

@@ -17,6 +17,12 @@ use crate::{
     },
 };
 
+/// The warnings with which Ansible skips a question, because it has no terminal.
+const SKIPPED_PROMPT: [&str; 2] = [
+    "Not prompting as we are not",
+    "Not waiting for response to prompt",
+];
+
 /// The steps towards running a playbook.
 #[derive(Default)]
 pub(super) struct Playbooks {
@@ -44,6 +50,7 @@ struct Check {
     guest: ObjectRef,
     run: PlaybookRun,
     has_passed: bool,
+    has_skipped_prompt: bool,
 }
 
 /// Whether the action menu of these objects has the entry.
@@ -155,6 +162,12 @@ pub(crate) fn chosen(app: &mut App, position: Option<usize>) -> Vec<Effect> {
 }
 
 fn ask(app: &mut App, run: PlaybookRun, is_check: bool) -> Vec<Effect> {
+    if let Some(place) = &run.prompt {
+        app.notify(format!(
+            "no playbook was run: {place} asks a question, so run it in a terminal"
+        ));
+        return Vec::new();
+    }
     let playbook = PlaybookCommand { run, is_check };
     let judgement = playbook.judgement();
     let line = judgement.line.clone();
@@ -174,7 +187,21 @@ pub(crate) fn on_started(app: &mut App, id: u64, playbook: PlaybookCommand) {
         guest,
         run: playbook.run,
         has_passed: false,
+        has_skipped_prompt: false,
     });
+}
+
+/// Watches the output of a check for a question that its files did not show.
+pub(crate) fn on_output(app: &mut App, id: u64, lines: &str) {
+    if let Some(check) = app
+        .interactive
+        .playbooks
+        .check
+        .as_mut()
+        .filter(|check| check.id == id)
+    {
+        check.has_skipped_prompt |= SKIPPED_PROMPT.iter().any(|warning| lines.contains(warning));
+    }
 }
 
 /// Says below the output of a check what can follow it.
@@ -183,12 +210,15 @@ pub(crate) fn on_outcome(app: &mut App, id: u64, outcome: &Result<Outcome, Strin
     let Some(check) = check.filter(|check| check.id == id) else {
         return;
     };
-    check.has_passed = matches!(outcome, Ok(Outcome::Done(_)));
+    check.has_passed = matches!(outcome, Ok(Outcome::Done(_))) && !check.has_skipped_prompt;
     let next = match check.has_passed {
         true => format!(
             "[the check passed: {} offers the real run]\n",
             app.keys.key(Act::Open)
         ),
+        false if check.has_skipped_prompt => {
+            "[the check skipped a question, so run this playbook in a terminal]\n".to_owned()
+        }
         false => "[the check failed, so the real run is not offered]\n".to_owned(),
     };
     on_part(app, id, &next);

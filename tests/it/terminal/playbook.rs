@@ -175,3 +175,39 @@ fn a_playbook_is_checked_and_then_run_for_its_host_alone() {
         "{progress}"
     );
 }
+
+#[test]
+fn a_playbook_that_asks_a_question_is_not_run() {
+    let play = |rest: &str| format!("- hosts: edge\n  gather_facts: false\n  {rest}\n");
+    let files = [
+        ("lab ops/asks.yaml", &*play("vars_prompt: [{name: answer}]")),
+        (
+            "lab ops/nested.yaml",
+            &play("tasks: [include_tasks: outer.yaml]"),
+        ),
+        ("lab ops/outer.yaml", "- include_tasks: inner.yaml\n"),
+        (
+            "lab ops/inner.yaml",
+            "- pause: seconds=1\n- block:\n    - pause:\n",
+        ),
+        ("lab ops/hidden.yaml", &play("tasks: [action: pause]")),
+    ];
+    let Some((mut session, _repository)) = open(&files, "", &[]) else {
+        return;
+    };
+    session.screen.break_glass("a test");
+    let choose = |session: &mut Session, name: &str| {
+        session.screen.choose(ENTRY);
+        session.screen.wait("names the host");
+        session.screen.send(&format!("{name}\r"));
+    };
+    for (name, place) in [("asks", "asks.yaml:3"), ("nested", "inner.yaml:3")] {
+        choose(&mut session, name);
+        session
+            .screen
+            .wait_tray(&format!("{place} asks a question"));
+    }
+    choose(&mut session, "hidden");
+    confirm(&mut session);
+    session.screen.wait("the check skipped a question");
+}
