@@ -136,7 +136,7 @@ enum Command {
 /// # Errors
 /// [`Exit::Unreadable`] after the reason was printed.
 pub async fn gather(ctx: &Ctx) -> Result<Snapshot, Exit> {
-    let mut snapshot = crate::runtime::snapshot::gather(ctx).await?;
+    let mut snapshot = crate::runtime::snapshot::gather_with_hosts(ctx).await?;
     // the released writers keep no volumes, so a plan for them must not count on that
     snapshot.inventory.set_keeping(Default::default());
     Ok(snapshot)

@@ -43,11 +43,21 @@ pub(crate) struct Sections {
     pub progress: ProgressConfig,
     /// Shells in Proxmox VE guests. `~/.ssh/config` applies too.
     pub ssh: SshConfig,
+    /// What is read of the hosts of every Proxmox VE.
+    pub proxmox_hosts: ProxmoxHostsConfig,
     /// The volumes that `redbutton volumes keep` leaves alone. In a pattern, `*` matches any text.
     pub volumes: VolumesConfig,
     /// The time that a server has for one request: seconds, a duration such as `1m30s`, or 0 for no
     /// limit. Defaults to `60s`. `--request-timeout` wins over it.
     pub request_timeout: Option<TimeLimit>,
+}
+
+/// What is read of the hosts of every Proxmox VE.
+#[derive(Clone, Debug, Default, PartialEq, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
+pub(crate) struct ProxmoxHostsConfig {
+    /// Do not read the SMART status of disks, which may wake one that sleeps.
+    pub no_smart: bool,
 }
 
 /// A local checkout of a Git repository.
@@ -101,7 +111,7 @@ impl RepositoryConfig {
 
 impl Sections {
     /// The top-level keys that belong to this struct.
-    pub(super) const NAMES: [&str; 11] = [
+    pub(super) const NAMES: [&str; 12] = [
         "repository",
         "plugin",
         "prometheus",
@@ -111,6 +121,7 @@ impl Sections {
         "console",
         "progress",
         "ssh",
+        "proxmox-hosts",
         "volumes",
         "request-timeout",
     ];

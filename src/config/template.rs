@@ -57,6 +57,10 @@ pub const TEMPLATE: &str = r##"# Configuration of redbutton. Every setting is op
 # Or a user: username = "redbutton@pve" and password = { file = "~/.secrets/pve" }
 #: fingerprint = "00:11:22:33:44:55:66:77:88:99:AA:BB:CC:DD:EE:FF:00:11:22:33:44:55:66:77:88:99:AA:BB:CC:DD:EE:FF"
 
+#: [proxmox-hosts]
+# Reading the SMART status may wake a disk that sleeps. Without it, a failing disk is not reported.
+#: no-smart = true
+
 # Shells in Proxmox VE guests: a container through its host with `pct enter`, a VM by its own address.
 # Your ~/.ssh/config applies too.
 #: [ssh]

@@ -134,8 +134,8 @@ pub(crate) fn components(
         state: pool.describe(),
         level: Some(match pool.is_usable() {
             true if pool.is_healthy() => Level::Ok,
-            true => Level::Warning,
-            false => Level::Critical,
+            true if pool.data_errors.is_none() => Level::Warning,
+            _ => Level::Critical,
         }),
         blocks_writes: !pool.is_usable(),
         shows_in_storage: false,

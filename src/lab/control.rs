@@ -3,7 +3,7 @@
 //!
 //! `POST /lab/outage/KIND?seconds=N&server=NAME` starts an outage of the API server, or of `argocd`,
 //! `proxmox`, `prometheus` or `alertmanager`. `DELETE /lab/outage` ends it. The kind `openshift-apiserver`
-//! takes down only Routes and Projects.
+//! takes down only Routes and Projects. `GET /lab/proxmox/requests` counts what Proxmox VE was asked.
 //!
 //! | kind | server | effect |
 //! |---|---|---|
@@ -75,6 +75,9 @@ pub fn admin(
             let seconds = query.get("seconds").and_then(|text| text.parse().ok());
             lab.begin_outage(server, kind, Duration::from_secs(seconds.unwrap_or(10)));
             done()
+        }
+        ("GET", ["proxmox", "requests"]) => {
+            response::json_response(StatusCode::OK, &json!(super::pve::lock(lab).traffic.counts))
         }
         ("DELETE", ["outage"]) => {
             lab.end_outage(server);

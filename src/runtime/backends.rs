@@ -51,7 +51,16 @@ pub fn follow(ctx: &Ctx, tx: &mpsc::Sender<Update>) -> JoinSet<()> {
         tasks.spawn(async move {
             send_connecting(&tx, SourceId::Proxmox(config.name.as_str().into())).await;
             match proxmox_settings(&ctx, &config).await {
-                Ok(settings) => proxmox::follow_within(settings, ctx.timeout(), changed, tx).await,
+                Ok(settings) => {
+                    proxmox::follow_within(
+                        settings,
+                        ctx.timeout(),
+                        ctx.argocd.host_reads,
+                        changed,
+                        tx,
+                    )
+                    .await
+                }
                 Err(err) => {
                     let id = SourceId::Proxmox(config.name.as_str().into());
                     send_refused(

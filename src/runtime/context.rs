@@ -18,7 +18,7 @@ use crate::{
     sources::{
         argocd::ArgoSettings,
         kube::{KnownContexts, KubeSettings, Likeness, Logins, context_name},
-        proxmox::ProxmoxSettings,
+        proxmox::{HostReads, ProxmoxSettings},
         timeout::RequestTimeout,
     },
 };
@@ -118,6 +118,7 @@ pub struct Connections {
     logins: Logins,
     command_rules: Arc<[CommandRule]>,
     appends_progress: bool,
+    pub(super) host_reads: HostReads,
 }
 
 impl Ctx {
@@ -159,6 +160,7 @@ impl Ctx {
             config::load_all(&config_file, must_exist).map_err(|err| complain(err.to_string()))?;
         // these are read only here, so they may come from a pipe
         let progress = std::mem::take(&mut sections.progress);
+        let no_smart = std::mem::take(&mut sections.proxmox_hosts).no_smart;
         let configured = sections.request_timeout.take();
         let timeout = timeout.or(configured);
         let timeout = timeout.map(|limit| RequestTimeout::new(limit.0));
@@ -182,6 +184,10 @@ impl Ctx {
                 logins: Logins::attached(timeout.unwrap_or_default()),
                 command_rules: command_rules.into(),
                 appends_progress: progress.auto_append,
+                host_reads: HostReads {
+                    no_disks: no_smart.then_some("no-smart is set under [proxmox-hosts]"),
+                    no_updates: None,
+                },
             },
             proxmox: OnceMap::default(),
         })
@@ -200,6 +206,15 @@ impl Ctx {
             argocd: Connections::default(),
             proxmox: OnceMap::default(),
         })
+    }
+
+    /// Returns a context that reads no more of Proxmox VE's hosts than a command shows.
+    pub(crate) fn showing(&self, shown: HostReads) -> Self {
+        let mut ctx = self.clone();
+        let reads = &mut ctx.argocd.host_reads;
+        reads.no_disks = reads.no_disks.or(shown.no_disks);
+        reads.no_updates = reads.no_updates.or(shown.no_updates);
+        ctx
     }
 
     /// Returns a copy without Argo CD, Proxmox VE and probes, which remembers none of their

@@ -102,10 +102,10 @@ pub fn actions(ctx: &Ctx, context: &str) -> Vec<TimedChange> {
                     subject.namespace.as_deref().unwrap_or_default(),
                     &subject.name,
                 ),
-                what: format!(
-                    "{} by {} ({}): {result}",
-                    intent.command, intent.who, intent.reason
-                ),
+                what: match &*intent.who {
+                    "" => format!("{} ({}): {result}", intent.command, intent.reason),
+                    who => format!("{} by {who} ({}): {result}", intent.command, intent.reason),
+                },
             });
         }
     }

@@ -25,6 +25,7 @@ use crate::{
     sources::{
         config_data::SecretAccess,
         kube::{ConnectError, KubeReader, KubeSettings, KubeSource, ListSource, Preview},
+        proxmox::HostReads,
     },
 };
 pub(crate) use follower::Follower;
@@ -65,11 +66,16 @@ pub fn kube_settings(ctx: &Ctx) -> KubeSettings {
     }
 }
 
-/// Takes a snapshot of the dump or the live cluster.
+/// Takes a snapshot of the dump or the live cluster, without the disks and updates of Proxmox VE.
 ///
 /// # Errors
 /// [`Exit::Unreadable`] after the reason was printed.
 pub async fn gather(ctx: &Ctx) -> Result<Snapshot, Exit> {
+    gather_with_hosts(&ctx.showing(HostReads::NONE)).await
+}
+
+/// Like [`gather`], with the disks and updates.
+pub(crate) async fn gather_with_hosts(ctx: &Ctx) -> Result<Snapshot, Exit> {
     match &ctx.globals.dump {
         Some(path) => from_dump(ctx, path, &SecretAccess::NamesOnly),
         None => read_live(ctx, ListSource::Storage, false, true)
@@ -89,10 +95,11 @@ pub(crate) async fn gather_cluster(ctx: &Ctx) -> Result<Snapshot, Exit> {
 /// Like [`gather`], with the alerts and the history of usage. The objects may come from the API
 /// server's watch cache, so the checks before a write use [`gather`].
 pub(crate) async fn gather_with_monitoring(ctx: &Ctx) -> Result<Snapshot, Exit> {
-    gather_for_diagnosis(ctx, &SecretAccess::NamesOnly).await
+    gather_for_diagnosis(&ctx.showing(HostReads::NONE), &SecretAccess::NamesOnly).await
 }
 
-/// Like [`gather_with_monitoring`], for a command that may be allowed to read Secrets.
+/// Like [`gather_with_monitoring`], for a command that may be allowed to read Secrets. It reads disks
+/// and updates, as far as [`Ctx::showing`] has left them in.
 pub(crate) async fn gather_for_diagnosis(
     ctx: &Ctx,
     secrets: &SecretAccess,
@@ -149,7 +156,7 @@ pub(crate) async fn live(ctx: &Ctx) -> Result<Snapshot, ConnectError> {
 /// Reads only the configured Argo CD and Proxmox VE, as a snapshot does.
 pub(crate) async fn read_backends(ctx: &Ctx) -> Inventory {
     let (tx, mut rx) = mpsc::channel(256);
-    let _tasks = backends::follow(ctx, &tx);
+    let _tasks = backends::follow(&ctx.showing(HostReads::NONE), &tx);
     drop(tx);
     initial_sync::receive(&mut rx, ctx, None, false, WaitLine::new(true)).await
 }

@@ -9,5 +9,10 @@ pub(crate) fn at_terminal() -> bool {
 
 /// The login name, for the journal; may be empty.
 pub(crate) fn user() -> String {
-    std::env::var("USER").unwrap_or_default()
+    let mut names = ["USER", "LOGNAME"]
+        .into_iter()
+        .filter_map(|variable| std::env::var(variable).ok());
+    names
+        .find(|name| !name.is_empty())
+        .unwrap_or_else(|| "the local user".into())
 }

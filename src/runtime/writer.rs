@@ -126,6 +126,13 @@ impl Writer {
 /// Returns the executor for a change that `who` has confirmed. Every change gets it here.
 pub(crate) fn executor(ctx: &Ctx, who: &str) -> Executor {
     let (progress, journal, ctx) = (journal::auto_progress(ctx), journal::of(ctx), ctx.clone());
+    // Without a cluster, no server has named the user. `who` may still name the client of a request.
+    let has_user = who.starts_with(|first| first != ' ');
+    let who = if has_user {
+        who
+    } else {
+        &(super::terminal::user() + who)
+    };
     let executor = Executor::new(journal, who).appending_to(progress);
     executor.keeping_volumes(Box::new(move |context| {
         keeper(ctx.clone(), context.to_owned()).boxed()

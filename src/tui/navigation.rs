@@ -73,7 +73,13 @@ pub(super) fn cycle_pane(app: &mut App, by: usize) {
     let lines = shown_lines(app);
     match app.stack.last_mut() {
         Some(Screen::Detail(detail)) => detail.go_to_link(&lines, by == 1),
-        None => app.pane = (app.pane + by) % PANES.len(),
+        None => {
+            let shown = super::overview::shown_panes(app);
+            let mut following = (1..=PANES.len()).map(|step| (app.pane + step * by) % PANES.len());
+            app.pane = following
+                .find(|number| shown.contains(number))
+                .unwrap_or(app.pane);
+        }
         Some(Screen::Guide(guide)) => guide.toggle_pane(),
         _ => {}
     }
@@ -88,7 +94,9 @@ pub(super) fn zoom(app: &mut App, pane: usize) {
         TableId::Incidents if is_open(TableId::Incidents) => TableId::Symptoms,
         view => view,
     };
-    app.pane = pane;
+    if super::overview::shown_panes(app).contains(&pane) {
+        app.pane = pane;
+    }
     close_screens(app);
     open_view(app, view);
 }

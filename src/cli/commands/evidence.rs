@@ -14,6 +14,7 @@ use crate::{
         snapshot::gather_for_diagnosis,
     },
     sources::config_data::SecretAccess,
+    sources::proxmox::HostReads,
 };
 
 /// Options of `evidence`.
@@ -44,7 +45,8 @@ pub(crate) async fn run(
 ) -> Result<Exit, Exit> {
     let runbooks = runbooks::of(ctx)?;
     let subject = subject::parse(ctx, &args.subject, args.object_name.as_deref())?;
-    let mut snapshot = gather_for_diagnosis(ctx, secrets).await?;
+    let mut snapshot =
+        gather_for_diagnosis(&ctx.showing(HostReads::for_kind(&subject.kind)), secrets).await?;
     let object = subject::find(ctx, &mut snapshot, &subject).await?;
     let Some(evidence) = evidence::collect(ctx, &mut snapshot, &runbooks, &object).await else {
         complain!("redbutton: {object} not found");

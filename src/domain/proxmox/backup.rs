@@ -206,9 +206,35 @@ impl PveState {
             }
         };
         match failed.failed_guests().as_slice() {
-            [] => succeeded_for(""),
+            [] => {
+                succeeded_for("")
+                    || self.has_later_job(failed)
+                    || self.are_all_backed_up_since(failed)
+            }
             ids => ids.iter().all(is_backed_up),
         }
+    }
+
+    /// Whether a later job ran to its end, and failed only for guests that were backed up since.
+    fn has_later_job(&self, failed: &PveTask) -> bool {
+        let mut jobs = self
+            .ended_backups(&failed.node)
+            .filter(|task| task.about.is_empty() && task.started > failed.started);
+        jobs.any(|job| {
+            job.status == "job errors" && !job.failed_guests().is_empty() && self.is_superseded(job)
+        })
+    }
+
+    /// Whether each guest of a task's host that has backups has one that is newer than the task.
+    fn are_all_backed_up_since(&self, failed: &PveTask) -> bool {
+        let guests = self.guests.iter().filter(|guest| guest.node == failed.node);
+        let mut statuses = guests
+            .map(Guest::backup_status)
+            .filter(|status| *status != GuestBackup::Missing(None))
+            .peekable();
+        statuses.peek().is_some()
+            && statuses
+                .all(|status| matches!(status, GuestBackup::Usable(at) if Some(at) > failed.ended))
     }
 }
 
@@ -313,5 +339,51 @@ mod tests {
         assert!(state.failed_backup("").is_some());
         state.tasks.insert(0, vzdump("", 300, "WARNINGS: 1"));
         assert_eq!(state.failed_backup(""), None);
+    }
+
+    #[test]
+    fn a_failure_that_names_no_guest_ends_with_later_backups() {
+        let killed = vzdump("", 100, "got unexpected control message:");
+        let job = PveTask {
+            error: "Backup of VM 101 failed - locked".into(),
+            ..vzdump("", 200, "job errors")
+        };
+        let at_second = |id, second| vm(id, vec![backup("vm/x", second, 99, "")]);
+        let failure = |tasks: &[&PveTask], guests| {
+            let state = PveState {
+                tasks: tasks.iter().copied().cloned().collect(),
+                guests,
+                ..PveState::default()
+            };
+            state.failed_backup("").map(|task| task.status.to_string())
+        };
+        assert_eq!(
+            failure(&[&job, &killed], vec![at_second(101, 60)]).unwrap(),
+            "job errors"
+        );
+        assert_eq!(
+            failure(
+                &[&job, &killed],
+                vec![at_second(101, 300), at_second(102, 60)]
+            ),
+            None
+        );
+        assert_eq!(
+            failure(&[&killed], vec![at_second(101, 300), vm(102, Vec::new())]),
+            None
+        );
+        assert!(failure(&[&killed], vec![at_second(101, 300), at_second(102, 60)]).is_some());
+    }
+
+    #[test]
+    fn the_only_disk_of_a_vm_may_be_missing_from_its_backup() {
+        let mut guest = vm(100, Vec::new());
+        guest
+            .config
+            .push(("virtio0".into(), "tank:vm-100-disk-0,size=8G".into()));
+        assert!(guest.may_lack_volume_in_backup());
+        let archive =
+            crate::domain::Archive::parse("virtio0: tank:vm-100-disk-0,backup=0,size=8G\n");
+        assert_eq!(guest.unsaved_volumes(&archive).len(), 1);
     }
 }

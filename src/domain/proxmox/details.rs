@@ -56,7 +56,7 @@ pub(crate) struct GuestDetails {
     pub unread_archive: Option<Text>,
     /// Why not all of its backups are known.
     pub unread_backups: Option<Text>,
-    /// The volumes in its newest usable backup. They are read only if it has several.
+    /// The volumes in its newest usable backup. They are read only if one may be missing.
     pub archive: Archive,
 }
 

@@ -10,25 +10,32 @@ pub(crate) struct ZfsPool {
     pub name: Text,
     /// `ONLINE`, `DEGRADED`, `SUSPENDED`, …
     pub health: Text,
-    /// The devices that are not online, each with its state, as far as they were read.
+    /// The devices with a fault, each with its state, as far as they were read.
     pub bad_devices: Vec<Text>,
+    /// The damage that redundancy could not repair.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub data_errors: Option<Text>,
 }
 
 impl ZfsPool {
     pub(crate) fn is_healthy(&self) -> bool {
-        self.health == "ONLINE"
+        self.health == "ONLINE" && self.data_errors.is_none()
     }
 
     /// Whether it serves its data. A degraded pool does, with less redundancy.
     pub(crate) fn is_usable(&self) -> bool {
-        self.is_healthy() || self.health == "DEGRADED"
+        matches!(&*self.health, "ONLINE" | "DEGRADED")
     }
 
     /// Its health, with the devices that account for it.
     pub(crate) fn describe(&self) -> String {
+        let health = match &self.data_errors {
+            Some(errors) => format!("{} with {errors}", self.health),
+            None => self.health.to_string(),
+        };
         match self.bad_devices.as_slice() {
-            [] => self.health.to_string(),
-            devices => format!("{} ({})", self.health, devices.join(", ")),
+            [] => health,
+            devices => format!("{health} ({})", devices.join(", ")),
         }
     }
 }

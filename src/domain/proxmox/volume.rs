@@ -165,13 +165,12 @@ impl Guest {
         self.volumes().into_iter().filter_map(with_gap).collect()
     }
 
-    /// Whether vzdump includes several of its data volumes, so that a backup may lack one of them.
-    pub(crate) fn has_several_data_volumes(&self) -> bool {
-        let is_data = |volume: &&GuestVolume| {
-            let is_firmware = volume.key.starts_with("efidisk") || volume.key.starts_with("tpm");
-            volume.exclusion.is_none() && !is_firmware
-        };
-        self.volumes().iter().filter(is_data).count() > 1
+    /// Whether a backup may lack a volume that the next would include. Only a container's root disk is in
+    /// every backup.
+    pub(crate) fn may_lack_volume_in_backup(&self) -> bool {
+        self.volumes()
+            .iter()
+            .any(|volume| volume.exclusion.is_none() && !volume.is_root())
     }
 }
 

@@ -71,6 +71,10 @@ pub(super) enum HostFault {
     /// pvestatd died more than five minutes ago.
     PvestatdDead,
     ZfsDegraded,
+    /// A scrub has found damage that it could not repair.
+    ZfsDataErrors,
+    /// Its workers drop one request in eight without reading it.
+    Busy,
     /// It has an LVM-thin storage, as with the next two.
     ThinPool,
     ThinDataFull,
@@ -87,6 +91,8 @@ impl HostFault {
         Some(match name {
             "pvestatd-dead" => Self::PvestatdDead,
             "zfs-degraded" => Self::ZfsDegraded,
+            "zfs-data-errors" => Self::ZfsDataErrors,
+            "busy" => Self::Busy,
             "thin-pool" => Self::ThinPool,
             "thin-data-full" => Self::ThinDataFull,
             "thin-metadata-full" => Self::ThinMetadataFull,

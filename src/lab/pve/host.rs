@@ -40,6 +40,7 @@ pub struct Host {
     /// The number of times all tickets were invalidated.
     pub(super) ticket_generation: u32,
     pub(super) faults: Faults,
+    pub(in crate::lab) traffic: super::traffic::Traffic,
 }
 
 /// Returns the task history. That of a neglected host has a failed backup, and a stop that explains
@@ -93,6 +94,7 @@ impl Host {
             report: (0, Vec::new()),
             pid: 1_221_904,
             ticket_generation: 0,
+            traffic: Default::default(),
             faults: Faults {
                 has_full_pool: is_neglected,
                 ..Faults::default()

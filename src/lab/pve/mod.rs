@@ -19,6 +19,7 @@ mod response;
 mod setup;
 mod storage;
 mod task;
+mod traffic;
 mod volume;
 mod vzdump;
 
@@ -74,6 +75,9 @@ pub async fn handle(
         // The real server also sends this text as a plain body. The lab omits it.
         Err((code, phrase)) => return bare(code, &phrase),
     };
+    if drops(&mut lock(lab), &method, path) {
+        return outage::dropped(path);
+    }
     let outage = lab.proxmox_outage();
     if let Some((kind, left)) = &outage
         && let Some(failing) = outage::outage_response(kind, *left, format, path).await
@@ -122,6 +126,12 @@ pub async fn handle(
         Ok((data, total)) => success(&data, total),
         Err(err) => err.to_response(format),
     }
+}
+
+/// Counts a request, and returns whether the host drops it.
+fn drops(host: &mut Host, method: &Method, path: &[&str]) -> bool {
+    host.traffic.record(format!("{method} /{}", path.join("/")));
+    host.faults.host.contains(&fault::HostFault::Busy) && host.traffic.is_due_to_drop()
 }
 
 /// Locks the host's state.

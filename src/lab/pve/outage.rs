@@ -52,3 +52,14 @@ fn is_proxied(path: &[&str]) -> bool {
         _ => false,
     }
 }
+
+/// Returns what a client sees if a worker of the daemon, or of the proxy, drops its request.
+pub(super) fn dropped(path: &[&str]) -> Response {
+    if is_proxied(path) {
+        return response::bare(596, "Broken pipe");
+    }
+    let reset = Err::<Vec<u8>, _>(std::io::Error::from(std::io::ErrorKind::ConnectionReset));
+    Response::new(axum::body::Body::from_stream(futures::stream::iter([
+        reset,
+    ])))
+}

@@ -117,7 +117,13 @@ impl Task {
 
     fn abort(&mut self, now: i64) {
         self.due = now;
-        self.exit = "received interrupt".into();
+        // The worker of a container dies without a message.
+        self.exit = if self.kind.starts_with("vz") {
+            "unexpected status"
+        } else {
+            "received interrupt"
+        }
+        .into();
         self.pending_action = None;
     }
 

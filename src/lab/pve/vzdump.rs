@@ -95,6 +95,7 @@ fn start(host: &mut Host, request: &PveRequest<'_>) -> PveResult {
         "remove",
         "protected",
         "prune-backups",
+        "notes-template",
     ])?;
     let id = request.parameter("vmid").unwrap_or_default();
     let name = request.parameter("storage").unwrap_or("local");

@@ -70,8 +70,15 @@ impl Plan {
         if let Some(command) = nth.and_then(|nth| self.commands.get_mut(nth)) {
             *command = with_option(command, "--overrule-shutdown 1");
         }
-        let guest = &target.title;
-        let text = format!("a shutdown of {guest} is running: the stop overrules and aborts it");
+        let text = overruling(target);
         self.add_impact(ImpactLevel::Caution, text);
     }
+}
+
+/// Returns the line that says that a stop aborts a shutdown.
+pub(in crate::redbutton) fn overruling(target: &Target) -> String {
+    format!(
+        "a shutdown of {} is running: the stop overrules and aborts it",
+        target.title
+    )
 }

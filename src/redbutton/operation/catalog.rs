@@ -45,7 +45,9 @@ impl Operation {
         name: "guest.backup",
         label: "back up now",
         built_in_tier: Tier::Disrupt,
-        stakes: Stakes::deletes_nothing("delete the backup"),
+        stakes: Stakes::deletes_nothing(
+            "delete the backup; if it is protected, remove the protection first",
+        ),
         kinds: &["lxc", "qemu"],
         ways: backup::guest::ways,
     };

@@ -28,8 +28,8 @@ pub(super) enum Answer {
     Status(Value),
     Tasks(Vec<PveTask>),
     ZfsPools(Vec<ZfsPool>),
-    /// The devices of a pool that are not online.
-    ZfsDevices(Vec<Text>),
+    /// The devices of a pool that have a fault, and its data errors.
+    ZfsDevices(Vec<Text>, Option<Text>),
     ThinPools(Vec<ThinPool>),
     Disks(Vec<PhysicalDisk>),
     Updates(PackageUpdates),
@@ -79,7 +79,9 @@ impl Answer {
                 Self::Tasks(backup_tasks::decisive(&tasks))
             }
             HostPart::ZfsPools => Self::ZfsPools(hardware::zfs_pools(&data)),
-            HostPart::ZfsDevices(_) => Self::ZfsDevices(hardware::bad_devices(&data)),
+            HostPart::ZfsDevices(_) => {
+                Self::ZfsDevices(hardware::bad_devices(&data), hardware::data_errors(&data))
+            }
             HostPart::ThinPools => Self::ThinPools(hardware::thin_pools(&data)),
             HostPart::Disks => Self::Disks(hardware::disks(&data)),
             HostPart::Updates => {

@@ -10,6 +10,7 @@ use super::{
     plan,
     poll::{Lists, RECENT},
     schedule::Schedule,
+    settings::HostReads,
     translate,
 };
 use crate::{
@@ -24,7 +25,11 @@ use crate::{
 const NAMED_PARTS: usize = 3;
 
 /// Returns all that is known. A part without an answer leaves its fields unknown.
-pub(super) fn assemble(lists: &Lists, parts: &Schedule) -> (PveState, PveDetails) {
+pub(super) fn assemble(
+    lists: &Lists,
+    parts: &Schedule,
+    reads: HostReads,
+) -> (PveState, PveDetails) {
     let (mut state, mut details) = (lists.state.clone(), PveDetails::default());
     if let Some(Answer::Members(name, quorate)) = parts.answer(&Part::Members) {
         (state.cluster, state.quorate) = (name.clone(), *quorate);
@@ -37,7 +42,7 @@ pub(super) fn assemble(lists: &Lists, parts: &Schedule) -> (PveState, PveDetails
         if let Some(Answer::Status(status)) = parts.answer(&status) {
             translate::node_status(node, status);
         }
-        let host = host(&node.name, &lists.state, parts);
+        let host = host(&node.name, &lists.state, parts, reads);
         details.hosts.insert(node.name.clone(), host);
     }
     for guest in &mut state.guests {
@@ -56,16 +61,17 @@ pub(super) fn assemble(lists: &Lists, parts: &Schedule) -> (PveState, PveDetails
     (state, details)
 }
 
-fn host(node: &Text, state: &PveState, parts: &Schedule) -> HostDetails {
+fn host(node: &Text, state: &PveState, parts: &Schedule, reads: HostReads) -> HostDetails {
     let part = |part: HostPart| Part::Host(node.clone(), part);
     let answer = |which: HostPart| parts.answer(&part(which));
     let reason = |which: HostPart| parts.why_unread(&part(which));
     let zfs_pools = match answer(HostPart::ZfsPools) {
         Some(Answer::ZfsPools(pools)) => {
             let mut pools = pools.clone();
-            for pool in pools.iter_mut().filter(|pool| !pool.is_healthy()) {
+            for pool in &mut pools {
                 let devices = answer(HostPart::ZfsDevices(pool.name.clone()));
-                if let Some(Answer::ZfsDevices(devices)) = devices {
+                if let Some(Answer::ZfsDevices(devices, data_errors)) = devices {
+                    pool.data_errors.clone_from(data_errors);
                     pool.bad_devices.clone_from(devices);
                 }
             }
@@ -82,11 +88,19 @@ fn host(node: &Text, state: &PveState, parts: &Schedule) -> HostDetails {
     };
     let disks = match answer(HostPart::Disks) {
         Some(Answer::Disks(disks)) => Lookup::Found(disks.clone()),
-        _ => Lookup::NotRead(reason(HostPart::Disks)),
+        _ => Lookup::NotRead(
+            reads
+                .no_disks
+                .map_or_else(|| reason(HostPart::Disks), Text::from),
+        ),
     };
     let updates = match answer(HostPart::Updates) {
         Some(Answer::Updates(updates)) => Lookup::Found(updates.clone()),
-        _ => Lookup::NotRead(reason(HostPart::Updates)),
+        _ => Lookup::NotRead(
+            reads
+                .no_updates
+                .map_or_else(|| reason(HostPart::Updates), Text::from),
+        ),
     };
     let status = part(HostPart::Status);
     HostDetails {

@@ -42,7 +42,10 @@ pub(crate) enum PveError {
     /// The certificate is not trusted.
     #[error("{0}")]
     Untrusted(String),
-    /// The server is unreachable, or the connection was lost.
+    /// The server closed the connection before its response was complete.
+    #[error("{0}")]
+    Closed(String),
+    /// The server is unreachable.
     #[error("{0}")]
     Transport(String),
     /// The credentials were rejected.
@@ -66,6 +69,13 @@ pub(crate) enum PveError {
 }
 
 impl PveError {
+    fn is_dropped(&self) -> bool {
+        match self {
+            Self::Backend(status, message) => response::is_dropped(*status, message),
+            other => matches!(other, Self::Closed(_)),
+        }
+    }
+
     /// Returns advice for errors that retrying does not fix.
     pub(super) fn advice(&self) -> Option<&'static str> {
         match self {
@@ -90,7 +100,7 @@ impl PveError {
     }
 
     /// Returns a troubleshooting hint for errors that retrying may fix.
-    const fn hint(&self) -> Option<&'static str> {
+    fn hint(&self) -> Option<&'static str> {
         match self {
             Self::Forbidden(_) => {
                 Some("grant the role PVEAuditor on / to both the user and the token")
@@ -98,13 +108,18 @@ impl PveError {
             Self::Backend(595, _) => Some(
                 "check pvedaemon on that host (systemctl status pvedaemon), and whether the host is up",
             ),
+            Self::Backend(..) if self.is_dropped() => {
+                Some("the host is too busy to accept the request: check its load, and pvesm status")
+            }
             Self::Backend(..) => Some(
                 "the backend is blocked, usually by an unresponsive storage: run pvesm status on that host",
             ),
             Self::Status(500, _) => {
                 Some("check the cluster on that host: pvecm status, systemctl status pve-cluster")
             }
-            Self::Transport(_) => Some("check that pveproxy is running and port 8006 is reachable"),
+            Self::Closed(_) | Self::Transport(_) => {
+                Some("check that pveproxy is running and port 8006 is reachable")
+            }
             _ => None,
         }
     }
@@ -248,12 +263,22 @@ impl Client {
             .unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Like `get`, with a limit of its own.
+    /// Like `get`, with a limit of its own. A dropped request is sent again.
     pub(super) async fn get_within(
         &self,
         path: &str,
         timeout: Duration,
     ) -> Result<Value, PveError> {
+        for _ in 0..response::MAX_REPEATS {
+            match self.attempt(path, timeout).await {
+                Err(err) if err.is_dropped() => {}
+                result => return result,
+            }
+        }
+        self.attempt(path, timeout).await
+    }
+
+    async fn attempt(&self, path: &str, timeout: Duration) -> Result<Value, PveError> {
         tokio::time::timeout(timeout, self.get_logged_in(path))
             .await
             .unwrap_or_else(|_| Err(self.logged(path, PveError::TimedOut(timeout))))
@@ -263,7 +288,7 @@ impl Client {
     async fn parse_response(&self, response: Response) -> Result<Value, PveError> {
         response::data(response).await.map_err(|err| match err {
             PveResponseError::Broken(err) => self.transport(&err),
-            PveResponseError::InvalidJson(reason) => PveError::Transport(reason),
+            PveResponseError::InvalidJson(reason) => PveError::Closed(reason),
             PveResponseError::Status(401, message) => PveError::Refused(message),
             PveResponseError::Status(403, message) => PveError::Forbidden(message),
             PveResponseError::Status(code @ 595..=599, message) => PveError::Backend(code, message),
@@ -279,6 +304,15 @@ impl Client {
         if err.is_timeout() {
             return PveError::TimedOut(CONNECT_TIMEOUT);
         }
-        PveError::Transport(tls::root_cause(err))
+        let cause = tls::root_cause(err);
+        // A busy worker may close the connection during the TLS handshake.
+        let was_accepted = !err.is_connect()
+            || ["eof", "reset", "close_notify"]
+                .iter()
+                .any(|word| cause.contains(word));
+        match was_accepted {
+            true => PveError::Closed(cause),
+            false => PveError::Transport(cause),
+        }
     }
 }

@@ -17,7 +17,7 @@ use super::{
     poll::poll,
     reporter::Reporter,
     schedule::Request,
-    settings::ProxmoxSettings,
+    settings::{HostReads, ProxmoxSettings},
 };
 use crate::{domain::PveState, inventory::Update, sources::timeout::RequestTimeout};
 
@@ -52,7 +52,15 @@ pub async fn follow(
     tx: mpsc::Sender<Update>,
 ) {
     let timeout = RequestTimeout::default();
-    run(settings, timeout, FirstState::WhenComplete, changed, tx).await;
+    run(
+        settings,
+        timeout,
+        HostReads::default(),
+        FirstState::WhenComplete,
+        changed,
+        tx,
+    )
+    .await;
 }
 
 /// Like [`follow`], with the time allowed for a request. The first state does not wait for slow
@@ -60,15 +68,25 @@ pub async fn follow(
 pub(crate) async fn follow_within(
     settings: ProxmoxSettings,
     timeout: RequestTimeout,
+    host_reads: HostReads,
     changed: watch::Receiver<()>,
     tx: mpsc::Sender<Update>,
 ) {
-    run(settings, timeout, FirstState::WithTheLists, changed, tx).await;
+    run(
+        settings,
+        timeout,
+        host_reads,
+        FirstState::WithTheLists,
+        changed,
+        tx,
+    )
+    .await;
 }
 
 async fn run(
     settings: ProxmoxSettings,
     timeout: RequestTimeout,
+    host_reads: HostReads,
     first_state: FirstState,
     mut changed: watch::Receiver<()>,
     tx: mpsc::Sender<Update>,
@@ -81,7 +99,7 @@ async fn run(
             return;
         }
     };
-    let mut installation = Installation::default();
+    let mut installation = Installation::new(host_reads);
     let mut next_poll = Box::pin(poll_after(&client, Duration::ZERO));
     let mut reads = FuturesUnordered::new();
     let mut failures = 0_u32;

@@ -35,11 +35,12 @@ pub(super) fn zfs_pools(data: &Value) -> Vec<ZfsPool> {
         name: text(&row["name"]),
         health: text(&row["health"]),
         bad_devices: Vec::new(),
+        data_errors: None,
     };
     items(data).iter().map(pool).collect()
 }
 
-/// The leaves of `/nodes/N/disks/zfs/POOL` that do not work. Spares have states of their own.
+/// The leaves of `/nodes/N/disks/zfs/POOL` that have a fault. Spares have states of their own.
 pub(super) fn bad_devices(device: &Value) -> Vec<Text> {
     if !items(&device["children"]).is_empty() {
         return items(&device["children"])
@@ -47,10 +48,28 @@ pub(super) fn bad_devices(device: &Value) -> Vec<Text> {
             .flat_map(bad_devices)
             .collect();
     }
+    // A missing device is listed by its GUID.
+    let former_path = device["msg"]
+        .as_str()
+        .and_then(|message| message.strip_prefix("was "));
+    let name = former_path.map_or_else(|| text(&device["name"]), Text::from);
+    let errors: u64 = ["read", "write", "cksum"]
+        .iter()
+        .filter_map(|key| count(&device[key]))
+        .sum();
     match device["state"].as_str() {
+        Some("ONLINE") if errors > 0 => {
+            vec![format!("{name}: {errors} I/O or checksum errors").into()]
+        }
         None | Some("ONLINE" | "AVAIL" | "INUSE") => Vec::new(),
-        Some(state) => vec![format!("{} {state}", text(&device["name"])).into()],
+        Some(state) => vec![format!("{name} {state}").into()],
     }
+}
+
+/// The permanent errors in `/nodes/N/disks/zfs/POOL`, such as `3 data errors`.
+pub(super) fn data_errors(pool: &Value) -> Option<Text> {
+    let errors = pool["errors"].as_str()?.split(", use ").next()?.trim();
+    (!matches!(errors, "" | "No known data errors")).then(|| errors.into())
 }
 
 /// `/nodes/N/disks/lvmthin`.
@@ -91,5 +110,16 @@ pub(super) fn updates(data: &Value, covers_all: bool) -> PackageUpdates {
         count: pending().count(),
         release: manager.map(|row| (text(&row["OldVersion"]), text(&row["Version"]))),
         covers_all,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_missing_device_is_named_by_its_former_path() {
+        let gone = serde_json::json!({"name": "4711", "state": "UNAVAIL", "msg": "was /dev/disk/by-id/ata-B"});
+        assert_eq!(bad_devices(&gone), ["/dev/disk/by-id/ata-B UNAVAIL"]);
     }
 }

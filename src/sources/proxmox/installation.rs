@@ -9,6 +9,7 @@ use super::{
     plan,
     poll::{Lists, PollHistory},
     schedule::{Request, Schedule},
+    settings::HostReads,
 };
 use crate::domain::{PveDetails, PveState};
 
@@ -16,6 +17,7 @@ use crate::domain::{PveDetails, PveState};
 pub(super) struct Installation {
     pub parts: Schedule,
     history: PollHistory,
+    host_reads: HostReads,
     /// Those of the last successful poll.
     lists: Lists,
     /// Whether the last poll succeeded.
@@ -25,6 +27,13 @@ pub(super) struct Installation {
 }
 
 impl Installation {
+    pub(super) fn new(host_reads: HostReads) -> Self {
+        Self {
+            host_reads,
+            ..Self::default()
+        }
+    }
+
     pub(super) fn set_lists(&mut self, state: PveState, permissions: Value) {
         self.lists = self.history.complete(state, permissions);
         self.is_current = true;
@@ -46,8 +55,8 @@ impl Installation {
         if !self.is_current {
             return None;
         }
-        let (mut state, details) = assemble(&self.lists, &self.parts);
-        let requests = plan::requests(&self.lists, &state, &details);
+        let (mut state, details) = assemble(&self.lists, &self.parts, self.host_reads);
+        let requests = plan::requests(&self.lists, &state, &details, self.host_reads);
         self.parts.plan(requests);
         add_failures(&mut state, &self.parts);
         if !self.is_complete {

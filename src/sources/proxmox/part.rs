@@ -44,7 +44,7 @@ pub(super) enum HostPart {
     Status,
     BackupTasks,
     ZfsPools,
-    /// The devices of this pool.
+    /// The devices and the data errors of this pool.
     ZfsDevices(Text),
     ThinPools,
     Disks,
@@ -71,20 +71,20 @@ pub(super) enum GuestPart {
 /// A queue of requests. Those that can take long have their own, so that they delay no others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Lane {
-    Quick,
-    Agents,
-    Storages,
     /// Requests that run a program on the host, such as smartctl or apt.
     Programs,
+    Storages,
+    Agents,
+    Quick,
 }
 
 impl Lane {
     /// The number of its requests that run at once.
     pub(super) const fn width(self) -> usize {
         match self {
-            Self::Quick => 12,
-            Self::Storages => 8,
-            Self::Agents | Self::Programs => 4,
+            Self::Quick => 3,
+            Self::Storages => 2,
+            Self::Agents | Self::Programs => 1,
         }
     }
 }

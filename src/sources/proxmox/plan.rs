@@ -13,13 +13,14 @@ use super::{
     poll::Lists,
     privileges,
     schedule::Request,
+    settings::HostReads,
 };
 use crate::domain::{Guest, GuestKind, GuestState, PveDetails, PveNode, PveState, PveTask};
 
 const MINUTE: Duration = Duration::from_secs(60);
 /// For what changes only with a task or by hand.
 const TEN_MINUTES: Duration = Duration::from_secs(600);
-/// For the costly parts. Listing the disks runs smartctl on each, which may wake it.
+/// For the costly parts.
 const HOUR: Duration = Duration::from_secs(3600);
 /// For the contents of a backup, which do not change.
 const DAY: Duration = Duration::from_secs(86_400);
@@ -32,7 +33,12 @@ const GUEST_TASKS: usize = 200;
 const LOG_LINES: usize = 50_000;
 
 /// Returns the requests, given the lists and what has been made of them and of the answers so far.
-pub(super) fn requests(lists: &Lists, state: &PveState, details: &PveDetails) -> Vec<Request> {
+pub(super) fn requests(
+    lists: &Lists,
+    state: &PveState,
+    details: &PveDetails,
+    reads: HostReads,
+) -> Vec<Request> {
     let mut plan = Plan {
         lists,
         state,
@@ -48,7 +54,7 @@ pub(super) fn requests(lists: &Lists, state: &PveState, details: &PveDetails) ->
     let backups = backups.filter(|task| task.is_ended_backup());
     let last_backup = hash(&backups.map(|task| (task.ended, &task.upid)).max());
     for node in &state.nodes {
-        plan.host(node, details, last_backup);
+        plan.host(node, details, reads, last_backup);
     }
     for storage in &lists.state.storages {
         let (node, name) = (&storage.node, &storage.name);
@@ -88,7 +94,7 @@ pub(super) fn inspected_backup(guest: &Guest) -> Option<(String, u64)> {
     let backup = guest.newest_usable()?.volume_id();
     let revision = hash(&backup);
     guest
-        .has_several_data_volumes()
+        .may_lack_volume_in_backup()
         .then_some((backup, revision))
 }
 
@@ -117,7 +123,7 @@ impl Plan<'_> {
         });
     }
 
-    fn host(&mut self, node: &PveNode, details: &PveDetails, last_backup: u64) {
+    fn host(&mut self, node: &PveNode, details: &PveDetails, reads: HostReads, last_backup: u64) {
         let (name, state) = (&node.name, self.state);
         let covers_all = privileges::sees_all_updates(&self.lists.permissions, name);
         let mut add = |part: HostPart, leaf: &str, every: Duration, revision: u64| {
@@ -130,21 +136,33 @@ impl Plan<'_> {
         add(HostPart::ZfsPools, "disks/zfs", MINUTE, 0);
         let pools = details.host(name).zfs_pools.as_ref().found();
         for pool in pools.into_iter().flatten() {
-            if !pool.is_healthy() {
-                let part = HostPart::ZfsDevices(pool.name.clone());
-                add(part, &format!("disks/zfs/{}", pool.name), MINUTE, 0);
-            }
+            // A pool with corrupt data stays ONLINE in the list.
+            let every = if pool.is_healthy() {
+                TEN_MINUTES
+            } else {
+                MINUTE
+            };
+            add(
+                HostPart::ZfsDevices(pool.name.clone()),
+                &format!("disks/zfs/{}", pool.name),
+                every,
+                hash(&pool.health),
+            );
         }
         if has_thin_storage(state, name) {
             add(HostPart::ThinPools, "disks/lvmthin", MINUTE, 0);
         }
-        add(HostPart::Disks, "disks/list", HOUR, 0);
+        if reads.no_disks.is_none() {
+            add(HostPart::Disks, "disks/list", HOUR, 0);
+        }
         let updates = if covers_all {
             "apt/update"
         } else {
             "apt/versions"
         };
-        add(HostPart::Updates, updates, HOUR, u64::from(covers_all));
+        if reads.no_updates.is_none() {
+            add(HostPart::Updates, updates, HOUR, u64::from(covers_all));
+        }
     }
 
     fn guest(&mut self, guest: &Guest, revision: u64) {

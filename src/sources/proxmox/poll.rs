@@ -5,7 +5,6 @@ use std::{
     time::Duration,
 };
 
-use futures::future::{join_all, try_join3};
 use serde_json::Value;
 use tokio::time::Instant;
 
@@ -35,17 +34,13 @@ pub(super) struct Lists {
 /// # Errors
 /// Fails if the cluster-wide lists cannot be read.
 pub(super) async fn poll(client: &Client) -> Result<(PveState, Value), PveError> {
-    // This request logs in, which several at once would each do.
     let rows = client.get_cached("/cluster/resources").await?;
     let mut state = translate::resources(client.name(), &rows);
-    let (permissions, version, tasks) = try_join3(
-        client.get_cached("/access/permissions"),
-        client.get_cached("/version"),
-        client.get_cached("/cluster/tasks"),
-    )
-    .await?;
+    let permissions = client.get_cached("/access/permissions").await?;
+    let version = client.get_cached("/version").await?;
     state.version = translate::text(&version["version"]);
     if privileges::has(&permissions, "/", "Sys.Audit") {
+        let tasks = client.get_cached("/cluster/tasks").await?;
         state.tasks = translate::tasks(client.name(), &tasks);
     } else {
         add_tasks_of_nodes(client, &mut state).await;
@@ -63,14 +58,10 @@ pub(super) async fn poll(client: &Client) -> Result<(PveState, Value), PveError>
 async fn add_tasks_of_nodes(client: &Client, state: &mut PveState) {
     let nodes = state.nodes.iter().filter(|node| node.status != "offline");
     let names: Vec<Text> = nodes.map(|node| node.name.clone()).collect();
-    let mut requests = Vec::new();
+
     for node in &names {
         let path = format!("/nodes/{node}/tasks?source=all&limit=50");
-        requests.push(async move { client.get_cached(&path).await });
-    }
-    let responses = join_all(requests).await;
-    for (node, response) in names.iter().zip(responses) {
-        match response {
+        match client.get_cached(&path).await {
             Ok(rows) => state.tasks.extend(translate::tasks(client.name(), &rows)),
             Err(err) => {
                 let reason = &err.with_hint();

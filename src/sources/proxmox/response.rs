@@ -3,6 +3,9 @@
 use reqwest::Response;
 use serde_json::Value;
 
+/// The most times that a dropped read is sent again. A write never is.
+pub(crate) const MAX_REPEATS: usize = 4;
+
 /// A response that contains no data.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum PveResponseError {
@@ -50,4 +53,10 @@ pub(crate) async fn data(response: Response) -> Result<Value, PveResponseError> 
         status.as_u16(),
         message.unwrap_or(phrase),
     ))
+}
+
+/// Whether a status says that a busy worker closed the connection before it read the request. After a
+/// time-out, the request is still being handled.
+pub(crate) fn is_dropped(status: u16, message: &str) -> bool {
+    status == 596 && !message.contains("timed out")
 }

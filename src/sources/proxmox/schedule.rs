@@ -22,6 +22,11 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(15);
 /// Maximum interval after a refusal, such as that of a missing privilege.
 const REFUSAL_INTERVAL: Duration = Duration::from_secs(60);
 
+/// Maximum interval for a guest agent that does not run. Each request adds an error to the host's log.
+const SILENT_AGENT_INTERVAL: Duration = Duration::from_secs(600);
+/// The number of requests that the API server handles at once.
+const WORKERS: usize = 3;
+
 /// A part, and when to read it.
 #[derive(Clone, Debug)]
 pub(super) struct Request {
@@ -43,6 +48,8 @@ struct Slot {
     /// When the last request ended, and its revision.
     ended: Option<(Instant, u64)>,
     is_running: bool,
+    /// The number of requests that have failed since the last answer.
+    failures: u32,
 }
 
 /// An answer, with the revision that was asked for.
@@ -62,6 +69,9 @@ impl Slot {
         };
         let interval = match &self.error {
             Some(err) if self.request.part.is_gap(err) => every.min(RETRY_INTERVAL),
+            Some(_) if self.request.part.lane() == Lane::Agents => every
+                .saturating_mul(self.failures)
+                .min(SILENT_AGENT_INTERVAL),
             Some(_) => every.min(REFUSAL_INTERVAL),
             None => every,
         };
@@ -103,6 +113,7 @@ impl Schedule {
                     error: None,
                     ended: None,
                     is_running: false,
+                    failures: 0,
                 },
             };
             if slot.request.every.is_none() {
@@ -130,13 +141,28 @@ impl Schedule {
 
     /// Takes a request that may be sent now. [`Self::finish`] must follow.
     pub(super) fn start_next(&mut self) -> Option<Request> {
-        let mut lanes = self.lanes.iter_mut();
-        let (_, queue) = lanes
-            .find(|(lane, queue)| queue.running < lane.width() && !queue.waiting.is_empty())?;
+        let lane = self.next_lane()?;
+        let queue = self.lanes.get_mut(&lane)?;
         let slot = self.slots.get_mut(&queue.waiting.pop_front()?)?;
         queue.running += 1;
         slot.is_running = true;
         Some(slot.request.clone())
+    }
+
+    /// A slow request blocks its worker, which then drops the connections that it has accepted. So slow
+    /// ones follow the first round of quick ones, and leave a worker free.
+    fn next_lane(&self) -> Option<Lane> {
+        let running: usize = self.lanes.values().map(|queue| queue.running).sum();
+        let quick = self.lanes.get(&Lane::Quick);
+        let next_quick = quick.and_then(|queue| self.slots.get(queue.waiting.front()?));
+        let slow = running - quick.map_or(0, |queue| queue.running);
+        let may_be_slow = slow + 1 < WORKERS && next_quick.is_none_or(|slot| slot.ended.is_some());
+        let ready = self.lanes.iter().filter(|(lane, queue)| {
+            running < WORKERS && queue.running < lane.width() && !queue.waiting.is_empty()
+        });
+        ready
+            .map(|(lane, _)| *lane)
+            .find(|lane| may_be_slow || *lane == Lane::Quick)
     }
 
     pub(super) fn finish(&mut self, request: &Request, result: Result<Answer, PveError>) {
@@ -148,6 +174,11 @@ impl Schedule {
         };
         let (at, revision) = (Instant::now(), request.revision);
         (slot.is_running, slot.ended, slot.error) = (false, Some((at, revision)), None);
+        slot.failures = if result.is_ok() {
+            0
+        } else {
+            slot.failures.saturating_add(1)
+        };
         match result {
             Ok(value) => {
                 slot.answer = Some(Received {
@@ -203,5 +234,49 @@ impl Schedule {
         let awaited =
             slots.filter(|(_, slot)| slot.request.every.is_some() && slot.ended.is_none());
         awaited.map(|(part, _)| part)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    use crate::sources::proxmox::part::GuestPart;
+
+    #[test]
+    fn few_requests_run_at_once_and_the_slow_ones_come_last() {
+        let parts = (100..110).flat_map(|id| {
+            [
+                Part::Storage {
+                    name: id.to_string().into(),
+                    node: Text::new(),
+                },
+                Part::Guest(id, GuestPart::Agent),
+                Part::Guest(id, GuestPart::Config),
+            ]
+        });
+        let mut schedule = Schedule::default();
+        schedule.plan(
+            parts
+                .map(|part| Request {
+                    part,
+                    path: String::new(),
+                    every: Some(RETRY_INTERVAL),
+                    revision: 0,
+                })
+                .collect(),
+        );
+        let (mut running, mut lanes) = (VecDeque::new(), Vec::new());
+        while !schedule.is_idle() {
+            running.extend(std::iter::from_fn(|| schedule.start_next()));
+            let slow = running
+                .iter()
+                .filter(|request| request.part.lane() != Lane::Quick);
+            assert!(running.len() <= 3 && slow.count() <= 2);
+            let first = running.pop_front().unwrap();
+            lanes.push(first.part.lane());
+            schedule.finish(&first, Ok(Answer::Addresses(None)));
+        }
+        assert_eq!((lanes.len(), &lanes[..10]), (30, &[Lane::Quick; 10][..]));
     }
 }

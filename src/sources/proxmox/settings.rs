@@ -25,3 +25,33 @@ impl ProxmoxSettings {
     /// The default poll interval. The API's own data is 10 s old.
     pub const EVERY: Duration = Duration::from_secs(8);
 }
+
+/// The costly reads of a host that are left out, each with the reason. By default none is.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct HostReads {
+    /// Listing the disks runs smartctl on each, which may wake it.
+    pub no_disks: Option<&'static str>,
+    /// Listing the packages takes the host most of a second.
+    pub no_updates: Option<&'static str>,
+}
+
+impl HostReads {
+    const NOT_SHOWN: Option<&'static str> = Some("this command does not read them");
+    pub(crate) const NONE: Self = Self {
+        no_disks: Self::NOT_SHOWN,
+        no_updates: Self::NOT_SHOWN,
+    };
+    pub(crate) const DISKS: Self = Self {
+        no_disks: None,
+        ..Self::NONE
+    };
+
+    /// Returns what the diagnosis of an object of this kind shows.
+    pub(crate) fn for_kind(kind: &str) -> Self {
+        if kind == "pve-node" {
+            Self::DISKS
+        } else {
+            Self::NONE
+        }
+    }
+}

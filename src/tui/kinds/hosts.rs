@@ -274,7 +274,10 @@ impl Lines<'_> {
             .filter(|task| task.node == node.name)
             .take(TASKS)
             .collect();
-        self.head(format!("Tasks · {}", tasks.len()));
+        self.head(match tasks.len() {
+            0 => "No recent tasks".into(),
+            count => format!("Tasks · {count}"),
+        });
         for task in tasks {
             self.out.push(task_line(task, self.now, true));
         }

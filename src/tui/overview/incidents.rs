@@ -48,6 +48,8 @@ pub(super) fn pane(app: &App, width: u16, limit: usize, free_rows: usize) -> Pan
         title,
         mark: if app.scans.found.is_none() && !app.inventory.pods.is_empty() {
             "◌ first scan".into()
+        } else if !app.inventory.has_cluster() {
+            String::new()
         } else {
             fresh_mark(&namespace::freshness(app, Kind::Pod), app.now)
         },

@@ -9,7 +9,7 @@ use ratatui::{
 use super::{
     ARGO_CD, INCIDENTS, argocd,
     content::{Pane, PaneArea},
-    incidents, object_limit, pane,
+    incidents, object_limit, pane, shown_panes,
     view::draw,
 };
 use crate::{
@@ -34,6 +34,25 @@ type PaneAreas = Vec<PaneArea>;
 /// Draws all panes and returns their positions. On a narrow screen, the focused pane is large and
 /// the others get one line each.
 pub(in crate::tui) fn overview(frame: &mut Frame<'_>, area: Rect, app: &App) -> PaneAreas {
+    if !app.inventory.has_cluster() && area.height >= 3 * MIN_PANE_HEIGHT {
+        let build = |number| {
+            (
+                number,
+                pane(
+                    app,
+                    number,
+                    inside(&area),
+                    object_limit(app, number, area.height),
+                ),
+            )
+        };
+        return column(
+            frame,
+            area,
+            app,
+            shown_panes(app).into_iter().map(build).collect(),
+        );
+    }
     if area.width < TWO_COLUMN_WIDTH || area.height < MIN_GRID_HEIGHT {
         return stacked(frame, area, app);
     }

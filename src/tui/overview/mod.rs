@@ -20,13 +20,14 @@ pub(super) use incidents::{counted, counts as incident_counts, incomplete as inc
 pub(super) use layout::overview;
 
 use super::app::App;
-use crate::domain::ObjectRef;
+use crate::{domain::ObjectRef, inventory::SourceId};
 use content::Pane;
 
 /// Index of the incidents pane.
 const INCIDENTS: usize = 1;
 /// Index of the Argo CD pane.
 const ARGO_CD: usize = 3;
+const PROXMOX: usize = 5;
 
 /// Builds the pane with this zero-based index for `width` cells. Long lists stop at `limit`
 /// objects, so that invisible lines are not laid out.
@@ -63,4 +64,18 @@ pub(super) fn selected(app: &App) -> Option<ObjectRef> {
 /// Returns how many objects are needed to fill `height` lines around the cursor of a pane.
 fn object_limit(app: &App, number: usize, height: u16) -> usize {
     app.cursors[number] + usize::from(height)
+}
+
+/// Returns the numbers of the panes that are shown. Without a cluster, its panes are not.
+pub(super) fn shown_panes(app: &App) -> Vec<usize> {
+    let inventory = &app.inventory;
+    let is_shown = |number: &usize| match *number {
+        _ if inventory.has_cluster() => true,
+        ARGO_CD => inventory
+            .sources
+            .keys()
+            .any(|id| matches!(id, SourceId::Argo(_))),
+        number => matches!(number, INCIDENTS | PROXMOX),
+    };
+    (0..super::app::PANES.len()).filter(is_shown).collect()
 }

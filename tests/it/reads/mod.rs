@@ -2,7 +2,9 @@
 
 mod matrix;
 mod proxmox_alone;
+mod proxmox_load;
 mod proxy;
+mod stale_group;
 mod waiting;
 
 use std::{
@@ -31,6 +33,26 @@ impl HealthyLab {
         let mut lines = BufReader::new(child.stdout.as_mut().unwrap()).lines();
         assert!(lines.any(|line| line.unwrap().starts_with("contexts")));
         Self { child, folder }
+    }
+
+    /// Sends a request to the lab's control endpoints, and returns the response.
+    fn control(&self, method: &str, path: &str) -> String {
+        let kubeconfig = kube::config::Kubeconfig::from_yaml(&self.file("kubeconfig")).unwrap();
+        let request = http::Request::builder()
+            .method(method)
+            .uri(format!("/lab/{path}"))
+            .body(Vec::new())
+            .unwrap();
+        tokio::runtime::Runtime::new().unwrap().block_on(async {
+            let config = kube::Config::from_custom_kubeconfig(kubeconfig, &Default::default())
+                .await
+                .unwrap();
+            kube::Client::try_from(config)
+                .unwrap()
+                .request_text(request)
+                .await
+                .unwrap()
+        })
     }
 
     fn file(&self, name: &str) -> String {

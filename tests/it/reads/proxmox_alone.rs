@@ -5,10 +5,13 @@ use std::{fs, path::Path};
 use serde_json::json;
 
 use super::{HealthyLab, mcp, run};
-use crate::support::pty::Screen;
+use crate::{
+    fix::repository::Repository,
+    support::{init::answer, pty::Screen},
+};
 
 /// Returns a home directory whose configuration has only the lab's Proxmox VE and Alertmanager.
-fn home(lab: &HealthyLab) -> tempfile::TempDir {
+pub(super) fn home(lab: &HealthyLab) -> tempfile::TempDir {
     let (config, home) = (lab.file("config.toml"), tempfile::tempdir().unwrap());
     let is_kept =
         |table: &&str| table.starts_with("[[proxmox]]") || table.starts_with("[alertmanager]");
@@ -17,7 +20,7 @@ fn home(lab: &HealthyLab) -> tempfile::TempDir {
     home
 }
 
-fn expect(home: &Path, line: &str, code: i32, expected: &str) {
+pub(super) fn expect(home: &Path, line: &str, code: i32, expected: &str) {
     let (actual, text) = run(home, line);
     assert!(
         actual == code && text.contains(expected),
@@ -72,6 +75,7 @@ fn the_console_and_an_assistant_work_without_a_kubeconfig() {
     fs::create_dir_all(&state).unwrap();
     let mut screen = Screen::open(&["--config", config.to_str().unwrap()], &state);
     screen.wait("No incidents in Proxmox VE");
+    assert!(!screen.text().contains("No data on"), "{}", screen.text());
     let mut client = mcp(home.path(), &[]);
     let overview = client.call("overview", json!({})).text;
     assert!(overview.contains("No incidents in"), "{overview}");
@@ -88,7 +92,38 @@ fn the_console_and_an_assistant_work_without_a_kubeconfig() {
     screen.proceed();
     screen.wait_tray("done: 210 traefik");
     screen.wait("✖ 1 broken");
+    let (_, timeline) = run(home.path(), "timeline lxc/210");
+    assert!(
+        timeline.contains("(requested by") && !timeline.contains(" by  "),
+        "{timeline}"
+    );
     // ends the request that still waits
     drop(screen);
     assert!(client.finish().is_error);
+}
+
+#[test]
+fn init_asks_for_the_ansible_checkout_and_for_no_argocd_account() {
+    let Some(repository) = Repository::with_files(&[("site.yaml", "")]) else {
+        return;
+    };
+    let lab = HealthyLab::start();
+    let home = home(&lab);
+    let (config, checkout) = (home.path().join("config.toml"), repository.checkout());
+    let mut screen = Screen::open(&["--config", config.to_str().unwrap(), "init"], home.path());
+    answer(
+        &mut screen,
+        &[
+            ("Address of Argo CD", "skip"),
+            ("Address of Prometheus", "skip"),
+            ("inventory and playbooks", checkout.to_str().unwrap()),
+        ],
+    );
+    let (_, printed) = screen.end();
+    assert!(!printed.contains("argocd account"), "{printed}");
+    assert!(
+        fs::read_to_string(config)
+            .unwrap()
+            .contains("[[repository]]")
+    );
 }

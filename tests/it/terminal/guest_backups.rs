@@ -68,3 +68,19 @@ fn a_backup_at_the_retention_limit_is_protected_and_leads_back_to_the_named_snap
     );
     assert!(!journal.contains("tar cpf"), "{journal}");
 }
+
+#[test]
+fn a_further_protected_backup_counts_those_that_exist() {
+    let setup = |world: &World| assert!(world.lab.inject_pve_fault("retention/1/9"));
+    let mut session = Session::with_setup(setup, "", &[]);
+    let screen = &mut session.screen;
+    screen.break_glass("a test");
+    back_up(screen, "211 technitium");
+    shows(screen, "--notes-template");
+    screen.proceed();
+    screen.wait_tray("done: 211 technitium");
+    screen.wait_absent("lock");
+    back_up(screen, "211 technitium");
+    shows(screen, "already has 1 protected backup");
+    shows(screen, "remove the protection first");
+}

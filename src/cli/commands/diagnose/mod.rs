@@ -39,6 +39,7 @@ use crate::{
         snapshot::{Snapshot, gather_for_diagnosis},
     },
     sources::config_data::SecretAccess,
+    sources::proxmox::HostReads,
     text::shell_word,
 };
 
@@ -79,7 +80,12 @@ pub(crate) async fn run(args: &DiagnoseArgs, ctx: &Ctx, secrets: &SecretAccess) 
         Ok(subject) => subject,
         Err(exit) => return exit,
     };
-    let mut snapshot = match gather_for_diagnosis(ctx, secrets).await {
+    let shown = match &subject {
+        Some(subject) => HostReads::for_kind(&subject.kind),
+        None if ctx.globals.namespace.is_some() => HostReads::NONE,
+        None => HostReads::DISKS,
+    };
+    let mut snapshot = match gather_for_diagnosis(&ctx.showing(shown), secrets).await {
         Ok(snapshot) => snapshot,
         Err(exit) => return exit,
     };

@@ -30,6 +30,7 @@ use crate::{
         snapshot::{Snapshot, gather_for_diagnosis},
     },
     sources::config_data::SecretAccess,
+    sources::proxmox::HostReads,
 };
 use print::Report;
 use problem::ProblemError;
@@ -128,7 +129,8 @@ async fn fix(args: &FixArgs, ctx: &Ctx, secrets: &SecretAccess) -> Result<Exit, 
     }
     let typed = subject::parse(ctx, &args.subject, args.object_name.as_deref())?;
     let (runbooks, rules) = (runbooks::of(ctx)?, ctx.rules()?);
-    let mut snapshot = gather_for_diagnosis(ctx, secrets).await?;
+    let mut snapshot =
+        gather_for_diagnosis(&ctx.showing(HostReads::for_kind(&typed.kind)), secrets).await?;
     let fixer = Fixer::new(ctx, snapshot.reader(), args.repo.clone()).map_err(|err| {
         complain!("redbutton: {err}");
         Exit::Config

@@ -19,8 +19,9 @@ use crate::{
         investigate::{self, Depth},
         print::say,
         runbooks,
-        snapshot::gather_with_monitoring,
+        snapshot::gather_for_diagnosis,
     },
+    sources::{config_data::SecretAccess, proxmox::HostReads},
 };
 
 /// Print the overview and exit
@@ -49,16 +50,22 @@ pub enum ReportForm {
 /// Runs the command.
 pub async fn run(args: &ReportArgs, ctx: &Ctx) -> Exit {
     let runbooks = runbooks::in_background(ctx);
-    let mut snapshot = match gather_with_monitoring(ctx).await {
-        Ok(snapshot) => snapshot,
-        Err(exit) => {
-            if args.output == ReportForm::Prometheus {
-                let source = ctx.globals.dump.as_ref().map_or("k8s", |_| "dump");
-                say!("{}", prometheus::unreadable(source, ctx.now()).trim_end());
-            }
-            return exit;
-        }
+    let shown = match args.output {
+        _ if ctx.globals.namespace.is_some() => HostReads::NONE,
+        ReportForm::Prometheus => HostReads::DISKS,
+        _ => HostReads::default(),
     };
+    let mut snapshot =
+        match gather_for_diagnosis(&ctx.showing(shown), &SecretAccess::NamesOnly).await {
+            Ok(snapshot) => snapshot,
+            Err(exit) => {
+                if args.output == ReportForm::Prometheus {
+                    let source = ctx.globals.dump.as_ref().map_or("k8s", |_| "dump");
+                    say!("{}", prometheus::unreadable(source, ctx.now()).trim_end());
+                }
+                return exit;
+            }
+        };
     let runbooks = match runbooks.await {
         Ok(books) => books,
         Err(exit) => return exit,

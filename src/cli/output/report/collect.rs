@@ -3,6 +3,7 @@
 use serde::Serialize;
 use serde_json::Value;
 
+use super::upgrades::UpgradeList;
 use crate::cli::namespace::{belongs_to, has_alert_in, involved};
 use crate::{
     cli::output::{alerts, forecasts::Forecasts, reads, scope::Scope, unread_logs},
@@ -40,6 +41,7 @@ pub(crate) struct Report {
     pub uncounted_pods: Option<&'static str>,
     /// When PVCs and pools will be full.
     pub forecasts: Forecasts,
+    pub upgrades: UpgradeList,
     pub counts: Counts,
     pub troubles: Vec<IncidentLine>,
     /// The firing alerts and the number of silenced ones, if alerts were read.
@@ -230,6 +232,7 @@ pub(crate) fn report(
         namespace: only.map(str::to_owned),
         sources: sources(inventory),
         counts: counts(inventory, &nodes, only),
+        upgrades: UpgradeList::of(inventory, only),
         forecasts: Forecasts::of(inventory, &ctx.profile, only, snapshot.now),
         node_noun: ctx.profile.node_noun().to_owned(),
         blades: nodes.iter().map(node_line).collect(),

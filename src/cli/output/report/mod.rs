@@ -2,3 +2,4 @@
 
 pub(crate) mod collect;
 pub(crate) mod print;
+mod upgrades;

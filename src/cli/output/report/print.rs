@@ -84,6 +84,9 @@ pub(crate) fn text(report: &Report) -> String {
     for node in &report.blades {
         let _ = writeln!(out, "{}", node_text(node, width, report.uncounted_pods));
     }
+    for line in report.upgrades.lines() {
+        let _ = writeln!(out, "{line}");
+    }
     out.push_str(&report.forecasts.text());
     if !report.troubles.is_empty() {
         out.push('\n');
@@ -185,6 +188,13 @@ pub(crate) fn markdown(report: &Report) -> String {
         );
     }
     out.push_str(&report.forecasts.markdown());
+    let upgrades = report.upgrades.lines();
+    if !upgrades.is_empty() {
+        out.push_str("\n## Upgrades\n\n");
+    }
+    for line in upgrades {
+        let _ = writeln!(out, "- {}", escaped(&line));
+    }
     if !report.troubles.is_empty() {
         out.push_str("\n## Incidents\n\n");
     }

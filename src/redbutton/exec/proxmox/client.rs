@@ -13,7 +13,7 @@ use crate::{
         request_log::RequestLog,
     },
     sources::{
-        proxmox::{Login, ProxmoxSettings, data},
+        proxmox::{Login, MAX_REPEATS, ProxmoxSettings, data},
         timeout::RequestTimeout,
     },
 };
@@ -48,8 +48,19 @@ impl Client {
         }
     }
 
-    /// Reads a path. If the ticket is refused, logs in again and retries once.
+    /// Reads a path. A dropped request is sent again.
     pub(super) async fn get(&self, path: &str) -> Result<Value, RequestError> {
+        for _ in 0..MAX_REPEATS {
+            match self.get_logged_in(path).await {
+                Err(err) if err.is_dropped() => {}
+                result => return result,
+            }
+        }
+        self.get_logged_in(path).await
+    }
+
+    /// If the ticket is refused, logs in again and retries once.
+    async fn get_logged_in(&self, path: &str) -> Result<Value, RequestError> {
         let has_ticket = self.login.has_ticket();
         match self.send(Method::GET, path, &[]).await {
             Err(RequestError::Rejected(401, _)) if has_ticket => {

@@ -1,6 +1,6 @@
 //! Errors of the requests to Proxmox VE and of the checks before them.
 
-use crate::sources::proxmox::{PveResponseError, TicketError};
+use crate::sources::proxmox::{PveResponseError, TicketError, is_dropped};
 
 /// The lock file of the host's task list, which is taken after a task has started.
 const TASK_LIST: &str = "/.active.lock";
@@ -47,6 +47,14 @@ impl RequestError {
             | Self::Incomplete(_)
             | Self::Backend(..)
             | Self::TaskNotListed(_) => true,
+        }
+    }
+
+    pub(super) fn is_dropped(&self) -> bool {
+        match self {
+            Self::Login(err) => err.is_dropped(),
+            Self::Backend(status, message) => is_dropped(*status, message),
+            other => matches!(other, Self::ConnectionLost(_) | Self::Incomplete(_)),
         }
     }
 

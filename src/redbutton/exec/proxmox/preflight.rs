@@ -8,6 +8,7 @@ use crate::{
     domain::{Archive, GuestVolume},
     redbutton::{
         Action, ImpactLevel, Plan, Target,
+        model::guest_terms::overruling,
         model::{guest_action::GuestAction, guest_rollback::SnapshotVolumes},
     },
     sources::proxmox::archive_path,
@@ -110,6 +111,7 @@ impl PveWriter {
             }
         };
         if let Some(text) = warning {
+            plan.impact.retain(|line| line.text != overruling(target));
             plan.add_impact(ImpactLevel::Caution, text);
         }
     }

@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use super::{PveWriter, request::node_of};
 use crate::{
-    domain::counted,
+    domain::{bytes, counted},
     redbutton::{
         DryRun, ImpactLevel, ImpactLine, Target,
         model::guest_terms::with_option,
@@ -21,12 +21,17 @@ use crate::{
 /// the storage sets its own.
 const DEFAULT_MAX_PROTECTED: usize = 5;
 const PROTECTED: &str = "protected";
+/// The note by which the user tells these backups from those that were protected on purpose.
+const NOTE: &str = "redbutton";
 
 /// Whether a storage takes another backup of a guest.
 enum Room {
     Enough,
-    /// The guest has all the backups that the retention keeps, which are this many.
-    OnlyProtected(usize),
+    /// The guest has all the backups that the retention keeps, and protected ones of these sizes.
+    OnlyProtected {
+        kept: usize,
+        sizes: Vec<u64>,
+    },
     /// It also has all the protected backups that are allowed.
     Full {
         kept: usize,
@@ -55,8 +60,17 @@ impl PveWriter {
             let room = self.room(&step.target, &storage).await;
             let line = match room.unwrap_or(Room::Unknown) {
                 Room::Enough => continue,
-                Room::OnlyProtected(kept) => {
+                Room::OnlyProtected { kept, sizes } => {
                     protect(&mut step);
+                    if !sizes.is_empty() {
+                        let text = format!(
+                            "{guest} already has {} on {storage}, with {}",
+                            counted(sizes.len(), "protected backup"),
+                            bytes(sizes.iter().sum())
+                        );
+                        step.impact
+                            .push(ImpactLine::new(ImpactLevel::Caution, text));
+                    }
                     let text = format!(
                         "{}: this one is protected, so it is never pruned and stays until you delete it",
                         at_limit(kept)
@@ -118,7 +132,13 @@ impl PveWriter {
                 kept,
                 protected: max,
             },
-            _ => Room::OnlyProtected(kept),
+            _ => Room::OnlyProtected {
+                kept,
+                sizes: protected
+                    .iter()
+                    .map(|row| number(&row["size"]).map_or(0, i64::unsigned_abs))
+                    .collect(),
+            },
         })
     }
 
@@ -139,8 +159,12 @@ fn protect(step: &mut Step) {
         && task.form.iter().all(|(name, _)| *name != PROTECTED)
     {
         task.form.push((PROTECTED, "1".into()));
+        task.form.push(("notes-template", NOTE.into()));
         task.done.push_str(". The backup is protected");
-        step.command = with_option(&step.command, "--protected 1");
+        step.command = with_option(
+            &step.command,
+            &format!("--protected 1 --notes-template {NOTE}"),
+        );
     }
 }
 

@@ -121,6 +121,9 @@ impl PveWriter {
     async fn end_of(&self, upid: Upid<'_>, exit: &str) -> TaskEnd {
         match exit {
             "OK" => return TaskEnd::Succeeded(None),
+            "" | "unexpected status" if self.was_overruled(upid).await => {
+                return TaskEnd::Failed("a stop aborted its task".into());
+            }
             // the worker process died, so its progress is unknown
             "" | "unexpected status" => return TaskEnd::Unknown("its task was interrupted".into()),
             "received interrupt" => {
@@ -143,6 +146,17 @@ impl PveWriter {
         }
     }
 
+    /// Whether a task is a shutdown, and a stop of its guest began after it.
+    async fn was_overruled(&self, upid: Upid<'_>) -> bool {
+        let Some(prefix) = upid.kind().strip_suffix("shutdown") else {
+            return false;
+        };
+        let tasks = self.tasks_of(upid.field(1), upid.guest_id()).await;
+        tasks.iter().any(|row| {
+            row["type"] == format!("{prefix}stop") && row["starttime"].as_i64() >= upid.started()
+        })
+    }
+
     /// Reads and masks the log of a task.
     async fn log(&self, upid: Upid<'_>) -> Result<Vec<String>, RequestError> {
         let path = format!("{}/log?limit={MAX_LOG_LINES}", upid.path());
@@ -155,8 +169,7 @@ impl PveWriter {
     }
 
     /// The running and the newest finished tasks of a guest; none if they cannot be read.
-    async fn tasks_of(&self, target: &Target) -> Vec<Value> {
-        let (node, id) = (node_of(target), &*target.object.key.name);
+    async fn tasks_of(&self, node: &str, id: &str) -> Vec<Value> {
         let path = format!("/nodes/{node}/tasks?vmid={id}&source=all&limit=20");
         match self.client.get(&path).await {
             Ok(Value::Array(rows)) => rows.into_iter().filter(|row| row["id"] == id).collect(),
@@ -169,7 +182,9 @@ impl PveWriter {
         if plan.guest_terms(target)?.goes_to_ha {
             return None;
         }
-        let tasks = self.tasks_of(target).await;
+        let tasks = self
+            .tasks_of(node_of(target), &target.object.key.name)
+            .await;
         let mut running = tasks.iter().filter(|row| row["endtime"].is_null());
         running.find_map(|row| {
             let kind = match row["type"].as_str()? {
@@ -185,7 +200,9 @@ impl PveWriter {
     /// The ID of the first task that started a guest after another task began.
     pub(super) async fn start_after(&self, upid: &str, target: &Target) -> Option<String> {
         let since = Upid(upid).started()?;
-        let tasks = self.tasks_of(target).await;
+        let tasks = self
+            .tasks_of(node_of(target), &target.object.key.name)
+            .await;
         let starts = tasks
             .iter()
             .filter(|row| row["type"] == "qmstart" || row["type"] == "vzstart")

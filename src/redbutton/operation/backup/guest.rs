@@ -16,7 +16,8 @@ use crate::{
     text::{bytes, shell_word},
 };
 
-/// One way for each storage that can hold backups: shared ones first, then by free space.
+/// One way for each storage that can hold backups: first that of the guest's newest one, then shared
+/// ones, then by free space.
 pub(in crate::redbutton::operation) fn ways(inputs: &Inputs<'_>, object: &ObjectRef) -> Ways {
     let inventory = inputs.inventory;
     let Some(guest) = inventory.guest(object) else {
@@ -42,7 +43,10 @@ pub(in crate::redbutton::operation) fn ways(inputs: &Inputs<'_>, object: &Object
             "no storage with the content type backup is visible on {node}"
         ))];
     }
-    storages.compact_sort_by_key(|storage| Reverse((storage.shared, free(storage))));
+    let usual = guest.newest_usable().map(|backup| &backup.storage);
+    storages.compact_sort_by_key(|storage| {
+        Reverse((Some(&storage.name) == usual, storage.shared, free(storage)))
+    });
     let way = |storage: &PveStorage| match storage.active {
         Some(false) => Err(format!("storage {} is not active", storage.name)),
         _ => Ok(vzdump(guest, target(inventory, guest, object), storage)),

@@ -100,3 +100,37 @@ async fn a_task_ends_with_the_error_or_the_warning_in_its_log() {
     });
     futures::future::join_all(runs).await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_shutdown_of_a_container_names_the_stop_that_aborted_it() {
+    let (_lab, settings, writer) = lab_with(&["guest/210/ignores-shutdown"]).await;
+    let container = || redbutton::domain::ObjectRef {
+        kind: "lxc".into(),
+        ..vm(210)
+    };
+    let shutdown = planned(&read_once(&settings).await, Action::Shutdown, container()).unwrap();
+    let stop = async {
+        let often = ProxmoxSettings {
+            every: Duration::from_secs(1),
+            ..settings.clone()
+        };
+        let during = read_until(&often, |inventory: &Inventory| {
+            inventory
+                .proxmox
+                .values()
+                .flat_map(|state| &state.tasks)
+                .any(|task| task.kind == "vzshutdown" && task.ended.is_none())
+        })
+        .await;
+        confirm_and_execute(
+            &writer,
+            planned(&during, Action::Stop, container()).unwrap(),
+        )
+        .await
+    };
+    let (shutdown, _) = tokio::join!(confirm_and_execute(&writer, shutdown), stop);
+    assert!(
+        shutdown.describe().contains("a stop aborted"),
+        "{shutdown:?}"
+    );
+}

@@ -36,6 +36,7 @@ pub(super) fn html(overview: &Overview<'_>) -> String {
     tiles(&mut page, overview);
     causes::incidents(&mut page, overview);
     capacity(&mut page, overview);
+    upgrades(&mut page, overview);
     storage(&mut page, overview);
     systems::systems(&mut page, overview);
     if !overview.report.unread.is_empty() {
@@ -204,5 +205,15 @@ fn storage(page: &mut Page, overview: &Overview<'_>) {
         let names: Vec<String> = pvcs.iter().map(ToString::to_string).collect();
         page.list("ul", &names);
         page.close("details");
+    }
+}
+
+fn upgrades(page: &mut Page, overview: &Overview<'_>) {
+    let lines = overview.report.upgrades.lines();
+    if !lines.is_empty() {
+        page.put("h2", "", "Upgrades");
+    }
+    for line in lines {
+        page.put("p", "", &line);
     }
 }

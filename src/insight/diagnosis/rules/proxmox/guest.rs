@@ -2,7 +2,8 @@
 
 use crate::{
     domain::{
-        BackupGap, Fill, Guest, GuestBackup, GuestKind, GuestState, LockOwner, ObjectRef, PveState,
+        BackupGap, Fill, Guest, GuestBackup, GuestKind, GuestState, GuestVolume, LockOwner,
+        ObjectRef, PveState,
     },
     insight::{
         Level,
@@ -228,8 +229,20 @@ fn backups(cx: &mut Context<'_>, guest: &Guest, state: &PveState) {
     match guest.backup_status() {
         GuestBackup::Usable(at) => {
             let text = format!("{} ago", span(cx.age(at)));
-            cx.pass("the guest has a backup", text);
+
             let archive = cx.inventory().pve_details(&guest.host).archive(guest.id);
+            let volumes = guest.volumes();
+            let is_missing = |volume: &GuestVolume| {
+                volume
+                    .gap(archive)
+                    .is_some_and(|gap| gap != BackupGap::ArchiveUnreadable)
+            };
+            cx.expect(
+                volumes.is_empty() || !volumes.iter().all(is_missing),
+                "the guest has a backup",
+                "the last backup has none of the guest's volumes",
+                text,
+            );
             for (volume, gap) in guest.unsaved_volumes(archive) {
                 match gap {
                     BackupGap::ArchiveUnreadable => cx.unknown(format!("{volume} {gap}"), ""),
