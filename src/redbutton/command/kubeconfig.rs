@@ -40,12 +40,12 @@ fn call_of(words: &[Word]) -> Option<Call<'_>> {
 }
 
 fn change_by(call: &Call<'_>) -> Option<KubeconfigChange> {
-    if call.shows_help() || call.has(&["--kubeconfig"]) || call.tier().0 == Tier::Observe {
+    if call.shows_help() || call.has_named(&["--kubeconfig"]) || call.tier().0 == Tier::Observe {
         return None;
     }
     Some(match call.words[..] {
         ["login", ref servers @ ..] => KubeconfigChange::Login {
-            names_server: !servers.is_empty() || call.has(&["-s", "--server"]),
+            names_server: !servers.is_empty() || call.has_named(&["-s", "--server"]),
         },
         ["logout", ..] => KubeconfigChange::Logout,
         ["project", _, ..] => KubeconfigChange::Project,
@@ -59,4 +59,26 @@ fn change_by(call: &Call<'_>) -> Option<KubeconfigChange> {
         }
         _ => return None,
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_change_to_the_default_kubeconfig_counts() {
+        let login = |names_server| Some(KubeconfigChange::Login { names_server });
+        for (line, change) in [
+            ("oc login -u sre --token x", login(false)),
+            ("oc login --server=https://api", login(true)),
+            ("oc login --web https://api", login(true)),
+            ("oc login --kubeconfig=other", None),
+            ("oc logout", Some(KubeconfigChange::Logout)),
+            ("oc project shop", Some(KubeconfigChange::Project)),
+            ("oc project", None),
+            ("kubectl config view", None),
+        ] {
+            assert_eq!(kubeconfig_changes(line), [change], "{line}");
+        }
+    }
 }

@@ -158,6 +158,11 @@ impl<'w> Call<'w> {
         self.flags.iter().any(|flag| wanted.contains(&flag.text))
     }
 
+    /// Whether it has one of these flags, with any value.
+    pub(in crate::redbutton::command) fn has_named(&self, wanted: &[&str]) -> bool {
+        self.flags.iter().any(|flag| wanted.contains(&flag.name()))
+    }
+
     /// Whether the call asks for help: `help VERB`, `--help`, or `-h` if the tool accepts that.
     pub(in crate::redbutton::command) fn shows_help(&self) -> bool {
         let has_verbs = self.tool.default.is_none();

@@ -82,7 +82,7 @@ pub(super) fn adjust(call: &Call, found: Part) -> Part {
     }
     match group(call) {
         "adm" if call.verb == "adm must-gather" => Part {
-            firm: call.has(&["--image", "--image-stream", "--all-images"]),
+            firm: call.has_named(&["--image", "--image-stream", "--all-images"]),
             ..needs_confirmation(command, MUST_GATHER, "must-gather")
         },
         // an unknown subcommand is classified by its words

@@ -20,7 +20,7 @@ pub(super) fn prints_secret(call: &Call<'_>) -> bool {
     let (verb, arguments) = call.words.split_at(call.words.len().min(1));
     match (verb, arguments) {
         (["view-secret"], _) => true,
-        (["set"], ["env", ..]) => call.has(&["--resolve"]),
+        (["set"], ["env", ..]) => call.has_named(&["--resolve"]),
         (["extract"], targets) => targets.is_empty() || names_secret(targets),
         (["apply"], ["view-last-applied", targets @ ..]) => names_secret(targets),
         // It prints what it was given.
@@ -79,6 +79,7 @@ mod tests {
         };
         for line in [
             "set env deploy/web --list --resolve",
+            "set env deploy/web --list --resolve=true",
             "extract secret/db --to=-",
             "get cm,secrets -oyaml",
             "get secret db --template={{.data.name}}",

@@ -112,9 +112,6 @@ fn apply_approvals(found: Part, name: &str, words: &[Word], registry: &Registry)
     // a word that is expanded at run time may not be the approved verb
     let has_dynamic_verb = words.get(1).is_some_and(|word| word.dynamic);
     let whole_tool = entry.split(' ').nth(1) == Some("*");
-    // `oc adm *` does not approve of running any image as cluster-admin
-    let is_too_broad =
-        whole_tool || found.matched == "must-gather" && !entry.contains("must-gather");
     let approved = match approval {
         Approval::Pending if found.tier > Tier::Observe => {
             return Part {
@@ -129,7 +126,7 @@ fn apply_approvals(found: Part, name: &str, words: &[Word], registry: &Registry)
             needs_confirm
                 && found.tier < Tier::Destroy
                 && !has_dynamic_verb
-                && !(found.firm && is_too_broad)
+                && !(found.firm && whole_tool)
         }
         Approval::Exact => needs_confirm && found.tier <= Tier::Nudge,
     };
