@@ -135,7 +135,7 @@ impl Summary {
     /// Says where it applies, in one line.
     pub(crate) fn describe_scope(&self) -> String {
         match &*self.scope {
-            "" if self.context.is_empty() => "outside Kubernetes".into(),
+            "" if self.context.is_empty() => "no context".into(),
             scope if self.context.is_empty() => scope.into(),
             "" => format!("context={}", self.context),
             scope => format!("context={}, {scope}", self.context),

@@ -94,7 +94,7 @@ fn the_console_and_an_assistant_work_without_a_kubeconfig() {
     screen.wait("✖ 1 broken");
     let (_, timeline) = run(home.path(), "timeline lxc/210");
     assert!(
-        timeline.contains("(requested by") && !timeline.contains(" by  "),
+        timeline.contains("(test)") && !timeline.contains(" by  "),
         "{timeline}"
     );
     // ends the request that still waits
