@@ -3,14 +3,13 @@
 # Installs those that are missing under target, and sets the variables that lead the tests to them.
 use_tools() {
     if [ -z "${KUBEBUILDER_ASSETS:-}" ] && command -v micromamba >/dev/null; then
-        local prefix="$PWD/target/servers"
-        local packages=(etcd kubernetes-server=1.34 kubernetes-client=1.34 argocd-cli=3.4 redis-server kustomize kubernetes-helm openshift-cli=4.20)
-        if [ "$(cat "$prefix/.packages" 2>/dev/null)" != "${packages[*]}" ]; then
-            rm -rf "$prefix"
-            micromamba create --quiet --yes --prefix "$prefix" --channel conda-forge "${packages[@]}"
-            echo "${packages[*]}" >"$prefix/.packages"
-        fi
-        export KUBEBUILDER_ASSETS="$prefix/bin"
+        conda_packages servers etcd kubernetes-server=1.34 kubernetes-client=1.34 argocd-cli=3.4 redis-server kustomize kubernetes-helm
+        export KUBEBUILDER_ASSETS="$PWD/target/servers/bin"
+    fi
+    # Not on PATH, because the console would prefer it in the tests of kubectl.
+    if [ -z "${REDBUTTON_OC:-}" ] && command -v micromamba >/dev/null; then
+        conda_packages oc openshift-cli=4.20
+        export REDBUTTON_OC="$PWD/target/oc/bin/oc"
     fi
     [ -z "${KUBEBUILDER_ASSETS:-}" ] || export PATH="$PATH:$KUBEBUILDER_ASSETS" REDBUTTON_REQUIRE_SERVERS=1
     if [ -n "${KUBEBUILDER_ASSETS:-}" ] && ! type prometheus prometheus-alertmanager promtool >/dev/null 2>&1; then
@@ -24,6 +23,17 @@ use_tools() {
     if ! command -v ansible-playbook >/dev/null; then
         python_package ansible 'ansible-core==2.19.*'
         export PATH="$PATH:$PWD/target/ansible/bin"
+    fi
+}
+
+# Installs packages from conda-forge into a folder under target.
+conda_packages() {
+    local folder="$PWD/target/$1"
+    shift
+    if [ "$(cat "$folder/.packages" 2>/dev/null)" != "$*" ]; then
+        rm -rf "$folder"
+        micromamba create --quiet --yes --prefix "$folder" --channel conda-forge "$@"
+        echo "$*" >"$folder/.packages"
     fi
 }
 

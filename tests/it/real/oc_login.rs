@@ -5,7 +5,7 @@ use std::{fs, path::Path};
 use tokio::task::block_in_place;
 
 use super::{
-    cluster::{Cluster, assets},
+    cluster::{Cluster, assets, unavailable},
     populate,
 };
 use crate::support::{pty::Screen, wait::until};
@@ -33,12 +33,17 @@ fn all_files(folder: &Path) -> String {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_new_token_renews_the_login_and_the_console_follows() {
-    let Some(assets) = assets(&["oc"]) else {
+    let Some(assets) = assets(&[]) else {
         return;
+    };
+    let Some(oc) = std::env::var_os("REDBUTTON_OC") else {
+        return unavailable("REDBUTTON_OC does not name the program oc");
     };
     let cluster = Cluster::start(&assets).await;
     populate(&cluster).await;
     let home = tempfile::tempdir().unwrap();
+    fs::create_dir(home.path().join("bin")).unwrap();
+    std::os::unix::fs::symlink(oc, home.path().join("bin/oc")).unwrap();
     let (own, other) = (home.path().join("kubeconfig"), home.path().join("other"));
     let valid = fs::read_to_string(cluster.folder.path().join("kubeconfig")).unwrap();
     fs::write(
