@@ -80,7 +80,7 @@ fn current(ctx: &Ctx) -> Option<KubeconfigRef> {
     .ok()?
 }
 
-/// Returns the context to which the console connects anew after a command has succeeded, if any.
+/// Returns the context to which the console reconnects after a command has succeeded, if any.
 pub(crate) fn context_after(cleared: &Cleared, ctx: &Ctx) -> Option<String> {
     match kubeconfig_changes(cleared.line())
         .into_iter()
