@@ -7,6 +7,7 @@ mod evidence;
 mod fix;
 mod forwards;
 mod interactive;
+mod keeping;
 pub(crate) mod keymap;
 mod lines;
 mod login;

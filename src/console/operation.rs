@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::keeping::ShownChoice;
 use crate::{
     redbutton::{Authorized, DryRun, OperationWriter, Outcome, Stop, operation::OperationPlan},
     runtime::{
@@ -17,6 +18,7 @@ pub(super) struct OperationWorker {
     pub id: u64,
     pub ctx: Ctx,
     pub alertmanager: Option<Arc<Connector>>,
+    pub keeping: ShownChoice,
     pub ui: EventSender,
 }
 
@@ -41,6 +43,7 @@ impl OperationWorker {
         stop: Stop,
     ) {
         let outcome = self.outcome(*confirmed, &who, stop).await;
+        self.keeping.refresh(&self.ui).await;
         self.reply(OperationReply::Ended(outcome)).await;
     }
 

@@ -7,7 +7,7 @@ use tokio::{
     task::JoinSet,
 };
 
-use super::{logs::LogSource, scan::Scanner};
+use super::{keeping::ShownChoice, logs::LogSource, scan::Scanner};
 use crate::{
     config::ProfileError,
     domain::{LogBook, Time},
@@ -52,6 +52,7 @@ pub(super) struct Session {
     dump_logs: Arc<LogBook>,
     /// The Alertmanager that is polled, which is also the one that gets silences.
     pub alertmanager: Option<Arc<Connector>>,
+    pub keeping: ShownChoice,
 }
 
 impl Session {
@@ -60,6 +61,7 @@ impl Session {
         Self {
             kube: None,
             alertmanager: None,
+            keeping: ShownChoice::default(),
             tasks: JoinSet::new(),
             dump_logs: Arc::new(logs.clone()),
             scanner: Arc::new(Mutex::new(Scanner::new(logs))),

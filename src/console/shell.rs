@@ -5,7 +5,7 @@ use std::process::Stdio;
 
 use tokio::io::{AsyncRead, AsyncReadExt};
 
-use super::lines::Lines;
+use super::{keeping::ShownChoice, lines::Lines};
 use crate::{
     mask::OutputMasker,
     redbutton::command::Cleared,
@@ -21,8 +21,17 @@ use crate::{
 const CANCELLED: &str = "cancelled; changes made so far are not undone";
 
 /// Runs a command. Its output is sent as log parts with the given `id`.
-pub(super) async fn run(id: u64, cleared: Cleared, who: &str, ctx: &Ctx, ui: &EventSender) {
-    let pending = match begin(&cleared, who, ctx).await {
+pub(super) async fn run(
+    id: u64,
+    cleared: Cleared,
+    who: &str,
+    ctx: &Ctx,
+    keeping: &ShownChoice,
+    ui: &EventSender,
+) {
+    let begun = begin(&cleared, who, ctx).await;
+    keeping.refresh(ui).await;
+    let pending = match begun {
         Ok(pending) => pending.or_if_dropped(CANCELLED),
         Err(err) => {
             let message = format!("{err}; nothing was run");

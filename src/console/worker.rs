@@ -126,12 +126,9 @@ impl Worker {
     fn follow_keeping(&mut self) {
         let mut ctx = self.ctx.clone();
         ctx.globals.context = Some(self.session.context().into());
-        let (mut known, ui) = (keeping::of(&ctx), self.ui.clone());
-        self.session.read(async move {
-            while ui.send(Event::Keeping(known.clone().into())).await.is_ok() {
-                known = keeping::changed(&known).await;
-            }
-        });
+        let shown = self.session.keeping.clone();
+        self.session
+            .read(shown.follow(keeping::of(&ctx), self.ui.clone()));
     }
 
     /// Tells the UI which PVs could be created again from the journal.
@@ -245,6 +242,7 @@ impl Worker {
         let worker = OperationWorker {
             id,
             alertmanager: self.session.alertmanager.clone(),
+            keeping: self.session.keeping.clone(),
             ctx: self.ctx.clone(),
             ui: self.ui.clone(),
         };
@@ -323,7 +321,7 @@ impl Worker {
                     who,
                     stop: stop.clone(),
                 };
-                let work = writes::execute(ctx, change, ui);
+                let work = writes::execute(ctx, change, self.session.keeping.clone(), ui);
                 self.spawn_change(id, stop, work);
             }
             Effect::StopChange(id) => {
@@ -347,9 +345,12 @@ impl Worker {
                 };
                 ui.send(msg).await.ok();
             }
-            Effect::Run { id, cleared, who } => self.spawn_stream(id, async move {
-                super::shell::run(id, *cleared, &who, &ctx, &ui).await;
-            }),
+            Effect::Run { id, cleared, who } => {
+                let keeping = self.session.keeping.clone();
+                self.spawn_stream(id, async move {
+                    super::shell::run(id, *cleared, &who, &ctx, &keeping, &ui).await;
+                });
+            }
             Effect::Learn {
                 pattern,
                 why: reason,

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use super::keeping::ShownChoice;
 use crate::{
     domain::Time,
     journal::{EntryKind, Journal, ProgressLog, ProgressLogError, Record},
@@ -43,7 +44,12 @@ pub(super) struct ConfirmedChange {
 }
 
 /// Executes a confirmed change and reports progress.
-pub(super) async fn execute(ctx: Ctx, change: ConfirmedChange, ui: EventSender) {
+pub(super) async fn execute(
+    ctx: Ctx,
+    change: ConfirmedChange,
+    keeping: ShownChoice,
+    ui: EventSender,
+) {
     let id = change.id;
     let progress = ui.clone();
     let on_progress = move |message: String| progress.send_progress(Msg::Progress(id, message));
@@ -60,6 +66,7 @@ pub(super) async fn execute(ctx: Ctx, change: ConfirmedChange, ui: EventSender) 
         }
         Err(err) => Err(format!("nothing was done: {err}")),
     };
+    keeping.refresh(&ui).await;
     ui.send(Msg::Outcome(id, outcome)).await.ok();
 }
 

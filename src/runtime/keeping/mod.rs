@@ -10,7 +10,7 @@ use crate::{
 };
 
 /// The time after which a new choice is seen.
-const POLL_INTERVAL: Duration = Duration::from_secs(1);
+pub(crate) const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Reads the manifests of the kept PVs of a context's cluster from the journal.
 pub(crate) fn saved(ctx: &Ctx, context: &str) -> io::Result<Vec<SavedVolume>> {
@@ -42,18 +42,23 @@ pub(crate) fn of(ctx: &Ctx) -> Keeping {
     is_live.then(read).flatten().unwrap_or_default()
 }
 
+/// Returns the stored choice if it differs from this one.
+pub(crate) fn newer_than(known: &Keeping) -> Option<Keeping> {
+    let choice = choice::read(known.file.as_ref()?);
+    (choice != known.choice).then(|| Keeping {
+        choice,
+        ..known.clone()
+    })
+}
+
 /// Waits until the stored choice differs from this one, and returns it.
 pub(crate) async fn changed(known: &Keeping) -> Keeping {
-    let Some(file) = &known.file else {
+    if known.file.is_none() {
         return std::future::pending().await;
-    };
+    }
     loop {
-        let choice = choice::read(file);
-        if choice != known.choice {
-            return Keeping {
-                choice,
-                ..known.clone()
-            };
+        if let Some(stored) = newer_than(known) {
+            return stored;
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }

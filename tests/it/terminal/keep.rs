@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::Session;
-use crate::support::pty::{DELETE, ESC, Screen, flat};
+use crate::support::pty::{DELETE, Screen, flat};
 
 const KEEP: &str = "\u{b}";
 const PVCS: &str = "/api/v1/namespaces/homer/persistentvolumeclaims";
@@ -182,7 +182,14 @@ fn a_deletion_that_counted_on_a_failed_keeping_is_not_sent() {
     session.outage("POST", "/deny?seconds=600");
     session.screen.send("y");
     shows(&mut session.screen, "volumes could not be kept");
+    shows(&mut session.screen, "nothing was done");
 
+    // The very next dialog no longer promises that the data stays.
+    session.outage("DELETE", "");
+    session.screen.send(DELETE);
+    session.screen.close("lose the data of notes");
+
+    session.outage("POST", "/deny?seconds=600");
     session.tool("cleanup.sh");
     let mut run = session.command(&["run", "--", "cleanup.sh"]);
     run.wait("Proceed?");
@@ -198,10 +205,6 @@ fn a_deletion_that_counted_on_a_failed_keeping_is_not_sent() {
     session.outage("DELETE", "");
     assert!(session.get(&format!("{PVCS}/notes")).is_some());
     assert_eq!(policy(&session, &pv), "Delete");
-    let screen = &mut session.screen;
-    screen.send(DELETE);
-    screen.wait("lose the data of notes");
-    screen.send(ESC);
 }
 
 #[test]

@@ -1,0 +1,43 @@
+//! Tells the UI whether the volumes of the cluster are kept.
+
+use std::sync::Arc;
+
+use tokio::sync::Mutex;
+
+use crate::{
+    inventory::Keeping,
+    runtime::keeping,
+    tui::{Event, EventSender},
+};
+
+/// The stored choice as the UI last received it. The lock is held from a read until it is sent, so an
+/// older choice never follows a newer one.
+#[derive(Clone, Default)]
+pub(super) struct ShownChoice(Arc<Mutex<Keeping>>);
+
+impl ShownChoice {
+    /// Sends the first choice, and then each one that this or another process stores.
+    pub(super) async fn follow(self, first: Keeping, ui: EventSender) {
+        let mut shown = self.0.lock().await;
+        shown.clone_from(&first);
+        ui.send(Event::Keeping(first.into())).await.ok();
+        if shown.file.is_none() {
+            return;
+        }
+        drop(shown);
+        loop {
+            tokio::time::sleep(keeping::POLL_INTERVAL).await;
+            self.refresh(&ui).await;
+        }
+    }
+
+    /// Sends the choice if it has changed. A change can alter it, so call this before sending an
+    /// outcome: otherwise the next dialog could still promise that the data stays.
+    pub(super) async fn refresh(&self, ui: &EventSender) {
+        let mut shown = self.0.lock().await;
+        if let Some(stored) = keeping::newer_than(&shown) {
+            shown.clone_from(&stored);
+            ui.send(Event::Keeping(stored.into())).await.ok();
+        }
+    }
+}
