@@ -4,12 +4,11 @@ use std::{
     fmt::Display,
     path::{Path, PathBuf},
     process::Command,
-    time::Duration,
 };
 
 use serde_json::{Value, json};
 
-use super::server::{APPS, ArgoCd};
+use super::server::{APPS, ArgoCd, REFRESH};
 use crate::real::cluster::until;
 
 /// The file that holds the PVC.
@@ -194,24 +193,12 @@ impl<'a> TestApp<'a> {
     }
 
     pub async fn refresh(&self) {
-        const REFRESH: &str = "argocd.argoproj.io/refresh";
-        // A busy controller can miss the request, and nothing else wakes it here: each new attempt is
-        // another event.
-        for attempt in 0..60 {
-            let annotations = json!({REFRESH: "normal", "test/attempt": attempt.to_string()});
-            self.patch(json!({"metadata": {"annotations": annotations}}))
-                .await;
-            let refreshed = self.until("a refresh", |app| {
-                app["metadata"]["annotations"][REFRESH].is_null()
-            });
-            if tokio::time::timeout(Duration::from_secs(5), refreshed)
-                .await
-                .is_ok()
-            {
-                return;
-            }
-        }
-        panic!("{} was not refreshed", self.name);
+        self.patch(json!({"metadata": {"annotations": {REFRESH: "normal"}}}))
+            .await;
+        self.until("a refresh", |app| {
+            app["metadata"]["annotations"][REFRESH].is_null()
+        })
+        .await;
     }
 
     /// Starts a sync of the newest commit, as another user.

@@ -6,6 +6,7 @@ mod charts;
 mod console;
 mod fix;
 mod init;
+mod missed_requests;
 mod new;
 mod observer;
 mod push;

@@ -10,11 +10,15 @@ use base64::{Engine, engine::general_purpose::STANDARD};
 use redbutton::sources::argocd::{self, ArgoSettings, Credentials, Session};
 use secrecy::ExposeSecret;
 use serde_json::{Value, json};
+use tokio::task::JoinSet;
 
+use super::missed_requests::wake_controller;
 use crate::real::cluster::{Cluster, Server, assets, free_port, unavailable, until};
 
 pub const NAMESPACE: &str = "argocd";
 pub const APPS: &str = "/apis/argoproj.io/v1alpha1/namespaces/argocd/applications";
+/// The annotation that requests a refresh.
+pub const REFRESH: &str = "argocd.argoproj.io/refresh";
 const CORE: &str = "/api/v1/namespaces/argocd";
 const PROGRAMS: [&str; 4] = [
     "kube-controller-manager",
@@ -29,6 +33,7 @@ pub struct ArgoCd {
     pub cluster: Cluster,
     pub assets: PathBuf,
     pub port: u16,
+    _waker: JoinSet<()>,
 }
 
 /// Whether `lo` is the only network interface. The controller's metrics port listens on all of them.
@@ -60,6 +65,7 @@ impl ArgoCd {
         let port = free_port();
         let mut argo = Self {
             servers: spawn(&assets, cluster.folder.path(), port),
+            _waker: wake_controller(cluster.client()),
             cluster,
             assets,
             port,
