@@ -47,11 +47,22 @@ print_results() {
             awk -v name="$name" 'NR == 1 { print "\nThe slowest tests of " name ":" }
                 NR <= 10 { printf "%5.0f s  %s\n", $1, $2 }'
     done <"$RESULTS"
+    print_failures
     printf "\n$row" stage result start time CPU
     sort -n -k3 "$RESULTS" | while read -r name result started took user system; do
         printf "$row" "$name" "$result" "$(clock "$started")" "$(clock "$took")" "$(clock $((user + system)))"
     done
     printf "$row" total "" "" "$(clock "$SECONDS")" ""
+}
+
+# Repeats the start of each panic in a failed stage, because a CI server may keep only the end of the output.
+print_failures() {
+    local name result
+    while read -r name result _; do
+        [ "$result" = FAILED ] || continue
+        printf '\nThe failures of %s:\n' "$name"
+        { grep -A3 ' panicked at ' "$LOGS/$name.log" || tail -n 20 "$LOGS/$name.log"; } | cut -c1-400
+    done <"$RESULTS"
 }
 
 # Prints seconds as MINUTES:SECONDS.
