@@ -199,7 +199,13 @@ impl ClusterTasks {
         let Some(served) = served else {
             return;
         };
-        *self.served.write().await = served;
+        {
+            // A table that was opened meanwhile may have discovered more.
+            let mut known = self.served.write().await;
+            if !known.is_complete() {
+                *known = served;
+            }
+        }
         let others = OtherKinds::new(
             self.getter.clone(),
             self.tx.clone(),

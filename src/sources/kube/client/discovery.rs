@@ -29,6 +29,11 @@ pub(crate) struct Served {
 }
 
 impl Served {
+    /// Whether it is from [`discover_all`]. [`discover`] covers only some groups, and not the core group.
+    pub(crate) fn is_complete(&self) -> bool {
+        self.kinds.iter().any(|kind| kind.group.is_empty())
+    }
+
     /// Returns the API path of a kind's objects in one namespace or in all; `None` if the server
     /// has no such kind.
     pub(crate) fn path(&self, kind: Kind, namespace: Option<&str>) -> Option<String> {

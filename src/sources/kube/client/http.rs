@@ -425,6 +425,27 @@ fn denial(path: &str, message: &str) -> Denial {
 }
 
 #[cfg(test)]
+impl Getter {
+    /// Creates a getter whose responses come from a function of the path. `None` fails the request.
+    pub(in crate::sources::kube) fn answering(
+        answer: fn(&str) -> Option<serde_json::Value>,
+    ) -> Self {
+        let serve = move |request: Request<Body>| async move {
+            let body = answer(request.uri().path()).ok_or("no response");
+            body.map(|body| Response::new(Body::from(body.to_string().into_bytes())))
+        };
+        let config = kube::Config::new("https://127.0.0.1".parse().unwrap());
+        let getter = Self::waiting(RequestTimeout::default());
+        getter.renew(Login {
+            client: kube::Client::new(tower::service_fn(serve), "default"),
+            expires: None,
+            credentials: super::credentials::ClusterCredentials::of(&config, "none").into(),
+        });
+        getter
+    }
+}
+
+#[cfg(test)]
 mod tests {
     use super::*;
 

@@ -14,7 +14,10 @@ use crate::{
     mask::masked_content,
     sources::kube::{
         KubeReader,
-        client::http::{JSON, ReadError, url_encode},
+        client::{
+            discovery::{Served, discover_all},
+            http::{JSON, ReadError, url_encode},
+        },
         decode::{self, BodyEncoding},
         evidence::reason,
         translate::Translator,
@@ -51,7 +54,7 @@ impl KubeReader {
             .find(|known| known.name == kind)
             .cloned()
         else {
-            return match served.kinds.is_empty() || !served.stale_groups.is_empty() {
+            return match !served.is_complete() || !served.stale_groups.is_empty() {
                 true => Lookup::NotRead("the server's kinds are not all known".into()),
                 false => Lookup::Absent,
             };
@@ -95,7 +98,7 @@ impl KubeReader {
         object: &ObjectRef,
     ) -> Result<Option<(Object, Arc<Value>)>, FetchError> {
         let known = Kind::parse(&object.kind);
-        let served = self.served_kind(&object.kind).await;
+        let served = self.served_kind(&object.kind).await?;
         let Some(kind) = served.or_else(|| known.map(ApiKind::of)) else {
             return Ok(None);
         };
@@ -127,9 +130,18 @@ impl KubeReader {
         }
     }
 
-    async fn served_kind(&self, name: &str) -> Option<ApiKind> {
+    /// Returns `None` only if a complete discovery lacks the kind.
+    async fn served_kind(&self, name: &str) -> Result<Option<ApiKind>, ReadError> {
+        let find = |served: &Served| served.kinds.iter().find(|kind| kind.name == name).cloned();
         let served = self.served.read().await;
-        served.kinds.iter().find(|kind| kind.name == name).cloned()
+        if served.is_complete() {
+            return Ok(find(&served));
+        }
+        drop(served);
+        match Kind::parse(name) {
+            Some(known) => Ok(Some(ApiKind::of(known))),
+            None => Ok(find(&discover_all(&self.getter).await?)),
+        }
     }
 
     /// Like [`Self::fetch`], by reference. An object of a kind that is not served does not exist.
@@ -137,7 +149,7 @@ impl KubeReader {
         &self,
         object: &ObjectRef,
     ) -> Result<Option<Object>, FetchError> {
-        match self.served_kind(&object.kind).await {
+        match self.served_kind(&object.kind).await? {
             Some(kind) => {
                 self.fetch(&kind, &object.key.namespace, &object.key.name)
                     .await
@@ -174,4 +186,54 @@ fn decoded(kind: &ApiKind, body: &[u8]) -> Result<Object, FetchError> {
         kind: kind.name.clone(),
         ..translator.custom(object)
     })))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+    use tokio::sync::watch;
+
+    use super::*;
+    use crate::sources::kube::client::{discovery::discover, health::Health, http::Getter};
+
+    fn answer(path: &str) -> Option<Value> {
+        let resource =
+            |name, kind| json!({"resources": [{"name": name, "kind": kind, "verbs": ["list"]}]});
+        Some(match path {
+            "/apis" => json!({"groups": [{"name": "apps", "versions": [{"version": "v1"}]}]}),
+            "/apis/apps/v1" => resource("deployments", "Deployment"),
+            "/api/v1" => resource("componentstatuses", "ComponentStatus"),
+            "/api/v1/componentstatuses/etcd-0" => json!({"metadata": {"name": "etcd-0"}}),
+            _ => return None,
+        })
+    }
+
+    async fn after_first_discovery(answer: fn(&str) -> Option<Value>) -> KubeReader {
+        let getter = Getter::answering(answer);
+        KubeReader {
+            served: Arc::new(discover(&getter).await.unwrap().into()),
+            getter,
+            context: "test".into(),
+            health: watch::channel(Health::Unknown).1,
+            apis_changed: Arc::default(),
+            selected_namespace: watch::Sender::new(None),
+        }
+    }
+
+    #[tokio::test]
+    async fn a_kind_that_is_not_discovered_yet_is_not_absent() {
+        let reader = after_first_discovery(answer).await;
+        let etcd = ObjectRef::new("ComponentStatus", "", "etcd-0");
+        assert!(reader.fetch_with_fields(&etcd).await.unwrap().is_some());
+        assert!(reader.fetch_object(&etcd).await.unwrap().is_some());
+        let listed = reader.list_in(&etcd.kind, "").await;
+        assert!(matches!(listed, Lookup::NotRead(_)));
+
+        let unknown = ObjectRef::new("Widget", "", "a");
+        assert!(reader.fetch_object(&unknown).await.unwrap().is_none());
+
+        let failing =
+            after_first_discovery(|path| answer(path).filter(|_| path != "/api/v1")).await;
+        assert!(failing.fetch_object(&etcd).await.is_err());
+    }
 }

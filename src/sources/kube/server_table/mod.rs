@@ -65,9 +65,9 @@ impl KubeReader {
     pub(crate) async fn resolve(&self, name: &str) -> Result<Option<ApiKind>, ReadError> {
         {
             let served = self.served.read().await;
-            // The first discovery covers only some groups, and not the core group.
-            let is_complete = served.kinds.iter().any(|kind| kind.group.is_empty());
-            if let Some(kind) = ApiKind::resolve(&served.kinds, name).filter(|_| is_complete) {
+            if let Some(kind) =
+                ApiKind::resolve(&served.kinds, name).filter(|_| served.is_complete())
+            {
                 return Ok(Some(kind));
             }
         }
