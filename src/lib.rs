@@ -39,6 +39,7 @@ use {getrandom as _, once_cell as _};
 #[cfg_attr(doc, doc(hidden))]
 pub mod cli;
 mod cluster;
+mod compat;
 #[cfg_attr(doc, doc(hidden))]
 pub mod config;
 mod console;

@@ -36,6 +36,7 @@ const LAYERS: &[(&str, &[&str])] = &[
     ("console",   &["domain", "inventory", "insight", "journal", "gitops", "sources", "redbutton", "config", "lab", "tui", "runtime"]),
     ("cli",       &["domain", "inventory", "insight", "journal", "gitops", "sources", "redbutton", "config", "lab", "tui", "runtime", "console", "text_file"]),
     ("cluster",   &["domain", "insight", "sources", "config", "runtime"]),
+    ("compat",    &["domain", "inventory", "insight", "journal", "gitops", "sources", "redbutton", "config", "lab", "tui", "runtime", "console", "cli", "text_file", "par_map"]),
     ("lib",       &[]),
     ("main",      &["cli"]),
 ];
@@ -191,6 +192,7 @@ fn is_layer(name: &str) -> bool {
 fn may_import(layer: &str, imported: &str) -> bool {
     let mut rules = LAYERS.iter();
     layer == imported
+        || imported == "compat"
         || HELPERS.contains(&imported) && !HELPERS.contains(&layer)
         || rules.any(|(name, allowed)| *name == layer && allowed.contains(&imported))
 }

@@ -1,0 +1,1 @@
+//! The released API of `redbutton` that the program does not use.

@@ -1,0 +1,1 @@
+//! The released API of `sources` that the program does not use.

@@ -1,0 +1,1 @@
+//! The released API of `tui` that the program does not use.
