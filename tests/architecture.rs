@@ -244,6 +244,7 @@ fn no_subcommand_imports_another() {
 fn pure_layers_read_no_clock_and_do_no_io() {
     let impure = [
         "cli",
+        "compat",
         "config",
         "console",
         "gitops",

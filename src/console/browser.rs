@@ -9,7 +9,7 @@ use std::{
 
 use tokio::process::Command;
 
-use crate::tui::{Event, EventSender, Msg};
+use crate::tui::{Event, EventSender};
 
 /// A browser that runs for longer has started, however it ends.
 const START_TIMEOUT: Duration = Duration::from_secs(20);
@@ -52,7 +52,7 @@ async fn run(url: &str, ui: &EventSender) -> Result<(), BrowserError> {
         .process_group(0)
         .spawn();
     let mut child = started.map_err(|err| BrowserError::Start(program.clone(), err))?;
-    ui.send(Msg::Notice(format!("opening {url}"))).await.ok();
+    ui.send(Event::Notice(format!("opening {url}"))).await.ok();
     match tokio::time::timeout(START_TIMEOUT, child.wait()).await {
         Ok(Ok(status)) if !status.success() => Err(BrowserError::Failed(program, status)),
         _ => Ok(()),

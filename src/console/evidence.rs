@@ -40,7 +40,7 @@ pub(super) struct Needs {
 
 /// What was read for the scans of one context.
 #[derive(Default)]
-pub(super) struct Evidence {
+pub(super) struct EvidenceCache {
     pub logs: LogBook,
     pub details: Details,
     log_reads: BTreeMap<LogKey, LogRead>,
@@ -55,7 +55,7 @@ struct LogRead {
     restarts: i32,
 }
 
-impl Evidence {
+impl EvidenceCache {
     pub(super) fn of_logs(logs: LogBook) -> Self {
         Self {
             logs,
@@ -217,7 +217,7 @@ mod tests {
         let log = LogKey::of(&pod.meta.key, &"app".into(), false);
         let config = DetailKey::ConfigMap(pod.meta.key.clone());
         inventory.put(Object::Pod(pod.into()));
-        let (mut evidence, start) = (Evidence::default(), Instant::now());
+        let (mut evidence, start) = (EvidenceCache::default(), Instant::now());
         let mut round = |needs: &Needs, seconds| {
             let now = start + Duration::from_secs(seconds);
             let Batch { logs, details } = evidence.next_batch(&inventory, needs, now);
@@ -268,7 +268,7 @@ mod tests {
             needs.sampled.push(log);
             inventory.put(Object::Pod(pod.into()));
         }
-        let (mut evidence, start) = (Evidence::default(), Instant::now());
+        let (mut evidence, start) = (EvidenceCache::default(), Instant::now());
         let mut round = |needs: &Needs, seconds| {
             let now = start + Duration::from_secs(seconds);
             let asked = evidence.next_batch(&inventory, needs, now).logs;

@@ -9,7 +9,7 @@ use crate::{
     domain::{LogBook, Time},
     insight::diagnosis::{DiagnosisInput, inside::assess},
     mask::Masked,
-    redbutton::command::TerminalUse,
+    redbutton::command::{Cleared, TerminalUse},
     runtime::{
         cleared::{
             begin::begin,
@@ -24,7 +24,7 @@ use crate::{
     text::clean,
     tui::{
         Event, EventSender, Handover, InspectionOutcome, InspectionRun, InteractiveReply,
-        InteractiveRequest, Msg, Pause, TerminalRun,
+        InteractiveRequest, Pause, TerminalRun,
     },
 };
 
@@ -45,7 +45,7 @@ impl InteractiveWorker {
                 let mut lines = lines.into_iter();
                 match lines.find(|line| subprocess::missing(line).is_none()) {
                     Some(line) => {
-                        self.ui.send(Msg::ToolFound(line)).await.ok();
+                        self.ui.send(Event::ToolFound(line)).await.ok();
                         return;
                     }
                     None => InteractiveReply::NotRun(missing),
@@ -74,7 +74,7 @@ impl InteractiveWorker {
     }
 
     async fn inspect(&self, run: InspectionRun) -> InteractiveReply {
-        let outcome = match inside::run(run.cleared, &run.who, &self.ctx).await {
+        let outcome = match inside::run(Cleared::from(run.cleared), &run.who, &self.ctx).await {
             Ok(report) => {
                 let runbooks = self.runbooks.clone().await;
                 let input = DiagnosisInput {
@@ -94,18 +94,19 @@ impl InteractiveWorker {
 
     /// Runs a command and reports its end. Fails with the reason if it got no terminal.
     async fn run(&self, run: TerminalRun) -> Result<(), String> {
-        let pending = match begin(&run.cleared, &run.who, &self.ctx).await {
+        let cleared = Cleared::from(run.cleared);
+        let pending = match begin(&cleared, &run.who, &self.ctx).await {
             Ok(pending) => pending.or_if_dropped(TERMINATED),
             Err(err) => return Err(format!("{err}; nothing was run")),
         };
         let started = Instant::now();
-        let (result, reply) = match self.hand_over(&run).await {
+        let (result, reply) = match self.hand_over(&cleared, run.terminal).await {
             Some(Ok(status)) => {
                 let took = started.elapsed();
                 (status.to_string(), InteractiveReply::Ended { status, took })
             }
             Some(Err(err)) => {
-                let reason = subprocess::spawn_error(run.cleared.line(), &err);
+                let reason = subprocess::spawn_error(cleared.line(), &err);
                 (reason.clone(), InteractiveReply::NotRun(reason))
             }
             None => return Err(TERMINATED.into()),
@@ -114,33 +115,37 @@ impl InteractiveWorker {
             matches!(&reply, InteractiveReply::Ended { status, .. } if status.success());
         let outcome = subprocess::outcome(succeeded, &result);
         let recorded = pending.finish_with(&result, &outcome);
-        if run.cleared.is_recorded() {
-            self.ui.send(Msg::Outcome(run.id, Ok(outcome))).await.ok();
+        if cleared.is_recorded() {
+            self.ui.send(Event::Outcome(run.id, Ok(outcome))).await.ok();
         }
         self.ui.send(Event::Interactive(reply)).await.ok();
-        super::login::follow(&run.cleared, succeeded, &self.ctx, &self.ui).await;
+        super::login::follow(&cleared, succeeded, &self.ctx, &self.ui).await;
         // last, so that no other notice replaces it
         if let Err(err) = recorded {
-            self.ui.send(Msg::Notice(err.to_string())).await.ok();
+            self.ui.send(Event::Notice(err.to_string())).await.ok();
         }
         Ok(())
     }
 
     /// Runs the command in the terminal. Returns `None` if the console ends first.
-    async fn hand_over(&self, run: &TerminalRun) -> Option<io::Result<ExitStatus>> {
-        let command = match subprocess::cleared_command(&run.cleared, &self.ctx) {
+    async fn hand_over(
+        &self,
+        cleared: &Cleared,
+        terminal: TerminalUse,
+    ) -> Option<io::Result<ExitStatus>> {
+        let command = match subprocess::cleared_command(&cleared, &self.ctx) {
             Ok(command) => command,
             Err(err) => return Some(Err(err)),
         };
         let (context, line) = (
-            run.cleared.context(),
-            Masked::command(run.cleared.line()).into_string(),
+            cleared.context(),
+            Masked::command(cleared.line()).into_string(),
         );
         let (done, result) = oneshot::channel();
         let handover = Handover {
             command,
             heading: Some(clean(&format!("redbutton [{context}] $ {line}")).into_owned()),
-            pause: match run.terminal {
+            pause: match terminal {
                 TerminalUse::Prompt => Pause::Always,
                 TerminalUse::Screen | TerminalUse::Shell => Pause::OnFailure,
             },

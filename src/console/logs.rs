@@ -9,7 +9,7 @@ use super::lines::Lines;
 use crate::{
     domain::{LogBook, LogKey, Time},
     sources::kube::{KubeReader, LogQuery},
-    tui::{EventSender, Msg},
+    tui::{Event, EventSender, LogFailure},
 };
 
 /// Lines are sent to the UI once they have this size or have waited for [`BATCH_DELAY`].
@@ -32,19 +32,22 @@ pub(super) async fn read(
 ) {
     let error = match source {
         LogSource::Cluster(reader) => match reader.log_bytes(&query, since).await {
-            Ok(chunks) => forward(chunks, id, &ui).await,
-            Err(err) => Some(err.to_string()),
+            Ok(chunks) => forward(chunks, id, &ui).await.map(LogFailure::new),
+            Err(err) => Some(LogFailure {
+                reason: err.to_string(),
+                is_forbidden: err.is_forbidden(),
+            }),
         },
         LogSource::Dump(logs) => {
             match tokio::task::spawn_blocking(move || stored(&logs, &query)).await {
                 // in one part, so that logs without times are not interleaved
-                Ok(Ok(text)) => ui.send(Msg::LogPart(id, text)).await.ok().and(None),
-                Ok(Err(reason)) => Some(reason),
-                Err(err) => Some(err.to_string()),
+                Ok(Ok(text)) => ui.send(Event::LogPart(id, text)).await.ok().and(None),
+                Ok(Err(reason)) => Some(LogFailure::new(reason)),
+                Err(err) => Some(LogFailure::new(err.to_string())),
             }
         }
     };
-    ui.send(Msg::LogEnd(id, error)).await.ok();
+    ui.send(Event::LogEnd(id, error)).await.ok();
 }
 
 /// Returns a log of a dump, with the kubelet's timestamps if it had them, or why there is none.
@@ -77,7 +80,7 @@ async fn forward(
     loop {
         if due.is_some_and(|due| due <= Instant::now()) || lines.ready.len() >= BATCH_BYTES {
             let part = std::mem::take(&mut lines.ready);
-            ui.send(Msg::LogPart(id, part)).await.ok()?;
+            ui.send(Event::LogPart(id, part)).await.ok()?;
             due = None;
         }
         let next = match due {
@@ -90,7 +93,7 @@ async fn forward(
                 for piece in chunk.as_ref().chunks(BATCH_BYTES) {
                     if lines.ready.len() >= BATCH_BYTES {
                         let part = std::mem::take(&mut lines.ready);
-                        ui.send(Msg::LogPart(id, part)).await.ok()?;
+                        ui.send(Event::LogPart(id, part)).await.ok()?;
                     }
                     lines.push(piece);
                     // masking is slow enough to delay the watches
@@ -107,7 +110,7 @@ async fn forward(
         if error.is_none() {
             lines.finish();
         }
-        ui.send(Msg::LogPart(id, lines.ready)).await.ok();
+        ui.send(Event::LogPart(id, lines.ready)).await.ok();
         return error;
     }
 }
@@ -116,13 +119,13 @@ async fn forward(
 mod tests {
     use super::*;
     use crate::console::lines::MAX_LINE_BYTES;
-    use crate::tui::{Event, queues};
+    use crate::tui::queues;
 
     async fn forwarded(chunks: Vec<Result<Vec<u8>, String>>) -> (String, Option<String>) {
         let (mut link, ui, _jobs) = queues();
         let error = forward(futures::stream::iter(chunks), 1, &ui).await;
         let mut text = String::new();
-        while let Some(Event::Msg(Msg::LogPart(1, part))) = link.try_recv() {
+        while let Some(Event::LogPart(1, part)) = link.try_recv() {
             text.push_str(&part);
         }
         (text, error)

@@ -10,7 +10,7 @@ use crate::{
         writer::{executor, operation_writer},
     },
     sources::monitoring::Connector,
-    tui::{Event, EventSender, Msg, OperationReply},
+    tui::{Event, EventSender, OperationReply},
 };
 
 /// Serves the requests for one dialog.
@@ -58,7 +58,7 @@ impl OperationWorker {
             .await
             .map_err(|err| format!("nothing was done: {err}"))?;
         let (id, ui) = (self.id, self.ui.clone());
-        let on_progress = move |message: String| ui.send_progress(Msg::Progress(id, message));
+        let on_progress = move |message: String| ui.send_progress(Event::Progress(id, message));
         let executor = executor(&self.ctx, who);
         let outcome = writer.execute(confirmed, &executor, &on_progress).await;
         match writer {

@@ -14,7 +14,7 @@ use crate::{
         snapshot::Snapshot,
     },
     sources::{argocd, kube::KubeReader, proxmox},
-    tui::{Event, EventSender, Msg},
+    tui::{Event, EventSender, LogFailure},
 };
 
 pub(super) const NO_CLUSTER: &str = "not connected to a live cluster";
@@ -24,7 +24,7 @@ pub(super) async fn yaml(reader: Option<KubeReader>, object: ObjectRef, ui: Even
         Some(reader) => reader.yaml(&object).await,
         None => Err(NO_CLUSTER.into()),
     };
-    ui.send(Msg::Yaml(object, result)).await.ok();
+    ui.send(Event::Yaml(object, result)).await.ok();
 }
 
 pub(super) async fn evidence(
@@ -79,7 +79,7 @@ pub(super) async fn app_details(
         argocd::details(&settings, &object.key, &project).await
     };
     let result = result.await.map(Box::new);
-    ui.send(Msg::AppDetails(object, result)).await.ok();
+    ui.send(Event::AppDetails(object, result)).await.ok();
 }
 
 pub(super) async fn task_log(ctx: Ctx, id: u64, task: ObjectRef, ui: EventSender) {
@@ -97,10 +97,10 @@ pub(super) async fn task_log(ctx: Ctx, id: u64, task: ObjectRef, ui: EventSender
         proxmox::task_log_within(&settings, ctx.timeout(), &task.key.name, |part| {
             lines.push(part.as_bytes());
             let (ui, part) = (ui.clone(), std::mem::take(&mut lines.ready));
-            async move { ui.send(Msg::LogPart(id, part)).await.is_ok() }
+            async move { ui.send(Event::LogPart(id, part)).await.is_ok() }
         })
         .await
     };
-    let end = read.await.err();
-    ui.send(Msg::LogEnd(id, end)).await.ok();
+    let end = read.await.err().map(LogFailure::new);
+    ui.send(Event::LogEnd(id, end)).await.ok();
 }

@@ -5,7 +5,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use super::evidence::{Evidence, Needs};
+use super::evidence::{EvidenceCache, Needs};
 use crate::{
     domain::{LogBook, Object, ObjectRef, Profile, Time},
     insight::{
@@ -18,7 +18,7 @@ use crate::{
     journal::History,
     runtime::{context::Ctx, fetcher::fetch, investigate::QUICK_INCIDENTS, journal},
     sources::{config_data::SecretAccess, kube::KubeReader},
-    tui::{Event, EventSender, Msg},
+    tui::{Event, EventSender},
 };
 
 /// Time after which the history is read again, because changes made in the console add to it.
@@ -32,7 +32,7 @@ const LOG_WAIT: Duration = Duration::from_secs(1);
 /// changed.
 #[derive(Default)]
 pub(super) struct Scanner {
-    evidence: Evidence,
+    evidence: EvidenceCache,
     cache: Cache,
     /// The objects on screen that the inventory does not hold.
     unlisted: Vec<Object>,
@@ -47,7 +47,7 @@ pub(super) struct Scanner {
 impl Scanner {
     pub(super) fn new(logs: LogBook) -> Self {
         Self {
-            evidence: Evidence::of_logs(logs),
+            evidence: EvidenceCache::of_logs(logs),
             cache: Cache::paced(),
             ..Self::default()
         }
@@ -219,7 +219,7 @@ pub(super) async fn run_scan(
     let request = Arc::new(request);
     if let Some(reader) = &reader {
         for message in scanner.fetch_unlisted(reader, &request).await {
-            ui.send(Msg::Notice(message)).await.ok();
+            ui.send(Event::Notice(message)).await.ok();
         }
     }
     let (mut scan, mut took) = scanner.scan(&request).await;

@@ -23,7 +23,7 @@ use crate::{
     },
     sources::kube::{ConnectError, KubeReader, KubeSource, ListSource, Preview},
     sources::monitoring::Connector,
-    tui::{ContextSwitch, EventSender, Msg},
+    tui::{ContextSwitch, Event, EventSender},
 };
 
 /// Capacity of the queue of updates for the UI. When it is full, the sources wait.
@@ -96,7 +96,7 @@ impl Session {
     pub(super) fn forward_updates(&mut self, mut updates: mpsc::Receiver<Update>, ui: EventSender) {
         self.tasks.spawn(async move {
             while let Some(update) = updates.recv().await {
-                if ui.send(Msg::Update(Box::new(update))).await.is_err() {
+                if ui.send(Event::Update(Box::new(update))).await.is_err() {
                     return;
                 }
             }
@@ -204,11 +204,11 @@ mod tests {
         domain::{ObjectRef, Text, Time},
         journal::Registry,
         redbutton::{
-            GitWay, Glass,
-            command::{clear, judge_line},
+            Confirmation, DryRun, GitWay, Glass, Origin,
+            command::{Assessment, TypedCommand, judge_line},
         },
         runtime::context::{Globals, tests::two_contexts},
-        tui::{Effect, Event, Job, Link, queues},
+        tui::{Job, Link, queues},
     };
 
     const PROXMOX: &str = "[[proxmox]]
@@ -222,8 +222,8 @@ password = { env = 'PATH' }
     async fn next_context(link: &mut Link) -> (Text, bool) {
         loop {
             match link.recv().await.unwrap() {
-                Event::Msg(Msg::Fresh(switch)) => return (switch.context.into(), true),
-                Event::Msg(Msg::Update(update)) => {
+                Event::ContextSwitched(switch) => return (switch.context.into(), true),
+                Event::Update(update) => {
                     if let Update::Identity(identity) = *update {
                         return (identity.context, false);
                     }
@@ -281,47 +281,48 @@ password = { env = 'PATH' }
         let (session, _updates) = Session::open(&ctx).unwrap();
         let runbooks = async { Arc::default() }.boxed().shared();
         tokio::spawn(Worker::new(ctx, ui, session, runbooks).work(jobs));
-        let send = |effect| link.send(Job::Effect(effect));
-        let command = clear(
-            &judge_line("oc get pods", &Registry::default()),
-            &Glass::default(),
-            "home",
-            "",
-            Time::UNIX_EPOCH,
-        );
-        let details_of = |name: &str| Effect::FetchAppDetails {
+        let command = TypedCommand {
+            judgement: judge_line("oc get pods", &Registry::default()),
+            assessment: Assessment::unknown(),
+        };
+        let glass = Glass::default();
+        let answer = Confirmation::at_once(Origin::Console(&glass), Time::UNIX_EPOCH);
+        let command = command
+            .into_change("home", None, DryRun::None)
+            .confirm(answer);
+        let details_of = |name: &str| Job::FetchAppDetails {
             object: ObjectRef::new("Application", "argocd", name),
             instance: "none".into(),
             project: "default".into(),
         };
-        send(Effect::SwitchContext("work".into()));
+        link.send(Job::SwitchContext("work".into()));
         // the UI has not seen the context switch yet
-        send(details_of("before"));
-        let run = Effect::Run {
+        link.send(details_of("before"));
+        let run = Job::Run {
             id: 7,
             cleared: Box::new(command.unwrap()),
             who: String::new(),
         };
-        send(run);
-        send(Effect::ReadDeeds);
+        link.send(run);
+        link.send(Job::ReadActions);
         let way = GitWay {
             instructions: "change {}".into(),
             fields: Vec::new(),
         };
         link.send(Job::GitWays(8, Box::default(), vec![way]));
         assert_eq!(next_context(&mut link).await, ("work".into(), true));
-        link.send(Job::Effect(details_of("after")));
+        link.send(details_of("after"));
         let mut results = Vec::new();
         while results.len() < 3 {
             results.push(match link.recv().await.unwrap() {
-                Event::Msg(Msg::Update(_))
+                Event::Update(_)
                 | Event::Monitoring(_)
                 | Event::Keeping(_)
                 | Event::SavedVolumes(_) => continue,
                 // the command's pane gets an end message, or it would keep waiting
-                Event::Msg(Msg::LogEnd(7, Some(reason))) => reason,
-                Event::Msg(Msg::Deeds(_)) => "journal".into(),
-                Event::Msg(Msg::AppDetails(object, _)) => object.key.name.to_string(),
+                Event::LogEnd(7, Some(failure)) => failure.reason,
+                Event::Actions(_) => "journal".into(),
+                Event::AppDetails(object, _) => object.key.name.to_string(),
                 _ => panic!("a job of the previous context was run"),
             });
         }

@@ -14,7 +14,7 @@ use crate::{
         context::Ctx,
         subprocess::{self, Process, error_line},
     },
-    tui::{EventSender, Msg},
+    tui::{Event, EventSender, LogFailure},
 };
 
 /// The journal's result if the command's pane is closed before it ends.
@@ -35,12 +35,14 @@ pub(super) async fn run(
         Ok(pending) => pending.or_if_dropped(CANCELLED),
         Err(err) => {
             let message = format!("{err}; nothing was run");
-            ui.send(Msg::LogEnd(id, Some(message))).await.ok();
+            ui.send(Event::LogEnd(id, Some(LogFailure::new(message))))
+                .await
+                .ok();
             return;
         }
     };
     if let Some(notice) = pending.notice() {
-        ui.send(Msg::Notice(notice.into())).await.ok();
+        ui.send(Event::Notice(notice.into())).await.ok();
     }
     let CommandResult {
         result,
@@ -55,12 +57,12 @@ pub(super) async fn run(
     let mut end = format!("\n[{result}]\n");
     if let Err(err) = pending.finish_with(&recorded_result, &outcome) {
         end.push_str(&format!("[{err}]\n"));
-        ui.send(Msg::Notice(err.to_string())).await.ok();
+        ui.send(Event::Notice(err.to_string())).await.ok();
     }
-    ui.send(Msg::LogPart(id, end)).await.ok();
-    ui.send(Msg::LogEnd(id, None)).await.ok();
+    ui.send(Event::LogPart(id, end)).await.ok();
+    ui.send(Event::LogEnd(id, None)).await.ok();
     if cleared.is_recorded() {
-        ui.send(Msg::Outcome(id, Ok(outcome))).await.ok();
+        ui.send(Event::Outcome(id, Ok(outcome))).await.ok();
     }
     super::login::follow(&cleared, succeeded, ctx, ui).await;
 }
@@ -162,7 +164,7 @@ async fn forward_output(
         if head.len() < MAX_HEAD {
             head.push_str(&text);
         }
-        let is_closed = !text.is_empty() && ui.send(Msg::LogPart(id, text)).await.is_err();
+        let is_closed = !text.is_empty() && ui.send(Event::LogPart(id, text)).await.is_err();
         if is_closed || count == 0 {
             return head;
         }
@@ -172,7 +174,7 @@ async fn forward_output(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::tui::{Event, queues};
+    use crate::tui::queues;
 
     #[tokio::test]
     async fn output_is_masked_even_if_a_secret_spans_two_reads() {
@@ -180,7 +182,7 @@ mod tests {
         let (mut link, ui, _jobs) = queues();
         let head = forward_output(1, Some(output), OutputMasker::default(), &ui).await;
         let mut shown = String::new();
-        while let Some(Event::Msg(Msg::LogPart(1, part))) = link.try_recv() {
+        while let Some(Event::LogPart(1, part)) = link.try_recv() {
             shown.push_str(&part);
         }
         assert_eq!(shown, "ok\npassword=***\nno line break\n");

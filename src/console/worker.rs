@@ -22,7 +22,10 @@ use crate::{
     domain::{ObjectRef, Time},
     inventory::Inventory,
     journal::{Journal, ProgressLog, ProgressLogError},
-    redbutton::{Stop, command::broken_rules},
+    redbutton::{
+        Stop,
+        command::{Cleared, broken_rules},
+    },
     runtime::{
         approvals, context::Ctx, journal, keeping, monitoring, policy, runbooks::LazyRunbooks,
         subprocess,
@@ -30,8 +33,8 @@ use crate::{
     sources::config_data::SecretAccess,
     sources::kube::LogQuery,
     tui::{
-        AssistantRequest, Effect, Event, EventSender, InteractiveReply, Job, JobReceiver, LOG_TAIL,
-        LogRequest, Msg, OperationRequest, Stamped,
+        AssistantRequest, Event, EventSender, InteractiveReply, Job, JobReceiver, LOG_TAIL,
+        LogRequest, LogStart, OperationRequest, Stamped,
     },
 };
 
@@ -146,9 +149,113 @@ impl Worker {
 
     /// Runs a job, or starts the task that does.
     async fn run(&mut self, job: Job) {
+        let (ctx, reader, ui) = (self.ctx.clone(), self.session.reader(), self.ui.clone());
         match job {
-            Job::Effect(effect) => self.run_effect(effect).await,
-            Job::Totals(job) => self.session.read(job.run(self.ui.clone())),
+            // the UI quits and copies by itself, and the generation of a job shows that it arrived
+            Job::Quit | Job::Copy(_) | Job::AcknowledgeSwitch => {}
+            Job::SwitchContext(name) => self.switch(&name).await,
+            Job::Scan {
+                inventory,
+                also,
+                now,
+            } => self.scan(inventory, also, now),
+            Job::CheckPolicy {
+                inventory,
+                namespace,
+                now,
+            } => self.session.read(async move {
+                let selected = namespace.clone();
+                let results = policy::evaluate(&ctx, *inventory, reader, selected, now).await;
+                let event = Event::PolicyChecked(Box::new(results), namespace);
+                ui.send(event).await.ok();
+            }),
+            Job::FetchYaml(object) => self.session.read(reads::yaml(reader, object, ui)),
+            Job::FetchAppDetails {
+                object,
+                instance,
+                project,
+            } => {
+                let work = reads::app_details(ctx, instance, object, project, ui);
+                self.session.read(work);
+            }
+            Job::FetchTaskLog { id, task } => {
+                self.spawn_stream(id, reads::task_log(ctx, id, task, ui));
+            }
+            Job::StopLog(id) => {
+                if let Some(task) = self.logs.remove(&id) {
+                    task.abort();
+                }
+            }
+            Job::DryRun(plan) => self.session.read(writes::preflight(ctx, plan, ui)),
+            Job::Execute { id, confirmed, who } => {
+                let stop = Stop::default();
+                let change = ConfirmedChange {
+                    id,
+                    confirmed: *confirmed,
+                    who,
+                    stop: stop.clone(),
+                };
+                let work = writes::execute(ctx, change, self.session.keeping.clone(), ui);
+                self.spawn_change(id, stop, work);
+            }
+            Job::StopChange(id) => {
+                if let Some((_, stop)) = self.changes.remove(&id) {
+                    stop.ask();
+                }
+            }
+            Job::Recheck(intents) => {
+                let journal = self.journal();
+                tokio::spawn(writes::recover_all(ctx, reader, journal, intents, ui));
+            }
+            Job::FindTool(line) => {
+                let event = match subprocess::missing(&line) {
+                    Some(reason) => {
+                        let broken = broken_rules(&line, ctx.command_rules());
+                        let mut sentences = vec![format!("{reason}; nothing was run")];
+                        sentences.extend(broken.iter().map(|rule| rule.describe()));
+                        Event::Notice(sentences.join(". "))
+                    }
+                    None => Event::ToolFound(line),
+                };
+                ui.send(event).await.ok();
+            }
+            Job::Run { id, cleared, who } => {
+                let keeping = self.session.keeping.clone();
+                self.spawn_stream(id, async move {
+                    super::shell::run(id, Cleared::from(*cleared), &who, &ctx, &keeping, &ui).await;
+                });
+            }
+            Job::Learn { pattern, reason } => {
+                let message = match approvals::learn(&ctx, &pattern, &reason) {
+                    Ok(()) => format!("approved from now on: {pattern}"),
+                    Err(err) => err.to_string(),
+                };
+                ui.send(Event::Notice(message)).await.ok();
+            }
+            Job::Save(name, text) => {
+                let name = match ctx.globals.demo_dir() {
+                    Some(dir) => dir.join(name).display().to_string(),
+                    None => name,
+                };
+                let message = save(&name, &text).await;
+                ui.send(Event::Notice(message)).await.ok();
+            }
+            Job::ReadActions => {
+                let actions = journal::actions(&ctx, self.session.context());
+                ui.send(Event::Actions(actions)).await.ok();
+                self.read_saved_volumes();
+            }
+            Job::ReadJournal { about, of } => {
+                let text = journal::format_records(&ctx, of).map_err(|err| err.to_string());
+                ui.send(Event::Yaml(about, text)).await.ok();
+            }
+            Job::Note { task, description } => {
+                let journal = self.journal();
+                let event = writes::note(&mut self.progress_log, &journal, (&task, &description));
+                ui.send(event).await.ok();
+            }
+            Job::Record(record) => writes::record(self.journal(), record, ui).await,
+            Job::Totals(job) => self.session.read(job.run(ui)),
             // a context switch must not interrupt a write
             Job::Fix(request) if request.is_write() => {
                 drop(tokio::spawn(self.fixes().serve(request)))
@@ -164,22 +271,16 @@ impl Worker {
             }
             Job::Evidence(inventory, object, now) => {
                 let snapshot = self.session.snapshot(&self.ctx, *inventory, now);
-                let (ctx, runbooks, ui) =
-                    (self.ctx.clone(), self.runbooks.clone(), self.ui.clone());
+                let runbooks = self.runbooks.clone();
                 self.session
                     .read(super::reads::evidence(ctx, snapshot, runbooks, object, ui));
             }
             Job::Capacity(inventory, now) => {
                 let snapshot = self.session.snapshot(&self.ctx, *inventory, now);
-                let work = reads::capacity(self.ctx.clone(), snapshot, self.ui.clone());
-                self.session.read(work);
+                self.session.read(reads::capacity(ctx, snapshot, ui));
             }
-            Job::OpenUrl(url) => {
-                let work = super::browser::open(url, self.ui.clone());
-                self.session.read(work);
-            }
+            Job::OpenUrl(url) => self.session.read(super::browser::open(url, ui)),
             Job::Resources(request) => {
-                let (reader, ui) = (self.session.reader(), self.ui.clone());
                 self.session
                     .read(super::resources::serve(reader, request, ui));
             }
@@ -194,24 +295,18 @@ impl Worker {
             Job::Operation(id, request) => self.serve_operation(id, request),
             // a context switch must not leave its intent without an outcome
             Job::Reveal(id, request) => {
-                let (reader, ui) = (self.session.reader(), self.ui.clone());
-                tokio::spawn(super::reveal::serve(
-                    reader,
-                    self.ctx.clone(),
-                    (id, request),
-                    ui,
-                ));
+                tokio::spawn(super::reveal::serve(reader, ctx, (id, request), ui));
             }
             Job::Log(request) => self.read_log(&request),
             Job::Interactive(request) => {
                 let worker = super::interactive::InteractiveWorker {
                     runbooks: self.runbooks.clone(),
-                    ctx: self.ctx.clone(),
-                    ui: self.ui.clone(),
+                    ctx,
+                    ui,
                 };
                 self.session.read(worker.serve(request));
             }
-            Job::Forward(request) => self.forwards.serve(request, &self.ctx, self.ui.clone()),
+            Job::Forward(request) => self.forwards.serve(request, &ctx, ui),
         }
     }
 
@@ -256,137 +351,6 @@ impl Worker {
         }
     }
 
-    async fn run_effect(&mut self, effect: Effect) {
-        let (ctx, reader, ui) = (self.ctx.clone(), self.session.reader(), self.ui.clone());
-        match effect {
-            // the UI quits and copies by itself, and the generation of a job shows that it arrived
-            Effect::Quit | Effect::Copy(_) | Effect::Arrived => {}
-            Effect::SwitchContext(name) => self.switch(&name).await,
-            Effect::Survey {
-                inventory,
-                also,
-                now,
-            } => self.scan(inventory, also, now),
-            Effect::Judge {
-                inventory,
-                namespace,
-                now,
-            } => self.session.read(async move {
-                let selected = namespace.clone();
-                let results = policy::evaluate(&ctx, *inventory, reader, selected, now).await;
-                let msg = Msg::Judged(Box::new(results), namespace);
-                ui.send(msg).await.ok();
-            }),
-            Effect::FetchYaml(object) => self.session.read(reads::yaml(reader, object, ui)),
-            Effect::FetchAppDetails {
-                object,
-                instance,
-                project,
-            } => {
-                let work = reads::app_details(ctx, instance, object, project, ui);
-                self.session.read(work);
-            }
-            Effect::FetchTaskLog { id, task } => {
-                self.spawn_stream(id, reads::task_log(ctx, id, task, ui));
-            }
-            Effect::FetchLog {
-                id,
-                pod,
-                container,
-                previous,
-                follow,
-                timestamps,
-            } => {
-                let query = LogQuery {
-                    container,
-                    previous,
-                    follow,
-                    timestamps,
-                    ..query(&pod)
-                };
-                let source = self.session.log_source();
-                self.spawn_stream(id, logs::read(source, id, query, None, ui));
-            }
-            Effect::StopLog(id) => {
-                if let Some(task) = self.logs.remove(&id) {
-                    task.abort();
-                }
-            }
-            Effect::Preflight(plan) => self.session.read(writes::preflight(ctx, plan, ui)),
-            Effect::Execute { id, confirmed, who } => {
-                let stop = Stop::default();
-                let change = ConfirmedChange {
-                    id,
-                    confirmed: *confirmed,
-                    who,
-                    stop: stop.clone(),
-                };
-                let work = writes::execute(ctx, change, self.session.keeping.clone(), ui);
-                self.spawn_change(id, stop, work);
-            }
-            Effect::StopChange(id) => {
-                if let Some((_, stop)) = self.changes.remove(&id) {
-                    stop.ask();
-                }
-            }
-            Effect::Settle(intents) => {
-                let journal = self.journal();
-                tokio::spawn(writes::recover_all(ctx, reader, journal, intents, ui));
-            }
-            Effect::FindTool(line) => {
-                let msg = match subprocess::missing(&line) {
-                    Some(reason) => {
-                        let broken = broken_rules(&line, ctx.command_rules());
-                        let mut sentences = vec![format!("{reason}; nothing was run")];
-                        sentences.extend(broken.iter().map(|rule| rule.describe()));
-                        Msg::Notice(sentences.join(". "))
-                    }
-                    None => Msg::ToolFound(line),
-                };
-                ui.send(msg).await.ok();
-            }
-            Effect::Run { id, cleared, who } => {
-                let keeping = self.session.keeping.clone();
-                self.spawn_stream(id, async move {
-                    super::shell::run(id, *cleared, &who, &ctx, &keeping, &ui).await;
-                });
-            }
-            Effect::Learn {
-                pattern,
-                why: reason,
-            } => {
-                let message = match approvals::learn(&ctx, &pattern, &reason) {
-                    Ok(()) => format!("approved from now on: {pattern}"),
-                    Err(err) => err.to_string(),
-                };
-                ui.send(Msg::Notice(message)).await.ok();
-            }
-            Effect::Save(name, text) => {
-                let name = match ctx.globals.demo_dir() {
-                    Some(dir) => dir.join(name).display().to_string(),
-                    None => name,
-                };
-                let message = save(&name, &text).await;
-                ui.send(Msg::Notice(message)).await.ok();
-            }
-            Effect::ReadDeeds => {
-                let actions = journal::actions(&ctx, self.session.context());
-                ui.send(Msg::Deeds(actions)).await.ok();
-                self.read_saved_volumes();
-            }
-            Effect::ReadJournal { about, of } => {
-                let text = journal::format_records(&ctx, of).map_err(|err| err.to_string());
-                ui.send(Msg::Yaml(about, text)).await.ok();
-            }
-            Effect::Note { task, description } => {
-                let journal = self.journal();
-                let message = writes::note(&mut self.progress_log, &journal, (&task, &description));
-                ui.send(Msg::Notice(message)).await.ok();
-            }
-            Effect::Record(record) => writes::record(self.journal(), record, ui).await,
-        }
-    }
-
     fn scan(&mut self, inventory: Box<Inventory>, also: Vec<ObjectRef>, now: Time) {
         let (reader, ui) = (self.session.reader(), self.ui.clone());
         let (runbooks, profile) = (self.runbooks.clone(), self.ctx.profile.clone());
@@ -409,6 +373,11 @@ impl Worker {
 
     fn read_log(&mut self, request: &LogRequest) {
         let LogRequest { id, key, .. } = request;
+        let (tail, since) = match request.start {
+            LogStart::Tail => (Some(LOG_TAIL), None),
+            LogStart::Beginning => (None, None),
+            LogStart::Since(time) => (None, Some(time)),
+        };
         let query = LogQuery {
             namespace: key.namespace.to_string(),
             pod: key.pod.to_string(),
@@ -416,10 +385,11 @@ impl Worker {
             previous: key.previous,
             follow: request.follow,
             timestamps: true,
+            tail,
             ..LogQuery::default()
         };
         let (source, ui) = (self.session.log_source(), self.ui.clone());
-        self.spawn_stream(*id, logs::read(source, *id, query, request.since, ui));
+        self.spawn_stream(*id, logs::read(source, *id, query, since, ui));
     }
 
     /// Spawns a change. A context switch does not interrupt it.
@@ -457,7 +427,7 @@ impl Worker {
             Err(err) => {
                 // the error is not logged: it may quote the kubeconfig
                 tracing::warn!(from, to = context, "context switch failed");
-                self.ui.send(Msg::Notice(err.to_string())).await.ok();
+                self.ui.send(Event::Notice(err.to_string())).await.ok();
             }
         }
     }
@@ -481,14 +451,5 @@ impl Worker {
 
     fn journal(&self) -> Journal {
         journal::of(&self.ctx)
-    }
-}
-
-fn query(pod: &ObjectRef) -> LogQuery {
-    LogQuery {
-        namespace: pod.key.namespace.to_string(),
-        pod: pod.key.name.to_string(),
-        tail: Some(LOG_TAIL),
-        ..LogQuery::default()
     }
 }

@@ -6,7 +6,7 @@ use super::keeping::ShownChoice;
 use crate::{
     domain::Time,
     journal::{EntryKind, Journal, ProgressLog, ProgressLogError, Record},
-    redbutton::{Confirmed, DryRun, Plan, Readers, Stop, recover_within},
+    redbutton::{Authorized, ChangePlan, DryRun, Readers, Stop, recover_within},
     runtime::{
         backends,
         context::Ctx,
@@ -14,30 +14,32 @@ use crate::{
         writer::{Writer, executor},
     },
     sources::kube::KubeReader,
-    tui::{EventSender, Msg, NOTED},
+    tui::{Event, EventSender},
 };
 
 /// Dry-runs a plan, and adds the other changes in progress on the same objects.
-pub(super) async fn preflight(ctx: Ctx, plan: Box<Plan>, ui: EventSender) {
+pub(super) async fn preflight(ctx: Ctx, mut plan: Box<ChangePlan>, ui: EventSender) {
     let stop = Stop::default();
-    let (mut plan, dry_run) = match Writer::of(&ctx, &plan, stop).await {
-        Ok(writer) => writer.preflight(*plan).await,
-        Err(err) => (*plan, DryRun::Unknown(err.to_string())),
+    let dry_run = match Writer::of(&ctx, &plan, stop).await {
+        Ok(writer) => {
+            let (checked, dry_run) = writer.preflight(plan.plan).await;
+            plan.plan = checked;
+            dry_run
+        }
+        Err(err) => DryRun::Unknown(err.to_string()),
     };
     match journal::of(&ctx).under_way() {
         Ok(in_flight) => plan.beside(&in_flight),
         // the user sees this error before any change, because the intent cannot be written either
         Err(err) => tracing::warn!(%err, "the journal cannot be read"),
     }
-    ui.send(Msg::Preflighted(Box::new(plan), dry_run))
-        .await
-        .ok();
+    ui.send(Event::DryRunEnded(plan, dry_run)).await.ok();
 }
 
 /// A confirmed change, with the user who confirmed it and its ID in the UI.
 pub(super) struct ConfirmedChange {
     pub id: u64,
-    pub confirmed: Confirmed,
+    pub confirmed: Authorized<ChangePlan>,
     pub who: String,
     /// Triggered from the UI to stop the change.
     pub stop: Stop,
@@ -52,12 +54,12 @@ pub(super) async fn execute(
 ) {
     let id = change.id;
     let progress = ui.clone();
-    let on_progress = move |message: String| progress.send_progress(Msg::Progress(id, message));
-    let outcome = match Writer::of(&ctx, change.confirmed.plan(), change.stop).await {
+    let on_progress = move |message: String| progress.send_progress(Event::Progress(id, message));
+    let outcome = match Writer::of(&ctx, change.confirmed.work(), change.stop).await {
         Ok(writer) => {
             let executor = executor(&ctx, &change.who);
             let outcome = writer
-                .execute(change.confirmed, &executor, &on_progress)
+                .execute(change.confirmed.into(), &executor, &on_progress)
                 .await;
             if matches!(writer, Writer::Pve(_)) {
                 ctx.guests_changed.send_replace(());
@@ -67,7 +69,7 @@ pub(super) async fn execute(
         Err(err) => Err(format!("nothing was done: {err}")),
     };
     keeping.refresh(&ui).await;
-    ui.send(Msg::Outcome(id, outcome)).await.ok();
+    ui.send(Event::Outcome(id, outcome)).await.ok();
 }
 
 /// Determines the outcome of interrupted changes.
@@ -101,15 +103,17 @@ pub(super) async fn recover_all(
     for intent in &intents {
         found.push(recover_within(readers, ctx.timeout(), &journal, intent).await);
     }
-    ui.send(Msg::Settled(found)).await.ok();
+    ui.send(Event::Rechecked(found)).await.ok();
 }
 
 /// Appends a record to the journal, and notifies the user if that fails.
 pub(super) async fn record(journal: Journal, record: Box<Record>, ui: EventSender) {
     if let Err(err) = journal.append(&record) {
-        ui.send(Msg::Notice(format!("the journal cannot be written: {err}")))
-            .await
-            .ok();
+        ui.send(Event::Notice(format!(
+            "the journal cannot be written: {err}"
+        )))
+        .await
+        .ok();
     }
 }
 
@@ -125,26 +129,34 @@ pub(super) fn note(
     progress_log: &mut Option<Result<ProgressLog, ProgressLogError>>,
     journal: &Journal,
     entry: (&str, &str),
-) -> String {
+) -> Event {
+    let failed = |notice| Event::Noted {
+        is_appended: false,
+        notice,
+    };
     let (task, description) = entry;
     let now = Time::now();
     let date = now.strftime("%Y-%m-%d").to_string();
     let written = match progress_log {
-        None => return "no PROGRESS.md is configured".into(),
-        Some(Err(err)) => return err.to_string(),
+        None => return failed("no PROGRESS.md is configured".into()),
+        Some(Err(err)) => return failed(err.to_string()),
         Some(Ok(log)) => log.append(&date, task, description),
     };
     let line = match written {
         Ok(line) => line,
-        Err(err) => return err.to_string(),
+        Err(err) => return failed(err.to_string()),
     };
     let id = format!("note-{}", now.as_nanosecond());
     let record = Record {
         reason: line.clone(),
         ..Record::new(EntryKind::Note, &id, &now.to_string())
     };
-    match journal.append(&record) {
-        Ok(()) => format!("{NOTED}: {line}"),
-        Err(err) => format!("{NOTED}, but the journal cannot be written: {err}"),
+    let notice = match journal.append(&record) {
+        Ok(()) => format!("noted: {line}"),
+        Err(err) => format!("noted, but the journal cannot be written: {err}"),
+    };
+    Event::Noted {
+        is_appended: true,
+        notice,
     }
 }

@@ -42,7 +42,7 @@ use crate::{
     inventory::{Inventory, Supplement},
     journal::{Record, Registry},
     mask::RowScanner,
-    redbutton::{Glass, ReadOnly, Rules, keep::SavedVolume, reveal::Revealed},
+    redbutton::{ChangePlan, Glass, ReadOnly, Rules, keep::SavedVolume, reveal::Revealed},
 };
 
 /// The data source that the console was started with.
@@ -96,8 +96,8 @@ pub struct App {
     /// The scroll offset of the help overlay, if it is open.
     pub(super) help: Option<usize>,
     last_id: u64,
-    /// Jobs that the event loop has not sent yet.
-    pub(super) outbox: Vec<Job>,
+    /// Jobs that the event loop has not sent yet, oldest first.
+    pub(crate) outbox: Vec<Job>,
     /// A process that waits for the event loop to lend it the terminal.
     pub(super) handover: Option<Box<Handover>>,
     pub(super) derived: Derived,
@@ -293,7 +293,7 @@ impl App {
         self.now.max(self.newest_log_line.unwrap_or(self.now))
     }
 
-    /// Returns a new ID for a log, command or change. Its messages carry this ID.
+    /// Returns a new ID for a log, command or change. Its events carry this ID.
     pub(super) fn next_id(&mut self) -> u64 {
         self.last_id += 1;
         self.last_id
@@ -331,6 +331,14 @@ impl App {
     pub(crate) const fn with_automatic_notes(mut self, is_automatic: bool) -> Self {
         self.notes.is_automatic = is_automatic;
         self
+    }
+
+    /// Returns the plan whose dry run the user is waiting for.
+    pub(crate) fn awaited_plan(&self) -> Option<&ChangePlan> {
+        match &self.modal {
+            Some(Modal::Waiting(plan)) => Some(plan),
+            _ => None,
+        }
     }
 
     /// Whether an overlay is open that takes all keys and clicks.

@@ -1,7 +1,9 @@
 //! The jobs that the UI gives to the console, and the events that it receives. A feature adds one
-//! variant to [`Job`] and to [`Event`]; the released [`Effect`] and [`Msg`] cannot gain any.
+//! variant to [`Job`] and to [`Event`].
 
 use std::time::Duration;
+
+use crossterm::event::KeyEvent;
 
 use super::{
     assistant::protocol::{AssistantReply, AssistantRequest},
@@ -10,20 +12,20 @@ use super::{
     forwards::protocol::{ForwardEvent, ForwardRequest},
     interactive::protocol::{InteractiveReply, InteractiveRequest},
     modal::operation::protocol::{OperationReply, OperationRequest},
-    msg::{Effect, Msg},
-    pager::logs::LogRequest,
+    pager::logs::{LogFailure, LogRequest},
     resources::protocol::{ResourceReply, ResourceRequest},
     reveal::protocol::{RevealReply, RevealRequest},
     terminal::handover::Handover,
     totals::{Totals, TotalsJob},
 };
 use crate::{
-    domain::{ObjectRef, Time},
-    insight::{evidence::Evidence, incidents::SharedScan},
-    inventory::{Inventory, Keeping, MonitoringUpdate, Supplement},
+    domain::{AppDetails, ObjectRef, Profile, Text, Time},
+    insight::{evidence::Evidence, incidents::SharedScan, policy, timeline::TimedChange},
+    inventory::{Inventory, Keeping, MonitoringUpdate, Supplement, Update},
+    journal::{Record, Registry},
     redbutton::{
-        GitWay,
-        command::{Assessment, Judgement},
+        Authorized, ChangePlan, DryRun, GitWay, Glass, Outcome, Settled,
+        command::{Assessment, Judgement, TypedCommand},
         keep::SavedVolume,
         requests::Arrival,
     },
@@ -31,8 +33,94 @@ use crate::{
 
 /// Work that the UI asks the console to do.
 pub(crate) enum Job {
-    /// A job that callers of the library know too.
-    Effect(Effect),
+    /// Quit the program.
+    Quit,
+    /// Read the YAML of an object.
+    FetchYaml(ObjectRef),
+    /// Fetch the resource tree and the diff of an application from an Argo CD instance.
+    FetchAppDetails {
+        object: ObjectRef,
+        /// The instance that the application was read from.
+        instance: Text,
+        /// The project of the application.
+        project: Text,
+    },
+    /// Read the log of a Proxmox VE task. Chunks are delivered under `id`.
+    FetchTaskLog {
+        id: u64,
+        /// The installation and the name of the task.
+        task: ObjectRef,
+    },
+    /// Scan the inventory for incidents.
+    Scan {
+        inventory: Box<Inventory>,
+        /// Additional objects to diagnose, even if they show no symptom.
+        also: Vec<ObjectRef>,
+        now: Time,
+    },
+    /// Run the policy checks on the inventory.
+    CheckPolicy {
+        inventory: Box<Inventory>,
+        /// The namespace to limit the checks to.
+        namespace: Option<String>,
+        now: Time,
+    },
+    /// Read from the journal the actions taken with this program.
+    ReadActions,
+    /// Read the full journal records. The text is delivered as [`Event::Yaml`].
+    ReadJournal {
+        /// The pseudo object that represents the journal.
+        about: ObjectRef,
+        /// Limits the records to the change that started at this time.
+        of: Option<Time>,
+    },
+    /// Run the dry run of a plan.
+    DryRun(Box<ChangePlan>),
+    /// Execute a confirmed plan.
+    Execute {
+        /// The ID under which progress and outcome are delivered.
+        id: u64,
+        confirmed: Box<Authorized<ChangePlan>>,
+        /// The user who confirmed the plan.
+        who: String,
+    },
+    /// Stop the confirmed plan with this ID, and stop waiting for it to finish.
+    StopChange(u64),
+    /// Look up the tool of a typed command before asking for confirmation.
+    FindTool(String),
+    /// Run a command that passed the safety checks. Its output is delivered as a log under `id`.
+    Run {
+        id: u64,
+        cleared: Box<Authorized<TypedCommand>>,
+        /// The user who runs the command.
+        who: String,
+    },
+    /// Add a pattern to the list of approved commands.
+    Learn {
+        pattern: String,
+        reason: String,
+    },
+    /// Recheck changes whose outcome was never recorded, and record the state found.
+    Recheck(Vec<Record>),
+    /// Append an entry to PROGRESS.md.
+    Note {
+        /// What was done.
+        task: String,
+        /// How and why.
+        description: String,
+    },
+    /// Write a record to the journal.
+    Record(Box<Record>),
+    /// Stop the log or command with this ID, because it is no longer displayed.
+    StopLog(u64),
+    /// Copy text to the clipboard.
+    Copy(String),
+    /// Write text to a file with this name in the current directory.
+    Save(String, String),
+    /// Switch to another context of the kubeconfig.
+    SwitchContext(String),
+    /// Acknowledge a context switch. All earlier jobs refer to the previous context.
+    AcknowledgeSwitch,
     Totals(Box<TotalsJob>),
     /// A request about the question with this ID.
     Assistant(u64, AssistantRequest),
@@ -61,15 +149,49 @@ pub(crate) enum Job {
 impl Job {
     /// Whether it may still run after a context switch, because it reaches no server.
     pub(crate) const fn outlives_context(&self) -> bool {
-        matches!(self, Self::Effect(effect) if is_local(effect))
+        matches!(
+            self,
+            Self::Quit
+                | Self::ReadActions
+                | Self::ReadJournal { .. }
+                | Self::StopChange(_)
+                | Self::Learn { .. }
+                | Self::Note { .. }
+                | Self::Record(_)
+                | Self::StopLog(_)
+                | Self::Copy(_)
+                | Self::Save(..)
+                | Self::SwitchContext(_)
+                | Self::AcknowledgeSwitch
+        )
     }
 
     /// Returns the event that ends the job without running it, if anything waits for one.
     pub(crate) fn refuse(self, reason: &str) -> Option<Event> {
         Some(match self {
-            Self::Effect(Effect::Execute { id, .. }) => Msg::Outcome(id, Err(reason.into())).into(),
-            Self::Effect(Effect::Run { id, .. }) => Msg::LogEnd(id, Some(reason.into())).into(),
-            Self::Effect(_) | Self::Totals(_) => return None,
+            Self::Execute { id, .. } => Event::Outcome(id, Err(reason.into())),
+            Self::Run { id, .. } => Event::LogEnd(id, Some(LogFailure::new(reason))),
+            Self::Quit
+            | Self::FetchYaml(_)
+            | Self::FetchAppDetails { .. }
+            | Self::FetchTaskLog { .. }
+            | Self::Scan { .. }
+            | Self::CheckPolicy { .. }
+            | Self::ReadActions
+            | Self::ReadJournal { .. }
+            | Self::DryRun(_)
+            | Self::StopChange(_)
+            | Self::FindTool(_)
+            | Self::Learn { .. }
+            | Self::Recheck(_)
+            | Self::Note { .. }
+            | Self::Record(_)
+            | Self::StopLog(_)
+            | Self::Copy(_)
+            | Self::Save(..)
+            | Self::SwitchContext(_)
+            | Self::AcknowledgeSwitch
+            | Self::Totals(_) => return None,
             Self::Assistant(id, _) => Event::Assistant(id, AssistantReply::Failed(reason.into())),
             Self::Fix(request) => Event::Fix(request.refuse(reason)),
             Self::GitWays(id, ..) => Event::GitWays(id, Vec::new()),
@@ -82,7 +204,7 @@ impl Job {
             Self::Edit(id, _) => Event::Edit(id, EditReply::Failed(reason.into())),
             Self::Operation(id, request) => Event::Operation(id, request.refuse(reason)),
             Self::Reveal(id, _) => Event::Reveal(id, RevealReply::Failed(reason.into())),
-            Self::Log(request) => Event::LogRefused(request.id, reason.into()),
+            Self::Log(request) => Event::LogRefused(request.id, LogFailure::new(reason)),
             Self::Interactive(_) => Event::Interactive(InteractiveReply::NotRun(reason.into())),
             Self::Forward(request) => {
                 let (id, event) = request.refuse(reason);
@@ -92,39 +214,57 @@ impl Job {
     }
 }
 
-/// Whether an effect concerns only the console and its files.
-const fn is_local(effect: &Effect) -> bool {
-    match effect {
-        Effect::Quit
-        | Effect::ReadDeeds
-        | Effect::ReadJournal { .. }
-        | Effect::StopChange(_)
-        | Effect::Learn { .. }
-        | Effect::Note { .. }
-        | Effect::Record(_)
-        | Effect::StopLog(_)
-        | Effect::Copy(_)
-        | Effect::Save(..)
-        | Effect::SwitchContext(_)
-        | Effect::Arrived => true,
-        Effect::FetchYaml(_)
-        | Effect::FetchAppDetails { .. }
-        | Effect::FetchLog { .. }
-        | Effect::FetchTaskLog { .. }
-        | Effect::Survey { .. }
-        | Effect::Judge { .. }
-        | Effect::Preflight(_)
-        | Effect::Execute { .. }
-        | Effect::FindTool(_)
-        | Effect::Run { .. }
-        | Effect::Settle(_) => false,
-    }
-}
-
 /// Input, an update from a source, or the result of a [`Job`].
 pub(crate) enum Event {
-    /// An event that callers of the library know too.
-    Msg(Msg),
+    /// A key was pressed.
+    Key(KeyEvent),
+    /// Text was pasted.
+    Paste(String),
+    /// The mouse wheel scrolled by this many lines; down is positive.
+    Scroll(i16),
+    /// A click at this column and row.
+    Click(u16, u16),
+    /// The terminal was resized.
+    Resize,
+    /// The keyboard has been idle for a moment.
+    Quiet,
+    /// The clock advanced.
+    Tick(Time),
+    /// A source sent an update.
+    Update(Box<Update>),
+    /// The YAML of an object or the text of the journal, or an error.
+    Yaml(ObjectRef, Result<String, String>),
+    /// The details of an Argo CD application, or an error.
+    AppDetails(ObjectRef, Result<Box<AppDetails>, String>),
+    /// A chunk of the log with this ID.
+    LogPart(u64, String),
+    /// The end of the log with this ID, with a reason if it did not end normally.
+    LogEnd(u64, Option<LogFailure>),
+    /// The result of the policy checks, and the namespace if they were limited to one.
+    PolicyChecked(Box<policy::Judgement>, Option<String>),
+    /// The server's response to the dry run of a plan.
+    DryRunEnded(Box<ChangePlan>, DryRun),
+    /// Progress of the confirmed plan with this ID.
+    Progress(u64, String),
+    /// The outcome of the confirmed plan or recorded command with this ID, or the reason why
+    /// nothing was done.
+    Outcome(u64, Result<Outcome, String>),
+    /// The actions taken with this program, read from the journal.
+    Actions(Vec<TimedChange>),
+    /// The results of rechecking interrupted changes.
+    Rechecked(Vec<Settled>),
+    /// The tool of a typed command was found, so the command can run.
+    ToolFound(String),
+    /// A notice to show to the user.
+    Notice(String),
+    /// The result of [`Job::Note`], with the notice that reports it.
+    Noted {
+        is_appended: bool,
+        notice: String,
+    },
+    /// The sources have restarted on another context. Of the earlier requests, only the outcomes of
+    /// changes are still delivered.
+    ContextSwitched(Box<ContextSwitch>),
     /// A process needs the terminal.
     Handover(Box<Handover>),
     Assistant(u64, AssistantReply),
@@ -143,7 +283,7 @@ pub(crate) enum Event {
     Edit(u64, EditReply),
     Operation(u64, OperationReply),
     /// The log with this ID is not read, for this reason.
-    LogRefused(u64, String),
+    LogRefused(u64, LogFailure),
     Reveal(u64, RevealReply),
     Interactive(InteractiveReply),
     Totals(Box<Totals>),
@@ -153,7 +293,7 @@ pub(crate) enum Event {
     Monitoring(MonitoringUpdate),
     /// The choice to keep the volumes of the cluster, at first and whenever it changes.
     Keeping(Box<Keeping>),
-    /// The result of [`Effect::Survey`] and the time it took.
+    /// The result of [`Job::Scan`] and the time it took.
     Scanned(Box<SharedScan>, Duration),
     /// A change of the port-forward with this ID.
     Forward(u64, ForwardEvent),
@@ -161,10 +301,19 @@ pub(crate) enum Event {
     ChangeRequested(Box<Arrival>),
 }
 
-impl From<Msg> for Event {
-    fn from(msg: Msg) -> Self {
-        Self::Msg(msg)
-    }
+/// The context that was switched to, and its settings.
+#[derive(Debug)]
+pub struct ContextSwitch {
+    /// Name of the context.
+    pub context: String,
+    /// Profile of the context.
+    pub profile: Profile,
+    /// The glass that guards changes.
+    pub glass: Glass,
+    /// Commands that run without confirmation.
+    pub registry: Registry,
+    /// Changes that were started in this context and whose outcome was never recorded.
+    pub unsettled: Vec<Record>,
 }
 
 impl Event {
@@ -172,14 +321,12 @@ impl Event {
     pub(crate) const fn is_awaited(&self) -> bool {
         !matches!(
             self,
-            Self::Msg(
-                Msg::Tick(_)
-                    | Msg::Update(_)
-                    | Msg::LogPart(..)
-                    | Msg::LogEnd(..)
-                    | Msg::Progress(..)
-                    | Msg::Surveyed(..)
-            ) | Self::SavedVolumes(_)
+            Self::Tick(_)
+                | Self::Update(_)
+                | Self::LogPart(..)
+                | Self::LogEnd(..)
+                | Self::Progress(..)
+                | Self::SavedVolumes(_)
                 | Self::Totals(_)
                 | Self::Monitoring(_)
                 | Self::Scanned(..)
@@ -191,19 +338,35 @@ impl Event {
     /// end of what the user started, and never for what was read from the previous context.
     pub(crate) const fn outlives_context(&self) -> bool {
         match self {
-            Self::Msg(msg) => matches!(
-                msg,
-                Msg::Progress(..)
-                    | Msg::Outcome(..)
-                    | Msg::LogPart(..)
-                    | Msg::LogEnd(..)
-                    | Msg::Notice(_)
-            ),
             Self::Fix(reply) => matches!(reply.result, Ok(FixResult::Executed(_))),
             Self::Operation(_, reply) => matches!(reply, OperationReply::Ended(_)),
             Self::Interactive(reply) => matches!(reply, InteractiveReply::NotRun(_)),
-            Self::Handover(_) | Self::Forward(..) | Self::ChangeRequested(_) => true,
-            Self::Assistant(..)
+            Self::Progress(..)
+            | Self::Outcome(..)
+            | Self::LogPart(..)
+            | Self::LogEnd(..)
+            | Self::Notice(_)
+            | Self::Noted { .. }
+            | Self::Handover(_)
+            | Self::Forward(..)
+            | Self::ChangeRequested(_) => true,
+            Self::Key(_)
+            | Self::Paste(_)
+            | Self::Scroll(_)
+            | Self::Click(..)
+            | Self::Resize
+            | Self::Quiet
+            | Self::Tick(_)
+            | Self::Update(_)
+            | Self::Yaml(..)
+            | Self::AppDetails(..)
+            | Self::PolicyChecked(..)
+            | Self::DryRunEnded(..)
+            | Self::Actions(_)
+            | Self::Rechecked(_)
+            | Self::ToolFound(_)
+            | Self::ContextSwitched(_)
+            | Self::Assistant(..)
             | Self::GitWays(..)
             | Self::PushPlanned(..)
             | Self::Evidence(_)

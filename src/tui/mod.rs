@@ -1,11 +1,10 @@
-//! The terminal UI: a pure view of the state, an update function, and effects.
+//! The terminal UI: a pure view of the state, an update function, and jobs.
 
 mod alerts;
 mod app;
 mod assistant;
 mod channel;
 mod chrome;
-mod deprecated;
 mod detail;
 mod diagnosis;
 mod edit;
@@ -18,7 +17,6 @@ mod local_time;
 mod masked_frame;
 mod memory;
 mod modal;
-mod msg;
 mod navigation;
 mod node_names;
 mod overview;
@@ -39,11 +37,11 @@ mod user_commands;
 mod view;
 mod widgets;
 
-pub use crate::text::{bytes, clean, seconds, wrap};
+pub use crate::compat::tui::{Effect, Msg, deprecated::*, run, update, view};
 pub use app::{App, StartMode};
 pub(crate) use assistant::protocol::{AssistantReply, AssistantRequest, Disclosure, SavedDraft};
+pub use channel::ContextSwitch;
 pub(crate) use channel::{Event, Job};
-pub use deprecated::*;
 pub(crate) use edit::protocol::{EditReply, EditRequest};
 pub(crate) use fix::protocol::{
     CheckoutQuestion, FixJob, FixReply, FixRequest, FixResult, Problem,
@@ -58,20 +56,18 @@ pub(crate) use memory::{
     first_view::is_built_in_view,
     state::{Memory, MemoryChange, Remembered},
 };
-pub(crate) use modal::note_queue::NOTED;
 pub(crate) use modal::operation::protocol::{OperationReply, OperationRequest};
-pub use msg::{ContextSwitch, Effect, Msg};
-pub(crate) use pager::logs::{LOG_TAIL, LogRequest};
+pub(crate) use pager::logs::{LOG_TAIL, LogFailure, LogRequest, LogStart};
+pub(crate) use queue::{Closed, EventSender, Generation, JobReceiver, Stamped, queues};
 #[cfg(test)]
-pub(crate) use queue::Link;
-pub(crate) use queue::{EventSender, Generation, JobReceiver, Stamped, queues};
+pub(crate) use queue::{Link, tests::switch_to};
 pub(crate) use resources::protocol::{ResourceReply, ResourceRequest};
 pub(crate) use reveal::protocol::{RevealReply, RevealRequest};
-pub use terminal::event_loop::{RunOptions, TerminalError, ThemePair, run};
+pub use terminal::event_loop::{RunOptions, TerminalError, ThemePair};
 pub(crate) use terminal::{
     event_loop::run_linked,
     handover::{Handover, Pause, run_attached},
 };
 pub use theme::{Background, Theme, ThemeError};
-pub use update::update;
-pub use view::view;
+pub(crate) use update::apply;
+pub(crate) use view::masked_view;

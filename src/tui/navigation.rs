@@ -2,12 +2,12 @@
 
 use super::{
     app::{App, PANES, Screen},
+    channel::Job,
     detail::{Detail, shown_lines},
     diagnosis::scan::diagnose,
     keymap::action::KeyScope,
     memory,
     modal::confirm::command,
-    msg::Effect,
     overview,
     pager::{
         journal,
@@ -138,7 +138,7 @@ pub(super) fn sideways(app: &mut App, right: bool) {
 
 /// Opens the item under the cursor: the diagnosis of an incident, the log of a task, or the journal
 /// record of an action.
-pub(super) fn open(app: &mut App) -> Vec<Effect> {
+pub(super) fn open(app: &mut App) {
     let is_incident = match app.stack.last() {
         None => PANES[app.pane] == TableId::Incidents && app.scans.found.is_some(),
         Some(Screen::Table(table)) => table.view == TableId::Incidents,
@@ -151,11 +151,10 @@ pub(super) fn open(app: &mut App) -> Vec<Effect> {
         return journal::open(app, Some(action));
     }
     match current(app).filter(is_task) {
-        Some(_) if matches!(app.stack.last(), Some(Screen::Text(_))) => Vec::new(),
+        Some(_) if matches!(app.stack.last(), Some(Screen::Text(_))) => {}
         Some(task) => task_log(app, task),
         None => {
             open_object(app);
-            Vec::new()
         }
     }
 }
@@ -200,10 +199,10 @@ pub(super) fn describe(app: &mut App) {
 }
 
 /// Handles a click on the overview.
-fn click_pane(app: &mut App, x: u16, y: u16) -> Vec<Effect> {
+fn click_pane(app: &mut App, x: u16, y: u16) {
     let mut panes = app.panes.iter();
     let Some(clicked) = panes.find(|place| place.area.contains((x, y).into())) else {
-        return Vec::new();
+        return;
     };
     let number = clicked.number;
     let object = clicked.object_at(y);
@@ -215,15 +214,14 @@ fn click_pane(app: &mut App, x: u16, y: u16) -> Vec<Effect> {
     if let Some(object) = object {
         app.cursors[number] = object;
     }
-    Vec::new()
 }
 
 /// Selects the clicked pane or row. A click on the selected row opens it, and a click on a column
 /// header sorts by that column.
-pub(super) fn click(app: &mut App, x: u16, y: u16) -> Vec<Effect> {
+pub(super) fn click(app: &mut App, x: u16, y: u16) {
     let table = match app.stack.last_mut() {
         Some(Screen::Table(table)) => table,
-        Some(_) => return Vec::new(),
+        Some(_) => return,
         None => return click_pane(app, x, y),
     };
     let rows = table.drawn.rows;
@@ -243,7 +241,6 @@ pub(super) fn click(app: &mut App, x: u16, y: u16) -> Vec<Effect> {
             table.go_to(at);
         }
     }
-    Vec::new()
 }
 
 /// Returns the key scope of the current screen. Some keys act differently in a text view than in a
@@ -259,17 +256,16 @@ pub(super) fn key_scope(app: &App) -> KeyScope {
 }
 
 /// Quits, unless work is in progress whose outcome would be missed. Only ctrl-c quits then.
-pub(super) fn quit(app: &mut App) -> Vec<Effect> {
+pub(super) fn quit(app: &mut App) {
     let writes = app.fixes.values().filter(|fix| fix.is_writing()).count();
     match app.tray.running_count() + writes {
         0 if app.stack.iter().any(command::is_running) => {
             app.notify("a command is still running: press esc on its screen to stop it");
         }
-        0 => return vec![Effect::Quit],
+        0 => app.outbox.push(Job::Quit),
         1 => app.notify("a change is in progress: wait for it to finish, or quit with ctrl-c"),
         count => app.notify(format!(
             "{count} changes are in progress: wait for them to finish, or quit with ctrl-c"
         )),
     }
-    Vec::new()
 }

@@ -5,10 +5,7 @@
 
 use tokio::sync::mpsc;
 
-use super::{
-    channel::{Event, Job},
-    msg::{ContextSwitch, Msg},
-};
+use super::channel::{ContextSwitch, Event, Job};
 
 /// Capacity of the queue of events. When it is full, the sources wait.
 const CAPACITY: usize = 1024;
@@ -54,25 +51,20 @@ pub(crate) struct EventSender {
 
 impl EventSender {
     /// Sends an event, and waits while the queue is full.
-    pub(crate) async fn send(&self, event: impl Into<Event>) -> Result<(), Closed> {
-        let event = self.stamp(event.into());
+    pub(crate) async fn send(&self, event: Event) -> Result<(), Closed> {
+        let event = self.stamp(event);
         self.tx.send(event).await.map_err(|_| Closed)
     }
 
     /// Sends a report of progress unless the queue is full. The next report replaces it.
-    pub(crate) fn send_progress(&self, event: impl Into<Event>) {
-        self.tx.try_send(self.stamp(event.into())).ok();
+    pub(crate) fn send_progress(&self, event: Event) {
+        self.tx.try_send(self.stamp(event)).ok();
     }
 
     /// Starts the next generation, and tells the UI.
     pub(crate) async fn switch(&mut self, next: Box<ContextSwitch>) -> Result<(), Closed> {
         self.generation.0 += 1;
-        self.send(Msg::Fresh(next)).await
-    }
-
-    /// Waits until the UI has ended.
-    pub(crate) async fn closed(&self) {
-        self.tx.closed().await;
+        self.send(Event::ContextSwitched(next)).await
     }
 
     /// Returns the generation of its events.
@@ -150,7 +142,7 @@ pub(crate) mod tests {
     use crate::{
         domain::ObjectRef,
         inventory::Update,
-        tui::{Effect, OperationReply, RevealReply},
+        tui::{Job, OperationReply, RevealReply},
     };
 
     pub(crate) fn switch_to(context: &str) -> Box<ContextSwitch> {
@@ -163,32 +155,32 @@ pub(crate) mod tests {
         })
     }
 
-    /// Returns one event of each sort, public and private in turn.
+    /// Returns one event of each sort.
     fn events() -> [Event; 8] {
         let pod = ObjectRef::new("Pod", "media", "plex");
         [
-            Msg::Update(Box::new(Update::Probes(Vec::new()))).into(),
+            Event::Update(Box::new(Update::Probes(Vec::new()))),
             Event::Scanned(Box::default(), Duration::ZERO),
-            Msg::Outcome(1, Err(String::new())).into(),
+            Event::Outcome(1, Err(String::new())),
             Event::Reveal(2, RevealReply::Failed(String::new())),
-            Msg::Yaml(pod, Ok(String::new())).into(),
+            Event::Yaml(pod, Ok(String::new())),
             Event::Operation(3, OperationReply::Ended(Err(String::new()))),
-            Msg::Settled(Vec::new()).into(),
+            Event::Rechecked(Vec::new()),
             Event::Evidence(Err(String::new())),
         ]
     }
 
     fn received(link: &mut Link) -> Vec<&'static str> {
         let name = |event| match event {
-            Event::Msg(Msg::Update(_)) => "update",
+            Event::Update(_) => "update",
             Event::Scanned(..) => "scan",
-            Event::Msg(Msg::Outcome(..)) => "outcome",
+            Event::Outcome(..) => "outcome",
             Event::Reveal(..) => "secret",
-            Event::Msg(Msg::Yaml(..)) => "yaml",
+            Event::Yaml(..) => "yaml",
             Event::Operation(..) => "operation",
-            Event::Msg(Msg::Settled(_)) => "recheck",
+            Event::Rechecked(_) => "recheck",
             Event::Evidence(_) => "evidence",
-            Event::Msg(Msg::Fresh(_)) => "switch",
+            Event::ContextSwitched(_) => "switch",
             _ => panic!("it was not sent"),
         };
         std::iter::from_fn(|| link.try_recv().map(name)).collect()
@@ -219,10 +211,10 @@ pub(crate) mod tests {
     async fn a_job_belongs_to_the_context_on_the_screen() {
         let (mut link, mut ui, mut jobs) = queues();
         ui.switch(switch_to("work")).await.unwrap();
-        link.send(Job::Effect(Effect::ReadDeeds));
+        link.send(Job::ReadActions);
         assert!(jobs.recv().await.unwrap().generation < ui.generation());
         assert_eq!(received(&mut link), ["switch"]);
-        link.send(Job::Effect(Effect::ReadDeeds));
+        link.send(Job::ReadActions);
         assert_eq!(jobs.recv().await.unwrap().generation, ui.generation());
     }
 }

@@ -1,4 +1,4 @@
-//! The update function. It does no I/O: external work is returned as effects.
+//! The update function. It does no I/O: external work goes to the outbox as jobs.
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
@@ -6,7 +6,7 @@ use super::{
     alerts,
     app::{App, Derived, PANES, Screen},
     assistant,
-    channel::Event,
+    channel::{ContextSwitch, Event, Job},
     chrome::{command_bar, help, picker, state::InputKind},
     detail::line::DetailLine,
     diagnosis::{
@@ -25,7 +25,6 @@ use super::{
         state::AfterReading,
         what_if,
     },
-    msg::{ContextSwitch, Effect, Msg},
     navigation::{self, key_scope, quit},
     pager::{self, logs::logs},
     policy, requests, reveal,
@@ -39,24 +38,19 @@ use crate::{
     inventory::Inventory,
 };
 
-/// Applies a message to the state and returns the resulting effects.
-pub fn update(app: &mut App, msg: Msg) -> Vec<Effect> {
-    apply(app, msg.into())
-}
-
-/// Applies an event to the state and returns the resulting effects. Other jobs are in the outbox.
-pub(super) fn apply(app: &mut App, event: Event) -> Vec<Effect> {
-    let tick = matches!(event, Event::Msg(Msg::Tick(_)));
+/// Applies an event to the state. The resulting jobs are in the outbox.
+pub(crate) fn apply(app: &mut App, event: Event) {
+    let tick = matches!(event, Event::Tick(_));
     let may_change_view = tick || event.is_awaited();
     let shown = pager::logs::logs_shown(app);
     let had_modal = app.modal.is_some();
-    let mut effects = on_event(app, event);
+    on_event(app, event);
     if tick {
-        effects.extend(pager::logs::sync(app));
+        pager::logs::sync(app);
         pager::capacity::refresh_if_due(app);
         operation::refresh_choice(app);
         fix::lookup::request(app);
-        effects.extend(operation::backup::await_proof(app));
+        operation::backup::await_proof(app);
     }
     if app.modal.is_some() && !had_modal {
         // a dialog that opens by itself takes the keyboard, so nothing may cover it
@@ -65,37 +59,89 @@ pub(super) fn apply(app: &mut App, event: Event) -> Vec<Effect> {
     if !shown.is_empty() {
         let still_shown = pager::logs::logs_shown(app);
         let closed = shown.into_iter().filter(|id| !still_shown.contains(id));
-        effects.extend(closed.map(Effect::StopLog));
+        app.outbox.extend(closed.map(Job::StopLog));
     }
     if may_change_view {
         memory::observe(app);
     }
     super::resources::update::follow_screen(app, tick);
-    effects.extend(request_app_details(app, tick));
-    effects.extend(policy::check_if_due(app, tick));
-    requests::settle(app, &effects);
-    effects
+    request_app_details(app, tick);
+    policy::check_if_due(app, tick);
+    requests::settle(app);
 }
 
 /// Passes an event to the feature that handles it.
-pub(super) fn on_event(app: &mut App, event: Event) -> Vec<Effect> {
+pub(super) fn on_event(app: &mut App, event: Event) {
+    requests::observe(app, &event);
     match event {
-        Event::Msg(msg) => return step(app, msg),
+        Event::Key(key) => on_key(app, key),
+        Event::Paste(text) => paste(app, &text),
+        Event::Scroll(_) | Event::Click(..) if app.has_overlay() => {}
+        Event::Scroll(lines) => navigation::move_cursor(app, isize::from(lines)),
+        Event::Click(x, y) => navigation::click(app, x, y),
+        Event::Resize => {}
+        Event::Quiet => modal::quiet(app),
+        Event::Tick(now) => {
+            app.now = now;
+            app.tray.sweep(now);
+            reveal::update::hide_if_glass_closed(app);
+            what_if::refresh(app);
+            scan_if_due(app);
+            fix::update::observe(app);
+            assistant::update::observe(app);
+        }
+        Event::PolicyChecked(judgement, namespace) => {
+            policy::on_checked(app, *judgement, namespace.as_deref())
+        }
+        Event::DryRunEnded(plan, dry_run) => modal::preflighted(app, *plan, dry_run),
+        Event::Progress(id, message) => app.tray.progress(id, message),
+        Event::Outcome(id, outcome) => {
+            app.notes.finish(id, &outcome);
+            interactive::playbook::on_outcome(app, id, &outcome);
+            app.tray.ended(id, outcome, app.now);
+            app.outbox.push(Job::ReadActions);
+        }
+        Event::Update(update) => {
+            app.inventory.sample(&update, app.now);
+            app.inventory.apply(*update);
+        }
+        Event::Yaml(object, result) => pager::update::on_document(app, &object, result),
+        Event::AppDetails(object, response) => on_app_details(app, &object, &response),
+        Event::LogPart(id, part) => {
+            interactive::playbook::on_output(app, id, &part);
+            pager::logs::on_part(app, id, &part);
+        }
+        Event::LogEnd(id, reason) => {
+            pager::logs::on_end(app, id, reason);
+            pager::logs::sync(app);
+        }
+        Event::Actions(actions) => app.set_actions(actions),
+        Event::Rechecked(results) => interrupted::on_rechecked(app, results),
+        Event::ToolFound(line) => command::ask(app, &line),
+        Event::Notice(text) => app.notify(text),
+        Event::Noted {
+            is_appended,
+            notice,
+        } => {
+            app.notes.on_written(is_appended);
+            app.notify(notice);
+        }
+        Event::ContextSwitched(next) => switch_context(app, *next),
         Event::Handover(handover) => app.handover = Some(handover),
         Event::Assistant(id, reply) => assistant::update::on_reply(app, id, reply),
         Event::Fix(reply) => fix::update::on_reply(app, reply),
         Event::GitWays(id, texts) => confirm::on_git_ways(app, id, texts),
-        Event::PushPlanned(id, found) => return command::on_push_planned(app, id, found),
-        Event::Evidence(result) => return super::diagnosis::copy::on_reply(app, result),
+        Event::PushPlanned(id, found) => command::on_push_planned(app, id, found),
+        Event::Evidence(result) => super::diagnosis::copy::on_reply(app, result),
         Event::Capacity(result, took) => pager::capacity::on_rendered(app, &result, took),
-        Event::UrlNotOpened(url, reason) => return urls::on_not_opened(app, url, &reason),
+        Event::UrlNotOpened(url, reason) => urls::on_not_opened(app, url, &reason),
         Event::Resources(reply) => super::resources::update::on_reply(app, reply),
-        Event::Supplement(id, result) => return delete::on_read(app, id, result),
+        Event::Supplement(id, result) => delete::on_read(app, id, result),
         Event::Edit(id, reply) => edit::update::on_reply(app, id, reply),
-        Event::Operation(id, reply) => return operation::on_reply(app, id, reply),
+        Event::Operation(id, reply) => operation::on_reply(app, id, reply),
         Event::Reveal(id, reply) => reveal::update::on_reply(app, id, reply),
         Event::LogRefused(id, reason) => pager::logs::on_end(app, id, Some(reason)),
-        Event::Interactive(reply) => return interactive::on_reply(app, reply),
+        Event::Interactive(reply) => interactive::on_reply(app, reply),
         Event::SavedVolumes(saved) => app.saved_volumes = saved,
         Event::Totals(totals) => app.set_totals(*totals),
         Event::Monitoring(update) => {
@@ -107,31 +153,33 @@ pub(super) fn on_event(app: &mut App, event: Event) -> Vec<Effect> {
         Event::Forward(id, event) => forwards::on_event(app, id, event),
         Event::ChangeRequested(arrival) => requests::on_arrival(app, *arrival),
     }
-    Vec::new()
 }
 
 /// Requests the details that only the Argo CD API has, when an application is opened or has
 /// changed. In a table, requests them only for the row that the cursor is on at a tick.
-fn request_app_details(app: &mut App, tick: bool) -> Option<Effect> {
-    let detail = match app.stack.last_mut()? {
-        Screen::Detail(detail) => detail,
-        Screen::Table(table) if tick => table.side.as_mut()?,
-        _ => return None,
+fn request_app_details(app: &mut App, tick: bool) {
+    let detail = match app.stack.last_mut() {
+        Some(Screen::Detail(detail)) => Some(detail),
+        Some(Screen::Table(table)) if tick => table.side.as_mut(),
+        _ => None,
     };
+    let Some(detail) = detail else { return };
     if &*detail.object.kind != "Application" {
-        return None;
+        return;
     }
-    let application = app.inventory.apps.get(&detail.object.key)?;
+    let Some(application) = app.inventory.apps.get(&detail.object.key) else {
+        return;
+    };
     let current = status_key(application);
     if !app.inventory.can_ask_about(application) || !detail.details.needs_fetch(&current) {
-        return None;
+        return;
     }
     detail.details.mark_requested(current);
-    Some(Effect::FetchAppDetails {
+    app.outbox.push(Job::FetchAppDetails {
         object: detail.object.clone(),
         instance: application.instance.clone(),
         project: application.project.clone(),
-    })
+    });
 }
 
 /// Handles Argo CD's response with the details of an application.
@@ -148,87 +196,30 @@ fn on_app_details(app: &mut App, object: &ObjectRef, response: &Result<Box<AppDe
     }
 }
 
-fn step(app: &mut App, msg: Msg) -> Vec<Effect> {
-    requests::observe(app, &msg);
-    match msg {
-        Msg::Key(key) => return on_key(app, key),
-        Msg::Paste(text) => paste(app, &text),
-        Msg::Scroll(_) | Msg::Click(..) if app.has_overlay() => {}
-        Msg::Scroll(lines) => navigation::move_cursor(app, isize::from(lines)),
-        Msg::Click(x, y) => return navigation::click(app, x, y),
-        Msg::Resize => {}
-        Msg::Quiet => modal::quiet(app),
-        Msg::Tick(now) => {
-            app.now = now;
-            app.tray.sweep(now);
-            reveal::update::hide_if_glass_closed(app);
-            what_if::refresh(app);
-            let effects = scan_if_due(app);
-            fix::update::observe(app);
-            assistant::update::observe(app);
-            return effects;
-        }
-        Msg::Surveyed(scan, took) => apply_scan(app, (*scan).into(), took),
-        Msg::Judged(judgement, namespace) => {
-            policy::on_checked(app, *judgement, namespace.as_deref())
-        }
-        Msg::Preflighted(plan, dry_run) => return modal::preflighted(app, *plan, dry_run),
-        Msg::Progress(id, message) => app.tray.progress(id, message),
-        Msg::Outcome(id, outcome) => {
-            app.notes.finish(id, &outcome);
-            interactive::playbook::on_outcome(app, id, &outcome);
-            app.tray.ended(id, outcome, app.now);
-            return vec![Effect::ReadDeeds];
-        }
-        Msg::Update(update) => {
-            app.inventory.sample(&update, app.now);
-            app.inventory.apply(*update);
-        }
-        Msg::Yaml(object, result) => pager::update::on_document(app, &object, result),
-        Msg::AppDetails(object, response) => on_app_details(app, &object, &response),
-        Msg::LogPart(id, part) => {
-            interactive::playbook::on_output(app, id, &part);
-            pager::logs::on_part(app, id, &part);
-        }
-        Msg::LogEnd(id, reason) => {
-            pager::logs::on_end(app, id, reason);
-            return pager::logs::sync(app);
-        }
-        Msg::Deeds(actions) => app.set_actions(actions),
-        Msg::Settled(results) => interrupted::on_rechecked(app, results),
-        Msg::ToolFound(line) => return command::ask(app, &line),
-        Msg::Notice(text) => {
-            app.notes.on_notice(&text);
-            app.notify(text);
-        }
-        Msg::Fresh(next) => return switch_context(app, *next),
-    }
-    Vec::new()
-}
-
 /// Opens the action menu for the marked rows, or for the object under the cursor.
-fn open_action_menu(app: &mut App) -> Vec<Effect> {
+fn open_action_menu(app: &mut App) {
     if let Some(Screen::Detail(detail)) = app.stack.last()
         && let Some(DetailLine::Past(id, ..)) = detail.lines(&app.source()).get(detail.cursor)
     {
         let (id, object) = (*id, detail.object.clone());
         action_menu::open_with_rollback(app, object, id);
-        return Vec::new();
+        return;
     }
     let objects = marked_or_current(app);
-    delete::read_then(app, objects, AfterReading::Menu)
+    delete::read_then(app, objects, AfterReading::Menu);
 }
 
 /// Resets the state for another context. Pending responses for the previous context are no longer
 /// delivered.
-fn switch_context(app: &mut App, next: ContextSwitch) -> Vec<Effect> {
+fn switch_context(app: &mut App, next: ContextSwitch) {
+    app.outbox.push(Job::AcknowledgeSwitch);
     app.inventory = Inventory::new();
     app.profile = next.profile;
     app.glass = next.glass;
     app.interactive = Default::default();
     app.registry = next.registry;
-    let mut reads = super::resources::context::keep_view(app);
-    reads.extend(memory::enter_context(app, &next.context));
+    super::resources::context::keep_view(app);
+    memory::enter_context(app, &next.context);
     app.derived = Derived::default();
     app.scans = ScanState::default();
     app.actions.clear();
@@ -238,7 +229,6 @@ fn switch_context(app: &mut App, next: ContextSwitch) -> Vec<Effect> {
     app.close_overlays();
     app.notify(format!("context {}", next.context));
     app.show_interrupted(next.unsettled);
-    std::iter::once(Effect::Arrived).chain(reads).collect()
 }
 
 fn paste(app: &mut App, text: &str) {
@@ -249,9 +239,10 @@ fn paste(app: &mut App, text: &str) {
     }
 }
 
-fn on_key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
+fn on_key(app: &mut App, key: KeyEvent) {
     if key.code == KeyCode::Char('c') && key.modifiers.contains(KeyModifiers::CONTROL) {
-        return vec![Effect::Quit];
+        app.outbox.push(Job::Quit);
+        return;
     }
     if app.modal.is_some() {
         return modal::key(app, key);
@@ -263,34 +254,30 @@ fn on_key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
         return command_bar::key(app, key);
     }
     let Some(act) = app.keys.act(key, key_scope(app)) else {
-        return Vec::new();
+        return;
     };
     if let Some(from) = app.help {
         app.help = help::scroll(from, act, app.page);
-        return if act == Act::Quit {
-            quit(app)
-        } else {
-            Vec::new()
-        };
+        if act == Act::Quit {
+            quit(app);
+        }
+        return;
     }
     app.notice = None;
     let act = k9s::on_screen(app.stack.last(), key, act);
-    perform(app, act)
+    perform(app, act);
 }
 
-fn perform(app: &mut App, act: Act) -> Vec<Effect> {
-    if let Some(effects) = alerts::keys::perform(app, act) {
-        return effects;
-    }
-    if let Some(effects) = assistant::keys::perform(app, act) {
-        return effects;
-    }
-    if let Some(effects) = pager::input::perform(app, act) {
-        return effects;
+fn perform(app: &mut App, act: Act) {
+    if alerts::keys::perform(app, act)
+        || assistant::keys::perform(app, act)
+        || pager::input::perform(app, act)
+    {
+        return;
     }
     let page = isize::try_from(app.page.max(2) - 1).unwrap_or(20);
     match act {
-        Act::Quit => return quit(app),
+        Act::Quit => quit(app),
         Act::Help => app.help = Some(0),
         Act::Back => navigation::back(app),
         Act::Up => navigation::move_cursor(app, -1),
@@ -309,9 +296,9 @@ fn perform(app: &mut App, act: Act) -> Vec<Effect> {
         Act::Open if interactive::playbook::is_offered(app) => {
             interactive::playbook::run_checked(app)
         }
-        Act::Open => return navigation::open(app),
+        Act::Open => navigation::open(app),
         Act::Describe => navigation::describe(app),
-        Act::Diagnose => return diagnose(app),
+        Act::Diagnose => diagnose(app),
         Act::Fix => fix::update::open(app),
         Act::FixValue
         | Act::FixEdit
@@ -319,14 +306,14 @@ fn perform(app: &mut App, act: Act) -> Vec<Effect> {
         | Act::FixCommit
         | Act::FixPush
         | Act::FixRefresh
-        | Act::FixSync => return fix::keys::perform(app, act),
-        Act::Timeline => return scan::open_timeline(app),
+        | Act::FixSync => fix::keys::perform(app, act),
+        Act::Timeline => scan::open_timeline(app),
         Act::WhatIf => what_if::open(app),
         Act::Policy => navigation::open_view(app, TableId::Findings),
-        Act::Change => return open_action_menu(app),
+        Act::Change => open_action_menu(app),
         Act::Glass => break_glass::open_dialog(app),
         Act::Note => progress_note::open(app),
-        Act::Halt => return app.tray.halt().into_iter().collect(),
+        Act::Halt => app.outbox.extend(app.tray.halt().map(Job::StopChange)),
         Act::Filter => command_bar::begin_filter(app),
         Act::Command => command_bar::begin(app, InputKind::Command),
         Act::Namespace => picker::namespaces(app),
@@ -337,26 +324,25 @@ fn perform(app: &mut App, act: Act) -> Vec<Effect> {
         Act::MarkAll => table::update::mark_all(app),
         Act::MarkRange => table::update::mark_range(app),
         Act::Side => app.side_panel = !app.side_panel,
-        Act::Yaml => return pager::update::yaml(app),
+        Act::Yaml => pager::update::yaml(app),
         Act::Reveal => reveal::update::open(app),
-        Act::Logs => return logs(app),
-        Act::Copy => return pager::update::copy(app),
+        Act::Logs => logs(app),
+        Act::Copy => pager::update::copy(app),
         Act::Container if matches!(app.stack.last(), Some(Screen::Guide(_))) => {
-            return pager::update::copy(app);
+            pager::update::copy(app);
         }
-        Act::Save => return pager::update::save(app),
-        Act::Delete => return delete::begin(app),
+        Act::Save => pager::update::save(app),
+        Act::Delete => delete::begin(app),
         Act::Edit => edit::update::begin(app),
         Act::Shell => interactive::open(app, Purpose::Shell),
         Act::Debug => interactive::open(app, Purpose::Debug),
         Act::Evidence => super::diagnosis::copy::request(app),
         Act::Inside => interactive::inspect(app),
         Act::PortForward => forwards::port_dialog::open(app),
-        Act::OpenUrl => return urls::begin(app, UrlAction::Open),
-        Act::CopyUrl => return urls::begin(app, UrlAction::Copy),
-        Act::UserCommand(index) => return user_commands::run(app, index),
+        Act::OpenUrl => urls::begin(app, UrlAction::Open),
+        Act::CopyUrl => urls::begin(app, UrlAction::Copy),
+        Act::UserCommand(index) => user_commands::run(app, index),
         Act::Overview => navigation::close_screens(app),
-        act => return pager::update::act(app, act),
+        act => pager::update::act(app, act),
     }
-    Vec::new()
 }

@@ -28,6 +28,24 @@ impl From<Confirmed> for Cleared {
     }
 }
 
+impl Authorized<TypedCommand> {
+    /// The command line.
+    pub(crate) fn line(&self) -> &str {
+        let commands = &self.authorization().summary().commands;
+        commands.first().map_or("", String::as_str)
+    }
+
+    /// Whether the command needs a shell.
+    pub(crate) fn needs_shell(&self) -> bool {
+        self.work().assessment.plan().is_none() && self.work().judgement.shell
+    }
+
+    /// Whether the command may change something, and so is written to the journal.
+    pub(crate) fn is_recorded(&self) -> bool {
+        !self.authorization().summary().is_read_only
+    }
+}
+
 impl Cleared {
     pub(crate) const fn authorization(&self) -> &Authorization {
         self.0.authorization()
@@ -36,8 +54,7 @@ impl Cleared {
     /// The command line.
     #[must_use]
     pub fn line(&self) -> &str {
-        let commands = &self.authorization().summary().commands;
-        commands.first().map_or("", String::as_str)
+        self.0.line()
     }
 
     /// The context for which the command was cleared.
@@ -54,13 +71,13 @@ impl Cleared {
     /// Whether the command needs a shell.
     #[must_use]
     pub fn needs_shell(&self) -> bool {
-        self.plan().is_none() && self.0.work().judgement.shell
+        self.0.needs_shell()
     }
 
     /// Whether the command may change something, and so is written to the journal.
     #[must_use]
     pub fn is_recorded(&self) -> bool {
-        !self.authorization().summary().is_read_only
+        self.0.is_recorded()
     }
 
     /// The journal record that is written before the command runs.

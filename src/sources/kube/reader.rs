@@ -61,6 +61,16 @@ pub(crate) enum ReaderError {
     NotALog(String),
 }
 
+impl ReaderError {
+    /// Whether the user lacks the permission.
+    pub(crate) const fn is_forbidden(&self) -> bool {
+        matches!(
+            self,
+            Self::Forbidden(_) | Self::Read(ReadError::Forbidden(..))
+        )
+    }
+}
+
 /// Selects a container log and the part of it to read.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LogQuery {

@@ -9,9 +9,9 @@ use crate::{
     text::fit,
     tui::{
         app::{App, Screen},
+        channel::Job,
         diagnosis::scan::open_guide,
         keymap::action::Act,
-        msg::Effect,
         pager::state::TextView,
         selection::current,
     },
@@ -61,50 +61,58 @@ pub(crate) fn silence_for(app: &App, objects: &[ObjectRef]) -> Option<SilenceDra
     }
 }
 
-/// Handles a key if the selection is an alert and the key acts differently on one.
-pub(crate) fn perform(app: &mut App, act: Act) -> Option<Vec<Effect>> {
+/// Handles a key if the selection is an alert and the key acts differently on one. Returns whether
+/// it did.
+pub(crate) fn perform(app: &mut App, act: Act) -> bool {
     let in_guide = matches!(app.stack.last(), Some(Screen::Guide(_)));
     if act == Act::Diagnose
         && let Some(Screen::Table(table)) = app.stack.last()
         && let Some(incident) = table.alert().and_then(|linked| linked.incident.clone())
     {
-        return Some(open_guide(app, incident.subject));
+        open_guide(app, incident.subject);
+        return true;
     }
-    let subject = || current(app).filter(is_alert);
+    let applies = match act {
+        Act::Diagnose | Act::Copy | Act::Container => in_guide,
+        Act::Yaml | Act::Fix | Act::Delete | Act::Edit => true,
+        _ => false,
+    };
+    if !applies {
+        return false;
+    }
+    let Some(subject) = current(app).filter(is_alert) else {
+        return false;
+    };
     match act {
-        Act::Diagnose if in_guide => match object_of(app, &subject()?) {
-            Some(object) => return Some(open_guide(app, object)),
+        Act::Diagnose => match object_of(app, &subject) {
+            Some(object) => open_guide(app, object),
             None => app.notify("this alert names no object to diagnose"),
         },
-        Act::Copy | Act::Container if in_guide => {
-            let Some(url) = runbook_of(app, &subject()?).map(str::to_owned) else {
+        Act::Copy | Act::Container => {
+            let Some(url) = runbook_of(app, &subject).map(str::to_owned) else {
                 app.notify("this alert has no runbook");
-                return Some(Vec::new());
+                return true;
             };
             app.notify(format!("copied {}", fit(&url, 60)));
-            return Some(vec![Effect::Copy(url)]);
+            app.outbox.push(Job::Copy(url));
         }
-        Act::Yaml => {
-            let subject = subject()?;
-            show_yaml(app, subject);
-        }
+        Act::Yaml => show_yaml(app, subject),
         Act::Fix => {
-            let message = match runbook_of(app, &subject()?) {
+            let message = match runbook_of(app, &subject) {
                 Some(url) => format!("an alert names no cause to fix; its runbook is {url}"),
                 None => "an alert names no cause to fix, and this one has no runbook".into(),
             };
             app.notify(message);
         }
         Act::Delete | Act::Edit => {
-            subject()?;
             let key = app.keys.key(Act::Change);
             app.notify(format!(
                 "an alert cannot be changed: press {key} to silence it"
             ));
         }
-        _ => return None,
+        _ => return false,
     }
-    Some(Vec::new())
+    true
 }
 
 fn show_yaml(app: &mut App, subject: ObjectRef) {

@@ -14,7 +14,7 @@ use crate::{
     },
     inventory::{FiringAlerts, MonitoringUpdate, SourceState, SourceStatus},
     sources::dump,
-    tui::{App, Background, Effect, Keymap, Msg, StartMode, Theme, update::update, view::view},
+    tui::{App, Background, Event, Job, Keymap, StartMode, Theme, apply, masked_view},
 };
 
 const RUNBOOK: &str = "https://runbooks.example/api";
@@ -63,7 +63,7 @@ fn scan(app: &mut App) {
         profile: &app.profile,
         now: app.now,
     });
-    update(app, Msg::Surveyed(Box::new(scan), Duration::ZERO));
+    apply(app, Event::Scanned(Box::new(scan.into()), Duration::ZERO));
 }
 
 fn app_with_alerts() -> App {
@@ -73,25 +73,29 @@ fn app_with_alerts() -> App {
     app
 }
 
-/// Presses keys; a line break is Enter. Returns the effects of the last one.
-fn press(app: &mut App, keys: &str) -> Vec<Effect> {
-    let mut effects = Vec::new();
+/// Presses keys; a line break is Enter. Returns the jobs of the last one.
+fn press(app: &mut App, keys: &str) -> Vec<Job> {
     for key in keys.chars() {
         let code = match key {
             '\n' => KeyCode::Enter,
             '\u{1b}' => KeyCode::Esc,
             key => KeyCode::Char(key),
         };
-        effects = update(app, Msg::Key(code.into()));
+        app.outbox.clear();
+        apply(app, Event::Key(code.into()));
         app.derive();
     }
-    effects
+    std::mem::take(&mut app.outbox)
 }
 
 /// Draws the screen, without its header and footer.
 fn drawn(app: &mut App, width: u16, height: u16) -> String {
     let mut terminal = Terminal::new(TestBackend::new(width, height)).unwrap();
-    terminal.draw(|frame| view(app, frame)).unwrap();
+    terminal
+        .draw(|frame| {
+            masked_view(app, frame);
+        })
+        .unwrap();
     let rows = terminal.backend().buffer().content.chunks(width.into());
     let rows = rows.map(|row| row.iter().map(|cell| cell.symbol()).collect::<String>());
     let rows = rows.skip_while(|row| !row.starts_with('╭'));
@@ -127,7 +131,7 @@ fn an_alert_without_an_object_has_a_screen_and_keys_of_its_own() {
     let mut app = app_with_alerts();
     press(&mut app, ":incidents\n/ApiBudgetBurn\n\n");
     insta::assert_snapshot!(drawn(&mut app, 80, 16));
-    assert!(matches!(&press(&mut app, "c")[..], [Effect::Copy(url)] if url == RUNBOOK));
+    assert!(matches!(&press(&mut app, "c")[..], [Job::Copy(url)] if url == RUNBOOK));
     press(&mut app, "f");
     assert!(app.notice.as_ref().unwrap().0.ends_with(RUNBOOK));
     assert!(press(&mut app, "y").is_empty());
@@ -145,9 +149,11 @@ fn only_changed_alerts_make_a_scan_due() {
     let mut tick = |alerts: Vec<Alert>| {
         fire(&mut app.inventory, alerts);
         let now = app.now;
-        let effects = update(&mut app, Msg::Tick(now));
-        update(&mut app, Msg::Surveyed(Box::default(), Duration::ZERO));
-        matches!(&effects[..], [Effect::Survey { .. }, ..])
+        app.outbox.clear();
+        apply(&mut app, Event::Tick(now));
+        let jobs = std::mem::take(&mut app.outbox);
+        apply(&mut app, Event::Scanned(Box::default(), Duration::ZERO));
+        matches!(&jobs[..], [Job::Scan { .. }, ..])
     };
     assert!(tick(Vec::new()));
     assert!(tick(vec![alert("A")]));

@@ -12,7 +12,6 @@ use crate::{
         chrome::{command_bar, state::InputKind},
         fix,
         keymap::action::Act,
-        msg::Effect,
     },
 };
 
@@ -34,8 +33,8 @@ pub(crate) fn applies(app: &App, act: Act) -> bool {
     }
 }
 
-/// Performs the action of a key. Returns `None` if it has nothing to do with the assistant.
-pub(crate) fn perform(app: &mut App, act: Act) -> Option<Vec<Effect>> {
+/// Performs the action of a key. Returns `false` if it has nothing to do with the assistant.
+pub(crate) fn perform(app: &mut App, act: Act) -> bool {
     match (shown(app).map(|(id, _)| id), act) {
         (Some(id), Act::Learn) => learn(app, id),
         (Some(id), Act::Ask | Act::AskSend | Act::AskCancel) if applies(app, act) => {
@@ -45,13 +44,16 @@ pub(crate) fn perform(app: &mut App, act: Act) -> Option<Vec<Effect>> {
         (Some(_), Act::Fix) => open_fix(app),
         (Some(_), Act::AskRun) => type_command(app),
         (Some(id), Act::NextPane | Act::PreviousPane) => {
-            app.questions.get_mut(&id)?.select(act == Act::NextPane);
+            let Some(question) = app.questions.get_mut(&id) else {
+                return false;
+            };
+            question.select(act == Act::NextPane);
         }
         (None, Act::Ask) => open(app),
         (None, Act::Learn) => learn_newest(app),
-        _ => return None,
+        _ => return false,
     }
-    Some(Vec::new())
+    true
 }
 
 /// Sends, cancels or repeats a question.

@@ -21,7 +21,6 @@ use crate::{
         app::{App, Screen},
         forwards, memory,
         modal::confirm::command,
-        msg::Effect,
         navigation::{close_screens, quit, zoom},
         pager::{self, journal, logs},
         requests,
@@ -72,16 +71,16 @@ pub(crate) fn begin_filter(app: &mut App) {
 }
 
 /// Handles a key while the input line is open.
-pub(crate) fn key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
+pub(crate) fn key(app: &mut App, key: KeyEvent) {
     let Some(input) = &mut app.input else {
-        return Vec::new();
+        return;
     };
     let plain = !key
         .modifiers
         .intersects(KeyModifiers::CONTROL | KeyModifiers::ALT);
     match key.code {
         KeyCode::Esc => cancel(app),
-        KeyCode::Enter => return finish(app),
+        KeyCode::Enter => finish(app),
         KeyCode::Tab => complete(app, true),
         KeyCode::BackTab => complete(app, false),
         KeyCode::Up => recall(app, true),
@@ -108,7 +107,6 @@ pub(crate) fn key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
         }
         _ => {}
     }
-    Vec::new()
 }
 
 /// Appends pasted text to the input line, without control characters. Ignored if the line is not
@@ -153,14 +151,14 @@ fn cancel(app: &mut App) {
     }
 }
 
-fn finish(app: &mut App) -> Vec<Effect> {
+fn finish(app: &mut App) {
     let page = app.page;
     let Some(input) = app.input.take() else {
-        return Vec::new();
+        return;
     };
     match input.kind {
         InputKind::Filter => set_filter(app, &input.text),
-        InputKind::Log(kind) => return pager::input::finish(app, kind, input.text),
+        InputKind::Log(kind) => pager::input::finish(app, kind, input.text),
         InputKind::Search => {
             if let Some(Screen::Text(view)) = app.stack.last_mut()
                 // the search already ran while typing; Enter keeps the current match
@@ -172,10 +170,9 @@ fn finish(app: &mut App) -> Vec<Effect> {
         InputKind::Command => {
             let line = input.text.trim().to_owned();
             memory::note_command(app, &line);
-            return command(app, &line);
+            command(app, &line);
         }
     }
-    Vec::new()
 }
 
 /// Puts an older or newer history entry into the line.
@@ -296,40 +293,39 @@ fn words() -> impl Iterator<Item = &'static str> {
 }
 
 /// Runs a command-bar line.
-pub(crate) fn command(app: &mut App, line: &str) -> Vec<Effect> {
+pub(crate) fn command(app: &mut App, line: &str) {
     let (word, rest) = line.split_once(' ').unwrap_or((line, ""));
     let rest = rest.trim();
     match (word, rest) {
         ("", _) => {}
-        ("q" | "quit", _) => return quit(app),
+        ("q" | "quit", _) => quit(app),
         ("help", _) => app.help = Some(0),
-        ("logs" | "log", _) => return logs::command::run(app, rest),
+        ("logs" | "log", _) => logs::command::run(app, rest),
         ("capacity", "") => pager::capacity::open(app),
         ("capacity", _) => app.notify(":capacity takes no arguments"),
-        ("journal", _) => return journal::open(app, None),
+        ("journal", _) => journal::open(app, None),
         ("forwards" | "pf", _) => forwards::list::open(app),
         ("requests", _) => requests::list::open(app),
         ("ns" | "namespace", "") => picker::namespaces(app),
         ("ns" | "namespace", "all" | "*") => set_namespace(app, None),
         ("ns" | "namespace", name) => picker::go_to_namespace(app, name),
         ("ctx" | "context", "") => picker::contexts(app),
-        ("ctx" | "context", name) => return picker::go_to_context(app, name.to_owned()),
+        ("ctx" | "context", name) => picker::go_to_context(app, name.to_owned()),
         (word, _)
             if word.starts_with('!')
                 || (is_known_tool(word) && !is_table_line(app, word, rest)) =>
         {
-            return command::begin(app, line);
+            command::begin(app, line);
         }
         (word, _) => match aliases::command(word).filter(|_| !names::is_kind(app, word)) {
-            Some(Command::Quit) => return quit(app),
+            Some(Command::Quit) => quit(app),
             Some(Command::Help) => app.help = Some(0),
-            Some(Command::Contexts) => return command(app, &format!("ctx {rest}")),
+            Some(Command::Contexts) => command(app, &format!("ctx {rest}")),
             Some(Command::Forwards) => forwards::list::open(app),
             Some(Command::Overview) => close_screens(app),
-            None => return open(app, word, rest),
+            None => open(app, word, rest),
         },
     }
-    Vec::new()
 }
 
 /// Draws the input line over the last row of the screen, with its completions above it.

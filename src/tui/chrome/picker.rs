@@ -17,13 +17,13 @@ use crate::{
     text::{clean, fit_end, fit_middle, pad, width},
     tui::{
         app::{App, Screen},
+        channel::Job,
         detail::Detail,
         diagnosis::affected,
         interactive,
         kinds::state_at,
         masked_frame::as_typed,
         memory, modal,
-        msg::Effect,
         pager::logs::restart_log,
         resources::namespace,
         selection::current,
@@ -119,9 +119,9 @@ pub(crate) fn contexts(app: &mut App) {
 }
 
 /// Requests a switch to another context, which takes a moment.
-pub(super) fn go_to_context(app: &mut App, name: String) -> Vec<Effect> {
+pub(super) fn go_to_context(app: &mut App, name: String) {
     app.notify(format!("switching to context {name}"));
-    vec![Effect::SwitchContext(name)]
+    app.outbox.push(Job::SwitchContext(name));
 }
 
 /// Opens the picker for a table's sort column.
@@ -241,12 +241,12 @@ pub(crate) fn playbooks(app: &mut App, playbooks: impl Iterator<Item = (String, 
 }
 
 /// Handles a key while a picker is open.
-pub(crate) fn key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
+pub(crate) fn key(app: &mut App, key: KeyEvent) {
     // the notice was about the previous key
     app.notice = None;
     let are_all_known = namespace::are_all_known(app);
     let Some(picker) = &mut app.picker else {
-        return Vec::new();
+        return;
     };
     let last = picker.shown().len().saturating_sub(1);
     let plain = !key
@@ -277,28 +277,27 @@ pub(crate) fn key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
     {
         offer_typed_namespace(picker);
     }
-    Vec::new()
 }
 
-fn choose(app: &mut App) -> Vec<Effect> {
+fn choose(app: &mut App) {
     let Some(picker) = app.picker.take() else {
-        return Vec::new();
+        return;
     };
     let Some(chosen) = picker
         .shown()
         .get(picker.cursor)
         .map(|choice| choice.value.clone())
     else {
-        return Vec::new();
+        return;
     };
     match (picker.kind, chosen) {
         (PickerKind::Namespace, namespace) => set_namespace(app, namespace),
-        (PickerKind::Context, Some(name)) => return go_to_context(app, name),
+        (PickerKind::Context, Some(name)) => go_to_context(app, name),
         (PickerKind::ContainerToEnter, name) => {
             interactive::container_chosen(app, &name.unwrap_or_default());
         }
         (PickerKind::Playbook, position) => {
-            return interactive::playbook::chosen(app, position.and_then(|it| it.parse().ok()));
+            interactive::playbook::chosen(app, position.and_then(|it| it.parse().ok()));
         }
         (PickerKind::Column, chosen) => {
             if let Some(Screen::Table(table)) = app.stack.last_mut() {
@@ -311,7 +310,7 @@ fn choose(app: &mut App) -> Vec<Effect> {
                 && let Some(log) = &mut view.log
             {
                 log.container = container;
-                return restart_log(app);
+                restart_log(app);
             }
         }
         (PickerKind::Blocked, Some(name)) => {
@@ -320,10 +319,9 @@ fn choose(app: &mut App) -> Vec<Effect> {
             let detail = chosen.map(|object| Screen::Detail(Box::new(Detail::new(object))));
             app.stack.extend(detail);
         }
-        (PickerKind::Url(action), Some(url)) => return urls::perform(app, action, url),
+        (PickerKind::Url(action), Some(url)) => urls::perform(app, action, url),
         (PickerKind::Context | PickerKind::Blocked | PickerKind::Url(_), None) => {}
     }
-    Vec::new()
 }
 
 /// Draws the picker over the screen.

@@ -4,7 +4,6 @@ use crate::{
     domain::CompactSort,
     domain::Time,
     redbutton::{Outcome, Plan},
-    tui::msg::Effect,
 };
 
 /// Seconds that an outcome stays visible: after a success, and after a failure.
@@ -89,13 +88,13 @@ impl Tray {
         self.entries.retain(|entry| entry.id != id);
     }
 
-    /// Requests a stop of the newest running change. Returns `None` if there is none, or if it is
-    /// already stopping.
-    pub(crate) fn halt(&mut self) -> Option<Effect> {
+    /// Marks the newest running change as stopping, and returns its ID. Returns `None` if there is
+    /// none, or if it is already stopping.
+    pub(crate) fn halt(&mut self) -> Option<u64> {
         let id = self.to_halt()?;
         let mut entries = self.entries.iter_mut();
         entries.find(|entry| entry.id == id)?.halted = true;
-        Some(Effect::StopChange(id))
+        Some(id)
     }
 
     /// Returns the ID of the change that `halt` would stop.

@@ -6,7 +6,6 @@ use crate::{
     tui::{
         app::{App, Screen},
         channel::Job,
-        msg::Effect,
         selection::current,
     },
 };
@@ -26,7 +25,7 @@ pub(crate) fn request(app: &mut App) {
 }
 
 /// Copies the evidence that was collected.
-pub(crate) fn on_reply(app: &mut App, result: Result<Box<Evidence>, String>) -> Vec<Effect> {
+pub(crate) fn on_reply(app: &mut App, result: Result<Box<Evidence>, String>) {
     match result {
         Ok(evidence) => {
             let (subject, text) = (evidence.subject.short(), evidence.markdown());
@@ -37,11 +36,10 @@ pub(crate) fn on_reply(app: &mut App, result: Result<Box<Evidence>, String>) -> 
             app.notify(format!(
                 "copied the evidence for {subject}: {pieces}, {size} kB"
             ));
-            vec![Effect::Copy(text)]
+            app.outbox.push(Job::Copy(text));
         }
         Err(reason) => {
             app.notify(format!("no evidence was copied: {reason}"));
-            Vec::new()
         }
     }
 }

@@ -16,7 +16,7 @@ use crate::{
     inventory::Inventory,
     tui::{
         app::{App, PANES, Screen, StartMode},
-        msg::Effect,
+        channel::Job,
         selection::current,
         table::{id::TableId, state::TableScreen},
     },
@@ -83,13 +83,13 @@ fn is_loading(app: &mut App) -> bool {
 }
 
 /// Requests a scan if the last one is out of date.
-pub(crate) fn scan_if_due(app: &mut App) -> Vec<Effect> {
+pub(crate) fn scan_if_due(app: &mut App) {
     resolve_absent(app);
     let awaits_diagnosis = app.stack.iter().any(
         |screen| matches!(screen, Screen::Guide(guide) if guide.diagnosis.is_none() && !guide.unknown),
     );
     if app.scans.running || !(is_due(app) || awaits_diagnosis) || is_loading(app) {
-        return Vec::new();
+        return;
     }
     app.scans.running = true;
     app.scans.alerts = app.inventory.monitoring().alerts.clone();
@@ -106,11 +106,11 @@ pub(crate) fn scan_if_due(app: &mut App) -> Vec<Effect> {
             _ => None,
         })
         .collect();
-    vec![Effect::Survey {
+    app.outbox.push(Job::Scan {
         inventory: Box::new(app.inventory.clone()),
         also,
         now: app.now,
-    }]
+    });
 }
 
 /// Applies the result of a scan that took `took`, and tracks the incidents that have disappeared.
@@ -165,11 +165,11 @@ fn timeline_scope(app: &App) -> Vec<ObjectRef> {
 }
 
 /// Opens the timeline of the selected object, or of all objects.
-pub(crate) fn open_timeline(app: &mut App) -> Vec<Effect> {
+pub(crate) fn open_timeline(app: &mut App) {
     let scope = timeline_scope(app);
     let table = TableScreen::timeline(scope);
     app.stack.push(Screen::Table(Box::new(table)));
-    vec![Effect::ReadDeeds]
+    app.outbox.push(Job::ReadActions);
 }
 
 /// Records the incidents that the scan no longer found. An incident that returns counts as never
@@ -286,12 +286,14 @@ pub(crate) fn follow_incident(incident: &mut Option<Incident>, app: &App) -> Opt
 }
 
 /// Opens the guided view of the selected object.
-pub(crate) fn diagnose(app: &mut App) -> Vec<Effect> {
-    current(app).map_or_else(Vec::new, |object| open_guide(app, object))
+pub(crate) fn diagnose(app: &mut App) {
+    if let Some(object) = current(app) {
+        open_guide(app, object);
+    }
 }
 
 /// Opens the guided view of an object.
-pub(crate) fn open_guide(app: &mut App, object: ObjectRef) -> Vec<Effect> {
+pub(crate) fn open_guide(app: &mut App, object: ObjectRef) {
     let mut guide = Guide::new(object.clone());
     if let Some(diagnosis) = app
         .scans
@@ -304,7 +306,6 @@ pub(crate) fn open_guide(app: &mut App, object: ObjectRef) -> Vec<Effect> {
     app.stack.push(Screen::Guide(Box::new(guide)));
     // the next scan adds what was seen before to the diagnosis that is on the screen
     app.scans.last = None;
-    let mut effects = scan_if_due(app);
-    effects.push(Effect::ReadDeeds);
-    effects
+    scan_if_due(app);
+    app.outbox.push(Job::ReadActions);
 }

@@ -23,7 +23,6 @@ use crate::{
             ignore_key,
             state::{EditDialog, Modal, NextCommand},
         },
-        msg::Effect,
         selection::current,
     },
 };
@@ -138,7 +137,7 @@ fn show_outcome(dialog: &mut EditDialog, outcome: &EditOutcome) {
 }
 
 /// Handles a key in the dialog.
-pub(crate) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<EditDialog>) -> Vec<Effect> {
+pub(crate) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<EditDialog>) {
     let act = app.keys.act(key, KeyScope::Lists);
     // a new search would fail on a file that does not parse
     if act == Some(Act::Edit)
@@ -147,23 +146,19 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<EditDialog>) -> 
     {
         open_editor(app, &mut dialog, file);
         app.modal = Some(Modal::Edit(dialog));
-        return Vec::new();
+        return;
     }
     let copies = act == Some(Act::Copy);
-    let effects = match (key.code, &dialog.next) {
-        (KeyCode::Esc | KeyCode::Char('q'), _) => return Vec::new(),
+    match (key.code, &dialog.next) {
+        (KeyCode::Esc | KeyCode::Char('q'), _) => return,
         (KeyCode::Enter, Some(NextCommand::SecondChoice(line))) => {
             return command::begin(app, line);
         }
         (_, Some(NextCommand::Commit(line) | NextCommand::SecondChoice(line))) if copies => {
             app.notify("copied the command");
-            vec![Effect::Copy(line.clone())]
+            app.outbox.push(Job::Copy(line.clone()));
         }
-        _ => {
-            ignore_key(app);
-            Vec::new()
-        }
-    };
+        _ => ignore_key(app),
+    }
     app.modal = Some(Modal::Edit(dialog));
-    effects
 }

@@ -16,7 +16,6 @@ use crate::{
         edit,
         keymap::action::Act,
         modal::{argocd_forms::open_sync, start::request_action, state::ActionRequest},
-        msg::Effect,
     },
 };
 
@@ -62,27 +61,27 @@ pub(crate) fn applies(app: &App, act: Act) -> bool {
 }
 
 /// Performs the action of a key.
-pub(crate) fn perform(app: &mut App, act: Act) -> Vec<Effect> {
+pub(crate) fn perform(app: &mut App, act: Act) {
     let Some((id, fix)) = shown(app) else {
-        return Vec::new();
+        return;
     };
     if let Some(reason) = obstacle(fix, act) {
         app.notify(reason);
-        return Vec::new();
+        return;
     }
     if let (Act::FixFetch, Some(proposal)) = (act, fix.lacks_chart.clone()) {
         let job = FixJob::Fetch(Box::new(app.inventory.clone()), proposal);
         start(app, id, Work::Preparing, job);
-        return Vec::new();
+        return;
     }
     if act == Act::FixEdit && fix.prepared.is_none() {
         edit::update::begin(app);
-        return Vec::new();
+        return;
     }
     let (Some(prepared), Some(proposal)) =
         (fix.prepared.clone().map(Box::new), fix.proposal.clone())
     else {
-        return Vec::new();
+        return;
     };
     let applications = Vec::from_iter(prepared.app.clone());
     match act {
@@ -92,11 +91,10 @@ pub(crate) fn perform(app: &mut App, act: Act) -> Vec<Effect> {
         Act::FixPush => plan(app, id, GitChange::Push, prepared),
         Act::FixSync => open_sync(app, applications),
         Act::FixRefresh => {
-            return request_action(app, ActionRequest::new(Action::Refresh, applications));
+            request_action(app, ActionRequest::new(Action::Refresh, applications));
         }
         _ => {}
     }
-    Vec::new()
 }
 
 /// Whether the fix on the screen waits for a choice, which the keys of the panes then make.

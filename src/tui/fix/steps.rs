@@ -20,14 +20,14 @@ pub(super) enum Mark {
     Unknown,
 }
 
-pub(super) struct Step {
+pub(super) struct FixStep {
     pub name: &'static str,
     pub mark: Mark,
     pub text: String,
 }
 
 /// Returns the commit, the push, the sync and the problem.
-pub(super) fn steps(app: &App, fix: &Fix) -> [Step; 4] {
+pub(super) fn steps(app: &App, fix: &Fix) -> [FixStep; 4] {
     let problem_name = match fix.problem {
         Problem::Cause(..) | Problem::Values(..) | Problem::Suggested(_) | Problem::Undo(_) => {
             "Incident"
@@ -40,7 +40,7 @@ pub(super) fn steps(app: &App, fix: &Fix) -> [Step; 4] {
         ("Sync", sync(app, fix)),
         (problem_name, problem(fix)),
     ]
-    .map(|(name, (mark, text))| Step { name, mark, text })
+    .map(|(name, (mark, text))| FixStep { name, mark, text })
 }
 
 fn commit(app: &App, fix: &Fix) -> (Mark, String) {

@@ -25,12 +25,12 @@ use crate::{
         git::{GitOutcome, PreparedFix},
     },
     tui::{
-        App, Background, Keymap, Msg, StartMode, Theme,
+        App, Background, Keymap, StartMode, Theme,
         app::Screen,
         channel::{Event, Job},
         diagnosis::state::Guide,
-        update::{on_event, update},
-        view::view,
+        masked_view,
+        update::{apply, on_event},
     },
 };
 
@@ -136,11 +136,11 @@ fn scanned(app: &mut App, is_broken: bool) {
         incidents: Vec::from_iter(is_broken.then_some(incident)),
         ..Scan::default()
     };
-    update(app, Msg::Surveyed(Box::new(scan), Duration::ZERO));
+    apply(app, Event::Scanned(Box::new(scan.into()), Duration::ZERO));
 }
 
 fn press(app: &mut App, code: KeyCode) {
-    update(app, Msg::Key(code.into()));
+    apply(app, Event::Key(code.into()));
 }
 
 fn type_in(app: &mut App, text: &str) {
@@ -148,7 +148,9 @@ fn type_in(app: &mut App, text: &str) {
 }
 
 fn tick(app: &mut App, second: i64) {
-    update(app, Msg::Tick(Time::from_second(second).unwrap()));
+    apply(app, Event::Tick(Time::from_second(second).unwrap()));
+    // `scanned` supplies the results of scans
+    app.outbox.retain(|job| !matches!(job, Job::Scan { .. }));
 }
 
 /// Takes the only request.
@@ -190,7 +192,11 @@ fn opened(result: Result<PreparedFix, &str>) -> (App, u64) {
 /// Returns the screen below the header.
 fn screen(app: &mut App, width: u16, height: u16) -> String {
     let mut terminal = Terminal::new(TestBackend::new(width, height)).unwrap();
-    terminal.draw(|frame| view(app, frame)).unwrap();
+    terminal
+        .draw(|frame| {
+            masked_view(app, frame);
+        })
+        .unwrap();
     let rows = terminal.backend().buffer().content.chunks(width.into());
     let rows = rows.map(|row| row.iter().map(|cell| cell.symbol()).collect::<String>());
     let rows: Vec<String> = rows.skip(2).map(|row| row.trim_end().into()).collect();
@@ -227,7 +233,7 @@ async fn ask_to_commit(app: &mut App) {
 
 async fn commit(app: &mut App) {
     ask_to_commit(app).await;
-    update(app, Msg::Quiet);
+    apply(app, Event::Quiet);
     type_in(app, "y");
     let id = request(app).id;
     reply(app, id, done("committed 3f2c1ab on main"));
@@ -280,9 +286,9 @@ async fn neither_enter_nor_a_key_typed_ahead_confirms() {
     let (mut app, _) = opened(Ok(prepared()));
     ask_to_commit(&mut app).await;
     type_in(&mut app, "y");
-    update(&mut app, Msg::Quiet);
+    apply(&mut app, Event::Quiet);
     press(&mut app, KeyCode::Tab);
-    update(&mut app, Msg::Quiet);
+    apply(&mut app, Event::Quiet);
     press(&mut app, KeyCode::Enter);
     assert!(app.outbox.is_empty());
     insta::assert_snapshot!("commit-80x24", screen(&mut app, 80, 24));

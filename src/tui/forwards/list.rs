@@ -15,7 +15,6 @@ use crate::{
         channel::Job,
         keymap::action::{Act, KeyScope},
         modal::{ignore_key, state::Modal},
-        msg::Effect,
         widgets::key_hint::Key,
     },
 };
@@ -39,14 +38,13 @@ fn clamped(app: &App, cursor: usize) -> usize {
 }
 
 /// Handles a key in the list.
-pub(crate) fn key(app: &mut App, key: KeyEvent, cursor: usize) -> Vec<Effect> {
+pub(crate) fn key(app: &mut App, key: KeyEvent, cursor: usize) {
     let mut cursor = clamped(app, cursor);
-    let mut effects = Vec::new();
     match (key.code, app.keys.act(key, KeyScope::Lists)) {
         (KeyCode::Char('x'), _) | (_, Some(Act::Delete)) => stop(app, cursor),
         (KeyCode::Char('r'), _) => cursor = restart(app, cursor),
-        (KeyCode::Esc, _) | (_, Some(Act::Back | Act::Quit)) => return effects,
-        (_, Some(Act::Copy)) => effects.extend(copy(app, cursor)),
+        (KeyCode::Esc, _) | (_, Some(Act::Back | Act::Quit)) => return,
+        (_, Some(Act::Copy)) => copy(app, cursor),
         (_, Some(Act::Up)) => cursor = cursor.saturating_sub(1),
         (_, Some(Act::Down)) => cursor += 1,
         (_, Some(Act::Top)) => cursor = 0,
@@ -54,7 +52,6 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, cursor: usize) -> Vec<Effect> {
         _ => ignore_key(app),
     }
     app.modal = Some(Modal::Forwards(cursor));
-    effects
 }
 
 /// Stops a running forward, or removes a failed one.
@@ -86,14 +83,14 @@ fn restart(app: &mut App, at: usize) -> usize {
     app.forwards.len() - 1
 }
 
-fn copy(app: &mut App, at: usize) -> Option<Effect> {
+fn copy(app: &mut App, at: usize) {
     let forward = app.forwards.get(at);
     let address = forward.and_then(|forward| forward.addresses.first().cloned());
     app.notify(match &address {
         Some(address) => format!("copied {address}"),
         None => "nothing was copied: this port-forward is not listening".into(),
     });
-    address.map(Effect::Copy)
+    app.outbox.extend(address.map(Job::Copy));
 }
 
 /// Returns the key hints for the forward under the cursor.

@@ -8,17 +8,17 @@ use ratatui::{Terminal, backend::TestBackend};
 use super::*;
 use crate::{
     domain::{Profile, Time},
-    tui::{Background, Effect, Keymap, Msg, Theme, update, view},
+    tui::{Background, Event, Job, Keymap, Theme, apply, masked_view},
 };
 
-fn type_in(app: &mut App, keys: &str) -> Vec<Effect> {
+fn type_in(app: &mut App, keys: &str) {
     let code = |key| match key {
         '\r' => KeyCode::Enter,
         key => KeyCode::Char(key),
     };
-    let keys = keys.chars().map(code);
-    keys.flat_map(|code| update(app, Msg::Key(code.into())))
-        .collect()
+    for key in keys.chars() {
+        apply(app, Event::Key(code(key).into()));
+    }
 }
 
 fn app(mode: StartMode) -> App {
@@ -58,22 +58,26 @@ fn three_forwards() -> App {
 fn the_list_shows_each_state() {
     let mut app = three_forwards();
     let mut terminal = Terminal::new(TestBackend::new(80, 10)).unwrap();
-    terminal.draw(|frame| view(&mut app, frame)).unwrap();
+    terminal
+        .draw(|frame| {
+            masked_view(&mut app, frame);
+        })
+        .unwrap();
     insta::assert_snapshot!(terminal.backend());
 }
 
 #[test]
 fn keys_copy_stop_and_restart_the_selected_forward() {
     let mut app = three_forwards();
-    let effects = type_in(&mut app, "Ykkx");
-    assert!(effects.is_empty(), "a starting forward has no address");
+    type_in(&mut app, "Ykkx");
     let request = app.outbox.pop();
+    assert!(app.outbox.is_empty(), "a starting forward has no address");
     assert!(matches!(
         request,
         Some(Job::Forward(ForwardRequest::Stop(1)))
     ));
-    let effects = type_in(&mut app, "Y");
-    assert!(matches!(&effects[..], [Effect::Copy(text)] if text == "127.0.0.1:32400"));
+    type_in(&mut app, "Y");
+    assert!(matches!(app.outbox.pop(), Some(Job::Copy(text)) if text == "127.0.0.1:32400"));
     on_event(&mut app, 1, ForwardEvent::Stopped);
 
     Arc::make_mut(&mut app.inventory.identity).context = "production".into();

@@ -11,7 +11,6 @@ use crate::{
         chrome::picker,
         keymap::action::Act,
         modal::confirm::command,
-        msg::Effect,
         pager::logs::on_part,
         selection::current,
     },
@@ -115,28 +114,23 @@ fn search(app: &mut App, object: ObjectRef, checked: Option<PlaybookRun>) {
 }
 
 /// Continues with the playbooks that were found, unless the user has turned to something else.
-pub(super) fn on_found(
-    app: &mut App,
-    id: u64,
-    found: Result<Vec<PlaybookRun>, String>,
-) -> Vec<Effect> {
+pub(super) fn on_found(app: &mut App, id: u64, found: Result<Vec<PlaybookRun>, String>) {
     let Some(search) = app.interactive.playbooks.search.take_if(|it| it.id == id) else {
-        return Vec::new();
+        return;
     };
     app.notice = None;
     let has_left = app.has_overlay() || app.input.is_some() || current(app) != search.selected;
     match (found, search.checked) {
         (Err(reason), _) => app.notify(format!("no playbook was run: {reason}")),
         (Ok(_), _) if has_left => app.notify("no playbook was run: the selection has changed"),
-        (Ok(runs), Some(checked)) if runs.contains(&checked) => return ask(app, checked, false),
+        (Ok(runs), Some(checked)) if runs.contains(&checked) => ask(app, checked, false),
         (Ok(_), Some(_)) => {
             app.interactive.playbooks.check = None;
             app.notify("no playbook was run: its files changed since the check, so check it again");
         }
-        (Ok(mut runs), None) if runs.len() == 1 => return ask(app, runs.remove(0), true),
+        (Ok(mut runs), None) if runs.len() == 1 => ask(app, runs.remove(0), true),
         (Ok(runs), None) => offer(app, runs),
     }
-    Vec::new()
 }
 
 fn offer(app: &mut App, runs: Vec<PlaybookRun>) {
@@ -153,20 +147,19 @@ fn offer(app: &mut App, runs: Vec<PlaybookRun>) {
 }
 
 /// Continues with the playbook at this position of the picker.
-pub(crate) fn chosen(app: &mut App, position: Option<usize>) -> Vec<Effect> {
+pub(crate) fn chosen(app: &mut App, position: Option<usize>) {
     let choices = std::mem::take(&mut app.interactive.playbooks.choices);
-    match position.and_then(|position| choices.into_iter().nth(position)) {
-        Some(run) => ask(app, run, true),
-        None => Vec::new(),
+    if let Some(run) = position.and_then(|position| choices.into_iter().nth(position)) {
+        ask(app, run, true);
     }
 }
 
-fn ask(app: &mut App, run: PlaybookRun, is_check: bool) -> Vec<Effect> {
+fn ask(app: &mut App, run: PlaybookRun, is_check: bool) {
     if let Some(place) = &run.prompt {
         app.notify(format!(
             "no playbook was run: {place} asks a question, so run it in a terminal"
         ));
-        return Vec::new();
+        return;
     }
     let playbook = PlaybookCommand { run, is_check };
     let judgement = playbook.judgement();
@@ -175,7 +168,7 @@ fn ask(app: &mut App, run: PlaybookRun, is_check: bool) -> Vec<Effect> {
         playbook: Some(Box::new(playbook)),
         ..Launch::new(judgement, false)
     }];
-    command::ask(app, &line)
+    command::ask(app, &line);
 }
 
 /// Records that a playbook has started with this ID. A check leads to one real run.

@@ -6,12 +6,15 @@ use crate::{
     domain::{CommandRule, Guest, ObjectRef, PlaybookRun},
     insight::diagnosis::inside::{InsideResults, Inspection},
     inventory::Inventory,
-    redbutton::command::{Cleared, TerminalUse},
+    redbutton::{
+        Authorized,
+        command::{TerminalUse, TypedCommand},
+    },
 };
 
 pub(crate) enum InteractiveRequest {
     /// Report the first of these lines whose tool is installed, as
-    /// [`Msg::ToolFound`](crate::tui::Msg::ToolFound).
+    /// [`Event::ToolFound`](crate::tui::Event::ToolFound).
     FindTool {
         lines: Vec<String>,
         /// The notice if there is none.
@@ -36,7 +39,7 @@ pub(crate) enum InteractiveRequest {
 
 /// Checks to run inside a container.
 pub(crate) struct InspectionRun {
-    pub cleared: Cleared,
+    pub cleared: Authorized<TypedCommand>,
     pub who: String,
     /// The subject of the diagnosis that they are for.
     pub subject: ObjectRef,
@@ -55,7 +58,7 @@ pub(crate) enum InspectionOutcome {
 pub(crate) struct TerminalRun {
     /// The ID under which its outcome is delivered.
     pub id: u64,
-    pub cleared: Cleared,
+    pub cleared: Authorized<TypedCommand>,
     pub who: String,
     pub terminal: TerminalUse,
 }

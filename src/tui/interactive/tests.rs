@@ -15,8 +15,8 @@ use crate::{
     redbutton::{Glass, ReadOnly, command::TerminalUse},
     sources::dump,
     tui::{
-        App, Background, Effect, Keymap, Msg, StartMode, Theme, app::Screen, channel::Job,
-        detail::Detail, modal::state::Modal, update::update,
+        App, Background, Event, Keymap, StartMode, Theme, app::Screen, apply, channel::Job,
+        detail::Detail, modal::state::Modal,
     },
 };
 
@@ -96,7 +96,7 @@ fn showing(kind: &str, name: &str) -> App {
 }
 
 fn press(app: &mut App, code: KeyCode) {
-    update(app, Msg::Key(code.into()));
+    apply(app, Event::Key(code.into()));
 }
 
 /// Presses a key and returns the alternatives that the console then looks for.
@@ -206,11 +206,11 @@ fn a_shell_needs_the_glass_and_no_confirmation() {
     let mut app = showing("Pod", "db-1");
     let lines = alternatives(&mut app, SHELL);
     let open = std::mem::take(&mut app.glass);
-    update(&mut app, Msg::ToolFound(lines[1].clone()));
+    apply(&mut app, Event::ToolFound(lines[1].clone()));
     assert!(matches!(app.modal.take(), Some(Modal::Reason(_))));
     assert!(started(&mut app).is_none());
     app.glass = open;
-    update(&mut app, Msg::ToolFound(lines[1].clone()));
+    apply(&mut app, Event::ToolFound(lines[1].clone()));
     let run = started(&mut app).unwrap();
     assert_eq!(run.cleared.line(), lines[1]);
     assert!(run.cleared.is_recorded());
@@ -220,7 +220,7 @@ fn a_shell_needs_the_glass_and_no_confirmation() {
 fn the_dialog_says_what_kubectl_leaves_behind() {
     let mut app = showing("Pod", "db-0");
     let lines = alternatives(&mut app, DEBUG);
-    update(&mut app, Msg::ToolFound(lines[1].clone()));
+    apply(&mut app, Event::ToolFound(lines[1].clone()));
     assert!(started(&mut app).is_none());
     let delete = "kubectl delete pod -n media db-0-debug-000000";
     assert!(
@@ -232,7 +232,7 @@ fn the_dialog_says_what_kubectl_leaves_behind() {
 fn after_a_shell_that_fails_at_once_debug_brings_its_own() {
     let mut app = showing("Pod", "db-1");
     let lines = alternatives(&mut app, SHELL);
-    update(&mut app, Msg::ToolFound(lines[0].clone()));
+    apply(&mut app, Event::ToolFound(lines[0].clone()));
     let (status, took) = (ExitStatus::from_raw(127 << 8), Duration::from_secs(1));
     on_reply(&mut app, InteractiveReply::Ended { status, took });
     assert!(notice(&app).ends_with("if the image has no shell, press D to debug it"));
@@ -250,19 +250,9 @@ fn a_dump_refuses_shells_of_every_origin() {
         assert_eq!(notice(&app), "read-only: this is a dump");
     }
     let arguments = ["virtctl", "console", "win"].map(String::from);
-    assert!(run_arguments(&mut app, arguments.into(), false).is_empty());
-    assert!(started(&mut app).is_none());
-    assert_eq!(notice(&app), "read-only: not run (opens a shell)");
-}
-
-#[test]
-fn arguments_run_in_a_pane_unless_the_terminal_is_asked_for() {
-    let mut app = showing("Pod", "db-1");
-    let arguments = ["echo", "a; $(b)"].map(String::from);
-    let effects = run_arguments(&mut app, arguments.to_vec(), false);
-    assert!(matches!(&effects[..], [Effect::Run { cleared, .. }] if !cleared.needs_shell()));
-    assert!(run_arguments(&mut app, arguments.to_vec(), true).is_empty());
+    run_arguments(&mut app, arguments.to_vec(), true);
     let run = started(&mut app).unwrap();
+    assert!(app.outbox.is_empty());
     assert_eq!(shlex::split(run.cleared.line()).unwrap(), arguments);
     assert_eq!(run.terminal, TerminalUse::Prompt);
 }

@@ -5,26 +5,25 @@ use std::{process::ExitStatus, time::Duration};
 use super::{guest, inside::on_inspected, playbook, protocol::InteractiveReply};
 use crate::{
     text::seconds,
-    tui::{app::App, keymap::action::Act, msg::Effect},
+    tui::{app::App, channel::Job, keymap::action::Act},
 };
 
 /// A shell that fails within this time may never have started. The exit code cannot tell: it depends
 /// on the container runtime.
 const FAILS_AT_ONCE: Duration = Duration::from_secs(10);
 
-pub(crate) fn on_reply(app: &mut App, reply: InteractiveReply) -> Vec<Effect> {
+pub(crate) fn on_reply(app: &mut App, reply: InteractiveReply) {
     match reply {
         InteractiveReply::NotRun(reason) => app.notify(reason),
         InteractiveReply::Ended { status, took } => on_ended(app, status, took),
         InteractiveReply::GuestCommand(object, command) => guest::on_command(app, &object, command),
-        InteractiveReply::Playbooks(id, found) => return playbook::on_found(app, id, found),
-        InteractiveReply::Reconnect(context) => return vec![Effect::SwitchContext(context)],
+        InteractiveReply::Playbooks(id, found) => playbook::on_found(app, id, found),
+        InteractiveReply::Reconnect(context) => app.outbox.push(Job::SwitchContext(context)),
         InteractiveReply::Rules(rules) => app.interactive.rules = rules,
         InteractiveReply::Inspected(subject, inspection, outcome) => {
             on_inspected(app, &subject, &inspection, outcome);
         }
     }
-    Vec::new()
 }
 
 fn on_ended(app: &mut App, status: ExitStatus, took: Duration) {

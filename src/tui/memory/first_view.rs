@@ -39,16 +39,19 @@ pub(crate) fn is_built_in_view(name: &str) -> bool {
 impl App {
     /// Opens the view with this name, or else the one that is remembered. It never runs a program.
     pub(crate) fn open_first_view(&mut self, chosen: Option<&str>) {
-        let effects = match chosen.map(str::to_lowercase) {
+        match chosen.map(str::to_lowercase) {
             Some(name) if is_known_tool(&name) => open(self, &name, ""),
             Some(name) => command_bar::command(self, &name),
             None => {
                 let memory = self.memory.as_mut();
                 let view = memory.and_then(|memory| memory.current().view.clone());
-                view.map_or_else(Vec::new, |name| open(self, &name, ""))
+                if let Some(name) = view {
+                    open(self, &name, "");
+                }
             }
-        };
-        self.outbox.extend(effects.into_iter().map(Job::Effect));
+        }
+        // `quit` is a command of the command bar, but not a view
+        self.outbox.retain(|job| !matches!(job, Job::Quit));
     }
 
     /// Whether the inventory knows a kind with this name.

@@ -8,7 +8,6 @@ use std::collections::BTreeMap;
 
 use super::{
     app::{App, Screen},
-    msg::Effect,
     navigation::close_screens,
     resources::{namespace, open::open},
     table::{id::TableId, state::TableScreen, update::set_namespace},
@@ -39,9 +38,9 @@ fn restore(app: &mut App, remembered: Remembered) -> Option<String> {
 
 /// Brings back the state of a context that was switched to. In one that was never used, the open
 /// tables stay. They also do if they show its view, so that a filter is kept.
-pub(super) fn enter_context(app: &mut App, context: &str) -> Vec<Effect> {
+pub(super) fn enter_context(app: &mut App, context: &str) {
     let Some(memory) = &mut app.memory else {
-        return Vec::new();
+        return;
     };
     // the history in the store lacks the lines with secrets
     memory.current().history = std::mem::take(&mut app.history);
@@ -50,7 +49,7 @@ pub(super) fn enter_context(app: &mut App, context: &str) -> Vec<Effect> {
     let Some(remembered) = memory.contexts.get(context).cloned() else {
         app.sort_orders.clear();
         note_order(app);
-        return Vec::new();
+        return;
     };
     let view = restore(app, remembered);
     let is_shown = shown_table(&app.stack).and_then(name_of) == view;
@@ -60,10 +59,12 @@ pub(super) fn enter_context(app: &mut App, context: &str) -> Vec<Effect> {
                 apply_order(&app.sort_orders, table);
             }
         }
-        return Vec::new();
+        return;
     }
     close_screens(app);
-    view.map_or_else(Vec::new, |name| open(app, &name, ""))
+    if let Some(name) = view {
+        open(app, &name, "");
+    }
 }
 
 /// Records the view and the namespace if they have changed.

@@ -17,7 +17,7 @@ use crate::{
         plan,
     },
     text::{clean, fit, pad, width},
-    tui::{alerts::keys::silence_for, app::App, interactive::playbook, msg::Effect},
+    tui::{alerts::keys::silence_for, app::App, interactive::playbook},
 };
 
 impl MenuEntry {
@@ -278,11 +278,11 @@ pub(crate) fn open_with_rollback(app: &mut App, object: ObjectRef, id: i64) {
 }
 
 /// Handles a key while the menu is open.
-pub(crate) fn key(app: &mut App, key: KeyEvent, mut menu: Box<Menu>) -> Vec<Effect> {
+pub(crate) fn key(app: &mut App, key: KeyEvent, mut menu: Box<Menu>) {
     if let KeyCode::Char(digit @ '0'..='9') = key.code {
         menu.type_in(app, digit);
         app.modal = Some(Modal::Menu(menu));
-        return Vec::new();
+        return;
     }
     menu.digits.clear();
     match key.code {
@@ -296,35 +296,34 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut menu: Box<Menu>) -> Vec<Effe
         KeyCode::Down | KeyCode::Char('j') => menu.select(menu.cursor.map_or(0, |at| at + 1)),
         KeyCode::Home | KeyCode::Char('g') => menu.select(0),
         KeyCode::End | KeyCode::Char('G') => menu.select(usize::MAX),
-        KeyCode::Esc | KeyCode::Char('q') => return Vec::new(),
+        KeyCode::Esc | KeyCode::Char('q') => return,
         KeyCode::Enter => match menu.chosen().map(|entry| entry.action) {
             Some(MenuAction::Released(action)) => return start_action(app, action, *menu),
             Some(MenuAction::Private(private)) => {
                 operation::begin(app, private, &menu.objects);
-                return Vec::new();
+                return;
             }
             Some(MenuAction::Silence) => {
                 if let Some(draft) = menu.silence.take() {
                     operation::silence::open(app, draft);
                 }
-                return Vec::new();
+                return;
             }
             Some(MenuAction::Playbook) => {
                 if let Some(guest) = menu.objects.pop() {
                     playbook::begin(app, guest);
                 }
-                return Vec::new();
+                return;
             }
             None => app.notify("nothing is selected: press ↓ to select the first entry"),
         },
         _ => super::ignore_key(app),
     }
     app.modal = Some(Modal::Menu(menu));
-    Vec::new()
 }
 
 /// Starts the selected action. Some actions open a form for their options first.
-fn start_action(app: &mut App, action: Action, menu: Menu) -> Vec<Effect> {
+fn start_action(app: &mut App, action: Action, menu: Menu) {
     let snapshot = menu.chosen().and_then(|entry| entry.snapshot.clone());
     let Menu {
         mut objects,
@@ -345,10 +344,9 @@ fn start_action(app: &mut App, action: Action, menu: Menu) -> Vec<Effect> {
                 supplement,
                 ..ActionRequest::new(action, objects)
             };
-            return request_action(app, request);
+            request_action(app, request);
         }
     }
-    Vec::new()
 }
 
 /// Returns the title and at most `height` lines of the menu.

@@ -17,7 +17,7 @@ use crate::{
     inventory::Supplement,
     redbutton::{Action, Refusal, SyncOptions, Tier},
     text::{age, clean, fit, pad},
-    tui::{app::App, kinds::argocd::details::describe_deployment, msg::Effect},
+    tui::{app::App, kinds::argocd::details::describe_deployment},
 };
 
 /// The sync options: key, name and description.
@@ -134,10 +134,10 @@ impl SyncForm {
 }
 
 /// Handles a key in the sync form.
-pub(super) fn sync_key(app: &mut App, key: KeyEvent, mut form: Box<SyncForm>) -> Vec<Effect> {
+pub(super) fn sync_key(app: &mut App, key: KeyEvent, mut form: Box<SyncForm>) {
     let last = OPTIONS.len() + form.resources.len() - 1;
     match key.code {
-        KeyCode::Esc | KeyCode::Char('q') => return Vec::new(),
+        KeyCode::Esc | KeyCode::Char('q') => return,
         KeyCode::Enter => return request_action(app, form.into_request()),
         KeyCode::Up | KeyCode::Char('k') => form.cursor = form.cursor.saturating_sub(1),
         KeyCode::Down | KeyCode::Char('j') => form.cursor = (form.cursor + 1).min(last),
@@ -155,18 +155,13 @@ pub(super) fn sync_key(app: &mut App, key: KeyEvent, mut form: Box<SyncForm>) ->
         _ => super::ignore_key(app),
     }
     app.modal = Some(Modal::Sync(form));
-    Vec::new()
 }
 
 /// Handles a key in the rollback list.
-pub(super) fn rollback_key(
-    app: &mut App,
-    key: KeyEvent,
-    mut list: Box<RollbackList>,
-) -> Vec<Effect> {
+pub(super) fn rollback_key(app: &mut App, key: KeyEvent, mut list: Box<RollbackList>) {
     let last = list.history.len().saturating_sub(1);
     match key.code {
-        KeyCode::Esc | KeyCode::Char('q') => return Vec::new(),
+        KeyCode::Esc | KeyCode::Char('q') => return,
         KeyCode::Up | KeyCode::Char('k') => list.cursor = list.cursor.saturating_sub(1),
         KeyCode::Down | KeyCode::Char('j') => list.cursor = (list.cursor + 1).min(last),
         // refuse now, so that the user does not break the glass for nothing
@@ -179,7 +174,7 @@ pub(super) fn rollback_key(
                 .get(list.cursor)
                 .map(|deployment| deployment.id)
             else {
-                return Vec::new();
+                return;
             };
             return request_action(
                 app,
@@ -189,7 +184,6 @@ pub(super) fn rollback_key(
         _ => super::ignore_key(app),
     }
     app.modal = Some(Modal::Rollback(list));
-    Vec::new()
 }
 
 /// Returns the title and lines of the sync form.

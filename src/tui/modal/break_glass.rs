@@ -12,7 +12,7 @@ use crate::{
     domain::Time,
     journal::{EntryKind, Record},
     text::{clean, wrap},
-    tui::{app::App, msg::Effect, reveal},
+    tui::{app::App, channel::Job, reveal},
 };
 
 /// What needs the glass broken.
@@ -32,13 +32,13 @@ pub(crate) fn open_dialog(app: &mut App) {
 }
 
 /// Handles a key in the dialog for the open glass.
-pub(super) fn glass_key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
+pub(super) fn glass_key(app: &mut App, key: KeyEvent) {
     let context = app.inventory.identity.context.to_string();
     match key.code {
         code if code == KeyCode::Char('c') || is_glass_key(app, key) => {
             app.glass.close();
             app.notify("the glass is closed");
-            vec![record(app, &context, "closed by hand")]
+            record(app, &context, "closed by hand");
         }
         KeyCode::Char('e') => {
             let until = until(app);
@@ -49,19 +49,17 @@ pub(super) fn glass_key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
                         app.glass_minutes
                     ));
                     let reason = format!("kept open: {}", app.glass.reason());
-                    vec![record(app, &context, &reason)]
+                    record(app, &context, &reason);
                 }
                 Err(err) => {
                     app.notify(err.to_string());
-                    Vec::new()
                 }
             }
         }
-        KeyCode::Esc | KeyCode::Char('q') => Vec::new(),
+        KeyCode::Esc | KeyCode::Char('q') => {}
         _ => {
             super::ignore_key(app);
             app.modal = Some(Modal::Glass);
-            Vec::new()
         }
     }
 }
@@ -71,25 +69,26 @@ fn until(app: &App) -> Time {
     Time::from_second(app.now.as_second() + seconds).unwrap_or(app.now)
 }
 
-fn record(app: &App, context: &str, reason: &str) -> Effect {
+fn record(app: &mut App, context: &str, reason: &str) {
     let at = app.now.to_string();
     let id = format!("glass-{}", app.now.as_nanosecond());
-    Effect::Record(Box::new(Record {
+    let record = Record {
         who: app.inventory.identity.user.to_string(),
         context: context.into(),
         reason: reason.into(),
         ..Record::new(EntryKind::Glass, &id, &at)
-    }))
+    };
+    app.outbox.push(Job::Record(Box::new(record)));
 }
 
 /// Handles a key in the reason dialog.
-pub(crate) fn key(app: &mut App, key: KeyEvent, mut reason: Box<ReasonDialog>) -> Vec<Effect> {
+pub(crate) fn key(app: &mut App, key: KeyEvent, mut reason: Box<ReasonDialog>) {
     if key.code == KeyCode::Esc {
-        return Vec::new();
+        return;
     }
     if !super::submits(app, &mut reason.draft, key) {
         app.modal = Some(Modal::Reason(reason));
-        return Vec::new();
+        return;
     }
     let text = reason.draft.line();
     let context = app.inventory.identity.context.to_string();
@@ -97,18 +96,15 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut reason: Box<ReasonDialog>) -
     if let Err(err) = app.glass.smash(&context, &text, until) {
         app.notify(err.to_string());
         app.modal = Some(Modal::Reason(reason));
-        return Vec::new();
+        return;
     }
-    let mut effects = vec![record(app, &context, text.trim())];
+    record(app, &context, text.trim());
     match reason.pending {
-        Some(PendingAction::Change(request)) => effects.extend(request_action(app, request)),
-        Some(PendingAction::Review(change, opener)) => {
-            effects.extend(confirm::resume(app, *change, opener))
-        }
+        Some(PendingAction::Change(request)) => request_action(app, request),
+        Some(PendingAction::Review(change, opener)) => confirm::resume(app, *change, opener),
         Some(PendingAction::Reveal(dialog)) => reveal::update::request_value(app, dialog),
         None => {}
     }
-    effects
 }
 
 /// Says where the glass applies.

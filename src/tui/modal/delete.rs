@@ -9,24 +9,21 @@ use crate::{
     domain::ObjectRef,
     inventory::Supplement,
     redbutton::{Action, Refusal},
-    tui::{
-        alerts::keys::silence_for, app::App, channel::Job, msg::Effect,
-        selection::marked_or_current,
-    },
+    tui::{alerts::keys::silence_for, app::App, channel::Job, selection::marked_or_current},
 };
 
 /// Goes to the confirmation that deletes the marked rows, or the object under the cursor.
-pub(crate) fn begin(app: &mut App) -> Vec<Effect> {
+pub(crate) fn begin(app: &mut App) {
     let objects = marked_or_current(app);
     if let Some(reason) = app.glass.seal() {
         app.notify(reason.to_string());
-        return Vec::new();
+        return;
     }
-    read_then(app, objects, AfterReading::Delete)
+    read_then(app, objects, AfterReading::Delete);
 }
 
 /// Reads the objects that need it, and then continues.
-pub(crate) fn read_then(app: &mut App, objects: Vec<ObjectRef>, then: AfterReading) -> Vec<Effect> {
+pub(crate) fn read_then(app: &mut App, objects: Vec<ObjectRef>, then: AfterReading) {
     if !objects
         .iter()
         .any(|object| app.inventory.needs_supplement(object))
@@ -37,14 +34,13 @@ pub(crate) fn read_then(app: &mut App, objects: Vec<ObjectRef>, then: AfterReadi
     app.outbox
         .push(Job::Supplement(id, inventory, objects.clone()));
     app.modal = Some(Modal::Reading(Box::new(Reading { id, objects, then })));
-    Vec::new()
 }
 
 /// Continues with the objects that were read, if the user still waits for them.
-pub(crate) fn on_read(app: &mut App, id: u64, result: Result<Supplement, String>) -> Vec<Effect> {
+pub(crate) fn on_read(app: &mut App, id: u64, result: Result<Supplement, String>) {
     match (app.modal.take(), result) {
         (Some(Modal::Reading(reading)), Ok(supplement)) if reading.id == id => {
-            return proceed(app, reading.objects, reading.then, supplement);
+            proceed(app, reading.objects, reading.then, supplement);
         }
         (Some(Modal::Reading(reading)), Err(reason)) if reading.id == id => {
             // an alert can be silenced even if its object is gone or cannot be read
@@ -55,18 +51,12 @@ pub(crate) fn on_read(app: &mut App, id: u64, result: Result<Supplement, String>
         }
         (other, _) => app.modal = other,
     }
-    Vec::new()
 }
 
-fn proceed(
-    app: &mut App,
-    objects: Vec<ObjectRef>,
-    then: AfterReading,
-    supplement: Supplement,
-) -> Vec<Effect> {
+fn proceed(app: &mut App, objects: Vec<ObjectRef>, then: AfterReading, supplement: Supplement) {
     if then == AfterReading::Menu {
         action_menu::open(app, objects, supplement);
-        return Vec::new();
+        return;
     }
     match deletion_of(app, &objects, &supplement) {
         Ok(action) => {
@@ -74,11 +64,10 @@ fn proceed(
                 supplement,
                 ..ActionRequest::new(action, objects)
             };
-            request_action(app, request)
+            request_action(app, request);
         }
         Err(refusal) => {
             app.notify(refusal.to_string());
-            Vec::new()
         }
     }
 }

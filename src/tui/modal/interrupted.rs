@@ -10,25 +10,22 @@ use crate::{
     journal::Record,
     redbutton::Settled,
     text::{clean, fit, wrap},
-    tui::{app::App, msg::Effect},
+    tui::{app::App, channel::Job},
 };
 
 /// Handles a key in the dialog.
-pub(crate) fn key(app: &mut App, key: KeyEvent, mut list: Box<InterruptedChanges>) -> Vec<Effect> {
+pub(crate) fn key(app: &mut App, key: KeyEvent, mut list: Box<InterruptedChanges>) {
     match key.code {
-        KeyCode::Esc => return Vec::new(),
+        KeyCode::Esc => return,
         KeyCode::Char('r') if list.checking => app.notify("the recheck is still running"),
         KeyCode::Char('r') if list.all_recorded() => app.notify("every outcome is recorded"),
         KeyCode::Char('r') => {
             list.checking = true;
-            let effect = Effect::Settle(list.intents.clone());
-            app.modal = Some(Modal::Interrupted(list));
-            return vec![effect];
+            app.outbox.push(Job::Recheck(list.intents.clone()));
         }
         _ => super::ignore_key(app),
     }
     app.modal = Some(Modal::Interrupted(list));
-    Vec::new()
 }
 
 /// Stores the results of the recheck.

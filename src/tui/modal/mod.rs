@@ -22,15 +22,13 @@ use crossterm::event::{KeyCode, KeyEvent};
 
 use super::{
     app::App,
-    edit, fix, forwards,
-    msg::Effect,
-    requests, reveal,
+    edit, fix, forwards, requests, reveal,
     widgets::{
         debounce::Debounce,
         text_area::{Draft, Pressed},
     },
 };
-use crate::redbutton::{DryRun, Plan};
+use crate::redbutton::{ChangePlan, DryRun};
 use start::start_dry_run;
 use state::Modal;
 
@@ -58,9 +56,9 @@ pub(super) fn submits(app: &mut App, draft: &mut Draft, key: KeyEvent) -> bool {
 }
 
 /// Handles a key while a modal is open.
-pub(super) fn key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
+pub(super) fn key(app: &mut App, key: KeyEvent) {
     let Some(modal) = app.modal.take() else {
-        return Vec::new();
+        return;
     };
     // the notice was about the previous key
     app.notice = None;
@@ -77,26 +75,21 @@ pub(super) fn key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
                 app.notify("keys are ignored until the dialog is ready: esc cancels");
                 app.modal = Some(waiting);
             }
-            Vec::new()
         }
         Modal::Edit(dialog) => edit::update::key(app, key, dialog),
         Modal::Confirm(dialog) => confirm::key(app, key, dialog),
         Modal::Operation(dialog) => operation::key(app, key, *dialog),
         Modal::Value(dialog) => {
             fix::value::key(app, key, dialog);
-            Vec::new()
         }
         Modal::Checkout(dialog) => {
             fix::checkout::key(app, key, dialog);
-            Vec::new()
         }
         Modal::Reveal(dialog) => {
             reveal::update::key(app, key, dialog);
-            Vec::new()
         }
         Modal::Port(dialog) => {
             forwards::port_dialog::key(app, key, dialog);
-            Vec::new()
         }
         Modal::Forwards(cursor) => forwards::list::key(app, key, cursor),
         Modal::Requests(dialog) => requests::list::key(app, key, dialog),
@@ -107,19 +100,18 @@ pub(super) fn key(app: &mut App, key: KeyEvent) -> Vec<Effect> {
 }
 
 /// Handles the end of the dry run. An outdated plan is rebuilt and checked again.
-pub(super) fn preflighted(app: &mut App, plan: Plan, dry_run: DryRun) -> Vec<Effect> {
+pub(super) fn preflighted(app: &mut App, plan: ChangePlan, dry_run: DryRun) {
     match app.modal.take() {
         Some(Modal::Waiting(pending)) if pending.is_of_same(&plan) => {
             if let Some(revised) = plan.rebuilt(&app.inventory, &app.profile, app.now) {
                 let revised = revised.map(|plan| app.rules.applied_to(plan));
                 return start_dry_run(app, revised);
             }
-            return confirm::on_preflighted(app, pending.map(|_| plan), dry_run);
+            confirm::on_preflighted(app, plan, dry_run);
         }
         // the user is no longer waiting for this plan: do not open the dialog
         other => app.modal = other,
     }
-    Vec::new()
 }
 
 impl Modal {

@@ -2,15 +2,12 @@
 
 use crate::{
     mask::Masked,
-    redbutton::{Outcome, Plan, Tier, command::Cleared},
+    redbutton::{Authorized, Outcome, Plan, Tier, command::TypedCommand},
     text::capitalized,
 };
 
-/// The start of the notice that confirms an entry was appended.
-pub(crate) const NOTED: &str = "noted";
-
 /// A change that deserves an entry.
-struct Change {
+struct UnnotedChange {
     id: u64,
     /// The first half of the entry: what was done.
     task: String,
@@ -31,7 +28,7 @@ pub(crate) struct Proposal {
 /// Changes without an entry, oldest first. Routine ones, such as a refresh, are left out.
 #[derive(Default)]
 pub(crate) struct NoteQueue {
-    changes: Vec<Change>,
+    changes: Vec<UnnotedChange>,
     /// The change whose entry is being appended.
     writing: Option<u64>,
     /// Whether a change that succeeds already has its entry.
@@ -49,7 +46,7 @@ impl NoteQueue {
             more => format!(" and {more} more"),
         };
         let action = capitalized(&plan.verb.describe());
-        self.changes.push(Change {
+        self.changes.push(UnnotedChange {
             id,
             task: format!("{action}: {}{more}", first.title),
             reason: reason.into(),
@@ -59,11 +56,11 @@ impl NoteQueue {
     }
 
     /// Adds a typed command.
-    pub(super) fn begin_command(&mut self, id: u64, command: &Cleared) {
+    pub(super) fn begin_command(&mut self, id: u64, command: &Authorized<TypedCommand>) {
         let authorization = command.authorization();
         let summary = authorization.summary();
         if summary.tier > Tier::Nudge && !summary.is_check {
-            self.changes.push(Change {
+            self.changes.push(UnnotedChange {
                 id,
                 task: format!("Run: {}", Masked::command(command.line())),
                 reason: authorization.reason().into(),
@@ -75,7 +72,7 @@ impl NoteQueue {
 
     /// Adds a pushed fix or a private action.
     pub(crate) fn begin_task(&mut self, id: u64, task: &str, reason: &str) {
-        self.changes.push(Change {
+        self.changes.push(UnnotedChange {
             id,
             // the first ` - ` of an entry ends its task
             task: task.replace(" - ", ": "),
@@ -91,10 +88,11 @@ impl NoteQueue {
         if self.is_automatic {
             return self.remove(id);
         }
-        let is_news = |change: &Change| change.id == id && change.result.as_ref() != Some(&result);
+        let is_news =
+            |change: &UnnotedChange| change.id == id && change.result.as_ref() != Some(&result);
         if let Some(at) = self.changes.iter().position(is_news) {
             let change = self.changes.remove(at);
-            self.changes.push(Change {
+            self.changes.push(UnnotedChange {
                 result: Some(result),
                 ..change
             });
@@ -117,7 +115,7 @@ impl NoteQueue {
 
     /// The entries for the finished changes, newest first.
     pub(super) fn proposals(&self) -> Vec<Proposal> {
-        let proposal = |change: &Change| {
+        let proposal = |change: &UnnotedChange| {
             let result = change.result.as_ref()?;
             let entry = match change.reason.as_str() {
                 "" => format!("{} - {result}", change.task),
@@ -144,9 +142,9 @@ impl NoteQueue {
 
     /// Handles the worker's response to [`Self::write`]. If the entry could not be appended, the
     /// change is offered again.
-    pub(crate) fn on_notice(&mut self, notice: &str) {
+    pub(crate) fn on_written(&mut self, is_appended: bool) {
         if let Some(id) = self.writing.take()
-            && notice.starts_with(NOTED)
+            && is_appended
         {
             self.remove(id);
         }

@@ -10,7 +10,7 @@ use super::{
 };
 use crate::{
     text::{clean, fit},
-    tui::{app::App, msg::Effect, widgets::text_area::Draft},
+    tui::{app::App, channel::Job, widgets::text_area::Draft},
 };
 
 /// Maximum number of other changes listed below the entry.
@@ -70,7 +70,7 @@ pub(crate) fn open(app: &mut App) {
 }
 
 /// Handles a key in the dialog.
-pub(crate) fn key(app: &mut App, key: KeyEvent, mut note: Box<Note>) -> Vec<Effect> {
+pub(crate) fn key(app: &mut App, key: KeyEvent, mut note: Box<Note>) {
     match key.code {
         KeyCode::Esc => {}
         KeyCode::Tab | KeyCode::Down => show(app, note.cycle(false)),
@@ -82,21 +82,20 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut note: Box<Note>) -> Vec<Effe
             app.modal = Some(Modal::Note(note));
         }
     }
-    Vec::new()
 }
 
-fn append(app: &mut App, note: Box<Note>) -> Vec<Effect> {
+fn append(app: &mut App, note: Box<Note>) {
     let line = note.draft.line();
     let Some((task, description)) = line.split_once(" - ") else {
         app.notify("expected format: what was done - how and why");
         app.modal = Some(Modal::Note(note));
-        return Vec::new();
+        return;
     };
     app.notes.write(note.id);
-    vec![Effect::Note {
+    app.outbox.push(Job::Note {
         task: task.into(),
         description: description.into(),
-    }]
+    });
 }
 
 /// Renders the entry's date, its text, and the other changes.

@@ -7,18 +7,18 @@ use crate::{
     redbutton::{Change, ChangePlan, DryRun, GuestOptions, plan_change, plan_guests},
     tui::{
         app::App,
+        channel::Job,
         keymap::action::{Act, KeyScope},
-        msg::Effect,
         widgets::text_area::Draft,
     },
 };
 
 /// Starts a requested action: plans it, asks to break the glass, then starts the dry run. Planning
 /// comes first, so that nobody breaks the glass for an impossible action.
-pub(crate) fn request_action(app: &mut App, request: ActionRequest) -> Vec<Effect> {
+pub(crate) fn request_action(app: &mut App, request: ActionRequest) {
     if let Some(reason) = app.glass.seal() {
         app.notify(reason.to_string());
-        return Vec::new();
+        return;
     }
     let (inventory, profile) = (&app.inventory, &app.profile);
     let (objects, resources) = (&request.objects, &request.resources);
@@ -39,22 +39,22 @@ pub(crate) fn request_action(app: &mut App, request: ActionRequest) -> Vec<Effec
         Ok(plan) => plan.map(|plan| app.rules.applied_to(plan)),
         Err(refusal) => {
             app.notify(refusal.to_string());
-            return Vec::new();
+            return;
         }
     };
     let change = Change::of_action(plan, DryRun::None);
     if change.is_behind(&app.glass, app.now) {
         ask_reason(app, Some(PendingAction::Change(request)));
-        return Vec::new();
+        return;
     }
     app.planned_with = request.supplement;
-    start_dry_run(app, change.into_work())
+    start_dry_run(app, change.into_work());
 }
 
 /// Starts the dry run of a plan.
-pub(super) fn start_dry_run(app: &mut App, plan: ChangePlan) -> Vec<Effect> {
+pub(super) fn start_dry_run(app: &mut App, plan: ChangePlan) {
     app.modal = Some(Modal::Waiting(Box::new(plan.clone())));
-    vec![Effect::Preflight(Box::new(plan.plan))]
+    app.outbox.push(Job::DryRun(Box::new(plan)));
 }
 
 /// Opens the dialog that asks for the reason.

@@ -15,7 +15,6 @@ use crate::{
     text::{bytes, clean, pad, percent, width, wrap},
     tui::{
         app::App,
-        msg::Effect,
         theme::Theme,
         widgets::{bar, entry},
     },
@@ -144,10 +143,10 @@ pub(crate) fn paste(app: &mut App, text: &str) {
 }
 
 /// Handles a key in the dialog.
-pub(crate) fn key(app: &mut App, key: KeyEvent, mut form: Box<WhatIf>) -> Vec<Effect> {
+pub(crate) fn key(app: &mut App, key: KeyEvent, mut form: Box<WhatIf>) {
     let plain = !(key.modifiers).intersects(KeyModifiers::CONTROL | KeyModifiers::ALT);
     match key.code {
-        KeyCode::Esc | KeyCode::Enter => return Vec::new(),
+        KeyCode::Esc | KeyCode::Enter => return,
         KeyCode::Up | KeyCode::Down | KeyCode::PageUp | KeyCode::PageDown
             if form.request(app).is_err() =>
         {
@@ -169,7 +168,6 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut form: Box<WhatIf>) -> Vec<Ef
     }
     form.simulate(app, false);
     app.modal = Some(Modal::WhatIf(form));
-    Vec::new()
 }
 
 /// Renders the dialog.

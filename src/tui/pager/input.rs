@@ -12,7 +12,6 @@ use crate::tui::{
     app::{App, Screen},
     chrome::{command_bar, state::InputKind},
     keymap::action::Act,
-    msg::Effect,
 };
 
 /// What is typed for a log.
@@ -39,10 +38,12 @@ fn top_log(stack: &mut [Screen]) -> Option<&mut TextView> {
     }
 }
 
-/// Handles an action on a log. Returns `None` if it has its usual meaning.
-pub(crate) fn perform(app: &mut App, act: Act) -> Option<Vec<Effect>> {
+/// Handles an action on a log. Returns `false` if it has its usual meaning.
+pub(crate) fn perform(app: &mut App, act: Act) -> bool {
     let (now, log_time) = (app.now, app.local(app.log_time()));
-    let view = top_log(&mut app.stack)?;
+    let Some(view) = top_log(&mut app.stack) else {
+        return false;
+    };
     let is_list = view.shows_templates();
     match act {
         Act::LogFilter => begin_filter(app, ""),
@@ -62,9 +63,9 @@ pub(crate) fn perform(app: &mut App, act: Act) -> Option<Vec<Effect>> {
         Act::Back if view.filter.is_active() => apply(app, Terms::default()),
         Act::Wrap | Act::Raw | Act::Timestamps if is_list => {}
         Act::NextError | Act::PreviousError | Act::SearchNext | Act::SearchPrevious if is_list => {}
-        _ => return None,
+        _ => return false,
     }
-    Some(Vec::new())
+    true
 }
 
 fn begin(app: &mut App, kind: LogInput, text: String) {
@@ -105,10 +106,10 @@ pub(crate) fn on_edit(app: &mut App, kind: LogInput, text: &str) {
 }
 
 /// Handles Enter. A time range that cannot be parsed stays open for editing.
-pub(crate) fn finish(app: &mut App, kind: LogInput, text: String) -> Vec<Effect> {
+pub(crate) fn finish(app: &mut App, kind: LogInput, text: String) {
     let now = app.local(app.log_time());
     let Some(view) = top_log(&mut app.stack) else {
-        return Vec::new();
+        return;
     };
     if kind == LogInput::Filter {
         let (terms, error) = Terms::parse(&text, view.pods().is_some());
@@ -116,16 +117,15 @@ pub(crate) fn finish(app: &mut App, kind: LogInput, text: String) -> Vec<Effect>
         if let Some(err) = error {
             app.notify(format!("{err}, so it is matched as plain text"));
         }
-        return Vec::new();
+        return;
     }
     match (TimeRange::parse(&text, &now), &mut view.log) {
         (Ok(range), Some(log)) => {
             log.range = range;
-            restart_log(app)
+            restart_log(app);
         }
         _ => {
             begin(app, kind, text);
-            Vec::new()
         }
     }
 }

@@ -6,7 +6,7 @@ use crate::{
     insight::timeline::ChangeKind,
     tui::{
         app::{App, Screen},
-        msg::Effect,
+        channel::Job,
     },
 };
 
@@ -30,7 +30,7 @@ pub(crate) fn selected_action(app: &App) -> Option<Time> {
 }
 
 /// Opens the record of the change that started at the given time, or all records, newest first.
-pub(crate) fn open(app: &mut App, of: Option<Time>) -> Vec<Effect> {
+pub(crate) fn open(app: &mut App, of: Option<Time>) {
     let title = match of {
         Some(at) => format!("journal · {}", app.local(at).strftime("%F %T")),
         None => "journal · newest first".into(),
@@ -38,8 +38,8 @@ pub(crate) fn open(app: &mut App, of: Option<Time>) -> Vec<Effect> {
     let mut view = TextView::new(title, journal());
     view.wrap = true;
     app.stack.push(Screen::Text(Box::new(view)));
-    vec![Effect::ReadJournal {
+    app.outbox.push(Job::ReadJournal {
         about: journal(),
         of,
-    }]
+    });
 }

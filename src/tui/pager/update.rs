@@ -6,27 +6,27 @@ use crate::{
     text::fit,
     tui::{
         app::{App, Screen},
+        channel::Job,
         chrome::picker,
         detail::{self, line::DetailLine},
         fix,
         keymap::action::Act,
-        msg::Effect,
         policy,
         resources::names::is_api_kind,
         selection::current,
     },
 };
 
-pub(crate) fn yaml(app: &mut App) -> Vec<Effect> {
+pub(crate) fn yaml(app: &mut App) {
     let Some(object) = current(app).filter(|object| is_api_kind(app, &object.kind)) else {
         app.notify("this item has no YAML");
-        return Vec::new();
+        return;
     };
     app.stack.push(Screen::Text(Box::new(TextView::new(
         format!("YAML · {object}"),
         object.clone(),
     ))));
-    vec![Effect::FetchYaml(object)]
+    app.outbox.push(Job::FetchYaml(object));
 }
 
 /// Returns the first text view that matches `predicate`. Other screens may have been opened on top
@@ -56,10 +56,10 @@ pub(crate) fn on_document(app: &mut App, object: &ObjectRef, result: Result<Stri
 }
 
 /// Handles the actions that apply only to text views.
-pub(crate) fn act(app: &mut App, act: Act) -> Vec<Effect> {
+pub(crate) fn act(app: &mut App, act: Act) {
     let page = app.page;
     let Some(Screen::Text(view)) = app.stack.last_mut() else {
-        return Vec::new();
+        return;
     };
     match act {
         Act::Wrap => view.change_layout(page, |view| (view.wrap, view.sideways) = (!view.wrap, 0)),
@@ -94,27 +94,26 @@ pub(crate) fn act(app: &mut App, act: Act) -> Vec<Effect> {
                 app.notify("no match");
             }
         }
-        act => return log_act(app, act),
+        act => log_act(app, act),
     }
-    Vec::new()
 }
 
 /// Handles the actions that change which log is read, and reloads the log.
-fn log_act(app: &mut App, act: Act) -> Vec<Effect> {
+fn log_act(app: &mut App, act: Act) {
     let Some(Screen::Text(view)) = app.stack.last_mut() else {
-        return Vec::new();
+        return;
     };
     // a task has one log, which is always followed; a command must not be rerun for its output
     let Some(log) = view.log.as_mut().filter(|log| log.pods.is_some()) else {
-        return Vec::new();
+        return;
     };
     match act {
         Act::Previous => log.previous = !log.previous,
         Act::Follow => log.follow = !log.follow,
-        Act::Container if log.containers.len() < 2 => return Vec::new(),
+        Act::Container if log.containers.len() < 2 => return,
         Act::Container if log.containers.len() > 2 => {
             picker::containers(app);
-            return Vec::new();
+            return;
         }
         // two containers need no picker: one, the other, both
         Act::Container => {
@@ -122,15 +121,16 @@ fn log_act(app: &mut App, act: Act) -> Vec<Effect> {
             let shown = names.position(|name| Some(name) == log.container.as_ref());
             log.container = log.containers.get(shown.map_or(0, |at| at + 1)).cloned();
         }
-        _ => return Vec::new(),
+        _ => return,
     }
-    restart_log(app)
+    restart_log(app);
 }
 
-pub(crate) fn copy(app: &mut App) -> Vec<Effect> {
+pub(crate) fn copy(app: &mut App) {
     if let Some(patch) = fix::update::shown_diff(app).or_else(|| policy::patch(app)) {
         app.notify("copied the patch");
-        return vec![Effect::Copy(patch)];
+        app.outbox.push(Job::Copy(patch));
+        return;
     }
     let lines = detail::shown_lines(app);
     let text = match app.stack.last_mut() {
@@ -142,14 +142,14 @@ pub(crate) fn copy(app: &mut App) -> Vec<Effect> {
         }
         _ => current(app).map(|object| object.key.to_string()),
     };
-    let Some(text) = text else { return Vec::new() };
+    let Some(text) = text else { return };
     app.notify(format!("copied {}", fit(&text, 60)));
-    vec![Effect::Copy(text)]
+    app.outbox.push(Job::Copy(text));
 }
 
-pub(crate) fn save(app: &mut App) -> Vec<Effect> {
+pub(crate) fn save(app: &mut App) {
     let Some(Screen::Text(view)) = app.stack.last() else {
-        return Vec::new();
+        return;
     };
     let kind = match &view.log {
         Some(_) => "log",
@@ -169,5 +169,6 @@ pub(crate) fn save(app: &mut App) -> Vec<Effect> {
             }
         })
         .collect();
-    vec![Effect::Save(format!("{safe}.{kind}"), view.full_text())]
+    app.outbox
+        .push(Job::Save(format!("{safe}.{kind}"), view.full_text()));
 }

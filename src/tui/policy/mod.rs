@@ -8,7 +8,7 @@ use ratatui::text::Line;
 
 use super::{
     app::{App, Screen, StartMode},
-    msg::Effect,
+    channel::Job,
     resources::namespace,
     table::id::TableId,
 };
@@ -24,12 +24,12 @@ const RECHECK_AFTER_SECS: i64 = 60;
 
 /// Requests a policy run if the findings table is open and its findings are missing or stale.
 /// Discards them once the table is closed.
-pub(super) fn check_if_due(app: &mut App, tick: bool) -> Option<Effect> {
+pub(super) fn check_if_due(app: &mut App, tick: bool) {
     let is_table =
         |screen: &Screen| matches!(screen, Screen::Table(table) if table.view == TableId::Findings);
     if !app.stack.iter().any(is_table) {
         recheck(app);
-        return None;
+        return;
     }
     let current = PolicyInput {
         facts: app.inventory.facts(),
@@ -48,14 +48,14 @@ pub(super) fn check_if_due(app: &mut App, tick: bool) -> Option<Effect> {
         .as_ref()
         .or(app.policy_results.as_ref().map(|result| &result.input));
     if existing.is_some_and(is_current) {
-        return None;
+        return;
     }
     app.running_policy_check = Some(current.clone());
-    Some(Effect::Judge {
+    app.outbox.push(Job::CheckPolicy {
         inventory: Box::new(app.inventory.clone()),
         namespace: current.namespace,
         now: current.at,
-    })
+    });
 }
 
 fn is_loading(app: &App) -> bool {

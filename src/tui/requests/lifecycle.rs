@@ -8,6 +8,7 @@ use crate::{
     },
     tui::{
         app::App,
+        channel::{Event, Job},
         fix::requested,
         interactive::launch::Launch,
         modal::{
@@ -16,15 +17,15 @@ use crate::{
             start::request_action,
             state::{ActionRequest, AfterReading, Modal},
         },
-        msg::{Effect, Msg},
+        pager::logs::LogFailure,
     },
 };
 
 /// Starts the steps that lead to the confirmation of a waiting request.
-pub(super) fn open(app: &mut App, id: u64) -> Vec<Effect> {
+pub(super) fn open(app: &mut App, id: u64) {
     let mut requests = app.requests.all.iter_mut();
     let Some(request) = requests.find(|request| request.id == id) else {
-        return Vec::new();
+        return;
     };
     request.stage = Stage::Open;
     match request.change.clone() {
@@ -37,7 +38,7 @@ pub(super) fn open(app: &mut App, id: u64) -> Vec<Effect> {
         ResolvedChange::Command(judgement) => {
             let line = judgement.line.clone();
             app.interactive.launches = vec![Launch::new(judgement, false)];
-            command::ask(app, &line)
+            command::ask(app, &line);
         }
         ResolvedChange::Fix(wanted) => {
             let reason = request.reason.clone();
@@ -49,7 +50,6 @@ pub(super) fn open(app: &mut App, id: u64) -> Vec<Effect> {
                 }
                 Err(err) => app.notify(err.to_string()),
             }
-            Vec::new()
         }
     }
 }
@@ -78,10 +78,10 @@ fn advance(app: &mut App, from: Stage, to: Stage) -> Option<String> {
     Some(who.trim_start().into())
 }
 
-/// Ends the requests that a message decides. It is called before the message is applied.
-pub(crate) fn observe(app: &mut App, msg: &Msg) {
-    match msg {
-        Msg::Outcome(id, Ok(outcome)) => {
+/// Ends the requests that an event decides. It is called before the event is applied.
+pub(crate) fn observe(app: &mut App, event: &Event) {
+    match event {
+        Event::Outcome(id, Ok(outcome)) => {
             let running = app.requests.at(Stage::Running(*id));
             let is_command =
                 running.is_some_and(|it| matches!(it.change, ResolvedChange::Command(_)));
@@ -94,7 +94,7 @@ pub(crate) fn observe(app: &mut App, msg: &Msg) {
             };
             finish(app, Stage::Running(*id), outcome);
         }
-        Msg::Outcome(id, Err(reason)) | Msg::LogEnd(id, Some(reason)) => {
+        Event::Outcome(id, Err(reason)) | Event::LogEnd(id, Some(LogFailure { reason, .. })) => {
             finish(
                 app,
                 Stage::Running(*id),
@@ -102,13 +102,13 @@ pub(crate) fn observe(app: &mut App, msg: &Msg) {
             );
         }
         // a command that the user typed earlier takes the place of the dialog
-        Msg::ToolFound(_) => {
+        Event::ToolFound(_) => {
             if let Some(request) = app.requests.at_mut(Stage::Open) {
                 request.stage = Stage::Waiting;
                 app.modal = None;
             }
         }
-        Msg::Fresh(next) => {
+        Event::ContextSwitched(next) => {
             let reason = format!("the user switched the console to context {}", next.context);
             while let Some(request) = app.requests.take(|it| !it.ticket.has_started()) {
                 request
@@ -126,9 +126,9 @@ fn finish(app: &mut App, stage: Stage, outcome: RequestOutcome) {
     }
 }
 
-/// Ends the requests that have lapsed, or that the user has left. It is called after every message
-/// and reply, so that a later dialog is never taken for that of a request.
-pub(crate) fn settle(app: &mut App, effects: &[Effect]) {
+/// Ends the requests that have lapsed, or that the user has left. It is called after every event,
+/// so that a later dialog is never taken for that of a request.
+pub(crate) fn settle(app: &mut App) {
     for mut request in std::mem::take(&mut app.requests.all) {
         if request.ticket.has_lapsed() {
             on_lapse(app, &request);
@@ -139,15 +139,15 @@ pub(crate) fn settle(app: &mut App, effects: &[Effect]) {
         {
             request.objection = Some(reason.clone());
         }
-        match outcome(app, &request, effects) {
+        match outcome(app, &request) {
             Some(outcome) => request.ticket.finish(outcome),
             None => app.requests.all.push(request),
         }
     }
 }
 
-/// Returns the outcome of a request if it has ended without a message.
-fn outcome(app: &App, request: &PendingRequest, effects: &[Effect]) -> Option<RequestOutcome> {
+/// Returns the outcome of a request if it has ended without an event.
+fn outcome(app: &App, request: &PendingRequest) -> Option<RequestOutcome> {
     match request.stage {
         Stage::Waiting => None,
         Stage::Open if app.modal.as_ref().is_some_and(leads_to_change) => None,
@@ -160,8 +160,8 @@ fn outcome(app: &App, request: &PendingRequest, effects: &[Effect]) -> Option<Re
             )))
         }
         Stage::Running(id) => {
-            let stops = |effect: &Effect| matches!(effect, Effect::StopLog(log) if *log == id);
-            effects.iter().any(stops).then(|| {
+            let stops = |job: &Job| matches!(job, Job::StopLog(log) if *log == id);
+            app.outbox.iter().any(stops).then(|| {
                 let message = "the user stopped the command; changes made so far are not undone";
                 RequestOutcome::Unfinished(message.into())
             })

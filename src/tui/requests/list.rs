@@ -9,7 +9,6 @@ use crate::{
         app::App,
         keymap::action::{Act, KeyScope},
         modal::{ignore_key, state::Modal},
-        msg::Effect,
     },
 };
 
@@ -20,13 +19,13 @@ pub(crate) fn open(app: &mut App) {
 }
 
 /// Handles a key in a dialog about requests.
-pub(crate) fn key(app: &mut App, key: KeyEvent, dialog: RequestDialog) -> Vec<Effect> {
+pub(crate) fn key(app: &mut App, key: KeyEvent, dialog: RequestDialog) {
     if key.code == KeyCode::Esc {
-        return Vec::new();
+        return;
     }
     let RequestDialog::List(selected) = dialog else {
         app.modal = Some(Modal::Requests(dialog));
-        return Vec::new();
+        return;
     };
     let ids: Vec<u64> = app.requests.waiting().map(|request| request.id).collect();
     let at = ids.iter().position(|id| Some(*id) == selected);
@@ -39,15 +38,14 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, dialog: RequestDialog) -> Vec<Ef
             if ids.len() > 1 {
                 open(app);
             }
-            return Vec::new();
+            return;
         }
-        (_, Some(Act::Back | Act::Quit), _) => return Vec::new(),
+        (_, Some(Act::Back | Act::Quit), _) => return,
         (_, Some(Act::Up), _) => selected = select(at.map_or(0, |at| at.saturating_sub(1))),
         (_, Some(Act::Down), _) => selected = select(at.map_or(0, |at| at + 1)),
         _ => ignore_key(app),
     }
     app.modal = Some(Modal::Requests(RequestDialog::List(selected)));
-    Vec::new()
 }
 
 fn refuse(app: &mut App, id: u64) {

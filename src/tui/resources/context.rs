@@ -3,16 +3,16 @@
 use super::state::NamespaceWatch;
 use crate::tui::{
     app::{App, Screen},
+    channel::Job,
     modal::confirm::command,
-    msg::Effect,
     pager::journal,
     policy,
     table::id::TableId,
 };
 
 /// Empties the open tables, which keep their kind, selector, filter and order, and closes the screens
-/// that are about objects of the previous context. Returns the reads that the remaining screens need.
-pub(crate) fn keep_view(app: &mut App) -> Vec<Effect> {
+/// that are about objects of the previous context. Starts the reads that the remaining screens need.
+pub(crate) fn keep_view(app: &mut App) {
     app.namespace = None;
     app.namespace_watch = NamespaceWatch::default();
     app.cursors = Default::default();
@@ -20,20 +20,20 @@ pub(crate) fn keep_view(app: &mut App) -> Vec<Effect> {
     policy::recheck(app);
     let shows_journal =
         matches!(app.stack.last(), Some(Screen::Text(view)) if journal::is_journal(&view.about));
-    let mut effects = Vec::new();
+    let mut shows_timeline = false;
     app.stack.retain_mut(|screen| match screen {
         Screen::Table(table) if table.scope.is_empty() => {
             **table = table.without_rows();
-            if table.view == TableId::Timeline && effects.is_empty() {
-                effects.push(Effect::ReadDeeds);
-            }
+            shows_timeline |= table.view == TableId::Timeline;
             true
         }
         // a running command was started in the previous context and continues there
         other => command::is_running(other),
     });
-    if shows_journal {
-        effects.extend(journal::open(app, None));
+    if shows_timeline {
+        app.outbox.push(Job::ReadActions);
     }
-    effects
+    if shows_journal {
+        journal::open(app, None);
+    }
 }

@@ -10,8 +10,8 @@ use crate::{
     domain::{ApiKind, group_of},
     tui::{
         app::{App, Screen},
+        channel::Job,
         chrome::picker::namespace_names,
-        msg::Effect,
         navigation::open_view,
         table::{
             id::TableId,
@@ -29,21 +29,20 @@ pub(crate) fn is_table_line(app: &App, name: &str, rest: &str) -> bool {
 }
 
 /// Opens the table with this name. `rest` holds flags, a namespace or a filter.
-pub(crate) fn open(app: &mut App, name: &str, rest: &str) -> Vec<Effect> {
+pub(crate) fn open(app: &mut App, name: &str, rest: &str) {
     let name = expand(app, name);
     let Some(target) = target(app, name) else {
         app.notify(format!(
             "`{name}` is not in the dump, and is no table or command; press ? for help"
         ));
-        return Vec::new();
+        return;
     };
     let is_timeline = target == Target::Own(TableId::Timeline);
     match Arguments::parse(rest).and_then(|arguments| open_target(app, name, target, arguments)) {
-        Ok(()) if is_timeline => return vec![Effect::ReadDeeds],
+        Ok(()) if is_timeline => app.outbox.push(Job::ReadActions),
         Ok(()) => {}
         Err(err) => app.notify(err.to_string()),
     }
-    Vec::new()
 }
 
 /// Lists the objects of the CRD under the cursor of a table of CRDs. Returns whether it did.

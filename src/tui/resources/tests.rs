@@ -14,8 +14,8 @@ use crate::{
         ColumnContent, ServerCell, ServerColumn, ServerRow, ServerTable, TableQuery, Update,
     },
     tui::{
-        App, Background, Keymap, Msg, StartMode, Theme, channel::Job, selection::current, update,
-        view,
+        App, Background, Event, Keymap, StartMode, Theme, apply, channel::Job, masked_view,
+        selection::current,
     },
 };
 
@@ -54,7 +54,7 @@ fn press(app: &mut App, keys: &str) {
             '\u{1b}' => KeyCode::Esc,
             letter => KeyCode::Char(letter),
         };
-        update(app, Msg::Key(KeyEvent::from(code)));
+        apply(app, Event::Key(KeyEvent::from(code)));
         app.refill();
     }
 }
@@ -132,7 +132,11 @@ fn opened(table: ServerTable) -> (App, Receiver<()>) {
 fn drawn(app: &mut App, width: u16) -> String {
     app.derive();
     let mut terminal = Terminal::new(TestBackend::new(width, 12)).unwrap();
-    terminal.draw(|frame| view(app, frame)).unwrap();
+    terminal
+        .draw(|frame| {
+            masked_view(app, frame);
+        })
+        .unwrap();
     let rows = terminal.backend().buffer().content.chunks(width.into());
     let lines = rows
         .skip(2)
@@ -177,7 +181,7 @@ fn stale_and_forbidden_lists_say_so() {
 fn ages_advance_without_an_update() {
     let (mut app, _) = opened(widgets());
     assert!(drawn(&mut app, 120).contains(" 60s"));
-    update(&mut app, Msg::Tick(at(600)));
+    apply(&mut app, Event::Tick(at(600)));
     assert!(drawn(&mut app, 120).contains(" 10m"));
 }
 

@@ -8,7 +8,6 @@ use crate::{
     tui::{
         app::App,
         channel::{Event, Job},
-        msg::{Effect, Msg},
         queue::Link,
         update::apply,
     },
@@ -26,10 +25,11 @@ pub(super) enum Redraw {
     Now,
 }
 
-/// Sends the jobs of one event: its effects, then the outbox. Copies go to the terminal.
-pub(super) fn send(app: &mut App, link: &Link, mut effects: Vec<Effect>) {
-    for effect in effects.extract_if(.., |effect| matches!(effect, Effect::Copy(_))) {
-        if let Effect::Copy(text) = effect
+/// Sends the jobs of the outbox in their order. Copies go to the terminal.
+pub(super) fn send(app: &mut App, link: &Link) {
+    let mut jobs = std::mem::take(&mut app.outbox);
+    for job in jobs.extract_if(.., |job| matches!(job, Job::Copy(_))) {
+        if let Job::Copy(text) = job
             && let Err(err) = copy(&Masked::printed(&text))
         {
             app.notify(format!("nothing was copied: {err}"));
@@ -40,8 +40,7 @@ pub(super) fn send(app: &mut App, link: &Link, mut effects: Vec<Effect>) {
     {
         app.notify(format!("nothing was copied: {err}"));
     }
-    let effects = effects.into_iter().map(Job::Effect);
-    for job in effects.chain(app.outbox.drain(..)) {
+    for job in jobs {
         link.send(job);
     }
 }
@@ -66,9 +65,9 @@ fn burst_until(app: &mut App, link: &mut Link, first: Event, end: Instant) -> Re
 fn handle(app: &mut App, link: &Link, event: Event) -> Redraw {
     let (version, had_pods) = (app.version(), !app.inventory.pod_rows.is_empty());
     let is_awaited = event.is_awaited();
-    let is_update = matches!(event, Event::Msg(Msg::Update(_)));
-    let effects = apply(app, event);
-    send(app, link, effects);
+    let is_update = matches!(event, Event::Update(_));
+    apply(app, event);
+    send(app, link);
     // the user is also waiting for the first rows
     if is_awaited || (!had_pods && !app.inventory.pod_rows.is_empty()) {
         Redraw::Now
@@ -98,7 +97,7 @@ mod tests {
     }
 
     fn changes(changes: Vec<Change>) -> Event {
-        Msg::Update(Box::new(Update::Changes(changes))).into()
+        Event::Update(Box::new(Update::Changes(changes)))
     }
 
     fn new_pod(number: usize) -> Event {

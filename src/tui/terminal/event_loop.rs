@@ -8,14 +8,13 @@ use std::{
 };
 
 use crossterm::{
-    event::{self, Event, KeyEventKind, MouseEventKind},
+    event::{self, Event as TerminalEvent, KeyEventKind, MouseEventKind},
     execute,
     terminal::{Clear, ClearType},
 };
-use tokio::{sync::mpsc, time::Instant};
+use tokio::time::Instant;
 
 use super::{
-    adapter,
     background::{Filtered, QUERY, ResponseFilter},
     dispatch::{self, Redraw},
     display::Display,
@@ -28,11 +27,11 @@ use crate::{
     domain::Time,
     tui::{
         app::App,
+        channel::{Event, Job},
         modal::state::Modal,
-        msg::{Effect, Msg},
-        queue::{Link, queues},
+        queue::Link,
         theme::Theme,
-        update,
+        update::apply,
         view::masked_view,
     },
 };
@@ -63,21 +62,6 @@ const KEY_FRAME: Duration = Duration::from_millis(8);
 #[derive(Debug, thiserror::Error)]
 #[error("cannot use the terminal: {0}")]
 pub struct TerminalError(#[from] io::Error);
-
-/// Runs the UI until it exits. Returns the name of the signal that ended it, if any.
-///
-/// # Errors
-/// Fails if the terminal cannot be set up or drawn to.
-pub async fn run(
-    app: App,
-    messages: mpsc::Receiver<Msg>,
-    effects: mpsc::UnboundedSender<Effect>,
-    options: RunOptions,
-) -> Result<Option<&'static str>, TerminalError> {
-    let (link, ui, jobs) = queues();
-    let caller = adapter::connect(messages, effects, ui, jobs);
-    tokio::join!(run_linked(app, link, options), caller).0
-}
 
 /// Runs the UI on its queues until it exits. Returns the name of the signal that ended it, if any.
 pub(crate) async fn run_linked(
@@ -124,14 +108,14 @@ pub(crate) async fn run_linked(
             (dirty, at_once) = (false, false);
         }
         let quiet_after = app.modal.as_mut().and_then(Modal::quiet_after);
-        let msg = tokio::select! {
+        let event = tokio::select! {
             biased;
             signal = signals.wait() => return Ok(Some(signal)),
             event = input.next() => match event {
                 Some(event) => {
                     pressed = Instant::now();
                     at_once = quiet_after.is_none() || pace.drawn.elapsed() >= KEY_FRAME;
-                    to_msg(event).and_then(|msg| filter_response(&mut app, &mut listener, options.grounds.as_ref(), msg))
+                    to_ui_event(event).and_then(|event| filter_response(&mut app, &mut listener, options.grounds.as_ref(), event))
                 }
                 None => return Ok(None),
             },
@@ -144,7 +128,7 @@ pub(crate) async fn run_linked(
                 if pressed.elapsed() > IDLE_AFTER {
                     tick.reset_after(TICK * 2);
                 }
-                Some(Msg::Tick((options.clock)()))
+                Some(Event::Tick((options.clock)()))
             }
             event = link.recv() => {
                 let Some(event) = event else { return Ok(None) };
@@ -155,16 +139,16 @@ pub(crate) async fn run_linked(
             }
             () = tokio::time::sleep_until(pace.next), if dirty => None,
             () = tokio::time::sleep_until(next_totals), if app.needs_totals() => None,
-            () = tokio::time::sleep_until(pressed + quiet_after.unwrap_or_default()), if quiet_after.is_some() => Some(Msg::Quiet),
+            () = tokio::time::sleep_until(pressed + quiet_after.unwrap_or_default()), if quiet_after.is_some() => Some(Event::Quiet),
         };
-        let Some(msg) = msg else { continue };
-        let is_idle_tick = matches!(msg, Msg::Tick(_)) && pressed.elapsed() > IDLE_AFTER;
+        let Some(event) = event else { continue };
+        let is_idle_tick = matches!(event, Event::Tick(_)) && pressed.elapsed() > IDLE_AFTER;
         dirty |= !is_idle_tick || app.counts_down() || pace.drawn.elapsed() >= IDLE_FRAME;
-        let effects = update(&mut app, msg);
-        if effects.iter().any(|effect| matches!(effect, Effect::Quit)) {
+        apply(&mut app, event);
+        if app.outbox.iter().any(|job| matches!(job, Job::Quit)) {
             return Ok(None);
         }
-        dispatch::send(&mut app, &link, effects);
+        dispatch::send(&mut app, &link);
     }
 }
 
@@ -220,25 +204,25 @@ fn draw_pause(took: Duration) -> Duration {
 }
 
 /// Filters the terminal's background response out of the input and applies the matching theme.
-/// Returns the message for the UI, if any.
+/// Returns the event for the UI, if any.
 fn filter_response(
     app: &mut App,
     listener: &mut ResponseFilter,
     themes: Option<&ThemePair>,
-    msg: Msg,
-) -> Option<Msg> {
-    let Msg::Key(key) = msg else {
-        return Some(msg);
+    event: Event,
+) -> Option<Event> {
+    let Event::Key(key) = event else {
+        return Some(event);
     };
     match listener.classify(key) {
-        Filtered::Key(key) => Some(Msg::Key(key)),
+        Filtered::Key(key) => Some(Event::Key(key)),
         Filtered::Part => None,
         Filtered::Response(light) => {
             if let (Some(light), Some(themes)) = (light, themes) {
                 let theme = if light { &themes.light } else { &themes.dark };
                 app.theme = theme.clone();
             }
-            Some(Msg::Resize)
+            Some(Event::Resize)
         }
     }
 }
@@ -264,25 +248,25 @@ pub struct RunOptions {
     pub clock: Box<dyn Fn() -> Time + Send>,
 }
 
-fn to_msg(event: Event) -> Option<Msg> {
+fn to_ui_event(event: TerminalEvent) -> Option<Event> {
     Some(match event {
-        Event::Key(key) if key.kind != KeyEventKind::Release => Msg::Key(key),
-        Event::Paste(text) => Msg::Paste(text),
-        Event::Resize(..) => Msg::Resize,
-        Event::Mouse(event::MouseEvent {
+        TerminalEvent::Key(key) if key.kind != KeyEventKind::Release => Event::Key(key),
+        TerminalEvent::Paste(text) => Event::Paste(text),
+        TerminalEvent::Resize(..) => Event::Resize,
+        TerminalEvent::Mouse(event::MouseEvent {
             kind: MouseEventKind::Down(event::MouseButton::Left),
             column,
             row,
             ..
-        }) => Msg::Click(column, row),
-        Event::Mouse(event::MouseEvent {
+        }) => Event::Click(column, row),
+        TerminalEvent::Mouse(event::MouseEvent {
             kind: MouseEventKind::ScrollDown,
             ..
-        }) => Msg::Scroll(3),
-        Event::Mouse(event::MouseEvent {
+        }) => Event::Scroll(3),
+        TerminalEvent::Mouse(event::MouseEvent {
             kind: MouseEventKind::ScrollUp,
             ..
-        }) => Msg::Scroll(-3),
+        }) => Event::Scroll(-3),
         _ => return None,
     })
 }

@@ -21,7 +21,7 @@ use super::{
 };
 use crate::{
     domain::Time,
-    tui::{app::App, modal, msg::Msg, queue::Link},
+    tui::{app::App, channel::Event, modal, queue::Link},
 };
 
 /// Interval at which the clock advances.
@@ -106,7 +106,7 @@ impl Lender<'_> {
                     if input::is_closed() {
                         return ControlFlow::Break(None);
                     }
-                    burst(self.app, self.link, Msg::Tick((self.clock)()).into());
+                    burst(self.app, self.link, Event::Tick((self.clock)()));
                 }
                 Some(event) = self.link.recv() => {
                     burst(self.app, self.link, event);

@@ -1,6 +1,5 @@
 //! Terminal input and output, and the event loop.
 
-mod adapter;
 mod background;
 mod dispatch;
 mod display;

@@ -6,7 +6,6 @@ use super::{
     app::{App, StartMode},
     interactive::run_arguments,
     keymap::action::KeyScope,
-    msg::Effect,
     navigation::key_scope,
     selection::current,
     widgets::key_hint::Key,
@@ -23,12 +22,11 @@ use crate::{
 const HINT_WIDTH: usize = 24;
 
 /// Runs the command that has the same key as the one at `index` and applies to the selected object.
-pub(super) fn run(app: &mut App, index: usize) -> Vec<Effect> {
+pub(super) fn run(app: &mut App, index: usize) {
     match prepare(app, index) {
         Ok((arguments, needs_terminal)) => run_arguments(app, arguments, needs_terminal),
         Err(refusal) => {
             app.notify(refusal.to_string());
-            Vec::new()
         }
     }
 }

@@ -10,11 +10,11 @@ use crate::{
     journal::Registry,
     mask::Masked,
     redbutton::{
-        Change, ChangePlan, Confirmation, DataChanged, DryRun, ImpactLevel, ImpactLine, Origin,
-        Refusal, Work,
+        Authorized, Change, ChangePlan, Confirmation, DataChanged, DryRun, ImpactLevel, ImpactLine,
+        Origin, Refusal, Work,
         command::{
-            Assessment, BrokenRule, Cleared, Judgement, TerminalUse, TypedCommand,
-            check_plan_again, judge_line, judge_words, learnable, runs_freely,
+            Assessment, BrokenRule, Judgement, TerminalUse, TypedCommand, check_plan_again,
+            judge_line, judge_words, learnable, runs_freely,
         },
     },
     tui::{
@@ -30,7 +30,6 @@ use crate::{
             start::{ask_reason, start_dry_run},
             state::{Modal, PendingAction},
         },
-        msg::Effect,
         pager::state::{LogState, TextView},
         requests,
     },
@@ -81,27 +80,27 @@ pub(super) fn namespace_note(app: &App) -> String {
 
 /// Starts a line of the command bar. A leading `!` marks it as a command, and `!!` gives it the
 /// terminal.
-pub(crate) fn begin(app: &mut App, typed: &str) -> Vec<Effect> {
+pub(crate) fn begin(app: &mut App, typed: &str) {
     let judgement = judge_line(typed.trim_start_matches('!').trim(), &app.registry);
-    admit(app, Launch::new(judgement, typed.starts_with("!!")))
+    admit(app, Launch::new(judgement, typed.starts_with("!!")));
 }
 
 /// Starts a command that is given as its arguments, which no shell interprets. It gets the terminal
 /// if `terminal` is set or if it needs one; otherwise its output goes to a pane.
-pub(crate) fn run_arguments(app: &mut App, arguments: Vec<String>, terminal: bool) -> Vec<Effect> {
+pub(crate) fn run_arguments(app: &mut App, arguments: Vec<String>, terminal: bool) {
     if arguments.iter().any(|argument| argument.contains('\0')) {
         app.notify("not run: an argument contains a NUL character");
-        return Vec::new();
+        return;
     }
     let judgement = judge_words(&arguments, &app.registry);
-    admit(app, Launch::new(judgement, terminal))
+    admit(app, Launch::new(judgement, terminal));
 }
 
 /// Either runs a command, or looks up its tool and then asks for confirmation.
-fn admit(app: &mut App, launch: Launch) -> Vec<Effect> {
+fn admit(app: &mut App, launch: Launch) {
     let judgement = launch.judgement.clone();
     if forwards::start_typed(app, &judgement) {
-        return Vec::new();
+        return;
     }
     app.interactive.launches = vec![launch];
     if runs_freely(&judgement) {
@@ -111,13 +110,13 @@ fn admit(app: &mut App, launch: Launch) -> Vec<Effect> {
     if app.glass.is_welded() {
         let refusal = format!("read-only: not run ({})", judgement.why);
         notify_with_rules(app, Some(refusal), &judgement.line);
-        return Vec::new();
+        return;
     }
     // a shell line may start with a builtin or keyword instead of a tool
     if judgement.shell {
         return ask(app, &judgement.line);
     }
-    vec![Effect::FindTool(judgement.line)]
+    app.outbox.push(Job::FindTool(judgement.line));
 }
 
 fn change_of(
@@ -166,22 +165,21 @@ fn assess(app: &App, judgement: &Judgement) -> Assessment {
 }
 
 /// Runs a command that needs no confirmation.
-fn run_without_confirmation(app: &mut App, change: Change<TypedCommand>) -> Vec<Effect> {
+fn run_without_confirmation(app: &mut App, change: Change<TypedCommand>) {
     if app.requests.is_open() {
         app.notify("not run: a requested command needs a confirmation");
-        return Vec::new();
+        return;
     }
     match change.confirm(Confirmation::at_once(Origin::Console(&app.glass), app.now)) {
-        Ok(authorized) => run(app, authorized.into()),
+        Ok(authorized) => run(app, authorized),
         Err(refused) => {
             app.notify(refused.1.to_string());
-            Vec::new()
         }
     }
 }
 
 /// Finds out what a command does, and then asks for whatever it needs.
-pub(crate) fn ask(app: &mut App, line: &str) -> Vec<Effect> {
+pub(crate) fn ask(app: &mut App, line: &str) {
     let judgement = app
         .interactive
         .select(line, &app.registry)
@@ -190,24 +188,24 @@ pub(crate) fn ask(app: &mut App, line: &str) -> Vec<Effect> {
     if TypedCommand::is_push(&judgement) {
         let id = plan_push(app, &judgement);
         app.modal = Some(Modal::PlanningPush(id, Box::new(judgement)));
-        return Vec::new();
+        return;
     }
     let assessment = assess(app, &judgement);
-    on_assessed(app, judgement, assessment)
+    on_assessed(app, judgement, assessment);
 }
 
 /// Asks to break the glass if that is needed, and starts the dry run if the command has one.
-fn on_assessed(app: &mut App, judgement: Judgement, assessment: Assessment) -> Vec<Effect> {
+fn on_assessed(app: &mut App, judgement: Judgement, assessment: Assessment) {
     if let Some(refusal @ Refusal::Elsewhere(..)) = assessment.refusal() {
         notify_with_rules(app, Some(format!("not run: {refusal}")), &judgement.line);
-        return Vec::new();
+        return;
     }
     let change = change_of(app, judgement, assessment, DryRun::None);
     if change.is_behind(&app.glass, app.now) {
         notify_with_rules(app, None, &change.work().judgement.line);
         let change = Box::new(change.any(Work::Command));
         ask_reason(app, Some(PendingAction::Review(change, Opener::User)));
-        return Vec::new();
+        return;
     }
     let TypedCommand {
         judgement,
@@ -216,24 +214,24 @@ fn on_assessed(app: &mut App, judgement: Judgement, assessment: Assessment) -> V
     match assessment.plan() {
         Some(plan) if change.needs().confirmation || assessment.depends_on_preflight(judgement) => {
             let plan = plan.clone().map(|plan| app.rules.applied_to(plan));
-            start_dry_run(app, plan)
+            start_dry_run(app, plan);
         }
         _ => review(app, change),
     }
 }
 
 /// Continues with a command whose dry run has ended. That may have pinned the revision in its line.
-pub(super) fn on_preflighted(app: &mut App, plan: ChangePlan, dry_run: DryRun) -> Vec<Effect> {
+pub(super) fn on_preflighted(app: &mut App, plan: ChangePlan, dry_run: DryRun) {
     let Some(launch) = app.interactive.launches.last() else {
-        return Vec::new();
+        return;
     };
     let assessment = Assessment::Planned(Box::new(plan));
     let change = change_of(app, launch.judgement.clone(), assessment, dry_run);
-    review(app, change)
+    review(app, change);
 }
 
 /// Opens the dialog, unless the command is approved.
-fn review(app: &mut App, change: Change<TypedCommand>) -> Vec<Effect> {
+fn review(app: &mut App, change: Change<TypedCommand>) {
     if change.runs_unasked(&app.glass, app.now) {
         notify_with_rules(app, None, &change.work().judgement.line);
         return run_without_confirmation(app, change);
@@ -258,7 +256,6 @@ fn review(app: &mut App, change: Change<TypedCommand>) -> Vec<Effect> {
             .add_note(ImpactLine::new(ImpactLevel::Unknown, text));
     }
     super::show(app, dialog);
-    Vec::new()
 }
 
 /// Requests the plan of a typed push. Returns the ID of the request.
@@ -270,25 +267,24 @@ pub(super) fn plan_push(app: &mut App, judgement: &Judgement) -> u64 {
 }
 
 /// Continues with the first or the second plan of a typed push. Without one, it has its whole reach.
-pub(crate) fn on_push_planned(app: &mut App, id: u64, found: Option<Assessment>) -> Vec<Effect> {
+pub(crate) fn on_push_planned(app: &mut App, id: u64, found: Option<Assessment>) {
     match app.modal.take() {
         Some(Modal::PlanningPush(awaited, judgement)) if awaited == id => {
             let assessment = found.unwrap_or_else(|| assess(app, &judgement));
-            on_assessed(app, *judgement, assessment)
+            on_assessed(app, *judgement, assessment);
         }
         Some(Modal::Confirm(dialog))
             if (dialog.id, dialog.state) == (id, DialogState::Replanning) =>
         {
             let Work::Command(command) = dialog.change.work() else {
-                return Vec::new();
+                return;
             };
             let current = found.unwrap_or_else(|| assess(app, &command.judgement));
             let checked = command.assessment.compare(&current);
-            super::confirm(app, dialog, checked)
+            super::confirm(app, dialog, checked);
         }
         other => {
             app.modal = other;
-            Vec::new()
         }
     }
 }
@@ -302,20 +298,20 @@ pub(super) fn check_again(app: &App, command: &TypedCommand) -> Result<(), DataC
 }
 
 /// Allows a pattern in this session immediately, and saves it for later sessions.
-pub(super) fn learn(app: &mut App, pattern: String) -> Effect {
+pub(super) fn learn(app: &mut App, pattern: String) {
     let existing = std::mem::take(&mut app.registry);
     app.registry = existing.and(Registry::parse(&pattern));
-    Effect::Learn {
+    app.outbox.push(Job::Learn {
         pattern,
-        why: "allowed in the console".into(),
-    }
+        reason: "allowed in the console".into(),
+    });
 }
 
 /// Runs the command that has passed the gate, in the terminal, in a new pane or for a diagnosis.
-pub(crate) fn run(app: &mut App, cleared: Cleared) -> Vec<Effect> {
+pub(crate) fn run(app: &mut App, cleared: Authorized<TypedCommand>) {
     let id = app.next_id();
     let Some(who) = requests::claim(app, id) else {
-        return Vec::new();
+        return;
     };
     let mut launch = app.interactive.launches.pop();
     if let Some((subject, inspection)) = launch.as_mut().and_then(|it| it.inspection.take()) {
@@ -329,7 +325,7 @@ pub(crate) fn run(app: &mut App, cleared: Cleared) -> Vec<Effect> {
         });
         app.outbox
             .push(Job::Interactive(InteractiveRequest::Inspect(run)));
-        return Vec::new();
+        return;
     }
     if let Some(started) = launch.as_mut().and_then(|it| it.playbook.take()) {
         playbook::on_started(app, id, *started);
@@ -345,7 +341,7 @@ pub(crate) fn run(app: &mut App, cleared: Cleared) -> Vec<Effect> {
         });
         app.outbox
             .push(Job::Interactive(InteractiveRequest::Run(run)));
-        return Vec::new();
+        return;
     }
     let mut view = TextView::new(
         format!("$ {}", Masked::command(cleared.line())),
@@ -358,9 +354,9 @@ pub(crate) fn run(app: &mut App, cleared: Cleared) -> Vec<Effect> {
         ..LogState::default()
     });
     app.stack.push(Screen::Text(Box::new(view)));
-    vec![Effect::Run {
+    app.outbox.push(Job::Run {
         id,
         cleared: Box::new(cleared),
         who,
-    }]
+    });
 }

@@ -15,10 +15,10 @@ use super::{
 use crate::{
     domain::Time,
     redbutton::{
-        Authorized, AuthorizedWork, Change, ChangePlan, Confirmation, Confirmed, DataChanged,
-        DryRun, GateError, Origin, Work, command::check_plan_again,
+        Authorized, AuthorizedWork, Change, ChangePlan, Confirmation, DataChanged, DryRun,
+        GateError, Origin, Work, command::check_plan_again,
     },
-    tui::{app::App, channel::Job, fix, msg::Effect, requests},
+    tui::{app::App, channel::Job, fix, requests},
 };
 use input::{ConfirmInput, KeyOutcome};
 
@@ -123,13 +123,12 @@ pub(super) fn plan_of(work: &Work) -> Option<&ChangePlan> {
 }
 
 /// Continues with a plan whose dry run has ended.
-pub(super) fn on_preflighted(app: &mut App, plan: ChangePlan, dry_run: DryRun) -> Vec<Effect> {
+pub(super) fn on_preflighted(app: &mut App, plan: ChangePlan, dry_run: DryRun) {
     if plan.runs_as_typed {
         return command::on_preflighted(app, plan, dry_run);
     }
     let change = Change::of_action(plan, dry_run);
     open(app, change.any(Work::Action), Opener::User);
-    Vec::new()
 }
 
 /// Shows the files that were looked up for the dialog with this ID, if it is still open.
@@ -143,14 +142,13 @@ pub(crate) fn on_git_ways(app: &mut App, id: u64, texts: Vec<String>) {
 }
 
 /// Continues once the glass is broken. The change may have gone stale meanwhile, so it is checked again.
-pub(super) fn resume(app: &mut App, change: Change, opener: Opener) -> Vec<Effect> {
+pub(super) fn resume(app: &mut App, change: Change, opener: Opener) {
     match change.work() {
-        Work::Action(plan) => return start_dry_run(app, ChangePlan::clone(plan)),
-        Work::Command(command) => return command::ask(app, &command.judgement.line),
+        Work::Action(plan) => start_dry_run(app, ChangePlan::clone(plan)),
+        Work::Command(command) => command::ask(app, &command.judgement.line),
         Work::Operation(plan) => operation::check(app, (**plan).clone(), opener.into_detour()),
         Work::Git(_) => open(app, change, opener),
     }
-    Vec::new()
 }
 
 impl Opener {
@@ -163,21 +161,21 @@ impl Opener {
 }
 
 /// Handles a key in the dialog.
-pub(super) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<ConfirmDialog>) -> Vec<Effect> {
+pub(super) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<ConfirmDialog>) {
     if is_glass_key(app, key) && dialog.is_behind_glass(app) {
         let pending = PendingAction::Review(Box::new(dialog.change), dialog.opener);
         ask_reason(app, Some(pending));
-        return Vec::new();
+        return;
     }
     if backup::is_key(key)
         && let Some(missing) = backup::missing(app, &dialog.change)
     {
         backup::leave(app, dialog.change.into_work(), missing);
-        return Vec::new();
+        return;
     }
     if keep::is_key(key, &dialog.change) {
         keep::leave(app, dialog.change.into_work());
-        return Vec::new();
+        return;
     }
     let needs_typed_text = dialog.needs_typed_text();
     match dialog.answer.press(key, needs_typed_text) {
@@ -194,22 +192,20 @@ pub(super) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<ConfirmDialog>) 
         dialog.answer.accepted();
     }
     app.modal = Some(Modal::Confirm(dialog));
-    Vec::new()
 }
 
-fn cancel(app: &mut App, dialog: ConfirmDialog) -> Vec<Effect> {
+fn cancel(app: &mut App, dialog: ConfirmDialog) {
     match (dialog.opener, dialog.change.work()) {
-        (Opener::Detour(detour), _) => return backup::return_to(app, detour.change),
+        (Opener::Detour(detour), _) => backup::return_to(app, detour.change),
         (_, Work::Command(command)) if command.assessment.plan().is_none() => {
             app.notify("cancelled: nothing was run");
         }
         _ => app.notify("cancelled: nothing was changed"),
     }
-    Vec::new()
 }
 
 /// Plans a confirmed change again. The executors of operations and of Git compare their own targets.
-fn check_again(app: &mut App, mut dialog: Box<ConfirmDialog>) -> Vec<Effect> {
+fn check_again(app: &mut App, mut dialog: Box<ConfirmDialog>) {
     if dialog.objection(app).is_some() {
         return refuse(app, dialog);
     }
@@ -222,32 +218,27 @@ fn check_again(app: &mut App, mut dialog: Box<ConfirmDialog>) -> Vec<Effect> {
             dialog.id = command::plan_push(app, &command.judgement);
             dialog.state = DialogState::Replanning;
             app.modal = Some(Modal::Confirm(dialog));
-            return Vec::new();
+            return;
         }
         Work::Command(command) => command::check_again(app, command),
         Work::Operation(plan) => plan.check_again(&app.inventory, &app.profile, app.now),
         Work::Git(_) => Ok(()),
     };
-    confirm(app, dialog, checked)
+    confirm(app, dialog, checked);
 }
 
-fn refuse(app: &mut App, mut dialog: Box<ConfirmDialog>) -> Vec<Effect> {
+fn refuse(app: &mut App, mut dialog: Box<ConfirmDialog>) {
     dialog.answer.refused();
     app.modal = Some(Modal::Confirm(dialog));
-    Vec::new()
 }
 
 /// Starts the change if its second plan agrees, and else shows the difference.
-fn confirm(
-    app: &mut App,
-    mut dialog: Box<ConfirmDialog>,
-    checked: Result<(), DataChanged>,
-) -> Vec<Effect> {
+fn confirm(app: &mut App, mut dialog: Box<ConfirmDialog>, checked: Result<(), DataChanged>) {
     if let Err(changed) = checked {
         dialog.change.outdate(&changed);
         (dialog.state, dialog.answer) = (DialogState::Outdated, ConfirmInput::default());
         app.modal = Some(Modal::Confirm(dialog));
-        return Vec::new();
+        return;
     }
     let answer = confirmation(app, &dialog.answer, dialog.shown);
     let authorized = match dialog.change.confirm(answer) {
@@ -258,12 +249,12 @@ fn confirm(
         }
     };
     match (authorized.by_kind(), dialog.opener) {
-        (AuthorizedWork::Action(action), _) => return Vec::from_iter(execute(app, action)),
+        (AuthorizedWork::Action(action), _) => execute(app, action),
         (AuthorizedWork::Command(command), _) => {
-            let chosen = dialog.approval.filter(|(_, is_chosen)| *is_chosen);
-            let mut effects = Vec::from_iter(chosen.map(|(it, _)| command::learn(app, it)));
-            effects.extend(command::run(app, command.into()));
-            return effects;
+            if let Some((pattern, true)) = dialog.approval {
+                command::learn(app, pattern);
+            }
+            command::run(app, command);
         }
         (AuthorizedWork::Operation(plan), opener) => {
             operation::execute(app, plan, opener.into_detour());
@@ -271,18 +262,19 @@ fn confirm(
         (AuthorizedWork::Git(plan), Opener::Fix(id)) => fix::update::execute(app, id, plan),
         (AuthorizedWork::Git(_), _) => app.notify("nothing was changed: its fix is not open"),
     }
-    Vec::new()
 }
 
-fn execute(app: &mut App, action: Authorized<ChangePlan>) -> Option<Effect> {
-    let (id, confirmed) = (app.next_id(), Confirmed::from(action));
-    let who = requests::claim(app, id)?;
-    app.tray.begin(id, confirmed.plan(), app.now);
-    app.notes
-        .begin_plan(id, confirmed.plan(), confirmed.reason());
-    Some(Effect::Execute {
+fn execute(app: &mut App, action: Authorized<ChangePlan>) {
+    let id = app.next_id();
+    let Some(who) = requests::claim(app, id) else {
+        return;
+    };
+    let (plan, reason) = (action.work(), action.authorization().reason());
+    app.tray.begin(id, plan, app.now);
+    app.notes.begin_plan(id, plan, reason);
+    app.outbox.push(Job::Execute {
         id,
-        confirmed: Box::new(confirmed),
+        confirmed: Box::new(action),
         who,
-    })
+    });
 }

@@ -22,7 +22,6 @@ use crate::{
             start::request_action,
             state::{ActionRequest, AfterReading, Modal},
         },
-        msg::Effect,
         theme::Theme,
     },
 };
@@ -65,7 +64,7 @@ pub(in crate::tui::modal) fn leave(app: &mut App, work: Work, missing: MissingBa
 }
 
 /// Plans the change again and opens its confirmation. It never runs without one.
-pub(in crate::tui::modal) fn return_to(app: &mut App, change: LeftChange) -> Vec<Effect> {
+pub(in crate::tui::modal) fn return_to(app: &mut App, change: LeftChange) {
     match change {
         LeftChange::Action(Action::Delete { .. }, objects, ..) => {
             delete::read_then(app, objects, AfterReading::Delete)
@@ -76,11 +75,10 @@ pub(in crate::tui::modal) fn return_to(app: &mut App, change: LeftChange) -> Vec
                 snapshot,
                 ..ActionRequest::new(action, objects)
             };
-            request_action(app, request)
+            request_action(app, request);
         }
         LeftChange::Operation(operation, objects) => {
             offer(app, operation, &objects, None);
-            Vec::new()
         }
         LeftChange::Command(line) => {
             let judgement = judge_line(&line, &app.registry);
@@ -92,13 +90,12 @@ pub(in crate::tui::modal) fn return_to(app: &mut App, change: LeftChange) -> Vec
             app.notify(
                 "the command was not run: it no longer needs a confirmation, so enter it again",
             );
-            Vec::new()
         }
     }
 }
 
 /// Handles the end of the operation with this ID, if the user still waits for it.
-pub(super) fn on_ended(app: &mut App, id: u64, outcome: &Result<Outcome, String>) -> Vec<Effect> {
+pub(super) fn on_ended(app: &mut App, id: u64, outcome: &Result<Outcome, String>) {
     if let Some(Modal::Operation(dialog)) = &mut app.modal
         && matches!(dialog.stage, Stage::Running(awaited) if awaited == id)
     {
@@ -108,16 +105,16 @@ pub(super) fn on_ended(app: &mut App, id: u64, outcome: &Result<Outcome, String>
             Err(err) => Stage::Failed(err.clone()),
         };
     }
-    await_proof(app)
+    await_proof(app);
 }
 
 /// Returns to the change if the inventory now proves its backups, or that volumes are kept.
-pub(crate) fn await_proof(app: &mut App) -> Vec<Effect> {
+pub(crate) fn await_proof(app: &mut App) {
     let Some(Modal::Operation(dialog)) = &mut app.modal else {
-        return Vec::new();
+        return;
     };
     let (&Stage::Proving(ended, _), Some(detour)) = (&dialog.stage, &dialog.detour) else {
-        return Vec::new();
+        return;
     };
     let unproven = match &detour.missing {
         Some(missing) => missing.first_unproven(&app.inventory, &app.profile, app.now),
@@ -132,9 +129,11 @@ pub(crate) fn await_proof(app: &mut App) -> Vec<Effect> {
         } else {
             Stage::Failed(format!("it has ended, but is not proven: {reason}"))
         };
-        return Vec::new();
+        return;
     }
     let detour = dialog.detour.take();
     app.modal = None;
-    detour.map_or_else(Vec::new, |detour| return_to(app, detour.change))
+    if let Some(detour) = detour {
+        return_to(app, detour.change);
+    }
 }

@@ -21,7 +21,7 @@ use crate::{
         Authorized, DryRun, Tier, Work,
         operation::{Inputs, Offers, Operation, OperationPlan},
     },
-    tui::{app::App, channel::Job, fix, msg::Effect},
+    tui::{app::App, channel::Job, fix},
 };
 use protocol::{OperationReply, OperationRequest};
 use state::{Choice, Detour, Entry, OperationDialog, Stage};
@@ -122,15 +122,15 @@ fn opener(detour: Option<Detour>) -> Opener {
 }
 
 /// Handles a key in any stage.
-pub(super) fn key(app: &mut App, key: KeyEvent, dialog: OperationDialog) -> Vec<Effect> {
+pub(super) fn key(app: &mut App, key: KeyEvent, dialog: OperationDialog) {
     let OperationDialog { stage, detour } = dialog;
     match (stage, key.code) {
         (Stage::Running(_) | Stage::Proving(..), KeyCode::Esc) => {
             app.notify("no longer waiting: nothing was deleted, and what was started continues");
         }
         (Stage::Failed(_), KeyCode::Esc) => app.notify("nothing was deleted"),
-        (_, KeyCode::Esc) => return cancel(app, detour),
-        (Stage::Failed(_), KeyCode::Char('r')) => return cancel(app, detour),
+        (_, KeyCode::Esc) => cancel(app, detour),
+        (Stage::Failed(_), KeyCode::Char('r')) => cancel(app, detour),
         (Stage::Drafting(form), _) => silence::key(app, key, form),
         (Stage::Choosing(choice), code) => choose(app, code, choice, detour),
         (stage, _) => {
@@ -138,16 +138,14 @@ pub(super) fn key(app: &mut App, key: KeyEvent, dialog: OperationDialog) -> Vec<
             show(app, stage, detour);
         }
     }
-    Vec::new()
 }
 
 /// Closes the dialog, and returns to the change that was left for it.
-fn cancel(app: &mut App, detour: Option<Detour>) -> Vec<Effect> {
+fn cancel(app: &mut App, detour: Option<Detour>) {
     if let Some(detour) = detour {
         return backup::return_to(app, detour.change);
     }
     app.notify("cancelled: nothing was changed");
-    Vec::new()
 }
 
 fn choose(app: &mut App, code: KeyCode, mut choice: Choice, detour: Option<Detour>) {
@@ -192,7 +190,7 @@ pub(super) fn execute(app: &mut App, confirmed: Authorized<OperationPlan>, detou
 }
 
 /// Handles the console's reply to the request with this ID.
-pub(crate) fn on_reply(app: &mut App, id: u64, reply: OperationReply) -> Vec<Effect> {
+pub(crate) fn on_reply(app: &mut App, id: u64, reply: OperationReply) {
     match reply {
         OperationReply::Checked(change) => {
             let awaits = |modal: &mut Modal| {
@@ -202,14 +200,12 @@ pub(crate) fn on_reply(app: &mut App, id: u64, reply: OperationReply) -> Vec<Eff
             if let Some(Modal::Operation(dialog)) = app.modal.take_if(awaits) {
                 confirm::open(app, change.any(Work::Operation), opener(dialog.detour));
             }
-            Vec::new()
         }
         OperationReply::Ended(outcome) => {
             app.notes.finish(id, &outcome);
-            let mut effects = backup::on_ended(app, id, &outcome);
+            backup::on_ended(app, id, &outcome);
             app.tray.ended(id, outcome, app.now);
-            effects.push(Effect::ReadDeeds);
-            effects
+            app.outbox.push(Job::ReadActions);
         }
     }
 }

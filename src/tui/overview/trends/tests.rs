@@ -9,7 +9,7 @@ use crate::{
     domain::{NodeUsage, Profile, Quantity, UsageHistory},
     insight::trends::tests::{Cluster, GIB, at, fill_history, hourly, storage},
     inventory::Update,
-    tui::{App, Background, Keymap, Msg, StartMode, Theme, update, view},
+    tui::{App, Background, Event, Keymap, StartMode, Theme, apply, masked_view},
 };
 
 fn app(history: Option<UsageHistory>) -> App {
@@ -43,11 +43,15 @@ fn screen(app: &mut App, keys: &str, (width, height): (u16, u16)) -> String {
         } else {
             KeyCode::Char(key)
         };
-        update(app, Msg::Key(code.into()));
+        apply(app, Event::Key(code.into()));
     }
     app.derive();
     let mut terminal = Terminal::new(TestBackend::new(width, height)).unwrap();
-    terminal.draw(|frame| view(app, frame)).unwrap();
+    terminal
+        .draw(|frame| {
+            masked_view(app, frame);
+        })
+        .unwrap();
     let rows = terminal.backend().buffer().content.chunks(width.into());
     let rows = rows.take(usize::from(height) - 1).skip(2);
     let rows = rows.map(|row| row.iter().map(|cell| cell.symbol()).collect::<String>());
@@ -85,10 +89,10 @@ fn without_prometheus_own_samples_are_shown_with_their_span() {
             cpu: Quantity::whole(if minute < 137 { 0 } else { 8 }),
             ..NodeUsage::default()
         };
-        update(&mut app, Msg::Tick(at(minute)));
-        update(
+        apply(&mut app, Event::Tick(at(minute)));
+        apply(
             &mut app,
-            Msg::Update(Box::new(Update::NodeUsage(vec![usage]))),
+            Event::Update(Box::new(Update::NodeUsage(vec![usage]))),
         );
     }
     for keys in ["", ":nodes\n\n"] {

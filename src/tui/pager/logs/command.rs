@@ -10,7 +10,7 @@ use super::{
 use crate::{
     domain::{Key, Kind, ObjectRef, Selector, Subject, SubjectError, join_truncated},
     inventory::Inventory,
-    tui::{app::App, msg::Effect, pager::state::LogState},
+    tui::{app::App, pager::state::LogState},
 };
 
 /// The reason why a `:logs` line opens no log.
@@ -51,7 +51,7 @@ struct Options {
 }
 
 /// Opens the log that the arguments of `:logs` name; without any, that of the selected object.
-pub(crate) fn run(app: &mut App, arguments: &str) -> Vec<Effect> {
+pub(crate) fn run(app: &mut App, arguments: &str) {
     if arguments.is_empty() {
         return logs(app);
     }
@@ -66,11 +66,10 @@ pub(crate) fn run(app: &mut App, arguments: &str) -> Vec<Effect> {
                 range: options.range,
                 ..LogState::default()
             };
-            show_pods(app, target, log, None)
+            show_pods(app, target, log, None);
         }
         Err(err) => {
             app.notify(err.to_string());
-            Vec::new()
         }
     }
 }

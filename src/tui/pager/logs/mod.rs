@@ -2,6 +2,7 @@
 
 pub(crate) mod command;
 mod cursor;
+mod failure;
 mod lifecycle;
 mod marks;
 mod open;
@@ -14,7 +15,8 @@ mod task;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use failure::LogFailure;
 pub(crate) use open::{has_log, logs, selection_has_log, task_log};
 pub(crate) use reads::{LogRequest, logs_shown, on_end, on_part, restart_log, sync};
-pub(crate) use stream::LOG_TAIL;
+pub(crate) use stream::{LOG_TAIL, LogStart};
 pub(crate) use task::{is_task, task_title};

@@ -13,35 +13,29 @@ use crate::{
     inventory::Inventory,
     tui::{
         app::{App, Screen},
-        msg::Effect,
         pager::state::{LogState, TextView},
         selection::current,
     },
 };
 
 /// Opens the log of a task.
-pub(crate) fn task_log(app: &mut App, task: ObjectRef) -> Vec<Effect> {
+pub(crate) fn task_log(app: &mut App, task: ObjectRef) {
     let log = LogState {
         follow: true,
         ..LogState::default()
     };
-    show(app, TextView::new(String::new(), task), log)
+    show(app, TextView::new(String::new(), task), log);
 }
 
 /// Opens a log view and starts reading the log.
-fn show(app: &mut App, mut view: TextView, log: LogState) -> Vec<Effect> {
+fn show(app: &mut App, mut view: TextView, log: LogState) {
     view.log = Some(log);
     app.stack.push(Screen::Text(Box::new(view)));
-    restart_log(app)
+    restart_log(app);
 }
 
 /// Opens the log of a target's pods, at the last line that contains `phrase` if there is one.
-pub(super) fn show_pods(
-    app: &mut App,
-    target: Target,
-    mut log: LogState,
-    phrase: Option<&str>,
-) -> Vec<Effect> {
+pub(super) fn show_pods(app: &mut App, target: Target, mut log: LogState, phrase: Option<&str>) {
     let about = target.object().cloned();
     let about = about.unwrap_or_else(|| ObjectRef::new("logs", "", &target.title()));
     let mut view = TextView::new(String::new(), about);
@@ -51,7 +45,7 @@ pub(super) fn show_pods(
         view.wrap = true;
     }
     log.pods = Some(Box::new(PodLogs::new(target, None, Mode::default())));
-    show(app, view, log)
+    show(app, view, log);
 }
 
 /// The source of an object's log.
@@ -120,7 +114,7 @@ fn no_log_reason(pod: &Pod) -> String {
 }
 
 /// Opens the log of the marked rows, or else of the selected object.
-pub(crate) fn logs(app: &mut App) -> Vec<Effect> {
+pub(crate) fn logs(app: &mut App) {
     if let Some((key, phrase)) = evidence_log(app) {
         return log_at(app, &key, &phrase);
     }
@@ -142,7 +136,7 @@ pub(crate) fn logs(app: &mut App) -> Vec<Effect> {
     }
     if objects.is_empty() {
         app.notify("this item has no log");
-        return Vec::new();
+        return;
     }
     let target = Target::Objects(objects);
     let pod = target
@@ -152,14 +146,14 @@ pub(crate) fn logs(app: &mut App) -> Vec<Effect> {
     if let (Some(pod), None) = (pod, &container) {
         let reason = no_log_reason(pod);
         app.notify(reason);
-        return Vec::new();
+        return;
     }
     let log = LogState {
         follow: true,
         container,
         ..LogState::default()
     };
-    show_pods(app, target, log, None)
+    show_pods(app, target, log, None);
 }
 
 /// Returns the log that contains the displayed evidence, and its key phrase.
@@ -177,12 +171,12 @@ fn evidence_log(app: &App) -> Option<(LogKey, String)> {
 
 /// Opens a log at the last line that contains `phrase`. That line exists already, so the log is not
 /// followed.
-fn log_at(app: &mut App, key: &LogKey, phrase: &str) -> Vec<Effect> {
+fn log_at(app: &mut App, key: &LogKey, phrase: &str) {
     let pod = ObjectRef::new("Pod", &key.namespace, &key.pod);
     let log = LogState {
         previous: key.previous,
         container: Some(key.container.to_string()),
         ..LogState::default()
     };
-    show_pods(app, Target::Objects(vec![pod]), log, Some(phrase))
+    show_pods(app, Target::Objects(vec![pod]), log, Some(phrase));
 }

@@ -7,9 +7,10 @@ use std::{
 };
 
 use super::{
+    failure::LogFailure,
     lifecycle::Lifecycle,
     marks::Marks,
-    stream::{Mode, Read, Start, Stream},
+    stream::{LogStart, Mode, Read, Stream},
     target::Target,
 };
 use crate::{
@@ -209,9 +210,9 @@ impl PodLogs {
                 mark: mark.clone(),
             };
             let start = match self.mode.range {
-                Some(range) => range.since.map_or(Start::Beginning, Start::Since),
-                None if is_new => Start::Beginning,
-                None => Start::Tail,
+                Some(range) => range.since.map_or(LogStart::Beginning, LogStart::Since),
+                None if is_new => LogStart::Beginning,
+                None => LogStart::Tail,
             };
             streams.push(Stream::new(
                 source,
@@ -280,7 +281,7 @@ impl PodLogs {
                 (None, false) => "◌ the containers of the pods are not known yet".into(),
             });
         }
-        let mut problems: BTreeMap<String, Vec<String>> = BTreeMap::new();
+        let mut problems: BTreeMap<LogFailure, Vec<String>> = BTreeMap::new();
         for member in self.members.iter().filter(|pod| pod.left.is_none()) {
             for stream in &member.streams {
                 if let Some(problem) = stream.problem(&member.pod) {
@@ -293,16 +294,13 @@ impl PodLogs {
             }
         }
         notes.extend(problems.into_iter().map(|(problem, names)| {
-            let symbol = if problem.starts_with("forbidden") {
-                '⊘'
-            } else {
-                '?'
-            };
+            let symbol = if problem.is_forbidden { '⊘' } else { '?' };
+            let reason = problem.reason;
             match &names[..] {
                 [first, _, _, ..] => {
-                    format!("{symbol} {first} and {} more: {problem}", names.len() - 1)
+                    format!("{symbol} {first} and {} more: {reason}", names.len() - 1)
                 }
-                _ => format!("{symbol} {}: {problem}", names.join(", ")),
+                _ => format!("{symbol} {}: {reason}", names.join(", ")),
             }
         }));
         notes

@@ -3,49 +3,48 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use super::{
+    failure::LogFailure,
     pods::PodLogs,
-    stream::{Mode, Read, Start},
+    stream::{LogStart, Mode, Read},
     task::{is_task, task_title},
 };
 use crate::{
-    domain::{Kind, LogKey, Time},
+    domain::LogKey,
     tui::{
         app::{App, Screen, StartMode},
         channel::Job,
-        msg::Effect,
         pager::state::TextView,
     },
 };
 
-/// A read of a container's log without a limit on its lines. The result arrives like that of
-/// [`Effect::FetchLog`], with timestamps.
+/// A read of a container's log, with timestamps.
 pub(crate) struct LogRequest {
     pub id: u64,
     pub key: LogKey,
     pub follow: bool,
-    /// `None` for the whole log.
-    pub since: Option<Time>,
+    pub start: LogStart,
 }
 
 /// Reloads the log of the top screen.
-pub(crate) fn restart_log(app: &mut App) -> Vec<Effect> {
+pub(crate) fn restart_log(app: &mut App) {
     let id = app.next_id();
     let Some(Screen::Text(view)) = app.stack.last_mut() else {
-        return Vec::new();
+        return;
     };
     view.clear();
     let Some(log) = &mut view.log else {
-        return Vec::new();
+        return;
     };
     log.ended = false;
     if is_task(&view.about) {
         log.id = id;
         view.title = format!("task log · {}", task_title(&view.about));
         let task = view.about.clone();
-        return vec![Effect::FetchTaskLog { id, task }];
+        app.outbox.push(Job::FetchTaskLog { id, task });
+        return;
     }
     let Some(pods) = &mut log.pods else {
-        return Vec::new();
+        return;
     };
     let is_dump = app.opening == StartMode::Dump;
     let has_end = log.range.is_some_and(|range| range.until.is_some());
@@ -73,11 +72,11 @@ pub(crate) fn restart_log(app: &mut App) -> Vec<Effect> {
         options if options.is_empty() => format!("log · {subject}"),
         options => format!("log · {options} · {subject}"),
     };
-    sync(app)
+    sync(app);
 }
 
 /// Brings the log views up to date with the inventory, and starts the reads that are due.
-pub(crate) fn sync(app: &mut App) -> Vec<Effect> {
+pub(crate) fn sync(app: &mut App) {
     // taken temporarily, so that it can be updated while the rest of `app` is borrowed
     let mut stack = std::mem::take(&mut app.stack);
     let mut reads = Vec::new();
@@ -88,10 +87,7 @@ pub(crate) fn sync(app: &mut App) -> Vec<Effect> {
         }
     }
     app.stack = stack;
-    reads
-        .into_iter()
-        .filter_map(|read| send(app, &read))
-        .collect()
+    app.outbox.extend(reads.iter().map(job_for));
 }
 
 fn sync_view(app: &mut App, view: &mut TextView) -> Vec<Read> {
@@ -122,30 +118,13 @@ fn sync_view(app: &mut App, view: &mut TextView) -> Vec<Read> {
     reads
 }
 
-/// Returns the effect for a read, or queues a request if no effect can express it.
-fn send(app: &mut App, read: &Read) -> Option<Effect> {
-    let (pod, container) = (&read.source.pod, &read.source.container);
-    let since = match read.start {
-        Start::Tail => {
-            return Some(Effect::FetchLog {
-                id: read.id,
-                pod: Kind::Pod.at(pod),
-                container: container.to_string(),
-                previous: read.previous,
-                follow: read.follow,
-                timestamps: true,
-            });
-        }
-        Start::Beginning => None,
-        Start::Since(time) => Some(time),
-    };
-    app.outbox.push(Job::Log(LogRequest {
+fn job_for(read: &Read) -> Job {
+    Job::Log(LogRequest {
         id: read.id,
-        key: LogKey::of(pod, container, read.previous),
+        key: LogKey::of(&read.source.pod, &read.source.container, read.previous),
         follow: read.follow,
-        since,
-    }));
-    None
+        start: read.start,
+    })
 }
 
 /// Returns the IDs of the reads and commands of a view.
@@ -190,13 +169,13 @@ pub(crate) fn on_part(app: &mut App, id: u64, part: &str) {
 }
 
 /// Handles the end of a log.
-pub(crate) fn on_end(app: &mut App, id: u64, reason: Option<String>) {
+pub(crate) fn on_end(app: &mut App, id: u64, failure: Option<LogFailure>) {
     let (now, page) = (app.now, app.page);
     let Some(view) = view_of(app, id) else { return };
     let Some(pods) = view.log.as_mut().and_then(|log| log.pods.as_mut()) else {
-        return view.finish(reason, page);
+        return view.finish(failure.map(|failure| failure.reason), page);
     };
     let mode = pods.mode;
-    let lines = pods.stream(id).map(|stream| stream.end(reason, mode, now));
+    let lines = pods.stream(id).map(|stream| stream.end(failure, mode, now));
     view.merge(lines.unwrap_or_default());
 }

@@ -6,6 +6,7 @@ use jiff::SignedDuration;
 
 use super::{
     cursor::{Cursor, split_stamp, written_time},
+    failure::LogFailure,
     lifecycle::{Lifecycle, has_run, never_started},
     range::TimeRange,
 };
@@ -36,7 +37,7 @@ pub(super) struct Mode {
 
 /// Where a read starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Start {
+pub(crate) enum LogStart {
     /// At the last [`LOG_TAIL`] lines.
     Tail,
     Beginning,
@@ -49,7 +50,7 @@ pub(super) struct Read {
     pub source: Arc<Source>,
     pub previous: bool,
     pub follow: bool,
-    pub start: Start,
+    pub start: LogStart,
 }
 
 /// The state of the container.
@@ -102,7 +103,7 @@ pub(super) struct Stream {
     state: State,
     /// Whether the end of the previous instance's log has yet to be read.
     is_behind: bool,
-    first_start: Start,
+    first_start: LogStart,
     cursor: Cursor,
     partial: LineBuffer,
     /// The places of the first and the last line in the merged log.
@@ -112,11 +113,11 @@ pub(super) struct Stream {
     /// Whether lines were kept that the time range could not be applied to.
     has_untimed_lines: bool,
     attempts: u32,
-    error: Option<String>,
+    error: Option<LogFailure>,
 }
 
 impl Stream {
-    pub(super) fn new(source: Source, pod: &Pod, lifecycle: Lifecycle, start: Start) -> Self {
+    pub(super) fn new(source: Source, pod: &Pod, lifecycle: Lifecycle, start: LogStart) -> Self {
         Self {
             instance: Instance::of(pod, &source.container),
             source: Arc::new(source),
@@ -154,11 +155,11 @@ impl Stream {
     }
 
     /// Returns why the log is missing or incomplete.
-    pub(super) fn problem(&self, pod: &Pod) -> Option<String> {
+    pub(super) fn problem(&self, pod: &Pod) -> Option<LogFailure> {
         let status = pod.status_of(&self.source.container);
-        let waiting = (!self.instance.has_log).then(|| never_started(pod, status));
+        let waiting = (!self.instance.has_log).then(|| LogFailure::new(never_started(pod, status)));
         let untimed = "lines without a time are shown whatever the time range";
-        let untimed = self.has_untimed_lines.then(|| untimed.to_owned());
+        let untimed = self.has_untimed_lines.then(|| LogFailure::new(untimed));
         waiting.or_else(|| self.error.clone()).or(untimed)
     }
 
@@ -199,7 +200,10 @@ impl Stream {
             source: self.source.clone(),
             previous: mode.previous || self.is_behind,
             follow: mode.is_live && !self.is_behind,
-            start: self.cursor.rewind().map_or(self.first_start, Start::Since),
+            start: self
+                .cursor
+                .rewind()
+                .map_or(self.first_start, LogStart::Since),
         })
     }
 
@@ -255,17 +259,17 @@ impl Stream {
 
     /// Returns, once, a marker for the place above which the lines of this container are missing.
     pub(super) fn tail_marker(&mut self) -> Option<Entry> {
-        if self.first_start != Start::Tail || self.past_lines < LOG_TAIL {
+        if self.first_start != LogStart::Tail || self.past_lines < LOG_TAIL {
             return None;
         }
-        self.first_start = Start::Beginning;
+        self.first_start = LogStart::Beginning;
         let before = self.span?.0.checked_sub(SignedDuration::from_nanos(1));
         let text = "earlier lines of this container are not loaded";
         Some(Entry::marker(&self.source, before.ok()?, text))
     }
 
     /// Handles the end of a read, and returns the last line if it had no line break.
-    pub(super) fn end(&mut self, error: Option<String>, mode: Mode, now: Time) -> Vec<Entry> {
+    pub(super) fn end(&mut self, error: Option<LogFailure>, mode: Mode, now: Time) -> Vec<Entry> {
         let State::Reading {
             since, instance, ..
         } = self.state

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, path::Path, sync::Arc};
 use crossterm::event::KeyCode;
 use ratatui::{Terminal, backend::TestBackend};
 
-use super::{LogRequest, pods::MAX_STREAMS};
+use super::{LogFailure, LogRequest, LogStart, pods::MAX_STREAMS};
 use crate::{
     domain::{
         Container, ContainerState, ContainerStatus, Key, Kind, Labels, Object, Owner, Pod, PodSpec,
@@ -13,8 +13,8 @@ use crate::{
     },
     inventory::{Change, Update},
     tui::{
-        App, Background, Effect, Keymap, Msg, StartMode, Theme, app::Screen, channel::Job,
-        update::update, view::view,
+        App, Background, Event, Keymap, StartMode, Theme, app::Screen, apply, channel::Job,
+        masked_view,
     },
 };
 
@@ -84,26 +84,25 @@ fn app_with(pods: impl IntoIterator<Item = Pod>) -> App {
     app
 }
 
-fn press(app: &mut App, keys: &str) -> Vec<Effect> {
+fn press(app: &mut App, keys: &str) {
     let code = |key| match key {
         '\n' => KeyCode::Enter,
         '\x1b' => KeyCode::Esc,
         key => KeyCode::Char(key),
     };
-    let effects = keys
-        .chars()
-        .flat_map(|key| update(app, Msg::Key(code(key).into())));
-    effects.collect()
+    for key in keys.chars() {
+        apply(app, Event::Key(code(key).into()));
+    }
 }
 
 /// Types a command and returns the IDs of the logs that it fetches.
 fn open(app: &mut App, line: &str) -> Vec<u64> {
-    let ids = press(app, line)
-        .into_iter()
-        .filter_map(|effect| match effect {
-            Effect::FetchLog { id, .. } => Some(id),
-            _ => None,
-        });
+    app.outbox.clear();
+    press(app, line);
+    let ids = app.outbox.iter().filter_map(|job| match job {
+        Job::Log(request) if request.start == LogStart::Tail => Some(request.id),
+        _ => None,
+    });
     ids.collect()
 }
 
@@ -111,12 +110,13 @@ fn send(app: &mut App, id: u64, lines: &[(i64, &str)]) {
     let lines = lines
         .iter()
         .map(|(second, text)| format!("{:.9} {text}\n", at(*second)));
-    update(app, Msg::LogPart(id, lines.collect()));
+    apply(app, Event::LogPart(id, lines.collect()));
 }
 
+/// Takes the requests for more than the tail of a log.
 fn requests(app: &mut App) -> Vec<LogRequest> {
     let logs = app.outbox.drain(..).filter_map(|request| match request {
-        Job::Log(request) => Some(request),
+        Job::Log(request) if request.start != LogStart::Tail => Some(request),
         _ => None,
     });
     logs.collect()
@@ -139,7 +139,11 @@ fn saved(app: &App) -> String {
 /// Returns the screen without its header.
 fn screen(app: &mut App, width: u16, height: u16) -> String {
     let mut terminal = Terminal::new(TestBackend::new(width, height)).unwrap();
-    terminal.draw(|frame| view(app, frame)).unwrap();
+    terminal
+        .draw(|frame| {
+            masked_view(app, frame);
+        })
+        .unwrap();
     let rows = terminal.backend().buffer().content.chunks(width.into());
     let rows = rows.map(|row| row.iter().map(|cell| cell.symbol()).collect::<String>());
     let rows = rows.skip_while(|row| !row.starts_with('╭'));
@@ -151,7 +155,10 @@ fn a_time_range_is_read_from_its_start_and_stops_at_its_end() {
     let mut app = app_with([pod("x2v4k", &["app"], -900)]);
     open(&mut app, ":logs web-5d9f8-x2v4k\ns10m..5m\n");
     let read = request(&mut app);
-    assert_eq!((read.since, read.follow), (Some(at(-600)), false));
+    assert_eq!(
+        (read.start, read.follow),
+        (LogStart::Since(at(-600)), false)
+    );
     send(
         &mut app,
         read.id,
@@ -177,7 +184,7 @@ fn new_lines_are_filtered_and_counted_by_their_template() {
             (3, "up"),
         ],
     );
-    update(&mut app, Msg::Tick(at(4)));
+    apply(&mut app, Event::Tick(at(4)));
     let shown = screen(&mut app, 80, 24);
     assert!(
         shown.contains("2 templates in 3 lines · 1 line hidden"),
@@ -211,8 +218,11 @@ fn lines_are_merged_and_marked_and_unreadable_pods_are_named() {
     send(&mut app, first, &[(-9, "starting"), (-3, failure)]);
     send(&mut app, second, &[(-8, served), (-2, "0 errors")]);
     send(&mut app, proxy, &[(-5, "W0102 15:04:05 a.go:1] slow")]);
-    let reason = Some("forbidden: cannot get pods/log".into());
-    update(&mut app, Msg::LogEnd(denied, reason));
+    let reason = Some(LogFailure {
+        reason: "forbidden: cannot get pods/log".into(),
+        is_forbidden: true,
+    });
+    apply(&mut app, Event::LogEnd(denied, reason));
     press(&mut app, "E");
     insta::assert_snapshot!("merged-80x24", screen(&mut app, 80, 24));
     press(&mut app, "rtw");
@@ -222,8 +232,13 @@ fn lines_are_merged_and_marked_and_unreadable_pods_are_named() {
     for (width, height) in [(40, 10), (41, 11), (250, 70)] {
         assert!(screen(&mut app, width, height).contains("log"));
     }
-    let stopped = press(&mut app, "\x1b");
-    assert_eq!(format!("{stopped:?}").matches("StopLog").count(), 3);
+    app.outbox.clear();
+    press(&mut app, "\x1b");
+    let stops = app
+        .outbox
+        .iter()
+        .filter(|job| matches!(job, Job::StopLog(_)));
+    assert_eq!(stops.count(), 3);
 }
 
 #[test]
@@ -231,13 +246,16 @@ fn a_lost_connection_resumes_without_repeating_or_losing_lines() {
     let mut app = app_with([pod("x2v4k", &["app"], -60)]);
     let id = open(&mut app, ":logs web-5d9f8-x2v4k\n")[0];
     send(&mut app, id, &[(-2, "a"), (-1, "b")]);
-    update(&mut app, Msg::LogPart(id, format!("{:.9} cu", at(-1))));
-    update(&mut app, Msg::LogEnd(id, Some("connection reset".into())));
+    apply(&mut app, Event::LogPart(id, format!("{:.9} cu", at(-1))));
+    apply(
+        &mut app,
+        Event::LogEnd(id, Some(LogFailure::new("connection reset"))),
+    );
     assert!(requests(&mut app).is_empty());
     assert!(screen(&mut app, 80, 24).contains("? app: connection reset"));
-    update(&mut app, Msg::Tick(at(1)));
+    apply(&mut app, Event::Tick(at(1)));
     let resumed = request(&mut app);
-    assert_eq!(resumed.since, Some(at(-2)));
+    assert_eq!(resumed.start, LogStart::Since(at(-2)));
     send(
         &mut app,
         resumed.id,
@@ -263,22 +281,27 @@ fn restarts_and_replacements_are_followed_and_marked() {
         ..Terminated::default()
     }));
     put(&mut app, old.clone());
-    update(&mut app, Msg::Tick(at(5)));
+    apply(&mut app, Event::Tick(at(5)));
     let rest = request(&mut app);
     assert!(rest.key.previous && !rest.follow);
     send(&mut app, rest.id, &[(1, "a"), (2, "last words")]);
-    update(&mut app, Msg::LogEnd(rest.id, None));
+    apply(&mut app, Event::LogEnd(rest.id, None));
     let restarted = request(&mut app);
     send(&mut app, restarted.id, &[(4, "b")]);
     delete(&mut app, old);
     put(&mut app, pod("q8n7c", &["app"], 6));
-    update(&mut app, Msg::Tick(at(7)));
+    apply(&mut app, Event::Tick(at(7)));
     let replacement = request(&mut app);
-    assert_eq!(replacement.since, None);
+    assert_eq!(replacement.start, LogStart::Beginning);
     send(&mut app, replacement.id, &[(8, "c")]);
     send(&mut app, restarted.id, &[(5, "bye")]);
-    let effects = update(&mut app, Msg::Tick(at(20)));
-    assert!((effects.iter()).any(|it| matches!(it, Effect::StopLog(id) if *id == restarted.id)));
+    app.outbox.clear();
+    apply(&mut app, Event::Tick(at(20)));
+    assert!(
+        app.outbox
+            .iter()
+            .any(|it| matches!(it, Job::StopLog(id) if *id == restarted.id))
+    );
     let expected = "\
 [x2v4k/app] a
 [x2v4k/app] last words
@@ -302,7 +325,7 @@ fn pods_beyond_the_limit_are_counted_and_take_a_free_place() {
     let shown = screen(&mut app, 120, 40);
     assert!(shown.contains("50 of 55 pods") && shown.contains("5 pods left out"));
     delete(&mut app, numbered(0));
-    update(&mut app, Msg::LogEnd(ids[0], None));
+    apply(&mut app, Event::LogEnd(ids[0], None));
     assert!(screen(&mut app, 120, 40).contains("50 of 54 pods"));
 }
 

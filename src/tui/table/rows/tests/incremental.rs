@@ -31,7 +31,7 @@ const FILTERS: [&str; 14] = [
 const SORT_COLUMNS: [&str; 6] = ["none", "NAME", "STATUS", "CPU", "AGE", "NAMESPACE"];
 
 #[derive(Clone, Debug)]
-enum Step {
+enum TableEdit {
     /// Creates or replaces a run of pods. The last number varies their fields.
     Put(usize, usize, usize),
     Delete(usize, usize),
@@ -43,17 +43,17 @@ enum Step {
     Scope(Option<&'static str>, Option<&'static str>),
 }
 
-fn step() -> impl Strategy<Value = Step> {
+fn step() -> impl Strategy<Value = TableEdit> {
     let count = || prop_oneof![1..3_usize, 1..PODS];
     prop_oneof![
-        4 => (0..PODS, count(), 0..12_usize).prop_map(|(at, count, seed)| Step::Put(at, count, seed)),
-        2 => (0..PODS, count()).prop_map(|(at, count)| Step::Delete(at, count)),
-        1 => (0..30_usize).prop_map(Step::Usage),
-        1 => (1..90_i64).prop_map(Step::Wait),
-        2 => (select(&FILTERS[..]), any::<bool>()).prop_map(|(text, back)| Step::Type(text, back)),
-        1 => (select(&SORT_COLUMNS[..]), any::<bool>()).prop_map(|(name, reverse)| Step::Sort(name, reverse)),
+        4 => (0..PODS, count(), 0..12_usize).prop_map(|(at, count, seed)| TableEdit::Put(at, count, seed)),
+        2 => (0..PODS, count()).prop_map(|(at, count)| TableEdit::Delete(at, count)),
+        1 => (0..30_usize).prop_map(TableEdit::Usage),
+        1 => (1..90_i64).prop_map(TableEdit::Wait),
+        2 => (select(&FILTERS[..]), any::<bool>()).prop_map(|(text, back)| TableEdit::Type(text, back)),
+        1 => (select(&SORT_COLUMNS[..]), any::<bool>()).prop_map(|(name, reverse)| TableEdit::Sort(name, reverse)),
         1 => (select(vec![None, Some("a"), Some("b")]), select(vec![None, Some("tier!=0")]))
-            .prop_map(|(namespace, selector)| Step::Scope(namespace, selector)),
+            .prop_map(|(namespace, selector)| TableEdit::Scope(namespace, selector)),
     ]
 }
 
@@ -117,28 +117,28 @@ proptest! {
             let run = |at: usize, count: usize| at..PODS.min(at + count);
             let mut typed = Vec::new();
             match step {
-                Step::Put(at, count, seed) => {
+                TableEdit::Put(at, count, seed) => {
                     let changes = run(at, count).map(|nth| pod(nth, seed));
                     fixture.inventory.apply(Update::Changes(changes.collect()));
                 }
-                Step::Delete(at, count) => {
+                TableEdit::Delete(at, count) => {
                     let changes = run(at, count).map(|nth| Change::Gone(Kind::Pod, key(nth)));
                     fixture.inventory.apply(Update::Changes(changes.collect()));
                 }
-                Step::Usage(seed) => {
+                TableEdit::Usage(seed) => {
                     let rows = (seed..PODS).map(|nth| usage(nth, seed));
                     fixture.inventory.apply(Update::PodUsage(rows.collect()));
                 }
-                Step::Wait(seconds) => {
+                TableEdit::Wait(seconds) => {
                     fixture.now = Time::from_second(fixture.now.as_second() + seconds).unwrap();
                 }
-                Step::Type(text, true) => typed.extend((text.len() / 2..=text.len()).rev().map(|end| &text[..end])),
-                Step::Type(text, false) => typed.extend((0..=text.len()).map(|end| &text[..end])),
-                Step::Sort(name, reversed) => {
+                TableEdit::Type(text, true) => typed.extend((text.len() / 2..=text.len()).rev().map(|end| &text[..end])),
+                TableEdit::Type(text, false) => typed.extend((0..=text.len()).map(|end| &text[..end])),
+                TableEdit::Sort(name, reversed) => {
                     sort = fixture.list.columns().iter().position(|column| column.name == name);
                     reverse = reversed;
                 }
-                Step::Scope(name, labels) => (namespace, selector) = (name, labels.and_then(Selector::parse)),
+                TableEdit::Scope(name, labels) => (namespace, selector) = (name, labels.and_then(Selector::parse)),
             }
             let options = ListOptions { namespace, selector: selector.as_ref(), sort, reverse };
             for text in typed {

@@ -5,11 +5,12 @@ use std::time::Duration;
 use crossterm::event::KeyEvent;
 
 use crate::{
-    domain::{AppDetails, ObjectRef, Profile, Text, Time},
+    domain::{AppDetails, ObjectRef, Text, Time},
     insight::{incidents::Scan, policy::Judgement, timeline::TimedChange},
     inventory::{Inventory, Update},
-    journal::{Record, Registry},
-    redbutton::{Confirmed, DryRun, Glass, Outcome, Plan, Settled, command::Cleared},
+    journal::Record,
+    redbutton::{Confirmed, DryRun, Outcome, Plan, Settled, command::Cleared},
+    tui::ContextSwitch,
 };
 
 /// An event for the UI to handle.
@@ -61,21 +62,6 @@ pub enum Msg {
     /// The sources have restarted on another context. Of the earlier requests, only the outcomes of
     /// changes are still delivered.
     Fresh(Box<ContextSwitch>),
-}
-
-/// The context that was switched to, and its settings.
-#[derive(Debug)]
-pub struct ContextSwitch {
-    /// Name of the context.
-    pub context: String,
-    /// Profile of the context.
-    pub profile: Profile,
-    /// The glass that guards changes.
-    pub glass: Glass,
-    /// Commands that run without confirmation.
-    pub registry: Registry,
-    /// Changes that were started in this context and whose outcome was never recorded.
-    pub unsettled: Vec<Record>,
 }
 
 /// A side effect that the UI requests.
