@@ -3,6 +3,7 @@
 mod client;
 mod decode;
 mod deprecated;
+mod driver;
 mod evidence;
 mod metrics;
 mod object_list;
@@ -32,6 +33,7 @@ pub(crate) use decode::manifest::{Manifest, ManifestReader, SplitList, each_mani
 pub use decode::read_list;
 pub(crate) use decode::single::{decode_migration, decode_pv, decode_pvc, decode_vm, decode_vmi};
 pub use deprecated::*;
+pub(crate) use driver::ListSource;
 pub(crate) use metrics::kubelet_summary::summary_update;
 pub(crate) use metrics::{MetricsListError, usage_updates};
 pub(crate) use other_kinds::FetchError;
@@ -40,4 +42,3 @@ pub use reader::{KubeReader, LogQuery};
 pub use source::{KubeSource, follow};
 pub(crate) use source::{Preview, follow_with};
 pub(in crate::sources) use translate::Translator;
-pub(crate) use watch::ListSource;

@@ -6,7 +6,8 @@ use serde_json::{Value, value::RawValue};
 
 use super::{
     KubeReader, ReaderError,
-    client::http::{Getter, JSON, ReadError, url_encode},
+    client::http::{Getter, JSON, ReadError},
+    driver::Pages,
 };
 use crate::{
     domain::Kind,
@@ -22,9 +23,7 @@ const DATA_PAGE_SIZE: usize = 100;
 pub(crate) struct ObjectList<'a> {
     getter: &'a Getter,
     kind: Kind,
-    path: String,
-    /// The `continue` token of the next page; `None` after the last.
-    token: Option<String>,
+    pages: Pages,
     api_version: Value,
     /// The rest of the current page, not yet parsed.
     items: std::vec::IntoIter<Bytes>,
@@ -43,11 +42,15 @@ impl KubeReader {
     /// Starts to list what [`Self::list`] returns.
     pub(crate) async fn objects(&self, kind: Kind) -> Result<ObjectList<'_>, ReaderError> {
         let path = self.served.read().await.path(kind, None);
+        let path = path.ok_or(ReaderError::NotServed(kind))?;
+        let limit = match kind {
+            Kind::ConfigMap | Kind::Secret => DATA_PAGE_SIZE,
+            _ => PAGE_SIZE,
+        };
         Ok(ObjectList {
             getter: &self.getter,
             kind,
-            path: path.ok_or(ReaderError::NotServed(kind))?,
-            token: Some(String::new()),
+            pages: Pages::new(&path, limit, ""),
             api_version: Value::Null,
             items: Vec::new().into_iter(),
         })
@@ -61,23 +64,18 @@ impl ObjectList<'_> {
             if let Some(item) = self.items.next() {
                 return Ok(Some(self.masked(&item)?));
             }
-            let Some(token) = self.token.take() else {
+            let Some(path) = self.pages.next_path() else {
                 return Ok(None);
             };
-            self.read_page(&token).await?;
+            self.read_page(&path).await?;
         }
     }
 
-    async fn read_page(&mut self, token: &str) -> Result<(), ReadError> {
-        let limit = match self.kind {
-            Kind::ConfigMap | Kind::Secret => DATA_PAGE_SIZE,
-            _ => PAGE_SIZE,
-        };
-        let path = format!("{}?limit={limit}&continue={}", self.path, url_encode(token));
-        let (_, body) = self.getter.get(&path, JSON).await?;
+    async fn read_page(&mut self, path: &str) -> Result<(), ReadError> {
+        let (_, body) = self.getter.get(path, JSON).await?;
         let page: Page<'_> = serde_json::from_slice(&body).map_err(unreadable)?;
         let next = page.metadata["continue"].as_str();
-        self.token = next.filter(|next| !next.is_empty()).map(str::to_owned);
+        self.pages.continue_with(next.unwrap_or_default());
         self.api_version = page.api_version;
         let items = page.items.into_iter().flatten();
         let items = items.map(|item| body.slice_ref(item.get().as_bytes()));

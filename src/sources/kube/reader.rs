@@ -12,8 +12,9 @@ use super::{
         discovery::Served,
         error_chain::error_chain,
         health::Health,
-        http::{Getter, JSON, ReadError, url_encode},
+        http::{Getter, JSON, ReadError},
     },
+    driver::Pages,
     metrics::PATH as METRICS,
 };
 use crate::{
@@ -263,10 +264,8 @@ impl KubeReader {
             token: String,
         }
         let accept = if metadata_only { METADATA } else { JSON };
-        let mut token = String::new();
-        loop {
-            let next = url_encode(&token);
-            let page_path = format!("{path}?limit=500&continue={next}&{query}");
+        let mut pages = Pages::new(path, 500, &format!("&{query}"));
+        while let Some(page_path) = pages.next_path() {
             let body = match self.getter.get(&page_path, accept).await {
                 Ok((_, body)) => body,
                 Err(ReadError::NotFound(_)) => return Ok(()),
@@ -278,11 +277,9 @@ impl KubeReader {
             let text = String::from_utf8_lossy(&body);
             let page: Page = serde_json::from_str(&text)?;
             visit(&text);
-            if page.metadata.token.is_empty() {
-                return Ok(());
-            }
-            token = page.metadata.token;
+            pages.continue_with(&page.metadata.token);
         }
+        Ok(())
     }
 
     /// Fetches the metrics.k8s.io lists and each kubelet's stats summary. Returns a file name and

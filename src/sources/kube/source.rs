@@ -19,11 +19,12 @@ use super::{
         permissions::{PermissionReader, Permissions},
         refresh::{self, AuthState},
     },
+    driver::ListSource,
     metrics,
     other_kinds::OtherKinds,
     reader::KubeReader,
     translate::SharedTranslator,
-    watch::{ListSource, NamespaceWatchers, PartialAccess, Watcher, pod_table},
+    watch::{NamespaceWatchers, PartialAccess, Watcher, pod_table},
 };
 use crate::{
     domain::{Denial, Freshness, Kind, Text, Time},

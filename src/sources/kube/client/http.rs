@@ -86,6 +86,14 @@ impl ReadError {
         )
     }
 
+    /// Returns the delay that the server asks for, between a second and a minute.
+    pub(in crate::sources::kube) fn retry_after(&self) -> Option<Duration> {
+        match self {
+            Self::Busy(seconds) => Some(Duration::from_secs((*seconds).clamp(1, 60))),
+            _ => None,
+        }
+    }
+
     /// Describes the error without secrets and without the output of a credential plugin.
     pub(in crate::sources::kube) fn for_log(&self) -> String {
         match self {

@@ -2,15 +2,16 @@
 //!
 //! A cluster may have hundreds of them, and each open watch costs a connection. Only a limited
 //! number of kinds therefore get one. The others share a few connections and poll in turn (see
-//! `kind_watcher.rs`).
+//! `subscriber.rs`).
 
-mod kind_watcher;
+mod kind_store;
 mod metadata;
 mod on_demand;
 mod requests;
 mod selection;
 mod shared;
 mod slim;
+mod subscriber;
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -32,11 +33,11 @@ use crate::{
     domain::{ApiKind, CompactSort, KIND_RECORD, ReadState, Text, UNDISCOVERED_KINDS},
     inventory::{Change, Update},
 };
-use kind_watcher::KindWatcher;
+use kind_store::KindStore;
 use shared::{Shared, record};
 
 pub(crate) use on_demand::FetchError;
-pub(super) use requests::{WatchEvent, unreadable};
+pub(super) use requests::unreadable;
 
 /// Interval between discovery runs.
 const DISCOVERY_INTERVAL: Duration = Duration::from_secs(60);
@@ -51,7 +52,7 @@ pub(super) struct OtherKinds {
 /// A kind that was reported to the inventory.
 struct RegisteredKind {
     kind: ApiKind,
-    watcher: Option<(Arc<KindWatcher>, AbortHandle)>,
+    watcher: Option<(Arc<KindStore>, AbortHandle)>,
 }
 
 /// Returns the placeholder that represents all other kinds until discovery completes.
@@ -151,9 +152,9 @@ impl OtherKinds {
             .into_iter()
             .partition(|(_, old)| kinds.contains(&old.kind));
         for old in removed.into_values() {
-            if let Some((watcher, task)) = old.watcher {
+            if let Some((store, task)) = old.watcher {
                 task.abort();
-                changes.extend(watcher.remove_all().await);
+                changes.extend(store.remove_all().await);
             }
             changes.push(remove_record(&old.kind));
         }
@@ -168,8 +169,11 @@ impl OtherKinds {
         self.shared.send(changes).await;
         for kind in new {
             let watcher = (selection::initial_state(&kind) == ReadState::Loading).then(|| {
-                let watcher = Arc::new(KindWatcher::new(self.shared.clone(), kind.clone()));
-                (watcher.clone(), tasks.spawn(watcher.run().boxed()))
+                let store = Arc::new(KindStore::new(self.shared.clone(), kind.clone()));
+                (
+                    store.clone(),
+                    tasks.spawn(subscriber::follow(store).boxed()),
+                )
             });
             registered.insert(kind.name.clone(), RegisteredKind { kind, watcher });
         }

@@ -8,6 +8,7 @@ use crate::{
     domain::ApiKind,
     sources::kube::{
         client::http::{Getter, JSON, ReadError, url_encode},
+        driver::{Endpoint, ListSource},
         wire::{self, WireError},
     },
 };
@@ -83,19 +84,37 @@ struct Page<'a> {
     items: Option<Vec<&'a RawValue>>,
 }
 
-/// A line of a JSON watch.
-#[derive(Deserialize)]
-pub(in crate::sources::kube) struct WatchEvent {
-    #[serde(rename = "type")]
-    pub kind: String,
-    pub object: Value,
-}
-
-/// All objects of a kind, slimmed.
+/// The objects of a kind, slimmed.
+#[derive(Default)]
 pub(super) struct List {
     /// The objects as JSON text, which takes far less memory than a parsed tree.
     pub objects: Vec<String>,
-    pub version: String,
+    bytes: usize,
+}
+
+impl List {
+    /// Adds the objects of a page, and returns its metadata.
+    pub(super) fn add_page(
+        &mut self,
+        kind: &ApiKind,
+        body: &[u8],
+        limit: Limit,
+    ) -> Result<wire::ListMeta, ListError> {
+        let page: Page<'_> = serde_json::from_slice(body).map_err(unreadable)?;
+        for item in page.items.unwrap_or_default() {
+            let mut object: Value = serde_json::from_str(item.get()).map_err(unreadable)?;
+            slim(kind, &mut object);
+            let text = object.to_string();
+            self.bytes += text.len();
+            self.objects.push(text);
+        }
+        let remaining = page.metadata.remaining_item_count.unwrap_or_default();
+        let remaining = usize::try_from(remaining).unwrap_or_default();
+        if limit.is_exceeded(self.objects.len().saturating_add(remaining), self.bytes) {
+            return Err(ListError::TooLarge);
+        }
+        Ok(page.metadata)
+    }
 }
 
 /// Returns the `Accept` header for a single object or a watch.
@@ -124,49 +143,28 @@ pub(super) async fn list_within(
     query: &str,
     limit: Limit,
 ) -> Result<List, ListError> {
-    let accept = if selection::is_metadata_only(kind) {
-        METADATA_LIST
-    } else {
-        JSON
-    };
-    let first = format!(
-        "{}?limit={PAGE_SIZE}{}{query}",
-        kind.path(&url_encode(namespace)),
-        selection::filter(kind)
-    );
-    let (mut objects, mut bytes) = (Vec::new(), 0);
-    let mut path = first.clone();
-    loop {
-        let (_, body) = getter.get(&path, accept).await?;
-        let page: Page<'_> = serde_json::from_slice(&body).map_err(unreadable)?;
-        for item in page.items.unwrap_or_default() {
-            let mut object: Value = serde_json::from_str(item.get()).map_err(unreadable)?;
-            slim(kind, &mut object);
-            let text = object.to_string();
-            bytes += text.len();
-            objects.push(text);
-        }
-        let remaining = page.metadata.remaining_item_count.unwrap_or_default();
-        let all = objects
-            .len()
-            .saturating_add(usize::try_from(remaining).unwrap_or_default());
-        if limit.is_exceeded(all, bytes) {
-            return Err(ListError::TooLarge);
-        }
-        if page.metadata.next.is_empty() {
-            let version = page.metadata.resource_version;
-            return Ok(List { objects, version });
-        }
-        path = format!("{first}&continue={}", url_encode(&page.metadata.next));
+    let endpoint = endpoint(kind, namespace, query);
+    let mut pages = endpoint.pages(ListSource::Storage);
+    let mut list = List::default();
+    while let Some(path) = pages.next_path() {
+        let (_, body) = getter.get(&path, endpoint.list_accept).await?;
+        let metadata = list.add_page(kind, &body, limit)?;
+        pages.continue_with(&metadata.next);
     }
+    Ok(list)
 }
 
-/// Returns the path of a watch that resumes from `version`.
-pub(super) fn watch_path(kind: &ApiKind, version: &str, seconds: u64) -> String {
-    format!(
-        "{}?watch=1&allowWatchBookmarks=true&resourceVersion={}&timeoutSeconds={seconds}{}",
-        kind.path(""),
-        url_encode(version),
-        selection::filter(kind),
-    )
+/// Returns the endpoint of a kind, in one namespace unless it is empty.
+pub(super) fn endpoint(kind: &ApiKind, namespace: &str, query: &str) -> Endpoint {
+    Endpoint {
+        path: kind.path(&url_encode(namespace)),
+        selectors: format!("{}{query}", selection::filter(kind)),
+        page_size: PAGE_SIZE,
+        list_accept: match selection::is_metadata_only(kind) {
+            true => METADATA_LIST,
+            false => JSON,
+        },
+        watch_accept: accept(kind),
+        has_bookmarks: true,
+    }
 }

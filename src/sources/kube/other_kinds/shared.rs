@@ -24,8 +24,8 @@ pub(super) struct Shared {
     pub tx: mpsc::Sender<Update>,
     pub health: watch::Receiver<Health>,
     pub translator: SharedTranslator,
-    pub requests: Semaphore,
-    pub watches: Semaphore,
+    pub requests: Arc<Semaphore>,
+    pub watches: Arc<Semaphore>,
     /// Notified when an APIService changes, for example when the first CRD of a group is installed,
     /// and when a table finds a new kind.
     pub apis_changed: Arc<Notify>,
@@ -44,8 +44,8 @@ impl Shared {
             tx,
             health,
             translator,
-            requests: Semaphore::new(MAX_REQUESTS),
-            watches: Semaphore::new(MAX_WATCHES),
+            requests: Arc::new(Semaphore::new(MAX_REQUESTS)),
+            watches: Arc::new(Semaphore::new(MAX_WATCHES)),
             apis_changed,
         })
     }

@@ -13,7 +13,7 @@ use crate::{
     domain::{ApiKind, Freshness},
     inventory::{ServerTable, TableQuery},
 };
-use watcher::{RETRY_DELAY, TableWatcher};
+use watcher::RETRY_DELAY;
 
 /// The reason why a name cannot be opened as a table.
 #[derive(Debug, thiserror::Error)]
@@ -56,7 +56,7 @@ impl KubeReader {
             }
             health::pause(&mut health, RETRY_DELAY).await;
         };
-        TableWatcher::new(self, kind, query, tx).run().await;
+        watcher::follow(self, kind, query, tx).await;
         Ok(())
     }
 

@@ -3,13 +3,9 @@
 //! Every watch starts with a list. That recovers from an expired resource version, and renews the
 //! cells that the server computes from its clock, such as `3 (5m ago)`.
 
-use std::{sync::Arc, time::Duration};
+use std::{ops::ControlFlow, sync::Arc, time::Duration};
 
-use http_body_util::BodyExt;
-use tokio::{
-    sync::mpsc,
-    time::{Instant, sleep, sleep_until},
-};
+use tokio::{sync::mpsc, time::Instant};
 
 use super::decode::{Page, RowDecoder};
 use crate::{
@@ -19,11 +15,14 @@ use crate::{
         KubeReader,
         client::{
             access_review,
-            error_chain::error_chain,
-            health,
-            http::{ReadError, url_encode},
+            http::{Getter, ReadError, url_encode},
         },
-        other_kinds::{WatchEvent, unreadable},
+        driver::{
+            Attempt, Driver, Endpoint, Interruption, ListSource, NextStep, ObjectEvent, OnOutage,
+            PageBody, Pause, ReadRequest, Step, Subscriber,
+        },
+        other_kinds::unreadable,
+        wire::ListMeta,
     },
 };
 
@@ -32,8 +31,6 @@ const ACCEPT: &str = "application/json;as=Table;v=v1;g=meta.k8s.io,application/j
 const PAGE_SIZE: usize = 500;
 /// Maximum number of rows that are kept.
 const MAX_ROWS: usize = 50_000;
-/// Server-side timeout of a watch.
-const WATCH_DURATION: Duration = Duration::from_secs(300);
 /// Interval between lists of a kind that cannot be watched, is forbidden or has been removed.
 const POLL_INTERVAL: Duration = Duration::from_secs(10);
 /// Delay after a failure, and minimum interval between lists.
@@ -42,207 +39,214 @@ pub(super) const RETRY_DELAY: Duration = Duration::from_secs(2);
 const SEND_INTERVAL: Duration = Duration::from_millis(500);
 /// Maximum number of namespaces that are tried when a list is forbidden.
 const MAX_ALTERNATIVES: usize = 20;
+const LIST: ReadRequest = ReadRequest::List(ListSource::Storage);
 
-pub(super) struct TableWatcher<'a> {
-    reader: &'a KubeReader,
+/// Lists and watches until the receiver is dropped.
+pub(super) async fn follow(
+    reader: &KubeReader,
+    kind: ApiKind,
+    mut query: TableQuery,
+    tx: mpsc::Sender<ServerTable>,
+) {
+    if !kind.namespaced {
+        query.namespace.clear();
+    }
+    let subscriber = TableSubscriber {
+        getter: reader.getter.clone(),
+        table: ServerTable {
+            kind: Some(kind.clone()),
+            ..ServerTable::default()
+        },
+        decoder: RowDecoder::new(&kind, Vec::new()),
+        kind,
+        query,
+        tx,
+        last_live: None,
+        list_started: Instant::now(),
+        next_send: Instant::now(),
+        is_changed: false,
+    };
+    subscriber.send().await;
+    let driver = Driver::new(reader.getter.clone(), reader.health.clone(), subscriber);
+    driver.run(LIST).await;
+}
+
+struct TableSubscriber {
+    getter: Getter,
     kind: ApiKind,
     query: TableQuery,
     tx: mpsc::Sender<ServerTable>,
     table: ServerTable,
+    /// Has the columns of the last list.
+    decoder: RowDecoder,
     /// The last time at which the rows were known to be current.
     last_live: Option<Time>,
+    list_started: Instant,
+    /// The earliest time at which the changes of a watch are sent.
+    next_send: Instant,
+    /// Whether the watch has made changes that were not sent yet.
+    is_changed: bool,
 }
 
-impl<'a> TableWatcher<'a> {
-    pub(super) fn new(
-        reader: &'a KubeReader,
-        kind: ApiKind,
-        mut query: TableQuery,
-        tx: mpsc::Sender<ServerTable>,
-    ) -> Self {
-        if !kind.namespaced {
-            query.namespace.clear();
-        }
-        Self {
-            reader,
-            table: ServerTable {
-                kind: Some(kind.clone()),
-                ..ServerTable::default()
+/// The rows of a list so far.
+#[derive(Default)]
+struct ListedRows {
+    rows: Table<ServerRow>,
+    has_columns: bool,
+    is_truncated: bool,
+}
+
+impl Subscriber for TableSubscriber {
+    type Listing = ListedRows;
+
+    fn endpoint(&self) -> Endpoint {
+        Endpoint {
+            path: self.kind.path(&url_encode(&self.query.namespace)),
+            selectors: match self.query.selector.as_str() {
+                "" => String::new(),
+                selector => format!("&labelSelector={}", url_encode(selector)),
             },
-            kind,
-            query,
-            tx,
-            last_live: None,
+            page_size: PAGE_SIZE,
+            list_accept: ACCEPT,
+            watch_accept: ACCEPT,
+            has_bookmarks: false,
         }
     }
 
-    /// Lists and watches until the receiver is dropped.
-    pub(super) async fn run(mut self) {
-        let mut health = self.reader.health.clone();
-        self.send().await;
-        while !self.tx.is_closed() {
-            let started = Instant::now();
-            let ended = tokio::select! {
-                reason = health::wait_for_outage(&mut health) => Err(ReadError::Transport(reason)),
-                ended = self.list_and_watch() => ended,
-            };
-            match ended {
-                Ok(()) | Err(ReadError::Gone) => sleep_until(started + RETRY_DELAY).await,
-                Err(err) => {
-                    let delay = self.report(err).await;
-                    health::pause(&mut health, delay).await;
-                }
-            }
+    fn on_outage(_: ReadRequest) -> OnOutage {
+        OnOutage::Fail
+    }
+
+    fn is_closed(&self) -> bool {
+        self.tx.is_closed()
+    }
+
+    async fn prepare(&mut self, request: ReadRequest) {
+        if request == LIST {
+            self.list_started = Instant::now();
+            self.is_changed = false;
         }
     }
 
-    async fn send(&self) {
-        // `run` ends once the receiver is dropped.
-        self.tx.send(self.table.clone()).await.ok();
+    /// The first list is sent page by page. A later one replaces the rows once it is complete.
+    async fn read_page(
+        &mut self,
+        listing: &mut ListedRows,
+        body: PageBody<'_>,
+    ) -> Result<ListMeta, Interruption> {
+        let mut page: Page = serde_json::from_slice(&body.bytes().await?).map_err(unreadable)?;
+        if !std::mem::replace(&mut listing.has_columns, true) {
+            self.decoder = RowDecoder::new(&self.kind, page.columns());
+        }
+        let mut meta = std::mem::take(&mut page.metadata);
+        for row in self.decoder.rows(page, Time::now()) {
+            listing.is_truncated |= !put(&mut listing.rows, row);
+        }
+        if listing.is_truncated {
+            meta.next.clear();
+        }
+        if !meta.next.is_empty() && self.last_live.is_none() {
+            self.show(listing);
+            let left = meta.remaining_item_count;
+            let left = left.and_then(|count| usize::try_from(count).ok());
+            let total = left.map(|left| left.saturating_add(listing.rows.len()));
+            self.table.freshness = Freshness::Loading(listing.rows.len(), total);
+            self.send().await;
+        }
+        Ok(meta)
     }
 
-    fn path(&self, parameters: &str) -> String {
-        let path = self.kind.path(&url_encode(&self.query.namespace));
-        match self.query.selector.as_str() {
-            "" => format!("{path}?{parameters}"),
-            selector => format!("{path}?{parameters}&labelSelector={}", url_encode(selector)),
-        }
-    }
-
-    async fn list_and_watch(&mut self) -> Result<(), ReadError> {
-        let (mut decoder, version) = self.list().await?;
-        if self.table.poll_seconds.is_some() {
-            sleep(POLL_INTERVAL).await;
-            return Ok(());
-        }
-        match self.watch(&mut decoder, &version).await {
-            Err(ReadError::Forbidden(..) | ReadError::Refused(..) | ReadError::Unreadable(_)) => {
-                self.table.poll_seconds = Some(POLL_INTERVAL.as_secs());
-                Ok(())
-            }
-            ended => ended,
-        }
-    }
-
-    /// Reads all pages, and returns their decoder and the resource version. The first list is sent
-    /// page by page. A later one replaces the rows once it is complete.
-    async fn list(&mut self) -> Result<(RowDecoder, String), ReadError> {
-        let mut page = self.page("").await?;
-        let mut decoder = RowDecoder::new(&self.kind, page.columns());
-        let mut rows = Table::default();
-        loop {
-            let meta = std::mem::take(&mut page.metadata);
-            let mut is_truncated = false;
-            for row in decoder.rows(page, Time::now()) {
-                is_truncated |= !put(&mut rows, row);
-            }
-            let is_last = meta.next.is_empty() || is_truncated;
-            if is_last || self.last_live.is_none() {
-                self.table.columns = decoder.columns.clone();
-                self.table.rows = rows.clone();
-                self.table.is_truncated = is_truncated;
-                let left = meta.remaining_item_count;
-                let left = left.and_then(|count| usize::try_from(count).ok());
-                let total = left.map(|left| left.saturating_add(rows.len()));
-                self.table.freshness = Freshness::Loading(rows.len(), total);
-                if is_last {
-                    self.mark_live();
-                }
-                // Computed lists, such as metrics, have no version to watch from.
-                if is_last && meta.resource_version.is_empty() {
-                    self.table.poll_seconds = Some(POLL_INTERVAL.as_secs());
-                }
-                self.send().await;
-            }
-            if is_last {
-                return Ok((decoder, meta.resource_version));
-            }
-            page = self.page(&meta.next).await?;
-        }
-    }
-
-    fn mark_live(&mut self) {
+    async fn finish_list(
+        &mut self,
+        listing: ListedRows,
+        version: &str,
+    ) -> Result<(), Interruption> {
+        self.show(&listing);
         let now = Time::now();
         self.last_live = Some(now);
         self.table.freshness = Freshness::Live(now);
+        // Computed lists, such as metrics, have no version to watch from.
+        if version.is_empty() {
+            self.table.poll_seconds = Some(POLL_INTERVAL.as_secs());
+        }
+        self.send().await;
+        Ok(())
     }
 
-    async fn page(&self, token: &str) -> Result<Page, ReadError> {
-        let path = self.path(&format!("limit={PAGE_SIZE}&continue={}", url_encode(token)));
-        let (_, body) = self.reader.getter.get(&path, ACCEPT).await?;
-        serde_json::from_slice(&body).map_err(unreadable)
-    }
-
-    /// Applies changes until the server ends the watch.
-    async fn watch(&mut self, decoder: &mut RowDecoder, version: &str) -> Result<(), ReadError> {
-        let path = self.path(&format!(
-            "watch=1&resourceVersion={}&timeoutSeconds={}",
-            url_encode(version),
-            WATCH_DURATION.as_secs()
-        ));
-        let (_, response) = self.reader.getter.open(&path, ACCEPT).await?;
-        let mut body = response.into_body();
-        let deadline = Instant::now() + WATCH_DURATION + self.reader.getter.timeout().get();
-        let (mut next_send, mut is_changed) = (Instant::now(), false);
-        let mut buffer = Vec::new();
-        // An open watch is current however long it is silent.
-        self.last_live = Some(Time::MAX);
-        loop {
-            tokio::select! {
-                biased;
-                () = sleep_until(next_send), if is_changed => {
-                    self.send().await;
-                    (next_send, is_changed) = (Instant::now() + SEND_INTERVAL, false);
-                }
-                frame = body.frame() => {
-                    let Some(frame) = frame else { break };
-                    let frame = frame.map_err(|err| ReadError::Transport(error_chain(&err).into()))?;
-                    buffer.extend_from_slice(&frame.into_data().unwrap_or_default());
-                    if let Some(end) = memchr::memrchr(b'\n', &buffer) {
-                        let rest = buffer.split_off(end + 1);
-                        self.apply(decoder, &std::mem::replace(&mut buffer, rest))?;
-                        is_changed = true;
-                    }
-                }
-                () = sleep_until(deadline) => {
-                    return Err(ReadError::Transport("the watch did not end".into()));
-                }
+    async fn apply(&mut self, event: ObjectEvent) -> Result<Text, Interruption> {
+        let page = Page::of_event(event.json()?).map_err(unreadable)?;
+        for row in self.decoder.rows(page, Time::now()) {
+            if event.is_deletion {
+                self.table.rows.remove(&row.meta.key);
+            } else {
+                self.table.is_truncated |= !put(&mut self.table.rows, row);
             }
         }
-        self.mark_live();
-        // A server that ignores `watch` responds with a list, which is no event.
-        self.apply(decoder, &buffer)
+        self.is_changed = true;
+        // The watch of a table is never resumed.
+        Ok(Text::default())
     }
 
-    fn apply(&mut self, decoder: &mut RowDecoder, lines: &[u8]) -> Result<(), ReadError> {
-        for event in serde_json::Deserializer::from_slice(lines).into_iter::<WatchEvent>() {
-            let WatchEvent { kind, object } = event.map_err(unreadable)?;
-            match kind.as_str() {
-                // Listing again either recovers from the error or reports it in more detail.
-                "ERROR" => return Err(ReadError::Gone),
-                "BOOKMARK" => continue,
-                _ => {}
-            }
-            for row in decoder.rows(Page::of_event(object).map_err(unreadable)?, Time::now()) {
-                if kind == "DELETED" {
-                    self.table.rows.remove(&row.meta.key);
-                } else {
-                    self.table.is_truncated |= !put(&mut self.table.rows, row);
-                }
-            }
+    async fn flush(&mut self) -> Result<(), Interruption> {
+        if self.flush_due().is_some_and(|due| due <= Instant::now()) {
+            self.send().await;
+            self.next_send = Instant::now() + SEND_INTERVAL;
+            self.is_changed = false;
         }
         Ok(())
+    }
+
+    fn flush_due(&self) -> Option<Instant> {
+        self.is_changed.then_some(self.next_send)
+    }
+
+    async fn next_step(&mut self, attempt: Attempt) -> NextStep {
+        // An open watch is current however long it is silent.
+        if attempt.open_for.is_some() {
+            self.last_live = Some(Time::now());
+        }
+        let is_list = attempt.request == LIST;
+        let rest = RETRY_DELAY.saturating_sub(self.list_started.elapsed());
+        let list_again = Step::after(Pause::UntilOutage(rest), LIST);
+        ControlFlow::Continue(match attempt.result {
+            Ok(()) if is_list => match self.table.poll_seconds {
+                Some(_) => Step::after(Pause::UntilOutage(POLL_INTERVAL), LIST),
+                None => Step::now(ReadRequest::Watch),
+            },
+            // A server that ignores `watch` responds with a list, which is unreadable as an event.
+            Err(Interruption::Failed(
+                ReadError::Forbidden(..) | ReadError::Refused(..) | ReadError::Unreadable(_),
+            )) if !is_list => {
+                self.table.poll_seconds = Some(POLL_INTERVAL.as_secs());
+                list_again
+            }
+            Err(Interruption::Failed(err)) if err != ReadError::Gone => {
+                Step::after(Pause::Poll(self.report(err).await), LIST)
+            }
+            // Listing again either recovers from an error or reports it in more detail.
+            Ok(()) | Err(_) => list_again,
+        })
+    }
+}
+
+impl TableSubscriber {
+    async fn send(&self) {
+        // The driver ends once the receiver is dropped.
+        self.tx.send(self.table.clone()).await.ok();
+    }
+
+    fn show(&mut self, listing: &ListedRows) {
+        self.table.columns = self.decoder.columns.clone();
+        self.table.rows = listing.rows.clone();
+        self.table.is_truncated = listing.is_truncated;
     }
 
     /// Sends the state after a failure, and returns the delay until the next attempt.
     async fn report(&mut self, err: ReadError) -> Duration {
         tracing::debug!(kind = &*self.kind.name, error = ?err.for_log(), "table failed");
-        let now = Time::now();
-        self.last_live = self.last_live.map(|last| last.min(now));
         let delay = match err {
-            ReadError::Busy(seconds) => Duration::from_secs(seconds.clamp(1, 60)),
             ReadError::Transport(_) | ReadError::TimedOut(_) => RETRY_DELAY,
-            _ => POLL_INTERVAL,
+            _ => err.retry_after().unwrap_or(POLL_INTERVAL),
         };
         let why = Text::from(err.to_string());
         let freshness = match (err, self.last_live) {
@@ -278,7 +282,7 @@ impl<'a> TableWatcher<'a> {
         if !self.kind.namespaced {
             return Vec::new();
         }
-        let getter = &self.reader.getter;
+        let getter = &self.getter;
         let mut candidates = self.query.alternatives.clone();
         for project in access_review::projects(getter).await.unwrap_or_default() {
             if !candidates.contains(&project) {

@@ -6,11 +6,11 @@ use prost::{
     encoding::{WireType, decode_key, decode_varint},
 };
 
-use super::frames::MAX_FRAME_BYTES;
 use crate::{
     domain::{Kind, Object},
     sources::kube::{
         decode::{self, BodyEncoding, Page},
+        driver::MAX_FRAME_BYTES,
         translate::Translator,
         wire::{self, WireError},
     },

@@ -1,40 +1,61 @@
 //! Decodes watch frames from JSON or protobuf.
 
-use bytes::{Buf, BytesMut};
+use bytes::{Buf, Bytes, BytesMut};
 use prost::Message;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
-use crate::{
-    domain::{Key, Kind, Object},
-    sources::kube::{
-        decode::{self, BodyEncoding},
-        translate::Translator,
-        wire::{self, WireError},
-    },
+use crate::sources::kube::{
+    decode::BodyEncoding,
+    wire::{self, WireError},
 };
 
 /// A larger frame is corrupt: the server's limit on object size is far lower.
-pub(super) const MAX_FRAME_BYTES: usize = 64 * 1024 * 1024;
+pub(in crate::sources::kube) const MAX_FRAME_BYTES: usize = 64 * 1024 * 1024;
 const INITIAL_END: &str = "k8s.io/initial-events-end";
 
 /// One decoded watch event.
 #[derive(Debug)]
-pub(in crate::sources::kube) enum Frame {
-    /// An object was added or modified.
-    Put(Object),
-    /// An object was deleted: its key and resource version.
-    Deleted(Key, String),
+pub(super) enum Frame {
+    Object(ObjectEvent),
     /// Nothing changed up to this resource version. The flag marks the end of a streaming list.
     Bookmark(String, bool),
     /// The server ends the watch: code and message.
     Error(i32, String),
 }
 
+/// An object was added, modified or deleted.
+#[derive(Debug)]
+pub(in crate::sources::kube) struct ObjectEvent {
+    pub is_deletion: bool,
+    pub encoding: BodyEncoding,
+    /// The object, not yet decoded.
+    pub object: Bytes,
+}
+
+impl ObjectEvent {
+    /// Decodes only the object's metadata.
+    pub(in crate::sources::kube) fn metadata(&self) -> Result<wire::ObjectMeta, WireError> {
+        metadata(self.encoding, &self.object)
+    }
+
+    /// Parses the object of a JSON watch.
+    pub(in crate::sources::kube) fn json(&self) -> Result<serde_json::Value, WireError> {
+        Ok(serde_json::from_slice(&self.object)?)
+    }
+}
+
+fn metadata(form: BodyEncoding, object: &[u8]) -> Result<wire::ObjectMeta, WireError> {
+    let partial = match form {
+        BodyEncoding::Protobuf => wire::Partial::decode(object)?,
+        BodyEncoding::Json => serde_json::from_slice(object)?,
+    };
+    Ok(partial.metadata.unwrap_or_default())
+}
+
 /// Splits a byte stream into frames.
 #[derive(Debug)]
 pub(super) struct FrameDecoder {
-    kind: Kind,
     form: BodyEncoding,
     buffer: BytesMut,
 }
@@ -48,21 +69,20 @@ struct JsonEvent<'a> {
 }
 
 impl FrameDecoder {
-    pub(in crate::sources::kube) fn new(kind: Kind, form: BodyEncoding) -> Self {
+    pub(super) fn new(form: BodyEncoding) -> Self {
         Self {
-            kind,
             form,
             buffer: BytesMut::new(),
         }
     }
 
-    pub(in crate::sources::kube) fn feed(&mut self, part: &[u8]) {
+    pub(super) fn feed(&mut self, part: &[u8]) {
         self.buffer.extend_from_slice(part);
     }
 
     /// Frees the buffer once all its frames are consumed. There is one buffer per kind, and after
     /// the initial list it stays nearly empty.
-    pub(in crate::sources::kube) fn release_buffer(&mut self) {
+    pub(super) fn release_buffer(&mut self) {
         if self.buffer.is_empty() {
             self.buffer = BytesMut::new();
         }
@@ -74,17 +94,14 @@ impl FrameDecoder {
     }
 
     /// Returns the next complete frame.
-    pub(in crate::sources::kube) fn next(
-        &mut self,
-        translator: &mut Translator,
-    ) -> Result<Option<Frame>, WireError> {
+    pub(super) fn next(&mut self) -> Result<Option<Frame>, WireError> {
         match self.form {
-            BodyEncoding::Protobuf => self.next_protobuf(translator),
-            BodyEncoding::Json => self.next_json(translator),
+            BodyEncoding::Protobuf => self.next_protobuf(),
+            BodyEncoding::Json => self.next_json(),
         }
     }
 
-    fn next_protobuf(&mut self, translator: &mut Translator) -> Result<Option<Frame>, WireError> {
+    fn next_protobuf(&mut self) -> Result<Option<Frame>, WireError> {
         let Some(head) = self.buffer.first_chunk::<4>() else {
             return Ok(None);
         };
@@ -99,49 +116,26 @@ impl FrameDecoder {
         self.buffer.advance(4);
         let event = wire::WatchEvent::decode(self.buffer.split_to(length).freeze())?;
         let unknown = wire::unwrap(event.object.map(|object| object.raw).unwrap_or_default())?;
-        self.frame(
-            translator,
-            &event.kind,
-            BodyEncoding::Protobuf,
-            &unknown.raw,
-        )
-        .map(Some)
+        self.frame(&event.kind, unknown.raw).map(Some)
     }
 
-    fn next_json(&mut self, translator: &mut Translator) -> Result<Option<Frame>, WireError> {
-        let Some(end) = self.buffer.iter().position(|byte| *byte == b'\n') else {
-            return Ok(None);
-        };
-        let line = self.buffer.split_to(end + 1).freeze();
-        if line.iter().all(u8::is_ascii_whitespace) {
-            return self.next_json(translator);
+    fn next_json(&mut self) -> Result<Option<Frame>, WireError> {
+        while let Some(end) = memchr::memchr(b'\n', &self.buffer) {
+            let line = self.buffer.split_to(end + 1).freeze();
+            if line.iter().all(u8::is_ascii_whitespace) {
+                continue;
+            }
+            let event: JsonEvent<'_> = serde_json::from_slice(&line)?;
+            let object = line.slice_ref(event.object.get().as_bytes());
+            return self.frame(&event.kind, object).map(Some);
         }
-        let event: JsonEvent<'_> = serde_json::from_slice(&line)?;
-        let object = event.object.get().as_bytes();
-        self.frame(translator, &event.kind, BodyEncoding::Json, object)
-            .map(Some)
+        Ok(None)
     }
 
-    fn frame(
-        &self,
-        translator: &mut Translator,
-        event: &str,
-        form: BodyEncoding,
-        object: &[u8],
-    ) -> Result<Frame, WireError> {
+    fn frame(&self, event: &str, object: Bytes) -> Result<Frame, WireError> {
         match event {
-            "BOOKMARK" | "DELETED" => {
-                let meta = match form {
-                    BodyEncoding::Protobuf => wire::Partial::decode(object)?,
-                    BodyEncoding::Json => serde_json::from_slice(object)?,
-                };
-                let meta = meta.metadata.unwrap_or_default();
-                if event == "DELETED" {
-                    return Ok(Frame::Deleted(
-                        Key::new(&meta.namespace, &meta.name),
-                        meta.resource_version,
-                    ));
-                }
+            "BOOKMARK" => {
+                let meta = metadata(self.form, &object)?;
                 let end = meta
                     .annotations
                     .get(INITIAL_END)
@@ -149,15 +143,17 @@ impl FrameDecoder {
                 Ok(Frame::Bookmark(meta.resource_version, end))
             }
             "ERROR" => {
-                let status = match form {
-                    BodyEncoding::Protobuf => wire::Status::decode(object)?,
-                    BodyEncoding::Json => serde_json::from_slice(object)?,
+                let status = match self.form {
+                    BodyEncoding::Protobuf => wire::Status::decode(&*object)?,
+                    BodyEncoding::Json => serde_json::from_slice(&object)?,
                 };
                 Ok(Frame::Error(status.code, status.message))
             }
-            _ => Ok(Frame::Put(decode::object(
-                translator, self.kind, form, object,
-            )?)),
+            _ => Ok(Frame::Object(ObjectEvent {
+                is_deletion: event == "DELETED",
+                encoding: self.form,
+                object,
+            })),
         }
     }
 }
@@ -165,15 +161,22 @@ impl FrameDecoder {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::tests::recording;
+    use crate::{
+        domain::Kind,
+        sources::kube::{decode, translate::Translator},
+        tests::recording,
+    };
 
     fn decode_all(kind: Kind, bytes: &[u8], step: usize) -> Vec<Frame> {
-        let mut frames = FrameDecoder::new(kind, BodyEncoding::Protobuf);
+        let mut frames = FrameDecoder::new(BodyEncoding::Protobuf);
         let mut translator = Translator::default();
         let mut found = Vec::new();
         for part in bytes.chunks(step) {
             frames.feed(part);
-            while let Some(frame) = frames.next(&mut translator).unwrap() {
+            while let Some(frame) = frames.next().unwrap() {
+                if let Frame::Object(event) = &frame {
+                    decode::object(&mut translator, kind, event.encoding, &event.object).unwrap();
+                }
                 found.push(frame);
             }
         }
@@ -192,9 +195,9 @@ mod tests {
 
     #[test]
     fn an_oversized_frame_is_reported_with_its_length() {
-        let mut frames = FrameDecoder::new(Kind::Pod, BodyEncoding::Protobuf);
+        let mut frames = FrameDecoder::new(BodyEncoding::Protobuf);
         frames.feed(&u32::MAX.to_be_bytes());
-        let err = frames.next(&mut Translator::default()).unwrap_err();
+        let err = frames.next().unwrap_err();
         assert_eq!(
             err.to_string(),
             "an object of 4294967295 bytes is too large"
@@ -214,10 +217,10 @@ mod tests {
             &recording("watch-configmaps-add-modify-delete.pb"),
             64,
         );
-        assert!(
-            found
-                .iter()
-                .any(|frame| matches!(frame, Frame::Deleted(key, _) if !key.name.is_empty()))
-        );
+        let deletion = found.iter().find_map(|frame| match frame {
+            Frame::Object(event) if event.is_deletion => Some(event),
+            _ => None,
+        });
+        assert!(!deletion.unwrap().metadata().unwrap().name.is_empty());
     }
 }
