@@ -2,8 +2,8 @@
 //! suggested fix.
 
 use crate::{
+    inventory::Inventory,
     runtime::{exit::Exit, print::say},
-    sources::timeout::is_timed_out,
     text::clean,
 };
 
@@ -14,8 +14,12 @@ const WIDTH: usize = 96;
 pub(super) const TIMED_OUT: &str = "it timed out; --request-timeout allows more time";
 
 /// Returns the advice for a failure, unless its reason is a time-out.
-pub(super) fn unless_timed_out<'a>(reason: &str, advice: &'a str) -> &'a str {
-    if is_timed_out(reason) {
+pub(super) fn unless_timed_out<'a>(
+    inventory: &Inventory,
+    reason: &str,
+    advice: &'a str,
+) -> &'a str {
+    if inventory.is_timeout(reason) {
         TIMED_OUT
     } else {
         advice

@@ -72,20 +72,25 @@ pub(crate) fn upgrades(inventory: &Inventory) -> Upgrades {
             stage: Stage::NeedsApproval,
         }));
     }
-    for (subject, kinds) in [
-        ("cluster", &[cluster_version][..]),
-        ("operator", &[SUBSCRIPTION, INSTALL_PLAN]),
-    ] {
-        let failure = kinds.iter().find_map(|kind| {
-            let reason = inventory.read_failure(kind)?;
-            Some(not_checked(subject, &format!("{kind}: {reason}")))
-        });
-        found.not_checked.extend(failure);
-    }
+    let cluster = read_failure(inventory, "cluster", &[cluster_version]);
+    found.not_checked.extend(cluster);
+    found.not_checked.extend(operators_not_checked(inventory));
     let hosts = of_hosts(inventory);
     found.pending.extend(hosts.pending);
     found.not_checked.extend(hosts.not_checked);
     found
+}
+
+/// Says why the upgrades of operators are not known, if they are not.
+pub(crate) fn operators_not_checked(inventory: &Inventory) -> Option<String> {
+    read_failure(inventory, "operator", &[SUBSCRIPTION, INSTALL_PLAN])
+}
+
+fn read_failure(inventory: &Inventory, subject: &str, kinds: &[&str]) -> Option<String> {
+    kinds.iter().find_map(|kind| {
+        let reason = inventory.read_failure(kind)?;
+        Some(not_checked(subject, &format!("{kind}: {reason}")))
+    })
 }
 
 /// Finds the package updates of the Proxmox VE hosts.

@@ -11,6 +11,9 @@ use crate::domain::*;
 impl Inventory {
     /// Applies an update from a source.
     pub fn apply(&mut self, update: Update) {
+        if let Some(reason) = update.timeout_reason() {
+            return self.mark_timeout(reason);
+        }
         match effect_of(self, &update) {
             UpdateEffect::None => {}
             UpdateEffect::Repeats => {

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::{Inventory, SourceStatus, change_detection::same_status};
-use crate::domain::{Alert, UsageHistory};
+use crate::domain::{Alert, Text, UsageHistory};
 
 /// What is known from Prometheus and Alertmanager.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -78,6 +78,8 @@ pub(crate) struct FiringAlerts {
 pub(crate) enum MonitoringUpdate {
     /// The configuration names this server.
     Configured(MonitoringServer),
+    /// Marks the reason of a following status as a time-out.
+    Timeout(Text),
     Prometheus(SourceStatus),
     Alertmanager(SourceStatus),
     Alerts(FiringAlerts),
@@ -100,6 +102,7 @@ impl Inventory {
                 monitoring.configured.push(server);
                 true
             }
+            MonitoringUpdate::Timeout(reason) => return self.mark_timeout(&reason),
             MonitoringUpdate::Prometheus(status) => set_status(&mut monitoring.prometheus, status),
             MonitoringUpdate::Alertmanager(status) => {
                 set_status(&mut monitoring.alertmanager, status)

@@ -75,6 +75,8 @@ pub struct Inventory {
     /// The namespaces of the kinds that may be read only in some. Stale data does not say.
     pub(super) readable_in: Arc<BTreeMap<Kind, Vec<Text>>>,
     pub(super) described: Arc<std::collections::BTreeSet<ObjectRef>>,
+    /// The reasons that sources have marked as time-outs.
+    pub(super) timeouts: Arc<std::collections::BTreeSet<Text>>,
     pub(super) details: super::Details,
     pub(super) pve_details: Arc<BTreeMap<Text, Arc<PveDetails>>>,
     pub(super) keeping: Arc<super::Keeping>,

@@ -2,6 +2,10 @@
 
 use std::time::Duration;
 
+use tokio::sync::mpsc;
+
+use crate::inventory::Update;
+
 /// The time to resolve a name, connect and shake hands. kubectl allows 30 s and 10 s more for TLS.
 pub(crate) const CONNECT_TIMEOUT: Duration = Duration::from_secs(40);
 /// The API server's own limit.
@@ -47,12 +51,10 @@ impl RequestTimeout {
 #[error("no response within {} s", .0.as_millis() as f64 / 1000.0)]
 pub(crate) struct NoResponse(pub Duration);
 
-/// Whether the reason in a source's state is a time-out of ours, not one that a server reports.
-/// The released states hold only text.
-pub(crate) fn is_timed_out(reason: &str) -> bool {
-    let mut clauses = reason.split([':', ';']).map(str::trim);
-    clauses
-        .any(|clause| clause.starts_with("timed out") || clause.starts_with("no response within"))
+/// Tells the inventory that a reason, which is reported next, is a time-out.
+pub(super) async fn mark_timeout(tx: &mpsc::Sender<Update>, reason: &str) {
+    // That report finds out if the receiver was dropped.
+    tx.send(Update::timeout(reason)).await.ok();
 }
 
 /// Returns the time that a request takes, if it succeeds.
@@ -80,12 +82,8 @@ mod tests {
     }
 
     #[test]
-    fn a_time_out_that_a_server_reports_is_not_ours() {
+    fn a_time_out_names_its_limit() {
         let ours = NoResponse(Duration::from_millis(1500)).to_string();
         assert_eq!(ours, "no response within 1.5 s");
-        assert!(is_timed_out(&ours) && is_timed_out("no history of PVCs: timed out"));
-        assert!(!is_timed_out(
-            "server error (500): etcdserver: request timed out"
-        ));
     }
 }

@@ -2,6 +2,7 @@
 
 mod record;
 mod scope;
+mod timeouts;
 mod unanswered;
 
 pub(crate) use record::{Backend, Part, ReadRecord, ReadStage, Unanswered};

@@ -103,6 +103,7 @@ fn record_missing(inventory: &mut Inventory, ctx: &Ctx, kubelet_limit: Duration)
             SourceState::Limited { at: now, why }
         } else {
             let (why, retry) = ("timed out".into(), Some(now));
+            inventory.mark_timeout(&why);
             SourceState::Unreachable { why, retry }
         };
         let status = SourceStatus {

@@ -445,6 +445,9 @@ impl ArgoWatcher {
             Time::now().checked_add(pause).ok()
         });
         let message = Text::from(err.with_hint());
+        if matches!(err, ArgoError::TimedOut) {
+            timeout::mark_timeout(&self.tx, &message).await;
+        }
         let state = match (err.advice(), self.last_contact) {
             (Some(advice), _) => SourceState::Refused {
                 why: err.to_string().into(),

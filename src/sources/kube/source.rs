@@ -29,7 +29,7 @@ use super::{
 use crate::{
     domain::{Denial, Freshness, Kind, Text, Time},
     inventory::{Identity, SourceId, Update},
-    sources::state_log::StateLog,
+    sources::{state_log::StateLog, timeout::mark_timeout},
 };
 
 /// Delay before retrying a forbidden or missing kind, because permissions and kinds can change.
@@ -124,6 +124,7 @@ pub(crate) fn follow_with(
     let needs_permissions = Arc::new(Notify::new());
     let permission_reader = PermissionReader {
         getter: getter.clone(),
+        tx: tx.clone(),
         health: health.clone(),
         configured: settings.namespaces.clone(),
         own: connection.namespace.as_str().into(),
@@ -250,6 +251,9 @@ impl ClusterTasks {
                         tracing::debug!(error = ?err.for_log(), retry_ms, "discovery failed");
                     } else {
                         tracing::warn!(error = ?err.for_log(), retry_ms, "discovery failed");
+                    }
+                    if err.is_timeout() {
+                        mark_timeout(&self.tx, &err.to_string()).await;
                     }
                     let retry = Time::now().checked_add(DISCOVERY_RETRY_DELAY).ok();
                     let freshness = match &err {

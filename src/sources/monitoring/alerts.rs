@@ -7,7 +7,7 @@ use serde::Deserialize;
 use super::{
     client::Client,
     error::MonitoringError,
-    prometheus::{self, Envelope, Partial},
+    prometheus::{self, DataGap, Envelope, Partial},
 };
 use crate::{
     domain::{Alert, CompactSort, Text, Time},
@@ -120,7 +120,7 @@ fn bounded(mut alerts: Vec<Alert>, silences_checked: bool) -> Partial<FiringAler
             alerts,
             silences_checked,
         },
-        gaps: gap.into_iter().collect(),
+        gaps: gap.into_iter().map(DataGap::in_response).collect(),
     }
 }
 
@@ -222,6 +222,7 @@ mod tests {
         let found = bounded((0..=MAX_ALERTS).map(alert).collect(), true);
         assert_eq!(found.data.alerts[0].label("severity"), Some("critical"));
         assert_eq!(found.data.alerts.len(), MAX_ALERTS);
-        assert_eq!(found.gaps, ["only 2000 of 2001 alerts are read"]);
+        let gap = DataGap::in_response("only 2000 of 2001 alerts are read".into());
+        assert_eq!(found.gaps, [gap]);
     }
 }

@@ -86,6 +86,10 @@ impl MonitoringError {
         })
     }
 
+    pub(super) const fn is_timeout(&self) -> bool {
+        matches!(self, Self::TimedOut | Self::NotContacted)
+    }
+
     /// Whether it is still unknown if the cluster has such a server.
     pub(super) const fn is_inconclusive(&self) -> bool {
         matches!(self, Self::Cluster(_) | Self::NotContacted)

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::{
     error::MonitoringError,
     poll::before,
-    prometheus::{Partial, Prometheus, Series},
+    prometheus::{DataGap, Partial, Prometheus, Series},
     queries,
 };
 use crate::domain::{ContainerKey, FillHistory, Key, PoolKey, Sample, Text, UsageHistory};
@@ -50,7 +50,7 @@ struct Parts {
     any_read: bool,
     failed: Vec<&'static str>,
     first_error: Option<MonitoringError>,
-    gaps: Vec<String>,
+    gaps: Vec<DataGap>,
 }
 
 impl Parts {
@@ -75,8 +75,9 @@ impl Parts {
         match self.first_error {
             Some(err) if !self.any_read => return Err(err),
             Some(err) => {
-                let gap = format!("no history of {}: {err}", self.failed.join(", "));
-                self.gaps.insert(0, gap);
+                let why = format!("no history of {}: {err}", self.failed.join(", "));
+                let is_timeout = err.is_timeout();
+                self.gaps.insert(0, DataGap { why, is_timeout });
             }
             None => {}
         }

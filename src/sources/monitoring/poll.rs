@@ -157,6 +157,7 @@ async fn attempt<T, F: Future<Output = Result<Partial<T>, MonitoringError>>>(
                 why: err.to_string(),
                 advice: err.advice(connector.server, is_route),
                 is_inconclusive: err.is_inconclusive(),
+                is_timeout: err.is_timeout(),
             })
         }
     };

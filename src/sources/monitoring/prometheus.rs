@@ -19,7 +19,24 @@ use crate::{
 #[derive(Debug, Default)]
 pub(super) struct Partial<T> {
     pub data: T,
-    pub gaps: Vec<String>,
+    pub gaps: Vec<DataGap>,
+}
+
+/// A reason why data may be incomplete.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct DataGap {
+    pub why: String,
+    pub is_timeout: bool,
+}
+
+impl DataGap {
+    /// A gap in a response that did arrive.
+    pub(super) const fn in_response(why: String) -> Self {
+        Self {
+            why,
+            is_timeout: false,
+        }
+    }
 }
 
 impl<T> Partial<T> {
@@ -170,7 +187,7 @@ pub(super) async fn get<T: DeserializeOwned>(
         warning.map(|text| format!("partial response: {}", fit(&redacted(text), MAX_MESSAGE)));
     Ok(Partial {
         data,
-        gaps: gap.into_iter().collect(),
+        gaps: gap.into_iter().map(DataGap::in_response).collect(),
     })
 }
 

@@ -1,6 +1,9 @@
 //! Turns the results of polls into updates: the state of each server, and whose alerts count.
 
-use super::{connector::Connector, prometheus::Partial};
+use super::{
+    connector::Connector,
+    prometheus::{DataGap, Partial},
+};
 use crate::{
     domain::{Text, Time, UsageHistory},
     inventory::{FiringAlerts, MonitoringServer, MonitoringUpdate, SourceState, SourceStatus},
@@ -15,6 +18,7 @@ pub(super) struct Failure {
     pub advice: Option<String>,
     /// Whether it is still unknown if the cluster has such a server.
     pub is_inconclusive: bool,
+    pub is_timeout: bool,
 }
 
 /// The result of a poll.
@@ -59,7 +63,7 @@ pub(super) enum Event {
 #[derive(Default)]
 struct Api {
     /// The gaps in its data, or its failure and the time of the next poll.
-    last: Option<Result<Vec<String>, (Failure, Time)>>,
+    last: Option<Result<Vec<DataGap>, (Failure, Time)>>,
     /// When it last returned data.
     heard: Option<Time>,
 }
@@ -74,13 +78,21 @@ impl Api {
     }
 
     /// Returns why its data, which is called `what`, is incomplete or missing.
-    fn gaps(&self, what: &str) -> Vec<String> {
+    fn gaps(&self, what: &str) -> Vec<DataGap> {
         match &self.last {
             None => Vec::new(),
             Some(Ok(gaps)) => gaps.clone(),
-            Some(Err((Failure { why, .. }, _))) => vec![match self.heard {
-                Some(at) => format!("stale {what} from {}: {why}", at.strftime("%F %R UTC")),
-                None => format!("no {what}: {why}"),
+            Some(Err((
+                Failure {
+                    why, is_timeout, ..
+                },
+                _,
+            ))) => vec![DataGap {
+                why: match self.heard {
+                    Some(at) => format!("stale {what} from {}: {why}", at.strftime("%F %R UTC")),
+                    None => format!("no {what}: {why}"),
+                },
+                is_timeout: *is_timeout,
             }],
         }
     }
@@ -130,6 +142,7 @@ impl Server {
                 why: super::MonitoringError::NoRoute.to_string(),
                 advice: None,
                 is_inconclusive: false,
+                is_timeout: false,
             },
             Outcome::Failed(_) | Outcome::Absent => return None,
         };
@@ -148,10 +161,16 @@ impl Server {
         }
     }
 
-    /// Returns the status, if the server exists. Problems with its alerts count if they are used.
-    fn status(&mut self, are_alerts_used: bool) -> Option<SourceStatus> {
+    /// Returns the updates of its status, if the server exists. Problems with its alerts count if
+    /// they are used.
+    fn status(
+        &mut self,
+        update: fn(SourceStatus) -> MonitoringUpdate,
+        are_alerts_used: bool,
+    ) -> Vec<MonitoringUpdate> {
+        let mut updates = Vec::new();
         if !self.exists {
-            return None;
+            return updates;
         }
         let heard = self.alerts.heard.max(self.history.heard);
         let mut gaps = self.history.gaps("usage history");
@@ -163,21 +182,31 @@ impl Server {
         );
         gaps.dedup();
         let state = match (self.outage(), heard) {
-            (Some((failure, retry)), _) => failed(failure, *retry, heard),
+            (Some((failure, retry)), _) => {
+                if failure.is_timeout {
+                    updates.push(MonitoringUpdate::Timeout(Text::from(&failure.why)));
+                }
+                failed(failure, *retry, heard)
+            }
             (None, None) => SourceState::Connecting,
             (None, Some(at)) if gaps.is_empty() => SourceState::Live(at),
-            (None, Some(at)) => SourceState::Limited {
-                at,
-                why: gaps.join("; ").into(),
-            },
+            (None, Some(at)) => {
+                let reasons: Vec<&str> = gaps.iter().map(|gap| gap.why.as_str()).collect();
+                let why = Text::from(reasons.join("; "));
+                if gaps.iter().any(|gap| gap.is_timeout) {
+                    updates.push(MonitoringUpdate::Timeout(why.clone()));
+                }
+                SourceState::Limited { at, why }
+            }
         };
         self.log.record(&state);
-        Some(SourceStatus {
+        updates.push(update(SourceStatus {
             state,
             version: Text::default(),
             address: self.address.clone(),
             heard,
-        })
+        }));
+        updates
     }
 }
 
@@ -246,12 +275,14 @@ impl State {
     }
 
     fn statuses(&mut self) -> Vec<MonitoringUpdate> {
-        let prometheus = self.prometheus.status(self.needs_fallback());
-        let alertmanager = self.alertmanager.status(true);
-        let prometheus = prometheus.map(MonitoringUpdate::Prometheus).into_iter();
-        prometheus
-            .chain(alertmanager.map(MonitoringUpdate::Alertmanager))
-            .collect()
+        let mut updates = self
+            .prometheus
+            .status(MonitoringUpdate::Prometheus, self.needs_fallback());
+        updates.extend(
+            self.alertmanager
+                .status(MonitoringUpdate::Alertmanager, true),
+        );
+        updates
     }
 }
 
@@ -293,6 +324,7 @@ mod tests {
             why: "timed out".into(),
             advice: None,
             is_inconclusive,
+            is_timeout: true,
         };
         Reading::new(Text::default(), Outcome::Failed(failure))
     }
@@ -355,6 +387,7 @@ mod tests {
             matches!(state, SourceState::Limited { why, .. } if why == "no alerts: timed out"),
             "{state:?}"
         );
+        assert!(observed.1.is_timeout("no alerts: timed out"));
     }
 
     #[test]

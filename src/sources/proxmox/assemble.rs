@@ -217,26 +217,33 @@ fn add_logs(state: &mut PveState, details: &mut PveDetails, parts: &Schedule) {
 }
 
 /// Adds a gap for each storage that could not be listed, and one for each reason why other parts
-/// could not be read.
-pub(super) fn add_failures(state: &mut PveState, parts: &Schedule) {
+/// could not be read. Returns the gaps that are time-outs.
+pub(super) fn add_failures(state: &mut PveState, parts: &Schedule) -> Vec<Text> {
     let storages = state.storages.iter();
     let offline = storages.filter(|storage| storage.active == Some(false));
     let offline: BTreeSet<Part> = offline.map(Part::storage).collect();
-    let mut by_reason: BTreeMap<String, Vec<String>> = BTreeMap::new();
+    let mut by_reason: BTreeMap<(String, bool), Vec<String>> = BTreeMap::new();
     for (part, err) in parts.errors() {
         if part.is_gap(err) && !offline.contains(part) {
-            let named = by_reason.entry(failure_reason(part, err)).or_default();
+            let reason = (failure_reason(part, err), err.is_timeout());
+            let named = by_reason.entry(reason).or_default();
             named.push(part.describe());
         }
     }
-    for (reason, named) in by_reason {
+    let mut timeouts = Vec::new();
+    for ((reason, is_timeout), named) in by_reason {
         let (parts, reason) = (
             join_truncated(&named, NAMED_PARTS),
             Masked::message(&reason),
         );
         let (parts, reason) = (parts.as_str(), &*reason);
-        state.gaps.push(PveGap::Failed { parts, reason }.text());
+        let gap = PveGap::Failed { parts, reason }.text();
+        if is_timeout {
+            timeouts.push(gap.clone());
+        }
+        state.gaps.push(gap);
     }
+    timeouts
 }
 
 /// The general hints do not fit a storage or a program that fails by itself.

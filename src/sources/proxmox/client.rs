@@ -69,6 +69,10 @@ pub(crate) enum PveError {
 }
 
 impl PveError {
+    pub(super) const fn is_timeout(&self) -> bool {
+        matches!(self, Self::TimedOut(_))
+    }
+
     fn is_dropped(&self) -> bool {
         match self {
             Self::Backend(status, message) => response::is_dropped(*status, message),

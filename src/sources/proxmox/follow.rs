@@ -14,7 +14,7 @@ use super::{
     client::{Client, PveError},
     installation::Installation,
     part::Part,
-    poll::poll,
+    poll::{Polled, poll},
     reporter::Reporter,
     schedule::Request,
     settings::{HostReads, ProxmoxSettings},
@@ -111,10 +111,10 @@ async fn run(
         }
         tokio::select! {
             polled = &mut next_poll => match polled {
-                Ok((state, permissions)) => {
+                Ok(polled) => {
                     failures = 0;
-                    next_poll.set(poll_after(&client, interval(&state, settings.every)));
-                    installation.set_lists(state, permissions);
+                    next_poll.set(poll_after(&client, interval(&polled.state, settings.every)));
+                    installation.set_lists(polled);
                 }
                 Err(err) => {
                     failures = failures.saturating_add(1);
@@ -142,20 +142,20 @@ async fn run(
             () = tx.closed() => return,
         }
         let deadline = send_by.take().unwrap_or(Instant::now() + MAX_HOLD);
-        let Some((state, details)) = installation.update() else {
+        let Some(current) = installation.update() else {
             continue;
         };
         if !installation.parts.is_idle() && Instant::now() < deadline {
             send_by = Some(deadline);
-        } else if (first_state == FirstState::WithTheLists || state.is_complete())
-            && !reporter.send_state(state, details).await
+        } else if (first_state == FirstState::WithTheLists || current.state.is_complete())
+            && !reporter.send_state(current).await
         {
             return;
         }
     }
 }
 
-async fn poll_after(client: &Client, pause: Duration) -> Result<(PveState, Value), PveError> {
+async fn poll_after(client: &Client, pause: Duration) -> Result<Polled, PveError> {
     tokio::time::sleep(pause).await;
     poll(client).await
 }

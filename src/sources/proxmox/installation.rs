@@ -7,11 +7,19 @@ use super::{
     assemble::{add_awaited, add_failures, assemble},
     client::PveError,
     plan,
-    poll::{Lists, PollHistory},
+    poll::{Lists, PollHistory, Polled},
     schedule::{Request, Schedule},
     settings::HostReads,
 };
-use crate::domain::{PveDetails, PveState};
+use crate::domain::{PveDetails, PveState, Text};
+
+/// The data that is sent to the inventory.
+pub(super) struct InstallationState {
+    pub state: PveState,
+    pub details: PveDetails,
+    /// The gaps of the state that are time-outs.
+    pub timeouts: Vec<Text>,
+}
 
 #[derive(Default)]
 pub(super) struct Installation {
@@ -34,8 +42,8 @@ impl Installation {
         }
     }
 
-    pub(super) fn set_lists(&mut self, state: PveState, permissions: Value) {
-        self.lists = self.history.complete(state, permissions);
+    pub(super) fn set_lists(&mut self, polled: Polled) {
+        self.lists = self.history.complete(polled);
         self.is_current = true;
     }
 
@@ -51,18 +59,23 @@ impl Installation {
     }
 
     /// Queues the parts that are due, and returns the state. `None` while polls fail.
-    pub(super) fn update(&mut self) -> Option<(PveState, PveDetails)> {
+    pub(super) fn update(&mut self) -> Option<InstallationState> {
         if !self.is_current {
             return None;
         }
         let (mut state, details) = assemble(&self.lists, &self.parts, self.host_reads);
         let requests = plan::requests(&self.lists, &state, &details, self.host_reads);
         self.parts.plan(requests);
-        add_failures(&mut state, &self.parts);
+        let mut timeouts = add_failures(&mut state, &self.parts);
+        timeouts.extend_from_slice(&self.lists.timeouts);
         if !self.is_complete {
             add_awaited(&mut state, &self.parts);
             self.is_complete = state.is_complete();
         }
-        Some((state, details))
+        Some(InstallationState {
+            state,
+            details,
+            timeouts,
+        })
     }
 }

@@ -17,33 +17,45 @@ use crate::domain::{Guest, GuestState, PveGap, PveState, PveTask, Text, Time};
 /// The cluster-wide lists reflect any task that ended longer ago than this.
 pub(super) const RECENT: Duration = Duration::from_secs(30);
 
+/// The responses to one poll.
+pub(super) struct Polled {
+    pub state: PveState,
+    /// The privileges of the account.
+    pub permissions: Value,
+    /// The gaps of the state that are time-outs.
+    pub timeouts: Vec<Text>,
+}
+
 /// The result of one poll.
 #[derive(Default)]
 pub(super) struct Lists {
     /// The hosts, guests, storages and recent tasks, without their details.
     pub state: PveState,
     pub permissions: Value,
+    /// The gaps of the state that are time-outs.
+    pub timeouts: Vec<Text>,
     /// Counts the polls.
     pub number: u64,
     /// The guests whose rows may be out of date: they have a lock, or a running or recent task.
     pub active: BTreeSet<u32>,
 }
 
-/// Polls the installation once. Returns its state and the privileges of the account.
+/// Polls the installation once.
 ///
 /// # Errors
 /// Fails if the cluster-wide lists cannot be read.
-pub(super) async fn poll(client: &Client) -> Result<(PveState, Value), PveError> {
+pub(super) async fn poll(client: &Client) -> Result<Polled, PveError> {
     let rows = client.get_cached("/cluster/resources").await?;
     let mut state = translate::resources(client.name(), &rows);
     let permissions = client.get_cached("/access/permissions").await?;
     let version = client.get_cached("/version").await?;
     state.version = translate::text(&version["version"]);
+    let mut timeouts = Vec::new();
     if privileges::has(&permissions, "/", "Sys.Audit") {
         let tasks = client.get_cached("/cluster/tasks").await?;
         state.tasks = translate::tasks(client.name(), &tasks);
     } else {
-        add_tasks_of_nodes(client, &mut state).await;
+        add_tasks_of_nodes(client, &mut state, &mut timeouts).await;
     }
     state.missing = privileges::missing(&permissions, &state);
     for node in state.nodes.iter().filter(|node| node.status == "offline") {
@@ -51,11 +63,15 @@ pub(super) async fn poll(client: &Client) -> Result<(PveState, Value), PveError>
         let (node, guests) = (&*node.name, own.count());
         state.gaps.push(PveGap::OfflineHost { node, guests }.text());
     }
-    Ok((state, permissions))
+    Ok(Polled {
+        state,
+        permissions,
+        timeouts,
+    })
 }
 
 /// A user who may not list the cluster's tasks gets their own from each node's list.
-async fn add_tasks_of_nodes(client: &Client, state: &mut PveState) {
+async fn add_tasks_of_nodes(client: &Client, state: &mut PveState, timeouts: &mut Vec<Text>) {
     let nodes = state.nodes.iter().filter(|node| node.status != "offline");
     let names: Vec<Text> = nodes.map(|node| node.name.clone()).collect();
 
@@ -65,7 +81,11 @@ async fn add_tasks_of_nodes(client: &Client, state: &mut PveState) {
             Ok(rows) => state.tasks.extend(translate::tasks(client.name(), &rows)),
             Err(err) => {
                 let reason = &err.with_hint();
-                state.gaps.push(PveGap::Tasks { node, reason }.text());
+                let gap = PveGap::Tasks { node, reason }.text();
+                if err.is_timeout() {
+                    timeouts.push(gap.clone());
+                }
+                state.gaps.push(gap);
             }
         }
     }
@@ -84,7 +104,12 @@ pub(super) struct PollHistory {
 }
 
 impl PollHistory {
-    pub(super) fn complete(&mut self, mut state: PveState, permissions: Value) -> Lists {
+    pub(super) fn complete(&mut self, polled: Polled) -> Lists {
+        let Polled {
+            mut state,
+            permissions,
+            timeouts,
+        } = polled;
         self.polls += 1;
         for guest in &mut state.guests {
             self.recall(guest);
@@ -98,6 +123,7 @@ impl PollHistory {
         Lists {
             state,
             permissions,
+            timeouts,
             number: self.polls,
             active,
         }

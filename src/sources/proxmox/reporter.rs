@@ -4,11 +4,11 @@ use std::{sync::Arc, time::Duration};
 
 use tokio::sync::mpsc;
 
-use super::{client::PveError, settings::ProxmoxSettings};
+use super::{client::PveError, installation::InstallationState, settings::ProxmoxSettings};
 use crate::{
     domain::{PveDetails, PveState, Text, Time},
     inventory::{Change, SourceId, SourceState, SourceStatus, Update},
-    sources::state_log::StateLog,
+    sources::{state_log::StateLog, timeout::mark_timeout},
 };
 
 /// Each method that sends returns whether the receiver still exists.
@@ -39,7 +39,15 @@ impl Reporter {
     }
 
     /// Sends the state last, so that whoever waits for it also has the rest.
-    pub(super) async fn send_state(&mut self, state: PveState, details: PveDetails) -> bool {
+    pub(super) async fn send_state(&mut self, current: InstallationState) -> bool {
+        let InstallationState {
+            state,
+            details,
+            timeouts,
+        } = current;
+        for gap in &timeouts {
+            mark_timeout(&self.tx, gap).await;
+        }
         if details != self.details {
             let record = Change::Put(details.record(&self.name));
             self.details = details;
@@ -57,6 +65,9 @@ impl Reporter {
 
     /// Reports a failed poll, and the time until the next one.
     pub(super) async fn send_failure(&mut self, err: &PveError, pause: Option<Duration>) -> bool {
+        if err.is_timeout() {
+            mark_timeout(&self.tx, &err.with_hint()).await;
+        }
         let state = failure_state(err, self.last_success, pause);
         self.send_status(state).await
     }

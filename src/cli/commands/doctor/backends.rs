@@ -37,12 +37,19 @@ pub(super) fn check(ctx: &Ctx, inventory: &Inventory, checklist: &mut Checklist)
                 checklist.note("usage is not read: no-metrics is set");
             }
             (SourceState::Limited { .. }, Some(proxmox)) => {
-                check_proxmox_gaps(&name, proxmox, checklist)
+                check_proxmox_gaps(inventory, &name, proxmox, checklist)
             }
             (SourceState::Limited { why: reason, .. }, None) if *id == SourceId::Dump => {
                 checklist.fail(Exit::Unreadable, reason, "save the files named above again");
             }
-            _ => check_source(id, &name, &status.state, &status.version, checklist),
+            _ => check_source(
+                inventory,
+                id,
+                &name,
+                &status.state,
+                &status.version,
+                checklist,
+            ),
         }
     }
     if !inventory.is_dump() {
@@ -102,7 +109,12 @@ pub(super) fn source_name(id: &SourceId) -> String {
 }
 
 /// Reports the data that a reachable Proxmox VE does not return, with a fix for each gap.
-fn check_proxmox_gaps(name: &str, state: &PveState, checklist: &mut Checklist) {
+fn check_proxmox_gaps(
+    inventory: &Inventory,
+    name: &str,
+    state: &PveState,
+    checklist: &mut Checklist,
+) {
     for missing in &state.missing {
         let finding = format!(
             "{name}: no {} on {}: {}",
@@ -119,7 +131,10 @@ fn check_proxmox_gaps(name: &str, state: &PveState, checklist: &mut Checklist) {
     }
     for gap in &state.gaps {
         let advice = "check the named host; this is not caused by a missing privilege";
-        checklist.warn(&format!("{name}: {gap}"), unless_timed_out(gap, advice));
+        checklist.warn(
+            &format!("{name}: {gap}"),
+            unless_timed_out(inventory, gap, advice),
+        );
     }
 }
 
@@ -148,6 +163,7 @@ fn certificate(endpoint: &str, until: Option<Time>, now: Time, checklist: &mut C
 }
 
 fn check_source(
+    inventory: &Inventory,
     id: &SourceId,
     name: &str,
     state: &SourceState,
@@ -168,7 +184,7 @@ fn check_source(
             checklist.fail(
                 exit,
                 &format!("{name}: {reason}"),
-                unless_timed_out(reason, advice(id)),
+                unless_timed_out(inventory, reason, advice(id)),
             );
         }
         SourceState::Refused {
@@ -179,7 +195,7 @@ fn check_source(
         }
         SourceState::Limited { why: reason, .. } => checklist.warn(
             &format!("{name}: responds, but {reason}"),
-            unless_timed_out(reason, "all other data is shown"),
+            unless_timed_out(inventory, reason, "all other data is shown"),
         ),
     }
 }

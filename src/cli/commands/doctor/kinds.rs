@@ -61,7 +61,7 @@ pub(super) fn check(inventory: &Inventory, checklist: &mut Checklist) {
             "{} not read ({reason}):",
             count_and_verb(kinds.len(), "kind")
         );
-        checklist.warn_about(&finding, kinds, unless_timed_out(reason, ""));
+        checklist.warn_about(&finding, kinds, unless_timed_out(inventory, reason, ""));
     }
     other_kinds(inventory, checklist);
 }
@@ -70,7 +70,7 @@ pub(super) fn check(inventory: &Inventory, checklist: &mut Checklist) {
 /// permission is only a note.
 fn other_kinds(inventory: &Inventory, checklist: &mut Checklist) {
     let (mut listed, mut forbidden, mut too_large) = (0, 0, Vec::new());
-    let mut failed = BTreeMap::<String, Vec<String>>::new();
+    let mut failed = BTreeMap::<(String, &str), Vec<String>>::new();
     for (kind, state) in inventory.discovered_kinds() {
         match state {
             ReadState::Listed => listed += 1,
@@ -78,8 +78,12 @@ fn other_kinds(inventory: &Inventory, checklist: &mut Checklist) {
             ReadState::TooLarge => too_large.push(kind.plural_group()),
             ReadState::Loading | ReadState::Failed(_) => {
                 let reason = state.incomplete_reason().unwrap_or_default();
+                let advice = match &state {
+                    ReadState::Failed(why) => unless_timed_out(inventory, why, ""),
+                    _ => "",
+                };
                 failed
-                    .entry(reason)
+                    .entry((reason, advice))
                     .or_default()
                     .push(kind.name.to_string());
             }
@@ -100,14 +104,14 @@ fn other_kinds(inventory: &Inventory, checklist: &mut Checklist) {
         checklist.note("not checked, because their lists are too large:");
         checklist.names(&too_large);
     }
-    for (reason, kinds) in &failed {
+    for ((reason, advice), kinds) in &failed {
         checklist.warn_about(
             &format!(
                 "{} not read ({reason}):",
                 count_and_verb(kinds.len(), "other kind")
             ),
             kinds,
-            unless_timed_out(reason, ""),
+            advice,
         );
     }
 }

@@ -36,7 +36,7 @@ pub(super) fn check(ctx: &Ctx, inventory: &Inventory, checklist: &mut Checklist)
                 ),
             ),
         };
-        let advice = unless_timed_out(why, &advice);
+        let advice = unless_timed_out(inventory, why, &advice);
         match config {
             Some(_) => checklist.fail(Exit::Warnings, &format!("{name}: {why}"), advice),
             None => checklist.note(&format!("{name}: {why}; {advice}")),

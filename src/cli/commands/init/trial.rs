@@ -114,7 +114,7 @@ impl Trial {
             SourceState::Connecting => ("no response yet", TIMED_OUT),
             SourceState::Refused { why, advice } => (why.as_str(), advice.as_str()),
             SourceState::Stale { why, .. } | SourceState::Unreachable { why, .. } => {
-                (why.as_str(), unless_timed_out(why, ""))
+                (why.as_str(), unless_timed_out(&self.inventory, why, ""))
             }
         };
         setup

@@ -3,7 +3,7 @@
 use serde::Serialize;
 
 use crate::{
-    insight::upgrades::{of_hosts, upgrades},
+    insight::upgrades::{of_hosts, operators_not_checked, upgrades},
     inventory::Inventory,
     text::clean,
 };
@@ -25,7 +25,8 @@ impl UpgradeList {
     /// Lists all upgrades, or only those of the operators in one namespace.
     pub(super) fn of(inventory: &Inventory, only: Option<&str>) -> Self {
         // The report names a cluster that cannot be read once, elsewhere.
-        let mut found = match inventory.read_record().is_cluster_unavailable() {
+        let is_unavailable = inventory.read_record().is_cluster_unavailable();
+        let mut found = match is_unavailable {
             true => of_hosts(inventory),
             false => upgrades(inventory),
         };
@@ -33,9 +34,8 @@ impl UpgradeList {
             found
                 .pending
                 .retain(|upgrade| upgrade.object.key.namespace == namespace);
-            found
-                .not_checked
-                .retain(|reason| reason.contains("operator"));
+            let reason = operators_not_checked(inventory).filter(|_| !is_unavailable);
+            found.not_checked = reason.into_iter().collect();
         }
         let lines = found.pending.into_iter().map(|upgrade| UpgradeLine {
             object: upgrade.object.short(),

@@ -16,7 +16,10 @@ use super::{
 use crate::{
     domain::{Text, Time},
     inventory::{SourceId, SourceState, SourceStatus, Update},
-    sources::{state_log::StateLog, timeout::NoResponse},
+    sources::{
+        state_log::StateLog,
+        timeout::{NoResponse, mark_timeout},
+    },
 };
 
 pub(in crate::sources::kube) const INTERVAL: Duration = Duration::from_secs(2);
@@ -141,6 +144,11 @@ impl HealthChecker {
                 .and_then(Permissions::gap);
             if let (&SourceState::Live(at), Some(why)) = (&status.state, gap) {
                 status.state = SourceState::Limited { at, why };
+            }
+            let health = self.health.borrow().clone();
+            // The requests that fail because of the silence give the same reason.
+            if let Health::Unresponsive(reason, _) = health {
+                mark_timeout(&self.tx, &reason).await;
             }
             let update = Update::Source(SourceId::Kube, status);
             if self.tx.send(update).await.is_err() {

@@ -86,6 +86,10 @@ impl ReadError {
         )
     }
 
+    pub(in crate::sources::kube) const fn is_timeout(&self) -> bool {
+        matches!(self, Self::TimedOut(_))
+    }
+
     /// Returns the delay that the server asks for, between a second and a minute.
     pub(in crate::sources::kube) fn retry_after(&self) -> Option<Duration> {
         match self {

@@ -3,14 +3,18 @@
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
 use futures::future::join_all;
-use tokio::sync::{Notify, watch};
+use tokio::sync::{Notify, mpsc, watch};
 
 use super::{
     access_review::{self, Rules},
     health::{self, Health},
     http::{Getter, ReadError},
 };
-use crate::domain::{Text, join_truncated};
+use crate::{
+    domain::{Text, join_truncated},
+    inventory::Update,
+    sources::timeout::mark_timeout,
+};
 
 /// Interval between reads, because projects and permissions change.
 const INTERVAL: Duration = Duration::from_secs(60);
@@ -69,6 +73,7 @@ impl Permissions {
 /// Keeps the permissions up to date, with one review for each namespace.
 pub(in crate::sources::kube) struct PermissionReader {
     pub getter: Getter,
+    pub tx: mpsc::Sender<Update>,
     pub health: watch::Receiver<Health>,
     /// The namespaces to use in place of the projects.
     pub configured: Vec<String>,
@@ -106,6 +111,9 @@ impl PermissionReader {
             Err(err) => {
                 tracing::warn!(error = ?err.for_log(), "the projects cannot be listed");
                 let failure = format!("your projects could not be listed: {err}");
+                if err.is_timeout() {
+                    mark_timeout(&self.tx, &failure).await;
+                }
                 (before.projects, Some(failure.into()))
             }
         };

@@ -19,7 +19,7 @@ use super::{
 use crate::{
     domain::{Interner, Key, NodeUsage, PodUsage, Quantity, Text, Time},
     inventory::{SourceId, SourceState, SourceStatus, Update},
-    sources::state_log::StateLog,
+    sources::{state_log::StateLog, timeout::mark_timeout},
 };
 use kubelet_summary::summary_update;
 use metrics_api::{MetricsItem, MetricsParser, Usage};
@@ -64,6 +64,9 @@ pub(super) async fn metrics(
         let advice = "request `get` and `list` permission on pods and nodes of metrics.k8s.io";
         let (state, delay) = state_after_poll(&polled, &mut last_live, interval, advice);
         log_state(&mut log, &polled, &state);
+        if let Err(err @ ReadError::TimedOut(_)) = &polled {
+            mark_timeout(&tx, &err.to_string()).await;
+        }
         if !send_state(&tx, SourceId::Metrics, state).await {
             return;
         }
@@ -266,6 +269,9 @@ pub(super) async fn kubelets(
         let advice = "request `get` permission on nodes/proxy to see volume usage";
         let (state, delay) = state_after_poll(&polled, &mut last_live, KUBELET_INTERVAL, advice);
         log_state(&mut log, &polled, &state);
+        if let Err(err @ ReadError::TimedOut(_)) = &polled {
+            mark_timeout(&tx, &err.to_string()).await;
+        }
         if !send_state(&tx, SourceId::Kubelets, state).await {
             return;
         }

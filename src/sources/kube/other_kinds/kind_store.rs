@@ -19,6 +19,7 @@ use crate::{
     domain::{ApiKind, Custom, Key, Object, ReadState},
     inventory::Change,
     sources::kube::{client::http::ReadError, decode::crd::Json, translate::Translator},
+    sources::timeout::mark_timeout,
 };
 
 /// Unused interned strings are freed after this many changes.
@@ -89,6 +90,9 @@ impl KindStore {
                     ReadError::Unreadable(_) | ReadError::Refused(..) | ReadError::Server(..)
                 )
         );
+        if matches!(err, ListError::Read(ReadError::TimedOut(_))) {
+            mark_timeout(&self.shared.tx, &err.to_string()).await;
+        }
         let (state, mut changes) = match err {
             ListError::TooLarge => (ReadState::TooLarge, self.remove_all().await),
             ListError::Read(ReadError::Forbidden(..)) => {

@@ -32,6 +32,7 @@ use super::{
 use crate::{
     domain::{ApiKind, CompactSort, KIND_RECORD, ReadState, Text, UNDISCOVERED_KINDS},
     inventory::{Change, Update},
+    sources::timeout::mark_timeout,
 };
 use kind_store::KindStore;
 use shared::{Shared, record};
@@ -99,7 +100,11 @@ impl OtherKinds {
                 Err(err) => {
                     tracing::debug!(error = ?err.for_log(), retry_ms = REDISCOVERY_DELAY.as_millis(), "discovery failed");
                     if std::mem::take(&mut is_first) {
-                        let failed = ReadState::Failed(format!("discovery: {err}"));
+                        let reason = format!("discovery: {err}");
+                        if err.is_timeout() {
+                            mark_timeout(&self.shared.tx, &reason).await;
+                        }
+                        let failed = ReadState::Failed(reason);
                         self.shared
                             .send(vec![record(&undiscovered(), &failed)])
                             .await;

@@ -13,18 +13,21 @@ use super::{
 use crate::{
     domain::{Freshness, Key, Kind, Object, Text, Time},
     inventory::{Change, Update},
-    sources::kube::{
-        client::{
-            health::{self, Health},
-            http::{Getter, JSON, PROTOBUF, ReadError},
+    sources::{
+        kube::{
+            client::{
+                health::{self, Health},
+                http::{Getter, JSON, PROTOBUF, ReadError},
+            },
+            decode,
+            driver::{
+                Attempt, Driver, Endpoint, Interruption, ListSource, NextStep, ObjectEvent,
+                OnOutage, PageBody, Pause, ReadRequest, Step, Subscriber,
+            },
+            translate::{SharedTranslator, Translator},
+            wire::ListMeta,
         },
-        decode,
-        driver::{
-            Attempt, Driver, Endpoint, Interruption, ListSource, NextStep, ObjectEvent, OnOutage,
-            PageBody, Pause, ReadRequest, Step, Subscriber,
-        },
-        translate::{SharedTranslator, Translator},
-        wire::ListMeta,
+        timeout::mark_timeout,
     },
 };
 
@@ -309,6 +312,9 @@ impl BuiltinSubscriber {
             self.live_at = self.live_at.max(last_response);
         }
         let why: Text = err.to_string().into();
+        if err.is_timeout() {
+            mark_timeout(&self.watcher.tx, &why).await;
+        }
         let retry = Time::now().checked_add(delay).ok();
         let freshness = match self.live_at {
             Some(since) => Freshness::Stale { since, why, retry },
