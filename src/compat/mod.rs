@@ -4,6 +4,7 @@
 //! Each module here is named after the layer that re-exports its items under their released paths.
 //! No other code may use them, which `tests/architecture.rs` checks.
 
+pub(crate) mod inventory;
 pub(crate) mod redbutton;
 pub(crate) mod sources;
 pub(crate) mod tui;

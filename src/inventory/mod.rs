@@ -8,7 +8,6 @@ mod apply;
 mod apps;
 mod change_detection;
 mod changes;
-mod deprecated;
 mod described;
 mod details;
 mod dump_summary;
@@ -31,7 +30,7 @@ mod update;
 mod usage;
 mod vm_size;
 
-pub use deprecated::*;
+pub use crate::compat::inventory::*;
 pub(crate) use details::{Detail, DetailKey, Details};
 pub(crate) use dump_summary::{DumpSummary, SkippedFile};
 pub use index::{Index, Indexes, RequestTotals};

@@ -56,6 +56,7 @@ pub fn follow(ctx: &Ctx, tx: &mpsc::Sender<Update>) -> JoinSet<()> {
                         settings,
                         ctx.timeout(),
                         ctx.argocd.host_reads,
+                        proxmox::FirstState::WithTheLists,
                         changed,
                         tx,
                     )

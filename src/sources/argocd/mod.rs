@@ -15,6 +15,7 @@ use secrecy::SecretString;
 use serde_json::Value;
 use tokio::{sync::mpsc, task::JoinSet, time::Instant};
 
+pub use crate::compat::sources::argocd::token;
 use crate::{
     domain::{App, AppVia, Key, Object, Text, Time, key_of_instance, namespace_there, redacted},
     inventory::{Change, SourceId, SourceState, SourceStatus, Update},
@@ -62,14 +63,6 @@ pub fn application(object: &Value, via: AppVia) -> App {
 }
 
 /// Returns the token of the current session, logging in first if there is none.
-///
-/// # Errors
-/// Returns a message when no token can be obtained.
-pub async fn token(settings: &ArgoSettings) -> Result<SecretString, String> {
-    session_token(settings).await.map_err(|err| err.to_string())
-}
-
-/// [`token`] with a typed error.
 pub(crate) async fn session_token(settings: &ArgoSettings) -> Result<SecretString, ArgoError> {
     let client = Client::new(settings)?;
     client.log_in().await?;

@@ -11,7 +11,6 @@ mod capture_extras;
 mod clock;
 mod contents;
 mod copies;
-mod deprecated;
 mod describe;
 mod described;
 mod files;
@@ -40,9 +39,9 @@ use crate::{
     sources::config_data::{RawData, SecretAccess},
 };
 
+pub use crate::compat::sources::dump::*;
 pub(crate) use capture_details::CaptureDetails;
 pub use capture_extras::CaptureExtras;
-pub use deprecated::*;
 use files::FileSink;
 pub use files::{DumpError, Skipped};
 pub(crate) use files::{Progress, Spool, is_stdin, shown};

@@ -2,7 +2,6 @@
 
 mod client;
 mod decode;
-mod deprecated;
 mod driver;
 mod evidence;
 mod metrics;
@@ -16,6 +15,7 @@ mod translate;
 mod watch;
 mod wire;
 
+pub use crate::compat::sources::kube::*;
 pub(crate) use client::kubeconfig::server_of;
 pub use client::kubeconfig::{
     ConnectError, KubeSettings, KubeconfigRef, context_name, contexts, pointer,
@@ -32,13 +32,12 @@ pub(in crate::sources) use decode::crd::Json;
 pub(crate) use decode::manifest::{Manifest, ManifestReader, SplitList, each_manifest};
 pub use decode::read_list;
 pub(crate) use decode::single::{decode_migration, decode_pv, decode_pvc, decode_vm, decode_vmi};
-pub use deprecated::*;
 pub(crate) use driver::ListSource;
 pub(crate) use metrics::kubelet_summary::summary_update;
 pub(crate) use metrics::{MetricsListError, usage_updates};
 pub(crate) use other_kinds::FetchError;
 pub(crate) use reader::ReaderError;
 pub use reader::{KubeReader, LogQuery};
-pub use source::{KubeSource, follow};
+pub use source::KubeSource;
 pub(crate) use source::{Preview, follow_with};
 pub(in crate::sources) use translate::Translator;

@@ -39,7 +39,7 @@ struct Page<'a> {
 }
 
 impl KubeReader {
-    /// Starts to list what [`Self::list`] returns.
+    /// Starts to list a kind as JSON, without the contents of Secrets and ConfigMaps.
     pub(crate) async fn objects(&self, kind: Kind) -> Result<ObjectList<'_>, ReaderError> {
         let path = self.served.read().await.path(kind, None);
         let path = path.ok_or(ReaderError::NotServed(kind))?;

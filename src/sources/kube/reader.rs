@@ -130,20 +130,6 @@ impl KubeReader {
             .send_replace(namespace.map(Text::from));
     }
 
-    /// Streams a log as chunks of text.
-    ///
-    /// # Errors
-    /// Returns the server's error message.
-    pub async fn log_stream(
-        &self,
-        query: &LogQuery,
-    ) -> Result<BoxStream<'static, Result<String, String>>, String> {
-        let stream = self.log_bytes(query, None).await;
-        let stream = stream.map_err(|err| err.to_string())?;
-        let text = |bytes: Bytes| String::from_utf8_lossy(&bytes).into_owned();
-        Ok(stream.map(move |part| part.map(text)).boxed())
-    }
-
     /// Streams a log as bytes, from the second of `since` if it is given.
     pub(crate) async fn log_bytes(
         &self,
@@ -211,24 +197,6 @@ impl KubeReader {
         crate::yaml::to_string(&object).map_err(|err| err.to_string())
     }
 
-    /// Lists all objects of a kind as JSON, page by page, without the contents of Secrets and
-    /// ConfigMaps. Of the managed fields, only the managers of a workload's replicas and pod
-    /// template are kept.
-    ///
-    /// # Errors
-    /// Returns the server's error message.
-    pub async fn list(&self, kind: Kind) -> Result<Vec<Value>, String> {
-        self.list_json(kind).await.map_err(|err| err.to_string())
-    }
-
-    async fn list_json(&self, kind: Kind) -> Result<Vec<Value>, ReaderError> {
-        let (mut list, mut items) = (self.objects(kind).await?, Vec::new());
-        while let Some(item) = list.next().await? {
-            items.push(item);
-        }
-        Ok(items)
-    }
-
     /// Calls `visit` with the text of each page of the list at an API path. `query` may filter the
     /// objects. A kind that the server does not serve counts as an empty list.
     ///
@@ -282,14 +250,8 @@ impl KubeReader {
         Ok(())
     }
 
-    /// Fetches the metrics.k8s.io lists and each kubelet's stats summary. Returns a file name and
-    /// the text for each successful request. Usage data is optional, so a failed request is not an
-    /// error.
-    pub async fn usage(&self, nodes: &[Text]) -> Vec<(String, String)> {
-        self.usage_files(nodes).collect().await
-    }
-
-    /// Like [`Self::usage`], but sends each request only when its file is asked for.
+    /// Fetches the metrics.k8s.io lists and each kubelet's stats summary, each only when it is asked
+    /// for. Yields a file name and the text for each successful request.
     pub(crate) fn usage_files(&self, nodes: &[Text]) -> BoxStream<'_, (String, String)> {
         let mut wanted = vec![
             ("usage/nodes".to_owned(), format!("{METRICS}/nodes")),

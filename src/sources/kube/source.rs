@@ -59,24 +59,6 @@ impl KubeSource {
     }
 }
 
-/// Starts watching a cluster.
-///
-/// # Errors
-/// Fails if no client can be built. An unresponsive server is not an error: it is retried
-/// indefinitely.
-pub fn follow(
-    settings: KubeSettings,
-    tx: mpsc::Sender<Update>,
-) -> Result<KubeSource, ConnectError> {
-    follow_with(
-        settings,
-        &Logins::default(),
-        tx,
-        Preview::PodTable,
-        ListSource::WatchCache,
-    )
-}
-
 /// What is read before the objects, to have something to show while they load.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Preview {
@@ -84,7 +66,11 @@ pub(crate) enum Preview {
     Nothing,
 }
 
-/// Like [`follow`], with shared logins, and a choice of preview and of the source of the first lists.
+/// Starts watching a cluster.
+///
+/// # Errors
+/// Fails if no client can be built. An unresponsive server is not an error: it is retried
+/// indefinitely.
 pub(crate) fn follow_with(
     settings: KubeSettings,
     logins: &Logins,

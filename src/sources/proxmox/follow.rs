@@ -36,54 +36,18 @@ const MAX_HOLD: Duration = Duration::from_secs(2);
 
 /// When the first state is sent.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum FirstState {
+pub(crate) enum FirstState {
+    /// It does not wait for slow parts: see [`PveState::is_complete`].
     WithTheLists,
+    /// Each of its details has been read or has failed.
     WhenComplete,
 }
 
-/// Polls an installation until the receiver is dropped. The first state is sent when each of its
-/// details has been read or has failed.
+/// Polls an installation until the receiver is dropped.
 ///
 /// A signal on `changed` means that a guest was modified. It starts a new poll immediately and
 /// cancels a running one, whose data about that guest would be out of date.
-pub async fn follow(
-    settings: ProxmoxSettings,
-    changed: watch::Receiver<()>,
-    tx: mpsc::Sender<Update>,
-) {
-    let timeout = RequestTimeout::default();
-    run(
-        settings,
-        timeout,
-        HostReads::default(),
-        FirstState::WhenComplete,
-        changed,
-        tx,
-    )
-    .await;
-}
-
-/// Like [`follow`], with the time allowed for a request. The first state does not wait for slow
-/// parts: see [`PveState::is_complete`].
 pub(crate) async fn follow_within(
-    settings: ProxmoxSettings,
-    timeout: RequestTimeout,
-    host_reads: HostReads,
-    changed: watch::Receiver<()>,
-    tx: mpsc::Sender<Update>,
-) {
-    run(
-        settings,
-        timeout,
-        host_reads,
-        FirstState::WithTheLists,
-        changed,
-        tx,
-    )
-    .await;
-}
-
-async fn run(
     settings: ProxmoxSettings,
     timeout: RequestTimeout,
     host_reads: HostReads,

@@ -23,31 +23,20 @@ mod translate;
 
 use std::time::Duration;
 
+pub use crate::compat::sources::proxmox::{follow, standing, task_log};
 use crate::sources::timeout::{self, RequestTimeout};
 use client::Client;
 pub(crate) use client::PveError;
 pub use credentials::Credentials;
 pub(crate) use credentials::{Login, TicketError};
 pub(crate) use fields::{archive_path, describe_state, run_state, truthy};
-pub use follow::follow;
-pub(crate) use follow::follow_within;
+pub(crate) use follow::{FirstState, follow_within};
 pub(crate) use response::{MAX_REPEATS, PveResponseError, data, is_dropped};
 pub(crate) use settings::HostReads;
 pub use settings::ProxmoxSettings;
-pub use task_log::task_log;
 pub(crate) use task_log::task_log_within;
 
 /// Returns the current state of the guest at an API path: `running`, `stopped, locked (backup)`, …
-///
-/// # Errors
-/// Returns the server's error message.
-pub async fn standing(settings: &ProxmoxSettings, path: &str) -> Result<String, String> {
-    guest_state(settings, RequestTimeout::default(), path)
-        .await
-        .map_err(|err| err.to_string())
-}
-
-/// [`standing`] with a typed error.
 pub(crate) async fn guest_state(
     settings: &ProxmoxSettings,
     timeout: RequestTimeout,

@@ -21,18 +21,6 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 ///
 /// # Errors
 /// Returns the server's error message if the log cannot be read to the end.
-pub async fn task_log<F>(
-    settings: &ProxmoxSettings,
-    upid: &str,
-    part: impl FnMut(String) -> F,
-) -> Result<(), String>
-where
-    F: Future<Output = bool>,
-{
-    task_log_within(settings, RequestTimeout::default(), upid, part).await
-}
-
-/// Like [`task_log`], with the time allowed for a request.
 pub(crate) async fn task_log_within<F>(
     settings: &ProxmoxSettings,
     timeout: RequestTimeout,
