@@ -18,7 +18,7 @@ use redbutton::{
         incidents::survey,
         symptoms::symptoms,
     },
-    inventory::{Change, Inventory, Update},
+    inventory::{Inventory, ObjectChange, Update},
     sources::{dump, kube::read_list},
     tui::{App, Keymap, Msg, StartMode, Theme, update, view},
 };
@@ -94,7 +94,7 @@ fn applying(table: &mut ResultTable, cluster: &Cluster) -> Inventory {
     let fill = || {
         let mut inventory = Inventory::new();
         for batch in objects.chunks(512) {
-            let changes = batch.iter().cloned().map(Change::Put).collect();
+            let changes = batch.iter().cloned().map(ObjectChange::Put).collect();
             inventory.apply(Update::Changes(changes));
         }
         inventory
@@ -273,7 +273,7 @@ fn keys(table: &mut ResultTable, inventory: &Inventory) {
                     .by_ref()
                     .take(CHANGES_A_FRAME)
                     // Every event carries a newly allocated object.
-                    .map(|pod| Change::Put(Object::Pod(Arc::new((**pod).clone()))))
+                    .map(|pod| ObjectChange::Put(Object::Pod(Arc::new((**pod).clone()))))
                     .collect();
                 let change = Msg::Update(Box::new(Update::Changes(changes)));
                 let press = key(presses[nth % 2]);

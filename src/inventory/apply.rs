@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use super::{
-    Change, Inventory, Update,
+    Inventory, ObjectChange, Update,
     change_detection::{UpdateEffect, effect_of},
 };
 use crate::domain::*;
@@ -102,12 +102,12 @@ impl Inventory {
         Arc::make_mut(&mut self.freshness).insert(kind, freshness);
     }
 
-    fn change(&mut self, change: Change) {
+    fn change(&mut self, change: ObjectChange) {
         match change {
-            Change::Put(object) => self.put(object),
-            Change::Gone(Kind::App, key) => self.remove_app_object(&key),
-            Change::Gone(kind, key) => self.remove(kind, &key),
-            Change::GoneCustom(kind, key) => {
+            ObjectChange::Put(object) => self.put(object),
+            ObjectChange::Gone(Kind::App, key) => self.remove_app_object(&key),
+            ObjectChange::Gone(kind, key) => self.remove(kind, &key),
+            ObjectChange::GoneCustom(kind, key) => {
                 if let Some(table) = self.customs.get_mut(&kind) {
                     table.remove(&key);
                     self.changes.record_in(&key.namespace);

@@ -223,7 +223,7 @@ fn with_cluster_key(object: &App) -> Arc<App> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::inventory::{Change, SourceStatus, Update};
+    use crate::inventory::{ObjectChange, SourceStatus, Update};
 
     fn app(uid: &str, via: AppVia) -> Arc<App> {
         let mut app = App {
@@ -282,7 +282,7 @@ mod tests {
             }
             assert_eq!(keys(&inventory), both);
             // Deleting the object keeps the other application.
-            let deletion = Change::Gone(Kind::App, Key::new("argocd", "web"));
+            let deletion = ObjectChange::Gone(Kind::App, Key::new("argocd", "web"));
             inventory.apply(Update::Changes(vec![deletion]));
             assert_eq!(keys(&inventory), ["argocd Api"]);
         }

@@ -1,7 +1,7 @@
 //! Detects whether an update changes anything. Sources often report unchanged state, and that must
 //! not trigger a redraw or a diagnosis.
 
-use super::{Change, Inventory, SourceState, SourceStatus, Update};
+use super::{Inventory, ObjectChange, SourceState, SourceStatus, Update};
 use crate::domain::{Freshness, Kind, Node, NodeDisk, NodeUsage, Object, PveState, VolumeUsage};
 
 /// No rule distinguishes event counts above this.
@@ -48,7 +48,7 @@ pub(super) fn effect_of(inventory: &Inventory, update: &Update) -> UpdateEffect 
         }
         Update::Changes(changes) if changes.is_empty() => UpdateEffect::None,
         Update::Changes(changes) => {
-            let repeats = |change: &Change| matches!(change, Change::Put(object) if inventory.is_repeat(object));
+            let repeats = |change: &ObjectChange| matches!(change, ObjectChange::Put(object) if inventory.is_repeat(object));
             if changes.iter().all(repeats) {
                 UpdateEffect::Repeats
             } else {

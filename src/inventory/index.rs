@@ -288,7 +288,7 @@ mod tests {
     use super::*;
     use crate::{
         domain::{Container, Object, PodSpec, ResourceList},
-        inventory::{Change, Inventory, Update},
+        inventory::{Inventory, ObjectChange, Update},
     };
 
     fn pod(name: u8, node: u8, phase: &str, cpu: &str) -> Pod {
@@ -318,10 +318,10 @@ mod tests {
             for (name, node, phase, cpu) in changes {
                 let key = Key::new("media", &format!("pod{name}"));
                 let change = match ["Running", "Succeeded", "Pending"].get(phase) {
-                    None => Change::Gone(crate::domain::Kind::Pod, key),
+                    None => ObjectChange::Gone(crate::domain::Kind::Pod, key),
                     Some(phase) => {
                         let pod = pod(name, node, phase, ["100m", "2", "0"][cpu]);
-                        Change::Put(Object::Pod(pod.into()))
+                        ObjectChange::Put(Object::Pod(pod.into()))
                     }
                 };
                 inventory.apply(Update::Changes(vec![change]));

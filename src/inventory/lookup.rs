@@ -331,9 +331,9 @@ impl Inventory {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::inventory::{Change, Update};
+    use crate::inventory::{ObjectChange, Update};
 
-    fn event(nth: i64, reason: &str, message: &str) -> Change {
+    fn event(nth: i64, reason: &str, message: &str) -> ObjectChange {
         let mut event = Event {
             about_kind: "Application".into(),
             about: Key::new("argocd", "web"),
@@ -344,7 +344,7 @@ mod tests {
             ..Event::default()
         };
         event.meta.key = Key::new("argocd", &format!("web.{nth}"));
-        Change::Put(Object::Event(event.into()))
+        ObjectChange::Put(Object::Event(event.into()))
     }
 
     #[test]

@@ -46,5 +46,5 @@ pub use sources::{Identity, SourceId, SourceState, SourceStatus};
 pub use store::Inventory;
 pub(crate) use supplement::Supplement;
 pub use table::Table;
-pub use update::{Change, Update};
+pub use update::{ObjectChange, Update};
 pub(crate) use usage::NODE_RETENTION;

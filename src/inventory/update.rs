@@ -10,7 +10,7 @@ use crate::domain::{
 
 /// A change of one object.
 #[derive(Clone, Debug)]
-pub enum Change {
+pub enum ObjectChange {
     /// The object was added or modified.
     Put(Object),
     /// The object was deleted.
@@ -30,7 +30,7 @@ pub enum Update {
     /// Freshness of a kind.
     Freshness(Kind, Freshness),
     /// Objects that changed.
-    Changes(Vec<Change>),
+    Changes(Vec<ObjectChange>),
     /// A list is complete: objects of the kind that are not in `keys` have been deleted. With a
     /// namespace, this applies only to that namespace. Applications from an Argo CD API are not
     /// affected.

@@ -15,7 +15,7 @@ use super::{
     wait_line::{ERASE_LINE, QUIET},
 };
 use crate::{
-    sources::dump::{self, Progress, Spool},
+    sources::dump::{self, DumpProgress, Spool},
     text,
 };
 
@@ -45,8 +45,8 @@ pub(crate) fn spool(globals: &mut Globals) -> Result<Option<Spool>, Exit> {
 }
 
 /// Runs `read`. If it takes long and standard error is a terminal, shows how far it is.
-pub(super) fn with_progress<T>(path: &Path, read: impl FnOnce(&Progress) -> T) -> T {
-    let progress = &Progress::default();
+pub(super) fn with_progress<T>(path: &Path, read: impl FnOnce(&DumpProgress) -> T) -> T {
+    let progress = &DumpProgress::default();
     if !io::stderr().is_terminal() {
         return read(progress);
     }

@@ -92,10 +92,10 @@ fn find(inventory: &Inventory, subject: &ObjectRef) -> Option<Object> {
 fn with_objects<T>(objects: Vec<Object>, examine: impl FnOnce(&mut Context<'_>) -> T) -> T {
     use crate::{
         domain::{LogBook, Profile, Time},
-        inventory::{Change, Update},
+        inventory::{ObjectChange, Update},
     };
     let mut inventory = Inventory::new();
-    let changes = objects.into_iter().map(Change::Put).collect();
+    let changes = objects.into_iter().map(ObjectChange::Put).collect();
     inventory.apply(Update::Changes(changes));
     examine(&mut Context::new(
         DiagnosisInput {

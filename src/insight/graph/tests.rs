@@ -9,7 +9,7 @@ use crate::{
         diagnosis::{DiagnosisInput, Inputs, Recording, Runbooks, diagnose},
         evidence::Collector,
     },
-    inventory::{Change, Update},
+    inventory::{ObjectChange, Update},
     sources::dump::{self, Dump},
 };
 
@@ -158,7 +158,10 @@ fn outlasts_changes(rule: impl Fn(&DiagnosisInput<'_>, &Graph<'_>) -> bool) -> [
         });
         let key = Key::new("books", "ledger");
         match is_service {
-            true => (dump.inventory).apply(Update::Changes(vec![Change::Gone(Kind::Service, key)])),
+            true => (dump.inventory).apply(Update::Changes(vec![ObjectChange::Gone(
+                Kind::Service,
+                key,
+            )])),
             false => (dump.logs).put(LogKey::of(&key, &"a".into(), false), Ok("up".into())),
         }
         with_case(&dump, |case| stamp.is_current(case, false))

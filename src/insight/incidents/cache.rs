@@ -373,7 +373,7 @@ mod tests {
             diagnosis::{Runbooks, bundled_runbooks, conclusion_of},
             incidents::survey,
         },
-        inventory::{Change, Update},
+        inventory::{ObjectChange, Update},
         sources::dump::{self, Dump},
     };
 
@@ -407,7 +407,7 @@ mod tests {
         let pod = lab.0.inventory.pods.iter().next().unwrap().clone();
         lab.0
             .inventory
-            .apply(Update::Changes(vec![Change::Put(Object::Pod(pod))]));
+            .apply(Update::Changes(vec![ObjectChange::Put(Object::Pod(pod))]));
         cache.scan(&case(&lab), &[]);
         assert!(
             (all + 1..all * 3 / 2).contains(&cache.computed),
@@ -425,7 +425,7 @@ mod tests {
         let pod = lab.0.inventory.object(subject).unwrap();
         lab.0
             .inventory
-            .apply(Update::Changes(vec![Change::Put(pod)]));
+            .apply(Update::Changes(vec![ObjectChange::Put(pod)]));
         let after = cache.scan(&case(&lab), &[]);
         assert!(cache.computed > computed);
         assert!(Arc::ptr_eq(
@@ -514,7 +514,7 @@ mod tests {
         for _ in 0..40 {
             let kind = random.choice(kinds).unwrap();
             let key = random.choice(lab.0.inventory.keys_of(kind));
-            let deletion = key.map(|key| Change::Gone(kind, key));
+            let deletion = key.map(|key| ObjectChange::Gone(kind, key));
             lab.0
                 .inventory
                 .apply(Update::Changes(deletion.into_iter().collect()));

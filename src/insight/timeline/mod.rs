@@ -321,7 +321,7 @@ mod tests {
     use crate::domain::Time;
     use crate::{
         domain::{Condition, ConditionData, ConditionStatus, Node, Object},
-        inventory::{Change, Update},
+        inventory::{ObjectChange, Update},
     };
 
     fn change(second: i64, kind: ChangeKind) -> TimedChange {
@@ -356,7 +356,7 @@ mod tests {
             ..Node::default()
         };
         let mut inventory = Inventory::new();
-        let put = Change::Put(Object::Node(node.into()));
+        let put = ObjectChange::Put(Object::Node(node.into()));
         inventory.apply(Update::Changes(vec![put]));
         let changes = timeline(&inventory, None, &[]);
         let descriptions: Vec<&str> = changes.iter().map(|entry| &*entry.what).collect();

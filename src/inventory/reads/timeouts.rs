@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use crate::{
     domain::{Custom, Key, Meta, Object, Text},
-    inventory::{Change, Inventory, Update},
+    inventory::{Inventory, ObjectChange, Update},
 };
 
 /// The kind of the records. No API can serve a kind of this name.
@@ -24,7 +24,7 @@ impl Update {
             kind: RECORD.into(),
             ..Custom::default()
         };
-        Self::Changes(vec![Change::Put(Object::Custom(record.into()))])
+        Self::Changes(vec![ObjectChange::Put(Object::Custom(record.into()))])
     }
 
     /// Returns the reason, if this is an [`Update::timeout`].
@@ -33,7 +33,7 @@ impl Update {
             return None;
         };
         match changes.as_slice() {
-            [Change::Put(Object::Custom(record))] if record.kind == RECORD => {
+            [ObjectChange::Put(Object::Custom(record))] if record.kind == RECORD => {
                 Some(&record.meta.key.name)
             }
             _ => None,

@@ -23,7 +23,7 @@ use crate::{
         },
         released::DISPLACED,
     },
-    inventory::{Change, Exclusions, Inventory, Keeping, Update},
+    inventory::{Exclusions, Inventory, Keeping, ObjectChange, Update},
     sources::kube::read_list,
 };
 pub(in crate::redbutton) use manifest::forget;
@@ -281,7 +281,7 @@ async fn list(
             reason,
         })?;
     cluster.apply(Update::Changes(
-        objects.into_iter().map(Change::Put).collect(),
+        objects.into_iter().map(ObjectChange::Put).collect(),
     ));
     Ok(items)
 }

@@ -21,7 +21,7 @@ use crate::{
     inventory::Inventory,
     sources::{
         config_data::SecretAccess,
-        dump::{self, Dump, DumpError, Progress, Skipped},
+        dump::{self, Dump, DumpError, DumpProgress, Skipped},
     },
     yaml::{self, edit::Lines},
 };
@@ -55,7 +55,7 @@ pub(crate) fn read_dump(
 
 fn read_watched(
     path: &Path,
-    progress: &Progress,
+    progress: &DumpProgress,
     secrets: &SecretAccess,
 ) -> Result<(Dump, Option<Manifests>), DumpError> {
     let read = match dump::read_watched(path, progress, secrets) {

@@ -18,7 +18,7 @@ use tokio::{sync::mpsc, task::JoinSet, time::Instant};
 pub use crate::compat::sources::argocd::token;
 use crate::{
     domain::{App, AppVia, Key, Object, Text, Time, key_of_instance, namespace_there, redacted},
-    inventory::{Change, SourceId, SourceState, SourceStatus, Update},
+    inventory::{ObjectChange, SourceId, SourceState, SourceStatus, Update},
     sources::{
         kube::{Json, Translator},
         state_log::StateLog,
@@ -397,7 +397,7 @@ impl ArgoWatcher {
                 .translator
                 .app(Json(application), AppVia::Api, &self.name);
             app.meta.key = self.key(Json(application));
-            changes.push(Change::Put(Object::App(app.into())));
+            changes.push(ObjectChange::Put(Object::App(app.into())));
         }
         self.tx.send(Update::Changes(changes)).await.is_ok()
     }

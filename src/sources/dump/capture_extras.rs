@@ -8,7 +8,8 @@ use serde::{Deserialize, Serialize};
 use crate::{
     domain::{Object, ProbeState, PveDetails, PveState, Text, Time},
     inventory::{
-        Change, FiringAlerts, Identity, Inventory, SourceId, SourceState, SourceStatus, Update,
+        FiringAlerts, Identity, Inventory, ObjectChange, SourceId, SourceState, SourceStatus,
+        Update,
     },
     sources::argocd::Captured,
 };
@@ -98,7 +99,7 @@ impl CaptureExtras {
             let apps = apps
                 .iter()
                 .map(|captured| Object::App(captured.app(&name).into()));
-            let changes = apps.map(Change::Put).collect();
+            let changes = apps.map(ObjectChange::Put).collect();
             let status = SourceStatus {
                 state: SourceState::Live(self.at),
                 ..SourceStatus::default()
@@ -109,7 +110,9 @@ impl CaptureExtras {
             ]);
         }
         for (name, details) in self.proxmox_details {
-            out.push(Update::Changes(vec![Change::Put(details.record(&name))]));
+            out.push(Update::Changes(vec![ObjectChange::Put(
+                details.record(&name),
+            )]));
         }
         for (name, mut state) in self.proxmox {
             state.stop_reading();

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use super::{
     contents,
-    files::{self, DumpError, Progress, Skipped},
+    files::{self, DumpError, DumpProgress, Skipped},
     origin::{Naming, Origin},
     parts::{self, Form, Part},
     text,
@@ -96,7 +96,7 @@ type Visit<'a> = &'a mut dyn FnMut(&Origin, &str) -> Vec<String>;
 fn each_text(path: &Path, visit: Visit<'_>) -> Result<Vec<Skipped>, DumpError> {
     let skipped = Vec::new();
     let mut visitor = TextVisitor { visit, skipped };
-    files::read_all(path, &Progress::default(), &mut visitor)?;
+    files::read_all(path, &DumpProgress::default(), &mut visitor)?;
     Ok(visitor.skipped)
 }
 

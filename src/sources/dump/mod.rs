@@ -44,7 +44,7 @@ pub(crate) use capture_details::CaptureDetails;
 pub use capture_extras::CaptureExtras;
 use files::FileSink;
 pub use files::{DumpError, Skipped};
-pub(crate) use files::{Progress, Spool, is_stdin, shown};
+pub(crate) use files::{DumpProgress, Spool, is_stdin, shown};
 pub use manifests::manifests;
 pub(crate) use manifests::texts;
 pub(crate) use origin::INCOMPLETE_CAPTURE;
@@ -75,13 +75,13 @@ pub struct Dump {
 /// When the path itself cannot be opened or contains no objects. Errors in individual files are
 /// listed in [`Dump::skipped`].
 pub fn read(path: &Path) -> Result<Dump, DumpError> {
-    read_watched(path, &Progress::default(), &SecretAccess::NamesOnly)
+    read_watched(path, &DumpProgress::default(), &SecretAccess::NamesOnly)
 }
 
 /// Like [`read`], and counts what it has read in `progress`.
 pub(crate) fn read_watched(
     path: &Path,
-    progress: &Progress,
+    progress: &DumpProgress,
     secrets: &SecretAccess,
 ) -> Result<Dump, DumpError> {
     let mut builder = Builder {

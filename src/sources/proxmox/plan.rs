@@ -39,7 +39,7 @@ pub(super) fn requests(
     details: &PveDetails,
     reads: HostReads,
 ) -> Vec<Request> {
-    let mut plan = Plan {
+    let mut plan = RequestPlan {
         lists,
         state,
         requests: Vec::new(),
@@ -104,13 +104,13 @@ fn hash(value: &impl Hash) -> u64 {
     hasher.finish()
 }
 
-struct Plan<'a> {
+struct RequestPlan<'a> {
     lists: &'a Lists,
     state: &'a PveState,
     requests: Vec<Request>,
 }
 
-impl Plan<'_> {
+impl RequestPlan<'_> {
     /// Adds a request that `node` answers. One with the status `unknown` still does.
     fn add(&mut self, part: Part, node: &str, path: String, every: Duration, revision: u64) {
         let node = self.state.node(node);

@@ -7,7 +7,7 @@ use tokio::sync::mpsc;
 use super::{client::PveError, installation::InstallationState, settings::ProxmoxSettings};
 use crate::{
     domain::{PveDetails, PveState, Text, Time},
-    inventory::{Change, SourceId, SourceState, SourceStatus, Update},
+    inventory::{ObjectChange, SourceId, SourceState, SourceStatus, Update},
     sources::{state_log::StateLog, timeout::mark_timeout},
 };
 
@@ -49,7 +49,7 @@ impl Reporter {
             mark_timeout(&self.tx, gap).await;
         }
         if details != self.details {
-            let record = Change::Put(details.record(&self.name));
+            let record = ObjectChange::Put(details.record(&self.name));
             self.details = details;
             if self.tx.send(Update::Changes(vec![record])).await.is_err() {
                 return false;

@@ -85,7 +85,7 @@ mod tests {
     use super::*;
     use crate::{
         domain::{Key, Node, Object, Pod, Profile, Time},
-        inventory::{Change, Update},
+        inventory::{ObjectChange, Update},
         tui::{Background, EventSender, Keymap, StartMode, Theme, queue::tests::switch_to, queues},
     };
 
@@ -96,14 +96,14 @@ mod tests {
         App::new(Profile::default(), theme, keys, StartMode::Live, now)
     }
 
-    fn changes(changes: Vec<Change>) -> Event {
+    fn changes(changes: Vec<ObjectChange>) -> Event {
         Event::Update(Box::new(Update::Changes(changes)))
     }
 
     fn new_pod(number: usize) -> Event {
         let mut pod = Pod::default();
         pod.meta.key = Key::new("media", &number.to_string());
-        changes(vec![Change::Put(Object::Pod(pod.into()))])
+        changes(vec![ObjectChange::Put(Object::Pod(pod.into()))])
     }
 
     #[tokio::test]
@@ -137,7 +137,7 @@ mod tests {
             }
             app.derived.totals.nodes.len()
         };
-        let node = Change::Put(Object::Node(Node::default().into()));
+        let node = ObjectChange::Put(Object::Node(Node::default().into()));
         ui.send(changes(vec![node])).await.unwrap();
         assert_eq!(drain(&mut app, &mut link), 0);
         assert!(app.needs_totals());

@@ -13,7 +13,7 @@ use redbutton::{
         diagnosis::{Check, Diagnosis, DiagnosisInput, Origin, Runbooks, diagnose},
         incidents::survey,
     },
-    inventory::{Change, Update},
+    inventory::{ObjectChange, Update},
     sources::dump::Dump,
 };
 
@@ -45,7 +45,7 @@ impl Lab {
     /// Replaces the existing application with `app` and diagnoses it.
     fn diagnose(&mut self, app: App) -> Diagnosis {
         let object = app.reference();
-        let change = Change::Put(Object::App(app.into()));
+        let change = ObjectChange::Put(Object::App(app.into()));
         self.dump.inventory.apply(Update::Changes(vec![change]));
         diagnose(&self.input(), &object).unwrap()
     }

@@ -5,7 +5,7 @@ use crate::support::{self, console};
 use console::{Console, TIMEOUT};
 use redbutton::{
     domain::{App, AppVia, Key, Object},
-    inventory::{Change, SourceId, Update},
+    inventory::{ObjectChange, SourceId, Update},
     lab::{Options, Running, start},
     sources::argocd::{self, ArgoSettings},
 };
@@ -316,7 +316,7 @@ async fn two_instances_with_applications_of_the_same_name_do_not_collide() {
         instance: "gitops".into(),
         keys: Vec::new(),
     });
-    let put = |app: &App| Update::Changes(vec![Change::Put(Object::App(app.clone().into()))]);
+    let put = |app: &App| Update::Changes(vec![ObjectChange::Put(Object::App(app.clone().into()))]);
     inventory.apply(put(&copy));
     assert!(inventory.apps.get(&plain_key).is_none());
     copy.meta.uid = "another".into();

@@ -12,7 +12,7 @@ use redbutton::{
         incidents::Scan,
         timeline::{ChangeKind, TimedChange},
     },
-    inventory::{Change, Update},
+    inventory::{ObjectChange, Update},
     sources::dump::Dump,
     tui::{App, Effect, Msg, update},
 };
@@ -205,7 +205,7 @@ fn with_new_pod(seconds: u64) -> (Dump, ObjectRef) {
     pod.phase = "Pending".into();
     pod.statuses = Default::default();
     pod.conditions = Default::default();
-    let change = Change::Put(Object::Pod(pod.into()));
+    let change = ObjectChange::Put(Object::Pod(pod.into()));
     cluster.inventory.apply(Update::Changes(vec![change]));
     let workload = cluster.inventory.workload_of(root);
     (cluster, workload)
@@ -253,7 +253,7 @@ fn cordon_evidence_includes_the_field_name() {
     let mut node = Node::clone(cluster.inventory.nodes.iter().next().unwrap());
     node.unschedulable = true;
     let object = node.reference();
-    let change = Change::Put(Object::Node(node.into()));
+    let change = ObjectChange::Put(Object::Node(node.into()));
     cluster.inventory.apply(Update::Changes(vec![change]));
     let input = DiagnosisInput {
         inventory: &cluster.inventory,

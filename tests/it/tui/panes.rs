@@ -9,7 +9,7 @@ use redbutton::{
     config::profile,
     domain::{Object, Pod, Time},
     insight::policy::{Extras, Question, judge},
-    inventory::{Change, SourceId, SourceState, SourceStatus, Update},
+    inventory::{ObjectChange, SourceId, SourceState, SourceStatus, Update},
     tui::{Effect, Msg, update},
 };
 use render::drawn;
@@ -218,7 +218,7 @@ proptest! {
         pod.phase = "Pending".into();
         pod.message = message.as_str().into();
         pod.reason = message.as_str().into();
-        update(&mut app, Msg::Update(Box::new(Update::Changes(vec![Change::Put(Object::Pod(pod.into()))]))));
+        update(&mut app, Msg::Update(Box::new(Update::Changes(vec![ObjectChange::Put(Object::Pod(pod.into()))]))));
         for keys in ["", ":pods<enter>", "<enter>", "<esc><esc>d"] {
             press(&mut app, keys);
             let buffer = frame(&mut app, width, height);
@@ -299,7 +299,7 @@ fn stopped_vm_is_not_shown_as_healthy() {
     let mut vm = redbutton::domain::Vm::default();
     vm.meta.key = redbutton::domain::Key::new("vms", "asleep");
     vm.status = "Stopped".into();
-    let put = Change::Put(Object::Vm(vm.into()));
+    let put = ObjectChange::Put(Object::Vm(vm.into()));
     update(&mut app, Msg::Update(Box::new(Update::Changes(vec![put]))));
     for keys in ["", ":vms<enter>"] {
         press(&mut app, keys);
@@ -317,7 +317,7 @@ fn state_is_displayed_consistently_across_views() {
     claim.meta.deleting = "2026-11-24T03:00:00Z".parse::<Time>().unwrap().into();
     claim.phase = "Bound".into();
     claim.class = Some("truenas-nfs".into());
-    let put = Change::Put(Object::Claim(claim.into()));
+    let put = ObjectChange::Put(Object::Claim(claim.into()));
     update(&mut app, Msg::Update(Box::new(Update::Changes(vec![put]))));
     for keys in [
         "",

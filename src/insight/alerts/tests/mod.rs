@@ -9,7 +9,7 @@ use crate::{
         PveState, PveStorage, Service, Time, Workload, WorkloadKind,
     },
     insight::incidents::{Consequence, Incident, Severity},
-    inventory::{Change, FiringAlerts, Inventory, MonitoringUpdate, Update},
+    inventory::{FiringAlerts, Inventory, MonitoringUpdate, ObjectChange, Update},
 };
 
 /// Parses an alert from its name and its labels, as in `TargetDown job=web`.
@@ -159,7 +159,7 @@ pub(crate) fn cluster() -> Inventory {
         Object::CronJob(cron_job.into()),
     ];
     let mut inventory = Inventory::new();
-    inventory.apply(Update::Changes(objects.map(Change::Put).into()));
+    inventory.apply(Update::Changes(objects.map(ObjectChange::Put).into()));
     let state = PveState {
         nodes: vec![PveNode {
             name: "prox1".into(),

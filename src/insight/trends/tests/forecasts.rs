@@ -13,7 +13,7 @@ use crate::{
         incidents::{Severity, survey},
         trends::{forecast, forecasts},
     },
-    inventory::{Change, Inventory, MonitoringUpdate, Update},
+    inventory::{Inventory, MonitoringUpdate, ObjectChange, Update},
 };
 
 fn describe(inventory: &Inventory, claim: &str, minutes: i64) -> String {
@@ -159,7 +159,7 @@ fn a_new_size_counts_at_once_and_an_old_one_if_it_lasts() {
 fn a_deleted_pvc_has_no_usage() {
     let mut cluster = Cluster::new(storage(), Some(fill_history()));
     report_full(&mut cluster.inventory, 98, 0);
-    let deleted = Change::Gone(Kind::Claim, Key::new("shop", "db"));
+    let deleted = ObjectChange::Gone(Kind::Claim, Key::new("shop", "db"));
     cluster.inventory.apply(Update::Changes(vec![deleted]));
     assert!(cluster.inventory.volume_usage.is_empty());
     assert_eq!(survey(&cluster.case()).incidents, []);

@@ -49,13 +49,13 @@ pub(super) fn too_large(size: Option<u64>, limit: u64) -> io::Error {
 
 /// How much of a dump has been read. Another thread may watch it.
 #[derive(Debug, Default)]
-pub(crate) struct Progress {
+pub(crate) struct DumpProgress {
     files: AtomicU64,
     bytes: AtomicU64,
     is_over_limit: AtomicBool,
 }
 
-impl Progress {
+impl DumpProgress {
     /// Whether a limit ended the reading of an archive or of the whole dump.
     pub(crate) fn is_over_limit(&self) -> bool {
         self.is_over_limit.load(Relaxed)
@@ -73,7 +73,7 @@ impl Progress {
 
 /// Counts what is read, and refuses what exceeds a limit.
 pub(super) struct Meter<'a> {
-    progress: &'a Progress,
+    progress: &'a DumpProgress,
     /// Size of the archive on disk that is being read.
     archive_bytes: Cell<u64>,
     packed: Cell<u64>,
@@ -83,7 +83,7 @@ pub(super) struct Meter<'a> {
 }
 
 impl<'a> Meter<'a> {
-    pub(super) fn new(progress: &'a Progress) -> Self {
+    pub(super) fn new(progress: &'a DumpProgress) -> Self {
         Self {
             progress,
             archive_bytes: Cell::new(0),

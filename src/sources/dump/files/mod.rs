@@ -20,7 +20,7 @@ use crate::domain::{CompactSort, LogKey};
 use archive::Format;
 #[cfg(test)]
 pub(super) use body::CHUNK_BYTES;
-pub(crate) use limits::Progress;
+pub(crate) use limits::DumpProgress;
 use limits::{MAX_FILE_BYTES, Meter};
 pub(crate) use spool::{Spool, is_stdin, shown};
 
@@ -82,7 +82,7 @@ impl DumpError {
 /// Passes every file of the dump to the sink.
 pub(super) fn read_all(
     path: &Path,
-    progress: &Progress,
+    progress: &DumpProgress,
     sink: &mut dyn FileSink,
 ) -> Result<(), DumpError> {
     let fail = |err| DumpError::new(path, err);

@@ -17,7 +17,7 @@ use super::{
 };
 use crate::{
     domain::{ApiKind, Custom, Key, Object, ReadState},
-    inventory::Change,
+    inventory::ObjectChange,
     sources::kube::{client::http::ReadError, decode::crd::Json, translate::Translator},
     sources::timeout::mark_timeout,
 };
@@ -73,7 +73,7 @@ impl KindStore {
     }
 
     /// Returns the changes that remove all objects of this kind from the inventory.
-    pub(super) async fn remove_all(&self) -> Vec<Change> {
+    pub(super) async fn remove_all(&self) -> Vec<ObjectChange> {
         let objects = std::mem::take(&mut self.sent.lock().await.objects);
         objects.into_keys().map(|key| self.deletion(key)).collect()
     }
@@ -158,7 +158,7 @@ impl KindStore {
     }
 
     /// Returns the change for a slimmed object, or `None` if none of the retained fields changed.
-    fn put(&self, sent: &mut SentState, mut object: Value) -> Option<Change> {
+    fn put(&self, sent: &mut SentState, mut object: Value) -> Option<ObjectChange> {
         let version = object
             .pointer_mut("/metadata/resourceVersion")
             .map(Value::take);
@@ -193,14 +193,14 @@ impl KindStore {
             sent.since_sweep = 0;
             translator.with(Translator::sweep);
         }
-        Some(Change::Put(Object::Custom(Arc::new(custom))))
+        Some(ObjectChange::Put(Object::Custom(Arc::new(custom))))
     }
 
-    fn deletion(&self, key: Key) -> Change {
-        Change::GoneCustom(self.kind.name.clone(), key)
+    fn deletion(&self, key: Key) -> ObjectChange {
+        ObjectChange::GoneCustom(self.kind.name.clone(), key)
     }
 
-    fn set_state(&self, sent: &mut SentState, state: ReadState) -> Option<Change> {
+    fn set_state(&self, sent: &mut SentState, state: ReadState) -> Option<ObjectChange> {
         let change = (sent.state != state).then(|| record(&self.kind, &state));
         sent.state = state;
         change

@@ -31,7 +31,7 @@ use super::{
 };
 use crate::{
     domain::{ApiKind, CompactSort, KIND_RECORD, ReadState, Text, UNDISCOVERED_KINDS},
-    inventory::{Change, Update},
+    inventory::{ObjectChange, Update},
     sources::timeout::mark_timeout,
 };
 use kind_store::KindStore;
@@ -64,8 +64,8 @@ fn undiscovered() -> ApiKind {
     }
 }
 
-fn remove_record(kind: &ApiKind) -> Change {
-    Change::GoneCustom(KIND_RECORD.into(), kind.record_key())
+fn remove_record(kind: &ApiKind) -> ObjectChange {
+    ObjectChange::GoneCustom(KIND_RECORD.into(), kind.record_key())
 }
 
 impl OtherKinds {

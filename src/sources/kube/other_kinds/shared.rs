@@ -6,7 +6,7 @@ use tokio::sync::{Notify, Semaphore, mpsc, watch};
 
 use crate::{
     domain::{ApiKind, Object, ReadState},
-    inventory::{Change, Update},
+    inventory::{ObjectChange, Update},
     sources::kube::{
         client::{health::Health, http::Getter},
         translate::SharedTranslator,
@@ -50,7 +50,7 @@ impl Shared {
         })
     }
 
-    pub(super) async fn send(&self, changes: Vec<Change>) {
+    pub(super) async fn send(&self, changes: Vec<ObjectChange>) {
         if !changes.is_empty() {
             // The loops end once the receiver is dropped.
             self.tx.send(Update::Changes(changes)).await.ok();
@@ -59,6 +59,6 @@ impl Shared {
 }
 
 /// Returns the change that records the read state of a kind.
-pub(super) fn record(kind: &ApiKind, state: &ReadState) -> Change {
-    Change::Put(Object::Custom(Arc::new(kind.record(state))))
+pub(super) fn record(kind: &ApiKind, state: &ReadState) -> ObjectChange {
+    ObjectChange::Put(Object::Custom(Arc::new(kind.record(state))))
 }

@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     domain::{Freshness, Key, Kind, Object, Text, Time},
-    inventory::{Change, Update},
+    inventory::{ObjectChange, Update},
     sources::{
         kube::{
             client::{
@@ -85,7 +85,7 @@ struct BuiltinSubscriber {
     retry: RetryPolicy,
     log: RetryLog,
     /// Events that were not sent yet.
-    changes: Vec<Change>,
+    changes: Vec<ObjectChange>,
     since_sweep: usize,
     /// Keys seen in the streaming list.
     streamed: BTreeSet<Key>,
@@ -180,7 +180,7 @@ impl Subscriber for BuiltinSubscriber {
             let meta = event.metadata()?;
             let key = Key::new(&meta.namespace, &meta.name);
             self.streamed.remove(&key);
-            (Change::Gone(kind, key), meta.resource_version.into())
+            (ObjectChange::Gone(kind, key), meta.resource_version.into())
         } else {
             let translator = &self.watcher.translator;
             let object = translator
@@ -189,7 +189,7 @@ impl Subscriber for BuiltinSubscriber {
                 self.streamed.insert(object.meta().key.clone());
             }
             let version = object.meta().resource_version.clone();
-            (Change::Put(object), version)
+            (ObjectChange::Put(object), version)
         };
         self.changes.push(change);
         if self.changes.len() >= EVENT_BATCH {
@@ -265,7 +265,7 @@ impl BuiltinSubscriber {
         }
         let keys = objects.iter().map(|object| object.meta().key.clone());
         listing.keys.extend(keys);
-        let changes = objects.into_iter().map(Change::Put).collect();
+        let changes = objects.into_iter().map(ObjectChange::Put).collect();
         self.send(Update::Changes(changes)).await?;
         self.report_loading(listing.keys.len(), listing.total).await
     }

@@ -11,7 +11,7 @@ use crate::{
         Container, ContainerState, ContainerStatus, Key, Kind, Labels, Object, Owner, Pod, PodSpec,
         Profile, Terminated, Time, Which,
     },
-    inventory::{Change, Update},
+    inventory::{ObjectChange, Update},
     tui::{
         App, Background, Event, Keymap, StartMode, Theme, app::Screen, apply, channel::Job,
         masked_view,
@@ -62,12 +62,12 @@ fn pod(suffix: &str, containers: &[&str], created: i64) -> Pod {
 }
 
 fn put(app: &mut App, pod: Pod) {
-    let change = Change::Put(Object::Pod(Arc::new(pod)));
+    let change = ObjectChange::Put(Object::Pod(Arc::new(pod)));
     app.inventory.apply(Update::Changes(vec![change]));
 }
 
 fn delete(app: &mut App, pod: Pod) {
-    let change = Change::Gone(Kind::Pod, pod.meta.key);
+    let change = ObjectChange::Gone(Kind::Pod, pod.meta.key);
     app.inventory.apply(Update::Changes(vec![change]));
 }
 

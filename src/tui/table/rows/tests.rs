@@ -3,7 +3,7 @@ mod incremental;
 use super::*;
 use crate::{
     domain::{Key, Object, Pod, Profile, Text, Time},
-    inventory::{Change, Inventory, Update},
+    inventory::{Inventory, ObjectChange, Update},
     tui::kinds::row_list,
 };
 
@@ -30,7 +30,7 @@ impl Fixture {
         let mut pod = Pod::default();
         pod.meta.key = Key::new(namespace, name);
         pod.phase = Text::from(phase);
-        let change = Change::Put(Object::Pod(pod.into()));
+        let change = ObjectChange::Put(Object::Pod(pod.into()));
         self.inventory.apply(Update::Changes(vec![change]));
     }
 
@@ -66,7 +66,7 @@ fn broken_rows_come_first_and_follow_changes() {
     fixture.put("b", "lost", "Succeeded");
     fixture.put("c", "new", "Pending");
     assert_eq!(fixture.names(&PLAIN), ["new", "done", "lost"]);
-    let deletion = Change::Gone(crate::domain::Kind::Pod, Key::new("a", "done"));
+    let deletion = ObjectChange::Gone(crate::domain::Kind::Pod, Key::new("a", "done"));
     fixture.inventory.apply(Update::Changes(vec![deletion]));
     assert_eq!(fixture.names(&PLAIN), ["new", "lost"]);
 }
@@ -128,7 +128,7 @@ fn fuzzy_matching_applies_only_without_a_literal_match() {
     assert_eq!(fixture.names(&PLAIN), ["sonarr-1"]);
     fixture.put("a", "snrr", "Failed");
     assert_eq!(fixture.names(&PLAIN), ["snrr"]);
-    let deletion = Change::Gone(crate::domain::Kind::Pod, Key::new("a", "snrr"));
+    let deletion = ObjectChange::Gone(crate::domain::Kind::Pod, Key::new("a", "snrr"));
     fixture.inventory.apply(Update::Changes(vec![deletion]));
     assert_eq!(fixture.names(&PLAIN), ["sonarr-1"]);
 }

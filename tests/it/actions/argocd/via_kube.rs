@@ -4,7 +4,7 @@ use futures::StreamExt;
 use kube::core::WatchEvent;
 use redbutton::{
     domain::{AppVia, Object, ObjectRef, Profile, Time},
-    inventory::{Change, Inventory, Update},
+    inventory::{Inventory, ObjectChange, Update},
     journal::Journal,
     redbutton::{
         Action, DryRun, ImpactLevel, KubeWriter, Outcome, Plan, SyncOptions, Target, plan,
@@ -23,7 +23,9 @@ async fn plan_from_object(bench: &ArgoFixture, action: Action) -> Plan {
     let object = bench.object("nautobot").await.unwrap();
     let app = argocd::application(&object, AppVia::Kubernetes);
     let mut inventory = Inventory::new();
-    inventory.apply(Update::Changes(vec![Change::Put(Object::App(app.into()))]));
+    inventory.apply(Update::Changes(vec![ObjectChange::Put(Object::App(
+        app.into(),
+    ))]));
     let objects: [ObjectRef; 1] = [application("nautobot")];
     plan(
         &inventory,

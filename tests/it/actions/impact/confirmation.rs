@@ -5,7 +5,7 @@ use std::time::Duration;
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use redbutton::{
     domain::{Key, Kind, Object, Time},
-    inventory::{Change, Update},
+    inventory::{ObjectChange, Update},
     journal::Registry,
     redbutton::{DryRun, Glass},
     sources::dump,
@@ -82,14 +82,14 @@ fn confirm(app: &mut App, text: &str) -> bool {
     sends(app, effects)
 }
 
-fn change(app: &mut App, change: Change) {
+fn change(app: &mut App, change: ObjectChange) {
     update(app, Msg::Update(Box::new(Update::Changes(vec![change]))));
 }
 
 fn delete_snapshot(app: &mut App) {
     change(
         app,
-        Change::Gone(Kind::VolumeSnapshot, Key::new("db", "copy")),
+        ObjectChange::Gone(Kind::VolumeSnapshot, Key::new("db", "copy")),
     );
 }
 
@@ -130,7 +130,7 @@ fn nothing_runs_if_a_command_reaches_a_pvc_that_was_not_shown() {
         type_command(&mut app, command);
         let later = cluster(claim("later").into());
         let pvc = later.claims.find("db", "later").unwrap().clone();
-        change(&mut app, Change::Put(Object::Claim(pvc)));
+        change(&mut app, ObjectChange::Put(Object::Claim(pvc)));
         assert!(!confirm(&mut app, text), "{command}");
         assert_shows(&mut app, "PVC db/later was not shown");
     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use redbutton::{
     domain::{DisruptionBudget, Key, Object},
-    inventory::{Change, Identity, Update},
+    inventory::{Identity, ObjectChange, Update},
     redbutton::{DryRun, Outcome, Rules},
     tui::{App, Effect, Msg, update},
 };
@@ -149,7 +149,7 @@ fn batch_removing_all_ready_pods_names_the_affected_workload() {
     };
     budget.meta.key = Key::new("nautobot", "keeps-one");
     budget.selector.present = true;
-    let change = Change::Put(Object::DisruptionBudget(budget.into()));
+    let change = ObjectChange::Put(Object::DisruptionBudget(budget.into()));
     update(
         &mut app,
         Msg::Update(Box::new(Update::Changes(vec![change]))),
@@ -332,7 +332,7 @@ fn long_confirmation_text_is_fully_visible() {
         .find(|deployment| &**deployment.meta.name() == "homer");
     let mut long = (**homer.unwrap()).clone();
     long.meta.key = Key::new("homer", name);
-    let change = Change::Put(Object::Workload(long.into()));
+    let change = ObjectChange::Put(Object::Workload(long.into()));
     update(
         &mut app,
         Msg::Update(Box::new(Update::Changes(vec![change]))),

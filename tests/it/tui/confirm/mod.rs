@@ -11,7 +11,7 @@ use std::{collections::BTreeMap, time::Duration};
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use redbutton::{
     domain::{Custom, Key, Object, Pod},
-    inventory::{Change, Identity, Update},
+    inventory::{Identity, ObjectChange, Update},
     redbutton::{DryRun, Glass, Plan, Rules},
     tui::{App, Effect, Msg, update},
 };
@@ -93,7 +93,7 @@ fn add_pods(app: &mut App, count: usize) {
         pod.meta.key = Key::new("crowd", &format!("pod-{nth:02}"));
         pod.meta.uid = format!("crowd-{nth}").into();
         pod.meta.resource_version = "1".into();
-        let change = Change::Put(Object::Pod(pod.into()));
+        let change = ObjectChange::Put(Object::Pod(pod.into()));
         update(app, Msg::Update(Box::new(Update::Changes(vec![change]))));
     }
 }
@@ -158,7 +158,7 @@ fn put(app: &mut App, kind: &str, (namespace, name): (&str, &str), body: Value) 
         ..Custom::default()
     };
     custom.meta.key = Key::new(namespace, name);
-    let change = Change::Put(Object::Custom(custom.into()));
+    let change = ObjectChange::Put(Object::Custom(custom.into()));
     update(app, Msg::Update(Box::new(Update::Changes(vec![change]))));
 }
 

@@ -62,7 +62,7 @@ fn first_scan_of_each_context_waits_for_loading_kinds() {
     let (mut app, requests_scan) = live();
     let add_pod = |app: &mut App| {
         let pod = Object::Pod(Pod::default().into());
-        let changes = Update::Changes(vec![Change::Put(pod)]);
+        let changes = Update::Changes(vec![ObjectChange::Put(pod)]);
         update(app, Msg::Update(Box::new(changes)));
     };
     assert!(!requests_scan(&mut app, 0), "there are no pods yet");
@@ -113,7 +113,7 @@ fn new_context_is_scanned_while_the_previous_scan_is_pending() {
     let effects = update(&mut app, Msg::Fresh(Box::new(context_switch())));
     assert!(matches!(effects[..], [Effect::Arrived]), "{effects:?}");
     let pod = before.pods.iter().next().unwrap().clone();
-    let change = Change::Put(Object::Pod(pod));
+    let change = ObjectChange::Put(Object::Pod(pod));
     update(
         &mut app,
         Msg::Update(Box::new(Update::Changes(vec![change]))),

@@ -12,7 +12,7 @@ use crossterm::event::KeyCode;
 use redbutton::{
     domain::{Freshness, Key, Kind, Object, ObjectRef, Pod, PveNode, PveState, Time},
     insight::timeline::{ChangeKind, TimedChange},
-    inventory::{Change, SourceId, SourceState, SourceStatus, Update},
+    inventory::{ObjectChange, SourceId, SourceState, SourceStatus, Update},
     journal::{EntryKind, Record, Registry},
     tui::{App, ContextSwitch, Effect, Keymap, Msg, StartMode, update},
 };

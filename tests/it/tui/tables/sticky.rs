@@ -11,7 +11,7 @@ fn deleted_rows_are_unmarked() {
     let deleted = pods
         .iter()
         .filter(|pod| pod.meta.name().starts_with("nautobot-nsplx"));
-    let deleted = deleted.map(|pod| Change::Gone(Kind::Pod, pod.meta.key.clone()));
+    let deleted = deleted.map(|pod| ObjectChange::Gone(Kind::Pod, pod.meta.key.clone()));
     let deleted = Update::Changes(deleted.collect());
     update(&mut app, Msg::Update(Box::new(deleted)));
     press(&mut app, "<esc>");
@@ -102,7 +102,7 @@ fn application_being_deleted_is_shown_as_terminating() {
         .find(|application| &**application.meta.name() == "homer");
     let mut homer = (**homer.unwrap()).clone();
     homer.meta.deleting = now().into();
-    let put = Change::Put(Object::App(homer.into()));
+    let put = ObjectChange::Put(Object::App(homer.into()));
     update(&mut app, Msg::Update(Box::new(Update::Changes(vec![put]))));
     assert!(drawn(&mut app, 200, 50).contains("Terminating"));
     press(&mut app, ":apps<enter>/homer<enter>");

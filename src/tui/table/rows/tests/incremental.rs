@@ -66,14 +66,14 @@ fn second(second: usize) -> Time {
     Time::from_second(1_767_225_600 + i64::try_from(second).unwrap()).unwrap()
 }
 
-fn pod(nth: usize, seed: usize) -> Change {
+fn pod(nth: usize, seed: usize) -> ObjectChange {
     let mut pod = Pod::default();
     pod.meta.key = key(nth);
     pod.meta.created = second((nth + seed) % 7 * 20).into();
     let tier = ((nth + seed) % 3).to_string();
     pod.meta.labels = Labels::new(vec![("tier".into(), tier.into())]);
     pod.phase = PHASES[(nth / 2 + seed) % PHASES.len()].into();
-    Change::Put(Object::Pod(pod.into()))
+    ObjectChange::Put(Object::Pod(pod.into()))
 }
 
 fn usage(nth: usize, seed: usize) -> PodUsage {
@@ -122,7 +122,7 @@ proptest! {
                     fixture.inventory.apply(Update::Changes(changes.collect()));
                 }
                 TableEdit::Delete(at, count) => {
-                    let changes = run(at, count).map(|nth| Change::Gone(Kind::Pod, key(nth)));
+                    let changes = run(at, count).map(|nth| ObjectChange::Gone(Kind::Pod, key(nth)));
                     fixture.inventory.apply(Update::Changes(changes.collect()));
                 }
                 TableEdit::Usage(seed) => {
@@ -189,7 +189,7 @@ fn only_changed_objects_are_read() {
         assert_eq!(reads(&mut fixture), 0, "{text}");
     }
     let deleted = (500..700).map(|nth| Key::new("a", &format!("pod-{nth:04}")));
-    let deleted = deleted.map(|key| Change::Gone(Kind::Pod, key));
+    let deleted = deleted.map(|key| ObjectChange::Gone(Kind::Pod, key));
     fixture.inventory.apply(Update::Changes(deleted.collect()));
     assert!(reads(&mut fixture) <= 200, "no more than were deleted");
 }
