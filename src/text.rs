@@ -302,6 +302,11 @@ pub(crate) fn pattern(text: &str) -> Option<regex::Regex> {
     compiled.ok()
 }
 
+/// Returns the spaces and tabs with which a line starts.
+pub(crate) fn indentation(line: &str) -> &str {
+    &line[..line.len() - line.trim_start_matches([' ', '\t']).len()]
+}
+
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;

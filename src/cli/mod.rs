@@ -4,7 +4,6 @@ mod arguments;
 mod checklist;
 mod commands;
 mod confirm;
-mod deprecated;
 mod help;
 mod home;
 mod journal_search;
@@ -14,12 +13,12 @@ mod plugin;
 mod subject;
 mod volume_operation;
 
+pub use crate::compat::cli::*;
 pub use crate::runtime::{
     context::{Ctx, Globals},
     exit::Exit,
     snapshot::Snapshot,
 };
-pub use deprecated::*;
 
 use clap::{CommandFactory, Parser, Subcommand};
 
@@ -129,17 +128,6 @@ enum Command {
     Completions(completions::Completions),
     /// Print the manual page
     Man,
-}
-
-/// Takes a snapshot of the dump or the live cluster.
-///
-/// # Errors
-/// [`Exit::Unreadable`] after the reason was printed.
-pub async fn gather(ctx: &Ctx) -> Result<Snapshot, Exit> {
-    let mut snapshot = crate::runtime::snapshot::gather_with_hosts(ctx).await?;
-    // the released writers keep no volumes, so a plan for them must not count on that
-    snapshot.inventory.set_keeping(Default::default());
-    Ok(snapshot)
 }
 
 /// Number of worker threads in addition to the UI thread. Reading a cluster is I/O-bound, and each

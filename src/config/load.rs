@@ -35,15 +35,7 @@ pub enum ConfigError {
     },
 }
 
-/// Loads a configuration file. A missing file at the default path gives the default configuration.
-///
-/// # Errors
-/// When the file cannot be read, is missing although it was `named` explicitly, or is invalid.
-pub fn load(path: &Path, named: bool) -> Result<Config, ConfigError> {
-    load_all(path, named).map(|(config, _)| config)
-}
-
-/// Like [`load`], and also returns the sections outside [`Config`].
+/// Loads a configuration file. A missing file gives the defaults, unless the user `named` it.
 pub(crate) fn load_all(path: &Path, named: bool) -> Result<(Config, Sections), ConfigError> {
     match read_text(path) {
         Err(ConfigError::Read { why, .. })
@@ -63,15 +55,7 @@ pub(crate) fn read_text(path: &Path) -> Result<String, ConfigError> {
     })
 }
 
-/// Parses the text of a configuration file.
-///
-/// # Errors
-/// When it is not valid TOML, or a field is unknown, has the wrong type, or contradicts another.
-pub fn parse(path: &Path, text: &str) -> Result<Config, ConfigError> {
-    parse_all(path, text).map(|(config, _)| config)
-}
-
-/// Like [`parse`], and also returns the sections outside [`Config`].
+/// Parses and validates the text of a configuration file.
 pub(crate) fn parse_all(path: &Path, text: &str) -> Result<(Config, Sections), ConfigError> {
     let root = toml_tree::parse(text).map_err(|error| toml_error(path, text, &error, ""))?;
     let mut config: Config = deserialize(path, text, &root, |key| !Sections::NAMES.contains(&key))?;
@@ -118,6 +102,7 @@ fn deserialize<T: DeserializeOwned>(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::config::parse;
 
     fn parse_error(text: &str) -> String {
         parse(Path::new("config.toml"), text)

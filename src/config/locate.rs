@@ -111,13 +111,7 @@ fn in_toml_terms(message: &str) -> String {
         )
 }
 
-/// Returns an error located at the first occurrence of `needle` in `text`.
-#[must_use]
-pub fn error_at(path: &Path, text: &str, needle: &str, message: String) -> ConfigError {
-    error_at_offset(path, text, text.find(needle).unwrap_or(0), &message)
-}
-
-pub(super) fn error_at_offset(path: &Path, text: &str, at: usize, message: &str) -> ConfigError {
+pub(crate) fn error_at_offset(path: &Path, text: &str, at: usize, message: &str) -> ConfigError {
     let mut at = at.min(text.len());
     while !text.is_char_boundary(at) {
         at -= 1;

@@ -13,7 +13,7 @@ use crate::{
 
 const NEUTRAL: &str = include_str!("../../assets/profiles/neutral.toml");
 
-const BUNDLED: [(&str, &str); 2] = [
+pub(crate) const BUNDLED_PROFILES: [(&str, &str); 2] = [
     ("neutral", NEUTRAL),
     (
         "seed-lab",
@@ -56,11 +56,6 @@ pub enum ProfileError {
     },
 }
 
-/// Names of the bundled profiles.
-pub fn bundled_profiles() -> impl Iterator<Item = &'static str> {
-    BUNDLED.iter().map(|(name, _)| *name)
-}
-
 /// Loads a profile by name or path. A partial file inherits the rest from the neutral profile.
 ///
 /// # Errors
@@ -75,7 +70,10 @@ pub(crate) fn profile_with_rules(name: &str) -> Result<(Profile, Vec<CommandRule
     // in another letter case, the name may be that of the user's own file
     let is_named =
         |bundled: &str| bundled == name || (bundled.eq_ignore_ascii_case(name) && !path.is_file());
-    if let Some((_, text)) = BUNDLED.iter().find(|(bundled, _)| is_named(bundled)) {
+    if let Some((_, text)) = BUNDLED_PROFILES
+        .iter()
+        .find(|(bundled, _)| is_named(bundled))
+    {
         return parse(Path::new(name), text, None);
     }
     if !path.exists() {
@@ -134,6 +132,7 @@ fn located(error: ConfigError) -> ProfileError {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::config::bundled_profiles;
 
     fn own(text: &str) -> Result<Profile, ProfileError> {
         parse(

@@ -207,23 +207,6 @@ impl LogBook {
 
     /// Returns the log or the fetch error; `None` if the log was never requested.
     #[must_use]
-    pub fn get(
-        &self,
-        namespace: &str,
-        pod: &str,
-        container: &str,
-        previous: bool,
-    ) -> Option<Result<&str, &str>> {
-        self.at(&LogKey {
-            namespace: namespace.into(),
-            pod: pod.into(),
-            container: container.into(),
-            previous,
-        })
-    }
-
-    /// Like [`Self::get`], but takes a key.
-    #[must_use]
     pub fn at(&self, key: &LogKey) -> Option<Result<&str, &str>> {
         self.recorder.logs_of(&key.namespace);
         self.logs

@@ -9,10 +9,9 @@ use super::{
     compare::{covers, is_empty, last_key},
     draft::{parent, prefix},
     git::{self, GitError},
-    kustomize::without_hash,
     patch::FileChange,
     secret_lines::secret_lines,
-    target::Target,
+    target::{Target, without_hash},
 };
 use crate::{
     domain::{

@@ -17,8 +17,9 @@ use super::{
     origin::Origin,
     patch::{Location, Patch, PatchCheck},
     place::Place,
-    source::{Renderer, Rendering, write_all},
-    target::{Identity, Target, kind, namespace, reference},
+    rendering::{Renderer, Rendering},
+    source::write_all,
+    target::{Identity, Target, kind, namespace, reference, without_hash},
     verify::{self, Intent},
 };
 use crate::domain::{
@@ -135,7 +136,7 @@ fn in_application<T>(
 }
 
 /// The result of writing a proposal to a draft.
-struct Outcome {
+struct CheckedEdit {
     /// The place of the first edit.
     place: Place,
     check: PatchCheck,
@@ -149,7 +150,7 @@ fn edit(
     target: &Target<'_>,
     proposal: &Proposal,
     renderers: &[Renderer],
-) -> Result<Outcome, SourceError> {
+) -> Result<CheckedEdit, SourceError> {
     let Origin {
         draft,
         source,
@@ -220,7 +221,7 @@ fn edit(
         .iter()
         .chain(undeclared)
         .filter_map(|edit| blockers::of_drift(edit, target.live, object));
-    Ok(Outcome {
+    Ok(CheckedEdit {
         place,
         drift: drift.collect(),
         rendered,
@@ -240,7 +241,7 @@ fn restart_note(
     if &*target.object.kind != "ConfigMap" || !changes_data {
         return None;
     }
-    if kustomize::without_hash(own).is_some() {
+    if without_hash(own).is_some() {
         let note =
             "The generated ConfigMap gets a new name, so the workloads that use it roll out.";
         return Some(note.into());
@@ -277,7 +278,7 @@ fn uses_config_map(object: &Value, wanted: &str) -> bool {
 fn without_hashes(mut expected: Value, rendering: &Rendering) -> Value {
     if rendering.skipped.is_some() {
         kustomize::rename_references("", &mut expected, &|kind_of, reference| {
-            let plain = kustomize::without_hash(reference)?;
+            let plain = without_hash(reference)?;
             let mut objects = rendering.objects.iter();
             let exists = objects.any(|object| (kind(object), name(object)) == (kind_of, plain));
             exists.then(|| plain.into())

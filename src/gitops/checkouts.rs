@@ -6,11 +6,11 @@ use serde_json::Value;
 
 use super::{
     application::{AppSource, Plugin},
+    charts::{ChartCache, Workspace},
     checkout::Checkout,
     draft::Draft,
     error::SourceError,
     git::GitError,
-    helm::{ChartCache, Workspace},
 };
 use crate::text::git_url::same_repository;
 

@@ -31,19 +31,19 @@ pub(super) struct Derived {
     /// What happens to the field, such as `the checksum checksum/config changes`.
     change: String,
     /// `None` outside a pod template.
-    effect: Option<Effect>,
+    effect: Option<TemplateEffect>,
 }
 
 /// The result of a change to a pod template.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Effect {
+enum TemplateEffect {
     Restart,
     OnDelete,
     NextRun,
     Immutable,
 }
 
-impl Effect {
+impl TemplateEffect {
     const ALL: [Self; 4] = [
         Self::Restart,
         Self::OnDelete,
@@ -86,7 +86,7 @@ impl Effect {
 impl Derived {
     /// Whether it replaces the pods of this object.
     pub(super) fn restarts(&self, object: &ObjectRef) -> bool {
-        self.object == *object && self.effect == Some(Effect::Restart)
+        self.object == *object && self.effect == Some(TemplateEffect::Restart)
     }
 }
 
@@ -117,7 +117,7 @@ pub(super) fn find(old: &Value, new: &Value, edits: &[FieldEdit], all: &[Value])
         };
         Some(Derived {
             object: reference(new),
-            effect: Effect::of(new, &path),
+            effect: TemplateEffect::of(new, &path),
             change,
             edit: FieldEdit { path, op },
         })
@@ -129,14 +129,14 @@ pub(super) fn find(old: &Value, new: &Value, edits: &[FieldEdit], all: &[Value])
 pub(super) fn notes(all: &[Derived]) -> Vec<String> {
     let changes = distinct(all.iter().map(|derived| derived.change.clone()));
     let note = |change: &String| {
-        let objects = |effect: Option<Effect>| {
+        let objects = |effect: Option<TemplateEffect>| {
             let fields = all.iter().filter(|derived| derived.change == *change);
             let fields = fields.filter(|derived| effect.is_none() || derived.effect == effect);
             distinct(fields.map(|derived| derived.object.to_string()))
         };
         let places = join_truncated(&objects(None), MAX_LISTED);
         let mut sentences = vec![format!("As a result, {change} in {places}.")];
-        for effect in Effect::ALL {
+        for effect in TemplateEffect::ALL {
             let affected = objects(Some(effect));
             if !affected.is_empty() {
                 sentences.push(effect.describe(&affected.join(" and ")));

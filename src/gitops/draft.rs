@@ -11,10 +11,10 @@ use std::{
 use serde_json::Value;
 
 use super::{
+    charts::{StandIn, Workspace},
     checkout::Checkout,
     error::SourceError,
     git,
-    helm::{StandIn, Workspace},
     patch::FileChange,
     place::Place,
 };
@@ -257,10 +257,6 @@ pub(super) fn yaml_error(file: &str) -> impl FnOnce(yaml::edit::Error) -> Source
         file,
         source: Box::new(source),
     }
-}
-
-pub(super) fn indentation(line: &str) -> &str {
-    &line[..line.len() - line.trim_start_matches([' ', '\t']).len()]
 }
 
 pub(super) fn line_end(text: &str) -> &'static str {

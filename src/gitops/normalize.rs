@@ -46,7 +46,7 @@ pub(super) fn needed(
         let mut parts = Vec::new();
         match &edit.op {
             EditOp::Set(value) => {
-                let manifests = Manifests {
+                let manifests = LiveAndRendered {
                     live: &live,
                     rendered: &result,
                 };
@@ -106,12 +106,12 @@ fn require_containers(path: &FieldPath, live: &Value, rendered: &Value) -> Resul
     Ok(())
 }
 
-struct Manifests<'a> {
+struct LiveAndRendered<'a> {
     live: &'a Value,
     rendered: &'a Value,
 }
 
-impl Manifests<'_> {
+impl LiveAndRendered<'_> {
     /// Splits setting a mapping or a list into the changes to its entries, which may be in
     /// different files.
     fn split(&self, path: &FieldPath, new: &Value, parts: &mut Vec<FieldEdit>) {

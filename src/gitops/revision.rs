@@ -12,15 +12,15 @@ use tempfile::TempDir;
 
 use super::{
     application::AppSource,
+    charts::{CacheMode, ChartCache},
     checkout::Checkout,
     checkouts::Checkouts,
     draft::Draft,
     error::SourceError,
     git,
-    helm::{CacheMode, Chart, ChartCache},
+    helm::Chart,
     kustomize::RENDERERS,
-    origin::Origin,
-    source::{self, untraceable},
+    origin::{self, Origin, untraceable},
     tool,
 };
 use crate::{
@@ -151,10 +151,10 @@ impl<'a> Revisions<'a> {
         let mut objects = Vec::new();
         for source in sources.iter().filter(|source| !source.is_reference_only()) {
             let draft = checkouts.draft(Checkout::at(&root), application);
-            let parameters = source::parameter_file(&draft, source);
+            let parameters = origin::parameter_file(&draft, source);
             let origin = match source.chart() {
-                Some(_) => Chart::open_remote(&checkouts, application, source)?,
-                None => source::open(&checkouts, draft, source)?,
+                Some(_) => Chart::in_cache(&checkouts, application, source)?.into(),
+                None => origin::open_in(&checkouts, draft, source)?,
             };
             let rendering = origin.source.render(&origin.draft, &RENDERERS)?;
             // only charts are rendered with that file
@@ -209,7 +209,7 @@ fn check_out(root: &Path, commit: &str) -> Result<TempDir, SourceError> {
 
 /// Whether a source in the repository may read one of the changed files.
 fn may_read(checkouts: &Checkouts, draft: Draft, source: &AppSource, changed: &[&str]) -> bool {
-    let Ok(Origin { draft, source, .. }) = source::open(checkouts, draft, source) else {
+    let Ok(Origin { draft, source, .. }) = origin::open_in(checkouts, draft, source) else {
         return true;
     };
     let Some(paths) = source.inputs(&draft) else {

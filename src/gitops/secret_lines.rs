@@ -1,12 +1,14 @@
 //! Finds the lines of a file that may hold a secret.
 
-use super::draft::indentation;
-use crate::domain::{
-    masked,
-    secret_patterns::{is_secret_name, looks_like, may_be_secret},
-    takes_secret,
+use crate::{
+    domain::{
+        masked,
+        secret_patterns::{is_secret_name, looks_like, may_be_secret},
+        takes_secret,
+    },
+    mask::Masked,
+    text::indentation,
 };
-use crate::mask::Masked;
 
 const QUOTES: [char; 3] = ['"', '\'', '\\'];
 

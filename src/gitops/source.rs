@@ -1,46 +1,16 @@
-//! A source of manifests, and the choice of the tool that renders it.
+//! A source of manifests, whichever tool renders it.
 
 use serde_json::Value;
 
 use super::{
-    application::{AppSource, PluginTool},
-    checkouts::Checkouts,
-    draft::{Draft, child},
+    charts::StandIn,
+    draft::Draft,
     error::SourceError,
-    helm::{Chart, StandIn},
-    kustomize,
-    manifests::Manifests,
-    origin::Origin,
     place::Place,
+    rendering::{Renderer, Rendering},
     target::{Identity, Target},
 };
-use crate::domain::{
-    edit::{FieldEdit, FieldPath},
-    json::{name, text},
-};
-
-/// A program and the arguments with which it renders a kustomization.
-pub(super) type Renderer = (&'static str, &'static str);
-
-/// The manifests of a source.
-#[derive(Clone, Debug)]
-pub(super) struct Rendering {
-    pub objects: Vec<Value>,
-    /// The name of the check, such as `kustomize build`.
-    pub tool: String,
-    /// Why the tool did not run. The objects then come from reading the files.
-    pub skipped: Option<String>,
-}
-
-impl Rendering {
-    pub(super) fn object(&self, id: &Identity) -> Result<&Value, SourceError> {
-        let object = self.objects.iter().find(|object| id.matches(object));
-        object.ok_or_else(|| SourceError::NotFound {
-            object: id.object.clone(),
-            searched: format!("the output of {}", self.tool),
-        })
-    }
-}
+use crate::domain::edit::{FieldEdit, FieldPath};
 
 /// Files that render to manifests.
 pub(super) trait Source {
@@ -108,112 +78,4 @@ pub(super) fn write_all(
         source,
         advice: all,
     })
-}
-
-/// Opens a source with the tool that Argo CD chooses: the one that the source configures, or else
-/// the one whose files are in its directory.
-pub(super) fn open(
-    checkouts: &Checkouts,
-    draft: Draft,
-    source: &AppSource,
-) -> Result<Origin, SourceError> {
-    let spec = &source.spec;
-    let dir = draft.resolve("", source.path())?;
-    if !draft.is_dir(&dir) {
-        return Err(SourceError::Invalid {
-            file: dir,
-            problem: format!(
-                "the Application's path is not a directory in {}; the checkout may be outdated",
-                draft.checkout.root().display()
-            ),
-        });
-    }
-    if spec["plugin"].is_object() {
-        return through_plugin(checkouts, draft, source, dir);
-    }
-    let options = &spec["directory"];
-    let is_directory = options["recurse"] == true
-        || !text(&options["include"]).is_empty()
-        || !text(&options["exclude"]).is_empty();
-    let is_kustomization = kustomize::file_in(&draft, &dir).is_some();
-    let is_chart = !is_kustomization && draft.is_file(&child(&dir, "Chart.yaml"));
-    if spec["helm"].is_object() || (is_chart && !is_directory) {
-        return Chart::open(checkouts, draft, source, None);
-    }
-    let manifests = if is_kustomization && !is_directory {
-        let overrides = Some(source.field.clone().keys(&["kustomize"]));
-        Manifests::Kustomization { dir, overrides }
-    } else {
-        let options = options.clone();
-        Manifests::Directory { dir, options }
-    };
-    Ok(Origin {
-        draft,
-        source: Box::new(manifests),
-        app_source: Some(source.clone()),
-        notes: Vec::new(),
-    })
-}
-
-/// Opens a source with the tool that the configuration declares for its plugin.
-fn through_plugin(
-    checkouts: &Checkouts,
-    draft: Draft,
-    source: &AppSource,
-    dir: String,
-) -> Result<Origin, SourceError> {
-    let name = text(&source.spec["plugin"]["name"]);
-    let Some(plugin) = checkouts.plugins.iter().find(|plugin| plugin.name == name) else {
-        let tool = match kustomize::file_in(&draft, &dir) {
-            Some(_) => "kustomize",
-            None if draft.is_file(&child(&dir, "Chart.yaml")) => "helm",
-            None => "manifests",
-        };
-        let reason = format!(
-            "a config management plugin renders it; if that only runs {tool:?} and fills in \
-             secrets, add a [[plugin]] table with name = {name:?} and runs = {tool:?} to the \
-             configuration"
-        );
-        return Err(untraceable(source, &reason));
-    };
-    let of_files = |draft, manifests: Manifests| Origin {
-        draft,
-        source: Box::new(manifests),
-        app_source: Some(source.clone()),
-        notes: Vec::new(),
-    };
-    let mut origin = match plugin.tool {
-        PluginTool::Helm => Chart::open(checkouts, draft, source, Some(plugin))?,
-        PluginTool::Kustomize => {
-            let overrides = None;
-            of_files(draft, Manifests::Kustomization { dir, overrides })
-        }
-        PluginTool::Manifests => {
-            let options = serde_json::json!({"recurse": true});
-            of_files(draft, Manifests::Directory { dir, options })
-        }
-    };
-    origin.notes.push(
-        "The source's plugin was not run: the check uses the tool that the configuration declares for it."
-            .into(),
-    );
-    Ok(origin)
-}
-
-/// Notes a file with which Argo CD overrides the source's parameters, as its Image Updater writes.
-pub(super) fn parameter_file(draft: &Draft, source: &AppSource) -> Option<String> {
-    let own = format!(".argocd-source-{}.yaml", name(&draft.application));
-    let files = [&own, ".argocd-source.yaml"].map(|file| child(source.path(), file));
-    let mut files = files.iter().filter_map(|file| draft.resolve("", file).ok());
-    let file = files.find(|file| draft.is_file(file))?;
-    Some(format!(
-        "{file} overrides parameters of this source and was not read."
-    ))
-}
-
-pub(super) fn untraceable(source: &AppSource, reason: &str) -> SourceError {
-    SourceError::Untraceable {
-        what: source.describe(),
-        reason: reason.into(),
-    }
 }

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::{error::SourceError, kustomize::without_hash};
+use super::error::SourceError;
 use crate::domain::{
     ObjectRef,
     json::{items, name, text},
@@ -102,4 +102,13 @@ pub(super) fn group(manifest: &Value) -> &str {
 
 pub(super) fn reference(manifest: &Value) -> ObjectRef {
     ObjectRef::new(kind(manifest), namespace(manifest), name(manifest))
+}
+
+/// The characters of the hash that ends the name of a generated object.
+const HASH_ALPHABET: &str = "2456789bcdfghkmt";
+
+/// Returns the name of a generated ConfigMap or Secret without its hash.
+pub(super) fn without_hash(name: &str) -> Option<&str> {
+    let (plain, hash) = name.rsplit_once('-')?;
+    (hash.len() == 10 && hash.chars().all(|c| HASH_ALPHABET.contains(c))).then_some(plain)
 }

@@ -6,9 +6,8 @@ use serde_json::Value;
 use super::{
     compare::difference,
     derived::{self, Derived},
-    kustomize::without_hash,
-    source::Rendering,
-    target::{Identity, group, reference},
+    rendering::Rendering,
+    target::{Identity, group, reference, without_hash},
 };
 use crate::domain::{edit::FieldEdit, json::name};
 

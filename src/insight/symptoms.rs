@@ -7,15 +7,19 @@ mod types;
 
 use std::collections::BTreeSet;
 
+use self::types::symptom;
+use super::{
+    Level, capacity, drift, node_update,
+    released_volumes::{released_volumes, successor},
+    superseded,
+};
 use crate::{
     domain::{
         App, Claim, CompactSort, ConditionStatus, Conditions, ContainerState, Health, Kind,
         ObjectRef, Pod, Profile, SyncStatus, Time, Vm, counted,
     },
-    insight::{Level, capacity, drift, node_update, released, superseded},
     inventory::Inventory,
 };
-use types::symptom;
 
 pub use types::Symptom;
 
@@ -325,8 +329,8 @@ fn vm_symptom(vm: &Vm, now: Time) -> Option<Symptom> {
 
 fn replaced_volumes(inventory: &Inventory, found: &mut Vec<Symptom>) {
     let mut seen = BTreeSet::new();
-    for volume in released::released_volumes(inventory) {
-        let pvc = released::successor(inventory, volume);
+    for volume in released_volumes(inventory) {
+        let pvc = successor(inventory, volume);
         if let Some(pvc) = pvc.filter(|pvc| seen.insert(&pvc.meta.key)) {
             found.push(Symptom {
                 why: format!("its former PV {} is {}", volume.meta.name(), volume.phase),

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use crate::domain::{Object, Text};
 
-/// ObjectChange counters.
+/// Change counters.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Changes {
     /// Counters by namespace. Cluster-scoped objects count under the empty name.

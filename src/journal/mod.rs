@@ -3,7 +3,6 @@
 mod append;
 mod audit;
 mod auto_progress;
-mod deprecated;
 mod history;
 mod in_flight;
 mod lock;
@@ -11,9 +10,9 @@ mod masked_record;
 mod progress_log;
 mod registry;
 
+pub use crate::compat::journal::*;
 pub use audit::{EntryKind, Journal, Record, Verified};
 pub(crate) use auto_progress::{AutoProgress, NotAppended};
-pub use deprecated::*;
 pub use history::History;
 pub use in_flight::InFlight;
 pub use progress_log::{ProgressLog, ProgressLogError, search};

@@ -48,9 +48,9 @@ impl WatchEventType {
     }
 }
 
-/// One change.
+/// One change of an object.
 #[derive(Clone, Debug)]
-pub struct Change {
+pub struct ObjectEvent {
     /// The resource version that the change produced.
     pub version: u64,
     /// The type of the change.
@@ -73,7 +73,7 @@ struct State {
     /// The keys of the pods on each node.
     by_node: BTreeMap<String, BTreeSet<ObjectKey>>,
     version: u64,
-    changes: VecDeque<Change>,
+    changes: VecDeque<ObjectEvent>,
     /// Changes up to this version have been dropped from the history.
     compacted: u64,
     /// The version of the last dropped change, by group and plural. As with the API server's watch
@@ -424,7 +424,7 @@ impl State {
         if kind.group == "apps" || matches!(kind.kind, "Pod" | "Node") {
             self.changed_namespaces.insert(object_key(kind, &object).0);
         }
-        self.changes.push_back(Change {
+        self.changes.push_back(ObjectEvent {
             version: self.version,
             event_type,
             plural: kind.plural,

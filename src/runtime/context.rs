@@ -122,15 +122,7 @@ pub struct Connections {
 }
 
 impl Ctx {
-    /// Reads the configuration and the profile.
-    ///
-    /// # Errors
-    /// [`Exit::Config`] after the reason was printed.
-    pub fn load(globals: &Globals) -> Result<Self, Exit> {
-        Self::load_with(globals, None)
-    }
-
-    /// Like [`Self::load`], with the value of `--request-timeout`.
+    /// Reads the configuration and the profile. `timeout` is the value of `--request-timeout`.
     pub(crate) fn load_with(globals: &Globals, timeout: Option<TimeLimit>) -> Result<Self, Exit> {
         Self::read(globals, timeout, globals.config.is_some())
     }

@@ -20,7 +20,7 @@ use super::{
     wait_line::WaitLine,
 };
 use crate::{
-    domain::{Freshness, Kind, LogBook, LogKey, LogSize, Time},
+    domain::{Freshness, Kind, LogBook, Time},
     inventory::{Inventory, NO_CLUSTER, Part},
     sources::{
         config_data::SecretAccess,
@@ -28,6 +28,7 @@ use crate::{
         proxmox::HostReads,
     },
 };
+
 pub(crate) use follower::Follower;
 pub(crate) use sources::{needs_no_cluster, start_sources};
 
@@ -275,17 +276,6 @@ impl Snapshot {
                 && !inventory.has_descriptions()
                 && !inventory.has_only_messages()
         })
-    }
-
-    /// Fetches the missing logs in the given order; a dump has none to fetch. Returns whether any
-    /// were added.
-    pub async fn fetch_logs(&mut self, wanted: &[LogKey]) -> bool {
-        let logs = wanted.iter().map(|key| (key.clone(), LogSize::Tail));
-        let batch = Batch {
-            logs: logs.collect(),
-            ..Batch::default()
-        };
-        self.fetch(batch).await
     }
 
     /// Whether the objects come from a cluster, from which more can be read.

@@ -20,7 +20,7 @@ use super::{
 };
 use crate::{
     domain::{AppDetails, ObjectRef, Profile, Text, Time},
-    insight::{evidence::Evidence, incidents::SharedScan, policy, timeline::TimedChange},
+    insight::{evidence::EvidenceBundle, incidents::SharedScan, policy, timeline::TimedChange},
     inventory::{Inventory, Keeping, MonitoringUpdate, Supplement, Update},
     journal::{Record, Registry},
     redbutton::{
@@ -273,7 +273,7 @@ pub(crate) enum Event {
     GitWays(u64, Vec<String>),
     /// The assessment of a typed push; `None` if the request was refused.
     PushPlanned(u64, Option<Assessment>),
-    Evidence(Result<Box<Evidence>, String>),
+    Evidence(Result<Box<EvidenceBundle>, String>),
     /// The capacity overview, and the time it took.
     Capacity(Result<String, String>, Duration),
     /// A URL, and the reason why no browser has opened it.

@@ -246,15 +246,6 @@ pub struct PveTask {
     pub error: Text,
 }
 
-impl PveState {
-    /// Returns the newest finished backup task of a node.
-    #[must_use]
-    pub fn last_backup(&self, node: &str) -> Option<&PveTask> {
-        let mut tasks = self.tasks.iter();
-        tasks.find(|task| *task.node == *node && task.is_ended_backup())
-    }
-}
-
 /// Describes a task type: `vzstop` and `qmstop` are both `stop`. An unknown type is returned
 /// unchanged, because the set of types is open-ended.
 #[must_use]

@@ -4,10 +4,9 @@ use std::net::IpAddr;
 
 use super::{
     files::Position,
-    sizes,
     variable::{Meaning, Variable, scalar, words},
 };
-use crate::domain::{Guest, InventoryEntry, secret_patterns::has_word};
+use crate::domain::{Guest, secret_patterns::has_word};
 
 /// Words for a dictionary whose VMID is that of another guest.
 const OTHER_GUEST_WORDS: &str = "template clone source src image base parent from backup";
@@ -26,12 +25,12 @@ pub(super) struct Host {
     pub is_also_group: bool,
     /// The dictionary that has its VMID, and so its other settings, whatever its name is.
     dictionary: Option<String>,
-    identity: Identity,
+    identity: GuestIdentity,
 }
 
 /// The values by which a host or a play refers to a guest.
 #[derive(Default)]
-pub(super) struct Identity {
+pub(super) struct GuestIdentity {
     id: Option<u32>,
     names: Vec<String>,
     addresses: Vec<IpAddr>,
@@ -48,7 +47,18 @@ pub(super) struct Likeness {
     node: bool,
 }
 
-impl Identity {
+impl Likeness {
+    /// Names the value in common that weighs most.
+    pub(super) const fn strongest(self) -> &'static str {
+        match self {
+            Self { id: true, .. } => "VMID",
+            Self { name: true, .. } => "name",
+            _ => "address",
+        }
+    }
+}
+
+impl GuestIdentity {
     /// Takes a value, if a variable of that meaning identifies a guest.
     pub(super) fn add(&mut self, meaning: Meaning, value: &str) {
         match meaning {
@@ -127,7 +137,7 @@ impl Host {
             variables,
             files: Vec::new(),
             is_also_group: false,
-            identity: Identity::default(),
+            identity: GuestIdentity::default(),
         };
         host.identity.add(Meaning::Name, &host.name);
         for (_, variable) in &host.variables {
@@ -160,18 +170,7 @@ impl Host {
         self.identity.likeness(guest)
     }
 
-    /// Describes it as the entry of a guest.
-    pub(super) fn entry(&self, guest: &Guest, likeness: Likeness) -> InventoryEntry {
-        InventoryEntry {
-            host: self.name.clone(),
-            at: self.at.line(),
-            matched_by: match likeness {
-                Likeness { id: true, .. } => "VMID",
-                Likeness { name: true, .. } => "name",
-                _ => "address",
-            },
-            other_id: self.identity.id.filter(|id| *id != guest.id),
-            sizes: sizes::declared(self, guest.kind),
-        }
+    pub(super) const fn vmid(&self) -> Option<u32> {
+        self.identity.id
     }
 }

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::{
     files::{File, Files, Position, extension, is_foreign},
-    host::{Host, Identity},
+    host::{GuestIdentity, Host},
     variable::{Meaning, scalar},
 };
 use crate::domain::{
@@ -20,7 +20,7 @@ pub(super) struct Playbook {
     /// The `hosts` pattern of each play.
     patterns: Vec<(String, FieldPath)>,
     /// The variables and module arguments that name a guest.
-    mentions: Vec<(Identity, FieldPath)>,
+    mentions: Vec<(GuestIdentity, FieldPath)>,
 }
 
 /// How a play refers to a guest, the most specific way first.
@@ -99,7 +99,7 @@ impl Playbook {
                 if let Some(PathStep::Key(name)) = path.0.last()
                     && let Some((meaning, text)) = Meaning::of(name).zip(scalar(value))
                 {
-                    let mut identity = Identity::default();
+                    let mut identity = GuestIdentity::default();
                     identity.add(meaning, &text);
                     self.mentions.push((identity, path.clone()));
                 }

@@ -7,11 +7,11 @@ use std::{
 };
 
 use super::{
-    Projects,
     files::{Files, extension},
     host::Host,
-    inventory,
+    inventory_files,
     playbook::Reference,
+    projects::Projects,
     tasks::{first_prompt, leaves_check_mode, lines_with, task_files},
 };
 use crate::{
@@ -192,7 +192,7 @@ fn argument(files: &Files, directory: &Path, name: &str) -> String {
 /// Returns the inventories of the directory's `ansible.cfg` if they have the host, and else its own files.
 fn inventories(files: &Files, directory: &Path, host: &Host) -> Vec<String> {
     if let Ok(config) = files.read(&directory.join(CONFIG).to_string_lossy()) {
-        let sources = inventory::configured(&config);
+        let sources = inventory_files::configured(&config);
         let mut covered = sources
             .iter()
             .flat_map(|source| files.at(&directory.join(source)));

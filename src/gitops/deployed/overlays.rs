@@ -8,16 +8,20 @@ use std::{
 use serde_json::Value;
 
 use super::schemas::without_schemas;
-use crate::domain::{ObjectRef, edit::FieldPath, json::name};
-use crate::gitops::{
-    checkout::Checkout,
-    draft::{Draft, child, parent},
-    error::SourceError,
-    helm::{Chart, ChartCache, Workspace},
-    kustomize::{self, Inputs, RENDERERS, without_hash},
-    manifests::{Traced, place_of},
-    source::Rendering,
-    target::{kind, namespace, reference},
+use crate::{
+    domain::{ObjectRef, edit::FieldPath, json::name},
+    gitops::{
+        charts::{ChartCache, Workspace},
+        checkout::Checkout,
+        draft::{Draft, child, parent},
+        error::SourceError,
+        helm::Chart,
+        kustomize::{self, Inputs, RENDERERS},
+        manifests::place_of,
+        rendering::Rendering,
+        target::{kind, namespace, reference, without_hash},
+        traced::Traced,
+    },
 };
 
 /// The top-level kustomizations of a directory. Paths in its interface are relative to that

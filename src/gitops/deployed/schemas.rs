@@ -1,6 +1,6 @@
 //! Leaves out the schemas of CRDs, which are most of a rendered operator and which no rule reads.
 
-use crate::gitops::draft::indentation;
+use crate::text::indentation;
 
 const KIND: &str = "kind: CustomResourceDefinition";
 

@@ -2,10 +2,6 @@
 
 use serde_json::{Value, json};
 
-use super::{
-    cache::{CacheMode, Remote},
-    entry,
-};
 use crate::{
     domain::{
         edit::FieldPath,
@@ -13,17 +9,17 @@ use crate::{
     },
     gitops::{
         application::{AppSource, Plugin},
+        charts::{CacheMode, Remote},
         checkout::Checkout,
         checkouts::Checkouts,
         draft::{Draft, file_name},
         error::SourceError,
-        origin::Origin,
         place::Place,
     },
 };
 
 /// The declaration that a chart is rendered.
-pub(super) enum Release {
+pub(super) enum ReleaseDeclaration {
     /// A source of an Application, and the plugin that runs Helm for it, if Argo CD does not.
     Source(Box<AppSource>, Option<Plugin>),
     /// An entry of a kustomization's `helmCharts`, and the name of its chart.
@@ -44,7 +40,7 @@ impl ValuesFile {
 }
 
 pub(in crate::gitops) struct Chart {
-    pub(super) release: Release,
+    pub(super) release: ReleaseDeclaration,
     pub(super) dir: String,
     /// The chart's checkout or its directory in the cache, if it is not in the one that is edited.
     pub(super) checkout: Option<Draft>,
@@ -59,25 +55,14 @@ pub(in crate::gitops) struct Chart {
 }
 
 /// A chart with the checkout to edit, and the source whose repository that is.
-pub(super) struct Opened {
+pub(in crate::gitops) struct Opened {
     pub chart: Chart,
     pub draft: Draft,
-    source: AppSource,
-}
-
-impl Opened {
-    fn into_origin(self) -> Origin {
-        Origin {
-            draft: self.draft,
-            source: Box::new(self.chart),
-            app_source: Some(self.source),
-            notes: Vec::new(),
-        }
-    }
+    pub source: AppSource,
 }
 
 impl Chart {
-    pub(super) const fn new(release: Release) -> Self {
+    pub(super) const fn new(release: ReleaseDeclaration) -> Self {
         Self {
             release,
             dir: String::new(),
@@ -98,15 +83,7 @@ impl Chart {
     }
 
     /// Opens a source that names a chart in a Helm repository.
-    pub(in crate::gitops) fn open_remote(
-        checkouts: &Checkouts,
-        application: &Value,
-        source: &AppSource,
-    ) -> Result<Origin, SourceError> {
-        Self::in_cache(checkouts, application, source).map(Opened::into_origin)
-    }
-
-    pub(super) fn in_cache(
+    pub(in crate::gitops) fn in_cache(
         checkouts: &Checkouts,
         application: &Value,
         source: &AppSource,
@@ -135,28 +112,22 @@ impl Chart {
         };
         let home = Checkout::at(&checkouts.charts.path(&remote));
         let home = checkouts.draft(home, application);
-        let mut chart = Self::new(Release::Source(Box::new(source.clone()), None));
+        let mut chart = Self::new(ReleaseDeclaration::Source(Box::new(source.clone()), None));
         chart.remote = Some(remote);
         chart.with_values(checkouts, home, source)
     }
 
     /// Opens the chart of `source`, whose checkout is `home`.
-    pub(in crate::gitops) fn open(
-        checkouts: &Checkouts,
-        home: Draft,
-        source: &AppSource,
-        plugin: Option<&Plugin>,
-    ) -> Result<Origin, SourceError> {
-        Self::in_git(checkouts, home, source, plugin).map(Opened::into_origin)
-    }
-
-    pub(super) fn in_git(
+    pub(in crate::gitops) fn in_git(
         checkouts: &Checkouts,
         home: Draft,
         source: &AppSource,
         plugin: Option<&Plugin>,
     ) -> Result<Opened, SourceError> {
-        let mut chart = Self::new(Release::Source(Box::new(source.clone()), plugin.cloned()));
+        let mut chart = Self::new(ReleaseDeclaration::Source(
+            Box::new(source.clone()),
+            plugin.cloned(),
+        ));
         chart.dir = home.resolve("", source.path())?;
         chart.with_values(checkouts, home, source)
     }
@@ -244,11 +215,11 @@ impl Chart {
     /// the chart override the Application.
     pub(super) fn option(&self, draft: &Draft, key: &str) -> Result<(Place, Value), SourceError> {
         let source = match &self.release {
-            Release::Source(source, None) => source,
-            Release::Source(source, Some(plugin)) => {
+            ReleaseDeclaration::Source(source, None) => source,
+            ReleaseDeclaration::Source(source, Some(plugin)) => {
                 return Ok(plugin_option(draft, source, plugin, key));
             }
-            Release::Entry(place, _) => return entry_option(draft, place, key),
+            ReleaseDeclaration::Entry(place, _) => return entry_option(draft, place, key),
         };
         let home = self.checkout.as_ref().unwrap_or(draft);
         let own = format!(".argocd-source-{}.yaml", name(&draft.application));
@@ -276,7 +247,7 @@ impl Chart {
 
     /// Replaces the variables of Argo CD's build environment.
     pub(super) fn substitute(&self, draft: &Draft, input: &str) -> String {
-        let Release::Source(source, _) = &self.release else {
+        let ReleaseDeclaration::Source(source, _) = &self.release else {
             return input.into();
         };
         let application = &draft.application;
@@ -308,8 +279,8 @@ impl Chart {
     /// Returns the place that declares the release.
     pub(super) fn release_place(&self) -> Place {
         match &self.release {
-            Release::Source(source, _) => Place::in_application(source.field.clone()),
-            Release::Entry(place, _) => place.clone(),
+            ReleaseDeclaration::Source(source, _) => Place::in_application(source.field.clone()),
+            ReleaseDeclaration::Entry(place, _) => place.clone(),
         }
     }
 
@@ -318,8 +289,8 @@ impl Chart {
         let last = self.own_files().last();
         match (last, &self.release) {
             (Some(file), _) => Some(Place::document(file, 0)),
-            (None, Release::Entry(place, _)) => Some(place.clone()),
-            (None, Release::Source(..)) => None,
+            (None, ReleaseDeclaration::Entry(place, _)) => Some(place.clone()),
+            (None, ReleaseDeclaration::Source(..)) => None,
         }
     }
 
@@ -338,15 +309,15 @@ impl Chart {
     pub(super) fn name(&self) -> &str {
         match (&self.remote, &self.release) {
             (Some(remote), _) => &remote.name,
-            (None, Release::Entry(_, name)) => name,
-            (None, Release::Source(..)) => file_name(&self.dir),
+            (None, ReleaseDeclaration::Entry(_, name)) => name,
+            (None, ReleaseDeclaration::Source(..)) => file_name(&self.dir),
         }
     }
 
     pub(super) fn describe(&self) -> String {
         match &self.release {
-            Release::Source(source, _) => source.describe(),
-            Release::Entry(place, name) => {
+            ReleaseDeclaration::Source(source, _) => source.describe(),
+            ReleaseDeclaration::Entry(place, name) => {
                 let file = place.file.as_deref().unwrap_or_default();
                 format!("the chart {name} in {file}")
             }
@@ -377,7 +348,7 @@ fn plugin_option(draft: &Draft, source: &AppSource, plugin: &Plugin, key: &str) 
 
 /// Returns the field of a kustomization's entry that corresponds to an Application's option.
 fn entry_option(draft: &Draft, entry: &Place, key: &str) -> Result<(Place, Value), SourceError> {
-    let root = entry::kustomization(draft, entry)?;
+    let root = kustomization(draft, entry)?;
     let place = entry.key(match key {
         "valuesObject" => "valuesInline",
         key => key,
@@ -393,4 +364,11 @@ fn entry_option(draft: &Draft, entry: &Place, key: &str) -> Result<(Place, Value
         (None, _) => Value::Null,
     };
     Ok((place, value))
+}
+
+/// Returns the kustomization that has an entry.
+pub(super) fn kustomization(draft: &Draft, entry: &Place) -> Result<Value, SourceError> {
+    let documents = draft.documents(entry.file.as_deref().unwrap_or_default())?;
+    let document = documents.into_iter().nth(entry.document);
+    Ok(document.unwrap_or_default())
 }

@@ -4,10 +4,11 @@ use std::{collections::BTreeMap, path::PathBuf};
 
 use serde_json::Value;
 
-use super::{cache::Remote, chart::Chart, keys::scalar_text};
+use super::{chart::Chart, values::scalar_text};
 use crate::{
     domain::json::{items, text},
     gitops::{
+        charts::Remote,
         draft::{Draft, child},
         error::SourceError,
     },

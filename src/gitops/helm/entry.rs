@@ -3,25 +3,18 @@
 use serde_json::Value;
 
 use super::{
-    cache::Remote,
-    chart::{Chart, Release, ValuesFile},
-    keys::scalar_text,
+    chart::{Chart, ReleaseDeclaration, ValuesFile, kustomization},
+    values::scalar_text,
 };
 use crate::{
     domain::json::{items, text},
     gitops::{
+        charts::Remote,
         draft::{Draft, child, parent},
         error::SourceError,
         place::Place,
     },
 };
-
-/// Returns the kustomization that has an entry.
-pub(super) fn kustomization(draft: &Draft, entry: &Place) -> Result<Value, SourceError> {
-    let documents = draft.documents(entry.file.as_deref().unwrap_or_default())?;
-    let document = documents.into_iter().nth(entry.document);
-    Ok(document.unwrap_or_default())
-}
 
 impl Chart {
     /// Opens the chart of an entry. As in kustomize, a copy in the chart home comes first.
@@ -33,7 +26,7 @@ impl Chart {
         let version = scalar_text(&entry["version"]).unwrap_or_default();
         let home = root["helmGlobals"]["chartHome"].as_str();
         let home = home.unwrap_or("charts");
-        let mut chart = Self::new(Release::Entry(place.clone(), name.into()));
+        let mut chart = Self::new(ReleaseDeclaration::Entry(place.clone(), name.into()));
 
         let is_wanted = |copy: &String| {
             let metadata = draft.documents(&child(copy, "Chart.yaml"));

@@ -4,7 +4,10 @@ use std::cmp::Reverse;
 
 use serde_json::Value;
 
-use super::{chart::Chart, values::changed_keys};
+use super::{
+    chart::Chart,
+    values::{changed_keys, known_steps, scalar_text},
+};
 use crate::{
     domain::{
         CompactSort,
@@ -15,7 +18,7 @@ use crate::{
         compare::{is_empty, last_key},
         draft::{Draft, prefix},
         error::SourceError,
-        kustomize::Image,
+        image::Image,
         target::kind,
     },
 };
@@ -165,12 +168,6 @@ pub(super) fn nearer(values: &Value, own: &Value, new: &Value) -> Vec<Value> {
         .rev()
         .filter_map(without_step)
         .collect()
-}
-
-/// Counts the steps of a key that `values` has.
-pub(super) fn known_steps(key: &FieldPath, values: &Value) -> usize {
-    let is_known = |length: &usize| prefix(key, *length).get(values).is_some();
-    (1..=key.0.len()).take_while(is_known).count()
 }
 
 /// Supposes that a mapping of `own` describes a parent of the field, such as its container, because
@@ -380,13 +377,4 @@ fn set_like(old: &Value, new: &str) -> EditOp {
     let typed = typed
         .filter(|new| (old.is_i64() && new.is_i64()) || (old.is_boolean() && new.is_boolean()));
     EditOp::Set(typed.unwrap_or_else(|| new.into()))
-}
-
-/// Returns a scalar as a template prints it.
-pub(super) fn scalar_text(value: &Value) -> Option<String> {
-    match value {
-        Value::String(text) => Some(text.clone()),
-        Value::Bool(_) | Value::Number(_) => Some(value.to_string()),
-        _ => None,
-    }
 }

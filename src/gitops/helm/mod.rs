@@ -3,7 +3,6 @@
 //! A template can do anything with a value, so no key is taken on trust. `keys` lists the keys that
 //! might set a field, `values` writes one where it wins, and `helm template` shows whether it does.
 
-mod cache;
 mod chart;
 mod contents;
 mod entry;
@@ -15,25 +14,27 @@ mod stand_in;
 #[cfg(test)]
 mod tests;
 mod values;
-mod workspace;
 
 use serde_json::Value;
 
-pub(crate) use self::cache::{CacheMode, ChartCache};
-use self::render::{Output, TOOL};
-pub(super) use self::{
-    chart::Chart, contents::local_dependencies, stand_in::StandIn, workspace::Workspace,
-};
+use self::render::TOOL;
 use super::{
+    charts::{Output, StandIn},
     compare::same,
     draft::Draft,
     error::SourceError,
     place::Place,
-    source::{Renderer, Rendering, Source},
+    rendering::{Renderer, Rendering},
+    source::Source,
     target::{Identity, Target, reference},
     verify::{self, Intent},
 };
 use crate::domain::edit::{EditOp, FieldEdit, FieldPath};
+
+pub(super) use self::{
+    chart::{Chart, Opened},
+    contents::local_dependencies,
+};
 
 /// The most keys that are tried for one field. Each costs a run of Helm.
 const MAX_TRIALS: usize = 30;

@@ -4,10 +4,7 @@ use std::{fs, path::Path, process::Command};
 
 use serde_json::Value;
 
-use super::{
-    chart::{Chart, Opened, Release},
-    workspace::LastRun,
-};
+use super::chart::{Chart, Opened, ReleaseDeclaration};
 use crate::{
     domain::{
         CompactSort,
@@ -15,12 +12,13 @@ use crate::{
     },
     gitops::{
         application::AppSource,
+        charts::{LastRun, Output},
         checkout::Checkout,
         checkouts::Checkouts,
         draft::{Draft, child, parent},
         error::SourceError,
-        source::Rendering,
-        target::{Identity, kind},
+        rendering::Rendering,
+        target::kind,
         tool,
     },
 };
@@ -30,24 +28,6 @@ pub(super) const TOOL: &str = "helm template";
 /// A template added to the copy, so that Helm itself reports the merged values.
 const VALUES_FILE: &str = "chart/templates/redbutton-values.yaml";
 const VALUES_KIND: &str = "RedbuttonValues";
-
-/// The result of `helm template`.
-#[derive(Clone, Debug)]
-pub(super) struct Output {
-    pub rendering: Rendering,
-    /// The template of each object, as a path in the chart's checkout.
-    pub templates: Vec<String>,
-    /// The values after every override.
-    pub values: Value,
-}
-
-impl Output {
-    pub(super) fn template_of(&self, id: &Identity) -> &str {
-        let mut objects = self.rendering.objects.iter().zip(&self.templates);
-        let found = objects.find(|(object, _)| id.matches(object));
-        found.map_or("", |(_, template)| template)
-    }
-}
 
 impl Chart {
     /// Renders the chart. Random fields, such as generated passwords, keep their first value.
@@ -216,8 +196,8 @@ impl Chart {
         }
         // Argo CD includes the files of `crds/` by default, and kustomize only on request.
         let has_crds = match self.release {
-            Release::Source(..) => self.option(draft, "skipCrds")?.1 != true,
-            Release::Entry(..) => self.option(draft, "includeCRDs")?.1 == true,
+            ReleaseDeclaration::Source(..) => self.option(draft, "skipCrds")?.1 != true,
+            ReleaseDeclaration::Entry(..) => self.option(draft, "includeCRDs")?.1 == true,
         };
         arguments.extend(has_crds.then(|| "--include-crds".to_owned()));
         Ok(arguments)

@@ -5,9 +5,9 @@ use std::fs;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use super::cache::{ChartCache, Remote};
 use crate::gitops::{
     Branch, ManifestDiff, Revisions,
+    charts::{ChartCache, Remote},
     tests::repo::{Repo, URL, is_installed},
 };
 

@@ -5,8 +5,8 @@ use serde_json::{Value, json};
 
 use super::{
     chart::Chart,
-    keys::{self, scalar_text},
-    values::changed_keys,
+    keys,
+    values::{changed_keys, scalar_text},
 };
 use crate::{
     domain::{
@@ -14,7 +14,7 @@ use crate::{
         json::{name, text},
     },
     gitops::{
-        compare::last_key, draft::Draft, error::SourceError, place::Place,
+        charts::StandIn, compare::last_key, draft::Draft, error::SourceError,
         secret_lines::secret_lines, target::Target,
     },
 };
@@ -27,15 +27,6 @@ const LABELS: [&str; 5] = [
     "chart",
     "release",
 ];
-
-/// A live object, taken for the output of a release.
-#[derive(Clone, Debug)]
-pub(in crate::gitops) struct StandIn {
-    pub release: Place,
-    pub manifest: Value,
-    /// How many of the object's name and labels point to the release.
-    pub likeness: usize,
-}
 
 impl Chart {
     /// Returns the target as the chart's output, if the chart cannot be rendered.

@@ -5,16 +5,17 @@
 
 use serde_json::{Value, json};
 
-use super::{
-    chart::{Chart, Release},
-    keys::{known_steps, scalar_text},
-};
+use super::chart::{Chart, ReleaseDeclaration};
 use crate::{
     domain::{
         edit::{EditOp, FieldEdit, FieldPath, PathStep},
         json::{items, text},
     },
-    gitops::{draft::Draft, error::SourceError, place::Place},
+    gitops::{
+        draft::{Draft, prefix},
+        error::SourceError,
+        place::Place,
+    },
     yaml,
 };
 
@@ -53,7 +54,8 @@ impl Chart {
         }
         let (as_text, values) = self.option(draft, "values")?;
         // A chart from elsewhere is never edited, so its release can always get values.
-        let can_add = self.remote.is_some() || matches!(self.release, Release::Entry(..));
+        let can_add =
+            self.remote.is_some() || matches!(self.release, ReleaseDeclaration::Entry(..));
         Ok(match values.as_str() {
             Some(text) => Some((as_text.inside(0), text.into())),
             None => can_add.then(|| (place, "{}".into())),
@@ -268,4 +270,19 @@ fn parameter_path(name: &str) -> FieldPath {
         index.map_or_else(|| PathStep::Key(part.replace('\0', ".")), PathStep::Index)
     });
     FieldPath(steps.collect())
+}
+
+/// Counts the steps of a key that `values` has.
+pub(super) fn known_steps(key: &FieldPath, values: &Value) -> usize {
+    let is_known = |length: &usize| prefix(key, *length).get(values).is_some();
+    (1..=key.0.len()).take_while(is_known).count()
+}
+
+/// Returns a scalar as a template prints it.
+pub(super) fn scalar_text(value: &Value) -> Option<String> {
+    match value {
+        Value::String(text) => Some(text.clone()),
+        Value::Bool(_) | Value::Number(_) => Some(value.to_string()),
+        _ => None,
+    }
 }

@@ -9,10 +9,10 @@ use crate::{
         draft::Draft,
         error::SourceError,
         helm::Chart,
-        manifests::{Effect, Traced},
         place::Place,
         source::Source,
         target::kind,
+        traced::{LayerEffect, Traced},
     },
 };
 
@@ -37,7 +37,7 @@ pub(super) fn trace(draft: &Draft, kustomization: &Kustomization, objects: &mut 
                 continue;
             }
             let mut object = Traced::new(value, entry.clone());
-            object.record(entry.clone(), Effect::Chart);
+            object.record(entry.clone(), LayerEffect::Chart);
             object.listed = Some((resources.key("resources"), String::new()));
             if rendering.skipped.is_some() {
                 object.is_approximate = true;

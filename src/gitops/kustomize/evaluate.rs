@@ -10,7 +10,7 @@ use crate::{
     gitops::{
         draft::Draft,
         error::SourceError,
-        manifests::{Traced, read_objects},
+        traced::{Traced, read_objects},
     },
 };
 

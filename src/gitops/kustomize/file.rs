@@ -2,7 +2,6 @@
 
 use serde_json::{Map, Value, json};
 
-use super::image::entry_of_override;
 use crate::{
     domain::{
         edit::FieldPath,
@@ -11,6 +10,7 @@ use crate::{
     gitops::{
         draft::{Draft, child, file_name},
         error::SourceError,
+        image::entry_of_override,
         place::Place,
         target::kind,
     },

@@ -11,27 +11,14 @@ use crate::{
     gitops::{
         draft::{Draft, file_name},
         error::SourceError,
-        manifests::{Effect, Traced},
         place::Place,
         target::kind,
+        traced::{Holder, LayerEffect, Traced},
     },
 };
 
 /// The reason why a field of a generated object cannot be edited.
 const GENERATED: &str = "a generator makes this object";
-
-/// How a generator holds a value. The place is that of the layer.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(in crate::gitops) enum Holder {
-    /// An entry of `literals`, with the quote around its value.
-    Literal(&'static str),
-    /// The list `literals`, which gets the keys that nothing else has.
-    Literals,
-    /// A whole file.
-    File,
-    /// A line of an env file, counted from 0.
-    Line(usize),
-}
 
 /// One key of a generator.
 struct Pair {
@@ -61,11 +48,11 @@ pub(super) fn generate(draft: &Draft, kustomization: &Kustomization, objects: &m
             // A merge leaves the other fields to its base.
             if !(has_data && base.is_some() && behavior == "merge") {
                 let (path, reason) = (FieldPath::default(), GENERATED);
-                object.record(place.clone(), Effect::Fixed { path, reason });
+                object.record(place.clone(), LayerEffect::Fixed { path, reason });
                 if has_data {
                     object.value["data"] = json!({});
                     let (key, holder) = (None, Holder::Literals);
-                    object.record(place.key("literals"), Effect::Data { key, holder });
+                    object.record(place.key("literals"), LayerEffect::Data { key, holder });
                 }
             }
             if has_data {
@@ -91,7 +78,7 @@ fn add_data(object: &mut Traced, pairs: Vec<Pair>) {
     for pair in pairs {
         object.value["data"][&pair.key] = pair.value.into();
         let (key, holder) = (Some(pair.key), pair.holder);
-        object.record(pair.place, Effect::Data { key, holder });
+        object.record(pair.place, LayerEffect::Data { key, holder });
     }
 }
 

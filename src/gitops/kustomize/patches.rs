@@ -13,8 +13,8 @@ use crate::{
     gitops::{
         draft::{Draft, yaml_error},
         error::SourceError,
-        manifests::{Effect, Traced},
         place::Place,
+        traced::{LayerEffect, Traced},
     },
     yaml,
 };
@@ -99,7 +99,7 @@ fn apply_merge(patch: &Value, options: &Value, place: &Place, object: &mut Trace
     }
     let before = object.value.clone();
     object.update(|value| *value = merge(&before, "", &before, &patch));
-    object.record(place.clone(), Effect::Merge { patch, before });
+    object.record(place.clone(), LayerEffect::Merge { patch, before });
 }
 
 fn apply_operations(
@@ -130,7 +130,7 @@ fn apply_operations(
         let op = op.into();
         object.record(
             place.index(index),
-            Effect::Operation {
+            LayerEffect::Operation {
                 op,
                 pointer,
                 replaced,

@@ -9,7 +9,7 @@ use crate::{
         edit::{FieldPath, PathStep},
         json::{name, text},
     },
-    gitops::{manifests::Traced, target::kind},
+    gitops::{target::kind, traced::Traced},
 };
 
 /// The last keys of a field's path, and the kind that the field names.
@@ -37,15 +37,6 @@ const REFERENCES: [(&str, &str); 19] = [
 
 /// Fields that name an object together with its kind.
 const TYPED_REFERENCES: [&str; 3] = ["/scaleTargetRef", "/roleRef", "/subjects"];
-
-/// The characters of the hash that ends the name of a generated object.
-const HASH_ALPHABET: &str = "2456789bcdfghkmt";
-
-/// Returns the name of a generated ConfigMap or Secret without its hash.
-pub(in crate::gitops) fn without_hash(name: &str) -> Option<&str> {
-    let (plain, hash) = name.rsplit_once('-')?;
-    (hash.len() == 10 && hash.chars().all(|c| HASH_ALPHABET.contains(c))).then_some(plain)
-}
 
 /// Returns the mapping keys of a path as `/spec/volumes/configMap`.
 pub(in crate::gitops) fn context(path: &FieldPath) -> String {

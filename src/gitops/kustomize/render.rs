@@ -10,7 +10,7 @@ use crate::{
     gitops::{
         draft::{Draft, child, parent},
         error::SourceError,
-        source::{Renderer, Rendering},
+        rendering::{Renderer, Rendering},
         tool,
     },
 };

@@ -6,8 +6,8 @@ use serde_json::Value;
 use crate::{
     domain::json::{name, text},
     gitops::{
-        manifests::Traced,
         target::{group, kind, namespace},
+        traced::Traced,
     },
 };
 

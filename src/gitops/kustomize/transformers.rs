@@ -15,10 +15,10 @@ use crate::{
     gitops::{
         draft::Draft,
         error::SourceError,
-        manifests::{Effect, Traced},
         normalize::by_merge_key,
         place::Place,
         target::kind,
+        traced::{LayerEffect, Traced},
     },
 };
 
@@ -112,7 +112,7 @@ fn set_for_all(object: &mut Traced, path: FieldPath, value: Value, place: &Place
         set(object, &path, value);
     });
     let reason = "this setting applies to every object of the kustomization";
-    object.record(place.clone(), Effect::Fixed { path, reason });
+    object.record(place.clone(), LayerEffect::Fixed { path, reason });
 }
 
 /// Applies `labels`, `commonLabels` and `commonAnnotations`.
@@ -180,7 +180,7 @@ pub(super) fn scale(kustomization: &Kustomization, objects: &mut [Traced]) {
                 && object.is_named(text(&entry["name"]))
                 && set(&mut object.value, &path, entry["count"].clone())
             {
-                object.record(place.key("count"), Effect::Field(path.clone()));
+                object.record(place.key("count"), LayerEffect::Field(path.clone()));
             }
         }
     }
@@ -239,7 +239,7 @@ fn replace_one(replacement: &Value, place: &Place, objects: &mut [Traced]) {
                     }
                     let path = by_merge_key(&path, &object.value);
                     let reason = "this replacement copies it from another field";
-                    object.record(place.clone(), Effect::Fixed { path, reason });
+                    object.record(place.clone(), LayerEffect::Fixed { path, reason });
                 }
             }
         }

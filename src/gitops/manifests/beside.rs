@@ -3,13 +3,14 @@
 
 use serde_json::{Value, json};
 
-use super::{
-    Effect, Layer, Traced,
-    winner::{deciding_layer, is_shared, pointer},
-};
+use super::winner::{deciding_layer, is_shared, pointer};
 use crate::{
     domain::edit::{EditOp, FieldPath},
-    gitops::{draft::prefix, place::Place},
+    gitops::{
+        draft::prefix,
+        place::Place,
+        traced::{Layer, LayerEffect, Traced},
+    },
 };
 
 /// Returns the write that adds a field beside its counterpart, if it would otherwise go below that.
@@ -33,7 +34,7 @@ pub(super) fn counterpart(
     {
         return None;
     }
-    if matches!(effect, Effect::Merge { .. }) {
+    if matches!(effect, LayerEffect::Merge { .. }) {
         return Some((place.join(&path.0), EditOp::Set(value.clone())));
     }
     let patch = place.parent();
@@ -42,7 +43,7 @@ pub(super) fn counterpart(
         .iter()
         .rev()
         .find_map(|layer| match &layer.effect {
-            Effect::Operation { after, .. } if layer.place.parent() == patch => Some(after),
+            LayerEffect::Operation { after, .. } if layer.place.parent() == patch => Some(after),
             _ => None,
         })?;
     Some((patch, EditOp::Append(add_operation(patched, path, value)?)))

@@ -2,14 +2,12 @@
 
 use serde_json::Value;
 
-use super::Traced;
 use crate::{
     domain::json::text,
     gitops::{
         draft::{Draft, child},
         error::SourceError,
-        place::Place,
-        target::kind,
+        traced::{Traced, read_objects},
     },
 };
 
@@ -20,30 +18,6 @@ pub(in crate::gitops) fn is_manifest_file(file: &str) -> bool {
     [".yaml", ".yml", ".json"]
         .iter()
         .any(|end| file.ends_with(end))
-}
-
-/// Reads the objects of a file, and the items of its lists.
-pub(in crate::gitops) fn read_objects(
-    draft: &Draft,
-    file: &str,
-) -> Result<Vec<Traced>, SourceError> {
-    let mut objects = Vec::new();
-    for (index, document) in draft.documents(file)?.into_iter().enumerate() {
-        collect(document, Place::document(file, index), &mut objects);
-    }
-    Ok(objects)
-}
-
-fn collect(mut value: Value, place: Place, objects: &mut Vec<Traced>) {
-    if kind(&value).ends_with("List")
-        && let Some(Value::Array(items)) = value.get_mut("items").map(Value::take)
-    {
-        for (index, item) in items.into_iter().enumerate() {
-            collect(item, place.key("items").index(index), objects);
-        }
-    } else if !kind(&value).is_empty() && value["metadata"].is_object() {
-        objects.push(Traced::new(value, place));
-    }
 }
 
 pub(super) fn trace(draft: &Draft, dir: &str, options: &Value) -> Result<Vec<Traced>, SourceError> {

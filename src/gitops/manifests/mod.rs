@@ -3,29 +3,29 @@
 mod beside;
 mod directory;
 mod new_file;
-mod traced;
 mod winner;
+mod write;
 
 use serde_json::Value;
 
-pub(super) use self::{
-    directory::{is_manifest_file, read_objects},
-    traced::{Effect, Layer, Traced},
-    winner::place as place_of,
-};
 use super::{
+    charts::StandIn,
     draft::Draft,
     error::SourceError,
-    helm::{Chart, StandIn},
+    helm::Chart,
     kustomize::{self, Inputs},
     place::Place,
-    source::{Renderer, Rendering, Source},
+    rendering::{Renderer, Rendering},
+    source::Source,
     target::{Identity, Target},
+    traced::{Layer, LayerEffect, Traced, read_objects},
 };
 use crate::domain::{
     edit::{FieldEdit, FieldPath},
     json::name,
 };
+
+pub(super) use self::{directory::is_manifest_file, winner::place as place_of};
 
 #[derive(Clone, Debug)]
 pub(super) enum Manifests {
@@ -159,7 +159,7 @@ impl Source for Manifests {
         let (objects, index) = self.find(draft, id)?;
         let object = &objects[index];
         let place = winner::place(&objects, object, path);
-        let is_chart = |layer: &Layer| layer.effect == Effect::Chart && layer.place == place;
+        let is_chart = |layer: &Layer| layer.effect == LayerEffect::Chart && layer.place == place;
         if object.layers.iter().any(is_chart) {
             let id = Identity::of_manifest(&object.declared);
             return Chart::of_entry(draft, &place)?.place(draft, &id, path);
@@ -174,14 +174,14 @@ impl Source for Manifests {
         edit: &FieldEdit,
     ) -> Result<Place, SourceError> {
         let (objects, index) = self.find(draft, id)?;
-        let place = winner::write(draft, &objects, &objects[index], edit)?;
+        let place = write::write(draft, &objects, &objects[index], edit)?;
         // Removing or renaming something in a patch uncovers what the layer below says.
         for _ in &objects[index].layers {
             let (objects, index) = self.find(draft, id)?;
-            if !winner::is_pending(&objects[index], edit) {
+            if !write::is_pending(&objects[index], edit) {
                 break;
             }
-            winner::write(draft, &objects, &objects[index], edit)?;
+            write::write(draft, &objects, &objects[index], edit)?;
         }
         Ok(place)
     }

@@ -2,7 +2,6 @@
 
 use serde_json::Value;
 
-use super::Traced;
 use crate::{
     domain::{
         edit::{EditOp, FieldEdit, FieldPath},
@@ -13,6 +12,7 @@ use crate::{
         error::SourceError,
         place::Place,
         target::{kind, namespace},
+        traced::Traced,
     },
     yaml,
 };

@@ -1,27 +1,19 @@
-//! Finds the place that decides a field of an object, and writes to it.
+//! Finds the place that decides a field of an object.
 
 use serde_json::Value;
 
-use super::{Effect, Layer, Traced, beside};
 use crate::{
-    domain::{
-        edit::{EditOp, FieldEdit, FieldPath, PathStep},
-        json::{name, text},
-    },
+    domain::edit::{FieldPath, PathStep},
     gitops::{
         compare::{last_key, merge_key},
-        draft::{Draft, prefix},
-        error::SourceError,
-        helm::Chart,
-        kustomize::{self, Holder, Image},
+        draft::prefix,
         place::Place,
-        source::Source,
-        target::{Identity, kind},
+        traced::{Holder, Layer, LayerEffect, Traced},
     },
 };
 
 /// How a place decides a field.
-enum Winner<'a> {
+pub(super) enum Winner<'a> {
     /// It holds the value.
     Value(Place),
     /// It is an operation of a JSON patch whose value is the field.
@@ -54,112 +46,6 @@ pub(in crate::gitops) fn place(objects: &[Traced], object: &Traced, path: &Field
     }
 }
 
-/// Whether a lower layer still has what the edit removes, or the item whose key it changes.
-pub(super) fn is_pending(object: &Traced, edit: &FieldEdit) -> bool {
-    let current = edit.path.get(&object.value);
-    match (&edit.op, &edit.path.0[..]) {
-        (EditOp::Remove, [.., PathStep::Index(_)]) => false,
-        (EditOp::Remove, _) => current.is_some_and(|value| !value.is_null()),
-        (EditOp::Set(new), [.., PathStep::Item { key, .. }, PathStep::Key(field)]) => {
-            key == field && current.is_some_and(|value| value != new)
-        }
-        _ => false,
-    }
-}
-
-pub(super) fn write(
-    draft: &mut Draft,
-    objects: &[Traced],
-    object: &Traced,
-    edit: &FieldEdit,
-) -> Result<Place, SourceError> {
-    let mut op = edit.op.clone();
-    if let EditOp::Set(value) | EditOp::Append(value) = &mut op {
-        kustomize::rename_references(
-            &kustomize::context(&edit.path),
-            value,
-            &|kind_of, reference| declared_name(objects, kind_of, reference),
-        );
-    }
-    let mut layers = &object.layers[..];
-    // A list that is merged by key can be extended in the place that declares it.
-    let path = match (&op, merge_key(&object.value, last_key(&edit.path.0))) {
-        (EditOp::Append(item), Some(key)) if !item[key].is_null() => {
-            let path = edit.path.clone().item(key, item[key].clone());
-            op = EditOp::Set(item.clone());
-            path
-        }
-        _ => edit.path.clone(),
-    };
-    if let EditOp::Set(value) = &op
-        && let Some((place, op)) = beside::counterpart(objects, object, &path, value)
-    {
-        draft.write(&place, op)?;
-        return Ok(place);
-    }
-    loop {
-        let (winner, below) = find(objects, object, layers, &path);
-        let place = match (winner, &op) {
-            (
-                Winner::Image {
-                    place,
-                    entry,
-                    before,
-                },
-                EditOp::Set(new),
-            ) => {
-                let (new, before) = (Image::parse(text(new)), Image::parse(before));
-                match kustomize::write_image(draft, &place, entry, before, new)? {
-                    None => return Ok(place),
-                    Some(image) => (op, layers) = (EditOp::Set(image.into()), below),
-                }
-                continue;
-            }
-            (Winner::Data(place, holder, key), _) => {
-                kustomize::write_data(draft, &place, holder, &key, &op)?;
-                return Ok(place);
-            }
-            (Winner::Value(place), _) | (Winner::Operation(place), EditOp::Remove) => place,
-            (Winner::Chart(entry), _) => {
-                let id = Identity::of_manifest(&object.declared);
-                return Chart::of_entry(draft, &entry)?.write(draft, &id, &FieldEdit { path, op });
-            }
-            (Winner::Operation(place), _) => place.key("value"),
-            (Winner::Image { place, .. }, _) => {
-                return Err(not_editable(
-                    draft,
-                    &path,
-                    &place,
-                    "an image can only be replaced",
-                ));
-            }
-            (Winner::Fixed(place, reason), _) => {
-                return Err(not_editable(draft, &path, &place, reason));
-            }
-        };
-        draft.write(&place, op)?;
-        return Ok(place);
-    }
-}
-
-fn not_editable(draft: &Draft, path: &FieldPath, place: &Place, reason: &str) -> SourceError {
-    SourceError::NotEditable {
-        field: path.to_string(),
-        place: draft.describe(place),
-        reason: reason.into(),
-    }
-}
-
-/// Returns the name in the files of the object that has this name in the cluster.
-fn declared_name(objects: &[Traced], kind_of: &str, reference: &str) -> Option<String> {
-    let names = [Some(reference), kustomize::without_hash(reference)];
-    let mut objects = objects
-        .iter()
-        .filter(|object| kind(&object.value) == kind_of);
-    let object = objects.find(|object| names.contains(&Some(name(&object.value))))?;
-    Some(name(&object.declared).into())
-}
-
 /// Returns the position of the layer that decides a field, unless the manifest does.
 pub(super) fn deciding_layer(
     objects: &[Traced],
@@ -182,7 +68,7 @@ pub(super) fn is_shared(objects: &[Traced], place: &Place) -> bool {
 }
 
 /// Returns the last of `layers` that decides the field, or else the manifest, and the layers below.
-fn find<'a>(
+pub(super) fn find<'a>(
     objects: &[Traced],
     object: &Traced,
     layers: &'a [Layer],
@@ -192,12 +78,12 @@ fn find<'a>(
     for (index, Layer { place, effect }) in layers.iter().enumerate().rev() {
         let is_at = |field: &FieldPath| pointer(field, &object.value) == rendered_path;
         let winner = match effect {
-            Effect::Chart => Some(Winner::Chart(place.clone())),
-            Effect::Merge { patch, before } => {
+            LayerEffect::Chart => Some(Winner::Chart(place.clone())),
+            LayerEffect::Merge { patch, before } => {
                 decides(patch, before, path, is_shared(objects, place))
                     .then(|| Winner::Value(place.join(&path.0)))
             }
-            Effect::Operation {
+            LayerEffect::Operation {
                 op,
                 pointer,
                 replaced,
@@ -209,7 +95,7 @@ fn find<'a>(
                 }
                 winner
             }
-            Effect::Image {
+            LayerEffect::Image {
                 path,
                 entry,
                 before,
@@ -218,8 +104,8 @@ fn find<'a>(
                 entry,
                 before,
             }),
-            Effect::Field(field) => is_at(field).then(|| Winner::Value(place.clone())),
-            Effect::Data { key, holder } => match &rendered_path[..] {
+            LayerEffect::Field(field) => is_at(field).then(|| Winner::Value(place.clone())),
+            LayerEffect::Data { key, holder } => match &rendered_path[..] {
                 [data, wanted]
                     if data == "data" && key.as_ref().is_none_or(|key| key == wanted) =>
                 {
@@ -227,7 +113,7 @@ fn find<'a>(
                 }
                 _ => None,
             },
-            Effect::Fixed {
+            LayerEffect::Fixed {
                 path: field,
                 reason,
             } => {

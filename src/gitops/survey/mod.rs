@@ -1,5 +1,6 @@
 //! Lists the objects that a directory declares, and finds what new or changed files reach.
 
+mod declared;
 mod files;
 mod others;
 mod patches;
@@ -7,48 +8,8 @@ mod placement;
 mod project;
 mod reach;
 
-use std::path::Path;
-
 pub(crate) use self::{
+    declared::{Survey, survey},
     others::{OtherSource, SourceEffect, other_sources},
     reach::{Addition, Reach},
 };
-use super::Checkout;
-use crate::domain::{CompactSort, Declared, Documents, repo_path::inside};
-
-/// What a directory declares.
-#[derive(Debug, Default)]
-pub(crate) struct Survey {
-    pub objects: Vec<Declared>,
-    /// The files of the whole checkout.
-    pub files: Documents,
-    /// Manifests that are too large, or cannot be read or parsed.
-    pub unread: Vec<String>,
-    /// Whether the directory has too many files to search them all.
-    pub is_partial: bool,
-    /// The directory's checkout, or else the directory. `None` if it cannot be opened.
-    top: Option<Checkout>,
-}
-
-/// Reads the manifests below `directory`, and those elsewhere in its checkout that they include. It
-/// runs neither kustomize nor Helm.
-pub(crate) fn survey(directory: &Path) -> Survey {
-    let Ok(directory) = directory.canonicalize() else {
-        return Survey::default();
-    };
-    let checkout = Checkout::open(&directory).ok();
-    let is_checkout = checkout.is_some();
-    let top = checkout.unwrap_or_else(|| Checkout::at(&directory));
-    let below = directory.strip_prefix(top.root()).ok();
-    let below = below.and_then(Path::to_str).unwrap_or_default();
-    let mut read = files::read(top.root(), is_checkout);
-    read.unread.compact_sort();
-    let unread = read.unread.iter().filter_map(|file| inside(below, file));
-    Survey {
-        objects: placement::place(&read.documents, below),
-        unread: unread.map(str::to_owned).collect(),
-        files: read.documents,
-        is_partial: read.is_partial,
-        top: Some(top),
-    }
-}

@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, path::Path};
 
 use serde_json::Value;
 
-use super::survey;
+use super::declared::survey;
 use crate::{
     domain::{
         DeclaredApp,

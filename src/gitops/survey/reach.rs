@@ -5,7 +5,7 @@
 
 use serde_json::Value;
 
-use super::{Survey, placement::place, project};
+use super::{declared::Survey, placement::place, project};
 use crate::{
     domain::{
         Declared, DeclaredApp,
@@ -19,8 +19,9 @@ use crate::{
         draft::Draft,
         error::SourceError,
         kustomize::RENDERERS,
+        origin,
         place::Place,
-        same_repository, source,
+        same_repository,
         target::{kind, namespace},
     },
     yaml,
@@ -233,7 +234,7 @@ impl<'a> Check<'a> {
         }
         let mut draft = self.draft.clone();
         draft.application.clone_from(&app.manifest);
-        let origin = source::open(&Checkouts::default(), draft, source);
+        let origin = origin::open_in(&Checkouts::default(), draft, source);
         let rendering = origin.and_then(|origin| origin.source.render(&origin.draft, &RENDERERS));
         let reason = match rendering {
             Ok(rendering) => match rendering.skipped {

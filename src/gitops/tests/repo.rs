@@ -8,7 +8,7 @@ use tempfile::TempDir;
 use crate::{
     domain::edit::{EditOp, FieldEdit, Proposal},
     gitops::{
-        Checkouts, Patch, SourceError, Target, build::patch_with, git, locate, source::Renderer,
+        Checkouts, Patch, SourceError, Target, build::patch_with, git, locate, rendering::Renderer,
         target::reference,
     },
     yaml,

@@ -7,13 +7,14 @@ mod placeholders;
 mod tree;
 mod workload;
 
+pub use crate::compat::insight::advise::*;
 pub use facts::{Known, Verdict, judged, known, verdict};
 pub(crate) use facts::{class_trait, image_matches};
 pub(crate) use manifest::scalar;
 pub use manifest::{Place, fill};
 pub(crate) use placeholders::{CLUSTER_ISSUER, class_with, domain, fast_nodes};
 pub use placeholders::{Target, places};
-pub use tree::{Outcome, Question, Step, Tree, TreeError, walk};
+pub use tree::{Outcome, Question, Tree, TreeError, TreePosition, walk};
 pub(crate) use workload::{EXAMPLE_IMAGE, new_workload};
 
 /// The decision tree for storage.

@@ -72,7 +72,7 @@ pub enum TreeError {
 
 /// The position in a tree after some answers.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Step<'a> {
+pub enum TreePosition<'a> {
     /// The next question to answer.
     Ask(&'a Question),
     /// The given answer is not valid for this question.
@@ -126,21 +126,21 @@ impl Tree {
 pub fn walk<'a>(
     tree: &'a Tree,
     answers: &'a BTreeMap<String, String>,
-) -> (Vec<(&'a Question, &'a str)>, Option<Step<'a>>) {
+) -> (Vec<(&'a Question, &'a str)>, Option<TreePosition<'a>>) {
     let mut path = Vec::new();
     let mut current = tree.first.as_str();
     while let Some(question) = tree.question(current) {
         let Some(given) = answers.get(&question.id) else {
-            return (path, Some(Step::Ask(question)));
+            return (path, Some(TreePosition::Ask(question)));
         };
         let Some((answer, next)) = question.answers.iter().find(|(word, _)| word == given) else {
-            return (path, Some(Step::Wrong(question, given)));
+            return (path, Some(TreePosition::Wrong(question, given)));
         };
         path.push((question, answer.as_str()));
         current = next;
     }
     let end = tree.result.iter().find(|result| result.id == current);
-    (path, end.map(Step::End))
+    (path, end.map(TreePosition::End))
 }
 
 #[cfg(test)]
@@ -156,7 +156,7 @@ mod tests {
             .map(|(question, answer)| ((*question).to_owned(), (*answer).to_owned()))
             .collect();
         match walk(&tree, &answers).1 {
-            Some(Step::End(result)) => result.id.clone(),
+            Some(TreePosition::End(result)) => result.id.clone(),
             other => format!("{other:?}"),
         }
     }

@@ -10,6 +10,7 @@ mod pod_name;
 #[cfg(test)]
 pub(crate) mod tests;
 mod topic;
+mod topic_causes;
 mod words;
 
 pub(crate) use fields::AlertSeverity;

@@ -1,6 +1,6 @@
 //! Decides whether an incident can explain an alert about one of its objects.
 
-use super::words::Words;
+use super::{topic_causes, words::Words};
 use crate::{
     domain::{Alert, ObjectRef},
     insight::incidents::{Incident, is_known_cause},
@@ -28,25 +28,6 @@ const MANY_SIDED_KINDS: [&str; 19] = [
     "qemu",
     "storage",
     "pve-node",
-];
-
-/// Prefixes of the causes that leave their objects running.
-const STILL_RUNNING: [&str; 15] = [
-    "app-out-of-sync",
-    "guest-agent-missing",
-    "guest-disk-full",
-    "guest-locked",
-    "guest-memory-full",
-    "node-crowded",
-    "not-migratable",
-    "pve-backup-failed",
-    "pve-storage-filling-up",
-    "pve-storage-full",
-    "recurring-",
-    "selfheal-drift",
-    "sync-changes-nothing",
-    "volume-filling-up",
-    "written-in-turns",
 ];
 
 /// The kind of problem that an alert reports.
@@ -121,23 +102,34 @@ pub(super) fn is_symptom(topic: Option<Topic>, object: &ObjectRef, incident: &In
     };
     // without a cause, the title ends with the state, as in `91 % full`
     let state = || incident.title.replace(&*incident.root.key.name, "");
-    let id = Some(&*incident.cause).filter(|id| is_known_cause(id));
-    let cause = Words::of(&id.map_or_else(state, str::to_owned));
+    let cause = &*incident.cause;
+    let is_about = |causes: &[&str], state_words: &str| match is_known_cause(cause) {
+        true => causes.contains(&cause),
+        false => Words::of(&state()).any(state_words),
+    };
     let is_host = matches!(&*object.kind, "Node" | "pve-node");
     match topic {
-        Topic::Down if is_host => cause.any("ready offline silent kubelet runtime pressure"),
+        Topic::Down if is_host => is_about(
+            topic_causes::HOST_DOWN,
+            "ready offline silent kubelet runtime pressure",
+        ),
         Topic::Failing if is_host => false,
-        Topic::Down | Topic::Failing => {
-            let mut harmless = STILL_RUNNING.iter();
-            !harmless.any(|prefix| incident.cause.starts_with(prefix))
-        }
-        Topic::Space => cause.any("full filling space disk ephemeral resize*"),
-        Topic::Memory => cause.any("oom memory maxmemory crowded"),
-        Topic::Cpu => cause.any("throttl* crowded"),
-        Topic::Certificate => cause.any("cert certificate tls acme issuer"),
-        Topic::Backup => cause.any("backup velero"),
-        Topic::Migration => cause.any("migratable migration drain"),
+        Topic::Down | Topic::Failing => !topic_causes::STILL_RUNNING.contains(&cause),
+        Topic::Space => is_about(
+            topic_causes::SPACE,
+            "full filling space disk ephemeral resize*",
+        ),
+        Topic::Memory => is_about(topic_causes::MEMORY, "oom memory maxmemory crowded"),
+        Topic::Cpu => is_about(topic_causes::CPU, "throttl* crowded"),
+        Topic::Certificate => is_about(
+            topic_causes::CERTIFICATE,
+            "cert certificate tls acme issuer",
+        ),
+        Topic::Backup => is_about(topic_causes::BACKUP, "backup velero"),
+        Topic::Migration => is_about(topic_causes::MIGRATION, "migratable migration drain"),
         // a crashing pod makes an application Degraded, but not OutOfSync
-        Topic::Sync => incident.root == *object || cause.any("sync hook webhook crd"),
+        Topic::Sync => {
+            incident.root == *object || is_about(topic_causes::SYNC, "sync hook webhook crd")
+        }
     }
 }

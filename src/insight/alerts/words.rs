@@ -1,4 +1,4 @@
-//! The words of an alert's name, a cause's id or a sentence.
+//! The words of an alert's name or of a sentence.
 
 /// Lowercase words.
 #[derive(Debug, PartialEq, Eq)]

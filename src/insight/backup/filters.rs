@@ -12,7 +12,7 @@ const PVCS: [&str; 3] = ["persistentvolumeclaims", "persistentvolumeclaim", "pvc
 const PODS: [&str; 3] = ["pods", "pod", "po"];
 
 /// The parsed spec of one Backup.
-pub(super) struct Filters {
+pub(crate) struct Filters {
     included_namespaces: Vec<Pattern>,
     excluded_namespaces: Vec<Pattern>,
     /// An object has to match one of them. Empty selects everything.

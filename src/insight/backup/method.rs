@@ -6,7 +6,7 @@
 
 use super::{
     filters::{Filters, is_excluded},
-    volume_policy::{Action, PolicyError, VolumePolicies},
+    volume_policy::{PolicyError, VolumeAction, VolumePolicies},
 };
 use crate::{
     domain::{Backend, Claim, Kind, Pod, Volume},
@@ -68,9 +68,9 @@ pub(super) fn method(
     };
     let file_system_pods: Vec<&Pod> = match action {
         Err(reason) => return Method::Unknown(reason),
-        Ok(Some(Action::Skip)) => return skipped("skips the volume by a volume policy"),
-        Ok(Some(Action::Snapshot)) => return Method::Snapshot,
-        Ok(Some(Action::FsBackup)) => pods.clone(),
+        Ok(Some(VolumeAction::Skip)) => return skipped("skips the volume by a volume policy"),
+        Ok(Some(VolumeAction::Snapshot)) => return Method::Snapshot,
+        Ok(Some(VolumeAction::FsBackup)) => pods.clone(),
         Ok(None) => pods
             .iter()
             .copied()
@@ -82,7 +82,7 @@ pub(super) fn method(
     if !file_system_pods.is_empty() {
         return file_system(filters, &file_system_pods, pvc, pv);
     }
-    let by_policy = action == Ok(Some(Action::FsBackup));
+    let by_policy = action == Ok(Some(VolumeAction::FsBackup));
     let needs_pod = by_policy || filters.copies_files_by_default;
     if needs_pod && pods_are_unread {
         unread_pods()

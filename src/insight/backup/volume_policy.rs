@@ -9,7 +9,7 @@ use crate::{
 
 /// The action of the first policy that matches a volume.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Action {
+pub(super) enum VolumeAction {
     Skip,
     FsBackup,
     Snapshot,
@@ -51,15 +51,15 @@ impl VolumePolicies {
     }
 
     /// The action of the first policy whose conditions all match.
-    pub fn action(&self, pvc: &Claim, pv: &Volume) -> Result<Option<Action>, PolicyError> {
+    pub fn action(&self, pvc: &Claim, pv: &Volume) -> Result<Option<VolumeAction>, PolicyError> {
         for policy in &self.0 {
             if !matches_all(&policy["conditions"], pvc, pv)? {
                 continue;
             }
             return match policy["action"]["type"].as_str().unwrap_or_default() {
-                "skip" => Ok(Some(Action::Skip)),
-                "fs-backup" => Ok(Some(Action::FsBackup)),
-                "snapshot" => Ok(Some(Action::Snapshot)),
+                "skip" => Ok(Some(VolumeAction::Skip)),
+                "fs-backup" => Ok(Some(VolumeAction::FsBackup)),
+                "snapshot" => Ok(Some(VolumeAction::Snapshot)),
                 other => Err(PolicyError::Unsupported(format!("action {other}"))),
             };
         }

@@ -3,13 +3,12 @@
 
 use super::{
     Forecast, Verdict,
-    forecast::{Order, Scenario, successor},
+    forecast::Scenario,
     loss::Loss,
-    scheduler::{Scoring, Simulation, Snapshot},
+    scheduler::{Simulation, Snapshot},
 };
 use crate::{
-    domain::{Freshness, Kind, Pod, Text},
-    insight::vm_fate::on_eviction,
+    domain::{Freshness, Kind, Text},
     inventory::Inventory,
 };
 
@@ -23,60 +22,8 @@ pub fn is_small(inventory: &Inventory) -> bool {
     (2..=MAX_NODES).contains(&inventory.nodes.len())
 }
 
-/// Simulates the loss of one node, or its drain, in the likely order: by priority, with VMs last, and each pod
-/// on the node that it prefers. Victims of preemption count among the pods that need a node.
-#[must_use]
-pub fn lose(inventory: &Inventory, node: &str) -> Loss {
-    likely_loss(Simulation::new(&Snapshot::new(inventory)), node)
-}
-
-/// Like [`lose`], but with the largest pods first and without preferences. If the two results
-/// differ, the outcome depends on the order.
-#[must_use]
-pub fn lose_at_best(inventory: &Inventory, node: &str) -> Loss {
-    let snapshot = Snapshot::new(inventory);
-    let scenario = Scenario::loss(Simulation::new(&snapshot), node);
-    scenario.simulate(Order::LargestFirst, Scoring::Spread).loss
-}
-
-fn likely_loss(start: Simulation<'_, '_>, node: &str) -> Loss {
-    Scenario::loss(start, node)
-        .simulate(Order::Likely, Scoring::Preferred)
-        .loss
-}
-
-/// Returns the node that a single pod would move to while all others stay where they are.
-///
-/// # Errors
-/// Returns the reason that no other node accepts it.
-pub fn elsewhere(inventory: &Inventory, pod: &Pod) -> Result<Text, String> {
-    let snapshot = Snapshot::new(inventory);
-    let mut simulation = Simulation::new(&snapshot);
-    if let Some(node) = pod.node.as_ref().and_then(|node| snapshot.position(node)) {
-        simulation.cordon(node);
-    }
-    let pod = inventory
-        .pods
-        .get(&pod.meta.key)
-        .filter(|stored| ***stored == *pod)
-        .map_or(pod, |stored| stored);
-    simulation.remove(pod);
-    let fate = on_eviction(inventory, pod).map(|(_, fate)| fate);
-    let incoming = successor(&snapshot, pod, fate.as_ref());
-    match simulation.schedule(&incoming, Scoring::Preferred, &|_| None) {
-        Ok((node, _)) => Ok(snapshot.nodes[node].meta.name().clone()),
-        Err(refusals) => Err(refusals.summary()),
-    }
-}
-
-/// Simulates the loss of each node in turn. Empty unless [`is_small`] holds and all pods have been
-/// loaded.
-#[must_use]
-pub fn losses(inventory: &Inventory) -> Vec<Loss> {
-    for_each_node(inventory, likely_loss)
-}
-
-/// Like [`losses`], but considers all scheduling orders.
+/// Simulates the loss of each node in turn, in all scheduling orders. Empty unless [`is_small`] holds
+/// and all pods have been loaded.
 pub(crate) fn loss_forecasts(inventory: &Inventory) -> Vec<Forecast> {
     for_each_node(inventory, |start, node| {
         Scenario::loss(start, node).forecast()
@@ -110,7 +57,10 @@ pub(crate) fn scan_losses(inventory: &Inventory) -> Vec<Loss> {
     losses.collect()
 }
 
-fn for_each_node<T>(inventory: &Inventory, lose: impl Fn(Simulation<'_, '_>, &str) -> T) -> Vec<T> {
+pub(crate) fn for_each_node<T>(
+    inventory: &Inventory,
+    lose: impl Fn(Simulation<'_, '_>, &str) -> T,
+) -> Vec<T> {
     let pods = inventory.freshness(Kind::Pod);
     if !is_small(inventory) || !matches!(pods, Freshness::Live(_) | Freshness::Stale { .. }) {
         return Vec::new();

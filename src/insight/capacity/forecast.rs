@@ -129,7 +129,7 @@ impl Forecast {
 
 /// The order in which the pods reach the scheduler.
 #[derive(Clone, Copy)]
-pub(super) enum Order {
+pub(crate) enum Order {
     /// By priority, as in the scheduler's queue. VMs come last, because their migrations start
     /// later.
     Likely,
@@ -148,7 +148,7 @@ const ALTERNATIVES: [(Order, Scoring); 5] = [
 ];
 
 /// A cluster and the pods that need a node in it.
-pub(super) struct Scenario<'s, 'a> {
+pub(crate) struct Scenario<'s, 'a> {
     start: Simulation<'s, 'a>,
     incoming: Vec<Incoming<'a>>,
     /// The lost node, and the number of its pods that are not rescheduled.
@@ -158,7 +158,7 @@ pub(super) struct Scenario<'s, 'a> {
 }
 
 /// The result of one order.
-pub(super) struct Outcome<'a> {
+pub(crate) struct OrderResult<'a> {
     pub loss: Loss,
     run: Run<'a>,
 }
@@ -175,7 +175,7 @@ impl<'s, 'a> Scenario<'s, 'a> {
     }
 
     /// A node is cordoned, and all its pods need another one.
-    pub(super) fn loss(start: Simulation<'s, 'a>, node: &str) -> Self {
+    pub(crate) fn loss(start: Simulation<'s, 'a>, node: &str) -> Self {
         let mut scenario = Self {
             node: node.into(),
             ..Self::new(start)
@@ -237,7 +237,7 @@ impl<'s, 'a> Scenario<'s, 'a> {
         self
     }
 
-    pub(super) fn simulate(&self, order: Order, scoring: Scoring) -> Outcome<'a> {
+    pub(crate) fn simulate(&self, order: Order, scoring: Scoring) -> OrderResult<'a> {
         let mut pods = self.incoming.clone();
         pods.compact_sort_by_cached_key(|new| {
             let pod = new.pod;
@@ -255,7 +255,7 @@ impl<'s, 'a> Scenario<'s, 'a> {
         });
         let mut simulation = self.start.clone();
         let run = simulation.run(pods, scoring);
-        Outcome {
+        OrderResult {
             loss: self.loss_of(&simulation, &run),
             run,
         }
@@ -397,8 +397,8 @@ impl<'s, 'a> Scenario<'s, 'a> {
     }
 
     /// An outcome that places every pod that `likely` places, and more.
-    fn better_than(&self, likely: &Outcome<'a>) -> Option<Outcome<'a>> {
-        let mut best: Option<Outcome<'a>> = None;
+    fn better_than(&self, likely: &OrderResult<'a>) -> Option<OrderResult<'a>> {
+        let mut best: Option<OrderResult<'a>> = None;
         for (order, scoring) in ALTERNATIVES {
             let current = best.as_ref().unwrap_or(likely);
             if self.incoming.len() < 2 || current.run.pending.is_empty() {
@@ -416,7 +416,7 @@ impl<'s, 'a> Scenario<'s, 'a> {
     }
 }
 
-impl Outcome<'_> {
+impl OrderResult<'_> {
     fn strands(&self, pod: &Key) -> bool {
         self.loss
             .stranded
@@ -426,7 +426,7 @@ impl Outcome<'_> {
 }
 
 /// The pod that follows an evicted one: the target of a migration, or an ordinary replacement.
-pub(super) fn successor<'a>(
+pub(crate) fn successor<'a>(
     snapshot: &Snapshot<'a>,
     pod: &'a Pod,
     fate: Option<&Fate>,

@@ -1,8 +1,7 @@
-//! StorageClass usage, and PVCs that no backup covers.
+//! StorageClass usage.
 
 use crate::{
-    domain::{Claim, CompactSort, Key, Profile, Quantity, StorageClass, Text, Time},
-    insight::backup::Gaps,
+    domain::{Claim, CompactSort, Profile, Quantity, StorageClass, Text},
     inventory::Inventory,
 };
 
@@ -109,17 +108,10 @@ fn usage_from_driver(inventory: &Inventory, class: &str, provisioned: u64) -> Op
     Some((provisioned, provisioned + free.value().unsigned_abs()))
 }
 
-/// Returns the bound PVCs that no sufficiently recent backup covers. `None` if the cluster has no
-/// Backups or they were not read.
-#[must_use]
-pub fn unprotected(inventory: &Inventory, profile: &Profile, now: Time) -> Option<Vec<Key>> {
-    Gaps::of(inventory, profile, now).map(|gaps| gaps.without)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::domain::{Object, StorageCapacity, VolumeUsage};
+    use crate::domain::{Key, Object, StorageCapacity, VolumeUsage};
 
     fn inventory() -> Inventory {
         let mut inventory = Inventory::new();

@@ -15,7 +15,7 @@ pub(crate) struct Conclusion {
 }
 
 impl Conclusion {
-    pub(super) fn grounds_of(&self, cause: &Cause) -> Option<&Grounds> {
+    pub(crate) fn grounds_of(&self, cause: &Cause) -> Option<&Grounds> {
         self.grounds.iter().find(|grounds| grounds.is_of(cause))
     }
 

@@ -9,12 +9,12 @@
 //! `review`, `inside` and `trail`. Rules call each other recursively, as from a pod to its PVC to the
 //! provisioner's pod.
 
+pub(crate) mod cause_groups;
 pub(crate) mod causes;
 pub(crate) mod compare;
 mod conclude;
 mod conclusion;
 pub(crate) mod confidence;
-mod deprecated;
 mod engine;
 mod input;
 pub(crate) mod inside;
@@ -36,11 +36,10 @@ use crate::{
 };
 use engine::context::Context;
 use lookup::{pod_stage, summary};
-use review::Grounds;
 use rules::{follow, messages, openshift::cluster_version, pod, proxmox::guest, workload};
 
+pub use crate::compat::insight::diagnosis::*;
 pub(crate) use conclusion::Conclusion;
-pub use deprecated::*;
 pub(crate) use engine::{
     correction::{Correction, Place},
     inputs::{Inputs, Recording, Stamp, recompute_delay},
@@ -57,7 +56,7 @@ pub(crate) use lookup::{shares::Share, similar::is_typo};
 pub(crate) use reads::{
     MAX_SAMPLED_PODS, Reads, add_unread, ready_logs, sampled_logs, unread_ready_workloads,
 };
-pub(crate) use review::Review;
+pub(crate) use review::{Grounds, Review};
 pub(crate) use rules::openshift::{cluster_version::is_shipped, olm::same_unpack};
 pub use rules::scheduling::message::unplaced;
 pub use runbook::load::{RunbookError, bundled_runbooks, parse_runbooks};

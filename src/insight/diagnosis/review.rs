@@ -54,6 +54,12 @@ impl Grounds {
         }
     }
 
+    /// Returns the value of a placeholder.
+    pub(crate) fn fact(&self, name: &str) -> Option<&str> {
+        let (_, value) = self.facts.iter().find(|(own, _)| own == name)?;
+        Some(value)
+    }
+
     /// Causes are reordered after the diagnosis, so their position does not identify them.
     pub(super) fn is_of(&self, cause: &Cause) -> bool {
         self.runbook == cause.runbook && self.object == cause.object

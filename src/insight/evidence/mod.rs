@@ -31,7 +31,7 @@ use crate::{
 use related::{MAX_OBJECTS, Search};
 
 pub(crate) use budget::MAX_BYTES;
-pub(crate) use piece::{Evidence, Format, Piece};
+pub(crate) use piece::{EvidenceBundle, Format, Piece};
 
 /// Maximum number of pods whose logs are read, besides those that the diagnosis read.
 const MAX_PODS: usize = 8;
@@ -116,7 +116,7 @@ impl Collector {
         input: &DiagnosisInput<'_>,
         actions: &[TimedChange],
         max_bytes: usize,
-    ) -> Evidence {
+    ) -> EvidenceBundle {
         let (inventory, diagnosis) = (input.inventory, &self.diagnosis);
         let related = self.search.run(input, &self.manifests);
         let mut drafts = findings::diagnosis(inventory, diagnosis);
@@ -143,7 +143,7 @@ impl Collector {
                 "any related object beyond the closest {MAX_OBJECTS}"
             ));
         }
-        Evidence {
+        EvidenceBundle {
             subject: self.diagnosis.subject,
             at: input.now,
             pieces,

@@ -3,7 +3,6 @@
 mod cache;
 mod candidates;
 mod coverage;
-mod deprecated;
 mod grouping;
 mod pacing;
 mod provider;
@@ -15,9 +14,10 @@ mod shared_scan;
 mod tests;
 mod types;
 
+pub use crate::compat::insight::incidents::*;
 pub(crate) use cache::Cache;
 pub(crate) use coverage::coverage;
-pub use deprecated::*;
+pub(crate) use scan::wanted_logs;
 pub use scan::{Scan, incident_of, survey, survey_with};
 pub(crate) use shared_scan::SharedScan;
 #[cfg(test)]

@@ -45,22 +45,7 @@ pub struct Scan {
     pub unknown: Vec<ObjectRef>,
 }
 
-impl Scan {
-    /// Returns the logs worth fetching: one for each container of a failing workload, worst
-    /// incident first.
-    #[must_use]
-    pub fn wanted(&self) -> Vec<LogKey> {
-        wanted_logs(&self.incidents, &self.diagnoses, |found| found)
-    }
-
-    /// Returns the incident whose root is `object`, or else one that affects it.
-    #[must_use]
-    pub fn incident_of(&self, object: &ObjectRef) -> Option<&Incident> {
-        incident_of(&self.incidents, object)
-    }
-}
-
-pub(super) fn wanted_logs<T>(
+pub(crate) fn wanted_logs<T>(
     incidents: &[Incident],
     diagnoses: &BTreeMap<ObjectRef, T>,
     diagnosis: fn(&T) -> &Diagnosis,

@@ -22,7 +22,8 @@ pub(crate) struct SharedScan {
 }
 
 impl SharedScan {
-    /// See [`Scan::wanted`].
+    /// Returns the logs worth fetching: one for each container of a failing workload, worst
+    /// incident first.
     pub(crate) fn wanted(&self) -> Vec<LogKey> {
         wanted_logs(&self.incidents, &self.diagnoses, |found| found)
     }

@@ -47,7 +47,7 @@ pub struct Finding {
     /// The object that violates the rule.
     pub object: Place,
     /// Evidence of the violation. Never contains the value of a secret.
-    pub evidence: Vec<Evidence>,
+    pub evidence: Vec<PolicyEvidence>,
     /// The rationale of the rule.
     pub why: Text,
     /// The recommended fix.
@@ -103,7 +103,7 @@ impl From<ObjectRef> for Place {
 
 /// A piece of evidence for a finding.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub struct Evidence {
+pub struct PolicyEvidence {
     /// The field, or another object.
     #[serde(rename = "ref")]
     pub at: String,

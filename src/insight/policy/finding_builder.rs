@@ -1,7 +1,7 @@
 //! Helpers that rules use to build findings.
 
 use super::{
-    Evidence, Finding, Fix, Place, Severity, context::PolicyContext, workload::PolicyWorkload,
+    Finding, Fix, Place, PolicyEvidence, Severity, context::PolicyContext, workload::PolicyWorkload,
 };
 use crate::domain::{Container, Kind, Meta, ObjectRef};
 
@@ -60,7 +60,7 @@ impl Finding {
 
     /// Adds a piece of evidence.
     pub(super) fn with_evidence(mut self, at: impl Into<String>, quote: impl Into<String>) -> Self {
-        self.evidence.push(Evidence {
+        self.evidence.push(PolicyEvidence {
             at: at.into(),
             quote: quote.into(),
         });

@@ -37,9 +37,10 @@ use crate::{
     inventory::Inventory,
 };
 
+pub use crate::compat::insight::policy::*;
 pub use catalogue::{Catalogue, Rule};
 pub use extras::Extras;
-pub use finding::{Evidence, Finding, Fix, Owner, Place, Severity, Suppressed, Unjudged};
+pub use finding::{Finding, Fix, Owner, Place, PolicyEvidence, Severity, Suppressed, Unjudged};
 pub(crate) use image_reference::{
     database_port, health_command, is_database_image, is_floating, repository as image_repository,
 };

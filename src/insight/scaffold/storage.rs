@@ -10,7 +10,7 @@ use super::{
 use crate::{
     domain::{Declared, Quantity, Text, json::items},
     insight::{
-        advise::{self, Step, Tree},
+        advise::{self, Tree, TreePosition},
         policy::is_local_class,
     },
 };
@@ -186,7 +186,7 @@ fn decide(tree: &Tree, usage: Usage<'_>) -> String {
     let answers =
         answers.map(|(id, yes)| (id.to_owned(), if yes { "yes" } else { "no" }.to_owned()));
     match advise::walk(tree, &answers.into()).1 {
-        Some(Step::End(outcome)) => outcome.wants.clone(),
+        Some(TreePosition::End(outcome)) => outcome.wants.clone(),
         _ => "shared".to_owned(),
     }
 }

@@ -3,14 +3,14 @@
 use super::{NamedObject, ObjectStatus, Quote, QuoteStatus};
 use crate::{
     domain::{Lookup, ObjectRef, Subject},
-    insight::evidence::{Evidence, Piece},
+    insight::evidence::{EvidenceBundle, Piece},
     inventory::Inventory,
     mask::Masked,
     text::clean_whole,
 };
 
 /// Looks for a quote in the cited piece, then in all others. Only white space may differ.
-pub(crate) fn check_quote(evidence: &Evidence, cited: &str, text: &str) -> Quote {
+pub(crate) fn check_quote(evidence: &EvidenceBundle, cited: &str, text: &str) -> Quote {
     let cited = cited.trim().trim_matches(['[', ']', '`']);
     let wanted = normalized(text);
     let has_it = |piece: &&Piece| !wanted.is_empty() && as_sent(piece).contains(&wanted);

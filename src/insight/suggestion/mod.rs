@@ -32,7 +32,7 @@ pub(crate) struct Suggestion {
     /// The object at which the model puts the fault.
     pub object: NamedObject,
     pub quotes: Vec<Quote>,
-    pub steps: Vec<Step>,
+    pub steps: Vec<SuggestedStep>,
     pub edits: Vec<Edit>,
     /// The program's own remarks, such as what else was read for the model.
     pub notes: Vec<String>,
@@ -139,7 +139,7 @@ impl QuoteStatus {
 
 /// One thing to do.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub(crate) struct Step {
+pub(crate) struct SuggestedStep {
     pub text: String,
     pub command: Option<Command>,
 }

@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use crate::{
-    insight::evidence::{Evidence, Piece},
+    insight::evidence::{EvidenceBundle, Piece},
     mask::Masked,
 };
 
@@ -33,13 +33,13 @@ const MAY_NOT_READ: &str = "- \"read\": always [].\n";
 /// The first message to a model, with the evidence that it holds.
 #[derive(Clone, Debug)]
 pub(crate) struct Question {
-    evidence: Evidence,
+    evidence: EvidenceBundle,
     text: String,
 }
 
 impl Question {
     /// Creates the question. `may_read` tells the model that it can ask for more reading.
-    pub(crate) fn new(evidence: Evidence, may_read: bool) -> Self {
+    pub(crate) fn new(evidence: EvidenceBundle, may_read: bool) -> Self {
         let read = if may_read { MAY_READ } else { MAY_NOT_READ };
         let text = format!(
             "{INSTRUCTIONS}{read}\n{}\n\nThe evidence ends here. What is the cause of the fault of {}? Answer with the JSON object.\n",
@@ -56,7 +56,7 @@ impl Question {
         &self.text
     }
 
-    pub(crate) fn into_parts(self) -> (Evidence, String) {
+    pub(crate) fn into_parts(self) -> (EvidenceBundle, String) {
         (self.evidence, self.text)
     }
 }

@@ -68,14 +68,14 @@ fn outlook(points: &[Point], capacity: f64) -> (Outlook, f64) {
 
 /// A line through the peaks of a series.
 #[derive(Clone, Copy)]
-struct Line {
+struct TrendLine {
     /// Bytes per second.
     rate: f64,
     /// The time of the newest sample, and the value of the line there.
     end: Point,
 }
 
-fn extrapolate(points: &[Point], line: Line, capacity: f64) -> Outlook {
+fn extrapolate(points: &[Point], line: TrendLine, capacity: f64) -> Outlook {
     let span = span(points);
     let left = (capacity - line.end.1).max(0.0) / line.rate;
     // A few hours may lie within one cycle of compaction, or within one large copy.
@@ -94,7 +94,7 @@ fn extrapolate(points: &[Point], line: Line, capacity: f64) -> Outlook {
 
 /// Fits a line to points that rise at one rate from start to end. Its slope is the mean slope
 /// between points half the series apart, winsorized at the quartiles so that outliers do not move it.
-fn steady(points: &[Point]) -> Option<Line> {
+fn steady(points: &[Point]) -> Option<TrendLine> {
     let last = *points.last()?;
     let pairs = points.iter().zip(&points[points.len() / 2..]);
     let slopes = pairs.map(|(from, to)| slope(*from, *to));
@@ -116,7 +116,7 @@ fn steady(points: &[Point]) -> Option<Line> {
     let is_steady = growth > scatter * MIN_GROWTH_TO_SCATTER
         && (low - margin..=high + margin).contains(&last.1)
         && (0..3).all(keeps_rate);
-    is_steady.then_some(Line {
+    is_steady.then_some(TrendLine {
         rate,
         end: (last.0, high),
     })

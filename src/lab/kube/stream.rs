@@ -22,7 +22,7 @@ use super::{
 };
 use crate::lab::{
     state::Lab,
-    world::{Change, ObjectKey, WatchEventType, object_key},
+    world::{ObjectEvent, ObjectKey, WatchEventType, object_key},
 };
 
 /// Interval between bookmarks.
@@ -236,7 +236,7 @@ async fn bookmark(tx: &Sender, request: &KubeRequest, version: u64, end: bool) -
     send(tx, request, "BOOKMARK", &object).await
 }
 
-async fn send_change(tx: &Sender, request: &KubeRequest, change: &Change) -> bool {
+async fn send_change(tx: &Sender, request: &KubeRequest, change: &ObjectEvent) -> bool {
     if !request.matches_object(&change.object) {
         // An object that no longer matches the selector is reported as deleted.
         let narrowed = !request.param("labelSelector").is_empty()

@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, ops::Bound, sync::Arc};
 
 use serde_json::Value;
 
-use super::{Change, ObjectKey, StoredObject, World};
+use super::{ObjectEvent, ObjectKey, StoredObject, World};
 use crate::lab::kube::kinds::{ServedKind, of_kind};
 
 impl World {
@@ -152,7 +152,7 @@ impl World {
 
     /// Returns the changes to a kind since a version, or `None` if that version was compacted.
     #[must_use]
-    pub fn since(&self, kind: &ServedKind, version: u64) -> Option<Vec<Change>> {
+    pub fn since(&self, kind: &ServedKind, version: u64) -> Option<Vec<ObjectEvent>> {
         self.with(|state| {
             let expired = state.expired.get(&(kind.group, kind.plural));
             if version < state.expired_for_all || expired.is_some_and(|last| version < *last) {
@@ -190,7 +190,7 @@ impl World {
                 .iter()
                 .rev()
                 .take_while(|change| change.version > version);
-            let metadata_field = |change: &Change, field: &str| {
+            let metadata_field = |change: &ObjectEvent, field: &str| {
                 change.object["metadata"][field]
                     .as_str()
                     .unwrap_or_default()

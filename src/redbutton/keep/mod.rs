@@ -21,7 +21,7 @@ use crate::{
             BoundVolumes, KEPT_FROM, LeftAlone, PROVISIONED_BY, RETAIN, bound_pvc, is_bound,
             is_kept, note::UseNote, why_left_alone,
         },
-        released::DISPLACED,
+        released_volumes::DISPLACED,
     },
     inventory::{Exclusions, Inventory, Keeping, ObjectChange, Update},
     sources::kube::read_list,

@@ -4,11 +4,11 @@ use crate::{
     domain::ObjectRef,
     gitops::SourceError,
     insight::{
-        evidence::Evidence,
+        evidence::EvidenceBundle,
         fix::{FieldValue, NoFix},
         suggestion::{
-            Answer, AnsweredEdit, Command, Edit, EditStatus, NamedObject, ObjectStatus, Risk, Step,
-            Suggestion, check_quote, find_object,
+            Answer, AnsweredEdit, Command, Edit, EditStatus, NamedObject, ObjectStatus, Risk,
+            SuggestedStep, Suggestion, check_quote, find_object,
         },
     },
     journal::Registry,
@@ -32,7 +32,7 @@ pub(super) async fn suggestion(
     snapshot: &Snapshot,
     model: &str,
     answer: Answer,
-    evidence: &Evidence,
+    evidence: &EvidenceBundle,
     notes: Vec<String>,
 ) -> Suggestion {
     let subject = evidence.subject.clone();
@@ -80,12 +80,12 @@ async fn object(ctx: &Ctx, snapshot: &Snapshot, subject: &ObjectRef, name: &str)
     named
 }
 
-fn step(text: &str, line: &str, registry: &Registry) -> Option<Step> {
+fn step(text: &str, line: &str, registry: &Registry) -> Option<SuggestedStep> {
     // What is classified is what the user sees.
     let lines: Vec<_> = line.trim().lines().map(clean).collect();
     let command = (!lines.is_empty()).then(|| command(lines.join("\n"), registry));
     let text = text.trim().to_owned();
-    (command.is_some() || !text.is_empty()).then_some(Step { text, command })
+    (command.is_some() || !text.is_empty()).then_some(SuggestedStep { text, command })
 }
 
 fn command(line: String, registry: &Registry) -> Command {

@@ -27,7 +27,7 @@ use crate::{
 
 /// What a question is waiting for.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Progress {
+pub(crate) enum AskPhase {
     /// The model's answer in this round, from 1.
     Asking { round: usize, max_rounds: usize },
     /// Something that the model asked for.
@@ -36,7 +36,7 @@ pub(crate) enum Progress {
     Checking,
 }
 
-impl fmt::Display for Progress {
+impl fmt::Display for AskPhase {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Asking { round: 1, .. } => write!(out, "Waiting for the model"),
@@ -119,7 +119,7 @@ impl Assistant {
         ctx: &Ctx,
         snapshot: &Snapshot,
         question: Question,
-        progress: impl Fn(Progress),
+        progress: impl Fn(AskPhase),
     ) -> Result<Suggestion, AskError> {
         if !self.has_consent() {
             return Err(AskError::NoConsent);
@@ -130,7 +130,7 @@ impl Assistant {
         let (mut conclusion, mut notes) = (None, Vec::new());
         let max_rounds = self.config.max_rounds;
         for round in 1..=max_rounds {
-            progress(Progress::Asking { round, max_rounds });
+            progress(AskPhase::Asking { round, max_rounds });
             let (reply, mut answer) = match self.answer(&model, &messages).await {
                 Ok(answered) => answered,
                 Err(err) if conclusion.is_some() => {
@@ -164,7 +164,7 @@ impl Assistant {
             evidence.pieces.extend(read.pieces);
         }
         let answer = conclusion.ok_or(AskError::NoConclusion(max_rounds))?;
-        progress(Progress::Checking);
+        progress(AskPhase::Checking);
         let name = self.destination.name();
         Ok(check::suggestion(ctx, snapshot, name, answer, &evidence, notes).await)
     }

@@ -1,10 +1,10 @@
 //! Reads the manifests and logs that a model asks for.
 
-use super::Progress;
+use super::AskPhase;
 use crate::{
     domain::{LogKey, ObjectRef, Text},
     insight::{
-        evidence::{Evidence, Format, Piece},
+        evidence::{EvidenceBundle, Format, Piece},
         suggestion::{ReadRequest, Reading, find_object},
     },
     mask::Masked,
@@ -53,14 +53,14 @@ impl Read {
 pub(super) async fn read(
     ctx: &Ctx,
     snapshot: &Snapshot,
-    known: &Evidence,
+    known: &EvidenceBundle,
     requests: &[ReadRequest],
     max_bytes: usize,
-    progress: &impl Fn(Progress),
+    progress: &impl Fn(AskPhase),
 ) -> Read {
     let mut read = Read::default();
     for request in requests {
-        progress(Progress::Reading(request.describe()));
+        progress(AskPhase::Reading(request.describe()));
         let piece = piece(ctx, snapshot, &known.subject, request).await;
         let piece = piece.and_then(|piece| {
             let piece = cut(piece, max_bytes / requests.len());

@@ -14,7 +14,7 @@ use crate::{
     domain::{Key, Kind, LogBook, LogKey, LogSize, Lookup, ObjectRef, Text},
     insight::{
         diagnosis::Runbooks,
-        evidence::{self, Collector, Evidence, Piece},
+        evidence::{self, Collector, EvidenceBundle, Piece},
     },
     sources::config_data::SecretAccess,
 };
@@ -46,7 +46,7 @@ pub(crate) async fn collect(
     snapshot: &mut Snapshot,
     runbooks: &Runbooks,
     object: &ObjectRef,
-) -> Option<Evidence> {
+) -> Option<EvidenceBundle> {
     collect_within(ctx, snapshot, runbooks, object, evidence::MAX_BYTES).await
 }
 
@@ -57,7 +57,7 @@ pub(crate) async fn collect_within(
     runbooks: &Runbooks,
     object: &ObjectRef,
     max_bytes: usize,
-) -> Option<Evidence> {
+) -> Option<EvidenceBundle> {
     let diagnosis = investigate::diagnose_object(ctx, snapshot, runbooks, object).await?;
     let mut collector = Collector::new(&input(ctx, snapshot, runbooks), diagnosis.into_diagnosis());
     for _ in 0..ROUNDS {

@@ -143,14 +143,14 @@ type ReadName = (String, String);
 /// When each source last made progress. Reaching a state for the second time is none, so a read
 /// that fails again and again is given up.
 #[derive(Default)]
-pub(super) struct Progress {
+pub(super) struct SourceActivity {
     at: BTreeMap<String, Instant>,
     /// The range of the marks of each read.
     marks: BTreeMap<ReadName, (usize, usize)>,
     finished: BTreeSet<ReadName>,
 }
 
-impl Progress {
+impl SourceActivity {
     /// Notes the progress, and removes the reads that are past their limit. Returns when the first
     /// of the others will be.
     pub(super) fn deadline(&mut self, awaited: &mut Vec<Awaited>, now: Instant) -> Option<Instant> {
@@ -184,7 +184,7 @@ mod tests {
 
     #[test]
     fn a_list_is_awaited_while_it_grows_and_not_while_it_starts_over() {
-        let (mut progress, start) = (Progress::default(), Instant::now());
+        let (mut progress, start) = (SourceActivity::default(), Instant::now());
         let limit = Duration::from_secs(10);
         for (second, mark, is_awaited) in [
             (0, 0, true),

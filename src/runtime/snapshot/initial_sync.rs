@@ -8,7 +8,7 @@ use tokio::{
     time::{Instant, sleep, sleep_until},
 };
 
-use super::awaited::{self, Limits, Progress};
+use super::awaited::{self, Limits, SourceActivity};
 use crate::{
     domain::{Freshness, Kind, Time},
     inventory::{Inventory, SourceId, SourceState, SourceStatus, Update},
@@ -29,7 +29,7 @@ pub(super) async fn receive(
     mut line: WaitLine,
 ) -> Inventory {
     let mut inventory = expecting(ctx, reader);
-    let (limits, mut progress) = (Limits::of(ctx.request_timeout()), Progress::default());
+    let (limits, mut progress) = (Limits::of(ctx.request_timeout()), SourceActivity::default());
     let monitoring = async {
         if !with_monitoring {
             return Vec::new();

@@ -2,7 +2,7 @@
 
 use crate::{
     domain::counted,
-    insight::evidence::Evidence,
+    insight::evidence::EvidenceBundle,
     tui::{
         app::{App, Screen},
         channel::Job,
@@ -25,7 +25,7 @@ pub(crate) fn request(app: &mut App) {
 }
 
 /// Copies the evidence that was collected.
-pub(crate) fn on_reply(app: &mut App, result: Result<Box<Evidence>, String>) {
+pub(crate) fn on_reply(app: &mut App, result: Result<Box<EvidenceBundle>, String>) {
     match result {
         Ok(evidence) => {
             let (subject, text) = (evidence.subject.short(), evidence.markdown());

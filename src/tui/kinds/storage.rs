@@ -9,7 +9,7 @@ use crate::{
     insight::{
         backup::{BackupStatus, Backups, Coverage},
         capacity::Level,
-        released::{describe_release, former_pvc},
+        released_volumes::{describe_release, former_pvc},
         trends::{FillForecast, class_forecasts},
     },
     inventory::Inventory,

@@ -15,7 +15,9 @@ use crate::{
     insight::{
         capacity::{ClassUse, Level},
         keeping::former_temporary_use,
-        released::{describe_release, former_pvc, is_displaced, is_reserved, released_volumes},
+        released_volumes::{
+            describe_release, former_pvc, is_displaced, is_reserved, released_volumes,
+        },
     },
     redbutton::operation::rebind::deleted_volumes,
     text::{age, bytes, clean, fit_middle, pad, percent, width as cells},

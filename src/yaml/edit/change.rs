@@ -4,7 +4,7 @@ use serde_json::Value;
 use yamlpath::Component;
 
 /// A change to the node at `route`. Changes apply in order.
-pub(super) struct Change<'v> {
+pub(super) struct NodeEdit<'v> {
     pub route: Vec<Component<'v>>,
     pub op: Op<'v>,
 }
@@ -21,12 +21,12 @@ pub(super) enum Op<'v> {
 }
 
 /// Compares two documents. Whatever is equal in both keeps its text.
-pub(super) fn between<'v>(old: &'v Value, new: &'v Value) -> Vec<Change<'v>> {
-    let here = |op| Change {
+pub(super) fn between<'v>(old: &'v Value, new: &'v Value) -> Vec<NodeEdit<'v>> {
+    let here = |op| NodeEdit {
         route: Vec::new(),
         op,
     };
-    let under = |component: Component<'v>, mut changes: Vec<Change<'v>>| {
+    let under = |component: Component<'v>, mut changes: Vec<NodeEdit<'v>>| {
         for change in &mut changes {
             change.route.insert(0, component.clone());
         }

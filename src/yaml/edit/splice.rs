@@ -6,7 +6,7 @@ use serde_json::Value;
 use yamlpath::Component;
 
 use super::{
-    change::{Change, Op},
+    change::{NodeEdit, Op},
     style::{self, Block, Style},
     syntax::{Error, Node, Syntax},
 };
@@ -15,7 +15,7 @@ use super::{
 type Splices = Vec<(Range<usize>, String)>;
 
 /// Applies a change to the text of one document.
-pub(super) fn apply(text: &str, change: &Change, style: &Style) -> Result<String, Error> {
+pub(super) fn apply(text: &str, change: &NodeEdit, style: &Style) -> Result<String, Error> {
     let syntax = &Syntax::parse(text)?;
     let node = syntax.node(&change.route)?;
     if syntax.is_shared(&node) {

@@ -13,8 +13,8 @@ use crate::{
     domain::{Object, ObjectRef, Subject},
     insight::{
         advise::{
-            BUNDLED, EXAMPLE_IMAGE, Step, Target, Tree, Verdict, fill, judged, known, new_workload,
-            places, verdict, walk,
+            BUNDLED, EXAMPLE_IMAGE, Target, Tree, TreePosition, Verdict, fill, judged, known,
+            new_workload, places, verdict, walk,
         },
         scaffold::{Site, Syntax},
     },
@@ -176,11 +176,11 @@ fn advise(
     }
     let outcome = loop {
         let (question, problem) = match walk(tree, &answers).1 {
-            Some(Step::End(outcome)) => break outcome,
-            Some(Step::Wrong(question, given)) => {
+            Some(TreePosition::End(outcome)) => break outcome,
+            Some(TreePosition::Wrong(question, given)) => {
                 (question, format!("`{given}` is not a valid answer. "))
             }
-            Some(Step::Ask(question)) => match prompt::question(question) {
+            Some(TreePosition::Ask(question)) => match prompt::question(question) {
                 Some(answer) => {
                     answers.insert(question.id.clone(), answer);
                     continue;

@@ -10,7 +10,7 @@ use crate::{
     domain::{Kind, ObjectRef},
     insight::{
         keeping::former_temporary_use,
-        released::{former_pvc, released_volumes},
+        released_volumes::{former_pvc, released_volumes},
     },
     inventory::Inventory,
     redbutton::operation::Operation,

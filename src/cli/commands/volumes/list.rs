@@ -13,7 +13,7 @@ use crate::{
     insight::{
         Level,
         keeping::{bound_pvc, describe_choice, former_temporary_use, is_kept, why_left_alone},
-        released::{describe_release, is_reserved},
+        released_volumes::{describe_release, is_reserved},
     },
     inventory::{Inventory, KeepChoice},
     runtime::{context::Ctx, exit::Exit, print::say},

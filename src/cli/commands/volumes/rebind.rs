@@ -13,7 +13,7 @@ use crate::{
     domain::{Key, Kind, ObjectRef, Volume},
     insight::{
         keeping::former_temporary_use,
-        released::{REBOUND, describe_release, former_pvc, is_displaced, released_volumes},
+        released_volumes::{REBOUND, describe_release, former_pvc, is_displaced, released_volumes},
     },
     redbutton::{
         keep::SavedVolume,

@@ -1,7 +1,7 @@
 //! The changes that admission made to a pod: the differences from its template, and their author.
 
 use super::{
-    difference::{Area, Change, Difference},
+    difference::{Area, Delta, Difference},
     pod_spec, revision,
 };
 use crate::{
@@ -29,9 +29,9 @@ pub(crate) fn changes(inventory: &Inventory, pod: &Pod) -> Option<Vec<Difference
 /// Whether controllers and the API server make such a change on their own.
 fn is_routine(template: &PodSpec, difference: &Difference) -> bool {
     match (difference.area, &difference.change) {
-        (Area::Storage | Area::Network, _) | (Area::Placement, Change::Changed) => true,
+        (Area::Storage | Area::Network, _) | (Area::Placement, Delta::Changed) => true,
         // A missing request defaults to the limit.
-        (Area::Resources, Change::Values(None, _)) => {
+        (Area::Resources, Delta::Values(None, _)) => {
             let container = difference.container.as_deref();
             let container = container.and_then(|name| template.container(name));
             let resource = difference.field.strip_suffix(" request");

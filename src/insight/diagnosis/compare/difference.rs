@@ -32,7 +32,7 @@ pub(crate) enum Area {
 
 /// How a field differs.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Change {
+pub(crate) enum Delta {
     Added,
     Removed,
     /// Its values are too long to quote, or may be secret.
@@ -49,7 +49,7 @@ pub(crate) struct Difference {
     pub container: Option<Text>,
     /// Its name, such as `memory limit` or `variable PORT`.
     pub field: String,
-    pub change: Change,
+    pub change: Delta,
 }
 
 impl Difference {
@@ -68,10 +68,10 @@ impl fmt::Display for Difference {
             (None, _) => f.write_str(field)?,
         }
         match &self.change {
-            Change::Added => f.write_str(" added"),
-            Change::Removed => f.write_str(" removed"),
-            Change::Changed => f.write_str(" changed"),
-            Change::Values(before, after) => {
+            Delta::Added => f.write_str(" added"),
+            Delta::Removed => f.write_str(" removed"),
+            Delta::Changed => f.write_str(" changed"),
+            Delta::Values(before, after) => {
                 let [before, after] =
                     [before, after].map(|value| value.as_deref().unwrap_or("none"));
                 write!(f, " {before} → {after}")

@@ -2,6 +2,7 @@
 //! and a node with its peers.
 
 pub(crate) mod admission;
+pub(crate) mod areas;
 pub(crate) mod difference;
 pub(crate) mod node;
 pub(crate) mod pod_spec;

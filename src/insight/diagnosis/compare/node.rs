@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{
-    difference::{Area, Change, Difference},
+    difference::{Area, Delta, Difference},
     revision::MAX_REPLICAS,
 };
 use crate::{
@@ -71,20 +71,20 @@ pub(crate) fn differences(inventory: &Inventory, node: &Node, peers: &[&Node]) -
     let versions = PROPERTIES.into_iter().filter_map(|(name, read)| {
         let own = read(node);
         let differs = |peer: &&Node| !read(peer).is_empty() && read(peer) != own;
-        let change = Change::Values(Some(read(first).into()), Some(own.into()));
+        let change = Delta::Values(Some(read(first).into()), Some(own.into()));
         (!own.is_empty() && peers.iter().all(differs))
             .then(|| (Area::Node, name.to_owned(), change))
     });
     let labels = first.meta.labels.iter().filter_map(|(key, value)| {
         let is_shared = || peers.iter().all(|peer| peer.meta.labels.has(key));
         let is_role = key.starts_with("node-role.");
-        let change = Change::Values(Some(value.to_string()), None);
+        let change = Delta::Values(Some(value.to_string()), None);
         (!node.meta.labels.has(key) && !is_role && is_shared())
             .then(|| (Area::Node, format!("label {key}"), change))
     });
     let drivers = missing_drivers(inventory, node, peers).into_iter();
     let drivers = drivers.map(|driver| {
-        let change = Change::Values(Some("registered".into()), None);
+        let change = Delta::Values(Some("registered".into()), None);
         (Area::Storage, format!("CSI driver {driver}"), change)
     });
     let all = versions.chain(drivers).chain(labels);

@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::difference::{Area, Change, Difference};
+use super::difference::{Area, Delta, Difference};
 use crate::domain::{Container, PodSpec, ResourceList, Security, Text};
 
 /// Returns the fields in which two pod specs differ.
@@ -14,13 +14,13 @@ pub(crate) fn differences(before: &PodSpec, after: &PodSpec) -> Vec<Difference> 
         match before.container(&new.name) {
             Some(old) if old == new => {}
             Some(old) => diff.containers(old, new),
-            None => diff.push(Area::Container, "container", Change::Added),
+            None => diff.push(Area::Container, "container", Delta::Added),
         }
     }
     for old in before.all_containers() {
         if after.container(&old.name).is_none() {
             diff.container = Some(old.name.clone());
-            diff.push(Area::Container, "container", Change::Removed);
+            diff.push(Area::Container, "container", Delta::Removed);
         }
     }
     diff.container = None;
@@ -131,9 +131,9 @@ impl Diff {
     fn items<T: PartialEq>(&mut self, area: Area, noun: &str, [old, new]: [BTreeMap<&str, T>; 2]) {
         for name in old.keys().chain(new.keys()).collect::<BTreeSet<_>>() {
             let change = match (old.get(name), new.get(name)) {
-                (None, _) => Change::Added,
-                (_, None) => Change::Removed,
-                (before, after) if before != after => Change::Changed,
+                (None, _) => Delta::Added,
+                (_, None) => Delta::Removed,
+                (before, after) if before != after => Delta::Changed,
                 _ => continue,
             };
             self.push(area, &format!("{noun} {name}"), change);
@@ -144,18 +144,18 @@ impl Diff {
     fn value<T: PartialEq + ToString>(&mut self, area: Area, field: &str, both: [Option<T>; 2]) {
         if both[0] != both[1] {
             let [before, after] = both.map(|value| value.map(|value| value.to_string()));
-            self.push(area, field, Change::Values(before, after));
+            self.push(area, field, Delta::Values(before, after));
         }
     }
 
     /// Compares a field without keeping its values.
     fn opaque<T: PartialEq>(&mut self, area: Area, field: &str, [old, new]: [T; 2]) {
         if old != new {
-            self.push(area, field, Change::Changed);
+            self.push(area, field, Delta::Changed);
         }
     }
 
-    fn push(&mut self, area: Area, field: &str, change: Change) {
+    fn push(&mut self, area: Area, field: &str, change: Delta) {
         self.found.push(Difference {
             area,
             container: self.container.clone(),

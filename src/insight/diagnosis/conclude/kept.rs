@@ -8,7 +8,7 @@ use crate::{
             engine::{context::Context, findings::Finding, signal::field},
         },
         keeping::is_kept,
-        released::{describe_release, is_displaced},
+        released_volumes::{describe_release, is_displaced},
     },
 };
 

@@ -317,9 +317,14 @@ impl<'a> Context<'a> {
         self.findings.root_causes(mark, at_least).next().is_some()
     }
 
-    /// Whether a cause whose id starts with `cause` was found to be at least possible.
+    /// Whether a cause is still at least possible.
     pub fn has_cause(&self, cause: &str) -> bool {
         self.findings.has_cause(cause)
+    }
+
+    /// Whether one of the causes is still at least possible.
+    pub fn has_any_cause(&self, causes: &[&str]) -> bool {
+        causes.iter().any(|cause| self.has_cause(cause))
     }
 
     /// Records a check with the values that were read for it. Without them it cannot pass, and is

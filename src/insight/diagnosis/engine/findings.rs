@@ -186,11 +186,10 @@ impl Findings {
             .map(|entry| &entry.finding)
     }
 
-    /// Whether a cause whose id starts with `cause` is still at least possible.
+    /// Whether a cause is still at least possible.
     pub fn has_cause(&self, cause: &str) -> bool {
-        self.entries(Mark::START).any(|entry| {
-            entry.finding.cause.starts_with(cause) && entry.confidence() >= confidence::POSSIBLE
-        })
+        self.entries(Mark::START)
+            .any(|entry| entry.finding.cause == cause && entry.confidence() >= confidence::POSSIBLE)
     }
 
     /// Makes a remark on the findings after a mark that `is_about` accepts.

@@ -12,7 +12,7 @@ use crate::{
             logs::{digest::Digest, mentions::Mentions},
         },
         graph::{Indexes, group},
-        released::{former_pvc, released_volumes},
+        released_volumes::{former_pvc, released_volumes},
         status::{self, Status},
     },
     inventory::{Cached, Inventory},

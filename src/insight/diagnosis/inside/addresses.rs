@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use super::{
     Report,
-    findings::{About, Assessment, Bearing, Effect, Found},
+    findings::{About, Assessment, Bearing, Found, Stance},
     inspection::AddressQuery,
     report::{Connection, Resolution},
 };
@@ -49,10 +49,10 @@ fn assess_name(
 ) {
     let host = &query.host;
     let title = format!("{host} resolves");
-    let (result, effect, detail) = match resolution {
-        Some(Resolution::Resolved) => (CheckResult::Pass, Effect::Refutes, "has an address"),
-        Some(Resolution::Unknown) => (CheckResult::Fail, Effect::Supports, "has no address"),
-        Some(Resolution::Timeout) => (CheckResult::Fail, Effect::Supports, "gets no DNS answer"),
+    let (result, stance, detail) = match resolution {
+        Some(Resolution::Resolved) => (CheckResult::Pass, Stance::Refutes, "has an address"),
+        Some(Resolution::Unknown) => (CheckResult::Fail, Stance::Supports, "has no address"),
+        Some(Resolution::Timeout) => (CheckResult::Fail, Stance::Supports, "gets no DNS answer"),
         None => {
             let reason = report.reason_for_gap("timeout and getent");
             return assessment.check(&title, CheckResult::Unknown, reason);
@@ -61,7 +61,7 @@ fn assess_name(
     assessment.check(&title, result, detail);
     let bearing = Bearing {
         evidence: assessment.evidence(format!("{host} {detail}")),
-        effect,
+        stance,
         causes: &UNRESOLVED,
         about: About::Name(host.clone()),
     };
@@ -109,18 +109,18 @@ fn assess_port(
         Connection::Unreachable => "has no route",
         Connection::Timeout => "does not answer a TCP connection in time",
     };
-    let (result, effect) = match connection {
-        Connection::Open => (CheckResult::Pass, Effect::Refutes),
-        _ => (CheckResult::Fail, Effect::Supports),
+    let (result, stance) = match connection {
+        Connection::Open => (CheckResult::Pass, Stance::Refutes),
+        _ => (CheckResult::Fail, Stance::Supports),
     };
     assessment.check(&title, result, detail);
     // An open port says nothing about another port of the same host.
     let mut others = assessment.inspection.addresses.iter();
     let is_ambiguous = others.any(|other| other.host == query.host && other.port != query.port);
-    if effect == Effect::Supports || !is_ambiguous {
+    if stance == Stance::Supports || !is_ambiguous {
         assessment.add(Bearing {
             evidence: assessment.evidence(format!("{address} {detail}")),
-            effect,
+            stance,
             causes: &UNREACHABLE,
             about: About::Name(query.host.clone()),
         });

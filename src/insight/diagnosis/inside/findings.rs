@@ -24,14 +24,14 @@ pub(crate) struct InsideResults {
 #[derive(Clone, Debug)]
 pub(super) struct Bearing {
     pub evidence: Evidence,
-    pub effect: Effect,
+    pub stance: Stance,
     /// Ids of runbooks or causes.
     pub causes: &'static [&'static str],
     pub about: About,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Effect {
+pub(super) enum Stance {
     Refutes,
     Supports,
     Confirms,
@@ -70,14 +70,14 @@ impl Bearing {
 
     fn apply(&self, cause: &mut Cause) {
         let evidence = Evidence {
-            supports: self.effect != Effect::Refutes,
+            supports: self.stance != Stance::Refutes,
             ..self.evidence.clone()
         };
         cause.evidence.insert(0, evidence);
-        cause.confidence = match self.effect {
-            Effect::Refutes => cause.confidence.min(confidence::GUESS),
-            Effect::Supports => cause.confidence,
-            Effect::Confirms => cause.confidence.max(confidence::CERTAIN),
+        cause.confidence = match self.stance {
+            Stance::Refutes => cause.confidence.min(confidence::GUESS),
+            Stance::Supports => cause.confidence,
+            Stance::Confirms => cause.confidence.max(confidence::CERTAIN),
         };
     }
 }

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use super::{
     Report,
-    findings::{About, Assessment, Bearing, Effect, Found},
+    findings::{About, Assessment, Bearing, Found, Stance},
     inspection::PathQuery,
     report::{Owner, PathState},
 };
@@ -38,16 +38,16 @@ pub(super) fn assess(assessment: &mut Assessment<'_>, report: &Report) {
         };
         let detail = describe(query, state, uid);
         let evidence = assessment.evidence(&detail);
-        let bearing = |effect, causes: &'static [&'static str]| Bearing {
+        let bearing = |stance, causes: &'static [&'static str]| Bearing {
             evidence: evidence.clone(),
-            effect,
+            stance,
             causes,
             about: About::Name(query.path.clone()),
         };
         if !state.is_writable {
             assessment.check(&title, CheckResult::Fail, detail);
             if state.is_mounted_read_only {
-                assessment.add(bearing(Effect::Confirms, &[causes::READONLY_FILESYSTEM]));
+                assessment.add(bearing(Stance::Confirms, &[causes::READONLY_FILESYSTEM]));
             } else if is_only_user {
                 blame_owner(assessment, query, state, uid, evidence);
             }
@@ -56,7 +56,7 @@ pub(super) fn assess(assessment: &mut Assessment<'_>, report: &Report) {
             // The mode does not bind root, but root squash and SELinux do. Executing a file and
             // changing its owner take more than write access.
             if uid != 0 && state.is_directory && query.error.as_ref().is_some_and(is_denial) {
-                assessment.add(bearing(Effect::Refutes, &DENIED));
+                assessment.add(bearing(Stance::Refutes, &DENIED));
             }
         } else {
             let detail = format!("{detail}; some processes run as another user");
@@ -107,7 +107,7 @@ fn blame_owner(
     };
     assessment.add(Bearing {
         evidence: assessment.evidence(format!("{} is {place}", state.path)),
-        effect: Effect::Refutes,
+        stance: Stance::Refutes,
         causes: wrong_place,
         about: About::Name(query.path.clone()),
     });

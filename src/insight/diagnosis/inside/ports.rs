@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, fmt, net::SocketAddr};
 
 use super::{
     Report,
-    findings::{About, Assessment, Bearing, Effect, Found},
+    findings::{About, Assessment, Bearing, Found, Stance},
 };
 use crate::{
     domain::{Key, ObjectRef, Pod, Text},
@@ -176,7 +176,7 @@ impl Sockets<'_> {
         if is_first && siblings.all(|other| self.on(other.port).next().is_some()) {
             assessment.add(Bearing {
                 evidence: self.evidence.clone(),
-                effect: Effect::Refutes,
+                stance: Stance::Refutes,
                 causes: client.wrong_port(),
                 about: About::Object(match client {
                     Client::Probe { .. } => assessment.workload(),

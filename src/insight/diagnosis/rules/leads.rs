@@ -8,7 +8,8 @@ use crate::{
             Cause, Evidence, causes,
             compare::{
                 admission,
-                difference::{Area, Change, Difference, summary},
+                areas::areas,
+                difference::{Area, Delta, Difference, summary},
                 node, revision,
             },
             confidence,
@@ -25,53 +26,6 @@ use crate::{
 
 /// With more differences than this, a comparison does not point to a cause.
 const MAX_DIFFERENCES: usize = 3;
-/// Words of an error or a cause id that tie a failure to an area of the pod spec.
-const SIGNS: [(Area, &[&str]); 5] = [
-    (
-        Area::Security,
-        &[
-            "permission",
-            "not permitted",
-            "eacces",
-            "eperm",
-            "read-only",
-            "readonly",
-            "capabilit",
-            "switch-user",
-            "needs-root",
-            "as root",
-            "nonroot",
-            "cannot find name",
-            "getpwuid",
-            "unknown userid",
-        ],
-    ),
-    (
-        Area::Resources,
-        &[
-            "oom-",
-            "out of memory",
-            "exit code 137",
-            "insufficient-cpu",
-            "insufficient-memory",
-            "throttled",
-            "ephemeral-",
-            "quota",
-        ],
-    ),
-    (Area::Storage, &["unbound-pvc", "pvc-missing"]),
-    (Area::Placement, &["node-selector"]),
-    (Area::Image, &["image-", "exec-format"]),
-];
-
-/// Returns the areas of the pod spec that a failure points to.
-pub(crate) fn areas(finding: &Finding) -> Vec<Area> {
-    let quotes = finding.evidence.iter().map(|evidence| &*evidence.quote);
-    let text = Vec::from_iter(quotes.chain([&*finding.runbook])).join(" ");
-    let text = text.to_lowercase();
-    let signaled = (SIGNS.iter()).filter(|(_, signs)| signs.iter().any(|sign| text.contains(sign)));
-    signaled.map(|(area, _)| *area).collect()
-}
 
 /// The result of one comparison.
 struct Lead {
@@ -213,7 +167,7 @@ fn admitted(inventory: &Inventory, pod: &Pod, finding: &Finding) -> Option<Lead>
     let (areas, container) = (areas(finding), finding.facts.get("container"));
     let container = container.filter(|_| pod.node.is_some());
     let bears_on_failure = |difference: &Difference| {
-        let is_injected = difference.area == Area::Container && difference.change == Change::Added;
+        let is_injected = difference.area == Area::Container && difference.change == Delta::Added;
         container.is_none_or(|name| difference.affects(name))
             && (is_injected && container.is_some() || areas.contains(&difference.area))
     };

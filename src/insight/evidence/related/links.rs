@@ -15,10 +15,10 @@ use crate::{
 };
 
 /// The cost of a link, and the words between the two objects in a reason.
-type Step = (u32, &'static str);
+type Hop = (u32, &'static str);
 
 /// Each relation with its step forwards and its step backwards.
-const STEPS: [(Relation, Step, Step); 8] = [
+const STEPS: [(Relation, Hop, Hop); 8] = [
     (Relation::Owns, (1, "owned by"), (1, "owns")),
     (Relation::Selects, (1, "selected by"), (2, "selects")),
     (Relation::Mounts, (1, "mounted by"), (3, "mounts")),
@@ -44,7 +44,7 @@ pub(super) struct Links<'a> {
     pub graph: Graph<'a>,
     pub search: &'a Search,
     pub from: &'a Related,
-    pub found: Vec<(ObjectRef, Step)>,
+    pub found: Vec<(ObjectRef, Hop)>,
 }
 
 impl Links<'_> {

@@ -3,7 +3,7 @@
 use crate::{
     domain::{CompactSort, ObjectRef},
     insight::{
-        diagnosis::{Cause, Via, causes},
+        diagnosis::{Cause, Via, cause_groups, causes},
         fix::{FixInput, NoFix},
     },
     inventory::Inventory,
@@ -71,8 +71,9 @@ pub(super) fn is_private_host_mount(cause: &Cause) -> bool {
 
 fn place(input: &FixInput<'_>, cause: &Cause) -> Option<String> {
     let (inventory, object, id) = (input.inventory, &cause.object, &*cause.runbook);
-    let is_proxmox =
-        object.is_guest() || id.starts_with("pve-") || inventory.has_of_proxmox(object);
+    let is_proxmox = object.is_guest()
+        || cause_groups::PROXMOX.contains(&id)
+        || inventory.has_of_proxmox(object);
     Some(match cause.fix.via {
         _ if is_proxmox => format!("in Proxmox VE, at {}", object.short()),
         _ if object.kind == "Secret" => format!("in Secret {} {SECRET_SOURCE}", object.key),

@@ -26,23 +26,25 @@ use super::{
 };
 use crate::{
     domain::{LogBook, ObjectRef, edit::Proposal},
-    insight::diagnosis::{
-        Cause, Conclusion, Diagnosis, DiagnosisInput, Review, causes, is_shipped,
-    },
+    insight::diagnosis::{Cause, Conclusion, DiagnosisInput, Review, causes, is_shipped},
     inventory::Inventory,
 };
 
 /// Returns the objects whose manifests [`for_cause`] may read.
 pub(crate) fn objects_of_cause(
     inventory: &Inventory,
-    diagnosis: &Diagnosis,
+    diagnosis: &Conclusion,
     cause: &Cause,
 ) -> Vec<ObjectRef> {
     let object = &cause.object;
     if object.is_guest() || inventory.has_of_proxmox(object) {
         return Vec::new();
     }
-    let mut objects = Vec::from_iter(settled::workload(inventory, cause));
+    let mut objects = Vec::from_iter(settled::workload(
+        inventory,
+        cause,
+        diagnosis.grounds_of(cause),
+    ));
     // A fix never changes a Secret, so its values are not fetched.
     if object.kind == "Secret" {
         return objects;

@@ -21,7 +21,7 @@ use crate::{
             pvc_users::{is_used, mounts_claim, used_by_databases},
             wildcard::glob_matches,
         },
-        released::describe_release,
+        released_volumes::describe_release,
     },
     inventory::KeepChoice,
 };

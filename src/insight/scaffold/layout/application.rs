@@ -24,7 +24,7 @@ const IN_CLUSTER: &str = "https://kubernetes.default.svc";
 const COMMIT_LENGTH: usize = 40;
 
 /// What the Application has to do for the new objects.
-pub(super) struct Needs<'a> {
+pub(super) struct ApplicationNeeds<'a> {
     pub argocd_namespace: &'a str,
     pub creates_namespace: bool,
     pub labels_namespace: bool,
@@ -97,7 +97,7 @@ impl<'a> Peers<'a> {
         &self,
         site: Site<'_>,
         placement: &Placement<'_>,
-        needs: &Needs<'_>,
+        needs: &ApplicationNeeds<'_>,
         scaffold: &mut Scaffold,
     ) -> Result<bool, ScaffoldError> {
         let destination = &placement.destination;

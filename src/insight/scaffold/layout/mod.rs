@@ -8,7 +8,7 @@ mod placement;
 use serde_json::{Value, json};
 
 use self::{
-    application::{Needs, Peers},
+    application::{ApplicationNeeds, Peers},
     homes::{Neighbour, Shape, Via},
 };
 pub(crate) use self::{
@@ -102,7 +102,7 @@ impl Placement<'_> {
         self.arrange(site, (namespace_in, &patch), &objects, scaffold)?;
         let is_automated = match &self.app {
             None if self.via == Via::Application => {
-                let needs = Needs {
+                let needs = ApplicationNeeds {
                     argocd_namespace,
                     creates_namespace: !is_declared,
                     labels_namespace: label == LabelIn::Application && !is_declared,

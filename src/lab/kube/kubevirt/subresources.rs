@@ -76,7 +76,7 @@ impl Refusal {
 }
 
 /// What an accepted request changes.
-enum Effect {
+enum VmTransition {
     /// Sets the run strategy to Always or Halted.
     Running(bool),
     /// Asks the VM controller for these stops and starts.
@@ -137,19 +137,19 @@ pub fn handle(lab: &Lab, role: Role, method: &Method, path: &[&str], body: &Byte
     response
 }
 
-fn apply(world: &World, object: &Value, effect: Effect) {
+fn apply(world: &World, object: &Value, effect: VmTransition) {
     match effect {
-        Effect::Running(running) => update(world, object, |vm| set_running(vm, running)),
-        Effect::Requests(requests) => update(world, object, |vm| {
+        VmTransition::Running(running) => update(world, object, |vm| set_running(vm, running)),
+        VmTransition::Requests(requests) => update(world, object, |vm| {
             set_status(vm, REQUESTS, requests);
             set_status(vm, "startFailure", Value::Null);
         }),
-        Effect::Paused(true) => {
+        VmTransition::Paused(true) => {
             let paused = json!({"type": "Paused", "status": "True", "reason": "PausedByUser", "message": "VMI was paused by user"});
             update(world, object, |vmi| set_condition(vmi, paused));
         }
-        Effect::Paused(false) => update(world, object, |vmi| remove_condition(vmi, "Paused")),
-        Effect::Migration(migration) => put(world, migration, Timestamp::now()),
+        VmTransition::Paused(false) => update(world, object, |vmi| remove_condition(vmi, "Paused")),
+        VmTransition::Migration(migration) => put(world, migration, Timestamp::now()),
     }
 }
 
@@ -158,23 +158,23 @@ fn stop_request(vmi: &Value) -> Value {
 }
 
 /// Asks for a start, after the end of the VMI if there is one. Only a stop overrules other requests.
-fn request_start(vm: &Value, vmi: Option<&Value>) -> Result<Effect, Refusal> {
+fn request_start(vm: &Value, vmi: Option<&Value>) -> Result<VmTransition, Refusal> {
     if !items(&vm["status"][REQUESTS]).is_empty() {
         let cause = "unable to complete request: stop/start already underway";
         return Err(Refusal::Internal(cause.into()));
     }
     let stop = vmi.map(stop_request).into_iter();
     let requests = stop.chain([json!({"action": "Start"})]);
-    Ok(Effect::Requests(requests.collect()))
+    Ok(VmTransition::Requests(requests.collect()))
 }
 
-fn start(vm: &Value, vmi: Option<&Value>) -> Result<Effect, Refusal> {
+fn start(vm: &Value, vmi: Option<&Value>) -> Result<VmTransition, Refusal> {
     if vmi.is_some_and(|vmi| !has_ended(vmi)) {
         return Refusal::conflict("VM is already running");
     }
     let has_failed = vmi.is_some_and(|vmi| vmi["status"]["phase"] == "Failed");
     match run_strategy(vm) {
-        "Halted" => Ok(Effect::Running(true)),
+        "Halted" => Ok(VmTransition::Running(true)),
         "RerunOnFailure" if has_failed => {
             Refusal::conflict("RerunOnFailure does not support starting VM from failed state")
         }
@@ -183,10 +183,14 @@ fn start(vm: &Value, vmi: Option<&Value>) -> Result<Effect, Refusal> {
     }
 }
 
-fn stop(vm: &Value, vmi: Option<&Value>, grace_period: Option<i64>) -> Result<Effect, Refusal> {
+fn stop(
+    vm: &Value,
+    vmi: Option<&Value>,
+    grace_period: Option<i64>,
+) -> Result<VmTransition, Refusal> {
     let strategy = run_strategy(vm);
     if matches!(strategy, "Always" | "Once") {
-        return Ok(Effect::Running(false));
+        return Ok(VmTransition::Running(false));
     }
     let Some(vmi) = vmi.filter(|vmi| !has_ended(vmi)) else {
         return Refusal::conflict(NOT_RUNNING);
@@ -198,10 +202,10 @@ fn stop(vm: &Value, vmi: Option<&Value>, grace_period: Option<i64>) -> Result<Ef
             "Halted only supports manual stop requests with a shorter graceperiod",
         );
     }
-    Ok(Effect::Requests(json!([stop_request(vmi)])))
+    Ok(VmTransition::Requests(json!([stop_request(vmi)])))
 }
 
-fn restart(vm: &Value, vmi: Option<&Value>) -> Result<Effect, Refusal> {
+fn restart(vm: &Value, vmi: Option<&Value>) -> Result<VmTransition, Refusal> {
     match run_strategy(vm) {
         // The spelling is KubeVirt's.
         strategy @ ("Halted" | "Once") => Refusal::conflict(format!(
@@ -216,7 +220,7 @@ fn is_running(vmi: &Value) -> bool {
     text(vmi, "/status/phase") == "Running"
 }
 
-fn migrate(world: &World, vmi: Option<&Value>) -> Result<Effect, Refusal> {
+fn migrate(world: &World, vmi: Option<&Value>) -> Result<VmTransition, Refusal> {
     let vmi = vmi.ok_or(Refusal::NotFound(VMI))?;
     if !is_running(vmi) {
         return Refusal::conflict(NOT_RUNNING);
@@ -228,11 +232,11 @@ fn migrate(world: &World, vmi: Option<&Value>) -> Result<Effect, Refusal> {
         Some(cause) => Err(Refusal::Internal(format!(
             "admission webhook \"migration-create-validator.kubevirt.io\" denied the request: {cause}"
         ))),
-        None => Ok(Effect::Migration(new)),
+        None => Ok(VmTransition::Migration(new)),
     }
 }
 
-fn pause(vmi: &Value) -> Result<Effect, Refusal> {
+fn pause(vmi: &Value) -> Result<VmTransition, Refusal> {
     let probe = &vmi["spec"]["livenessProbe"];
     if !is_running(vmi) {
         Refusal::conflict(NOT_RUNNING)
@@ -243,15 +247,15 @@ fn pause(vmi: &Value) -> Result<Effect, Refusal> {
     } else if holds(vmi, "Paused") {
         Refusal::conflict("VMI is already paused")
     } else {
-        Ok(Effect::Paused(true))
+        Ok(VmTransition::Paused(true))
     }
 }
 
-fn unpause(vmi: &Value) -> Result<Effect, Refusal> {
+fn unpause(vmi: &Value) -> Result<VmTransition, Refusal> {
     if !is_running(vmi) {
         Refusal::conflict("VMI is not running")
     } else if holds(vmi, "Paused") {
-        Ok(Effect::Paused(false))
+        Ok(VmTransition::Paused(false))
     } else {
         Refusal::conflict("VMI is not paused")
     }

@@ -6,7 +6,7 @@ use crate::{
     domain::{Claim, Kind, ObjectRef, join_truncated},
     insight::{
         backup::{NoWay, Outlive, file_backup, outlives_volume, snapshot_class},
-        released::vm_of,
+        released_volumes::vm_of,
     },
     redbutton::{
         DataAtRisk, ImpactLevel, ImpactLine, Refusal, Target,

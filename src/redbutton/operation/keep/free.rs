@@ -10,7 +10,7 @@ use crate::{
     insight::{
         backup::BackupStatus,
         keeping::{PROVISIONED_BY, former_backup, former_temporary_use, is_kept, managing_app},
-        released::describe_release,
+        released_volumes::describe_release,
     },
     redbutton::{
         DataAtRisk, DryRun, ImpactLevel, ImpactLine, Refusal, Target,

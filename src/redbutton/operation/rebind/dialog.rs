@@ -12,7 +12,7 @@ use crate::{
     domain::{Kind, Pod, VolumeSource},
     insight::{
         keeping::managing_app,
-        released::{describe_release, former_pvc, is_displaced, released_volumes, vm_of},
+        released_volumes::{describe_release, former_pvc, is_displaced, released_volumes, vm_of},
     },
     inventory::Inventory,
     redbutton::{

@@ -26,7 +26,7 @@ use crate::{
     insight::{
         backup::restores::RESTORE_LABEL,
         keeping::bound_pvc,
-        released::{RESTORED_FROM, former_pvc, vm_of},
+        released_volumes::{RESTORED_FROM, former_pvc, vm_of},
     },
     inventory::Inventory,
     redbutton::{DataAtRisk, Refusal, Rules, Target, keep::SavedVolume},

@@ -7,7 +7,7 @@ use crate::{
     domain::{Claim, Kind, Meta, Volume, edit::FieldPath},
     insight::{
         keeping::{is_kept, managing_app},
-        released::vm_of,
+        released_volumes::vm_of,
         vm_fate::RunStrategy,
     },
     inventory::Inventory,

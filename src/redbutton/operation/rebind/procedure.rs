@@ -21,7 +21,7 @@ use crate::{
     },
     insight::{
         keeping::is_kept,
-        released::{DISPLACED, REBOUND},
+        released_volumes::{DISPLACED, REBOUND},
     },
     redbutton::{
         DryRun, Tier,

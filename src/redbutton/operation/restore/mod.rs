@@ -17,7 +17,7 @@ use crate::{
         copies::{self, Copies},
         describe_copy,
     },
-    insight::released::{describe_release, former_pvc, is_displaced, released_volumes},
+    insight::released_volumes::{describe_release, former_pvc, is_displaced, released_volumes},
     inventory::Inventory,
     redbutton::{ImpactLevel, ImpactLine, Refusal, Rules, Target, model::target::target},
 };

@@ -13,7 +13,7 @@ use crate::{
     insight::{
         backup::{BackupStatus, Coverage},
         keeping::{bound_pvc, is_kept, temporary_use, why_left_alone},
-        released::describe_use,
+        released_volumes::describe_use,
     },
     inventory::Inventory,
     redbutton::{

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     domain::{Claim, Kind, PodSpec, Quantity, Volume, VolumeSource, WorkloadKind, counted},
-    insight::{capacity, released::describe_release},
+    insight::{capacity, released_volumes::describe_release},
     redbutton::{
         Action, ChangePlan, DataAtRisk, ImpactLevel, ImpactLine, Tier, model::action::size,
     },

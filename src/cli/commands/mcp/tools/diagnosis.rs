@@ -85,14 +85,14 @@ fn no_diagnosis(object: &ObjectRef) -> ToolError {
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub(super) struct Evidence {
+pub(super) struct EvidenceTool {
     /// The object that shows the fault, as kind/namespace/name or kind/name.
     subject: String,
     /// The namespace to look in.
     namespace: Option<String>,
 }
 
-impl ReadTool for Evidence {
+impl ReadTool for EvidenceTool {
     const NAME: &'static str = "evidence";
     const DESCRIPTION: &'static str = "Collect all that an engineer needs for one fault, in at most \
         60 kB: the objects involved, their events, configuration and logs, what changed, the rules' \

@@ -47,7 +47,7 @@ pub(super) fn all() -> Vec<Reader> {
     vec![
         Reader::of::<overview::Overview>(),
         Reader::of::<diagnosis::Diagnose>(),
-        Reader::of::<diagnosis::Evidence>(),
+        Reader::of::<diagnosis::EvidenceTool>(),
         Reader::of::<get::Get>(),
         Reader::of::<logs::Logs>(),
         Reader::of::<history::Timeline>(),

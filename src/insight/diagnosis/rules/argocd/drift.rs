@@ -41,6 +41,8 @@ struct ConflictingWriter {
     field: String,
     /// The field that names the writer.
     named_in: Option<Evidence>,
+    /// The workload that an autoscaler scales.
+    scaled: Option<ObjectRef>,
     /// The logs and events that show the writes.
     writes: Vec<Evidence>,
 }
@@ -77,6 +79,13 @@ pub(crate) fn examine(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bo
         "" => ("unknown_field", ""),
         known => ("field", known),
     });
+    if let Some(scaled) = &conflict.scaled {
+        facts.extend([
+            ("scaled_kind", &*scaled.kind),
+            ("scaled_ns", &*scaled.key.namespace),
+            ("scaled_name", &*scaled.key.name),
+        ]);
+    }
     let values = (conflict.named_in.as_ref())
         .and_then(|writer| Comparison::against(evidence.first(), writer));
     let unchanged = drifting
@@ -150,6 +159,11 @@ fn find_writer(
     if let Some(scaler) = &scaler {
         let text = format!("{} {}", resource.kind, resource.name);
         conflict.named_in = Some(field(scaler, "spec.scaleTargetRef", text));
+        conflict.scaled = Some(ObjectRef::new(
+            &resource.kind,
+            &scaler.key.namespace,
+            &resource.name,
+        ));
         conflict.writer = scaler.short();
         conflict.field = "spec.replicas".into();
     }

@@ -1,5 +1,6 @@
 //! Follows each finding to what lies behind it, and then the findings that this adds.
 
+mod absence;
 mod node_identity;
 mod siblings;
 mod sync;

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use super::absence;
 use crate::{
     domain::{App, Kind, ObjectRef, Operation, Phase, SyncResult, SyncStatus},
     insight::diagnosis::{
@@ -13,14 +14,14 @@ use crate::{
     },
 };
 
-/// Phrases of a cause id or an error that say that something is absent.
+/// Phrases of an error that say that something is absent.
 const ABSENT: [&str; 4] = ["missing", "not-found", "not found", "does not exist"];
 
 /// A finding that says that something is absent.
 struct Complaint<'f> {
     finding: &'f Finding,
     error: &'f Evidence,
-    /// Its cause id, its source and its text, in lower case.
+    /// The source and the text of the error, in lower case.
     text: String,
 }
 
@@ -38,10 +39,15 @@ impl Complaint<'_> {
             _ => {
                 (namespace.is_empty() || *namespace == self.error.object.key.namespace)
                     && has_word(&self.error.quote, name)
-                    && self.text.contains(&object.kind.to_lowercase())
+                    && self.is_about_kind(&object.kind)
             }
         };
         is_named && cx.inventory().exists(object).found().is_none()
+    }
+
+    fn is_about_kind(&self, kind: &str) -> bool {
+        absence::kinds(&self.finding.cause).contains(&kind)
+            || self.text.contains(&kind.to_lowercase())
     }
 
     fn is_repeated_by(&self, other: &Finding) -> bool {
@@ -55,11 +61,10 @@ pub(super) fn follow(cx: &mut Context<'_>, finding: &Finding) {
     let Some(error) = finding.evidence.first().filter(|item| !is_of_sync(item)) else {
         return;
     };
-    let text = format!("{} {} {}", finding.cause, error.reference, error.quote).to_lowercase();
-    if finding.is_note
-        || finding.cause == causes::PRUNED_BY_SYNC
-        || !ABSENT.iter().any(|phrase| text.contains(phrase))
-    {
+    let text = format!("{} {}", error.reference, error.quote).to_lowercase();
+    let says_absent = absence::CAUSES.contains(&&*finding.cause)
+        || ABSENT.iter().any(|phrase| text.contains(phrase));
+    if finding.is_note || finding.cause == causes::PRUNED_BY_SYNC || !says_absent {
         return;
     }
     let complaint = Complaint {

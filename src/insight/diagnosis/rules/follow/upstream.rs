@@ -8,7 +8,7 @@ use regex::Regex;
 use crate::{
     domain::{App, Pod, SyncStatus},
     insight::diagnosis::{
-        Evidence, causes, confidence,
+        Evidence, cause_groups, causes, confidence,
         engine::{context::Context, findings::Finding},
         lookup::{
             log_tail,
@@ -39,7 +39,7 @@ pub(super) fn follow(cx: &mut Context<'_>, found: &Finding, namespace: &str) {
     for Evidence { quote, object, .. } in found.evidence.iter().filter(|item| item.log.is_none()) {
         let before = cx.findings.mark();
         let mut unresponsive = false;
-        if cause.contains("cni") {
+        if cause_groups::CNI.contains(&cause) {
             let node = match &*object.kind {
                 "Node" => Some(&object.key.name),
                 _ => cx

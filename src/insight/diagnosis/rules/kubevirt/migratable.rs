@@ -5,7 +5,7 @@ use std::sync::Arc;
 use crate::{
     domain::{ConditionStatus, Conditions, DiskSource, ObjectRef, Vmi},
     insight::diagnosis::{
-        Evidence, causes, confidence,
+        Evidence, cause_groups, causes, confidence,
         engine::{comparison::Comparison, context::Context, signal::field},
         lookup::conditions,
     },
@@ -41,7 +41,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, vmi: &Arc<Vmi>, object: &ObjectRef) 
         return false;
     }
     let signal = conditions::signal(object, condition);
-    if cx.match_runbooks(&signal) == 0 && !cx.has_cause("not-migratable") {
+    if cx.match_runbooks(&signal) == 0 && !cx.has_any_cause(cause_groups::NOT_MIGRATABLE) {
         cx.report(
             causes::NOT_MIGRATABLE_OTHER,
             object,

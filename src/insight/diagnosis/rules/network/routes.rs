@@ -37,20 +37,20 @@ const ADDRESS_GRACE: i64 = 600;
 const SECRET_GRACE: i64 = 120;
 
 /// A reference to a port of a Service.
-struct Target {
+struct PortReference {
     service: Key,
     /// Port number or name; empty if none is given.
     port: String,
     path: String,
 }
 
-fn of_ingress(ingress: &Ingress) -> Vec<Target> {
+fn of_ingress(ingress: &Ingress) -> Vec<PortReference> {
     // The AWS controller's actions are written as Services with this port.
     let rules = ingress
         .rules
         .iter()
         .filter(|(_, _, service, port)| !service.is_empty() && port != "use-annotation");
-    let targets = rules.map(|(host, path, service, port)| Target {
+    let targets = rules.map(|(host, path, service, port)| PortReference {
         service: Key::new(ingress.meta.namespace(), service),
         port: port.to_string(),
         path: format!("spec.rules[{host}{path}].backend.service"),
@@ -58,7 +58,7 @@ fn of_ingress(ingress: &Ingress) -> Vec<Target> {
     targets.collect()
 }
 
-fn of_custom(object: &Custom) -> Vec<Target> {
+fn of_custom(object: &Custom) -> Vec<PortReference> {
     let spec = &object.body["spec"];
     let nested = |list: &str, field: &str| -> Vec<&Value> {
         let inner = object
@@ -95,7 +95,7 @@ fn of_custom(object: &Custom) -> Vec<Target> {
         let port = ports
             .into_iter()
             .find(|port| port.is_string() || port.is_number());
-        Some(Target {
+        Some(PortReference {
             service: service_in(reference, object.meta.namespace())?,
             port: port.map_or_else(String::new, |port| port.to_string().replace('"', "")),
             path: path.to_owned(),
@@ -167,7 +167,7 @@ pub(crate) fn custom(cx: &mut Context<'_>, object: &Custom) -> bool {
     targets(cx, &object.reference(), &of_custom(object)) | gateways(cx, object)
 }
 
-fn targets(cx: &mut Context<'_>, object: &ObjectRef, targets: &[Target]) -> bool {
+fn targets(cx: &mut Context<'_>, object: &ObjectRef, targets: &[PortReference]) -> bool {
     let mut failing = false;
     for target in targets {
         let service = cx.look_up(Kind::Service, &cx.inventory().services, &target.service);
@@ -240,7 +240,7 @@ pub(crate) fn has_port(
     })
 }
 
-fn missing_service(cx: &mut Context<'_>, object: &ObjectRef, target: &Target) -> bool {
+fn missing_service(cx: &mut Context<'_>, object: &ObjectRef, target: &PortReference) -> bool {
     let Key { namespace, name } = &target.service;
     let names = cx
         .inventory()

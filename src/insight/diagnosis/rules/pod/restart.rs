@@ -9,6 +9,7 @@ use crate::{
         diagnosis::{
             Evidence, causes,
             compare::{
+                areas::areas,
                 difference::{Area, summary},
                 revision,
             },
@@ -28,7 +29,6 @@ use crate::{
                 settings::{Setting, Settings},
                 workloads,
             },
-            rules::leads,
             spec::endpoints::Endpoint,
         },
         incidents::is_known_cause,
@@ -129,10 +129,7 @@ fn blames_another(cx: &Context<'_>, finding: &Finding, pod: &ObjectRef) -> bool 
 
 /// Finds a pod that its controller leaves on an old revision, if the changes can bear on its failure.
 fn old_revision(cx: &Context<'_>, pod: &Pod, failure: &Finding) -> Option<Outdated> {
-    let (changes, areas) = (
-        revision::withheld(cx.inventory(), pod)?,
-        leads::areas(failure),
-    );
+    let (changes, areas) = (revision::withheld(cx.inventory(), pod)?, areas(failure));
     let is_relevant = areas.is_empty()
         || changes.is_empty()
         || (changes.iter())

@@ -38,8 +38,10 @@ pub(super) fn resolve(cx: &Context<'_>, failure: &Failure<'_>) -> Option<Lead> {
     let mounted = path.and_then(|path| failure.mount_at(path));
     let is_matched = cx.findings.iter().any(|found| {
         super::quotes(found, failure.signal)
-            && found.cause.starts_with("permission-denied")
-            && DENIED.contains(&&*found.cause)
+            && matches!(
+                &*found.cause,
+                causes::PERMISSION_DENIED_IMAGE_PATH | causes::PERMISSION_DENIED_VOLUME
+            )
     });
     let is_refused = matches!(
         failure.error.errno,

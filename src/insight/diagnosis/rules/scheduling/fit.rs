@@ -28,11 +28,14 @@ pub(crate) fn clause_facts(
     let object = pod.reference();
     let mut facts: Vec<(&'static str, String)> = Vec::new();
     match cause {
-        causes::INSUFFICIENT_CPU
-        | causes::INSUFFICIENT_MEMORY
-        | causes::INSUFFICIENT_EPHEMERAL_STORAGE => {
-            let resource = cause.trim_start_matches("insufficient-");
-            facts.extend(resource_facts(cx, pod, resource, evidence));
+        causes::INSUFFICIENT_CPU => {
+            facts.extend(resource_facts(cx, pod, "cpu", evidence));
+        }
+        causes::INSUFFICIENT_MEMORY => {
+            facts.extend(resource_facts(cx, pod, "memory", evidence));
+        }
+        causes::INSUFFICIENT_EPHEMERAL_STORAGE => {
+            facts.extend(resource_facts(cx, pod, "ephemeral-storage", evidence));
         }
         causes::INSUFFICIENT_EXTENDED_RESOURCE | causes::KVM_UNAVAILABLE => {
             let resource = reason.trim_start_matches("Insufficient ").to_owned();

@@ -6,10 +6,20 @@ pub(crate) mod fit;
 pub(crate) mod message;
 mod outlook;
 
+use self::{
+    fit::{clause_facts, unavailable_volume_node},
+    message::{Clause, clauses, meaning},
+};
+use super::{
+    component,
+    kubevirt::{migration, vm},
+    node, pod,
+    storage::lvms,
+};
 use crate::{
     domain::{ConditionStatus, Conditions, Kind, ObjectRef, Pod, Vmi, join_truncated},
     insight::diagnosis::{
-        Evidence, causes, confidence,
+        Evidence, cause_groups, causes, confidence,
         engine::{
             comparison::Comparison,
             context::Context,
@@ -20,16 +30,8 @@ use crate::{
             pod_stage::{self, Stage},
             workloads,
         },
-        rules::{
-            component,
-            kubevirt::{migration, vm},
-            node, pod,
-            storage::lvms,
-        },
     },
 };
-use fit::{clause_facts, unavailable_volume_node};
-use message::{Clause, clauses, meaning};
 
 /// Maximum number of nodes to name per clause.
 const MAX_NAMED: usize = 3;
@@ -183,7 +185,7 @@ fn read_message(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) {
         };
         let weight = if chosen == 0 { weight } else { 1.0 };
         let cause = refine_cause(cx, pod, cause);
-        let blocked = cause == causes::BACKEND_OUT_OF_SPACE && cx.has_cause("lvm-");
+        let blocked = cause == causes::BACKEND_OUT_OF_SPACE && cx.has_any_cause(cause_groups::LVM);
         // The volume's node lacks something else; its node affinity is not the fault.
         let blocked = blocked || cause == causes::PV_NODE_AFFINITY_CONFLICT && missing;
         let blocked = blocked || cause == causes::NODE_SELECTOR_MISMATCH && chosen > 0;
@@ -283,7 +285,7 @@ fn chosen_nodes(cx: &Context<'_>, pod: &Pod) -> u32 {
 fn missing_on_its_node(parts: &[Clause]) -> bool {
     parts.iter().any(|part| {
         meaning(&part.reason).is_some_and(|(cause, _)| {
-            cause.starts_with("insufficient-")
+            cause_groups::INSUFFICIENT_RESOURCE.contains(&cause)
                 || matches!(
                     cause,
                     causes::RWOP_IN_USE

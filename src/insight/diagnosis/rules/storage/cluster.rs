@@ -9,16 +9,24 @@ use crate::{
     },
 };
 
-/// The word in the name of a driver, the resource that has the status of its storage, the prefixes of
-/// the causes that this may explain, and the confidence that it needs for that.
+/// The word in the name of a driver, the resource that has the status of its storage, the causes
+/// that this may explain, and the confidence that it needs for that.
 const CLUSTERS: [(&str, &str, &[&str], f64); 2] = [
     (
         "ceph",
         "CephCluster",
         &[
-            "provision",
             causes::MOUNT_FAILED,
-            "orphaned-backend",
+            causes::MOUNT_FAILED_NFS,
+            causes::ORPHANED_BACKEND_VOLUME,
+            causes::PROVISIONER_API_VERSION_MISMATCH,
+            causes::PROVISIONER_AUTH,
+            causes::PROVISIONER_ERROR_DATASET,
+            causes::PROVISIONER_NAME_MISMATCH,
+            causes::PROVISIONER_NOT_RUNNING,
+            causes::PROVISIONER_SECRET_MISSING,
+            causes::PROVISIONER_UNREACHABLE_BACKEND,
+            causes::PROVISIONING_FAILED,
             causes::UNEXPLAINED,
         ],
         confidence::SUPPORTED,
@@ -44,7 +52,7 @@ pub(crate) fn examine(cx: &mut Context<'_>) {
         .filter_map(|claim| Some(&inventory.classes.find("", claim.class_name()?)?.provisioner))
         .collect();
     for (word, kind, effects, level) in CLUSTERS {
-        let is_effect = |found: &Finding| effects.iter().any(|id| found.cause.starts_with(id));
+        let is_effect = |found: &Finding| effects.contains(&&*found.cause);
         let is_open = cx.findings.iter().any(is_effect) || !cx.has_root_cause(confidence::POSSIBLE);
         if !is_open || !drivers.iter().any(|driver| driver.contains(word)) {
             continue;

@@ -3,7 +3,7 @@
 use crate::{
     domain::{Claim, Kind, ObjectRef, Pod, Workload, counted},
     insight::diagnosis::{
-        Evidence, causes, confidence,
+        Evidence, cause_groups, causes, confidence,
         engine::{
             comparison::Comparison,
             context::Context,
@@ -151,8 +151,8 @@ fn unschedulable(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef, pod: &
 
 /// Whether a cause is in the storage that the PVC waits for.
 fn is_storage(cause: &str) -> bool {
-    cause.starts_with("lvm-")
-        || cause.starts_with("provisioner-")
+    cause_groups::LVM.contains(&cause)
+        || cause_groups::PROVISIONER.contains(&cause)
         || matches!(
             cause,
             causes::BACKEND_OUT_OF_SPACE

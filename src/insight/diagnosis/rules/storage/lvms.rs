@@ -7,6 +7,7 @@ use serde_json::Value;
 use crate::{
     domain::{Backend, CompactSort, Custom, Kind, NodeTerm, Volume},
     insight::diagnosis::{
+        cause_groups,
         engine::{context::Context, findings::Finding},
         lookup::{conditions, controller_logs},
     },
@@ -51,10 +52,10 @@ fn is_ready(object: &Custom) -> bool {
 }
 
 pub(crate) fn is_lvm(finding: &Finding) -> bool {
-    finding.cause.starts_with("lvm-")
+    cause_groups::LVM.contains(&&*finding.cause)
 }
 
-/// Tells an `lvm-*` runbook what removing the volume group would destroy: `volumes_at_risk` lists
+/// Tells an LVM runbook what removing the volume group would destroy: `volumes_at_risk` lists
 /// the bound PVCs, and `no_volumes` is set only if all PVs were read and none is on an affected node.
 /// With neither fact, the runbook withholds its destructive advice.
 pub(crate) fn volume_fact(cx: &Context<'_>, finding: &Finding) -> Option<(&'static str, String)> {

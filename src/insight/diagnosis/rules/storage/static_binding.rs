@@ -6,7 +6,7 @@ use crate::{
         Evidence, causes, confidence,
         engine::{comparison::Comparison, context::Context, signal::field},
     },
-    insight::released::{describe_release, former_pvc},
+    insight::released_volumes::{describe_release, former_pvc},
 };
 
 /// Whether a StorageClass has no dynamic provisioner.

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::{Case, Change, files::Mounted, nth};
+use super::{Case, Remedy, files::Mounted, nth};
 use crate::{
     domain::{edit::FieldPath, json::items},
     insight::fix::target::{append, set},
@@ -12,16 +12,16 @@ const UNPRIVILEGED_PORT_START: &str = "net.ipv4.ip_unprivileged_port_start";
 /// Capabilities that reach beyond the container, so that the user has to choose to grant them.
 const FAR_REACHING: [&str; 3] = ["NET_ADMIN", "SYS_TIME", "MKNOD"];
 
-pub(super) fn executable(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn executable(case: &Case<'_>) -> Option<Vec<Remedy>> {
     add_mode(case, 0o555, "executable")
 }
 
-pub(super) fn readable(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn readable(case: &Case<'_>) -> Option<Vec<Remedy>> {
     add_mode(case, 0o444, "readable")
 }
 
 /// Adds bits to the mode of a volume's files.
-fn add_mode(case: &Case<'_>, bits: i64, adjective: &str) -> Option<Vec<Change>> {
+fn add_mode(case: &Case<'_>, bits: i64, adjective: &str) -> Option<Vec<Remedy>> {
     let mounted = Mounted::of(case)?;
     let source = mounted.source()?;
     let (spec, path) = (
@@ -51,11 +51,11 @@ fn add_mode(case: &Case<'_>, bits: i64, adjective: &str) -> Option<Vec<Change>> 
     let summary = format!("Make the files of {} {adjective}", case.fact("volume")?);
     let note =
         format!("{mode} is 0{mode:o} in octal. The mode applies to every user in the container.");
-    Some(vec![Change::new(summary, edits.collect()).noting(note)])
+    Some(vec![Remedy::new(summary, edits.collect()).noting(note)])
 }
 
 /// Runs a container that changes owners as root. That is settled only for an init container.
-pub(super) fn chown(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn chown(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let container = case
         .container()
         .filter(|_| case.fact("rootless_scc").is_none())?;
@@ -74,10 +74,10 @@ pub(super) fn chown(case: &Case<'_>) -> Option<Vec<Change>> {
     let init = items(case.target.at(&case.target.pod_field(&["initContainers"])));
     let is_init = init.iter().any(|other| other["name"] == container.name);
     let summary = format!("Run {} as root", case.target.label(container.name));
-    Some(vec![Change::new(summary, edits).open_if(!is_init)])
+    Some(vec![Remedy::new(summary, edits).open_if(!is_init)])
 }
 
-pub(super) fn capability(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn capability(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let (container, capability) = (case.container()?, case.fact("capability")?);
     let path = container.field(&["securityContext", "capabilities", "add"]);
     // A program that changes the owner of its files or its group goes on to change its user.
@@ -95,12 +95,12 @@ pub(super) fn capability(case: &Case<'_>) -> Option<Vec<Change>> {
         needed.join(", ")
     );
     Some(vec![
-        Change::new(summary, edits).open_if(FAR_REACHING.contains(&capability)),
+        Remedy::new(summary, edits).open_if(FAR_REACHING.contains(&capability)),
     ])
 }
 
 /// Lets any user of the pod bind a low port. An added capability would not reach a user but root.
-pub(super) fn low_port(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn low_port(case: &Case<'_>) -> Option<Vec<Remedy>> {
     if *case.target.at(&case.target.pod_field(&["hostNetwork"])) == true {
         return None;
     }
@@ -111,21 +111,21 @@ pub(super) fn low_port(case: &Case<'_>) -> Option<Vec<Change>> {
     );
     let summary = format!("Let {} bind ports below 1024", case.target.name());
     let note = "The sysctl is a safe one, and applies only to this pod. A port above 1023 in the program's configuration works too.";
-    Some(vec![Change::new(summary, vec![edit]).noting(note)])
+    Some(vec![Remedy::new(summary, vec![edit]).noting(note)])
 }
 
-pub(super) fn token(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn token(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let edit = set(
         case.target.pod_field(&["automountServiceAccountToken"]),
         true,
     );
     let summary = format!("Mount the ServiceAccount token in {}", case.target.name());
-    Some(vec![Change::new(summary, vec![edit])])
+    Some(vec![Remedy::new(summary, vec![edit])])
 }
 
 /// Corrects the name or the namespace of a binding's subject. If a pod runs as that subject, adding
 /// another one is offered too.
-pub(super) fn subject(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn subject(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let (name, home) = (case.fact("service_account")?, case.fact("home")?);
     let (bound, bound_in) = (case.fact("bound")?, case.fact("bound_in")?);
     let index = items(&case.target.manifest["subjects"])
@@ -146,11 +146,11 @@ pub(super) fn subject(case: &Case<'_>) -> Option<Vec<Change>> {
         case.fact("binding")?
     );
     let note = format!("ServiceAccount {bound_in}/{bound}, if it exists, loses the role.");
-    let mut changes = vec![Change::new(summary, vec![edit]).noting(note)];
+    let mut changes = vec![Remedy::new(summary, vec![edit]).noting(note)];
     let mut pods = case.inventory.pods.in_namespace(bound_in);
     if pods.any(|pod| pod.spec.service_account_name() == bound) {
         let subject = json!({"kind": "ServiceAccount", "name": name, "namespace": home});
-        changes.push(Change::new(
+        changes.push(Remedy::new(
             format!(
                 "Add ServiceAccount {home}/{name} to {}",
                 case.fact("binding")?
@@ -162,15 +162,15 @@ pub(super) fn subject(case: &Case<'_>) -> Option<Vec<Change>> {
 }
 
 /// Runs a pod as the ServiceAccount that has the permission.
-pub(super) fn account(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn account(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let bound = case.fact("bound")?;
     let edit = set(case.target.pod_field(&["serviceAccountName"]), bound);
     let summary = format!("Run {} as ServiceAccount {bound}", case.target.name());
-    Some(vec![Change::new(summary, vec![edit])])
+    Some(vec![Remedy::new(summary, vec![edit])])
 }
 
 /// Adds a rule for exactly the denied request. The user has to choose any but a plain read.
-pub(super) fn permission(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn permission(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let (verb, resource) = (case.fact("verb")?, case.fact("resource")?);
     let group = case.fact("group")?.trim_matches('"');
     let rule = json!({"apiGroups": [group], "resources": [resource], "verbs": [verb]});
@@ -178,7 +178,7 @@ pub(super) fn permission(case: &Case<'_>) -> Option<Vec<Change>> {
         && resource != "secrets"
         && !resource.contains('/');
     let summary = format!("Allow {verb} on {resource} in {}", case.fact("role")?);
-    let change = Change::new(summary, vec![append(FieldPath::of(&["rules"]), rule)])
+    let change = Remedy::new(summary, vec![append(FieldPath::of(&["rules"]), rule)])
         .noting("Every subject that is bound to the role gets this permission.");
     Some(vec![change.open_if(!is_plain_read)])
 }

@@ -1,25 +1,31 @@
 //! Corrects the path and the scheme of an HTTP probe.
 
-use super::{Case, Change, container_of};
+use super::{Case, Remedy, container_of};
 use crate::{
     domain::{CompactSort, json::text},
-    insight::{diagnosis::is_typo, fix::target::set},
+    insight::{
+        diagnosis::{causes, is_typo},
+        fix::target::set,
+    },
 };
 
 const PROBES: [&str; 3] = ["liveness", "readiness", "startup"];
 /// Words in the usual paths of health endpoints.
 const HEALTH_WORDS: [&str; 5] = ["health", "ready", "live", "ping", "status"];
 
-/// Returns the name of the probe that a cause is about, with which its runbook's id starts.
+/// Returns the name of the probe that a cause is about.
 fn failing_probe(case: &Case<'_>) -> Option<&'static str> {
-    PROBES
-        .into_iter()
-        .find(|probe| case.cause.runbook.starts_with(probe))
+    match &*case.cause.runbook {
+        causes::LIVENESS_PROBE_PATH | causes::LIVENESS_PROBE_PROTOCOL => Some("liveness"),
+        causes::READINESS_PROBE_PATH | causes::READINESS_PROBE_PROTOCOL => Some("readiness"),
+        causes::STARTUP_PROBE_PATH | causes::STARTUP_PROBE_PROTOCOL => Some("startup"),
+        _ => None,
+    }
 }
 
 /// Points the probes with a wrong path at a near miss of it in the container's settings. Without
 /// one, the paths of other probes and of health endpoints are offered.
-pub(super) fn path(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn path(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let (container, probe) = (case.container()?, failing_probe(case)?);
     let (pod, running) = container_of(case.inventory, case.cause)?;
     let field = |probe: &str| container.field(&[&format!("{probe}Probe"), "httpGet", "path"]);
@@ -39,7 +45,7 @@ pub(super) fn path(case: &Case<'_>) -> Option<Vec<Change>> {
     let change = |path: &String| {
         let same = PROBES.into_iter().filter(|other| path_of(other) == wrong);
         let edits = same.map(|other| set(field(other), &**path)).collect();
-        Change::new(format!("Probe {label} at {path}"), edits)
+        Remedy::new(format!("Probe {label} at {path}"), edits)
             .noting(format!(
                 "{path} is in the container's configuration or in another of its probes."
             ))
@@ -49,7 +55,7 @@ pub(super) fn path(case: &Case<'_>) -> Option<Vec<Change>> {
 }
 
 /// Sets the scheme that the probe's error says the server speaks.
-pub(super) fn scheme(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn scheme(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let (container, probe) = (case.container()?, failing_probe(case)?);
     let says = |phrase: &str| {
         case.cause
@@ -71,5 +77,5 @@ pub(super) fn scheme(case: &Case<'_>) -> Option<Vec<Change>> {
         .map(|other| set(check(other).keys(&["scheme"]), scheme))
         .collect();
     let summary = format!("Probe {} with {scheme}", case.target.label(container.name));
-    Some(vec![Change::new(summary, edits)])
+    Some(vec![Remedy::new(summary, edits)])
 }

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{Case, Change, keys_of};
+use super::{Case, Remedy, keys_of};
 use crate::{
     domain::{
         edit::{FieldEdit, FieldPath},
@@ -87,7 +87,7 @@ fn split(path: &str) -> (&str, &str) {
 }
 
 /// Sets `subPath` to the file that is meant, or else offers the files.
-pub(super) fn sub_path(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn sub_path(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let mounted = Mounted::of(case)?;
     let mut files = mounted.files(case)?;
     let is_meant =
@@ -97,13 +97,13 @@ pub(super) fn sub_path(case: &Case<'_>) -> Option<Vec<Change>> {
     }
     let change = |file: String| {
         let summary = format!("Set subPath of the mount at {} to {file}", mounted.at);
-        Change::new(summary, vec![set(mounted.field("subPath"), file)])
+        Remedy::new(summary, vec![set(mounted.field("subPath"), file)])
     };
     Some(files.into_iter().map(change).collect())
 }
 
 /// Mounts each file by itself, so that the volume no longer hides the directory of the image.
-pub(super) fn mount_singly(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn mount_singly(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let mounted = Mounted::of(case).filter(|mounted| !mounted.has_sub_path())?;
     let (files, directory) = (mounted.files(case)?, mounted.at.trim_end_matches('/'));
     let (first, others) = files.split_first()?;
@@ -118,7 +118,7 @@ pub(super) fn mount_singly(case: &Case<'_>) -> Option<Vec<Change>> {
         edits.push(append(mounted.container.field(&["volumeMounts"]), mount));
     }
     let (missing, volume) = (case.fact("file")?, case.fact("volume")?);
-    let change = Change::new(format!("Mount the files of {volume} one by one"), edits)
+    let change = Remedy::new(format!("Mount the files of {volume} one by one"), edits)
         .noting(format!(
             "This helps if the image has {missing}. If it does not, add the file to {volume}."
         ))
@@ -128,7 +128,7 @@ pub(super) fn mount_singly(case: &Case<'_>) -> Option<Vec<Change>> {
 }
 
 /// Provides a key under the file name that the program opens.
-pub(super) fn items(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn items(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let mounted = Mounted::of(case).filter(|mounted| !mounted.has_sub_path())?;
     let source = mounted.source().filter(|source| *source != "projected")?;
     let wanted = case
@@ -143,19 +143,19 @@ pub(super) fn items(case: &Case<'_>) -> Option<Vec<Change>> {
     let summary = format!("Mount key {key} of {} as {wanted}", case.fact("volume")?);
     let item = json!({"key": key, "path": wanted});
     if !listed.is_empty() {
-        return Some(vec![Change::new(summary, vec![append(path, item)])]);
+        return Some(vec![Remedy::new(summary, vec![append(path, item)])]);
     }
     let others = mounted.files(case)?.into_iter().filter(|file| file != key);
     let others = others.map(|file| json!({"key": file, "path": file}));
     let all: Vec<Value> = std::iter::once(item).chain(others).collect();
     let note = "A key that is added later is mounted only if it is listed in items.";
     Some(vec![
-        Change::new(summary, vec![set(path, all)]).noting(note),
+        Remedy::new(summary, vec![set(path, all)]).noting(note),
     ])
 }
 
 /// Moves a mount to where the program looks, or mounts the one file there too.
-pub(super) fn move_mount(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn move_mount(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let mounted = Mounted::of(case)?;
     let file = case.fact("file").filter(|file| file.starts_with('/'))?;
     let volume = case.fact("volume")?;
@@ -164,7 +164,7 @@ pub(super) fn move_mount(case: &Case<'_>) -> Option<Vec<Change>> {
         .or(mounted.has_sub_path().then_some(file));
     if let Some(to) = moved {
         let edit = set(mounted.field("mountPath"), to);
-        return Some(vec![Change::new(
+        return Some(vec![Remedy::new(
             format!("Mount {volume} at {to}"),
             vec![edit],
         )]);
@@ -176,14 +176,14 @@ pub(super) fn move_mount(case: &Case<'_>) -> Option<Vec<Change>> {
         .trim_start_matches('/');
     let mount = json!({"name": mounted.mount["name"], "mountPath": file, "subPath": below});
     let edit = append(mounted.container.field(&["volumeMounts"]), mount);
-    Some(vec![Change::new(
+    Some(vec![Remedy::new(
         format!("Mount {below} of {volume} at {file}"),
         vec![edit],
     )])
 }
 
 /// Mounts a volume where another container has it, or else at the directory of the missing file.
-pub(super) fn add_mount(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn add_mount(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let (container, volume, file) = (case.container()?, case.fact("volume")?, case.fact("file")?);
     let mut mounts = case
         .target
@@ -198,13 +198,13 @@ pub(super) fn add_mount(case: &Case<'_>) -> Option<Vec<Change>> {
         "Mount volume {volume} in {label} at {}",
         text(&mount["mountPath"])
     );
-    Some(vec![Change::new(
+    Some(vec![Remedy::new(
         summary,
         vec![append(container.field(&["volumeMounts"]), mount)],
     )])
 }
 
-pub(super) fn writable_mount(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn writable_mount(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let mounted = Mounted::of(case)?;
     let of_claim = mounted
         .volume_path
@@ -215,7 +215,7 @@ pub(super) fn writable_mount(case: &Case<'_>) -> Option<Vec<Change>> {
         .filter(|path| *case.target.at(path) == true)
         .map(|path| set(path, false));
     let summary = format!("Make the mount at {} writable", mounted.at);
-    Some(vec![Change::new(summary, edits.collect())])
+    Some(vec![Remedy::new(summary, edits.collect())])
 }
 
 /// Returns the directory above a path that can be replaced by an empty one.
@@ -234,7 +234,7 @@ fn replaceable_directory(path: &str) -> Option<&str> {
 }
 
 /// Mounts an emptyDir where the program writes to a read-only root file system.
-pub(super) fn writable_directory(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn writable_directory(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let (container, file) = (case.container()?, case.fact("file")?);
     let label = case.target.label(container.name);
     let replaceable = replaceable_directory(file);
@@ -253,13 +253,13 @@ pub(super) fn writable_directory(case: &Case<'_>) -> Option<Vec<Change>> {
         note.push_str(" /tmp gets one too, because most programs write there.");
     }
     let summary = format!("Mount an emptyDir in {label} at {directory}");
-    let mut changes = vec![Change::new(summary, edits).noting(note)];
+    let mut changes = vec![Remedy::new(summary, edits).noting(note)];
     if replaceable.is_none() {
         let edit = set(
             container.field(&["securityContext", "readOnlyRootFilesystem"]),
             false,
         );
-        changes.push(Change::new(
+        changes.push(Remedy::new(
             format!("Make the root file system of {label} writable"),
             vec![edit],
         ));
@@ -267,7 +267,7 @@ pub(super) fn writable_directory(case: &Case<'_>) -> Option<Vec<Change>> {
     Some(changes)
 }
 
-pub(super) fn shared_memory(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn shared_memory(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let container = case.container()?;
     if container
         .mounts()
@@ -282,7 +282,7 @@ pub(super) fn shared_memory(case: &Case<'_>) -> Option<Vec<Change>> {
         case.target.label(container.name)
     );
     let note = "Files in /dev/shm count against the container's memory limit.";
-    Some(vec![Change::new(summary, edits).noting(note)])
+    Some(vec![Remedy::new(summary, edits).noting(note)])
 }
 
 /// Returns the edits that mount a new emptyDir, which is named after its directory.

@@ -18,7 +18,7 @@ use crate::{
         edit::{FieldEdit, FieldPath, PathStep, Proposal},
     },
     insight::{
-        diagnosis::{Cause, Review, causes},
+        diagnosis::{Cause, Grounds, Review, causes},
         fix::{
             FixInput, NoFix,
             no_fix::choose,
@@ -43,21 +43,20 @@ const WITH_PODS: [&str; 9] = [
 ];
 
 /// Returns the ways to remove a cause, or `None` if the facts show none.
-type Rule = fn(&Case<'_>) -> Option<Vec<Change>>;
+type Rule = fn(&Case<'_>) -> Option<Vec<Remedy>>;
 
 /// A cause with its facts, and the object to change.
 struct Case<'a> {
     inventory: &'a Inventory,
     review: &'a Review<'a>,
     cause: &'a Cause,
-    facts: &'a [(String, String)],
+    grounds: &'a Grounds,
     target: &'a Target,
 }
 
 impl Case<'_> {
     fn fact(&self, name: &str) -> Option<&str> {
-        let (_, value) = self.facts.iter().find(|(own, _)| own == name)?;
-        Some(value)
+        self.grounds.fact(name)
     }
 
     /// Returns the failing container, as the manifest declares it.
@@ -69,7 +68,7 @@ impl Case<'_> {
 }
 
 /// One way to remove a cause.
-struct Change {
+struct Remedy {
     summary: String,
     edits: Vec<FieldEdit>,
     notes: Vec<String>,
@@ -77,7 +76,7 @@ struct Change {
     is_open: bool,
 }
 
-impl Change {
+impl Remedy {
     const fn new(summary: String, edits: Vec<FieldEdit>) -> Self {
         Self {
             summary,
@@ -99,9 +98,13 @@ impl Change {
 }
 
 /// Returns the workload that a cause is about, which need not be the cause's object.
-pub(super) fn workload(inventory: &Inventory, cause: &Cause) -> Option<ObjectRef> {
+pub(super) fn workload(
+    inventory: &Inventory,
+    cause: &Cause,
+    grounds: Option<&Grounds>,
+) -> Option<ObjectRef> {
     if cause.runbook == causes::SELFHEAL_DRIFT {
-        return replicas::scaled_workload(cause);
+        return replicas::scaled_workload(grounds?);
     }
     let is_referred_to = matches!(
         &*cause.object.kind,
@@ -173,7 +176,7 @@ pub(super) fn propose(
         return None;
     }
     let holder = corrections.first().and_then(words::config_map).cloned();
-    let object = holder.or_else(|| workload(input.inventory, cause));
+    let object = holder.or_else(|| workload(input.inventory, cause, Some(grounds)));
     let target = match Target::of(input, object.as_ref().unwrap_or(&cause.object)) {
         Ok(target) => target,
         Err(NoFix::Unreadable(_)) if cause.object.kind == "Secret" => return None,
@@ -183,7 +186,7 @@ pub(super) fn propose(
         inventory: input.inventory,
         review,
         cause,
-        facts: &grounds.facts,
+        grounds,
         target: &target,
     };
     let changes = match rule {
@@ -197,7 +200,7 @@ pub(super) fn propose(
 }
 
 /// Proposes the only change if it is settled, and otherwise offers the changes as choices.
-fn offer(case: &Case<'_>, changes: Vec<Change>) -> Result<Proposal, NoFix> {
+fn offer(case: &Case<'_>, changes: Vec<Remedy>) -> Result<Proposal, NoFix> {
     let Cause { title, why, .. } = case.cause;
     let prefix = format!("{}: ", case.cause.object.key.namespace);
     let finding = title.strip_prefix(&prefix).unwrap_or(title);

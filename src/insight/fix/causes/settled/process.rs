@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::{Case, Change};
+use super::{Case, Remedy};
 use crate::{
     domain::{
         edit::FieldPath,
@@ -20,7 +20,7 @@ const DEADLINE_SECONDS: i64 = 3600;
 const MEBIBYTE: i64 = 1 << 20;
 
 /// Renames a misspelt variable. One from `envFrom` is repeated under the right name.
-pub(super) fn variable_name(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn variable_name(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let (container, wanted, near) = (
         case.container()?,
         case.fact("variable")?,
@@ -31,11 +31,11 @@ pub(super) fn variable_name(case: &Case<'_>) -> Option<Vec<Change>> {
 
     Some(vec![
         match is_typo(wanted, near) && !case.target.at(&variable).is_null() {
-            true => Change::new(
+            true => Remedy::new(
                 format!("Rename variable {near} of {label} to {wanted}"),
                 vec![set(variable.keys(&["name"]), wanted)],
             ),
-            false => Change::new(
+            false => Remedy::new(
                 format!("Give {label} the value of {near} as {wanted}"),
                 vec![append(
                     env,
@@ -46,16 +46,16 @@ pub(super) fn variable_name(case: &Case<'_>) -> Option<Vec<Change>> {
     ])
 }
 
-pub(super) fn service_links(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn service_links(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let edit = set(case.target.pod_field(&["enableServiceLinks"]), false);
     let summary = format!("Set enableServiceLinks of {} to false", case.target.name());
     let note =
         "The pod no longer gets the SERVICE_HOST and PORT variables of its namespace's Services.";
-    Some(vec![Change::new(summary, vec![edit]).noting(note)])
+    Some(vec![Remedy::new(summary, vec![edit]).noting(note)])
 }
 
 /// Splits a command line that is written as one word. One with shell syntax gets a shell.
-pub(super) fn split_command(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn split_command(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let container = case.container()?;
     let key = ["command", "args"]
         .into_iter()
@@ -72,14 +72,14 @@ pub(super) fn split_command(case: &Case<'_>) -> Option<Vec<Change>> {
         "Split the {key} of {} into words",
         case.target.label(container.name)
     );
-    Some(vec![Change::new(
+    Some(vec![Remedy::new(
         summary,
         vec![set(container.field(&[key]), words)],
     )])
 }
 
 /// Writes a memory limit in mebibytes, and a request that has the same mistake.
-pub(super) fn memory_unit(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn memory_unit(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let (container, meant) = (case.container()?, case.fact("meant")?);
     let field = |key: &str| container.field(&["resources", key, "memory"]);
     let mut edits = vec![set(field("limits"), meant)];
@@ -97,10 +97,10 @@ pub(super) fn memory_unit(case: &Case<'_>) -> Option<Vec<Change>> {
         "Set the memory limit of {} to {meant}",
         case.target.label(container.name)
     );
-    Some(vec![Change::new(summary, edits)])
+    Some(vec![Remedy::new(summary, edits)])
 }
 
-pub(super) fn deadline(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn deadline(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let spec: &[&str] = match &*case.target.object.kind {
         "CronJob" => &["spec", "jobTemplate", "spec"],
         _ => &["spec"],
@@ -118,6 +118,6 @@ pub(super) fn deadline(case: &Case<'_>) -> Option<Vec<Change>> {
     );
     let note = "The value is a guess: nothing shows how long a whole run takes.";
     Some(vec![
-        Change::new(summary, vec![set(path, seconds)]).noting(note),
+        Remedy::new(summary, vec![set(path, seconds)]).noting(note),
     ])
 }

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::{Case, Change, keys_of, nth};
+use super::{Case, Remedy, keys_of, nth};
 use crate::{
     domain::{CompactSort, Key, ObjectRef, edit::FieldPath, json::text},
     insight::{
@@ -19,7 +19,7 @@ const NAMED_LISTS: [&str; 4] = ["containers", "initContainers", "env", "volumes"
 /// More keys than this are not offered as choices.
 const MAX_CHOICES: usize = 6;
 
-pub(super) fn secret(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn secret(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let fields = [
         ("secretKeyRef", "name"),
         ("secretRef", "name"),
@@ -29,7 +29,7 @@ pub(super) fn secret(case: &Case<'_>) -> Option<Vec<Change>> {
     Some(rename(case, "Secret", case.fact("secret")?, &fields))
 }
 
-pub(super) fn config_map(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn config_map(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let fields = [
         ("configMapKeyRef", "name"),
         ("configMapRef", "name"),
@@ -38,7 +38,7 @@ pub(super) fn config_map(case: &Case<'_>) -> Option<Vec<Change>> {
     Some(rename(case, "ConfigMap", case.fact("configmap")?, &fields))
 }
 
-pub(super) fn service_account(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn service_account(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let fields = [("spec", "serviceAccountName")];
     Some(rename(
         case,
@@ -48,7 +48,7 @@ pub(super) fn service_account(case: &Case<'_>) -> Option<Vec<Change>> {
     ))
 }
 
-pub(super) fn claim(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn claim(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let fields = [("persistentVolumeClaim", "claimName")];
     Some(rename(
         case,
@@ -58,7 +58,7 @@ pub(super) fn claim(case: &Case<'_>) -> Option<Vec<Change>> {
     ))
 }
 
-pub(super) fn backend(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn backend(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let fields = [
         ("service", "name"),
         ("to", "name"),
@@ -70,14 +70,14 @@ pub(super) fn backend(case: &Case<'_>) -> Option<Vec<Change>> {
     Some(rename(case, "Service", missing, &fields))
 }
 
-pub(super) fn scale_target(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn scale_target(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let scaled = &case.target.manifest["spec"]["scaleTargetRef"];
     let (kind, name) = (scaled["kind"].as_str()?, scaled["name"].as_str()?);
     Some(rename(case, kind, name, &[("scaleTargetRef", "name")]))
 }
 
 /// Points every reference to a missing object at one with almost that name. Only a typo is settled.
-fn rename(case: &Case<'_>, kind: &str, missing: &str, fields: &[Field]) -> Vec<Change> {
+fn rename(case: &Case<'_>, kind: &str, missing: &str, fields: &[Field]) -> Vec<Remedy> {
     let paths: Vec<FieldPath> = (references(case, fields, missing).into_iter())
         .map(|found| found.path)
         .collect();
@@ -96,7 +96,7 @@ fn rename(case: &Case<'_>, kind: &str, missing: &str, fields: &[Field]) -> Vec<C
             kind == "PersistentVolumeClaim" && case.inventory.pods_of_claim(&key).next().is_some();
         let edits = paths.iter().map(|path| set(path.clone(), &*name)).collect();
         let summary = format!("Point {} at {kind} {name}", case.target.name());
-        Change::new(summary, edits)
+        Remedy::new(summary, edits)
             .noting(format!(
                 "If {kind} {missing} is meant to exist, add it instead."
             ))
@@ -125,7 +125,7 @@ fn names_of(case: &Case<'_>, kind: &str) -> Vec<String> {
 }
 
 /// Points a variable at the key with almost the missing name, or else offers the keys.
-pub(super) fn key(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn key(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let missing = case.fact("key")?;
     let all = references(
         case,
@@ -151,7 +151,7 @@ pub(super) fn key(case: &Case<'_>) -> Option<Vec<Change>> {
             "Change the key that {} reads from {holder} to {key}",
             case.target.name()
         );
-        Change::new(summary, edits).open_if(!has_near)
+        Remedy::new(summary, edits).open_if(!has_near)
     };
     (keys.len() <= MAX_CHOICES).then(|| keys.iter().map(change).collect())
 }
@@ -169,7 +169,7 @@ pub(super) fn unread_keys(case: &Case<'_>) -> Option<NoFix> {
 
 /// Offers to read a refused password from the server's Secret key. Changing the value of the
 /// client's own key may be right too.
-pub(super) fn password(case: &Case<'_>) -> Option<Vec<Change>> {
+pub(super) fn password(case: &Case<'_>) -> Option<Vec<Remedy>> {
     let (container, variable) = (case.container()?, case.fact("variable")?);
     let (secret, key) = (case.fact("server_secret")?, case.fact("server_key")?);
     let item = container.field(&["env"]).item("name", variable);
@@ -184,7 +184,7 @@ pub(super) fn password(case: &Case<'_>) -> Option<Vec<Change>> {
     let note = format!(
         "If the client is meant to have a password of its own, correct the value in Secret {own} instead."
     );
-    Some(vec![Change::new(summary, edits).noting(note).open_if(true)])
+    Some(vec![Remedy::new(summary, edits).noting(note).open_if(true)])
 }
 
 /// A field that has a name.

@@ -1,6 +1,6 @@
 //! Replaces a word in a variable, an argument or a ConfigMap.
 
-use super::{Change, nth};
+use super::{Remedy, nth};
 use crate::{
     domain::{
         ObjectRef,
@@ -22,13 +22,13 @@ pub(super) const fn config_map(correction: &Correction) -> Option<&ObjectRef> {
 }
 
 /// Returns a change for each correction whose word the manifest has.
-pub(super) fn correct(target: &Target, corrections: &[Correction]) -> Vec<Change> {
+pub(super) fn correct(target: &Target, corrections: &[Correction]) -> Vec<Remedy> {
     let all = corrections.iter();
     all.filter_map(|correction| Some(change(target, correction)?.open_if(correction.is_open)))
         .collect()
 }
 
-fn change(target: &Target, correction: &Correction) -> Option<Change> {
+fn change(target: &Target, correction: &Correction) -> Option<Remedy> {
     let Correction {
         place, old, new, ..
     } = correction;
@@ -58,7 +58,7 @@ fn change(target: &Target, correction: &Correction) -> Option<Change> {
     };
     if old == "\r\n" {
         let edit = replace(paths.first()?.clone(), old, old, new);
-        return Some(Change::new(
+        return Some(Remedy::new(
             format!("Use LF line endings in {setting}"),
             vec![edit],
         ));
@@ -73,7 +73,7 @@ fn change(target: &Target, correction: &Correction) -> Option<Change> {
     });
     let ((_, within), path) = found.max_by_key(|((rank, _), _)| *rank)?;
     let summary = format!("Change {} in {setting} to {new}", old.trim());
-    Some(Change::new(
+    Some(Remedy::new(
         summary,
         vec![replace(path.clone(), within, old, new)],
     ))

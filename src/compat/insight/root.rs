@@ -1,11 +1,13 @@
-//! Former public names, kept so that existing programs compile.
+//! The released API directly in `insight` that the program does not use.
 //!
 //! Enums are re-exported, because `use Old::Variant` does not work through a type alias.
 
-#[deprecated(note = "renamed to `StageStatus`")]
-pub use super::StageStatus as Stand;
+use crate::insight::timeline::Suspect;
 
-/// Former name of [`symptoms`](super::symptoms).
+#[deprecated(note = "renamed to `StageStatus`")]
+pub use crate::insight::StageStatus as Stand;
+
+/// Former name of [`symptoms`](crate::insight::symptoms).
 #[deprecated(note = "renamed to `symptoms`")]
 pub mod troubles {
     use crate::{
@@ -24,7 +26,7 @@ pub mod troubles {
     }
 }
 
-impl super::timeline::Suspect {
+impl Suspect {
     /// Former name of [`Self::describe`].
     #[deprecated(note = "renamed to `describe`")]
     #[must_use]

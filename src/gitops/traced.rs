@@ -2,14 +2,17 @@
 
 use serde_json::Value;
 
-use crate::{
-    domain::{edit::FieldPath, json::name},
-    gitops::{kustomize::Holder, place::Place, target::namespace},
+use super::{
+    draft::Draft,
+    error::SourceError,
+    place::Place,
+    target::{kind, namespace},
 };
+use crate::domain::{edit::FieldPath, json::name};
 
 /// A rendered object and its history.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(in crate::gitops) struct Traced {
+pub(super) struct Traced {
     pub value: Value,
     /// Where it is declared.
     pub manifest: Place,
@@ -27,13 +30,13 @@ pub(in crate::gitops) struct Traced {
 
 /// A change that a kustomization makes to an object.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(in crate::gitops) struct Layer {
+pub(super) struct Layer {
     pub place: Place,
-    pub effect: Effect,
+    pub effect: LayerEffect,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(in crate::gitops) enum Effect {
+pub(super) enum LayerEffect {
     /// The entry of `helmCharts` that renders the object.
     Chart,
     /// A strategic merge patch, and the object before it.
@@ -63,8 +66,21 @@ pub(in crate::gitops) enum Effect {
     },
 }
 
+/// How a generator holds a value. The place is that of the layer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Holder {
+    /// An entry of `literals`, with the quote around its value.
+    Literal(&'static str),
+    /// The list `literals`, which gets the keys that nothing else has.
+    Literals,
+    /// A whole file.
+    File,
+    /// A line of an env file, counted from 0.
+    Line(usize),
+}
+
 impl Traced {
-    pub(in crate::gitops) fn new(value: Value, manifest: Place) -> Self {
+    pub(super) fn new(value: Value, manifest: Place) -> Self {
         Self {
             declared: value.clone(),
             value,
@@ -77,7 +93,7 @@ impl Traced {
     }
 
     /// Changes the object, and remembers its name if that changes.
-    pub(in crate::gitops) fn update(&mut self, change: impl FnOnce(&mut Value)) {
+    pub(super) fn update(&mut self, change: impl FnOnce(&mut Value)) {
         let identity = |value: &Value| (namespace(value).to_owned(), name(value).to_owned());
         let before = identity(&self.value);
         change(&mut self.value);
@@ -86,12 +102,33 @@ impl Traced {
         }
     }
 
-    pub(in crate::gitops) fn record(&mut self, place: Place, effect: Effect) {
+    pub(super) fn record(&mut self, place: Place, effect: LayerEffect) {
         self.layers.push(Layer { place, effect });
     }
 
     /// Whether it has or had this name.
-    pub(in crate::gitops) fn is_named(&self, wanted: &str) -> bool {
+    pub(super) fn is_named(&self, wanted: &str) -> bool {
         name(&self.value) == wanted || self.former.iter().any(|(_, name)| name == wanted)
+    }
+}
+
+/// Reads the objects of a file, and the items of its lists.
+pub(super) fn read_objects(draft: &Draft, file: &str) -> Result<Vec<Traced>, SourceError> {
+    let mut objects = Vec::new();
+    for (index, document) in draft.documents(file)?.into_iter().enumerate() {
+        collect(document, Place::document(file, index), &mut objects);
+    }
+    Ok(objects)
+}
+
+fn collect(mut value: Value, place: Place, objects: &mut Vec<Traced>) {
+    if kind(&value).ends_with("List")
+        && let Some(Value::Array(items)) = value.get_mut("items").map(Value::take)
+    {
+        for (index, item) in items.into_iter().enumerate() {
+            collect(item, place.key("items").index(index), objects);
+        }
+    } else if !kind(&value).is_empty() && value["metadata"].is_object() {
+        objects.push(Traced::new(value, place));
     }
 }

@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::{
     cache::{CacheMode, ChartCache, Remote, not_pulled},
-    render::Output,
+    output::Output,
 };
 use crate::{
     domain::edit::FieldEdit,
@@ -31,7 +31,7 @@ struct Runs {
 
 /// The latest rendering of a release.
 #[derive(Debug)]
-pub(super) struct LastRun {
+pub(in crate::gitops) struct LastRun {
     pub release: Place,
     pub changes: Vec<FileChange>,
     pub application_edits: Vec<FieldEdit>,
@@ -54,7 +54,7 @@ impl Workspace {
     }
 
     /// Returns the directory of a chart. If that is allowed, the chart is pulled, at most once.
-    pub(super) fn require(&self, chart: &Remote) -> Result<PathBuf, SourceError> {
+    pub(in crate::gitops) fn require(&self, chart: &Remote) -> Result<PathBuf, SourceError> {
         let cache = &self.cache;
         if cache.mode == CacheMode::Pinned && !chart.is_pinned() {
             return Err(SourceError::Untraceable {
@@ -81,13 +81,13 @@ impl Workspace {
         Ok(cache.path(chart))
     }
 
-    pub(super) fn last_run(&self, release: &Place) -> Option<Arc<LastRun>> {
+    pub(in crate::gitops) fn last_run(&self, release: &Place) -> Option<Arc<LastRun>> {
         let runs = self.runs();
         let found = runs.renderings.iter().find(|run| run.release == *release);
         found.cloned()
     }
 
-    pub(super) fn record(&self, run: LastRun) {
+    pub(in crate::gitops) fn record(&self, run: LastRun) {
         let mut runs = self.runs();
         runs.renderings.retain(|old| old.release != run.release);
         runs.renderings.push(Arc::new(run));

@@ -4,35 +4,30 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
-use super::{
-    application::AppSource,
-    checkouts::Checkouts,
-    draft::{Draft, parent},
-    error::SourceError,
-    git::GitError,
-    helm::Chart,
-    kustomize::{self, Inputs},
-    manifests::{Manifests, Traced, is_manifest_file, read_objects},
-    patch::Location,
-    source::{self, Source},
-    target::{Identity, Target, namespace},
+use super::open::{Origin, open};
+use crate::{
+    domain::{
+        CompactSort,
+        json::{items, name, text},
+    },
+    gitops::{
+        application::AppSource,
+        checkouts::Checkouts,
+        draft::{Draft, parent},
+        error::SourceError,
+        git::GitError,
+        kustomize::{self, Inputs},
+        manifests::{Manifests, is_manifest_file},
+        target::{Identity, Target, namespace},
+        traced::{Traced, read_objects},
+    },
 };
-use crate::domain::{
-    CompactSort,
-    json::{items, name, text},
-};
-
-/// The source of an object, in its checkout.
-pub(super) struct Origin {
-    pub draft: Draft,
-    pub source: Box<dyn Source>,
-    /// The Application's source whose repository the checkout is; `None` after a search.
-    pub app_source: Option<AppSource>,
-    pub notes: Vec<String>,
-}
 
 impl Origin {
-    pub(super) fn find(checkouts: &Checkouts, target: &Target<'_>) -> Result<Self, SourceError> {
+    pub(in crate::gitops) fn find(
+        checkouts: &Checkouts,
+        target: &Target<'_>,
+    ) -> Result<Self, SourceError> {
         target.require_not_generated()?;
         let id = Identity::of(target);
         match target.application {
@@ -40,46 +35,6 @@ impl Origin {
             None => search(checkouts, &id),
         }
     }
-
-    pub(super) fn location(&self, file: &str, line: usize) -> Result<Location, SourceError> {
-        let checkout = &self.draft.checkout;
-        let (repository, revision) = match &self.app_source {
-            Some(source) => (source.repository(), source.revision().into()),
-            None => {
-                let remotes = checkout.remotes()?;
-                let remote = remotes.iter().find(|(name, _)| name == "origin");
-                let url = remote.or(remotes.first()).map(|(_, url)| url.clone());
-                (
-                    url.unwrap_or_else(|| checkout.root().display().to_string()),
-                    checkout.branch()?.unwrap_or_else(|| "HEAD".into()),
-                )
-            }
-        };
-        Ok(Location {
-            repository,
-            revision,
-            checkout: checkout.root().into(),
-            file: file.into(),
-            line,
-        })
-    }
-}
-
-/// Opens one of an Application's sources in its checkout.
-pub(super) fn open(
-    checkouts: &Checkouts,
-    application: &Value,
-    source: &AppSource,
-) -> Result<Origin, SourceError> {
-    if source.chart().is_some() {
-        return Chart::open_remote(checkouts, application, source);
-    }
-    let (checkout, note) = checkouts.choose(source, &AppSource::all(application))?;
-    let draft = checkouts.draft(checkout, application);
-    let parameters = source::parameter_file(&draft, source);
-    let mut origin = source::open(checkouts, draft, source)?;
-    origin.notes.extend(note.into_iter().chain(parameters));
-    Ok(origin)
 }
 
 /// As in Argo CD, the last source that renders the object wins. If none does, the object is taken to

@@ -24,7 +24,7 @@ const NOT_A_CHART: [&str; 3] = [
 
 /// A chart in a Helm repository or an OCI registry.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Remote {
+pub(in crate::gitops) struct Remote {
     repository: String,
     pub name: String,
     /// A version, a range, or `""` for the latest.
@@ -32,7 +32,7 @@ pub(super) struct Remote {
 }
 
 impl Remote {
-    pub(super) fn new(repository: &str, name: &str, version: &str) -> Self {
+    pub(in crate::gitops) fn new(repository: &str, name: &str, version: &str) -> Self {
         Self {
             repository: without_credentials(repository.trim_end_matches('/')),
             name: name.into(),
@@ -41,7 +41,7 @@ impl Remote {
     }
 
     /// Whether it names one version, so that a copy cannot become outdated.
-    pub(super) fn is_pinned(&self) -> bool {
+    pub(in crate::gitops) fn is_pinned(&self) -> bool {
         let mut release = self.version.trim_start_matches('v').split(['-', '+']);
         let numbers = release.next().unwrap_or_default().split('.');
         let numbers: Vec<_> = numbers.map(str::parse::<u64>).collect();
@@ -107,7 +107,7 @@ pub(crate) enum CacheMode {
 
 impl ChartCache {
     /// Returns the directory that has the chart once it is pulled.
-    pub(super) fn path(&self, chart: &Remote) -> PathBuf {
+    pub(in crate::gitops) fn path(&self, chart: &Remote) -> PathBuf {
         let id = format!("{}\n{}\n{}", chart.repository, chart.name, chart.version);
         let hash = hex::encode(Sha256::digest(id));
         let name = chart
@@ -117,12 +117,12 @@ impl ChartCache {
         root.join(format!("{name}-{}", &hash[..32]))
     }
 
-    pub(super) fn has(&self, chart: &Remote) -> bool {
+    pub(in crate::gitops) fn has(&self, chart: &Remote) -> bool {
         self.path(chart).join("Chart.yaml").is_file()
     }
 
     /// Pulls a chart, and replaces any earlier copy. An interrupted pull leaves no part of a chart.
-    pub(super) fn pull(&self, chart: &Remote) -> Result<(), String> {
+    pub(in crate::gitops) fn pull(&self, chart: &Remote) -> Result<(), String> {
         let arguments = chart
             .arguments()
             .ok_or("expected a chart's name, and an http, https or oci repository")?;
@@ -148,7 +148,7 @@ impl ChartCache {
 }
 
 /// Returns the error for a chart that `helm pull` did not get.
-pub(super) fn not_pulled(chart: &Remote, message: &str) -> SourceError {
+pub(in crate::gitops) fn not_pulled(chart: &Remote, message: &str) -> SourceError {
     if chart.repository.starts_with("oci://")
         && NOT_A_CHART.iter().any(|phrase| message.contains(phrase))
     {

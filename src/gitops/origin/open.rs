@@ -1,0 +1,192 @@
+//! Opens an Application's source with the tool that renders it.
+
+use serde_json::Value;
+
+use crate::{
+    domain::json::{name, text},
+    gitops::{
+        application::{AppSource, PluginTool},
+        checkouts::Checkouts,
+        draft::{Draft, child},
+        error::SourceError,
+        helm::{Chart, Opened},
+        kustomize,
+        manifests::Manifests,
+        patch::Location,
+        source::Source,
+    },
+};
+
+/// The source of an object, in its checkout.
+pub(in crate::gitops) struct Origin {
+    pub draft: Draft,
+    pub source: Box<dyn Source>,
+    /// The Application's source whose repository the checkout is; `None` after a search.
+    pub app_source: Option<AppSource>,
+    pub notes: Vec<String>,
+}
+
+impl Origin {
+    pub(in crate::gitops) fn location(
+        &self,
+        file: &str,
+        line: usize,
+    ) -> Result<Location, SourceError> {
+        let checkout = &self.draft.checkout;
+        let (repository, revision) = match &self.app_source {
+            Some(source) => (source.repository(), source.revision().into()),
+            None => {
+                let remotes = checkout.remotes()?;
+                let remote = remotes.iter().find(|(name, _)| name == "origin");
+                let url = remote.or(remotes.first()).map(|(_, url)| url.clone());
+                (
+                    url.unwrap_or_else(|| checkout.root().display().to_string()),
+                    checkout.branch()?.unwrap_or_else(|| "HEAD".into()),
+                )
+            }
+        };
+        Ok(Location {
+            repository,
+            revision,
+            checkout: checkout.root().into(),
+            file: file.into(),
+            line,
+        })
+    }
+}
+
+impl From<Opened> for Origin {
+    fn from(opened: Opened) -> Self {
+        Self {
+            draft: opened.draft,
+            source: Box::new(opened.chart),
+            app_source: Some(opened.source),
+            notes: Vec::new(),
+        }
+    }
+}
+
+/// Opens one of an Application's sources in its checkout.
+pub(in crate::gitops) fn open(
+    checkouts: &Checkouts,
+    application: &Value,
+    source: &AppSource,
+) -> Result<Origin, SourceError> {
+    if source.chart().is_some() {
+        return Chart::in_cache(checkouts, application, source).map(Origin::from);
+    }
+    let (checkout, note) = checkouts.choose(source, &AppSource::all(application))?;
+    let draft = checkouts.draft(checkout, application);
+    let parameters = parameter_file(&draft, source);
+    let mut origin = open_in(checkouts, draft, source)?;
+    origin.notes.extend(note.into_iter().chain(parameters));
+    Ok(origin)
+}
+
+/// Opens a source with the tool that Argo CD chooses: the one that the source configures, or else
+/// the one whose files are in its directory.
+pub(in crate::gitops) fn open_in(
+    checkouts: &Checkouts,
+    draft: Draft,
+    source: &AppSource,
+) -> Result<Origin, SourceError> {
+    let spec = &source.spec;
+    let dir = draft.resolve("", source.path())?;
+    if !draft.is_dir(&dir) {
+        return Err(SourceError::Invalid {
+            file: dir,
+            problem: format!(
+                "the Application's path is not a directory in {}; the checkout may be outdated",
+                draft.checkout.root().display()
+            ),
+        });
+    }
+    if spec["plugin"].is_object() {
+        return through_plugin(checkouts, draft, source, dir);
+    }
+    let options = &spec["directory"];
+    let is_directory = options["recurse"] == true
+        || !text(&options["include"]).is_empty()
+        || !text(&options["exclude"]).is_empty();
+    let is_kustomization = kustomize::file_in(&draft, &dir).is_some();
+    let is_chart = !is_kustomization && draft.is_file(&child(&dir, "Chart.yaml"));
+    if spec["helm"].is_object() || (is_chart && !is_directory) {
+        return Chart::in_git(checkouts, draft, source, None).map(Origin::from);
+    }
+    let manifests = if is_kustomization && !is_directory {
+        let overrides = Some(source.field.clone().keys(&["kustomize"]));
+        Manifests::Kustomization { dir, overrides }
+    } else {
+        let options = options.clone();
+        Manifests::Directory { dir, options }
+    };
+    Ok(Origin {
+        draft,
+        source: Box::new(manifests),
+        app_source: Some(source.clone()),
+        notes: Vec::new(),
+    })
+}
+
+/// Opens a source with the tool that the configuration declares for its plugin.
+fn through_plugin(
+    checkouts: &Checkouts,
+    draft: Draft,
+    source: &AppSource,
+    dir: String,
+) -> Result<Origin, SourceError> {
+    let name = text(&source.spec["plugin"]["name"]);
+    let Some(plugin) = checkouts.plugins.iter().find(|plugin| plugin.name == name) else {
+        let tool = match kustomize::file_in(&draft, &dir) {
+            Some(_) => "kustomize",
+            None if draft.is_file(&child(&dir, "Chart.yaml")) => "helm",
+            None => "manifests",
+        };
+        let reason = format!(
+            "a config management plugin renders it; if that only runs {tool:?} and fills in \
+             secrets, add a [[plugin]] table with name = {name:?} and runs = {tool:?} to the \
+             configuration"
+        );
+        return Err(untraceable(source, &reason));
+    };
+    let of_files = |draft, manifests: Manifests| Origin {
+        draft,
+        source: Box::new(manifests),
+        app_source: Some(source.clone()),
+        notes: Vec::new(),
+    };
+    let mut origin = match plugin.tool {
+        PluginTool::Helm => Chart::in_git(checkouts, draft, source, Some(plugin))?.into(),
+        PluginTool::Kustomize => {
+            let overrides = None;
+            of_files(draft, Manifests::Kustomization { dir, overrides })
+        }
+        PluginTool::Manifests => {
+            let options = serde_json::json!({"recurse": true});
+            of_files(draft, Manifests::Directory { dir, options })
+        }
+    };
+    origin.notes.push(
+        "The source's plugin was not run: the check uses the tool that the configuration declares for it."
+            .into(),
+    );
+    Ok(origin)
+}
+
+/// Notes a file with which Argo CD overrides the source's parameters, as its Image Updater writes.
+pub(in crate::gitops) fn parameter_file(draft: &Draft, source: &AppSource) -> Option<String> {
+    let own = format!(".argocd-source-{}.yaml", name(&draft.application));
+    let files = [&own, ".argocd-source.yaml"].map(|file| child(source.path(), file));
+    let mut files = files.iter().filter_map(|file| draft.resolve("", file).ok());
+    let file = files.find(|file| draft.is_file(file))?;
+    Some(format!(
+        "{file} overrides parameters of this source and was not read."
+    ))
+}
+
+pub(in crate::gitops) fn untraceable(source: &AppSource, reason: &str) -> SourceError {
+    SourceError::Untraceable {
+        what: source.describe(),
+        reason: reason.into(),
+    }
+}
