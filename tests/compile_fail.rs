@@ -93,7 +93,7 @@ fn writers_accept_only_confirmed_plans() {
 fn confirmation_cannot_be_constructed_or_cloned_outside_the_crate() {
     let reads = "pub fn f(c: &Confirmed) -> Time { c.at() }";
     assert_eq!(errors(reads), Vec::<String>::new());
-    let forges = "pub fn f() -> Confirmed { Confirmed { authorized: std::process::abort() } }";
+    let forges = "pub fn f() -> Confirmed { Confirmed { plan: std::process::abort(), authorized: std::process::abort() } }";
     let mut codes = errors(forges);
     codes.dedup();
     assert_eq!(codes, ["E0451"]);

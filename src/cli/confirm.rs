@@ -5,15 +5,15 @@ use std::io::{self, BufRead, Write};
 use crate::{
     domain::Time,
     redbutton::{
-        Authorized, Change, Confirmation, DryRun, GateError, ImpactLevel, Origin, Outcome, Stop,
-        Summary, Tier, operation::OperationPlan,
+        Authorized, Change, Confirmation, DryRun, GateError, ImpactLevel, OperationPlan, Origin,
+        Outcome, Stop, Summary, Tier,
     },
     runtime::{
         context::Ctx,
         exit::Exit,
         print::{complain, say},
         terminal::{at_terminal, user},
-        writer::{executor, operation_writer},
+        writer::{WriteConnection, executor},
     },
     text::clean,
 };
@@ -120,7 +120,7 @@ fn prompt(required: &str) -> Result<(), ConfirmError> {
 }
 
 /// Takes an operation from its dry run to its outcome, and prints both.
-pub(super) async fn make_operation(ctx: &Ctx, plan: OperationPlan, yes: bool) -> Exit {
+pub(super) async fn make_operation(ctx: &Ctx, mut plan: OperationPlan, yes: bool) -> Exit {
     let not_done = |reason: &dyn std::fmt::Display, exit| {
         complain!(
             "redbutton: nothing was done: {}",
@@ -128,14 +128,16 @@ pub(super) async fn make_operation(ctx: &Ctx, plan: OperationPlan, yes: bool) ->
         );
         exit
     };
-    if let Some(reason) = ctx.read_only(plan.context()) {
+    if let Some(reason) = ctx.read_only(&plan.context) {
         return not_done(&format!("read-only: {reason}"), Exit::Critical);
     }
-    let writer = match operation_writer(ctx, &plan, None, Stop::default()).await {
-        Ok(writer) => writer,
+    let connection = match WriteConnection::of(ctx, &plan, None, Stop::default()).await {
+        Ok(connection) => connection,
         Err(err) => return not_done(&err, Exit::Unreadable),
     };
-    let change = writer.preflight(plan).await;
+    let writer = connection.writer();
+    let dry_run = writer.preflight(&mut plan).await;
+    let change = plan.into_change(dry_run);
     print(change.summary());
     match &change.summary().dry_run {
         DryRun::Refused(_) => return not_done(&"its dry run was refused", Exit::Critical),

@@ -9,8 +9,9 @@ use crate::{
     },
     inventory::{Inventory, KeepChoice},
     redbutton::{
+        OperationPlan,
         keep::SavedVolume,
-        operation::{Inputs, Operation, OperationPlan},
+        operation::{Inputs, Operation},
     },
     runtime::{
         context::Ctx,
@@ -80,10 +81,10 @@ pub(super) fn refuse(snapshot: &Snapshot, reason: &str) -> Exit {
 }
 
 /// Returns the ways to perform an operation, best first. If there is none, it prints why.
-pub(super) fn plan_operation(
+pub(super) fn plan_ways(
     ctx: &Ctx,
     snapshot: &Snapshot,
-    operation: &'static Operation,
+    operation: Operation,
     objects: &[ObjectRef],
 ) -> Result<Vec<OperationPlan>, Exit> {
     if let Some(reason) = ctx.read_only(&snapshot.inventory.identity.context) {
@@ -101,13 +102,13 @@ pub(super) fn plan_operation(
 /// Performs an operation on one object in the best way.
 pub(super) async fn make(
     ctx: &Ctx,
-    operation: &'static Operation,
+    operation: Operation,
     object: impl FnOnce(&Inventory) -> ObjectRef,
     yes: bool,
 ) -> Result<Exit, Exit> {
     let snapshot = read(ctx).await?;
     let objects = [object(&snapshot.inventory)];
-    let plan = plan_operation(ctx, &snapshot, operation, &objects)?.remove(0);
+    let plan = plan_ways(ctx, &snapshot, operation, &objects)?.remove(0);
     Ok(make_operation(ctx, plan, yes).await)
 }
 

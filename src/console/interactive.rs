@@ -9,7 +9,7 @@ use crate::{
     domain::{LogBook, Time},
     insight::diagnosis::{DiagnosisInput, inside::assess},
     mask::Masked,
-    redbutton::command::{Cleared, TerminalUse},
+    redbutton::command::{ClearedCommand, TerminalUse},
     runtime::{
         cleared::{
             begin::begin,
@@ -74,7 +74,7 @@ impl InteractiveWorker {
     }
 
     async fn inspect(&self, run: InspectionRun) -> InteractiveReply {
-        let outcome = match inside::run(Cleared::from(run.cleared), &run.who, &self.ctx).await {
+        let outcome = match inside::run(run.cleared, &run.who, &self.ctx).await {
             Ok(report) => {
                 let runbooks = self.runbooks.clone().await;
                 let input = DiagnosisInput {
@@ -94,7 +94,7 @@ impl InteractiveWorker {
 
     /// Runs a command and reports its end. Fails with the reason if it got no terminal.
     async fn run(&self, run: TerminalRun) -> Result<(), String> {
-        let cleared = Cleared::from(run.cleared);
+        let cleared = run.cleared;
         let pending = match begin(&cleared, &run.who, &self.ctx).await {
             Ok(pending) => pending.or_if_dropped(TERMINATED),
             Err(err) => return Err(format!("{err}; nothing was run")),
@@ -130,7 +130,7 @@ impl InteractiveWorker {
     /// Runs the command in the terminal. Returns `None` if the console ends first.
     async fn hand_over(
         &self,
-        cleared: &Cleared,
+        cleared: &ClearedCommand,
         terminal: TerminalUse,
     ) -> Option<io::Result<ExitStatus>> {
         let command = match subprocess::cleared_command(&cleared, &self.ctx) {

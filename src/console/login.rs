@@ -3,7 +3,7 @@
 use tokio::sync::mpsc;
 
 use crate::{
-    redbutton::command::Cleared,
+    redbutton::command::ClearedCommand,
     runtime::{context::Ctx, subprocess},
     sources::kube::{Logins, TerminalRequest},
     text::clean,
@@ -33,7 +33,7 @@ pub(super) fn lend_terminal(logins: &Logins, ui: EventSender) {
 }
 
 /// Tidies up after a command, and has the console follow what it did to the kubeconfig.
-pub(super) async fn follow(cleared: &Cleared, succeeded: bool, ctx: &Ctx, ui: &EventSender) {
+pub(super) async fn follow(cleared: &ClearedCommand, succeeded: bool, ctx: &Ctx, ui: &EventSender) {
     subprocess::remove_credentials(ctx);
     if succeeded && let Some(context) = subprocess::context_after(cleared, ctx) {
         ui.send(Event::Interactive(InteractiveReply::Reconnect(context)))

@@ -1,16 +1,17 @@
-//! Dry-runs and executes the private actions that the UI asks for.
+//! Dry-runs and executes the operations that the UI asks for.
 
 use std::sync::Arc;
 
 use super::keeping::ShownChoice;
 use crate::{
-    redbutton::{Authorized, DryRun, OperationWriter, Outcome, Stop, operation::OperationPlan},
+    redbutton::{Authorized, DryRun, OperationPlan, Outcome, Stop, Writer},
     runtime::{
         context::Ctx,
-        writer::{executor, operation_writer},
+        journal,
+        writer::{WriteConnection, WriterError, executor},
     },
     sources::monitoring::Connector,
-    tui::{Event, EventSender, OperationReply},
+    tui::{Event, EventSender},
 };
 
 /// Serves the requests for one dialog.
@@ -23,17 +24,32 @@ pub(super) struct OperationWorker {
 }
 
 impl OperationWorker {
-    pub(super) async fn dry_run(self, plan: Box<OperationPlan>) {
-        let alertmanager = self.alertmanager.as_deref();
-        let writer = operation_writer(&self.ctx, &plan, alertmanager, Stop::default()).await;
-        let change = match writer {
-            Ok(writer) => writer.preflight(*plan).await,
-            Err(err) => plan.into_change(DryRun::Unknown(err.to_string()), Vec::new()),
+    /// Checks a plan, and adds the other changes in progress on the same objects.
+    pub(super) async fn dry_run(self, mut plan: Box<OperationPlan>) {
+        let dry_run = match self.connect(&plan, Stop::default()).await {
+            Ok(connection) => connection.writer().preflight(&mut plan).await,
+            Err(err) => DryRun::Unknown(err.to_string()),
         };
-        if change.work().is_for_alertmanager() && change.is_refused() {
+        if plan.is_for_alertmanager() && matches!(dry_run, DryRun::Refused(_)) {
             self.refresh_alerts();
         }
-        self.reply(OperationReply::Checked(Box::new(change))).await;
+        if !plan.operation.is_guided() {
+            match journal::of(&self.ctx).under_way() {
+                Ok(in_flight) => plan.warn_of_concurrent(&in_flight),
+                // the user sees this error before any change, because the intent cannot be written either
+                Err(err) => tracing::warn!(%err, "the journal cannot be read"),
+            }
+        }
+        let ended = Event::DryRunEnded(self.id, plan, dry_run);
+        self.ui.send(ended).await.ok();
+    }
+
+    async fn connect(
+        &self,
+        plan: &OperationPlan,
+        stop: Stop,
+    ) -> Result<WriteConnection, WriterError> {
+        WriteConnection::of(&self.ctx, plan, self.alertmanager.as_deref(), stop).await
     }
 
     pub(super) async fn execute(
@@ -44,7 +60,7 @@ impl OperationWorker {
     ) {
         let outcome = self.outcome(*confirmed, &who, stop).await;
         self.keeping.refresh(&self.ui).await;
-        self.reply(OperationReply::Ended(outcome)).await;
+        self.ui.send(Event::Outcome(self.id, outcome)).await.ok();
     }
 
     async fn outcome(
@@ -53,18 +69,19 @@ impl OperationWorker {
         who: &str,
         stop: Stop,
     ) -> Result<Outcome, String> {
-        let alertmanager = self.alertmanager.as_deref();
-        let writer = operation_writer(&self.ctx, confirmed.work(), alertmanager, stop)
+        let connection = self
+            .connect(confirmed.work(), stop)
             .await
             .map_err(|err| format!("nothing was done: {err}"))?;
         let (id, ui) = (self.id, self.ui.clone());
         let on_progress = move |message: String| ui.send_progress(Event::Progress(id, message));
         let executor = executor(&self.ctx, who);
+        let writer = connection.writer();
         let outcome = writer.execute(confirmed, &executor, &on_progress).await;
         match writer {
-            OperationWriter::Kube(_) => {}
-            OperationWriter::Pve(_) => self.ctx.guests_changed.send_replace(()),
-            OperationWriter::Alertmanager(_) => self.refresh_alerts(),
+            Writer::Kubernetes(_) | Writer::ArgoCd(_) => {}
+            Writer::Proxmox(_) => self.ctx.guests_changed.send_replace(()),
+            Writer::Alertmanager(_) => self.refresh_alerts(),
         }
         outcome.map_err(|err| err.describe())
     }
@@ -73,10 +90,5 @@ impl OperationWorker {
         if let Some(connector) = &self.alertmanager {
             connector.refresh();
         }
-    }
-
-    async fn reply(&self, reply: OperationReply) {
-        let reply = Event::Operation(self.id, reply);
-        self.ui.send(reply).await.ok();
     }
 }

@@ -8,7 +8,7 @@ use tokio::io::{AsyncRead, AsyncReadExt};
 use super::{keeping::ShownChoice, lines::Lines};
 use crate::{
     mask::OutputMasker,
-    redbutton::command::Cleared,
+    redbutton::command::ClearedCommand,
     runtime::{
         cleared::begin::begin,
         context::Ctx,
@@ -23,7 +23,7 @@ const CANCELLED: &str = "cancelled; changes made so far are not undone";
 /// Runs a command. Its output is sent as log parts with the given `id`.
 pub(super) async fn run(
     id: u64,
-    cleared: Cleared,
+    cleared: ClearedCommand,
     who: &str,
     ctx: &Ctx,
     keeping: &ShownChoice,
@@ -77,7 +77,7 @@ struct CommandResult {
 }
 
 /// Runs the command to completion, streaming its output.
-async fn stream(id: u64, cleared: &Cleared, ctx: &Ctx, ui: &EventSender) -> CommandResult {
+async fn stream(id: u64, cleared: &ClearedCommand, ctx: &Ctx, ui: &EventSender) -> CommandResult {
     let without_error = |result: String| CommandResult {
         result,
         error: String::new(),

@@ -16,25 +16,21 @@ use super::{
     save::save,
     scan::{HistoryCache, ScanRequest, run_scan},
     session::Session,
-    writes::{self, ConfirmedChange},
+    writes,
 };
 use crate::{
     domain::{ObjectRef, Time},
     inventory::Inventory,
     journal::{Journal, ProgressLog, ProgressLogError},
-    redbutton::{
-        Stop,
-        command::{Cleared, broken_rules},
-    },
+    redbutton::{Stop, command::broken_rules},
     runtime::{
         approvals, context::Ctx, journal, keeping, monitoring, policy, runbooks::LazyRunbooks,
         subprocess,
     },
-    sources::config_data::SecretAccess,
-    sources::kube::LogQuery,
+    sources::{config_data::SecretAccess, kube::LogQuery},
     tui::{
         AssistantRequest, Event, EventSender, InteractiveReply, Job, JobReceiver, LOG_TAIL,
-        LogRequest, LogStart, OperationRequest, Stamped,
+        LogRequest, LogStart, Stamped,
     },
 };
 
@@ -186,16 +182,15 @@ impl Worker {
                     task.abort();
                 }
             }
-            Job::DryRun(plan) => self.session.read(writes::preflight(ctx, plan, ui)),
+            Job::DryRun(id, plan) => {
+                let work = self.operation_worker(id).dry_run(plan);
+                self.session.read(work);
+            }
             Job::Execute { id, confirmed, who } => {
                 let stop = Stop::default();
-                let change = ConfirmedChange {
-                    id,
-                    confirmed: *confirmed,
-                    who,
-                    stop: stop.clone(),
-                };
-                let work = writes::execute(ctx, change, self.session.keeping.clone(), ui);
+                let work = self
+                    .operation_worker(id)
+                    .execute(confirmed, who, stop.clone());
                 self.spawn_change(id, stop, work);
             }
             Job::StopChange(id) => {
@@ -222,7 +217,7 @@ impl Worker {
             Job::Run { id, cleared, who } => {
                 let keeping = self.session.keeping.clone();
                 self.spawn_stream(id, async move {
-                    super::shell::run(id, Cleared::from(*cleared), &who, &ctx, &keeping, &ui).await;
+                    super::shell::run(id, *cleared, &who, &ctx, &keeping, &ui).await;
                 });
             }
             Job::Learn { pattern, reason } => {
@@ -292,7 +287,7 @@ impl Worker {
                 let work = self.objects().edit(id, request);
                 self.session.read(work);
             }
-            Job::Operation(id, request) => self.serve_operation(id, request),
+
             // a context switch must not leave its intent without an outcome
             Job::Reveal(id, request) => {
                 tokio::spawn(super::reveal::serve(reader, ctx, (id, request), ui));
@@ -333,21 +328,13 @@ impl Worker {
         }
     }
 
-    fn serve_operation(&mut self, id: u64, request: OperationRequest) {
-        let worker = OperationWorker {
+    fn operation_worker(&self, id: u64) -> OperationWorker {
+        OperationWorker {
             id,
             alertmanager: self.session.alertmanager.clone(),
             keeping: self.session.keeping.clone(),
             ctx: self.ctx.clone(),
             ui: self.ui.clone(),
-        };
-        match request {
-            OperationRequest::DryRun(plan) => self.session.read(worker.dry_run(plan)),
-            OperationRequest::Execute(confirmed, who) => {
-                let stop = Stop::default();
-                let work = worker.execute(confirmed, who, stop.clone());
-                self.spawn_change(id, stop, work);
-            }
         }
     }
 

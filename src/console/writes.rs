@@ -1,76 +1,15 @@
-//! Changes requested by the UI, and their journal records.
+//! The records that the UI asks for, in the journal and in PROGRESS.md.
 
 use std::path::Path;
 
-use super::keeping::ShownChoice;
 use crate::{
     domain::Time,
     journal::{EntryKind, Journal, ProgressLog, ProgressLogError, Record},
-    redbutton::{Authorized, ChangePlan, DryRun, Readers, Stop, recover_within},
-    runtime::{
-        backends,
-        context::Ctx,
-        journal,
-        writer::{Writer, executor},
-    },
+    redbutton::{Readers, recover_within},
+    runtime::{backends, context::Ctx},
     sources::kube::KubeReader,
     tui::{Event, EventSender},
 };
-
-/// Dry-runs a plan, and adds the other changes in progress on the same objects.
-pub(super) async fn preflight(ctx: Ctx, mut plan: Box<ChangePlan>, ui: EventSender) {
-    let stop = Stop::default();
-    let dry_run = match Writer::of(&ctx, &plan, stop).await {
-        Ok(writer) => {
-            let (checked, dry_run) = writer.preflight(plan.plan).await;
-            plan.plan = checked;
-            dry_run
-        }
-        Err(err) => DryRun::Unknown(err.to_string()),
-    };
-    match journal::of(&ctx).under_way() {
-        Ok(in_flight) => plan.beside(&in_flight),
-        // the user sees this error before any change, because the intent cannot be written either
-        Err(err) => tracing::warn!(%err, "the journal cannot be read"),
-    }
-    ui.send(Event::DryRunEnded(plan, dry_run)).await.ok();
-}
-
-/// A confirmed change, with the user who confirmed it and its ID in the UI.
-pub(super) struct ConfirmedChange {
-    pub id: u64,
-    pub confirmed: Authorized<ChangePlan>,
-    pub who: String,
-    /// Triggered from the UI to stop the change.
-    pub stop: Stop,
-}
-
-/// Executes a confirmed change and reports progress.
-pub(super) async fn execute(
-    ctx: Ctx,
-    change: ConfirmedChange,
-    keeping: ShownChoice,
-    ui: EventSender,
-) {
-    let id = change.id;
-    let progress = ui.clone();
-    let on_progress = move |message: String| progress.send_progress(Event::Progress(id, message));
-    let outcome = match Writer::of(&ctx, change.confirmed.work(), change.stop).await {
-        Ok(writer) => {
-            let executor = executor(&ctx, &change.who);
-            let outcome = writer
-                .execute(change.confirmed.into(), &executor, &on_progress)
-                .await;
-            if matches!(writer, Writer::Pve(_)) {
-                ctx.guests_changed.send_replace(());
-            }
-            outcome.map_err(|err| err.describe())
-        }
-        Err(err) => Err(format!("nothing was done: {err}")),
-    };
-    keeping.refresh(&ui).await;
-    ui.send(Event::Outcome(id, outcome)).await.ok();
-}
 
 /// Determines the outcome of interrupted changes.
 pub(super) async fn recover_all(

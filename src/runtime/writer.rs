@@ -11,8 +11,8 @@ use super::{
 use crate::{
     inventory::KeepChoice,
     redbutton::{
-        ArgoWriter, Confirmed, DryRun, Executor, Keeper, KubeWriter, NotStarted, OperationWriter,
-        Outcome, Plan, PveWriter, SilenceWriter, Stop, Target, operation::OperationPlan,
+        ArgoWriter, DryRun, Executor, Keeper, KubeWriter, OperationPlan, PveWriter, SilenceWriter,
+        Stop, Target, Writer,
     },
     sources::{
         kube::{ConnectError, KubeSettings},
@@ -47,21 +47,31 @@ pub(crate) enum DryRunError {
     Failed(DryRun),
 }
 
-/// A client that can make changes.
-pub(crate) enum Writer {
-    /// Writes to the cluster.
-    Kube(Box<KubeWriter>),
-    /// Writes to a Proxmox VE installation.
-    Pve(PveWriter),
-    /// Writes to an Argo CD instance.
-    Argo(Box<ArgoWriter>),
+/// The connection to the server that gets the requests of a plan.
+pub(crate) enum WriteConnection {
+    Kubernetes(Box<KubeWriter>),
+    ArgoCd(Box<ArgoWriter>),
+    Proxmox(PveWriter),
+    Alertmanager(SilenceWriter),
 }
 
-impl Writer {
-    /// Connects the writer for a plan. It stops when `stop` is triggered.
-    pub(crate) async fn of(ctx: &Ctx, plan: &Plan, stop: Stop) -> Result<Self, WriterError> {
+impl WriteConnection {
+    /// Connects for a plan. Its writer stops when `stop` is triggered. `alertmanager` is the server
+    /// whose alerts are shown.
+    pub(crate) async fn of(
+        ctx: &Ctx,
+        plan: &OperationPlan,
+        alertmanager: Option<&Connector>,
+        stop: Stop,
+    ) -> Result<Self, WriterError> {
+        if plan.is_for_alertmanager() {
+            let connector =
+                alertmanager.ok_or_else(|| WriterError::NotConfigured("Alertmanager".into()))?;
+            let writer = SilenceWriter::connect(connector, stop).await?;
+            return Ok(Self::Alertmanager(writer));
+        }
         let instance = &*plan.apps.instance;
-        if plan.verb.is_of_apps() && !instance.is_empty() {
+        if plan.operation.is_for_argocd() && !instance.is_empty() {
             let config = ctx
                 .config
                 .argocd
@@ -72,20 +82,20 @@ impl Writer {
             let writer = ArgoWriter::connect(&settings)
                 .await
                 .map_err(WriterError::Connect)?;
-            return Ok(Self::Argo(Box::new(writer.until(stop))));
+            return Ok(Self::ArgoCd(Box::new(writer.until(stop))));
         }
         Ok(match pve_writer(ctx, &plan.targets).await? {
-            Some(writer) => Self::Pve(writer.until(stop)),
-            None => Self::Kube(kube_writer(ctx, &plan.context, stop).await?),
+            Some(writer) => Self::Proxmox(writer.until(stop)),
+            None => Self::Kubernetes(kube_writer(ctx, &plan.context, stop).await?),
         })
     }
 
-    /// Dry-runs a plan and adds the findings to it.
-    pub(crate) async fn preflight(&self, plan: Plan) -> (Plan, DryRun) {
+    pub(crate) fn writer(&self) -> Writer<'_> {
         match self {
-            Self::Kube(writer) => writer.preflight(plan).await,
-            Self::Pve(writer) => writer.preflight(plan).await,
-            Self::Argo(writer) => writer.preflight(plan).await,
+            Self::Kubernetes(writer) => Writer::Kubernetes(writer),
+            Self::ArgoCd(writer) => Writer::ArgoCd(writer),
+            Self::Proxmox(writer) => Writer::Proxmox(writer),
+            Self::Alertmanager(writer) => Writer::Alertmanager(writer),
         }
     }
 
@@ -93,33 +103,13 @@ impl Writer {
     ///
     /// # Errors
     /// The reason why the command must not run.
-    pub(crate) async fn recheck(ctx: &Ctx, plan: &Plan) -> Result<(), DryRunError> {
-        if !plan.verb.deploys() {
+    pub(crate) async fn recheck(ctx: &Ctx, plan: &OperationPlan) -> Result<(), DryRunError> {
+        if !plan.operation.deploys() {
             return Ok(());
         }
-        let checked = match Self::of(ctx, plan, Stop::default()).await? {
-            Self::Kube(writer) => writer.recheck(plan).await,
-            Self::Argo(writer) => writer.recheck(plan).await,
-            Self::Pve(_) => Ok(()),
-        };
+        let connection = Self::of(ctx, plan, None, Stop::default()).await?;
+        let checked = connection.writer().recheck(plan).await;
         checked.map_err(DryRunError::Failed)
-    }
-
-    /// Executes a confirmed plan and reports progress.
-    ///
-    /// # Errors
-    /// The reason why nothing was done.
-    pub(crate) async fn execute(
-        &self,
-        confirmed: Confirmed,
-        executor: &Executor,
-        on_progress: &(dyn Fn(String) + Send + Sync),
-    ) -> Result<Outcome, NotStarted> {
-        match self {
-            Self::Kube(writer) => writer.execute_with(confirmed, executor, on_progress).await,
-            Self::Pve(writer) => writer.execute_with(confirmed, executor, on_progress).await,
-            Self::Argo(writer) => writer.execute_with(confirmed, executor, on_progress).await,
-        }
     }
 }
 
@@ -151,26 +141,6 @@ async fn keeper(mut ctx: Ctx, context: String) -> Option<Keeper> {
         file: keeping.file?,
         exclusions: keeping.exclusions,
         writer: writer.map_err(Into::into),
-    })
-}
-
-/// Connects the writer for a private action. It stops when `stop` is triggered. `alertmanager` is the
-/// server whose alerts are shown.
-pub(crate) async fn operation_writer(
-    ctx: &Ctx,
-    plan: &OperationPlan,
-    alertmanager: Option<&Connector>,
-    stop: Stop,
-) -> Result<OperationWriter, WriterError> {
-    if plan.is_for_alertmanager() {
-        let connector =
-            alertmanager.ok_or_else(|| WriterError::NotConfigured("Alertmanager".into()))?;
-        let writer = SilenceWriter::connect(connector, stop).await?;
-        return Ok(OperationWriter::Alertmanager(writer));
-    }
-    Ok(match pve_writer(ctx, plan.targets()).await? {
-        Some(writer) => OperationWriter::Pve(writer.until(stop)),
-        None => OperationWriter::Kube(kube_writer(ctx, plan.context(), stop).await?),
     })
 }
 

@@ -42,7 +42,7 @@ use crate::{
     inventory::{Inventory, Supplement},
     journal::{Record, Registry},
     mask::RowScanner,
-    redbutton::{ChangePlan, Glass, ReadOnly, Rules, keep::SavedVolume, reveal::Revealed},
+    redbutton::{Glass, OperationPlan, ReadOnly, Rules, keep::SavedVolume, reveal::Revealed},
 };
 
 /// The data source that the console was started with.
@@ -333,10 +333,10 @@ impl App {
         self
     }
 
-    /// Returns the plan whose dry run the user is waiting for.
-    pub(crate) fn awaited_plan(&self) -> Option<&ChangePlan> {
+    /// Returns the plan whose dry run the user is waiting for, after the ID of that request.
+    pub(crate) fn awaited_plan(&self) -> Option<(u64, OperationPlan)> {
         match &self.modal {
-            Some(Modal::Waiting(plan)) => Some(plan),
+            Some(Modal::Waiting(wait)) => Some((wait.id, wait.plan.clone())),
             _ => None,
         }
     }

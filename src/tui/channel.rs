@@ -11,7 +11,6 @@ use super::{
     fix::protocol::{FixReply, FixRequest, FixResult},
     forwards::protocol::{ForwardEvent, ForwardRequest},
     interactive::protocol::{InteractiveReply, InteractiveRequest},
-    modal::operation::protocol::{OperationReply, OperationRequest},
     pager::logs::{LogFailure, LogRequest},
     resources::protocol::{ResourceReply, ResourceRequest},
     reveal::protocol::{RevealReply, RevealRequest},
@@ -24,8 +23,8 @@ use crate::{
     inventory::{Inventory, Keeping, MonitoringUpdate, Supplement, Update},
     journal::{Record, Registry},
     redbutton::{
-        Authorized, ChangePlan, DryRun, GitWay, Glass, Outcome, Settled,
-        command::{Assessment, Judgement, TypedCommand},
+        Authorized, DryRun, GitWay, Glass, OperationPlan, Outcome, Settled,
+        command::{Assessment, ClearedCommand, Judgement},
         keep::SavedVolume,
         requests::Arrival,
     },
@@ -74,13 +73,13 @@ pub(crate) enum Job {
         /// Limits the records to the change that started at this time.
         of: Option<Time>,
     },
-    /// Run the dry run of a plan.
-    DryRun(Box<ChangePlan>),
+    /// Run the dry run of a plan. Its result is delivered under this ID.
+    DryRun(u64, Box<OperationPlan>),
     /// Execute a confirmed plan.
     Execute {
         /// The ID under which progress and outcome are delivered.
         id: u64,
-        confirmed: Box<Authorized<ChangePlan>>,
+        confirmed: Box<Authorized<OperationPlan>>,
         /// The user who confirmed the plan.
         who: String,
     },
@@ -91,7 +90,7 @@ pub(crate) enum Job {
     /// Run a command that passed the safety checks. Its output is delivered as a log under `id`.
     Run {
         id: u64,
-        cleared: Box<Authorized<TypedCommand>>,
+        cleared: Box<ClearedCommand>,
         /// The user who runs the command.
         who: String,
     },
@@ -139,7 +138,7 @@ pub(crate) enum Job {
     /// Read the objects of a change that the inventory lacks.
     Supplement(u64, Box<Inventory>, Vec<ObjectRef>),
     Edit(u64, EditRequest),
-    Operation(u64, OperationRequest),
+
     Log(LogRequest),
     Reveal(u64, RevealRequest),
     Interactive(InteractiveRequest),
@@ -179,7 +178,6 @@ impl Job {
             | Self::CheckPolicy { .. }
             | Self::ReadActions
             | Self::ReadJournal { .. }
-            | Self::DryRun(_)
             | Self::StopChange(_)
             | Self::FindTool(_)
             | Self::Learn { .. }
@@ -202,7 +200,7 @@ impl Job {
             Self::Resources(request) => Event::Resources(request.refuse(reason)),
             Self::Supplement(id, ..) => Event::Supplement(id, Err(reason.into())),
             Self::Edit(id, _) => Event::Edit(id, EditReply::Failed(reason.into())),
-            Self::Operation(id, request) => Event::Operation(id, request.refuse(reason)),
+            Self::DryRun(id, plan) => Event::DryRunEnded(id, plan, DryRun::Refused(reason.into())),
             Self::Reveal(id, _) => Event::Reveal(id, RevealReply::Failed(reason.into())),
             Self::Log(request) => Event::LogRefused(request.id, LogFailure::new(reason)),
             Self::Interactive(_) => Event::Interactive(InteractiveReply::NotRun(reason.into())),
@@ -243,7 +241,7 @@ pub(crate) enum Event {
     /// The result of the policy checks, and the namespace if they were limited to one.
     PolicyChecked(Box<policy::Judgement>, Option<String>),
     /// The server's response to the dry run of a plan.
-    DryRunEnded(Box<ChangePlan>, DryRun),
+    DryRunEnded(u64, Box<OperationPlan>, DryRun),
     /// Progress of the confirmed plan with this ID.
     Progress(u64, String),
     /// The outcome of the confirmed plan or recorded command with this ID, or the reason why
@@ -281,7 +279,7 @@ pub(crate) enum Event {
     Resources(ResourceReply),
     Supplement(u64, Result<Supplement, String>),
     Edit(u64, EditReply),
-    Operation(u64, OperationReply),
+
     /// The log with this ID is not read, for this reason.
     LogRefused(u64, LogFailure),
     Reveal(u64, RevealReply),
@@ -339,7 +337,7 @@ impl Event {
     pub(crate) const fn outlives_context(&self) -> bool {
         match self {
             Self::Fix(reply) => matches!(reply.result, Ok(FixResult::Executed(_))),
-            Self::Operation(_, reply) => matches!(reply, OperationReply::Ended(_)),
+
             Self::Interactive(reply) => matches!(reply, InteractiveReply::NotRun(_)),
             Self::Progress(..)
             | Self::Outcome(..)

@@ -56,7 +56,7 @@ pub(crate) use memory::{
     first_view::is_built_in_view,
     state::{Memory, MemoryChange, Remembered},
 };
-pub(crate) use modal::operation::protocol::{OperationReply, OperationRequest};
+
 pub(crate) use pager::logs::{LOG_TAIL, LogFailure, LogRequest, LogStart};
 pub(crate) use queue::{Closed, EventSender, Generation, JobReceiver, Stamped, queues};
 #[cfg(test)]

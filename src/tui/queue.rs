@@ -139,11 +139,7 @@ pub(crate) mod tests {
     use std::time::Duration;
 
     use super::*;
-    use crate::{
-        domain::ObjectRef,
-        inventory::Update,
-        tui::{Job, OperationReply, RevealReply},
-    };
+    use crate::{domain::ObjectRef, inventory::Update, tui::RevealReply};
 
     pub(crate) fn switch_to(context: &str) -> Box<ContextSwitch> {
         Box::new(ContextSwitch {
@@ -164,7 +160,7 @@ pub(crate) mod tests {
             Event::Outcome(1, Err(String::new())),
             Event::Reveal(2, RevealReply::Failed(String::new())),
             Event::Yaml(pod, Ok(String::new())),
-            Event::Operation(3, OperationReply::Ended(Err(String::new()))),
+            Event::Progress(3, String::new()),
             Event::Rechecked(Vec::new()),
             Event::Evidence(Err(String::new())),
         ]
@@ -177,7 +173,7 @@ pub(crate) mod tests {
             Event::Outcome(..) => "outcome",
             Event::Reveal(..) => "secret",
             Event::Yaml(..) => "yaml",
-            Event::Operation(..) => "operation",
+            Event::Progress(..) => "progress",
             Event::Rechecked(_) => "recheck",
             Event::Evidence(_) => "evidence",
             Event::ContextSwitched(_) => "switch",
@@ -200,10 +196,10 @@ pub(crate) mod tests {
         ui.switch(switch_to("work")).await.unwrap();
         send_all(&slow_task).await;
         send_all(&ui).await;
-        let all = "update scan outcome secret yaml operation recheck evidence";
+        let all = "update scan outcome secret yaml progress recheck evidence";
         assert_eq!(
             received(&mut link).join(" "),
-            format!("{all} switch outcome operation {all}")
+            format!("{all} switch outcome progress {all}")
         );
     }
 

@@ -93,10 +93,11 @@ pub(super) fn on_event(app: &mut App, event: Event) {
         Event::PolicyChecked(judgement, namespace) => {
             policy::on_checked(app, *judgement, namespace.as_deref())
         }
-        Event::DryRunEnded(plan, dry_run) => modal::preflighted(app, *plan, dry_run),
+        Event::DryRunEnded(id, plan, dry_run) => modal::preflighted(app, id, *plan, dry_run),
         Event::Progress(id, message) => app.tray.progress(id, message),
         Event::Outcome(id, outcome) => {
             app.notes.finish(id, &outcome);
+            operation::backup::on_ended(app, id, &outcome);
             interactive::playbook::on_outcome(app, id, &outcome);
             app.tray.ended(id, outcome, app.now);
             app.outbox.push(Job::ReadActions);
@@ -138,7 +139,7 @@ pub(super) fn on_event(app: &mut App, event: Event) {
         Event::Resources(reply) => super::resources::update::on_reply(app, reply),
         Event::Supplement(id, result) => delete::on_read(app, id, result),
         Event::Edit(id, reply) => edit::update::on_reply(app, id, reply),
-        Event::Operation(id, reply) => operation::on_reply(app, id, reply),
+
         Event::Reveal(id, reply) => reveal::update::on_reply(app, id, reply),
         Event::LogRefused(id, reason) => pager::logs::on_end(app, id, Some(reason)),
         Event::Interactive(reply) => interactive::on_reply(app, reply),

@@ -8,7 +8,7 @@ use super::{
     protocol::{Effect, Msg},
 };
 use crate::{
-    redbutton::ChangePlan,
+    redbutton::OperationPlan,
     tui::{
         App, Closed, EventSender, Job, JobReceiver, RunOptions, Stamped, TerminalError, apply,
         masked_view, queues, run_linked,
@@ -18,7 +18,7 @@ use crate::{
 /// Applies a message to the state and returns the resulting effects.
 pub fn update(app: &mut App, msg: Msg) -> Vec<Effect> {
     let earlier = app.outbox.len();
-    let event = event_of(msg, app.awaited_plan());
+    let event = event_of(msg, || app.awaited_plan());
     apply(app, event);
     let mut effects = Vec::new();
     for job in app.outbox.split_off(earlier) {
@@ -48,7 +48,7 @@ pub async fn run(
     options: RunOptions,
 ) -> Result<Option<&'static str>, TerminalError> {
     let (link, ui, jobs) = queues();
-    let caller = connect(messages, effects, ui, jobs, app.awaited_plan().cloned());
+    let caller = connect(messages, effects, ui, jobs, app.awaited_plan());
     tokio::join!(run_linked(app, link, options), caller).0
 }
 
@@ -59,22 +59,22 @@ async fn connect(
     effects: mpsc::UnboundedSender<Effect>,
     mut ui: EventSender,
     mut jobs: JobReceiver,
-    mut awaited: Option<ChangePlan>,
+    mut awaited: Option<(u64, OperationPlan)>,
 ) {
     let queue = ui.queue();
     loop {
         let sent = tokio::select! {
             biased;
             Some(job) = jobs.recv() => {
-                if let Job::DryRun(plan) = &job.item {
-                    awaited = Some(ChangePlan::clone(plan));
+                if let Job::DryRun(id, plan) = &job.item {
+                    awaited = Some((*id, OperationPlan::clone(plan)));
                 }
                 serve(job, &effects, &ui).await
             }
             () = queue.closed() => Err(Closed),
             msg = messages.recv() => match msg {
                 Some(Msg::Fresh(next)) => ui.switch(next).await,
-                Some(msg) => ui.send(event_of(msg, awaited.as_ref())).await,
+                Some(msg) => ui.send(event_of(msg, || awaited.clone())).await,
                 None => Err(Closed),
             },
         };

@@ -3,7 +3,7 @@
 use super::protocol::{Effect, Msg};
 use crate::{
     domain::ObjectRef,
-    redbutton::ChangePlan,
+    redbutton::{Confirmed, OperationPlan, Plan},
     tui::{Event, Job, LogFailure, LogRequest, LogStart},
 };
 
@@ -12,9 +12,9 @@ const NOTED: &str = "noted";
 /// The start of the reason with which a caller reports a missing permission.
 const FORBIDDEN: &str = "forbidden";
 
-/// Returns the event for a message. `awaited` is the plan whose dry run was requested last. It has
-/// the data that a released plan lacks.
-pub(super) fn event_of(msg: Msg, awaited: Option<&ChangePlan>) -> Event {
+/// Returns the event for a message. `awaited` gives the ID and the plan of the last dry run. That
+/// plan has the data that a released plan lacks.
+pub(super) fn event_of(msg: Msg, awaited: impl FnOnce() -> Option<(u64, OperationPlan)>) -> Event {
     match msg {
         Msg::Key(key) => Event::Key(key),
         Msg::Paste(text) => Event::Paste(text),
@@ -42,10 +42,10 @@ pub(super) fn event_of(msg: Msg, awaited: Option<&ChangePlan>) -> Event {
         Msg::ToolFound(line) => Event::ToolFound(line),
         Msg::Fresh(next) => Event::ContextSwitched(next),
         Msg::Surveyed(scan, took) => Event::Scanned(Box::new((*scan).into()), took),
-        Msg::Preflighted(plan, dry_run) => match awaited {
-            Some(awaited) if awaited.is_of_same(&plan) => {
-                let joined = awaited.clone().map(|_| *plan);
-                Event::DryRunEnded(Box::new(joined), dry_run)
+        Msg::Preflighted(plan, dry_run) => match awaited() {
+            Some((id, mut awaited)) if plan.is_of(&awaited) => {
+                plan.write_to(&mut awaited);
+                Event::DryRunEnded(id, Box::new(awaited), dry_run)
             }
             // nobody waits for this plan, so the screen is only drawn again
             _ => Event::Resize,
@@ -120,11 +120,17 @@ pub(super) fn effect_of(job: Job) -> Result<Effect, Box<Job>> {
             follow,
             timestamps: true,
         },
-        Job::DryRun(plan) => Effect::Preflight(Box::new(plan.plan)),
-        Job::Execute { id, confirmed, who } => Effect::Execute {
-            id,
-            confirmed: Box::new((*confirmed).into()),
-            who,
+        Job::DryRun(id, plan) => match Plan::try_of((*plan).clone()) {
+            Some(released) => Effect::Preflight(Box::new(released)),
+            None => return Err(Box::new(Job::DryRun(id, plan))),
+        },
+        Job::Execute { id, confirmed, who } => match Confirmed::try_of(confirmed) {
+            Ok(confirmed) => Effect::Execute {
+                id,
+                confirmed: Box::new(confirmed),
+                who,
+            },
+            Err(confirmed) => return Err(Box::new(Job::Execute { id, confirmed, who })),
         },
         Job::Run { id, cleared, who } => Effect::Run {
             id,

@@ -15,10 +15,10 @@ use crate::{
     inventory::Inventory,
     journal::Registry,
     redbutton::{
-        Action, ChangePlan, DataAtRisk, DryRun, ImpactLevel, ImpactLine, Plan, Refusal, Rules,
-        Tier,
+        DataAtRisk, DryRun, ImpactLevel, ImpactLine, OperationPlan, Refusal, Rules, Tier,
         git::{ClusterState, TypedPush},
         model::data_effect::{DataChanged, DataEffect},
+        operation::Operation,
         planner::{
             impact::reach::{has_exposed_volume, plan_reach},
             replan::replan,
@@ -29,7 +29,7 @@ use crate::{
 /// What is known about the effect of a command.
 #[derive(Clone, Debug)]
 pub(crate) enum Assessment {
-    Planned(Box<ChangePlan>),
+    Planned(Box<OperationPlan>),
     Unplanned(Box<Reach>),
 }
 
@@ -39,13 +39,13 @@ pub(crate) struct Reach {
     /// Why a command that usually has a plan has none.
     refusal: Option<Refusal>,
     /// What it can cause. This plan is never executed.
-    effect: ChangePlan,
+    effect: OperationPlan,
     /// Whether that is the plan of the syncs that a push causes.
     is_push: bool,
     /// What an approval can do for it, given the volumes that are not kept.
     approval: Approval,
     /// The plans that the commands of its line have by themselves.
-    parts: Vec<Plan>,
+    parts: Vec<OperationPlan>,
 }
 
 impl Assessment {
@@ -58,22 +58,19 @@ impl Assessment {
 
     /// The assessment of a command about which nothing is known but its verdict.
     pub(crate) fn unknown() -> Self {
-        Self::unplanned(
-            None,
-            ChangePlan::new(Action::Delete { alone: false }, String::new()),
-        )
+        Self::unplanned(None, OperationPlan::new(Operation::DELETE, String::new()))
     }
 
     /// The assessment of a command for which no cluster is read.
-    pub(super) fn without_cluster(judgement: &Judgement) -> Self {
-        let mut effect = ChangePlan::new(Action::Delete { alone: false }, String::new());
+    pub(crate) fn without_cluster(judgement: &Judgement) -> Self {
+        let mut effect = OperationPlan::new(Operation::DELETE, String::new());
         if may_delete_unlisted_pvcs(judgement) {
             effect.require_override(DataAtRisk::Lost);
         }
         Self::unplanned(None, effect)
     }
 
-    fn unplanned(refusal: Option<Refusal>, effect: ChangePlan) -> Self {
+    fn unplanned(refusal: Option<Refusal>, effect: OperationPlan) -> Self {
         Self::Unplanned(Box::new(Reach {
             refusal,
             ..Reach::new(effect)
@@ -118,7 +115,7 @@ impl Assessment {
         Self::Unplanned(Box::new(Reach { refusal, ..reach }))
     }
 
-    pub(crate) fn plan(&self) -> Option<&ChangePlan> {
+    pub(crate) fn plan(&self) -> Option<&OperationPlan> {
         match self {
             Self::Planned(plan) => Some(plan),
             Self::Unplanned(_) => None,
@@ -126,14 +123,14 @@ impl Assessment {
     }
 
     /// The syncs that it causes, if it is a push that was planned.
-    pub(crate) fn push(&self) -> Option<&ChangePlan> {
+    pub(crate) fn push(&self) -> Option<&OperationPlan> {
         match self {
             Self::Unplanned(reach) if reach.is_push => Some(&reach.effect),
             _ => None,
         }
     }
 
-    pub(super) fn effect(&self) -> &ChangePlan {
+    pub(super) fn effect(&self) -> &OperationPlan {
         match self {
             Self::Planned(plan) => plan,
             Self::Unplanned(reach) => &reach.effect,
@@ -174,7 +171,7 @@ impl Assessment {
     }
 
     /// The plans that the commands of a line have by themselves.
-    pub(super) fn parts(&self) -> &[Plan] {
+    pub(super) fn parts(&self) -> &[OperationPlan] {
         match self {
             Self::Planned(_) => &[],
             Self::Unplanned(reach) => &reach.parts,
@@ -184,8 +181,9 @@ impl Assessment {
     /// Gives the commands of a line their configured tiers and cool-down.
     pub(crate) fn with_rules_for_parts(mut self, rules: &Rules) -> Self {
         if let Self::Unplanned(reach) = &mut self {
-            let parts = std::mem::take(&mut reach.parts).into_iter();
-            reach.parts = parts.map(|part| rules.applied_to(part)).collect();
+            for part in &mut reach.parts {
+                part.apply_rules(rules);
+            }
         }
         self
     }
@@ -193,7 +191,7 @@ impl Assessment {
     /// Whether [`Self::needs`] is final only after a preflight: the newest commit and its manifests may
     /// delete more than Argo CD's last comparison shows.
     pub(crate) fn depends_on_preflight(&self, judgement: &Judgement) -> bool {
-        judgement.tier > Tier::Nudge && self.plan().is_some_and(|plan| plan.verb.deploys())
+        judgement.tier > Tier::Nudge && self.plan().is_some_and(|plan| plan.operation.deploys())
     }
 
     /// Compares the volumes that were shown, and their backups, with those of a later assessment.
@@ -205,7 +203,7 @@ impl Assessment {
 }
 
 impl Reach {
-    const fn new(effect: ChangePlan) -> Self {
+    const fn new(effect: OperationPlan) -> Self {
         Self {
             refusal: None,
             effect,
@@ -219,13 +217,15 @@ impl Reach {
     fn of(judgement: &Judgement, inventory: &Inventory, profile: &Profile, now: Time) -> Self {
         let mut reached = reached_by(judgement, inventory, Context::of(inventory));
         let mut parts = Vec::new();
-        for (action, objects) in reached.actions {
-            match plan_remaining(inventory, profile, action, objects.clone(), now) {
+        for (operation, objects) in reached.actions {
+            match plan_remaining(inventory, profile, operation, objects.clone(), now) {
                 Ok(plan) => parts.push(plan),
-                Err(_) => reached.here.extend(of_refused(action, objects, inventory)),
+                Err(_) => reached
+                    .here
+                    .extend(of_refused(operation, objects, inventory)),
             }
         }
-        let plans = parts.iter().map(|part| part.plan.clone()).collect();
+        let plans = parts.clone();
         let mut effect = plan_reach(parts, &reached.here, inventory, profile, now);
         if reached.anywhere {
             effect.require_override(DataAtRisk::Lost);
@@ -240,7 +240,7 @@ impl Reach {
 }
 
 /// Says what is not known about a command's effect, and returns what an approval can do for it.
-fn add_unknown(effect: &mut ChangePlan, unknown: &[Unknown], inventory: &Inventory) -> Approval {
+fn add_unknown(effect: &mut OperationPlan, unknown: &[Unknown], inventory: &Inventory) -> Approval {
     const MAX_LINES: usize = 3;
     if unknown.is_empty() {
         return Approval::Possible;
@@ -272,13 +272,16 @@ fn typed_push(judgement: &Judgement) -> Option<TypedPush> {
 /// Plans any change again, right before it is sent, and compares the volumes that it deletes and their
 /// backups with those that were shown.
 pub(crate) fn check_plan_again(
-    shown: &ChangePlan,
+    shown: &OperationPlan,
     inventory: &Inventory,
     profile: &Profile,
     now: Time,
 ) -> Result<(), DataChanged> {
+    if shown.operation.is_guided() {
+        return shown.check_caused_deletions(inventory, profile, now);
+    }
     // A typed command selects its objects again. A deployment keeps the manifests that its preflight read.
-    let has_manifests = shown.verb.deploys() && !shown.apps.shown.is_empty();
+    let has_manifests = shown.operation.deploys() && !shown.apps.shown.is_empty();
     let current = match shown.commands.first() {
         // the inventory would ask for the override again
         _ if shown.is_cleared_by_preflight() => return Ok(()),

@@ -5,7 +5,7 @@ use crate::{
     domain::counted,
     journal::Registry,
     redbutton::{
-        Change, ChangePlan, DryRun, ImpactLevel, ImpactLine, Plan, Route, Tier,
+        Change, DryRun, ImpactLevel, ImpactLine, OperationPlan, Route, Tier,
         gate::summary::Summary,
         git::{TypedPush, only_changes_checkout},
         model::stakes::Stakes,
@@ -21,7 +21,7 @@ pub(crate) struct TypedCommand {
 
 impl TypedCommand {
     /// The command of a plan.
-    pub(in crate::redbutton) fn of_plan(plan: ChangePlan) -> Self {
+    pub(in crate::redbutton) fn of_plan(plan: OperationPlan) -> Self {
         let line = plan.commands.first().map_or("", String::as_str);
         Self {
             judgement: judge_line(line, &Registry::default()),
@@ -63,7 +63,12 @@ impl TypedCommand {
 
     /// The texts that the commands of a line need typed by themselves, if there are any.
     fn typed_for_parts(&self) -> Option<String> {
-        let mut texts: Vec<String> = self.assessment.parts().iter().map(Plan::typed).collect();
+        let mut texts: Vec<String> = self
+            .assessment
+            .parts()
+            .iter()
+            .map(|part| part.needs().typed)
+            .collect();
         texts.retain(|text| !text.is_empty());
         texts.dedup();
         (!texts.is_empty()).then(|| texts.join(" "))
@@ -108,7 +113,10 @@ impl TypedCommand {
                 Some(_) if is_mild => Stakes::PUSH,
                 _ => Stakes::UNKNOWN,
             },
-            cool_down_seconds: parts().map(Plan::cool_down).max().unwrap_or(0),
+            cool_down_seconds: parts()
+                .map(|part| part.needs().cool_down)
+                .max()
+                .unwrap_or(0),
             ..Summary::new(Summary::COMMAND, route, tier, "")
         }
     }

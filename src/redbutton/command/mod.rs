@@ -9,7 +9,7 @@ mod assess;
 mod catalog;
 mod change;
 mod classify;
-mod gate;
+mod cleared;
 mod kubeconfig;
 mod learn;
 mod lexer;
@@ -25,12 +25,14 @@ mod verdict;
 mod words;
 
 pub(crate) use super::gate::needs::Needs;
+pub use crate::compat::redbutton::command::{Cleared, as_plan, clear, objection, typed_for};
 pub(crate) use assess::{Assessment, check_plan_again};
 pub(crate) use catalog::is_kubectl;
 pub(crate) use catalog::terminal::TerminalUse;
 pub(crate) use change::TypedCommand;
 pub use classify::{judge_line, judge_words};
-pub use gate::{Cleared, clear, is_asked, objection, runs_freely, typed_for};
+pub(crate) use cleared::ClearedCommand;
+pub use cleared::{is_asked, runs_freely};
 pub(crate) use kubeconfig::{KubeconfigChange, kubeconfig_changes};
 pub use learn::learnable;
 pub use lexer::{Line, Redirect, Simple, Word, lex};
@@ -42,8 +44,8 @@ pub(crate) use profile_rules::{BrokenRule, broken_rules};
 pub(crate) use terminal::{
     forced_terminal_use, guard_shell, judge_inspection, judge_shell, terminal_use,
 };
-pub use to_plan::as_plan;
-pub(crate) use to_plan::edited_object;
+
+pub(crate) use to_plan::{edited_object, plan_command};
 pub use verdict::{Judgement, Part, Verdict};
 
 /// Whether a tool is in the catalog.

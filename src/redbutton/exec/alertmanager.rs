@@ -45,7 +45,7 @@ enum CheckError {
 pub(crate) struct SilenceWriter {
     reader: Alertmanager,
     http: reqwest::Client,
-    stop: Stop,
+    pub(super) stop: Stop,
 }
 
 impl SilenceWriter {

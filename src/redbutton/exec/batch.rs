@@ -1,21 +1,22 @@
-//! Executes a plan on its targets: concurrently, or one by one until one fails.
+//! Runs the calls of a plan: concurrently, or one by one until one fails.
 
 use std::sync::{Mutex, PoisonError};
 
 use futures::future::join_all;
 
 use crate::redbutton::{
-    Outcome, Plan, Stop,
+    OperationPlan, Outcome, Stop, Target,
     model::outcome::{ProgressFn, Tally, WaitResult, combined_outcome},
+    operation::step::PlannedCall,
 };
 
-/// A client that executes a plan on one target at a time.
-pub(super) trait TargetWriter: Sync {
-    /// Executes the plan on the target at this index, and waits for the result.
-    fn execute_one(
+/// Runs one call of a plan at a time.
+pub(super) trait CallRunner: Sync {
+    /// Sends the requests of a call, and waits for the result.
+    fn run_call(
         &self,
-        plan: &Plan,
-        nth: usize,
+        plan: &OperationPlan,
+        planned: &PlannedCall,
         on_progress: ProgressFn<'_>,
     ) -> impl Future<Output = WaitResult> + Send;
 
@@ -23,26 +24,28 @@ pub(super) trait TargetWriter: Sync {
     fn stop(&self) -> &Stop;
 }
 
-/// Executes a plan on all its targets.
-pub(super) async fn execute_plan(
-    writer: &impl TargetWriter,
-    plan: &Plan,
+pub(super) async fn run_calls(
+    runner: &impl CallRunner,
+    plan: &OperationPlan,
     on_progress: ProgressFn<'_>,
 ) -> Outcome {
-    let count = plan.targets.len();
+    let calls = plan.calls();
+    let targets: Vec<Target> = calls.iter().map(|planned| planned.target.clone()).collect();
+    let count = calls.len();
     if count > 1 && plan.runs_concurrently() {
-        return execute_concurrently(writer, plan, on_progress).await;
+        let results = run_concurrently(runner, plan, &calls, on_progress).await;
+        return combined_outcome(&targets, results);
     }
-    let mut tally = Tally::new(plan);
-    for nth in 0..count {
-        if writer.stop().is_requested() {
+    let mut tally = Tally::of(&targets);
+    for planned in &calls {
+        if runner.stop().is_requested() {
             return tally.stopped();
         }
         let numbered = |message: String| match count {
             1 => on_progress(message),
-            _ => on_progress(format!("{} of {count}: {message}", nth + 1)),
+            _ => on_progress(format!("{} of {count}: {message}", planned.index + 1)),
         };
-        let result = writer.execute_one(plan, nth, &numbered).await;
+        let result = runner.run_call(plan, planned, &numbered).await;
         if let Some(outcome) = tally.record(result) {
             return outcome;
         }
@@ -50,26 +53,26 @@ pub(super) async fn execute_plan(
     tally.all_done()
 }
 
-/// Executes a plan on all its targets concurrently.
-async fn execute_concurrently(
-    writer: &impl TargetWriter,
-    plan: &Plan,
+async fn run_concurrently(
+    runner: &impl CallRunner,
+    plan: &OperationPlan,
+    calls: &[PlannedCall],
     on_progress: ProgressFn<'_>,
-) -> Outcome {
-    let progress = &Progress::new(plan.targets.len());
-    let changes = (0..plan.targets.len()).map(|nth| async move {
-        let report = |message: String| on_progress(progress.with(nth, Some(message)));
-        let result = writer.execute_one(plan, nth, &report).await;
-        on_progress(progress.with(nth, None));
+) -> Vec<WaitResult> {
+    let states = &TargetStates::new(calls.len());
+    let runs = calls.iter().map(|planned| async move {
+        let report = |message: String| on_progress(states.with(planned.index, Some(message)));
+        let result = runner.run_call(plan, planned, &report).await;
+        on_progress(states.with(planned.index, None));
         result
     });
-    combined_outcome(plan, join_all(changes).await)
+    join_all(runs).await
 }
 
 /// The progress of each target. `None` once it has finished.
-struct Progress(Mutex<Vec<Option<String>>>);
+struct TargetStates(Mutex<Vec<Option<String>>>);
 
-impl Progress {
+impl TargetStates {
     fn new(count: usize) -> Self {
         Self(Mutex::new(vec![Some(String::new()); count]))
     }
@@ -95,7 +98,7 @@ mod tests {
 
     #[test]
     fn the_summary_includes_one_unfinished_target() {
-        let progress = Progress::new(2);
+        let progress = TargetStates::new(2);
         let running = |message: &str| Some(message.to_owned());
         assert_eq!(
             progress.with(1, running("b is new")),

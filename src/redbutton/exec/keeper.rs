@@ -49,7 +49,7 @@ pub(super) fn precedes(change: &Summary) -> bool {
     ];
     !change.is_read_only
         && !matches!(change.route, Route::Checkout | Route::Reveal)
-        && others.iter().all(|other| other.name != change.name)
+        && others.iter().all(|other| other.name() != change.name)
         && !change.targets.iter().any(|target| target.object.is_guest())
 }
 

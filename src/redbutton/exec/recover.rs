@@ -58,12 +58,7 @@ enum ReadFailure {
 }
 
 /// Reads the objects of an intent and journals their state as its outcome. If one cannot be read, the intent
-/// stays open and is offered again.
-pub async fn recover(readers: Readers<'_>, journal: &Journal, intent: &Record) -> Settled {
-    recover_within(readers, RequestTimeout::default(), journal, intent).await
-}
-
-/// Like [`recover`], with the time that Proxmox VE has for a request.
+/// stays open and is offered again. `timeout` is for the requests to Proxmox VE.
 pub(crate) async fn recover_within(
     readers: Readers<'_>,
     timeout: RequestTimeout,

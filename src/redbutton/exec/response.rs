@@ -6,7 +6,7 @@ use super::request_log::RequestLog;
 use crate::redbutton::DryRun;
 
 /// The response to one request.
-pub(super) enum Response {
+pub(in crate::redbutton) enum Response {
     /// Accepted, with the response body.
     Ok(Value),
     /// Rejected, with the status code and the server's message. The code is 0 if nothing was sent.
@@ -29,7 +29,7 @@ impl Response {
     }
 
     /// Returns the body, or the failure as the result of a dry run.
-    pub(super) fn into_result(self) -> Result<Value, DryRun> {
+    pub(in crate::redbutton) fn into_result(self) -> Result<Value, DryRun> {
         match self {
             Self::Ok(body) => Ok(body),
             Self::Rejected(_, message) => Err(DryRun::Refused(message)),

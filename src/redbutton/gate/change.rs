@@ -2,8 +2,8 @@
 
 use super::{needs::Needs, summary::Summary};
 use crate::redbutton::{
-    ChangePlan, DataChanged, DryRun, ImpactLine, command::TypedCommand, git::GitPlan,
-    model::impact_line::reword_git_ways, operation::OperationPlan,
+    DataChanged, DryRun, ImpactLine, OperationPlan, command::TypedCommand, git::GitPlan,
+    model::impact_line::reword_git_ways,
 };
 
 /// A change: its description, what it needs, and the work `W` that makes it. Outside `redbutton` it
@@ -18,7 +18,6 @@ pub(crate) struct Change<W = Work> {
 /// The work of any change that has a dialog.
 #[derive(Clone, Debug)]
 pub(crate) enum Work {
-    Action(Box<ChangePlan>),
     Operation(Box<OperationPlan>),
     Command(Box<TypedCommand>),
     Git(Box<GitPlan>),
@@ -86,8 +85,14 @@ impl<W> Change<W> {
     }
 }
 
-impl Change<ChangePlan> {
-    pub(crate) fn of_action(plan: ChangePlan, dry_run: DryRun) -> Self {
-        Self::new(Summary::of_plan(&plan, dry_run), plan)
+impl OperationPlan {
+    /// Describes it for the gate.
+    pub(crate) fn into_change(self, dry_run: DryRun) -> Change<Self> {
+        Change::new(Summary::of_plan(&self, dry_run), self)
+    }
+
+    /// What it needs by itself.
+    pub(crate) fn needs(&self) -> Needs {
+        Needs::of(&Summary::of_plan(self, DryRun::None))
     }
 }

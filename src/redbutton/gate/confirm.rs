@@ -8,10 +8,7 @@ use super::{
 use crate::{
     domain::Time,
     journal::{EntryKind, Record},
-    redbutton::{
-        ChangePlan, DryRun, Glass, ImpactLine, command::TypedCommand, git::GitPlan,
-        operation::OperationPlan,
-    },
+    redbutton::{DryRun, Glass, ImpactLine, OperationPlan, command::TypedCommand, git::GitPlan},
 };
 
 /// The reason why a plan cannot be confirmed.
@@ -81,7 +78,6 @@ pub(crate) struct Authorized<W = Work> {
 
 /// An [`Authorized`] change by the kind of its work.
 pub(crate) enum AuthorizedWork {
-    Action(Authorized<ChangePlan>),
     Operation(Authorized<OperationPlan>),
     Command(Authorized<TypedCommand>),
     Git(Authorized<GitPlan>),
@@ -169,17 +165,17 @@ impl Authorization {
     }
 
     /// The typed override of the backup rule. Empty where none was needed.
-    pub(in crate::redbutton) fn overridden(&self) -> &str {
+    pub(crate) fn overridden(&self) -> &str {
         &self.overridden
     }
 
     /// The time of the confirmation.
-    pub(in crate::redbutton) const fn at(&self) -> Time {
+    pub(crate) const fn at(&self) -> Time {
         self.at
     }
 
     /// The record that is written before the change is made.
-    pub(in crate::redbutton) fn intent(&self, user: &str, id: &str, at: Time) -> Record {
+    pub(crate) fn intent(&self, user: &str, id: &str, at: Time) -> Record {
         let summary = &self.summary;
         let impact = summary.impact.iter().map(ImpactLine::recorded);
         let namespace = summary.namespace.iter();
@@ -224,7 +220,6 @@ impl Authorized {
             }
         }
         match self.work {
-            Work::Action(plan) => AuthorizedWork::Action(of(self.authorization, *plan)),
             Work::Operation(plan) => AuthorizedWork::Operation(of(self.authorization, *plan)),
             Work::Command(command) => AuthorizedWork::Command(of(self.authorization, *command)),
             Work::Git(plan) => AuthorizedWork::Git(of(self.authorization, *plan)),
@@ -232,9 +227,9 @@ impl Authorized {
     }
 }
 
-impl From<Authorized<ChangePlan>> for Authorized<TypedCommand> {
+impl From<Authorized<OperationPlan>> for Authorized<TypedCommand> {
     /// The plan's own command runs in place of its requests.
-    fn from(action: Authorized<ChangePlan>) -> Self {
+    fn from(action: Authorized<OperationPlan>) -> Self {
         Self {
             authorization: action.authorization,
             work: TypedCommand::of_plan(action.work),

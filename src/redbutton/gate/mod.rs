@@ -5,6 +5,6 @@ pub(super) mod confirm;
 pub(super) mod glass;
 pub(super) mod needs;
 mod outlook;
-pub(super) mod released;
+
 pub(super) mod summary;
 pub(super) mod tier_overrides;

@@ -5,8 +5,9 @@ use std::path::PathBuf;
 use crate::{
     domain::counted,
     redbutton::{
-        Action, AffectedObject, ChangePlan, DryRun, ImpactLine, Target, Tier,
+        AffectedObject, DryRun, ImpactLine, OperationPlan, Target, Tier,
         model::{data_effect::DataEffect, stakes::Stakes},
+        operation::{Operation, StorageOperation},
     },
     text::capitalized,
 };
@@ -143,10 +144,12 @@ impl Summary {
     }
 
     /// Describes a plan with its dry run.
-    pub(in crate::redbutton) fn of_plan(plan: &ChangePlan, dry_run: DryRun) -> Self {
+    pub(in crate::redbutton) fn of_plan(plan: &OperationPlan, dry_run: DryRun) -> Self {
         // the Application may live in another cluster
         let instance = match &*plan.apps.instance {
-            instance if plan.verb.is_of_apps() && !instance.is_empty() => format!(" of {instance}"),
+            instance if plan.operation.is_for_argocd() && !instance.is_empty() => {
+                format!(" of {instance}")
+            }
             _ => String::new(),
         };
         let recorded = |target: &Target| target.recorded() + &instance;
@@ -161,25 +164,30 @@ impl Summary {
             commands: plan.commands.clone(),
             targets: plan.targets.clone(),
             recorded_objects: plan.targets.iter().map(recorded).collect(),
-            affected: plan.fates.clone(),
+            affected: plan.affected.clone(),
             impact: plan.impact.clone(),
+            fields: plan.fields.clone(),
             volumes: DataEffect::of(plan),
-            stakes: plan.verb.stakes(),
-            checks: dry_run.describe_for(plan.verb),
+            stakes: plan.operation.spec().stakes,
+            checks: dry_run.describe_for(plan.operation),
             dry_run,
             count: match plan.evicted.iter().map(Vec::len).sum() {
+                0 if plan.operation.is_guided() && plan.tier < Tier::Destroy => Count::Nothing,
                 0 if plan.removes_only_recreated_pods() => Count::RecreatedPods,
                 0 => Count::Targets,
                 pods => Count::Evicted(pods),
             },
             cool_down_seconds: plan.cool_down_seconds,
-            ..Self::new(plan.verb.name(), route, plan.tier, &plan.context)
+            ..Self::new(plan.operation.name(), route, plan.tier, &plan.context)
         }
     }
 }
 
-fn title(plan: &ChangePlan) -> String {
-    let mut title = capitalized(&plan.describe_action());
+fn title(plan: &OperationPlan) -> String {
+    if plan.operation.is_guided() {
+        return capitalized(&format!("{} ({})", plan.title(), plan.way));
+    }
+    let mut title = capitalized(&plan.label());
     if let Some((first, others)) = plan.targets.split_first() {
         title.push_str(&format!(": {}", first.title));
         if !others.is_empty() {
@@ -187,7 +195,9 @@ fn title(plan: &ChangePlan) -> String {
         }
     }
     match plan.deleted_pvcs().count() {
-        pvcs if pvcs == 0 || plan.verb == Action::DeleteClaim => title,
+        pvcs if pvcs == 0 || plan.operation == Operation::Storage(StorageOperation::DeletePvc) => {
+            title
+        }
         pvcs => format!("{title}. This affects {}", counted(pvcs, "PVC")),
     }
 }

@@ -2,12 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::redbutton::{
-    Action, Plan, Tier,
-    git::GitChange,
-    model::{plan::COOL_DOWN, spec::CONFIGURABLE},
-    operation::Operation,
-};
+use crate::redbutton::{Tier, git::GitChange, model::plan::COOL_DOWN, operation::Operation};
 
 /// Raised tiers by the name of the action, and the cool-down.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -62,12 +57,6 @@ impl Rules {
         })
     }
 
-    /// The tier of an action under this configuration.
-    #[must_use]
-    pub fn tier(&self, action: Action) -> Tier {
-        self.tier_of(action.name(), action.tier())
-    }
-
     /// The tier of the action with this name and built-in tier.
     pub(crate) fn tier_of(&self, name: &str, built_in: Tier) -> Tier {
         self.raised
@@ -78,15 +67,6 @@ impl Rules {
     /// The seconds to wait before a catastrophe can be confirmed.
     pub(in crate::redbutton) const fn cool_down(&self) -> i64 {
         self.cool_down_seconds
-    }
-
-    /// Applies the tiers and the cool-down to a plan.
-    #[must_use]
-    pub fn applied_to(&self, mut plan: Plan) -> Plan {
-        let tier = self.tier(plan.verb);
-        plan.raise_tier(tier);
-        plan.cool_down_seconds = self.cool_down_seconds;
-        plan
     }
 }
 
@@ -100,27 +80,32 @@ pub(crate) struct NamedAction {
 
 /// Returns everything whose tier can be raised.
 pub(crate) fn named_actions() -> impl Iterator<Item = NamedAction> {
-    let actions = CONFIGURABLE.map(|action| NamedAction {
-        name: action.name(),
-        built_in_tier: action.tier(),
-        kinds: action.kind_names(),
-    });
-    let operations = Operation::ALL.iter().map(|operation| NamedAction {
-        name: operation.name,
-        built_in_tier: operation.built_in_tier,
-        kinds: operation.kind_names(),
+    // the operations on a VM and on a guest that share a name are listed together
+    let by_name = Operation::ALL.chunk_by(|a, b| a.name() == b.name());
+    let operations = by_name.map(|alike| NamedAction {
+        name: alike[0].name(),
+        built_in_tier: alike[0].built_in_tier(),
+        kinds: alike
+            .iter()
+            .flat_map(|it| it.spec().kinds)
+            .copied()
+            .collect(),
     });
     let git_changes = GitChange::CONFIGURABLE.map(|change| NamedAction {
         name: change.name(),
         built_in_tier: change.tier(),
         kinds: vec!["a fix in a Git checkout"],
     });
-    actions.into_iter().chain(operations).chain(git_changes)
+    operations.chain(git_changes)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::redbutton::{
+        OperationPlan,
+        operation::{NodeOperation, PodOperation, WorkloadOperation},
+    };
 
     fn rules_with(name: &str, tier: &str) -> Result<Rules, String> {
         Rules::new(&BTreeMap::from([(name.into(), tier.into())]), 9)
@@ -129,11 +114,20 @@ mod tests {
     #[test]
     fn a_tier_is_raised_and_never_lowered() {
         let rules = rules_with("workload.restart", "destroy").unwrap();
-        assert_eq!(rules.tier(Action::Restart), Tier::Destroy);
-        assert_eq!(rules.tier(Action::Cordon), Tier::Disrupt);
+        assert_eq!(
+            Operation::Workload(WorkloadOperation::Restart).tier(&rules),
+            Tier::Destroy
+        );
+        assert_eq!(
+            Operation::Node(NodeOperation::Cordon).tier(&rules),
+            Tier::Disrupt
+        );
         // a higher built-in tier stays
         let rules = rules_with("workload.scale", "disrupt").unwrap();
-        assert_eq!(rules.tier(Action::Scale(0)), Tier::Destroy);
+        assert_eq!(
+            Operation::Workload(WorkloadOperation::Scale(0)).tier(&rules),
+            Tier::Destroy
+        );
         assert!(
             rules_with("claim.delete", "nudge")
                 .unwrap_err()
@@ -154,7 +148,8 @@ mod tests {
     #[test]
     fn a_plan_gets_the_configured_tier_and_cool_down() {
         let rules = rules_with("pod.delete", "catastrophe").unwrap();
-        let plan = rules.applied_to(Plan::new(Action::DeletePod, "lab".into()));
-        assert_eq!((plan.tier, plan.cool_down()), (Tier::Catastrophe, 9));
+        let mut plan = OperationPlan::new(Operation::Pod(PodOperation::Delete), "lab".into());
+        plan.apply_rules(&rules);
+        assert_eq!((plan.tier, plan.needs().cool_down), (Tier::Catastrophe, 9));
     }
 }

@@ -3,7 +3,7 @@
 use tokio::task::spawn_blocking;
 
 use super::{
-    ClusterState, GitChangeError, GitPlan, PreparedFix, checkout, plan::Step, push::Push, syncs,
+    ClusterState, GitChangeError, GitPlan, PreparedFix, checkout, plan::GitStep, push::Push, syncs,
 };
 use crate::{
     domain::{redacted, short_revision},
@@ -45,19 +45,19 @@ pub(crate) async fn execute(
 }
 
 async fn run(
-    step: Step,
+    step: GitStep,
     fix: PreparedFix,
     cluster: &ClusterState,
 ) -> Result<GitOutcome, GitChangeError> {
     let commit = match step {
-        Step::Push(push, shown) => {
+        GitStep::Push(push, shown) => {
             let current = syncs::of_fix(&push, &fix, cluster).await?;
             DataEffect::of(&shown).compare(&DataEffect::of(&current))?;
             shown.still_deletes_nothing(Some(&current))?;
             return send(*push).await;
         }
-        Step::Write => return spawn_blocking(move || write(&fix.patch)).await?,
-        Step::Commit => {
+        GitStep::Write => return spawn_blocking(move || write(&fix.patch)).await?,
+        GitStep::Commit => {
             let message = fix.commit_message();
             spawn_blocking(move || checkout::write_and_commit(&fix.patch, &message)).await??
         }

@@ -1,6 +1,8 @@
 //! Plans a change to a checkout or its remote, as a change for the gate.
 
-use super::{ClusterState, GitChange, GitChangeError, PreparedFix, plan::Step, push::Push, syncs};
+use super::{
+    ClusterState, GitChange, GitChangeError, PreparedFix, plan::GitStep, push::Push, syncs,
+};
 use crate::{
     domain::redacted,
     redbutton::{
@@ -21,7 +23,7 @@ pub(crate) struct GitGate {
 /// The work of writing, committing or pushing a fix.
 #[derive(Clone, Debug)]
 pub(crate) struct GitPlan {
-    pub(super) step: Step,
+    pub(super) step: GitStep,
     pub(super) fix: PreparedFix,
 }
 
@@ -47,12 +49,12 @@ impl GitGate {
             return Err(GitChangeError::Blocked(fix.patch.blockers.clone()));
         }
         let step = match change {
-            GitChange::Write => Step::Write,
-            GitChange::Commit => Step::Commit,
+            GitChange::Write => GitStep::Write,
+            GitChange::Commit => GitStep::Commit,
             GitChange::Push => {
                 let push = Push::read(&fix.patch.location).await?;
                 let syncs = syncs::of_fix(&push, fix, cluster).await?;
-                Step::Push(push.into(), syncs.into())
+                GitStep::Push(push.into(), syncs.into())
             }
         };
         let (summary, fix) = (self.describe(&step, fix), fix.clone());
@@ -61,7 +63,7 @@ impl GitGate {
 
     /// It records no objects, because none of the cluster is changed, and so none can tell the outcome
     /// of an interrupted change.
-    fn describe(&self, step: &Step, fix: &PreparedFix) -> Summary {
+    fn describe(&self, step: &GitStep, fix: &PreparedFix) -> Summary {
         let (change, syncs) = (step.change(), step.syncs());
         let caused = syncs.map_or(Tier::Observe, |syncs| syncs.tier);
         let tier = self.rules.tier_of(change.name(), change.tier()).max(caused);

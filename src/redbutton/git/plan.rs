@@ -1,7 +1,7 @@
 //! The changes to a checkout, and how each is described before it is confirmed.
 
 use super::{PreparedFix, push::Push};
-use crate::redbutton::{ChangePlan, ImpactLevel, ImpactLine, Tier, model::stakes::Stakes};
+use crate::redbutton::{ImpactLevel, ImpactLine, OperationPlan, Tier, model::stakes::Stakes};
 
 /// A change to a checkout or its remote.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,15 +48,15 @@ impl GitChange {
 }
 
 /// A change with everything that executing it needs.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Step {
+#[derive(Clone, Debug)]
+pub(super) enum GitStep {
     Write,
     Commit,
     /// A push, and the automatic syncs that it causes.
-    Push(Box<Push>, Box<ChangePlan>),
+    Push(Box<Push>, Box<OperationPlan>),
 }
 
-impl Step {
+impl GitStep {
     pub(super) const fn change(&self) -> GitChange {
         match self {
             Self::Write => GitChange::Write,
@@ -66,7 +66,7 @@ impl Step {
     }
 
     /// The automatic syncs that the change causes.
-    pub(super) fn syncs(&self) -> Option<&ChangePlan> {
+    pub(super) fn syncs(&self) -> Option<&OperationPlan> {
         match self {
             Self::Write | Self::Commit => None,
             Self::Push(_, syncs) => Some(syncs),
@@ -142,7 +142,7 @@ fn local_impact(fix: &PreparedFix, verb: &str, limit: &str) -> Vec<ImpactLine> {
 }
 
 /// Describes pushes: the syncs that they cause, their branches, and their commits.
-pub(super) fn push_impact(pushes: &[Push], syncs: &ChangePlan) -> Vec<ImpactLine> {
+pub(super) fn push_impact(pushes: &[Push], syncs: &OperationPlan) -> Vec<ImpactLine> {
     let mut lines = syncs.impact.clone();
     for push in pushes {
         let (level, count) = match push.commits.len() {

@@ -14,7 +14,7 @@ use crate::{
     gitops::{ManifestDiff, Revisions},
     inventory::Inventory,
     redbutton::{
-        ChangePlan,
+        OperationPlan,
         planner::{impact::reach::app_set_of, push::PushPlanner},
     },
 };
@@ -58,7 +58,7 @@ pub(super) async fn of_fix(
     push: &Push,
     fix: &PreparedFix,
     cluster: &ClusterState,
-) -> Result<ChangePlan, GitChangeError> {
+) -> Result<OperationPlan, GitChangeError> {
     let pushes = std::slice::from_ref(push);
     plan(pushes, &fix.proposal.object, fix.app.as_ref(), cluster).await
 }
@@ -70,7 +70,7 @@ pub(super) async fn plan(
     object: &ObjectRef,
     app: Option<&ObjectRef>,
     cluster: &ClusterState,
-) -> Result<ChangePlan, GitChangeError> {
+) -> Result<OperationPlan, GitChangeError> {
     let (pushes, cluster) = (pushes.to_vec(), cluster.clone());
     let (object, app) = (object.clone(), app.cloned());
     // rendering blocks on Git, kustomize and Helm

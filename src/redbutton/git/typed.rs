@@ -12,7 +12,7 @@ use super::{
 use crate::{
     domain::ObjectRef,
     gitops::{Checkout, git},
-    redbutton::ChangePlan,
+    redbutton::OperationPlan,
 };
 
 /// Flags that only select refs, and so are safe in a dry run that nobody has confirmed.
@@ -73,7 +73,7 @@ impl TypedPush {
     }
 
     /// Plans the syncs that it causes. Returns `None` if what it pushes cannot be found out.
-    pub(in crate::redbutton) async fn plan(&self, cluster: &ClusterState) -> Option<ChangePlan> {
+    pub(in crate::redbutton) async fn plan(&self, cluster: &ClusterState) -> Option<OperationPlan> {
         let mut pushes = self.dry_run().await?;
         for push in &mut pushes {
             let aliases = aliases(push, cluster);

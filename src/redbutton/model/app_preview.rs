@@ -17,7 +17,7 @@ pub(in crate::redbutton) struct Preview {
     pub revised: u8,
 }
 
-/// Flags of a typed command that its `Action` cannot express.
+/// Flags of a typed command that its `Operation` cannot express.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(in crate::redbutton) struct TypedFlags {
     /// `rollback --prune` or `set --auto-prune`.
@@ -53,11 +53,11 @@ pub(in crate::redbutton) struct Hazard {
     /// Empty where the manifest names none.
     pub namespace: Text,
     pub name: Text,
-    pub effect: Effect,
+    pub effect: HazardKind,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(in crate::redbutton) enum Effect {
+pub(in crate::redbutton) enum HazardKind {
     /// The annotation has `Force=true`.
     Force,
     /// The annotation has `Replace=true`.

@@ -5,7 +5,10 @@ use serde_json::Value;
 use super::app_preview::Preview;
 use crate::{
     domain::{App, AppResource, AppVia, Text, Time},
-    redbutton::{Action, DryRun, Target},
+    redbutton::{
+        DryRun, Target,
+        operation::{AppOperation, Operation},
+    },
     sources::argocd::application,
 };
 
@@ -40,11 +43,11 @@ impl Shown {
         target: &Target,
         found: &Value,
         via: AppVia,
-        action: Action,
+        operation: Operation,
     ) -> Result<(), DryRun> {
         target.check_identity(found)?;
         let now = Standing::of(&application(found, via));
-        let changed = self.standing.changed(&now, action);
+        let changed = self.standing.difference(&now, operation);
         changed.map_or(Ok(()), |detail| Err(changed_since_shown(detail)))
     }
 }
@@ -106,29 +109,35 @@ impl Standing {
     }
 
     /// Describes the first difference from `now` that matters for the action, if any.
-    #[must_use]
-    pub fn changed(&self, now: &Self, action: Action) -> Option<&'static str> {
-        let deploys = action.deploys();
-        if matches!(action, Action::Refresh | Action::HardRefresh) {
+    pub(crate) fn difference(&self, now: &Self, operation: Operation) -> Option<&'static str> {
+        let deploys = operation.deploys();
+        if matches!(
+            operation,
+            Operation::App(AppOperation::Refresh) | Operation::App(AppOperation::HardRefresh)
+        ) {
             return None;
         }
         if self.deleting != now.deleting {
             return Some("it is being deleted");
         }
-        if action == Action::Terminate {
+        if operation == Operation::App(AppOperation::Terminate) {
             let same = now.busy && (self.operation.is_none() || self.operation == now.operation);
             return (!same).then_some("the operation that was shown has ended");
         }
-        if (deploys || matches!(action, Action::AutoSync(_))) && self.settings != now.settings {
+        if (deploys || matches!(operation, Operation::App(AppOperation::AutoSync(_))))
+            && self.settings != now.settings
+        {
             return Some("its settings");
         }
-        if action == Action::ApproveDeletion && self.resources != now.resources {
+        if operation == Operation::App(AppOperation::ApproveDeletion)
+            && self.resources != now.resources
+        {
             return Some("the resources to be deleted");
         }
         if !deploys {
             return None;
         }
-        if now.busy && !self.busy && action != Action::AutoSync(true) {
+        if now.busy && !self.busy && operation != Operation::App(AppOperation::AutoSync(true)) {
             return Some("another operation is in progress");
         }
         [

@@ -51,9 +51,7 @@ pub(in crate::redbutton) fn merge(impacts: &[ObjectImpact]) -> Vec<ImpactLine> {
         .map(|(first, members)| {
             let mut merged =
                 ImpactLine::new(first.weight, merged_text(first, &members, impacts.len()));
-            for (_, fact) in &members {
-                merged.absorb(fact);
-            }
+
             merged.git_way = first.git_way.clone();
             if let Some(way) = &mut merged.git_way {
                 let ways = members.iter().flat_map(|(_, fact)| &fact.git_way);

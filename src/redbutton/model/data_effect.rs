@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::{
     domain::{Key, Text},
     insight::backup::{BackupStatus, Coverage},
-    redbutton::{Action, ChangePlan, DataAtRisk, ImpactLevel, ImpactLine},
+    redbutton::{DataAtRisk, ImpactLevel, ImpactLine, OperationPlan},
 };
 
 /// A PVC that a change deletes, and whether its data is in a backup.
@@ -75,7 +75,7 @@ pub(crate) struct DataEffect {
 }
 
 impl DataEffect {
-    pub(crate) fn of(plan: &ChangePlan) -> Self {
+    pub(crate) fn of(plan: &OperationPlan) -> Self {
         let pvcs = plan.deleted_pvcs();
         Self {
             pvcs: pvcs.map(|pvc| (pvc.pvc.clone(), pvc.clone())).collect(),
@@ -83,21 +83,6 @@ impl DataEffect {
             spared: plan.spared_pvcs().cloned().collect(),
             keeping: plan.keeping,
         }
-    }
-
-    /// The effect of an operation: its own on data that no PVC holds, and that of the deletions which it
-    /// causes.
-    pub(in crate::redbutton) fn of_operation<'a>(
-        unsaved: DataAtRisk,
-        caused: impl Iterator<Item = &'a ChangePlan>,
-    ) -> Self {
-        let mut all = ChangePlan::new(Action::Delete { alone: false }, String::new());
-        all.require_override(unsaved);
-        for plan in caused {
-            all.require_override(plan.unsaved);
-            all.include(plan.clone());
-        }
-        Self::of(&all)
     }
 
     /// The PVCs, sorted by namespace and name.
@@ -176,9 +161,13 @@ impl DataChanged {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::redbutton::operation::{Operation, StorageOperation};
 
-    fn deleting(names: &[&str]) -> ChangePlan {
-        let mut plan = ChangePlan::new(Action::DeleteClaim, String::new());
+    fn deleting(names: &[&str]) -> OperationPlan {
+        let mut plan = OperationPlan::new(
+            Operation::Storage(StorageOperation::DeletePvc),
+            String::new(),
+        );
         for name in names {
             plan.add_volume(DeletedPvc {
                 pvc: Key::new("db", name),

@@ -1,6 +1,6 @@
 //! The result of a server-side dry run.
 
-use super::action::Action;
+use crate::redbutton::operation::Operation;
 
 /// The server's response to a dry run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -32,9 +32,9 @@ impl DryRun {
 
     /// Describes the result for a given action. Manifests that Argo CD deploys are checked, but
     /// never sent as a dry run.
-    pub(crate) fn describe_for(&self, action: Action) -> String {
+    pub(crate) fn describe_for(&self, operation: Operation) -> String {
         match self {
-            Self::Passed if action.deploys() => {
+            Self::Passed if operation.deploys() => {
                 "none; the checks that need no dry run passed".into()
             }
             _ => self.describe(),
@@ -45,16 +45,17 @@ impl DryRun {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::redbutton::operation::{AppOperation, WorkloadOperation};
 
     #[test]
     fn a_checked_rollback_is_not_reported_as_a_passed_dry_run() {
         assert!(
             DryRun::Passed
-                .describe_for(Action::Rollback(1))
+                .describe_for(Operation::App(AppOperation::Rollback(1)))
                 .starts_with("none")
         );
         assert_eq!(
-            DryRun::Passed.describe_for(Action::Restart),
+            DryRun::Passed.describe_for(Operation::Workload(WorkloadOperation::Restart)),
             "the server would accept it"
         );
     }

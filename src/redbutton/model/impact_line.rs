@@ -1,7 +1,11 @@
 //! The lines that describe the impact of a change.
 
-use super::{api_resource::ApiResource, guest_terms::GuestTerms};
-use crate::domain::{ObjectRef, edit::FieldPath};
+use std::sync::Arc;
+
+use crate::{
+    domain::{ObjectRef, edit::FieldPath},
+    redbutton::TargetDetails,
+};
 
 /// The severity of an impact line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -38,13 +42,21 @@ pub struct ImpactLine {
     pub(in crate::redbutton) git_path: String,
     /// The fields that a line about Git tells the user to change.
     pub(in crate::redbutton) git_way: Option<GitWay>,
-    /// The objects that this line is about, each with the Application that self-heals it.
-    pub(super) self_heal_apps: Vec<(ObjectRef, ObjectRef)>,
-    /// The API resource that this line names.
-    pub(super) resource: Option<Box<ApiResource>>,
-    /// The guests that this line is about, each with what the change does to it.
-    pub(in crate::redbutton) guests: Vec<GuestTerms>,
+    pub(crate) compat_details: CompatDetails,
 }
+
+/// The details of a plan while a released caller holds it. The released `Plan` has no other private
+/// place for them. Only `src/compat` fills and reads this, and it is no part of the line.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct CompatDetails(pub Option<Arc<TargetDetails>>);
+
+impl PartialEq for CompatDetails {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl Eq for CompatDetails {}
 
 /// How to make a change in Git, before the files are known.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -74,9 +86,7 @@ impl ImpactLine {
             is_whole: false,
             git_path: String::new(),
             git_way: None,
-            self_heal_apps: Vec::new(),
-            resource: None,
-            guests: Vec::new(),
+            compat_details: CompatDetails::default(),
         }
     }
 
@@ -94,20 +104,6 @@ impl ImpactLine {
             git_path: path.into(),
             ..self.with_plural(plural)
         }
-    }
-
-    /// Records that an Argo CD Application manages an object with self-heal.
-    pub(in crate::redbutton) fn healed_by(mut self, object: ObjectRef, app: ObjectRef) -> Self {
-        self.self_heal_apps.push((object, app));
-        self
-    }
-
-    /// Takes over what another line records for the executor. Call it whenever this line replaces that one.
-    pub(super) fn absorb(&mut self, other: &Self) {
-        self.self_heal_apps
-            .extend(other.self_heal_apps.iter().cloned());
-        self.resource = self.resource.take().or_else(|| other.resource.clone());
-        self.guests.extend(other.guests.iter().cloned());
     }
 
     /// Marks it as a line about the whole change.
@@ -139,7 +135,7 @@ impl ImpactLine {
     }
 }
 
-/// Sets the text of each of a plan's [`git_ways`](crate::redbutton::Plan::git_ways). That of the guests
+/// Sets the text of each of a plan's [`git_ways`](crate::redbutton::OperationPlan::git_ways). That of the guests
 /// is empty if nothing was found.
 pub(in crate::redbutton) fn reword_git_ways(impact: &mut Vec<ImpactLine>, texts: Vec<String>) {
     let mut texts = texts.into_iter();

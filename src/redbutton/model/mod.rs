@@ -1,22 +1,16 @@
-//! Plain data: actions, plans, impact lines and outcomes.
+//! Plain data: plans, impact lines and outcomes.
 
-pub(super) mod action;
 pub(super) mod api_resource;
 pub(super) mod app_preview;
 pub(super) mod app_snapshot;
 pub(super) mod batch;
 pub(super) mod cancel;
-pub(super) mod change_plan;
 pub(super) mod data_effect;
 pub(super) mod dry_run;
-pub(super) mod guest_action;
-pub(super) mod guest_rollback;
-pub(super) mod guest_terms;
 pub(super) mod impact_line;
 pub(super) mod outcome;
 pub(super) mod plan;
 pub(super) mod refusal;
-pub(super) mod spec;
 pub(super) mod stakes;
 pub(super) mod sync_options;
 pub(super) mod target;

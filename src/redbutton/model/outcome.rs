@@ -5,7 +5,7 @@
 
 use std::fmt::Display;
 
-use crate::redbutton::{Plan, Target};
+use crate::redbutton::{DryRun, Target};
 
 /// Receives progress messages.
 pub(in crate::redbutton) type ProgressFn<'a> = &'a (dyn Fn(String) + Send + Sync);
@@ -31,6 +31,14 @@ impl WaitResult {
         Self::Failed(format!("nothing was done: {reason}"))
     }
 
+    /// Returns the state that was reached, or else itself as the error.
+    pub(in crate::redbutton) fn reached(self) -> Result<String, Self> {
+        match self {
+            Self::Reached(state) => Ok(state),
+            other => Err(other),
+        }
+    }
+
     /// Appends a sentence to its message.
     pub(in crate::redbutton) fn followed_by(mut self, sentence: &str) -> Self {
         let (Self::Reached(message)
@@ -46,6 +54,17 @@ impl WaitResult {
     pub(in crate::redbutton) fn lost(err: impl Display, state: &str) -> Self {
         Self::Unknown(with_state(&format!("the response was lost ({err})"), state))
     }
+}
+
+impl From<Result<String, Self>> for WaitResult {
+    fn from(result: Result<String, Self>) -> Self {
+        result.map_or_else(|other| other, Self::Reached)
+    }
+}
+
+/// The result of a check that failed right before the first write.
+pub(in crate::redbutton) fn not_sent(failure: DryRun) -> WaitResult {
+    WaitResult::not_sent(failure.describe())
 }
 
 /// Appends a sentence to a message, which may quote a server and end in a period.
@@ -130,10 +149,6 @@ pub(in crate::redbutton) struct Tally<'p> {
 }
 
 impl<'p> Tally<'p> {
-    pub(in crate::redbutton) const fn new(plan: &'p Plan) -> Self {
-        Self::of(plan.targets.as_slice())
-    }
-
     pub(in crate::redbutton) const fn of(targets: &'p [Target]) -> Self {
         Self {
             targets,
@@ -195,13 +210,16 @@ impl<'p> Tally<'p> {
 }
 
 /// The outcome of targets that ran concurrently. The worst result decides, and failures are listed first.
-pub(in crate::redbutton) fn combined_outcome(plan: &Plan, results: Vec<WaitResult>) -> Outcome {
+pub(in crate::redbutton) fn combined_outcome(
+    targets: &[Target],
+    results: Vec<WaitResult>,
+) -> Outcome {
     let worst = results
         .iter()
         .max()
         .map_or(Outcome::Done as fn(_) -> _, outcome);
     let (mut succeeded, mut failed) = (Vec::new(), Vec::new());
-    for (target, result) in plan.targets.iter().zip(results) {
+    for (target, result) in targets.iter().zip(results) {
         match result {
             WaitResult::Reached(message) | WaitResult::Blocked(message) => succeeded.push(message),
             WaitResult::Stopped(reason)
@@ -222,22 +240,18 @@ pub(in crate::redbutton) fn combined_outcome(plan: &Plan, results: Vec<WaitResul
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{domain::ObjectRef, redbutton::Action};
+    use crate::domain::ObjectRef;
 
-    fn plan(names: &[&str]) -> Plan {
-        let targets = names.iter();
-        let targets = targets
-            .map(|name| Target::new(ObjectRef::new("Deployment", "media", name), *name, "1"));
-        Plan {
-            targets: targets.collect(),
-            ..Plan::new(Action::Restart, "lab".into())
-        }
+    fn targets(names: &[&str]) -> Vec<Target> {
+        let target =
+            |name: &&str| Target::new(ObjectRef::new("Deployment", "media", name), *name, "1");
+        names.iter().map(target).collect()
     }
 
     #[test]
     fn a_failed_batch_lists_the_finished_and_the_untried_targets() {
-        let plan = plan(&["a", "b", "c"]);
-        let mut tally = Tally::new(&plan);
+        let targets = targets(&["a", "b", "c"]);
+        let mut tally = Tally::of(&targets);
         let done = WaitResult::Reached("deploy/media/a has 1 of 1 ready".into());
         assert_eq!(tally.record(done), None);
         let outcome = tally
@@ -258,14 +272,14 @@ mod tests {
 
     #[test]
     fn the_worst_concurrent_result_decides_the_outcome() {
-        let plan = plan(&["a", "b", "c"]);
+        let targets = targets(&["a", "b", "c"]);
         let results = vec![
             WaitResult::Reached("a is ready".into()),
             WaitResult::Failed("forbidden (403)".into()),
             WaitResult::Unknown("no answer".into()),
         ];
         assert_eq!(
-            combined_outcome(&plan, results).describe(),
+            combined_outcome(&targets, results).describe(),
             "failed: deploy/media/b: forbidden (403); deploy/media/c: no answer · done: a is ready"
         );
     }

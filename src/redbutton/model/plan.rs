@@ -1,15 +1,19 @@
 //! The plan of a change: its action, targets and impact.
 
-use std::collections::{HashMap, hash_map::Entry};
+use std::collections::{BTreeMap, HashSet};
 
 use super::{
     api_resource::ApiResource,
     batch::{self, ObjectImpact},
+    data_effect::{DeletedPvc, KeepingUse},
     impact_line::{GitField, GitWay},
 };
 use crate::{
     domain::{CompactSort, ObjectRef},
-    redbutton::{Action, AffectedObject, AppPart, ImpactLevel, ImpactLine, Target, Tier},
+    redbutton::{
+        AffectedObject, AppPart, ImpactLevel, ImpactLine, Rules, Target, Tier,
+        operation::{Operation, proxmox::terms::GuestTerms, spec::Batch, step::Step},
+    },
 };
 
 /// The effect of a change on data that has no proven backup. Anything but `Nothing` needs the typed
@@ -25,70 +29,155 @@ pub enum DataAtRisk {
     Lost,
 }
 
-/// A planned change.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Plan {
-    /// The action.
-    pub verb: Action,
-    /// The objects that it is performed on.
+/// The plan of an operation: what its dialog shows, and all that decides its requests.
+#[derive(Clone, Debug)]
+pub(crate) struct OperationPlan {
+    pub operation: Operation,
+    /// The name of the way that was chosen, for a guided operation.
+    pub way: String,
     pub targets: Vec<Target>,
     /// The kubeconfig context.
     pub context: String,
     /// The equivalent commands.
     pub commands: Vec<String>,
-    /// Its risk tier.
+    /// Whether the command was typed, and is run instead of the requests.
+    pub runs_as_typed: bool,
     pub tier: Tier,
-    /// Its impact, one line each.
-    pub impact: Vec<ImpactLine>,
-    /// The affected namespaces and kinds, in one line.
-    pub scope: String,
-    /// What happens to data without a proven backup.
-    pub unsaved: DataAtRisk,
-    /// The pods that a drain evicts, one list per node.
-    pub evicted: Vec<Vec<Target>>,
-    /// The objects of a batch, or the pods of a drain.
-    pub fates: Vec<AffectedObject>,
-    /// The digest of each guest's configuration when the plan was shown.
-    pub digests: Vec<String>,
-    /// The part that concerns Argo CD Applications.
-    pub apps: AppPart,
     /// Seconds before a batch or a loss of data can be confirmed.
     pub cool_down_seconds: i64,
-    /// Whether the command was typed, and is run instead of an API call.
-    pub runs_as_typed: bool,
+    /// The affected namespaces and kinds, in one line.
+    pub scope: String,
+    pub impact: Vec<ImpactLine>,
+    /// The objects of a batch, or the pods of a drain.
+    pub affected: Vec<AffectedObject>,
+    /// The fields that change, as far as the preflight has read them.
+    pub(in crate::redbutton) fields: Vec<String>,
+    /// What happens to data without a proven backup.
+    pub unsaved: DataAtRisk,
+    /// The PVCs that it deletes, or may delete.
+    volumes: Vec<DeletedPvc>,
+    /// Those that take neither typed text nor a confirmation.
+    spared: Vec<DeletedPvc>,
+    pub(in crate::redbutton) keeping: KeepingUse,
+    /// How certain the deletions are that the planner is adding.
+    pub(in crate::redbutton) certainty: Certainty,
+    /// Whether it is a sync with prune that has found an Application with nothing to prune.
+    pub(in crate::redbutton) prunes_nothing: bool,
+    /// The pods that a drain evicts, one list per node.
+    pub evicted: Vec<Vec<Target>>,
+    pub apps: AppPart,
+    pub details: TargetDetails,
+    /// The steps of the chosen way.
+    pub(in crate::redbutton) steps: Vec<Step>,
+}
+
+/// What the requests need to know about the targets, beyond their names and versions.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct TargetDetails {
+    /// The API resources of their kinds, where a kind does not tell enough.
+    resources: Vec<ApiResource>,
+    /// For each that has one, the Application that manages it with self-heal.
+    pub self_heal_apps: BTreeMap<ObjectRef, ObjectRef>,
+    pub guests: Vec<GuestTerms>,
+}
+
+/// How well it is known that a change deletes a PVC, best first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::redbutton) enum Certainty {
+    Known,
+    /// The change is planned, but this depends on manifests that were not read.
+    Possible,
+    /// The effect of a command cannot be computed.
+    WithinReach,
 }
 
 /// The default cool-down in seconds.
 pub(in crate::redbutton) const COOL_DOWN: i64 = 5;
 
-impl Plan {
+impl OperationPlan {
     /// An empty plan.
-    #[must_use]
-    pub fn new(action: Action, context: String) -> Self {
+    pub(crate) fn new(operation: Operation, context: String) -> Self {
         Self {
-            verb: action,
+            operation,
+            way: String::new(),
             targets: Vec::new(),
             context,
             commands: Vec::new(),
-            tier: action.tier(),
-            impact: Vec::new(),
-            scope: String::new(),
-            unsaved: DataAtRisk::Nothing,
-            evicted: Vec::new(),
-            fates: Vec::new(),
-            digests: Vec::new(),
-            apps: AppPart::default(),
-            cool_down_seconds: COOL_DOWN,
             runs_as_typed: false,
+            tier: operation.built_in_tier(),
+            cool_down_seconds: COOL_DOWN,
+            scope: String::new(),
+            impact: Vec::new(),
+            affected: Vec::new(),
+            fields: Vec::new(),
+            unsaved: DataAtRisk::Nothing,
+            volumes: Vec::new(),
+            spared: Vec::new(),
+            keeping: KeepingUse::default(),
+            certainty: Certainty::Known,
+            prunes_nothing: false,
+            evicted: Vec::new(),
+            apps: AppPart::default(),
+            details: TargetDetails::default(),
+            steps: Vec::new(),
         }
+    }
+
+    /// Applies the configured tiers and cool-down.
+    pub(crate) fn apply_rules(&mut self, rules: &Rules) {
+        self.raise_tier(self.operation.tier(rules));
+        self.cool_down_seconds = rules.cool_down();
+    }
+
+    pub(crate) fn with_rules(mut self, rules: &Rules) -> Self {
+        self.apply_rules(rules);
+        self
+    }
+
+    /// Records a PVC that it deletes, or may delete.
+    pub(in crate::redbutton) fn add_volume(&mut self, volume: DeletedPvc) {
+        self.volumes.push(volume);
+    }
+
+    /// Records a PVC that is temporary, or kept and only within reach.
+    pub(in crate::redbutton) fn add_spared(&mut self, volume: DeletedPvc) {
+        if self.spared.iter().all(|known| known.pvc != volume.pvc) {
+            self.spared.push(volume);
+        }
+    }
+
+    pub(in crate::redbutton) fn spared_pvcs(&self) -> impl Iterator<Item = &DeletedPvc> {
+        self.spared.iter()
+    }
+
+    /// The PVCs that it deletes.
+    pub(crate) fn deleted_pvcs(&self) -> impl Iterator<Item = &DeletedPvc> {
+        self.volumes.iter()
+    }
+
+    /// Whether it deletes a PVC, or may delete one that was not read.
+    pub(crate) fn deletes_data(&self) -> bool {
+        self.unsaved > DataAtRisk::Nothing || !self.volumes.is_empty()
+    }
+
+    /// Adds the impact lines and the volumes of a change that this one causes.
+    pub(in crate::redbutton) fn include(&mut self, caused: Self) {
+        self.include_volumes(&caused);
+        self.impact.extend(caused.impact);
+    }
+
+    pub(in crate::redbutton) fn include_volumes(&mut self, caused: &Self) {
+        self.volumes.extend_from_slice(&caused.volumes);
+        self.spared.extend_from_slice(&caused.spared);
+        self.keeping.is_relied_on |= caused.keeping.is_relied_on;
+        self.keeping.would_help |= caused.keeping.would_help;
     }
 
     /// The lines about Git whose files can be looked up. The last one is about its guests, if it has
     /// any: it is not part of the impact until Ansible is found to have them.
     pub(crate) fn git_ways(&self) -> Vec<GitWay> {
-        let guests = self.targets.iter().filter(|it| it.object.is_guest());
-        let fields = guests.map(|target| GitField {
-            object: target.object.clone(),
+        let fields = self.details.guests.iter().map(|terms| GitField {
+            object: terms.guest.clone(),
             path: Default::default(),
             sources: String::new(),
         });
@@ -118,13 +207,13 @@ impl Plan {
             let text = "done one at a time: the first failure stops the rest";
             self.add_impact(ImpactLevel::Plain, text);
         }
-        if impacts.len() > 1 && self.fates.is_empty() {
+        if impacts.len() > 1 && self.affected.is_empty() {
             let uid = |target: &Target| match target.uid.split('-').next() {
                 Some(start) if !target.uid.starts_with('/') => format!("uid {start}…"),
                 _ => target.version.clone(),
             };
             let targets = self.targets.iter().map(uid);
-            self.fates = impacts
+            self.affected = impacts
                 .iter()
                 .zip(targets)
                 .map(|(impact, detail)| impact.affected_object(detail))
@@ -142,12 +231,6 @@ impl Plan {
         self.unsaved = self.unsaved.max(unsaved);
     }
 
-    /// The Argo CD Application that manages an object with self-heal.
-    pub(in crate::redbutton) fn self_heal_app_of(&self, object: &ObjectRef) -> Option<&ObjectRef> {
-        let mut healers = self.impact.iter().flat_map(|fact| &fact.self_heal_apps);
-        healers.find_map(|(managed, app)| (managed == object).then_some(app))
-    }
-
     /// Adds the API resource that the requests for the targets of its kind are sent to.
     pub(in crate::redbutton) fn add_resource(&mut self, resource: ApiResource) {
         let kind = &resource.kind;
@@ -156,21 +239,22 @@ impl Plan {
             kind.plural,
             kind.api_version()
         );
-        let mut line = ImpactLine::new(ImpactLevel::Plain, text);
-        line.resource = Some(Box::new(resource));
-        self.impact.push(line);
+        self.add_impact(ImpactLevel::Plain, text);
+        self.details.resources.push(resource);
     }
 
     /// The API resource of a target, if the plan names one.
     pub(in crate::redbutton) fn resource_of(&self, target: &Target) -> Option<&ApiResource> {
-        let mut resources = self.impact.iter().flat_map(|line| line.resource.as_deref());
+        let mut resources = self.details.resources.iter();
         resources.find(|resource| resource.kind.name == target.object.kind)
     }
 
-    /// Whether all targets are changed concurrently. Destructive actions run one by one, except evictions,
-    /// which PDBs pace.
+    /// Whether all targets are changed concurrently. Destructive and guided operations run one by one,
+    /// except evictions, which PDBs pace.
     pub(in crate::redbutton) fn runs_concurrently(&self) -> bool {
-        self.verb == Action::Evict || self.verb.tier() < Tier::Destroy
+        let operation = self.operation;
+        operation.batch() == Batch::Evictions
+            || operation.built_in_tier() < Tier::Destroy && !operation.is_guided()
     }
 
     /// Finishes the plan: sorts the impact, and makes a destructive batch or a loss of data a catastrophe.
@@ -188,41 +272,18 @@ impl Plan {
 
     /// Whether it removes only pods that will be recreated. Such a batch is a disruption, not a loss.
     pub(in crate::redbutton) fn removes_only_recreated_pods(&self) -> bool {
-        matches!(self.verb, Action::DeletePod | Action::Evict)
+        matches!(self.operation, Operation::Pod(_))
             && self
                 .impact
                 .iter()
                 .all(|fact| fact.weight < ImpactLevel::Loss)
     }
 
-    /// Puts the most severe lines first and merges those with the same text.
+    /// Puts the most severe lines first and drops those that repeat a text.
     pub(in crate::redbutton) fn sort(&mut self) {
         self.impact
             .compact_sort_by_key(|fact| std::cmp::Reverse(fact.weight));
-        let mut positions: HashMap<String, usize> = HashMap::new();
-        for line in std::mem::take(&mut self.impact) {
-            match positions.entry(line.text.clone()) {
-                Entry::Occupied(first) => self.impact[*first.get()].absorb(&line),
-                Entry::Vacant(position) => {
-                    position.insert(self.impact.len());
-                    self.impact.push(line);
-                }
-            }
-        }
-    }
-
-    /// The pods that a drain evicts from the target at this index.
-    pub(in crate::redbutton) fn evicted_from(&self, nth: usize) -> &[Target] {
-        self.evicted.get(nth).map_or(&[], Vec::as_slice)
-    }
-
-    /// Whether another plan is the same change, possibly with more impact lines.
-    #[must_use]
-    pub fn is_of_same(&self, other: &Self) -> bool {
-        (self.verb, &self.targets) == (other.verb, &other.targets)
-            && self.snapshot_name() == other.snapshot_name()
-            && self.runs_as_typed == other.runs_as_typed
-            && self.apps.instance == other.apps.instance
-            && self.apps.resources == other.apps.resources
+        let mut texts = HashSet::new();
+        self.impact.retain(|line| texts.insert(line.text.clone()));
     }
 }

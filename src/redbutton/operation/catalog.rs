@@ -1,254 +1,188 @@
-//! The definition of each private action.
+//! The list of all operations, and those that an object offers.
 
 use super::{
-    backup, certificate, external_secret, install_plan, keep, rebind, restore, silence,
-    step::{Inputs, Ways},
-    undo, vm,
+    AppOperation, GuestOperation, JobOperation, NodeOperation, ObjectOperation, Operation,
+    PodOperation, StorageOperation, VmOperation, WorkloadOperation, backup, keep, kubernetes,
+    proxmox, rebind, restore, silence, vm,
 };
 use crate::{
-    domain::ObjectRef,
+    domain::{Guest, Object, ObjectRef},
     inventory::Inventory,
-    redbutton::{
-        Rules, Tier,
-        model::stakes::{IRREVERSIBLE, POD_STATE, Stakes, UNWRITTEN},
-    },
+    redbutton::{SyncOptions, planner::impact::ownership::deletes_resources},
 };
 
-/// A private action.
-#[derive(Debug)]
-pub(crate) struct Operation {
-    /// Its name in the configuration and in the log.
-    pub(in crate::redbutton) name: &'static str,
-    /// Its entry in the menu.
-    pub label: &'static str,
-    /// The tier unless the configuration raises it.
-    pub(in crate::redbutton) built_in_tier: Tier,
-    /// What its dialog says is at risk, and how it is undone.
-    pub(super) stakes: Stakes,
-    /// The kinds in whose menu it is.
-    kinds: &'static [&'static str],
-    /// Plans it for one object.
-    pub(super) ways: fn(&Inputs<'_>, &ObjectRef) -> Ways,
-}
-
 impl Operation {
-    pub(super) const BACK_UP_PVC: &'static Self = &Self {
-        name: "claim.backup",
-        label: "back up now",
-        built_in_tier: Tier::Disrupt,
-        stakes: Stakes::deletes_nothing("delete the backup"),
-        kinds: &["PersistentVolumeClaim"],
-        ways: backup::pvc::ways,
-    };
+    pub(crate) const BACK_UP_PVC: Self = Self::Guided(&backup::pvc::DEFINITION);
+    pub(crate) const BACK_UP_GUEST: Self = Self::Guided(&proxmox::backup::DEFINITION);
+    pub(crate) const RESTORE: Self = Self::Guided(&restore::DEFINITION);
+    pub(crate) const SILENCE: Self = Self::Guided(&silence::DEFINITION);
+    pub(crate) const KEEP_VOLUMES: Self = Self::Guided(&keep::start::DEFINITION);
+    pub(crate) const UNKEEP_VOLUMES: Self = Self::Guided(&keep::stop::DEFINITION);
+    pub(crate) const FREE_VOLUME: Self = Self::Guided(&keep::free::DEFINITION);
+    pub(crate) const REBIND_VOLUME: Self = Self::Guided(&rebind::DEFINITION);
 
-    pub(super) const BACK_UP_GUEST: &'static Self = &Self {
-        name: "guest.backup",
-        label: "back up now",
-        built_in_tier: Tier::Disrupt,
-        stakes: Stakes::deletes_nothing(
-            "delete the backup; if it is protected, remove the protection first",
-        ),
-        kinds: &["lxc", "qemu"],
-        ways: backup::guest::ways,
-    };
-
-    pub(super) const RESTORE: &'static Self = &Self {
-        name: "claim.restore",
-        label: "restore",
-        built_in_tier: Tier::Disrupt,
-        stakes: Stakes::deletes_nothing(
-            "rebind the volume that it displaces, or delete what it creates",
-        ),
-        kinds: &[
-            "PersistentVolumeClaim",
-            "VolumeSnapshot",
-            "VolumeSnapshotContent",
-            "Backup",
-        ],
-        ways: restore::ways,
-    };
-
-    /// It is in the menu of a selected alert, whatever the kind of the alert's object.
-    pub(crate) const SILENCE: &'static Self = &Self {
-        name: "alert.silence",
-        label: "silence",
-        built_in_tier: Tier::Disrupt,
-        stakes: Stakes::risks(
-            "notifications, while the silence lasts",
-            "expire the silence in Alertmanager",
-        ),
-        kinds: &[],
-        ways: silence::ways,
-    };
-
-    const UNDO_ROLLOUT: &'static Self = &Self {
-        name: "workload.undo",
-        label: "undo the rollout",
-        built_in_tier: Tier::Disrupt,
-        stakes: Stakes::risks(POD_STATE, "undo the rollout again"),
-        kinds: &["Deployment", "StatefulSet", "DaemonSet"],
-        ways: undo::ways,
-    };
-
-    const APPROVE_INSTALL_PLAN: &'static Self = &Self {
-        name: "installplan.approve",
-        label: "approve the InstallPlan",
-        built_in_tier: Tier::Disrupt,
-        stakes: Stakes::risks(
-            "whatever the operator changes or migrates",
-            "not possible: OLM does not downgrade",
-        ),
-        kinds: &["InstallPlan"],
-        ways: install_plan::ways,
-    };
-
-    const REFRESH_EXTERNAL_SECRET: &'static Self = &Self {
-        name: "externalsecret.refresh",
-        label: "refresh from the store",
-        built_in_tier: Tier::Disrupt,
-        stakes: Stakes::risks(
-            "the values that the Secret has now",
-            "put the earlier values into the store, and refresh again",
-        ),
-        kinds: &["ExternalSecret"],
-        ways: external_secret::ways,
-    };
-
-    const RENEW_CERTIFICATE: &'static Self = &Self {
-        name: "certificate.renew",
-        label: "renew the certificate",
-        built_in_tier: Tier::Disrupt,
-        stakes: Stakes::risks("the certificate that the Secret has now", IRREVERSIBLE),
-        kinds: &["Certificate"],
-        ways: certificate::ways,
-    };
-
-    pub(crate) const KEEP_VOLUMES: &'static Self = &Self {
-        name: "volume.keep",
-        label: "keep all volumes",
-        built_in_tier: Tier::Disrupt,
-        stakes: Stakes::deletes_nothing("stop keeping volumes, from the menu of a PV"),
-        kinds: &["PersistentVolumeClaim", "PersistentVolume"],
-        ways: keep::start::ways,
-    };
-
-    pub(crate) const UNKEEP_VOLUMES: &'static Self = &Self {
-        name: "volume.unkeep",
-        label: "stop keeping volumes",
-        built_in_tier: Tier::Disrupt,
-        stakes: Stakes::risks(
-            "the data of PVCs that are deleted later",
-            "keep all volumes again",
-        ),
-        kinds: &["PersistentVolume"],
-        ways: keep::stop::ways,
-    };
-
-    pub(crate) const FREE_VOLUME: &'static Self = &Self {
-        name: "volume.free",
-        label: "free the volume",
-        built_in_tier: Tier::Catastrophe,
-        stakes: Stakes::risks("the data of the volume", IRREVERSIBLE),
-        kinds: &["PersistentVolume"],
-        ways: keep::free::ways,
-    };
-
-    pub(crate) const REBIND_VOLUME: &'static Self = &Self {
-        name: "volume.rebind",
-        label: "bring the volume back",
-        built_in_tier: Tier::Disrupt,
-        stakes: Stakes::deletes_nothing("delete the PVC while its volume is kept"),
-        kinds: &["PersistentVolume"],
-        ways: rebind::ways,
-    };
-
-    const CANCEL_MIGRATION: &'static Self = &Self {
-        name: "machine.cancel-migration",
-        label: "cancel the migration",
-        built_in_tier: Tier::Disrupt,
-        stakes: Stakes::deletes_nothing("migrate again"),
-        kinds: &[
-            "VirtualMachine",
-            "VirtualMachineInstance",
-            "VirtualMachineInstanceMigration",
-        ],
-        ways: vm::cancel_migration::ways,
-    };
-
-    const SNAPSHOT_VM: &'static Self = &Self {
-        name: "machine.snapshot",
-        label: "snapshot the VM",
-        built_in_tier: Tier::Disrupt,
-        stakes: Stakes::deletes_nothing("delete the snapshot"),
-        kinds: &["VirtualMachine"],
-        ways: vm::snapshot::ways,
-    };
-
-    const FORCE_STOP: &'static Self = &Self {
-        name: "machine.force-stop",
-        label: "force a stop",
-        built_in_tier: Tier::Destroy,
-        stakes: Stakes::risks(UNWRITTEN, "start it again"),
-        kinds: &["VirtualMachine"],
-        ways: vm::force_stop::ways,
-    };
-
-    const RESTORE_VM: &'static Self = &Self {
-        name: "machine.restore",
-        label: "restore the VM",
-        built_in_tier: Tier::Destroy,
-        stakes: Stakes::risks(
-            "everything since the snapshot",
-            "restore a later snapshot, if there is one",
-        ),
-        kinds: &["VirtualMachine", "VirtualMachineSnapshot"],
-        ways: vm::restore::ways,
-    };
-
-    pub(in crate::redbutton) const ALL: &'static [&'static Self] = &[
+    /// The operations whose tier the configuration can raise, each in its mildest form. That is all but
+    /// [`GuestOperation::Destroy`], which is always refused. Those on a VM and a guest may share a name.
+    pub(crate) const ALL: &'static [Self] = &[
+        Self::App(AppOperation::Refresh),
+        Self::App(AppOperation::HardRefresh),
+        Self::App(AppOperation::Sync(SyncOptions::APPLY)),
+        Self::App(AppOperation::Terminate),
+        Self::App(AppOperation::Rollback(0)),
+        Self::App(AppOperation::AutoSync(true)),
+        Self::App(AppOperation::ApproveDeletion),
+        Self::Workload(WorkloadOperation::Restart),
+        Self::Workload(WorkloadOperation::Scale(1)),
+        Self::Pod(PodOperation::Delete),
+        Self::Pod(PodOperation::Evict),
+        Self::Node(NodeOperation::Cordon),
+        Self::Node(NodeOperation::Uncordon),
+        Self::Node(NodeOperation::Drain),
+        Self::Storage(StorageOperation::DeletePvc),
+        Self::Storage(StorageOperation::ExpandPvc(1)),
+        Self::Storage(StorageOperation::DeletePv),
+        Self::Job(JobOperation::Delete),
+        Self::Job(JobOperation::Trigger),
+        Self::Job(JobOperation::Suspend),
+        Self::Job(JobOperation::Resume),
+        Self::Object(ObjectOperation::RemoveFinalizers(None)),
+        Self::Object(ObjectOperation::Delete { alone: false }),
+        Self::Vm(VmOperation::Start),
+        Self::Guest(GuestOperation::Start),
+        Self::Vm(VmOperation::Stop),
+        Self::Guest(GuestOperation::Stop),
+        Self::Guest(GuestOperation::Shutdown),
+        Self::Vm(VmOperation::Restart),
+        Self::Guest(GuestOperation::Reboot),
+        Self::Vm(VmOperation::Pause),
+        Self::Vm(VmOperation::Unpause),
+        Self::Guest(GuestOperation::Resume),
+        Self::Vm(VmOperation::Migrate),
+        Self::Guest(GuestOperation::TakeSnapshot(0)),
+        Self::Guest(GuestOperation::Rollback(0)),
+        Self::Guest(GuestOperation::DeleteSnapshot(0)),
         Self::BACK_UP_PVC,
         Self::BACK_UP_GUEST,
         Self::RESTORE,
-        Self::UNDO_ROLLOUT,
-        Self::APPROVE_INSTALL_PLAN,
-        Self::REFRESH_EXTERNAL_SECRET,
-        Self::RENEW_CERTIFICATE,
+        Self::Guided(&kubernetes::undo::DEFINITION),
+        Self::Guided(&kubernetes::install_plan::DEFINITION),
+        Self::Guided(&kubernetes::external_secret::DEFINITION),
+        Self::Guided(&kubernetes::certificate::DEFINITION),
         Self::SILENCE,
         Self::REBIND_VOLUME,
         Self::FREE_VOLUME,
         Self::KEEP_VOLUMES,
         Self::UNKEEP_VOLUMES,
-        Self::CANCEL_MIGRATION,
-        Self::SNAPSHOT_VM,
-        Self::FORCE_STOP,
-        Self::RESTORE_VM,
+        Self::Guided(&vm::cancel_migration::DEFINITION),
+        Self::Guided(&vm::snapshot::DEFINITION),
+        Self::Guided(&vm::force_stop::DEFINITION),
+        Self::Guided(&vm::restore::DEFINITION),
     ];
 
-    /// The kinds that offer it, for a reader.
-    pub(in crate::redbutton) fn kind_names(&self) -> Vec<&'static str> {
-        if self.name == Self::SILENCE.name {
-            return vec!["a firing alert"];
-        }
-        self.kinds.to_vec()
+    /// The operations that an object offers in its current state, mildest first, apart from the
+    /// guided ones. The inventory adds the VMI and the migrations of a VM.
+    pub(crate) fn offered(object: &Object, inventory: Option<&Inventory>) -> Vec<Self> {
+        let mut offered = match object {
+            Object::App(app) => all(AppOperation::offered(app), Self::App),
+            Object::Workload(workload) => all(WorkloadOperation::offered(workload), Self::Workload),
+            Object::Pod(_) => all(PodOperation::offered(), Self::Pod),
+            Object::Node(node) => all(NodeOperation::offered(node), Self::Node),
+            Object::Claim(_) | Object::Volume(_) => {
+                all(StorageOperation::offered(object), Self::Storage)
+            }
+            Object::Job(_) | Object::CronJob(_) => all(JobOperation::offered(object), Self::Job),
+            Object::Vm(_) | Object::Vmi(_) => {
+                all(VmOperation::offered(object, inventory), Self::Vm)
+            }
+            _ => Vec::new(),
+        };
+        offered.extend(all(ObjectOperation::offered(object.meta()), Self::Object));
+        offered
     }
 
-    /// The operations that all of these objects offer.
-    pub(crate) fn for_objects(objects: &[ObjectRef]) -> impl Iterator<Item = &'static Self> {
+    /// Like [`Self::offered`], for a guest.
+    pub(crate) fn for_guest(guest: &Guest) -> Vec<Self> {
+        all(GuestOperation::offered(guest), Self::Guest)
+    }
+
+    /// The entries of an object's menu: [`Self::offered`], and its deletion.
+    pub(crate) fn with_deletion(inventory: &Inventory, object: &Object) -> Vec<Self> {
+        let mut offered = Self::offered(object, Some(inventory));
+        let deletion = Self::deleting(object);
+        if object.meta().deleting.is_none() && !offered.contains(&deletion) {
+            offered.push(deletion);
+        }
+        offered
+    }
+
+    /// The operation that deletes an object.
+    pub(crate) fn deleting(object: &Object) -> Self {
+        match object {
+            Object::Pod(_) => Self::Pod(PodOperation::Delete),
+            Object::Claim(_) => Self::Storage(StorageOperation::DeletePvc),
+            Object::Volume(_) => Self::Storage(StorageOperation::DeletePv),
+            Object::Job(_) => Self::Job(JobOperation::Delete),
+            Object::App(app) if !deletes_resources(&app.meta) => Self::DELETE_ALONE,
+            _ => Self::DELETE,
+        }
+    }
+
+    /// The guided operations in the menu of these objects.
+    pub(crate) fn guided(
+        inventory: &Inventory,
+        objects: &[ObjectRef],
+    ) -> impl Iterator<Item = Self> {
         Self::ALL.iter().copied().filter(move |operation| {
-            let mut objects = objects.iter();
-            objects.all(|object| operation.kinds.contains(&&*object.kind))
+            let Self::Guided(guided) = operation else {
+                return false;
+            };
+            let has_kind = |object: &ObjectRef| guided.spec.kinds.contains(&&*object.kind);
+            let is_listed = |object| (guided.is_listed)(inventory, object);
+            objects.iter().all(has_kind) && objects.iter().any(is_listed)
         })
     }
+}
 
-    /// Whether the menu of these objects lists it. Other operations stay listed when they are not
-    /// possible, and say what is missing.
-    pub(crate) fn is_listed(&self, inventory: &Inventory, objects: &[ObjectRef]) -> bool {
-        let may_migrate = |object| vm::cancel_migration::may_be_migrating(inventory, object);
-        self.name != Self::CANCEL_MIGRATION.name || objects.iter().any(may_migrate)
+fn all<T>(operations: Vec<T>, family: fn(T) -> Operation) -> Vec<Operation> {
+    operations.into_iter().map(family).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use strum::EnumCount;
+
+    use super::*;
+
+    #[test]
+    fn every_operation_of_a_family_is_listed() {
+        let families = [
+            AppOperation::COUNT,
+            WorkloadOperation::COUNT,
+            PodOperation::COUNT,
+            NodeOperation::COUNT,
+            StorageOperation::COUNT,
+            JobOperation::COUNT,
+            ObjectOperation::COUNT,
+            VmOperation::COUNT,
+            GuestOperation::COUNT,
+        ];
+        let listed = Operation::ALL.iter().filter(|it| !it.is_guided());
+        let listed = listed.chain(&[Operation::Guest(GuestOperation::Destroy)]);
+        assert_eq!(listed.count(), families.iter().sum::<usize>());
     }
 
-    /// Its tier under the configured rules.
-    pub(crate) fn tier(&self, rules: &Rules) -> Tier {
-        rules.tier_of(self.name, self.built_in_tier)
+    #[test]
+    fn only_a_vm_and_a_guest_share_a_name_and_then_also_the_tier() {
+        for (nth, first) in Operation::ALL.iter().enumerate() {
+            let later = Operation::ALL[nth + 1..].iter();
+            for second in later.filter(|other| other.name() == first.name()) {
+                let pair = (first, second);
+                assert!(
+                    matches!(pair, (Operation::Vm(_), Operation::Guest(_))),
+                    "{pair:?}"
+                );
+                assert_eq!(first.built_in_tier(), second.built_in_tier());
+            }
+        }
     }
 }

@@ -1,24 +1,35 @@
-//! Private actions. The released [`Action`](super::Action) cannot gain variants, so every later
-//! action is an [`Operation`]: a row in `catalog.rs` with a function that returns its request as
-//! data. The menu, the dialog, the gate, the writers and the journal are the same for all of them.
+//! Every change to a server is an [`Operation`]. Its name, tier, impact, request, wait and undo are
+//! with the other operations on its system. The plan, the dialog, the gate, the writer and the journal
+//! are the same for all of them.
 
+pub(super) mod argocd;
 pub(crate) mod backup;
 mod catalog;
-mod certificate;
-mod external_secret;
-mod install_plan;
+pub(super) mod definition;
+mod guided;
 pub(crate) mod keep;
-mod plan;
+pub(super) mod kubernetes;
+pub(crate) mod proxmox;
 pub(crate) mod rebind;
 mod requests;
 pub(crate) mod restore;
 pub(crate) mod silence;
+pub(super) mod spec;
 pub(super) mod step;
-mod trigger;
-mod undo;
 mod vm;
 
-pub(crate) use catalog::Operation;
-pub(crate) use plan::{Offers, OperationPlan};
+pub(crate) use argocd::AppOperation;
+pub(crate) use definition::Operation;
+pub(crate) use guided::Offers;
+pub(crate) use kubernetes::{
+    job::JobOperation,
+    node::NodeOperation,
+    object::ObjectOperation,
+    pod::PodOperation,
+    storage::StorageOperation,
+    undo::{ManagingApp, Rollback},
+    workload::WorkloadOperation,
+};
+pub(crate) use proxmox::GuestOperation;
 pub(crate) use step::Inputs;
-pub(crate) use undo::{ManagingApp, Rollback};
+pub(crate) use vm::lifecycle::VmOperation;

@@ -2,6 +2,7 @@
 
 use serde_json::{Value, json};
 
+use super::step::{STEP_TIMEOUT, name_prefix};
 use crate::{
     domain::{ApiKind, Key, Kind, Lookup, Meta, Object, ObjectRef, Time},
     inventory::Inventory,
@@ -9,10 +10,9 @@ use crate::{
         DryRun, Refusal, Target,
         exec::{
             kube::session::{RequestError, Session},
-            operation::STEP_TIMEOUT,
+            wait::Progress,
         },
         model::outcome::WaitResult,
-        operation::step::{Progress, name_prefix},
     },
     text::shell_word,
 };
@@ -77,22 +77,9 @@ pub(super) fn reason<'v>(object: &'v Value, kind: &str, status: &str) -> Option<
     Some(found["reason"].as_str().unwrap_or("it gives no reason"))
 }
 
-/// The result of a check that failed right before the first write.
-pub(super) fn not_sent(failure: DryRun) -> WaitResult {
-    WaitResult::not_sent(failure.describe())
-}
-
 /// Describes a progress, or the failure to read it, to follow an object's name.
 pub(super) fn describe(progress: Result<Progress, RequestError>) -> String {
-    match progress {
-        Ok(
-            Progress::Running(state)
-            | Progress::Retrying(state)
-            | Progress::Done(state)
-            | Progress::Failed(state),
-        ) => state,
-        Err(err) => format!("cannot be read: {err}"),
-    }
+    progress.map_or_else(|err| format!("cannot be read: {err}"), Progress::into_state)
 }
 
 /// An object as it was shown. Only its UID is compared, because its controller keeps writing its status.

@@ -2,13 +2,34 @@
 
 use std::time::Duration;
 
-use super::step::{Call, Inputs, NewSilence, Step, Ways};
+use super::{
+    guided::Guided,
+    spec::{Drift, Spec},
+    step::{Call, Inputs, NewSilence, Step, Ways},
+};
 use crate::{
     domain::{Alert, INLINE_MASK, Matchers, ObjectRef, Text, Time, counted},
     insight::alerts::{LinkedAlert, gap},
     inventory::{Inventory, SourceState, SourceStatus},
-    redbutton::{DataAtRisk, ImpactLevel, ImpactLine, Target},
+    redbutton::{DataAtRisk, ImpactLevel, ImpactLine, Target, Tier, model::stakes::Stakes},
     text::{shell_word, shell_words},
+};
+
+/// It is in the menu of a selected alert, whatever the kind of the alert's object.
+pub(in crate::redbutton::operation) const DEFINITION: Guided = Guided {
+    spec: Spec {
+        name: "alert.silence",
+        tier: Tier::Disrupt,
+        kinds: &["a firing alert"],
+        stakes: Stakes::risks(
+            "notifications, while the silence lasts",
+            "expire the silence in Alertmanager",
+        ),
+        drift: Drift::None,
+    },
+    label: "silence",
+    is_listed: |_, _| true,
+    ways,
 };
 
 /// The label that is always matched, so that a silence stays within one alerting rule.
@@ -197,7 +218,7 @@ pub(crate) fn alertmanager(inventory: &Inventory) -> Result<&SourceStatus, Strin
 }
 
 /// The one way: the silence that the user has drafted.
-pub(super) fn ways(inputs: &Inputs<'_>, _: &ObjectRef) -> Ways {
+fn ways(inputs: &Inputs<'_>, _: &ObjectRef) -> Ways {
     let draft = inputs.silence.into_iter();
     draft
         .map(|(draft, now)| step(draft, inputs.inventory, now))

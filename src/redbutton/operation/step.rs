@@ -1,22 +1,34 @@
 //! What an operation does to one object, as data.
 
-use std::{fmt::Debug, sync::Arc};
+use std::{fmt::Debug, panic::RefUnwindSafe, sync::Arc, time::Duration};
 
 use futures::future::BoxFuture;
 use serde_json::Value;
 
-use super::{Rollback, backup::MissingBackups, silence::SilenceDraft};
+use super::{
+    AppOperation, GuestOperation, Rollback, backup::MissingBackups, definition::Definition,
+    kubernetes::ObjectProcedure, silence::SilenceDraft,
+};
 use crate::{
     domain::{Alert, Kind, Matchers, Profile, Text, Time},
     inventory::Inventory,
     redbutton::{
-        DataAtRisk, DryRun, ImpactLine, Target, Tier, exec::kube::session::Session,
-        keep::SavedVolume, model::outcome::WaitResult, planner::caused::CausedDeletion,
+        DataAtRisk, DryRun, ImpactLine, OperationPlan, Target, Tier,
+        exec::{
+            kube::{object::PlannedObject, session::Session},
+            wait::Progress,
+        },
+        keep::SavedVolume,
+        model::outcome::WaitResult,
+        planner::caused::CausedDeletion,
     },
     text::shell_word,
 };
 
-/// What an operation is planned from.
+/// The longest wait for one step. Velero allows a file system backup as long.
+pub(in crate::redbutton) const STEP_TIMEOUT: Duration = Duration::from_secs(4 * 3600);
+
+/// What a guided operation is planned from.
 pub(crate) struct Inputs<'a> {
     pub inventory: &'a Inventory,
     pub profile: &'a Profile,
@@ -56,27 +68,81 @@ pub(in crate::redbutton) struct Step {
     pub call: Call,
 }
 
-impl Step {
+/// The requests for one target, by the system that gets them.
+#[derive(Clone, Debug)]
+pub(in crate::redbutton) enum Call {
+    Kubernetes(Arc<dyn Procedure>),
+    /// Sent to Argo CD's API, or else as a patch of the Application.
+    ArgoCd(AppOperation),
+    Guest(GuestOperation),
+    GuestBackup(PveTaskStart),
+    Alertmanager(NewSilence),
+}
+
+impl Call {
     /// The revision that it returns a workload to, if it does.
     pub(in crate::redbutton) fn rollback(&self) -> Option<&Rollback> {
-        match &self.call {
-            Call::Kube(write) => write.rollback(),
+        match self {
+            Self::Kubernetes(procedure) => procedure.rollback(),
+            _ => None,
+        }
+    }
+
+    pub(super) fn deletion(&self) -> Option<&CausedDeletion> {
+        match self {
+            Self::Kubernetes(procedure) => procedure.deletion(),
             _ => None,
         }
     }
 }
 
-/// The request of a step.
-#[derive(Clone, Debug)]
-pub(in crate::redbutton) enum Call {
-    Kube(KubeWrite),
-    Proxmox(PveTaskStart),
-    Alertmanager(NewSilence),
-    Procedure(Arc<dyn Procedure>),
+/// A call with its place in a plan.
+pub(in crate::redbutton) struct PlannedCall {
+    pub index: usize,
+    pub target: Target,
+    pub call: Call,
 }
 
-/// Several Kubernetes requests that depend on each other. It sets its own preconditions.
-pub(in crate::redbutton) trait Procedure: Debug + Send + Sync {
+impl OperationPlan {
+    /// What the writer sends, in order.
+    pub(in crate::redbutton) fn calls(&self) -> Vec<PlannedCall> {
+        let for_each_target = |call: &dyn Fn(usize) -> Call| -> Vec<PlannedCall> {
+            let targets = self.targets.iter().cloned().enumerate();
+            targets
+                .map(|(index, target)| PlannedCall {
+                    index,
+                    target,
+                    call: call(index),
+                })
+                .collect()
+        };
+        match self.operation.definition() {
+            Definition::Kubernetes(operation) => for_each_target(&|index| {
+                Call::Kubernetes(Arc::new(ObjectProcedure {
+                    operation: operation.clone(),
+                    planned: PlannedObject::of(self, index),
+                }))
+            }),
+            Definition::ArgoCd(operation) => for_each_target(&|_| Call::ArgoCd(operation)),
+            Definition::Proxmox(operation) => for_each_target(&|_| Call::Guest(operation)),
+            Definition::Guided(_) => {
+                let steps = self.steps.iter().enumerate();
+                steps
+                    .map(|(index, step)| PlannedCall {
+                        index,
+                        target: step.target.clone(),
+                        call: step.call.clone(),
+                    })
+                    .collect()
+            }
+        }
+    }
+}
+
+/// The Kubernetes requests for one target, and the wait for their effect. It sets its own preconditions.
+pub(in crate::redbutton) trait Procedure:
+    Debug + Send + Sync + RefUnwindSafe
+{
     /// The tier that this run needs, where that is above its operation's.
     fn tier(&self) -> Option<Tier> {
         None
@@ -87,7 +153,13 @@ pub(in crate::redbutton) trait Procedure: Debug + Send + Sync {
         None
     }
 
-    /// Checks that it can run. The session sends every write as a dry run.
+    /// The revision that it returns a workload to, if it does.
+    fn rollback(&self) -> Option<&Rollback> {
+        None
+    }
+
+    /// Checks that it can run. The session sends every write as a dry run. Any result other than
+    /// [`DryRun::Passed`] is the error.
     fn check<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<(), DryRun>>;
 
     /// Runs it and follows it to its end. Returns what was reached.
@@ -97,6 +169,8 @@ pub(in crate::redbutton) trait Procedure: Debug + Send + Sync {
 /// A POST that creates an object, or a PATCH of the target.
 #[derive(Clone, Debug)]
 pub(in crate::redbutton) struct KubeWrite {
+    /// The object that must still be as it was shown.
+    pub target: Target,
     pub method: &'static str,
     pub path: String,
     pub body: Body,
@@ -111,15 +185,6 @@ pub(in crate::redbutton) enum Body {
     Given(Value),
     /// The patch that restores a revision.
     Rollback(Box<Rollback>),
-}
-
-impl KubeWrite {
-    pub(in crate::redbutton) fn rollback(&self) -> Option<&Rollback> {
-        match &self.body {
-            Body::Rollback(rollback) => Some(rollback),
-            Body::Given(_) => None,
-        }
-    }
 }
 
 /// A POST that starts a backup task of Proxmox VE.
@@ -146,15 +211,6 @@ pub(in crate::redbutton) struct NewSilence {
     pub shown: Vec<Alert>,
 }
 
-/// The state of an object that a step waits for, worded to follow its name.
-pub(in crate::redbutton) enum Progress {
-    Running(String),
-    /// An error that its controller may still overcome. It is a failure if it lasts.
-    Retrying(String),
-    Done(String),
-    Failed(String),
-}
-
 /// Returns the `generateName` for an object whose name starts with `stem`.
 pub(super) fn name_prefix(stem: &str) -> String {
     // the server appends five characters, and Velero copies the name into a label of at most 63
@@ -166,6 +222,7 @@ pub(super) fn name_prefix(stem: &str) -> String {
 /// Returns the command and the request that create an object whose name starts with `stem`.
 pub(super) fn create(
     inputs: &Inputs<'_>,
+    target: Target,
     kind: Kind,
     (namespace, stem): (&str, &str),
     spec: &Value,
@@ -183,6 +240,7 @@ pub(super) fn create(
     let tool = inputs.tool();
     let command = format!("{tool} create -f - <<< {}", shell_word(&body.to_string()));
     let write = KubeWrite {
+        target,
         method: "POST",
         path: format!(
             "/apis/{api_version}/namespaces/{namespace}/{}",
@@ -191,5 +249,5 @@ pub(super) fn create(
         body: Body::Given(body),
         progress,
     };
-    (command, Call::Kube(write))
+    (command, Call::Kubernetes(Arc::new(write)))
 }

@@ -5,14 +5,17 @@ use std::collections::BTreeSet;
 use crate::{
     domain::{Kind, ObjectRef, Text, namespace_there},
     inventory::Inventory,
-    redbutton::{Action, Plan, Refusal, model::api_resource::ApiResource},
+    redbutton::{OperationPlan, Refusal, model::api_resource::ApiResource},
 };
 
 /// Adds the API resource of each kind to a plan, and names it in the equivalent commands wherever
 /// the kind alone may mean another group.
-pub(super) fn add_resources(plan: &mut Plan, inventory: &Inventory) -> Result<(), Refusal> {
-    let is_deletion = matches!(plan.verb, Action::Delete { .. });
-    if !is_deletion && !matches!(plan.verb, Action::RemoveFinalizers(_)) {
+pub(super) fn add_resources(
+    plan: &mut OperationPlan,
+    inventory: &Inventory,
+) -> Result<(), Refusal> {
+    let is_deletion = plan.operation.is_generic_deletion();
+    if !is_deletion && !plan.operation.removes_finalizers() {
         return Ok(());
     }
     let on_openshift = !inventory.identity.openshift.is_empty();
@@ -29,7 +32,9 @@ pub(super) fn add_resources(plan: &mut Plan, inventory: &Inventory) -> Result<()
         if !is_built_in {
             let (kind, key) = (resource.kind.plural_group(), &object.key);
             let qualified = ObjectRef::new(&kind, namespace_there(key), &key.name);
-            plan.commands[nth] = plan.verb.command(&qualified, on_openshift);
+            if let Some(command) = plan.operation.command(&qualified, on_openshift) {
+                plan.commands[nth] = command;
+            }
         }
         if (!is_built_in || resource.is_static) && added.insert(object.kind.clone()) {
             plan.add_resource(resource);

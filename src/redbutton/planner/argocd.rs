@@ -1,81 +1,9 @@
-//! Plans actions on Argo CD applications.
-
-use serde_json::Value;
+//! Names Argo CD applications and their resources, and records their state in a plan.
 
 use crate::{
     domain::{App, AppResource, Object, join_truncated},
-    redbutton::{Action, Plan, Refusal, Shown, Standing, SyncOptions, model::app_preview::Preview},
-    text::shell_word,
+    redbutton::{OperationPlan, Refusal, Shown, Standing, model::app_preview::Preview},
 };
-
-/// Returns the actions that an application offers, including the approval of a pending deletion.
-pub(in crate::redbutton) fn verbs(app: &App) -> Vec<Action> {
-    let mut verbs = vec![Action::Refresh, Action::HardRefresh];
-    if app.operation_filed {
-        verbs.push(Action::Terminate);
-    } else if app.meta.deleting.is_none() {
-        verbs.push(Action::Sync(SyncOptions::default()));
-        if let Some(last) = app.history.last() {
-            verbs.push(Action::Rollback(last.id));
-        }
-    }
-    if app.meta.deleting.is_none() {
-        verbs.push(Action::AutoSync(app.auto_sync.is_none()));
-    }
-    let awaits_approval = app
-        .operation
-        .as_ref()
-        .is_some_and(|operation| operation.message.contains("pruning confirmation"));
-    if awaits_approval || app.meta.deleting.is_some() {
-        verbs.push(Action::ApproveDeletion);
-    }
-    verbs
-}
-
-/// The patch that turns auto-sync on or off. Its prune and self-heal settings are kept.
-pub(in crate::redbutton) fn auto_sync_patch(on: bool) -> Value {
-    serde_json::json!({"spec": {"syncPolicy": {"automated": {"enabled": on}}}})
-}
-
-/// Returns the equivalent `argocd` command, or `None` if Argo CD does not perform the action.
-pub(in crate::redbutton) fn command(
-    action: Action,
-    app: &App,
-    resources: &[AppResource],
-) -> Option<String> {
-    let name = qualified_name(app);
-    let name = shell_word(&name);
-    Some(match action {
-        Action::Refresh => format!("argocd app get {name} --refresh"),
-        Action::HardRefresh => format!("argocd app get {name} --hard-refresh"),
-        Action::Sync(options) => {
-            let mut line = format!("argocd app sync {name}{}", options.flags());
-            for resource in resources {
-                let namespace_prefix = if resource.namespace.is_empty() {
-                    String::new()
-                } else {
-                    format!("{}/", resource.namespace)
-                };
-                let resource = format!(
-                    "{}:{}:{namespace_prefix}{}",
-                    resource.group, resource.kind, resource.name
-                );
-                line.push_str(&format!(" --resource {}", shell_word(&resource)));
-            }
-            line
-        }
-        Action::Terminate => format!("argocd app terminate-op {name}"),
-        Action::Rollback(id) => format!("argocd app rollback {name} {id}"),
-        Action::AutoSync(on) => {
-            format!(
-                "argocd app patch {name} --type merge --patch '{}'",
-                auto_sync_patch(on)
-            )
-        }
-        Action::ApproveDeletion => format!("argocd app confirm-deletion {name}"),
-        _ => return None,
-    })
-}
 
 /// Returns an application's name for the command line, qualified with its namespace if that is not
 /// the controller's.
@@ -88,29 +16,12 @@ pub(in crate::redbutton) fn qualified_name(app: &App) -> String {
     }
 }
 
-/// Returns the reason why Argo CD would refuse the action in the application's current state, if
-/// any.
-pub(in crate::redbutton) fn objection(action: Action, object: &Object) -> Option<Refusal> {
-    let Object::App(app) = object else {
-        return None;
-    };
-    let reference = object.reference();
-    Some(match action {
-        Action::Terminate if !app.operation_filed => Refusal::Ended(reference),
-        Action::Sync(_) | Action::Rollback(_) if app.operation_filed => Refusal::Busy(reference),
-        Action::Rollback(_) if app.auto_sync.is_some() => Refusal::Automated(reference),
-        Action::Rollback(id) if !app.history.iter().any(|entry| entry.id == id) => {
-            Refusal::Wrong(reference, action.describe())
-        }
-        Action::AutoSync(on) if on == app.auto_sync.is_some() => {
-            Refusal::Wrong(reference, action.describe())
-        }
-        _ => return None,
-    })
-}
-
 /// Adds a snapshot of an application to a plan.
-pub(super) fn add_app(plan: &mut Plan, object: &Object, preview: Preview) -> Result<(), Refusal> {
+pub(super) fn add_app(
+    plan: &mut OperationPlan,
+    object: &Object,
+    preview: Preview,
+) -> Result<(), Refusal> {
     let Object::App(app) = object else {
         return Ok(());
     };
@@ -148,7 +59,13 @@ pub(in crate::redbutton) fn is_selected(selected: &[AppResource], resource: &App
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::domain::{AutoSync, Key, Meta};
+    use crate::{
+        domain::{AutoSync, Key, Meta},
+        redbutton::{
+            SyncOptions,
+            operation::{AppOperation, Operation},
+        },
+    };
 
     fn app() -> App {
         App {
@@ -168,11 +85,11 @@ mod tests {
             prune: true,
             ..SyncOptions::default()
         };
-        let command_line = |action, app: &App, resources: &[AppResource]| {
-            command(action, app, resources).unwrap_or_default()
+        let command_line = |operation: AppOperation, app: &App, resources: &[AppResource]| {
+            operation.command(app, resources)
         };
         assert_eq!(
-            command_line(Action::Sync(options), &app(), &[]),
+            command_line(AppOperation::Sync(options), &app(), &[]),
             "argocd app sync homer --dry-run --prune"
         );
         let resource = AppResource {
@@ -183,17 +100,21 @@ mod tests {
             ..AppResource::default()
         };
         assert_eq!(
-            command_line(Action::Sync(SyncOptions::default()), &app(), &[resource]),
+            command_line(
+                AppOperation::Sync(SyncOptions::default()),
+                &app(),
+                &[resource]
+            ),
             "argocd app sync homer --resource apps:Deployment:homer/web"
         );
         assert_eq!(
-            command_line(Action::Rollback(0), &app(), &[]),
+            command_line(AppOperation::Rollback(0), &app(), &[]),
             "argocd app rollback homer 0"
         );
         let mut elsewhere = app();
         elsewhere.meta.key = Key::new("team-apps@second", "web");
         assert_eq!(
-            command_line(Action::Terminate, &elsewhere, &[]),
+            command_line(AppOperation::Terminate, &elsewhere, &[]),
             "argocd app terminate-op team-apps/web"
         );
     }
@@ -204,18 +125,26 @@ mod tests {
         let mut now = app();
         now.meta.resource_version = "77".into();
         now.health_message = "other".into();
-        let sync = Action::Sync(SyncOptions::default());
-        assert_eq!(then.changed(&Standing::of(&now), sync), None);
+        let sync = Operation::App(AppOperation::Sync(SyncOptions::default()));
+        assert_eq!(then.difference(&Standing::of(&now), sync), None);
         now.revision = "abc".into();
-        assert!(then.changed(&Standing::of(&now), sync).is_some());
-        let changed = |now: &App, on| then.changed(&Standing::of(now), Action::AutoSync(on));
+        assert!(then.difference(&Standing::of(&now), sync).is_some());
+        let changed = |now: &App, on| {
+            then.difference(
+                &Standing::of(now),
+                Operation::App(AppOperation::AutoSync(on)),
+            )
+        };
         assert!(changed(&now, true).is_some());
         assert_eq!(changed(&now, false), None);
         now.auto_sync = Some(AutoSync::default());
         assert!(changed(&now, false).is_some());
-        assert_eq!(then.changed(&Standing::of(&now), Action::Refresh), None);
+        assert_eq!(
+            then.difference(&Standing::of(&now), Operation::App(AppOperation::Refresh)),
+            None
+        );
         assert!(
-            then.changed(&Standing::of(&now), Action::Terminate)
+            then.difference(&Standing::of(&now), Operation::App(AppOperation::Terminate))
                 .is_some()
         );
     }

@@ -7,7 +7,11 @@ use crate::{
     domain::{Key, ObjectRef, Profile, Time, Vmi},
     insight::{backup::Backups, graph::Graph},
     inventory::Inventory,
-    redbutton::{Action, ChangePlan, DataChanged, ImpactLine, model::data_effect::DataEffect},
+    redbutton::{
+        DataChanged, ImpactLine, OperationPlan,
+        model::data_effect::DataEffect,
+        operation::{Operation, VmOperation},
+    },
 };
 
 /// Objects that KubeVirt deletes once it has restored a snapshot, and what that does to volumes.
@@ -15,7 +19,7 @@ use crate::{
 pub(in crate::redbutton) struct CausedDeletion {
     objects: Vec<ObjectRef>,
     vm_snapshot: Key,
-    pub plan: ChangePlan,
+    pub plan: OperationPlan,
 }
 
 impl CausedDeletion {
@@ -26,10 +30,10 @@ impl CausedDeletion {
         vm_snapshot: &Key,
         now: Time,
     ) -> Self {
-        let action = Action::Delete { alone: false };
+        let operation = Operation::DELETE;
         let backups =
             Backups::new(inventory, profile.backup_max_age_days, now).after_restoring(vm_snapshot);
-        let plan = plan(inventory, profile, action, &backups, |plan, cx| {
+        let plan = plan(inventory, profile, operation, &backups, |plan, cx| {
             impact::of_caused_deletion(plan, cx, &objects);
         });
         Self {
@@ -65,21 +69,27 @@ pub(in crate::redbutton) fn power_off(
     now: Time,
 ) -> Vec<ImpactLine> {
     let backups = Backups::new(inventory, profile.backup_max_age_days, now);
-    let planned = plan(inventory, profile, Action::Stop, &backups, |plan, cx| {
-        impact::of_power_off(plan, cx, vmi);
-    });
-    planned.plan.impact
+    let planned = plan(
+        inventory,
+        profile,
+        Operation::Vm(VmOperation::Stop),
+        &backups,
+        |plan, cx| {
+            impact::of_power_off(plan, cx, vmi);
+        },
+    );
+    planned.impact
 }
 
 /// Builds a plan without targets.
 fn plan(
     inventory: &Inventory,
     profile: &Profile,
-    action: Action,
+    operation: Operation,
     backups: &Backups<'_>,
-    add_impact: impl FnOnce(&mut ChangePlan, &ImpactContext<'_>),
-) -> ChangePlan {
-    let mut out = ChangePlan::new(action, String::new());
+    add_impact: impl FnOnce(&mut OperationPlan, &ImpactContext<'_>),
+) -> OperationPlan {
+    let mut out = OperationPlan::new(operation, String::new());
     let cx = ImpactContext {
         inventory,
         graph: &Graph::new(inventory),

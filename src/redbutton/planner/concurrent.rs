@@ -2,12 +2,15 @@
 
 use crate::{
     journal::Record,
-    redbutton::{Action, ImpactLevel, Plan, Target},
+    redbutton::{
+        ImpactLevel, OperationPlan, Target,
+        operation::{NodeOperation, Operation},
+    },
 };
 
-impl Plan {
+impl OperationPlan {
     /// Adds a warning for each unfinished journal record, of any console, that concerns a target.
-    pub fn beside(&mut self, in_flight: &[Record]) {
+    pub(crate) fn warn_of_concurrent(&mut self, in_flight: &[Record]) {
         for other in in_flight {
             let is_affected = |target: &&Target| {
                 let line = target.recorded();
@@ -18,7 +21,9 @@ impl Plan {
             };
             let (name, command) = (&target.title, &other.command);
             let since = other.moment();
-            let text = if self.verb == Action::Uncordon && command.contains(" drain ") {
+            let text = if self.operation == Operation::Node(NodeOperation::Uncordon)
+                && command.contains(" drain ")
+            {
                 format!("a drain of {name} has been in progress since {since}: this stops it")
             } else {
                 format!("another change has been in progress on {name} since {since}: {command}")
@@ -43,9 +48,10 @@ mod tests {
             ..Record::new(EntryKind::Intent, "1", "2026-01-02T03:04:05.678Z")
         };
         let impact_for = |name: &str| {
-            let mut plan = Plan::new(Action::Uncordon, "lab".into());
+            let mut plan =
+                OperationPlan::new(Operation::Node(NodeOperation::Uncordon), "lab".into());
             plan.targets = vec![node(name)];
-            plan.beside(std::slice::from_ref(&drain));
+            plan.warn_of_concurrent(std::slice::from_ref(&drain));
             plan.impact.into_iter().map(|fact| fact.text).collect()
         };
         let lines: Vec<String> = impact_for("n3");

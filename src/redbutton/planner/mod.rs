@@ -1,15 +1,15 @@
-//! Builds a [`Plan`] from the inventory, without I/O.
+//! Builds a [`OperationPlan`] from the inventory, without I/O.
 
 mod addressing;
 pub(super) mod argocd;
-mod available;
+
 pub(super) mod caused;
 mod concurrent;
-mod equivalent_command;
+
 pub(super) mod impact;
-pub(super) mod kubevirt;
+
 mod no_op;
-pub(super) mod proxmox;
+
 pub(super) mod push;
 pub(super) mod replan;
 mod revise;
@@ -23,8 +23,10 @@ use crate::{
     insight::{backup::Backups, graph::Graph},
     inventory::{Inventory, Supplement},
     redbutton::{
-        Action, ChangePlan, ImpactLevel, Plan, Refusal, Target,
+        GuestOptions, ImpactLevel, OperationPlan, Refusal, Target,
         model::{app_preview::Preview, batch::ObjectImpact, target::target},
+        operation::{AppOperation, Operation, definition::Definition, kubernetes::CommandWords},
+        plan_guests,
     },
 };
 use impact::{
@@ -33,58 +35,39 @@ use impact::{
 };
 use no_op::refusal_if_no_op;
 
-/// Makes a plan for one or several objects.
-///
-/// # Errors
-/// [`Refusal`].
-pub fn plan(
+/// Plans an operation on one or several objects.
+pub(crate) fn plan_operation(
     inventory: &Inventory,
     profile: &Profile,
-    action: Action,
+    operation: Operation,
     objects: &[ObjectRef],
     now: Time,
-) -> Result<Plan, Refusal> {
-    plan_part(inventory, profile, action, objects, &[], now)
-}
-
-/// Makes a plan for some of the resources of one application, or for all of them if `resources` is
-/// empty.
-///
-/// # Errors
-/// [`Refusal`].
-pub fn plan_part(
-    inventory: &Inventory,
-    profile: &Profile,
-    action: Action,
-    objects: &[ObjectRef],
-    resources: &[AppResource],
-    now: Time,
-) -> Result<Plan, Refusal> {
+) -> Result<OperationPlan, Refusal> {
     let nothing = &Supplement::default();
-    let planned = plan_change(inventory, nothing, profile, action, objects, resources, now)?;
-    Ok(planned.plan)
+    plan_change(inventory, nothing, profile, operation, objects, &[], now)
 }
 
-/// Makes a plan for objects that may be known only from a supplement.
+/// Like [`plan_operation`], for objects that may be known only from a supplement. `resources` selects
+/// among those of one Application, unless it is empty.
 pub(crate) fn plan_change(
     inventory: &Inventory,
     supplement: &Supplement,
     profile: &Profile,
-    action: Action,
+    operation: Operation,
     objects: &[ObjectRef],
     resources: &[AppResource],
     now: Time,
-) -> Result<ChangePlan, Refusal> {
+) -> Result<OperationPlan, Refusal> {
     if !objects.is_empty() && objects.iter().all(ObjectRef::is_guest) {
-        let options = proxmox::GuestOptions::default();
-        return proxmox::plan(inventory, profile, action, objects, options, now);
+        let options = GuestOptions::default();
+        return plan_guests(inventory, profile, operation, objects, options, now);
     }
     let inventory = &inventory.with_supplement(supplement);
     let found = objects
         .iter()
-        .map(|object| find_target(inventory, action, object));
+        .map(|object| find_target(inventory, operation, object));
     let found = found.collect::<Result<Vec<Object>, Refusal>>()?;
-    let mut plan = build(inventory, profile, action, &found, &[], resources, now)?;
+    let mut plan = build(inventory, profile, operation, &found, &[], resources, now)?;
     if let Some(target) = plan.targets.iter().find(|target| !target.is_identified()) {
         return Err(Refusal::Unidentified(target.object.clone()));
     }
@@ -101,45 +84,52 @@ pub(crate) fn plan_change(
 pub(in crate::redbutton) fn plan_typed(
     inventory: &Inventory,
     profile: &Profile,
-    action: Action,
+    operation: Operation,
     objects: &[ObjectRef],
     now: Time,
-) -> Result<ChangePlan, Refusal> {
+) -> Result<OperationPlan, Refusal> {
     let found = objects
         .iter()
-        .map(|object| match find_target(inventory, action, object) {
+        .map(|object| match find_target(inventory, operation, object) {
             Err(Refusal::Gone(_))
-                if action.takes_away()
+                if operation.deletes_target()
                     && (!inventory.is_listed(&object.kind)
                         || inventory.original_csv(object).is_some()) =>
             {
                 Ok(placeholder(object))
             }
-            Ok(found) => kubevirt::typed_objection(action, &found).map_or(Ok(found), Err),
+            Ok(found) => match operation {
+                Operation::Vm(on_vm) => on_vm.typed_refusal(&found).map_or(Ok(found), Err),
+                _ => Ok(found),
+            },
             refused => refused,
         });
     let found = found.collect::<Result<Vec<Object>, Refusal>>()?;
-    build(inventory, profile, action, &found, &[], &[], now)
+    build(inventory, profile, operation, &found, &[], &[], now)
 }
 
 /// Makes a plan for the given applications, each with its preview.
 pub(in crate::redbutton) fn plan_apps(
     inventory: &Inventory,
     profile: &Profile,
-    action: Action,
+    operation: Operation,
     apps: Vec<(Object, Preview)>,
     resources: &[AppResource],
     now: Time,
-) -> Result<ChangePlan, Refusal> {
+) -> Result<OperationPlan, Refusal> {
     let (apps, previews): (Vec<Object>, Vec<Preview>) = apps.into_iter().unzip();
     for (app, preview) in apps.iter().zip(&previews) {
         // `argocd app set` also changes the settings of an auto-sync that is already on
         let flags = preview.typed;
-        if action != Action::AutoSync(true) || !(flags.prune || flags.drops_settings) {
-            check_action(inventory, action, app)?;
+        if operation != Operation::App(AppOperation::AutoSync(true))
+            || !(flags.prune || flags.drops_settings)
+        {
+            check_applicable(inventory, operation, app)?;
         }
     }
-    build(inventory, profile, action, &apps, &previews, resources, now)
+    build(
+        inventory, profile, operation, &apps, &previews, resources, now,
+    )
 }
 
 /// Returns a placeholder for an object that was not read.
@@ -155,21 +145,21 @@ fn placeholder(object: &ObjectRef) -> Object {
 fn build(
     inventory: &Inventory,
     profile: &Profile,
-    action: Action,
+    operation: Operation,
     found: &[Object],
     previews: &[Preview],
     resources: &[AppResource],
     now: Time,
-) -> Result<ChangePlan, Refusal> {
+) -> Result<OperationPlan, Refusal> {
     if found.is_empty() {
         return Err(Refusal::Nothing);
     }
-    let mut out = ChangePlan::new(action, inventory.identity.context.to_string());
+    let mut out = OperationPlan::new(operation, inventory.identity.context.to_string());
     out.apps.resources = resources.to_vec();
     let taken: BTreeSet<&Key> = found.iter().map(|object| &object.meta().key).collect();
     let deleted = found
         .iter()
-        .filter(|object| impact::deletes_dependents(action, object));
+        .filter(|object| impact::deletes_dependents(operation, object));
     let roots = deleted.map(|object| root_of(inventory, object));
     let deletion = Deletion::of(inventory, &roots.collect::<Vec<_>>());
     let cx = ImpactContext {
@@ -190,15 +180,23 @@ fn build(
             object,
             previews.get(index).cloned().unwrap_or_default(),
         )?;
-        let own = match object {
-            Object::App(app) => argocd::command(action, app, resources),
-            _ => kubevirt::halt_command(action, object, on_openshift),
-        };
-        out.commands
-            .push(own.unwrap_or_else(|| action.command(&target.object, on_openshift)));
-        let name = target.object.key.to_string();
-        out.targets.push(target);
-        impact::of(&mut out, &cx, object);
+        match (operation.definition(), object) {
+            (Definition::Kubernetes(definition), _) => {
+                let words = CommandWords::of(&target.object, on_openshift);
+                out.commands.push(definition.command_for(object, &words));
+                out.targets.push(target);
+                definition.add_impact(&mut out, &cx, object);
+            }
+            (Definition::ArgoCd(definition), Object::App(app)) => {
+                out.commands.push(definition.command(app, resources));
+                out.targets.push(target);
+                definition.add_impact(&mut out, &cx, app);
+            }
+            // an Application that is no longer listed, when its change is planned again
+            _ => out.targets.push(target),
+        }
+        let name = object.meta().key.to_string();
+        impact::of_consequences(&mut out, &cx, object);
         let facts = std::mem::take(&mut out.impact);
         impacts.push(ObjectImpact { name, facts });
     }
@@ -211,27 +209,33 @@ fn build(
 /// Returns an object from the inventory, provided that the action applies to it.
 fn find_target(
     inventory: &Inventory,
-    action: Action,
+    operation: Operation,
     object: &ObjectRef,
 ) -> Result<Object, Refusal> {
     let found = inventory.object(object);
     let found = found.ok_or_else(|| Refusal::Gone(object.clone()))?;
-    check_action(inventory, action, &found)?;
+    check_applicable(inventory, operation, &found)?;
     Ok(found)
 }
 
-fn check_action(inventory: &Inventory, action: Action, object: &Object) -> Result<(), Refusal> {
-    let refusal = argocd::objection(action, object)
-        .or_else(|| kubevirt::objection(inventory, action, object))
-        .or_else(|| refusal_if_no_op(action, object, inventory));
-    if let Some(refusal) = refusal {
+fn check_applicable(
+    inventory: &Inventory,
+    operation: Operation,
+    object: &Object,
+) -> Result<(), Refusal> {
+    let refusal = match operation.definition() {
+        Definition::Kubernetes(definition) => definition.refusal(inventory, object),
+        Definition::ArgoCd(definition) => definition.refusal(object),
+        Definition::Proxmox(_) | Definition::Guided(_) => None,
+    };
+    if let Some(refusal) = refusal.or_else(|| refusal_if_no_op(operation, object, inventory)) {
         return Err(refusal);
     }
-    let mut verbs = Action::offered(object, Some(inventory)).into_iter();
-    if matches!(action, Action::Delete { .. }) || verbs.any(|other| other.is_like(action)) {
+    let mut offered = Operation::offered(object, Some(inventory)).into_iter();
+    if operation.is_generic_deletion() || offered.any(|other| other.is_like(operation)) {
         Ok(())
     } else {
-        Err(Refusal::Wrong(object.reference(), action.describe()))
+        Err(Refusal::Wrong(object.reference(), operation.label()))
     }
 }
 

@@ -1,39 +1,27 @@
-//! Refuses actions that would change nothing.
+//! Refuses the deletion of an object that is already being deleted.
 
 use crate::{
     domain::Object,
     inventory::Inventory,
-    redbutton::{Action, Refusal},
+    redbutton::{Refusal, operation::Operation},
 };
 
-/// Returns a refusal if an action would have no effect on an object.
-pub(in crate::redbutton) fn refusal_if_no_op(
-    action: Action,
+/// Returns a refusal if an operation would ask again for an object's deletion.
+pub(super) fn refusal_if_no_op(
+    operation: Operation,
     object: &Object,
     inventory: &Inventory,
 ) -> Option<Refusal> {
-    match (action, object) {
-        (Action::Restart, Object::Workload(workload)) if workload.desired == 0 => {
-            Some(Refusal::Idle(object.reference()))
-        }
-        (Action::Restart, Object::Workload(workload)) if workload.paused => {
-            Some(Refusal::Paused(object.reference()))
-        }
-        // its finalizers have changed since the menu was opened
-        (Action::RemoveFinalizers(Some(_)), _) if !Action::for_object(object).contains(&action) => {
-            Some(Refusal::Wrong(object.reference(), action.describe()))
-        }
-        (action, _) if action.takes_away() && action != Action::RemoveFinalizers(None) => {
-            let since = object.meta().deleting.time()?;
-            let at = since.strftime("%Y-%m-%d %H:%M UTC").to_string();
-            Some(Refusal::Going(
-                object.reference(),
-                at,
-                deletion_blocker(object, inventory),
-            ))
-        }
-        _ => None,
+    if !operation.deletes_target() || operation.removes_finalizers() {
+        return None;
     }
+    let since = object.meta().deleting.time()?;
+    let at = since.strftime("%Y-%m-%d %H:%M UTC").to_string();
+    Some(Refusal::Going(
+        object.reference(),
+        at,
+        deletion_blocker(object, inventory),
+    ))
 }
 
 /// Describes what blocks an object's deletion.

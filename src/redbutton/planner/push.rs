@@ -19,9 +19,10 @@ use crate::{
     gitops::ManifestDiff,
     inventory::Inventory,
     redbutton::{
-        Action, ChangePlan, DataAtRisk, DataChanged, ImpactLevel, SyncOptions, Target, Tier,
+        DataAtRisk, DataChanged, ImpactLevel, OperationPlan, SyncOptions, Target, Tier,
         exec::argocd::manifests::Rendered,
         model::app_preview::{FORCE, Preview},
+        operation::{AppOperation, Operation},
     },
 };
 
@@ -31,7 +32,7 @@ pub(in crate::redbutton) struct PushPlanner<'a> {
     inventory: &'a Inventory,
     profile: &'a Profile,
     now: Time,
-    plan: ChangePlan,
+    plan: OperationPlan,
     /// The Applications whose own spec the push may change.
     redefined: BTreeSet<Key>,
 }
@@ -47,7 +48,10 @@ impl<'a> PushPlanner<'a> {
             inventory,
             profile,
             now,
-            plan: ChangePlan::new(Action::Sync(SyncOptions::APPLY), context),
+            plan: OperationPlan::new(
+                Operation::App(AppOperation::Sync(SyncOptions::APPLY)),
+                context,
+            ),
             redefined: BTreeSet::new(),
         }
     }
@@ -110,10 +114,10 @@ impl<'a> PushPlanner<'a> {
     }
 
     fn may_prune_unlisted(&mut self) {
-        self.plan.verb = Action::Sync(SyncOptions {
+        self.plan.operation = Operation::App(AppOperation::Sync(SyncOptions {
             prune: true,
             ..SyncOptions::APPLY
-        });
+        }));
     }
 
     /// Adds a sync of unknown manifests, which may delete any resource of the Application.
@@ -173,16 +177,22 @@ impl<'a> PushPlanner<'a> {
         let (name, reference) = (app.meta.key.name.clone(), app.reference());
         // the preview has the manifests, which otherwise only the API provides
         app.via = AppVia::Api;
-        let action = Action::Sync(SyncOptions {
+        let operation = Operation::App(AppOperation::Sync(SyncOptions {
             prune,
             ..SyncOptions::APPLY
-        });
+        }));
         let apps = [Object::App(Arc::new(app))];
         let (inventory, profile) = (self.inventory, self.profile);
-        let planned = build(inventory, profile, action, &apps, &[preview], &[], self.now);
-        let prunes_nothing = planned
-            .as_ref()
-            .is_ok_and(|sync| sync.impact.iter().any(|line| line.text == NOTHING_TO_PRUNE));
+        let planned = build(
+            inventory,
+            profile,
+            operation,
+            &apps,
+            &[preview],
+            &[],
+            self.now,
+        );
+        let prunes_nothing = planned.as_ref().is_ok_and(|sync| sync.prunes_nothing);
         let pruning = match (prune, prunes_nothing) {
             (false, _) => ", without pruning",
             (true, true) => "; nothing is pruned",
@@ -228,7 +238,7 @@ impl<'a> PushPlanner<'a> {
         mut self,
         object: &ObjectRef,
         app: Option<&ObjectRef>,
-    ) -> ChangePlan {
+    ) -> OperationPlan {
         let apps = &self.inventory.apps;
         let freshness = self.inventory.freshness(Kind::App);
         let is_listed = freshness.is_complete() || matches!(freshness, Freshness::NotInstalled);
@@ -245,10 +255,11 @@ impl<'a> PushPlanner<'a> {
     }
 }
 
-impl ChangePlan {
+impl OperationPlan {
     /// Whether the syncs of a push are known to delete nothing.
     pub(in crate::redbutton) fn deletes_nothing(&self) -> bool {
-        self.tier < Tier::Destroy && self.verb == Action::Sync(SyncOptions::APPLY)
+        self.tier < Tier::Destroy
+            && self.operation == Operation::App(AppOperation::Sync(SyncOptions::APPLY))
     }
 
     /// Compares the syncs that were shown with the current ones, which are `None` if they are not known.

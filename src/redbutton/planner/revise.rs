@@ -6,29 +6,23 @@ use super::plan_apps;
 use crate::{
     domain::{App, Object, Profile, Time},
     inventory::Inventory,
-    redbutton::{ChangePlan, Plan, model::app_preview::Preview},
+    redbutton::{OperationPlan, model::app_preview::Preview},
 };
 
 /// Maximum number of rebuilds. An application that keeps changing is refused after that.
 const ATTEMPTS: u8 = 3;
 
-impl Plan {
+impl OperationPlan {
     /// Returns a plan for the newer state of the applications, if the preflight refused this plan
     /// as outdated. The new plan needs its own preflight.
     ///
     /// Returns `None` if the plan was not outdated, or if the action is no longer possible.
-    #[must_use]
-    pub fn revised(&self, inventory: &Inventory, profile: &Profile, now: Time) -> Option<Self> {
-        Some(self.rebuilt(inventory, profile, now)?.plan)
-    }
-
-    /// Like [`Self::revised`], with the volumes of the new plan.
-    pub(crate) fn rebuilt(
+    pub(crate) fn revised(
         &self,
         inventory: &Inventory,
         profile: &Profile,
         now: Time,
-    ) -> Option<ChangePlan> {
+    ) -> Option<Self> {
         let old = self.apps.shown.iter().map(|shown| &shown.standing.preview);
         if !old
             .clone()
@@ -61,7 +55,7 @@ impl Plan {
             apps.push((Object::App(app), preview));
         }
         let resources = &self.apps.resources;
-        let mut plan = plan_apps(inventory, profile, self.verb, apps, resources, now).ok()?;
+        let mut plan = plan_apps(inventory, profile, self.operation, apps, resources, now).ok()?;
         if self.runs_as_typed {
             plan.runs_as_typed = true;
             plan.commands.clone_from(&self.commands);

@@ -4,8 +4,9 @@ use serde_json::{Value, json};
 
 use super::*;
 use crate::{
-    domain::{ApiKind, ReadState},
-    redbutton::{DataAtRisk, Tier},
+    domain::{ApiKind, Custom, Key, Object, ObjectRef, Profile, ReadState, Time},
+    inventory::Inventory,
+    redbutton::{DataAtRisk, OperationPlan, Tier, operation::Operation, plan_operation},
     sources::dump,
 };
 
@@ -62,14 +63,21 @@ fn discover(inventory: &mut Inventory, name: &str, group: &str, key: &str) -> Ob
     reference
 }
 
-fn deletion(inventory: &Inventory, object: &ObjectRef) -> Plan {
-    let action = Action::deleting(&inventory.object(object).unwrap());
+fn deletion(inventory: &Inventory, object: &ObjectRef) -> OperationPlan {
+    let operation = Operation::deleting(&inventory.object(object).unwrap());
     let objects = std::slice::from_ref(object);
-    plan(inventory, &Profile::default(), action, objects, Time::now()).unwrap()
+    plan_operation(
+        inventory,
+        &Profile::default(),
+        operation,
+        objects,
+        Time::now(),
+    )
+    .unwrap()
 }
 
 #[track_caller]
-fn assert_says(plan: &Plan, expected: &str) {
+fn assert_says(plan: &OperationPlan, expected: &str) {
     let lines: Vec<&str> = plan.impact.iter().map(|line| &*line.text).collect();
     assert!(
         lines.iter().any(|line| line.contains(expected)),
@@ -166,7 +174,7 @@ fn a_project_is_its_namespace_and_gets_no_dry_run() {
     assert_eq!(deletion(&inventory, &settings).unsaved, DataAtRisk::Nothing);
     let plan = deletion(&inventory, &project);
     assert_says(&plan, "everything in the namespace is deleted");
-    assert_eq!(plan.typed(), "lose the data of db");
+    assert_eq!(plan.needs().typed, "lose the data of db");
     assert!(
         plan.resource_of(&plan.targets[0])
             .unwrap()

@@ -14,6 +14,6 @@ mod wire;
 
 pub(crate) use client::send;
 pub(crate) use listener::Listener;
-pub(crate) use model::{Change, ChangeRequest, Origin, RequestOutcome, Submission};
+pub(crate) use model::{ChangeRequest, Origin, RequestOutcome, RequestedChange, Submission};
 pub(crate) use resolve::{RequestedFix, ResolvedChange, Resolver};
 pub(crate) use ticket::{Arrival, Ticket};

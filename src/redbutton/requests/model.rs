@@ -29,7 +29,7 @@ const MAX_MESSAGE: usize = 2000;
 #[serde(deny_unknown_fields)]
 pub(crate) struct ChangeRequest {
     /// What to change.
-    pub change: Change,
+    pub change: RequestedChange,
     /// Why the change is needed. The user reads this.
     pub reason: String,
     /// Seconds after which the request expires unless the user has confirmed it. The default is 300.
@@ -42,7 +42,7 @@ pub(crate) struct ChangeRequest {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(tag = "kind", rename_all = "lowercase", deny_unknown_fields)]
 #[schemars(inline)]
-pub(crate) enum Change {
+pub(crate) enum RequestedChange {
     /// One of the console's actions on one object.
     Action {
         /// The object, as kind/namespace/name, or as kind/name if that is unique.
@@ -124,9 +124,9 @@ impl ChangeRequest {
     pub(super) fn check(&self) -> Result<(), InvalidRequest> {
         let mut texts = vec![("reason", &self.reason)];
         match &self.change {
-            Change::Action { subject, .. } => texts.push(("subject", subject)),
-            Change::Command { command } => texts.push(("command", command)),
-            Change::Fix {
+            RequestedChange::Action { subject, .. } => texts.push(("subject", subject)),
+            RequestedChange::Command { command } => texts.push(("command", command)),
+            RequestedChange::Fix {
                 subject,
                 cause,
                 values,

@@ -1,15 +1,19 @@
 //! Turns the words of a request into what the console plans, or into the reason why it cannot.
 
-use super::model::{ActionName, Change};
+use super::model::{ActionName, RequestedChange};
 use crate::{
     domain::{ObjectRef, Profile, Subject, SubjectError, Time, join_truncated, namespace_there},
     insight::fix::FieldValue,
     inventory::Inventory,
     journal::Registry,
     redbutton::{
-        Action, Refusal, SyncOptions,
+        Refusal, SyncOptions,
         command::{Judgement, Verdict, judge_line, runs_freely, terminal_use},
-        plan,
+        operation::{
+            AppOperation, GuestOperation, JobOperation, NodeOperation, Operation, PodOperation,
+            StorageOperation, VmOperation, WorkloadOperation,
+        },
+        plan_operation,
     },
     text::clean,
 };
@@ -22,7 +26,7 @@ const MAX_CANDIDATES: usize = 5;
 pub(crate) enum ResolvedChange {
     /// The action depends on the object, which may have to be read first.
     Deletion(ObjectRef),
-    Action(Action, ObjectRef),
+    Operation(Operation, ObjectRef),
     /// Its verdict is never [`Verdict::Allowed`].
     Command(Judgement),
     Fix(RequestedFix),
@@ -68,10 +72,10 @@ pub(crate) struct Resolver<'a> {
 
 impl Resolver<'_> {
     /// Resolves a change. An action that cannot be planned now is refused.
-    pub(crate) fn resolve(&self, change: &Change) -> Result<ResolvedChange, ResolveError> {
+    pub(crate) fn resolve(&self, change: &RequestedChange) -> Result<ResolvedChange, ResolveError> {
         match change {
-            Change::Command { command } => self.command(command.trim()),
-            Change::Fix {
+            RequestedChange::Command { command } => self.command(command.trim()),
+            RequestedChange::Fix {
                 subject,
                 cause,
                 values,
@@ -80,7 +84,7 @@ impl Resolver<'_> {
                 cause: cause.clone(),
                 values: values.clone(),
             })),
-            Change::Action {
+            RequestedChange::Action {
                 subject,
                 action,
                 value,
@@ -90,8 +94,8 @@ impl Resolver<'_> {
                     return Ok(ResolvedChange::Deletion(object));
                 };
                 let objects = std::slice::from_ref(&object);
-                plan(self.inventory, self.profile, action, objects, self.now)?;
-                Ok(ResolvedChange::Action(action, object))
+                plan_operation(self.inventory, self.profile, action, objects, self.now)?;
+                Ok(ResolvedChange::Operation(action, object))
             }
         }
     }
@@ -162,45 +166,53 @@ impl Resolver<'_> {
 
 impl ActionName {
     /// Returns the action of this name on an object, or `None` for a deletion.
-    fn on(self, object: &ObjectRef, value: Option<u32>) -> Result<Option<Action>, ResolveError> {
+    fn on(self, object: &ObjectRef, value: Option<u32>) -> Result<Option<Operation>, ResolveError> {
         if value.is_some() && !matches!(self, Self::Scale | Self::Expand | Self::Rollback) {
             return Err(ResolveError::Value("no value for this action"));
         }
         let is_machine = object.is_guest() || &*object.kind == "VirtualMachine";
+        let on_machine = |on_vm, on_guest| match object.is_guest() {
+            true => Operation::Guest(on_guest),
+            false => Operation::Vm(on_vm),
+        };
         Ok(Some(match self {
-            Self::Delete if object.is_guest() => Action::DestroyGuest,
+            Self::Delete if object.is_guest() => Operation::Guest(GuestOperation::Destroy),
             Self::Delete => return Ok(None),
             Self::Scale => {
                 let replicas = value.and_then(|value| i32::try_from(value).ok());
-                Action::Scale(replicas.ok_or(ResolveError::Value("the number of replicas"))?)
+                Operation::Workload(WorkloadOperation::Scale(
+                    replicas.ok_or(ResolveError::Value("the number of replicas"))?,
+                ))
             }
-            Self::Expand => Action::Expand(value.ok_or(ResolveError::Value("the size in Gi"))?),
-            Self::Rollback => {
-                Action::Rollback(value.ok_or(ResolveError::Value("a history ID"))?.into())
-            }
-            Self::Restart if is_machine => Action::RestartMachine,
-            Self::Restart => Action::Restart,
-            Self::Evict => Action::Evict,
-            Self::Cordon => Action::Cordon,
-            Self::Uncordon => Action::Uncordon,
-            Self::Drain => Action::Drain,
-            Self::Trigger => Action::Trigger,
-            Self::Suspend => Action::Suspend,
-            Self::Resume => Action::Resume,
-            Self::Start => Action::Start,
-            Self::Stop => Action::Stop,
-            Self::Shutdown => Action::Shutdown,
-            Self::Pause => Action::Pause,
-            Self::Unpause => Action::Unpause,
-            Self::Migrate => Action::Migrate,
+            Self::Expand => Operation::Storage(StorageOperation::ExpandPvc(
+                value.ok_or(ResolveError::Value("the size in Gi"))?,
+            )),
+            Self::Rollback => Operation::App(AppOperation::Rollback(
+                value.ok_or(ResolveError::Value("a history ID"))?.into(),
+            )),
+            Self::Restart if is_machine => on_machine(VmOperation::Restart, GuestOperation::Reboot),
+            Self::Restart => Operation::Workload(WorkloadOperation::Restart),
+            Self::Evict => Operation::Pod(PodOperation::Evict),
+            Self::Cordon => Operation::Node(NodeOperation::Cordon),
+            Self::Uncordon => Operation::Node(NodeOperation::Uncordon),
+            Self::Drain => Operation::Node(NodeOperation::Drain),
+            Self::Trigger => Operation::Job(JobOperation::Trigger),
+            Self::Suspend => Operation::Job(JobOperation::Suspend),
+            Self::Resume => Operation::Job(JobOperation::Resume),
+            Self::Start => on_machine(VmOperation::Start, GuestOperation::Start),
+            Self::Stop => on_machine(VmOperation::Stop, GuestOperation::Stop),
+            Self::Shutdown => Operation::Guest(GuestOperation::Shutdown),
+            Self::Pause => Operation::Vm(VmOperation::Pause),
+            Self::Unpause => on_machine(VmOperation::Unpause, GuestOperation::Resume),
+            Self::Migrate => Operation::Vm(VmOperation::Migrate),
             // the planner names it after the current time
-            Self::Snapshot => Action::Snapshot(0),
-            Self::Refresh => Action::Refresh,
-            Self::HardRefresh => Action::HardRefresh,
-            Self::Sync => Action::Sync(SyncOptions::APPLY),
-            Self::Terminate => Action::Terminate,
-            Self::EnableAutoSync => Action::AutoSync(true),
-            Self::DisableAutoSync => Action::AutoSync(false),
+            Self::Snapshot => Operation::Guest(GuestOperation::TakeSnapshot(0)),
+            Self::Refresh => Operation::App(AppOperation::Refresh),
+            Self::HardRefresh => Operation::App(AppOperation::HardRefresh),
+            Self::Sync => Operation::App(AppOperation::Sync(SyncOptions::APPLY)),
+            Self::Terminate => Operation::App(AppOperation::Terminate),
+            Self::EnableAutoSync => Operation::App(AppOperation::AutoSync(true)),
+            Self::DisableAutoSync => Operation::App(AppOperation::AutoSync(false)),
         }))
     }
 }
@@ -210,9 +222,9 @@ impl ResolvedChange {
     pub(crate) fn describe(&self, inventory: &Inventory, now: Time) -> String {
         match self {
             Self::Deletion(object) => format!("delete {}", object.short()),
-            Self::Action(action, object) => {
+            Self::Operation(action, object) => {
                 let guest = inventory.guest(object);
-                let words = guest.map_or_else(|| action.describe(), |it| action.words_for(it, now));
+                let words = guest.map_or_else(|| action.label(), |it| action.label_for(it, now));
                 format!("{}: {words}", object.short())
             }
             Self::Command(judgement) => format!("$ {}", judgement.line),

@@ -1,10 +1,10 @@
 //! The steps before a cleared command starts.
 
 use crate::{
-    redbutton::{NotStarted, Running, command::Cleared},
+    redbutton::{NotStarted, Running, command::ClearedCommand},
     runtime::{
         context::Ctx,
-        writer::{DryRunError, Writer, executor},
+        writer::{DryRunError, WriteConnection, executor},
     },
 };
 
@@ -18,9 +18,13 @@ pub(crate) enum BeginError {
 }
 
 /// Checks that a command still does what was confirmed, and journals its intent.
-pub(crate) async fn begin(cleared: &Cleared, who: &str, ctx: &Ctx) -> Result<Running, BeginError> {
+pub(crate) async fn begin(
+    cleared: &ClearedCommand,
+    who: &str,
+    ctx: &Ctx,
+) -> Result<Running, BeginError> {
     if let Some(plan) = cleared.plan() {
-        Writer::recheck(ctx, plan).await?;
+        WriteConnection::recheck(ctx, plan).await?;
     }
     Ok(cleared.begin(&executor(ctx, who)).await?)
 }

@@ -8,7 +8,7 @@ use super::begin::{BeginError, begin};
 use crate::{
     domain::masked,
     insight::diagnosis::inside::{Report, SCRIPT},
-    redbutton::command::Cleared,
+    redbutton::command::ClearedCommand,
     runtime::{
         context::Ctx,
         subprocess::{self, Process},
@@ -36,7 +36,11 @@ pub(crate) enum InsideError {
 }
 
 /// Runs the command of an inspection, with a journal record before and after.
-pub(crate) async fn run(cleared: Cleared, who: &str, ctx: &Ctx) -> Result<Report, InsideError> {
+pub(crate) async fn run(
+    cleared: ClearedCommand,
+    who: &str,
+    ctx: &Ctx,
+) -> Result<Report, InsideError> {
     let pending = begin(&cleared, who, ctx).await?.or_if_dropped(CANCELLED);
     let output = execute(&cleared, ctx).await;
     let result = match &output {
@@ -77,7 +81,7 @@ impl Output {
     }
 }
 
-async fn execute(cleared: &Cleared, ctx: &Ctx) -> io::Result<Output> {
+async fn execute(cleared: &ClearedCommand, ctx: &Ctx) -> io::Result<Output> {
     let mut command = subprocess::cleared_command(cleared, ctx)?;
     command
         .stdin(Stdio::piped())

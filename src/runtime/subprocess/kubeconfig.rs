@@ -12,7 +12,7 @@ use sha2::{Digest, Sha256};
 use tokio::process::Command;
 
 use crate::{
-    redbutton::command::{Cleared, KubeconfigChange, kubeconfig_changes},
+    redbutton::command::{ClearedCommand, KubeconfigChange, kubeconfig_changes},
     runtime::{context::Ctx, snapshot::kube_settings},
     sources::kube::{KubeSettings, KubeconfigRef, pointer, server_of},
 };
@@ -81,7 +81,7 @@ fn current(ctx: &Ctx) -> Option<KubeconfigRef> {
 }
 
 /// Returns the context to which the console reconnects after a command has succeeded, if any.
-pub(crate) fn context_after(cleared: &Cleared, ctx: &Ctx) -> Option<String> {
+pub(crate) fn context_after(cleared: &ClearedCommand, ctx: &Ctx) -> Option<String> {
     match kubeconfig_changes(cleared.line())
         .into_iter()
         .flatten()

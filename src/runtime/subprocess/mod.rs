@@ -11,7 +11,7 @@ use super::{context::Ctx, snapshot::kube_settings};
 use crate::{
     redbutton::{
         Outcome,
-        command::{Cleared, is_kubectl, pipeline, program_words},
+        command::{ClearedCommand, is_kubectl, pipeline, program_words},
     },
     sources::kube::{KubeSettings, KubeconfigRef, pointer},
 };
@@ -64,7 +64,7 @@ pub fn command(
 }
 
 /// Builds the process for a command, pinned to the context and the namespace for which it was cleared.
-pub(crate) fn cleared_command(cleared: &Cleared, ctx: &Ctx) -> io::Result<Command> {
+pub(crate) fn cleared_command(cleared: &ClearedCommand, ctx: &Ctx) -> io::Result<Command> {
     let ctx = &mut ctx.clone();
     let summary = cleared.authorization().summary();
     if let Some(namespace) = &summary.namespace {

@@ -3,7 +3,7 @@
 use crate::{
     domain::{Kind, ObjectRef},
     insight::{alerts::is_alert, certainty::Certainty, diagnosis::Cause},
-    redbutton::Action,
+    redbutton::operation::Operation,
     tui::{
         alerts,
         app::{App, Screen},
@@ -161,8 +161,8 @@ fn works(app: &App, act: Act, object: &ObjectRef) -> bool {
 fn can_change(app: &App, object: &ObjectRef) -> bool {
     let inventory = &app.inventory;
     let found = inventory.object(object);
-    let verbs = found.map(|found| Action::with_deletion(inventory, &found));
-    let verbs = verbs.or_else(|| inventory.guest(object).map(Action::for_guest));
+    let verbs = found.map(|found| Operation::with_deletion(inventory, &found));
+    let verbs = verbs.or_else(|| inventory.guest(object).map(Operation::for_guest));
     verbs.is_some_and(|verbs| !verbs.is_empty()) || inventory.needs_supplement(object)
 }
 

@@ -1,9 +1,8 @@
 //! State of the progress tray: changes in progress and, for a while, their outcomes.
 
 use crate::{
-    domain::CompactSort,
-    domain::Time,
-    redbutton::{Outcome, Plan},
+    domain::{CompactSort, Time},
+    redbutton::{OperationPlan, Outcome},
 };
 
 /// Seconds that an outcome stays visible: after a success, and after a failure.
@@ -56,7 +55,7 @@ pub(crate) struct Tray {
 
 impl Tray {
     /// Adds a plan that was just confirmed.
-    pub(crate) fn begin(&mut self, id: u64, plan: &Plan, now: Time) {
+    pub(crate) fn begin(&mut self, id: u64, plan: &OperationPlan, now: Time) {
         let first = plan.commands.first().map_or("", String::as_str);
         let command = match plan.commands.len() {
             0 | 1 => first.to_owned(),

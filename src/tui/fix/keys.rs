@@ -8,8 +8,8 @@ use super::{
 };
 use crate::{
     redbutton::{
-        Action,
         git::{GitChange, GitGate, PreparedFix},
+        operation::{AppOperation, Operation},
     },
     tui::{
         app::App,
@@ -91,7 +91,10 @@ pub(crate) fn perform(app: &mut App, act: Act) {
         Act::FixPush => plan(app, id, GitChange::Push, prepared),
         Act::FixSync => open_sync(app, applications),
         Act::FixRefresh => {
-            request_action(app, ActionRequest::new(Action::Refresh, applications));
+            request_action(
+                app,
+                ActionRequest::new(Operation::App(AppOperation::Refresh), applications),
+            );
         }
         _ => {}
     }

@@ -6,10 +6,7 @@ use crate::{
     domain::{CommandRule, Guest, ObjectRef, PlaybookRun},
     insight::diagnosis::inside::{InsideResults, Inspection},
     inventory::Inventory,
-    redbutton::{
-        Authorized,
-        command::{TerminalUse, TypedCommand},
-    },
+    redbutton::command::{ClearedCommand, TerminalUse},
 };
 
 pub(crate) enum InteractiveRequest {
@@ -39,7 +36,7 @@ pub(crate) enum InteractiveRequest {
 
 /// Checks to run inside a container.
 pub(crate) struct InspectionRun {
-    pub cleared: Authorized<TypedCommand>,
+    pub cleared: ClearedCommand,
     pub who: String,
     /// The subject of the diagnosis that they are for.
     pub subject: ObjectRef,
@@ -58,7 +55,7 @@ pub(crate) enum InspectionOutcome {
 pub(crate) struct TerminalRun {
     /// The ID under which its outcome is delivered.
     pub id: u64,
-    pub cleared: Authorized<TypedCommand>,
+    pub cleared: ClearedCommand,
     pub who: String,
     pub terminal: TerminalUse,
 }

@@ -12,9 +12,12 @@ use crate::{
     domain::{CompactSort, ObjectRef, Snapshot},
     inventory::{Inventory, Supplement},
     redbutton::{
-        Action, Refusal, Tier,
-        operation::{Operation, silence::SilenceDraft},
-        plan,
+        Refusal, Tier,
+        operation::{
+            AppOperation, ObjectOperation, Operation, StorageOperation, WorkloadOperation,
+            silence::SilenceDraft,
+        },
+        plan_operation,
     },
     text::{clean, fit, pad, width},
     tui::{alerts::keys::silence_for, app::App, interactive::playbook},
@@ -25,7 +28,7 @@ impl MenuEntry {
         app: &App,
         inventory: &Inventory,
         objects: &[ObjectRef],
-        action: Action,
+        action: Operation,
         exact: bool,
     ) -> Self {
         let guest = match objects {
@@ -33,26 +36,26 @@ impl MenuEntry {
             _ => None,
         };
         let label = match (action, guest) {
-            (Action::Sync(_), _) => "sync …".into(),
-            (Action::Rollback(_), _) if !exact => "roll back …".into(),
-            (Action::RemoveFinalizers(Some(nth)), _) => {
+            (Operation::App(AppOperation::Sync(_)), _) => "sync …".into(),
+            (Operation::App(AppOperation::Rollback(_)), _) if !exact => "roll back …".into(),
+            (Operation::Object(ObjectOperation::RemoveFinalizers(Some(nth))), _) => {
                 let object = objects.first().and_then(|target| inventory.object(target));
                 let name = object.and_then(|object| object.meta().finalizers.get(nth).cloned());
                 name.map_or_else(
-                    || action.describe(),
+                    || action.label(),
                     |name| format!("remove finalizer {}", clean(&name)),
                 )
             }
-            (action, Some(guest)) => action.words_for(guest, app.now),
-            (action, None) => action.describe_on(objects.iter()),
+            (action, Some(guest)) => action.label_for(guest, app.now),
+            (action, None) => action.label_on(objects.iter()),
         };
-        let tier = match plan(inventory, &app.profile, action, objects, app.now) {
-            Ok(plan) => Some(app.rules.applied_to(plan).tier),
+        let tier = match plan_operation(inventory, &app.profile, action, objects, app.now) {
+            Ok(plan) => Some(plan.with_rules(&app.rules).tier),
             Err(Refusal::Elsewhere(..)) => None,
-            Err(_) => Some(app.rules.tier(action)),
+            Err(_) => Some(action.tier(&app.rules)),
         };
         Self {
-            action: MenuAction::Released(action),
+            action: MenuAction::Operation(action),
             label,
             tier,
             snapshot: None,
@@ -65,26 +68,26 @@ impl MenuEntry {
             [object] => app.inventory.guest(object),
             _ => None,
         };
-        let Some((verb, guest)) = self.verb().zip(guest) else {
+        let Some((Operation::Guest(operation), guest)) = self.operation().zip(guest) else {
             return vec![self];
         };
-        let snapshots = verb.snapshots_of(guest);
+        let snapshots = operation.snapshots_of(guest);
         if snapshots.is_empty() {
             return vec![self];
         }
         let entry = |snapshot: &Snapshot| Self {
             action: self.action,
-            label: verb.words_for_snapshot(snapshot, app.now),
+            label: operation.label_for_snapshot(snapshot, app.now),
             tier: self.tier,
             snapshot: Some(snapshot.name.clone()),
         };
         snapshots.into_iter().map(entry).collect()
     }
 
-    fn private(app: &App, operation: &'static Operation) -> Self {
+    fn guided(app: &App, operation: Operation) -> Self {
         Self {
-            action: MenuAction::Private(operation),
-            label: operation.label.into(),
+            action: MenuAction::Operation(operation),
+            label: operation.label(),
             tier: Some(operation.tier(&app.rules)),
             snapshot: None,
         }
@@ -111,10 +114,10 @@ impl MenuEntry {
         }
     }
 
-    const fn verb(&self) -> Option<Action> {
+    const fn operation(&self) -> Option<Operation> {
         match self.action {
-            MenuAction::Released(action) => Some(action),
-            MenuAction::Private(_) | MenuAction::Silence | MenuAction::Playbook => None,
+            MenuAction::Operation(action) => Some(action),
+            MenuAction::Silence | MenuAction::Playbook => None,
         }
     }
 }
@@ -125,19 +128,23 @@ const DIGITS: usize = 6;
 const MAX_ALERT_NAME: usize = 44;
 
 /// Returns the number in an action: replicas or GiB.
-fn number(action: Action) -> Option<u32> {
+fn number(action: Operation) -> Option<u32> {
     match action {
-        Action::Scale(replicas) => u32::try_from(replicas).ok(),
-        Action::Expand(size) => Some(size),
+        Operation::Workload(WorkloadOperation::Scale(replicas)) => u32::try_from(replicas).ok(),
+        Operation::Storage(StorageOperation::ExpandPvc(size)) => Some(size),
         _ => None,
     }
 }
 
 /// Returns the action with its number replaced.
-fn renumbered(action: Action, number: u32) -> Action {
+fn renumbered(action: Operation, number: u32) -> Operation {
     match action {
-        Action::Scale(_) => Action::Scale(i32::try_from(number).unwrap_or(i32::MAX)),
-        Action::Expand(_) => Action::Expand(number.max(1)),
+        Operation::Workload(WorkloadOperation::Scale(_)) => Operation::Workload(
+            WorkloadOperation::Scale(i32::try_from(number).unwrap_or(i32::MAX)),
+        ),
+        Operation::Storage(StorageOperation::ExpandPvc(_)) => {
+            Operation::Storage(StorageOperation::ExpandPvc(number.max(1)))
+        }
         other => other,
     }
 }
@@ -153,10 +160,10 @@ impl Menu {
         let alone = self.objects.len() == 1;
         let chosen = self.cursor.and_then(|at| self.entries.get_mut(at));
         if let Some(entry) = chosen.filter(|_| alone)
-            && let Some(verb) = entry.verb()
-            && let Some(current) = number(verb)
+            && let Some(operation) = entry.operation()
+            && let Some(current) = number(operation)
         {
-            let action = renumbered(verb, change(current));
+            let action = renumbered(operation, change(current));
             *entry = MenuEntry::new(app, &app.inventory, &self.objects, action, self.exact);
         } else {
             super::ignore_key(app);
@@ -182,7 +189,7 @@ impl Menu {
             Some(_) => ("enter", "review"),
             None => ("enter", "show instructions"),
         });
-        let number = chosen.and_then(MenuEntry::verb).and_then(number);
+        let number = chosen.and_then(MenuEntry::operation).and_then(number);
         let number = number.filter(|_| self.objects.len() == 1);
         let mut keys: Vec<_> = enter.into_iter().collect();
         keys.push(("↑↓", "choose"));
@@ -195,40 +202,37 @@ impl Menu {
 /// Opens the menu for the marked rows or the object under the cursor.
 pub(crate) fn open(app: &mut App, objects: Vec<ObjectRef>, supplement: Supplement) {
     let inventory = app.inventory.with_supplement(&supplement);
-    let mut verbs: Option<Vec<Action>> = None;
+    let mut offered: Option<Vec<Operation>> = None;
     for object in &objects {
         let supported = inventory
             .object(object)
-            .map(|found| Action::with_deletion(&inventory, &found))
-            .or_else(|| app.inventory.guest(object).map(Action::for_guest))
+            .map(|found| Operation::with_deletion(&inventory, &found))
+            .or_else(|| app.inventory.guest(object).map(Operation::for_guest))
             .unwrap_or_default();
-        verbs = Some(match verbs {
+        offered = Some(match offered {
             None => supported,
             Some(common) => common_actions(common, &supported),
         });
     }
-    let has_operations =
-        operations(app, &objects).next().is_some() || silence_for(app, &objects).is_some();
-    match verbs {
-        Some(verbs) if !verbs.is_empty() || has_operations => {
-            show(app, objects, supplement, &verbs, false)
+    let has_guided = Operation::guided(&app.inventory, &objects).next().is_some()
+        || silence_for(app, &objects).is_some();
+    match offered {
+        Some(offered) if !offered.is_empty() || has_guided => {
+            show(app, objects, supplement, &offered, false)
         }
         _ => app.notify("no actions are available for this selection"),
     }
 }
 
-fn operations(app: &App, objects: &[ObjectRef]) -> impl Iterator<Item = &'static Operation> {
-    let offered = Operation::for_objects(objects);
-    offered.filter(move |operation| operation.is_listed(&app.inventory, objects))
-}
-
 /// Returns the actions in both lists. A batch applies one action to all objects, so actions whose
 /// meaning depends on the object are left out.
-fn common_actions(mut common: Vec<Action>, supported: &[Action]) -> Vec<Action> {
+fn common_actions(mut common: Vec<Operation>, supported: &[Operation]) -> Vec<Operation> {
     common.retain(|action| {
         let differs = match action {
-            Action::Scale(replicas) => *replicas != 0,
-            Action::Expand(_) | Action::Rollback(_) | Action::RemoveFinalizers(Some(_)) => true,
+            Operation::Workload(WorkloadOperation::Scale(replicas)) => *replicas != 0,
+            Operation::Storage(StorageOperation::ExpandPvc(_))
+            | Operation::App(AppOperation::Rollback(_))
+            | Operation::Object(ObjectOperation::RemoveFinalizers(Some(_))) => true,
             _ => false,
         };
         !differs && supported.contains(action)
@@ -241,18 +245,25 @@ fn show(
     app: &mut App,
     objects: Vec<ObjectRef>,
     supplement: Supplement,
-    verbs: &[Action],
+    offered: &[Operation],
     exact: bool,
 ) {
     let inventory = app.inventory.with_supplement(&supplement);
-    let entries = verbs.iter();
+    let entries = offered.iter();
     let entries = entries.map(|action| MenuEntry::new(app, &inventory, &objects, *action, exact));
     let entries = entries.flat_map(|entry| entry.by_snapshot(app, &objects));
     let mut entries: Vec<MenuEntry> = entries.collect();
-    let deletes = |entry: &MenuEntry| matches!(entry.verb(), Some(Action::Delete { .. }));
+    let deletes = |entry: &MenuEntry| {
+        entry
+            .operation()
+            .is_some_and(Operation::is_generic_deletion)
+    };
     entries.compact_sort_by_key(|entry| (entry.tier.is_none(), deletes(entry), entry.tier));
-    // these come last, so that the keys that lead to a released action stay the same
-    entries.extend(operations(app, &objects).map(|operation| MenuEntry::private(app, operation)));
+    // these come last, so that the keys that lead to another action stay the same
+    entries.extend(
+        Operation::guided(&app.inventory, &objects)
+            .map(|operation| MenuEntry::guided(app, operation)),
+    );
     entries.extend(playbook::applies(&objects).then(MenuEntry::playbook));
     let silence = silence_for(app, &objects);
     entries.extend(silence.iter().map(|draft| MenuEntry::silence(app, draft)));
@@ -271,10 +282,12 @@ fn show(
 /// Opens the menu for an application, including a rollback to the past deployment `id`.
 pub(crate) fn open_with_rollback(app: &mut App, object: ObjectRef, id: i64) {
     let found = app.inventory.object(&object);
-    let mut verbs = found.map_or_else(Vec::new, |application| Action::for_object(&application));
-    verbs.retain(|action| !matches!(action, Action::Rollback(_)));
-    verbs.push(Action::Rollback(id));
-    show(app, vec![object], Supplement::default(), &verbs, true);
+    let mut offered = found.map_or_else(Vec::new, |application| {
+        Operation::offered(&application, None)
+    });
+    offered.retain(|action| !matches!(action, Operation::App(AppOperation::Rollback(_))));
+    offered.push(Operation::App(AppOperation::Rollback(id)));
+    show(app, vec![object], Supplement::default(), &offered, true);
 }
 
 /// Handles a key while the menu is open.
@@ -298,11 +311,7 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut menu: Box<Menu>) {
         KeyCode::End | KeyCode::Char('G') => menu.select(usize::MAX),
         KeyCode::Esc | KeyCode::Char('q') => return,
         KeyCode::Enter => match menu.chosen().map(|entry| entry.action) {
-            Some(MenuAction::Released(action)) => return start_action(app, action, *menu),
-            Some(MenuAction::Private(private)) => {
-                operation::begin(app, private, &menu.objects);
-                return;
-            }
+            Some(MenuAction::Operation(action)) => return start_action(app, action, *menu),
             Some(MenuAction::Silence) => {
                 if let Some(draft) = menu.silence.take() {
                     operation::silence::open(app, draft);
@@ -323,7 +332,7 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut menu: Box<Menu>) {
 }
 
 /// Starts the selected action. Some actions open a form for their options first.
-fn start_action(app: &mut App, action: Action, menu: Menu) {
+fn start_action(app: &mut App, action: Operation, menu: Menu) {
     let snapshot = menu.chosen().and_then(|entry| entry.snapshot.clone());
     let Menu {
         mut objects,
@@ -332,8 +341,9 @@ fn start_action(app: &mut App, action: Action, menu: Menu) {
         ..
     } = menu;
     match action {
-        Action::Sync(_) => argocd_forms::open_sync(app, objects),
-        Action::Rollback(_) if !exact => {
+        Operation::Guided(_) => operation::begin(app, action, &objects),
+        Operation::App(AppOperation::Sync(_)) => argocd_forms::open_sync(app, objects),
+        Operation::App(AppOperation::Rollback(_)) if !exact => {
             if let Some(object) = objects.pop() {
                 argocd_forms::open_rollback(app, object);
             }

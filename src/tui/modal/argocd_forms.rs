@@ -15,7 +15,10 @@ use super::{
 use crate::{
     domain::{App as Application, CompactSort, ObjectRef, SyncStatus},
     inventory::Supplement,
-    redbutton::{Action, Refusal, SyncOptions, Tier},
+    redbutton::{
+        Refusal, SyncOptions, Tier,
+        operation::{AppOperation, Operation},
+    },
     text::{age, clean, fit, pad},
     tui::{app::App, kinds::argocd::details::describe_deployment},
 };
@@ -120,7 +123,7 @@ impl SyncForm {
         ActionRequest {
             supplement: Supplement::default(),
             snapshot: None,
-            verb: Action::Sync(self.options),
+            operation: Operation::App(AppOperation::Sync(self.options)),
             objects: self.objects,
             resources: self
                 .resources
@@ -178,7 +181,10 @@ pub(super) fn rollback_key(app: &mut App, key: KeyEvent, mut list: Box<RollbackL
             };
             return request_action(
                 app,
-                ActionRequest::new(Action::Rollback(id), vec![list.object]),
+                ActionRequest::new(
+                    Operation::App(AppOperation::Rollback(id)),
+                    vec![list.object],
+                ),
             );
         }
         _ => super::ignore_key(app),
@@ -227,7 +233,7 @@ pub(super) fn sync_lines(
         height.saturating_sub(FIXED_LINES),
     ));
     lines.push(Line::raw(""));
-    let tier = Action::Sync(form.options).tier();
+    let tier = form.options.tier();
     let tier_style: Style = if tier >= Tier::Destroy {
         theme.broken()
     } else {

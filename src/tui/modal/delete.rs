@@ -8,7 +8,10 @@ use super::{
 use crate::{
     domain::ObjectRef,
     inventory::Supplement,
-    redbutton::{Action, Refusal},
+    redbutton::{
+        Refusal,
+        operation::{GuestOperation, Operation},
+    },
     tui::{alerts::keys::silence_for, app::App, channel::Job, selection::marked_or_current},
 };
 
@@ -59,10 +62,10 @@ fn proceed(app: &mut App, objects: Vec<ObjectRef>, then: AfterReading, supplemen
         return;
     }
     match deletion_of(app, &objects, &supplement) {
-        Ok(action) => {
+        Ok(operation) => {
             let request = ActionRequest {
                 supplement,
-                ..ActionRequest::new(action, objects)
+                ..ActionRequest::new(operation, objects)
             };
             request_action(app, request);
         }
@@ -88,17 +91,17 @@ fn deletion_of(
     app: &App,
     objects: &[ObjectRef],
     supplement: &Supplement,
-) -> Result<Action, NoDeletion> {
+) -> Result<Operation, NoDeletion> {
     let inventory = app.inventory.with_supplement(supplement);
     let mut actions = objects.iter().map(|object| match inventory.object(object) {
-        Some(found) => Ok(Action::deleting(&found)),
+        Some(found) => Ok(Operation::deleting(&found)),
         // the planner refuses this, and names the tool to use
-        None if object.is_guest() => Ok(Action::DestroyGuest),
+        None if object.is_guest() => Ok(Operation::Guest(GuestOperation::Destroy)),
         None => Err(NoDeletion::NotKubernetes),
     });
     let first = actions.next().ok_or(Refusal::Nothing)??;
-    for action in actions {
-        if action? != first {
+    for operation in actions {
+        if operation? != first {
             return Err(NoDeletion::Mixed);
         }
     }

@@ -28,7 +28,7 @@ use super::{
         text_area::{Draft, Pressed},
     },
 };
-use crate::redbutton::{ChangePlan, DryRun};
+use crate::redbutton::{DryRun, OperationPlan};
 use start::start_dry_run;
 use state::Modal;
 
@@ -68,6 +68,7 @@ pub(super) fn key(app: &mut App, key: KeyEvent) {
         Modal::Glass => break_glass::glass_key(app, key),
         Modal::Sync(form) => argocd_forms::sync_key(app, key, form),
         Modal::Rollback(list) => argocd_forms::rollback_key(app, key, list),
+        Modal::Waiting(wait) if key.code == KeyCode::Esc => operation::cancel(app, wait.detour),
         waiting @ (Modal::Waiting(_) | Modal::PlanningPush(..) | Modal::Reading(_)) => {
             if key.code == KeyCode::Esc {
                 app.notify("cancelled: nothing was changed");
@@ -100,14 +101,14 @@ pub(super) fn key(app: &mut App, key: KeyEvent) {
 }
 
 /// Handles the end of the dry run. An outdated plan is rebuilt and checked again.
-pub(super) fn preflighted(app: &mut App, plan: ChangePlan, dry_run: DryRun) {
+pub(super) fn preflighted(app: &mut App, id: u64, plan: OperationPlan, dry_run: DryRun) {
     match app.modal.take() {
-        Some(Modal::Waiting(pending)) if pending.is_of_same(&plan) => {
-            if let Some(revised) = plan.rebuilt(&app.inventory, &app.profile, app.now) {
-                let revised = revised.map(|plan| app.rules.applied_to(plan));
-                return start_dry_run(app, revised);
+        Some(Modal::Waiting(wait)) if wait.id == id => {
+            if let Some(revised) = plan.revised(&app.inventory, &app.profile, app.now) {
+                let revised = revised.with_rules(&app.rules);
+                return start_dry_run(app, revised, wait.detour);
             }
-            confirm::on_preflighted(app, plan, dry_run);
+            confirm::on_preflighted(app, plan, dry_run, wait.detour);
         }
         // the user is no longer waiting for this plan: do not open the dialog
         other => app.modal = other,

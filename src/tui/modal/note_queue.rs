@@ -2,7 +2,7 @@
 
 use crate::{
     mask::Masked,
-    redbutton::{Authorized, Outcome, Plan, Tier, command::TypedCommand},
+    redbutton::{OperationPlan, Outcome, Tier, command::ClearedCommand},
     text::capitalized,
 };
 
@@ -37,7 +37,7 @@ pub(crate) struct NoteQueue {
 
 impl NoteQueue {
     /// Adds a confirmed plan.
-    pub(super) fn begin_plan(&mut self, id: u64, plan: &Plan, reason: &str) {
+    pub(super) fn begin_plan(&mut self, id: u64, plan: &OperationPlan, reason: &str) {
         let Some(first) = plan.targets.first().filter(|_| plan.tier > Tier::Nudge) else {
             return;
         };
@@ -45,10 +45,10 @@ impl NoteQueue {
             0 => String::new(),
             more => format!(" and {more} more"),
         };
-        let action = capitalized(&plan.verb.describe());
+        let operation = capitalized(&plan.operation.label());
         self.changes.push(UnnotedChange {
             id,
-            task: format!("{action}: {}{more}", first.title),
+            task: format!("{operation}: {}{more}", first.title),
             reason: reason.into(),
             is_batch: plan.targets.len() > 1,
             result: None,
@@ -56,7 +56,7 @@ impl NoteQueue {
     }
 
     /// Adds a typed command.
-    pub(super) fn begin_command(&mut self, id: u64, command: &Authorized<TypedCommand>) {
+    pub(super) fn begin_command(&mut self, id: u64, command: &ClearedCommand) {
         let authorization = command.authorization();
         let summary = authorization.summary();
         if summary.tier > Tier::Nudge && !summary.is_check {
@@ -70,7 +70,7 @@ impl NoteQueue {
         }
     }
 
-    /// Adds a pushed fix or a private action.
+    /// Adds a pushed fix or a guided operation.
     pub(crate) fn begin_task(&mut self, id: u64, task: &str, reason: &str) {
         self.changes.push(UnnotedChange {
             id,
@@ -160,15 +160,17 @@ mod tests {
     use super::*;
     use crate::{
         domain::ObjectRef,
-        redbutton::{Action, Target},
+        redbutton::{
+            Target,
+            operation::{AppOperation, NodeOperation, Operation},
+        },
     };
 
-    fn plan(action: Action, names: &[&str]) -> Plan {
+    fn plan(operation: Operation, names: &[&str]) -> OperationPlan {
         let target = |name: &&str| Target::new(ObjectRef::new("Node", "", name), *name, "1");
-        Plan {
-            targets: names.iter().map(target).collect(),
-            ..Plan::new(action, "lab".into())
-        }
+        let mut plan = OperationPlan::new(operation, "lab".into());
+        plan.targets = names.iter().map(target).collect();
+        plan
     }
 
     #[test]
@@ -177,16 +179,28 @@ mod tests {
         let stopped = Some(Ok(Outcome::Stopped("2 pods left".into())));
         let done = || Some(Ok(Outcome::Done("cordoned".into())));
         let mut queue = NoteQueue::default();
-        for (id, (action, names, outcome)) in (1..).zip([
-            (Action::Cordon, &["a"][..], done()),
-            (Action::Drain, &["b"], stopped),
-            (Action::Cordon, &["c", "d"], failed()),
-            (Action::Cordon, &["refused"], failed()),
-            (Action::Cordon, &["unsent"], Some(Err("no journal".into()))),
-            (Action::Cordon, &["running"], None),
-            (Action::Refresh, &["routine"], done()),
+        for (id, (operation, names, outcome)) in (1..).zip([
+            (Operation::Node(NodeOperation::Cordon), &["a"][..], done()),
+            (Operation::Node(NodeOperation::Drain), &["b"], stopped),
+            (
+                Operation::Node(NodeOperation::Cordon),
+                &["c", "d"],
+                failed(),
+            ),
+            (
+                Operation::Node(NodeOperation::Cordon),
+                &["refused"],
+                failed(),
+            ),
+            (
+                Operation::Node(NodeOperation::Cordon),
+                &["unsent"],
+                Some(Err("no journal".into())),
+            ),
+            (Operation::Node(NodeOperation::Cordon), &["running"], None),
+            (Operation::App(AppOperation::Refresh), &["routine"], done()),
         ]) {
-            queue.begin_plan(id, &plan(action, names), &format!("reason {id}"));
+            queue.begin_plan(id, &plan(operation, names), &format!("reason {id}"));
             if let Some(outcome) = outcome {
                 queue.finish(id, &outcome);
             }

@@ -2,9 +2,12 @@
 
 use crossterm::event::KeyEvent;
 
-use super::state::{ActionRequest, Modal, PendingAction, ReasonDialog};
+use super::{
+    operation::state::Detour,
+    state::{ActionRequest, DryRunWait, Modal, PendingAction, ReasonDialog},
+};
 use crate::{
-    redbutton::{Change, ChangePlan, DryRun, GuestOptions, plan_change, plan_guests},
+    redbutton::{DryRun, GuestOptions, OperationPlan, plan_change, plan_guests},
     tui::{
         app::App,
         channel::Job,
@@ -22,7 +25,7 @@ pub(crate) fn request_action(app: &mut App, request: ActionRequest) {
     }
     let (inventory, profile) = (&app.inventory, &app.profile);
     let (objects, resources) = (&request.objects, &request.resources);
-    let (supplement, action) = (&request.supplement, request.verb);
+    let (supplement, action) = (&request.supplement, request.operation);
     let planned = match request.snapshot.as_deref() {
         None => plan_change(
             inventory, supplement, profile, action, objects, resources, app.now,
@@ -36,25 +39,26 @@ pub(crate) fn request_action(app: &mut App, request: ActionRequest) {
         }
     };
     let plan = match planned {
-        Ok(plan) => plan.map(|plan| app.rules.applied_to(plan)),
+        Ok(plan) => plan.with_rules(&app.rules),
         Err(refusal) => {
             app.notify(refusal.to_string());
             return;
         }
     };
-    let change = Change::of_action(plan, DryRun::None);
+    let change = plan.into_change(DryRun::None);
     if change.is_behind(&app.glass, app.now) {
         ask_reason(app, Some(PendingAction::Change(request)));
         return;
     }
     app.planned_with = request.supplement;
-    start_dry_run(app, change.into_work());
+    start_dry_run(app, change.into_work(), None);
 }
 
 /// Starts the dry run of a plan.
-pub(super) fn start_dry_run(app: &mut App, plan: ChangePlan) {
-    app.modal = Some(Modal::Waiting(Box::new(plan.clone())));
-    app.outbox.push(Job::DryRun(Box::new(plan)));
+pub(super) fn start_dry_run(app: &mut App, plan: OperationPlan, detour: Option<Detour>) {
+    let id = app.next_id();
+    app.outbox.push(Job::DryRun(id, Box::new(plan.clone())));
+    app.modal = Some(Modal::Waiting(Box::new(DryRunWait { id, plan, detour })));
 }
 
 /// Opens the dialog that asks for the reason.

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::{
     confirm::{ConfirmDialog, Opener},
     note_queue::Proposal,
-    operation::state::OperationDialog,
+    operation::state::{Detour, OperationDialog},
 };
 use crate::{
     domain::{AppResource, Deployed, ObjectRef, Text, edit},
@@ -14,7 +14,7 @@ use crate::{
     inventory::Supplement,
     journal::Record,
     redbutton::{
-        Action, Change, ChangePlan, Settled, SyncOptions, Tier,
+        Change, OperationPlan, Settled, SyncOptions, Tier,
         command::Judgement,
         operation::{Operation, silence::SilenceDraft},
     },
@@ -41,12 +41,12 @@ pub(crate) enum Modal {
     /// The rollback targets of an application.
     Rollback(Box<RollbackList>),
     /// The dry run is in progress.
-    Waiting(Box<ChangePlan>),
+    Waiting(Box<DryRunWait>),
     /// The plan of a typed push is awaited, under this ID.
     PlanningPush(u64, Box<Judgement>),
     /// The confirmation of any change.
     Confirm(Box<ConfirmDialog>),
-    /// A private action, before or after its confirmation.
+    /// A guided operation, before or after its confirmation.
     Operation(Box<OperationDialog>),
     /// The value of a fix.
     Value(Box<ValueDialog>),
@@ -68,6 +68,15 @@ pub(crate) enum Modal {
     WhatIf(Box<WhatIf>),
 }
 
+/// A plan whose dry run is in progress.
+pub(crate) struct DryRunWait {
+    /// The ID of the request.
+    pub id: u64,
+    pub plan: OperationPlan,
+    /// The change that was left for this one.
+    pub detour: Option<Detour>,
+}
+
 /// The action to resume once the glass is broken.
 pub(crate) enum PendingAction {
     /// An action, which is planned afterwards.
@@ -80,7 +89,7 @@ pub(crate) enum PendingAction {
 
 /// An action that the user requested, and its targets.
 pub(crate) struct ActionRequest {
-    pub verb: Action,
+    pub operation: Operation,
     pub objects: Vec<ObjectRef>,
     /// Selected resources of an application; empty means all.
     pub resources: Vec<AppResource>,
@@ -90,9 +99,9 @@ pub(crate) struct ActionRequest {
 }
 
 impl ActionRequest {
-    pub(crate) fn new(action: Action, objects: Vec<ObjectRef>) -> Self {
+    pub(crate) fn new(operation: Operation, objects: Vec<ObjectRef>) -> Self {
         Self {
-            verb: action,
+            operation,
             objects,
             resources: Vec::new(),
             snapshot: None,
@@ -141,7 +150,7 @@ pub(crate) enum NextCommand {
 pub(crate) struct Menu {
     pub(super) objects: Vec<ObjectRef>,
     pub(super) supplement: Supplement,
-    /// Sorted by risk, lowest first, then the deletion of the object, then the private actions.
+    /// Sorted by risk, lowest first, then the deletion of the object, then the guided operations.
     pub(super) entries: Vec<MenuEntry>,
     /// Starts as `None` if the menu offers only destructive actions.
     pub(super) cursor: Option<usize>,
@@ -156,8 +165,7 @@ pub(crate) struct Menu {
 /// What a menu entry starts.
 #[derive(Clone, Copy)]
 pub(super) enum MenuAction {
-    Released(Action),
-    Private(&'static Operation),
+    Operation(Operation),
     /// Opens the form for the menu's silence.
     Silence,
     /// Checks a playbook of the guest.

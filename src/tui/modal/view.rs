@@ -40,8 +40,11 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, modal: &mut Mod
         ),
         Modal::Sync(form) => argocd_forms::sync_lines(app, form, room, height),
         Modal::Rollback(list) => argocd_forms::rollback_lines(app, list, room, height),
-        Modal::Waiting(plan) => {
-            let first = plan.commands.first().map_or("", String::as_str);
+        Modal::Waiting(wait) if wait.plan.operation.is_guided() => {
+            waiting(app, &format!("dry run of {}", wait.plan.title()), room)
+        }
+        Modal::Waiting(wait) => {
+            let first = wait.plan.commands.first().map_or("", String::as_str);
             waiting(app, &format!("dry run of {first}"), room)
         }
         Modal::Reading(reading) => {

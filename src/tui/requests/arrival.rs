@@ -3,7 +3,7 @@
 use super::state::{PendingRequest, Stage};
 use crate::{
     mask::Masked,
-    redbutton::requests::{Arrival, Change, Origin, ResolvedChange, Resolver},
+    redbutton::requests::{Arrival, Origin, RequestedChange, ResolvedChange, Resolver},
     text::clean,
     tui::{app::App, fix},
 };
@@ -56,7 +56,7 @@ fn mismatch(app: &App, origin: &Origin) -> Option<String> {
 }
 
 /// Resolves a change, or returns the reason why it is refused.
-fn admit(app: &App, change: &Change) -> Result<ResolvedChange, String> {
+fn admit(app: &App, change: &RequestedChange) -> Result<ResolvedChange, String> {
     let pending = app.requests.all.iter();
     let pending: Vec<_> = pending.filter(|it| !it.ticket.has_lapsed()).collect();
     if pending.len() >= MAX_REQUESTS {

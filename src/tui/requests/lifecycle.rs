@@ -32,7 +32,7 @@ pub(super) fn open(app: &mut App, id: u64) {
         ResolvedChange::Deletion(object) => {
             delete::read_then(app, vec![object], AfterReading::Delete)
         }
-        ResolvedChange::Action(action, object) => {
+        ResolvedChange::Operation(action, object) => {
             request_action(app, ActionRequest::new(action, vec![object]))
         }
         ResolvedChange::Command(judgement) => {

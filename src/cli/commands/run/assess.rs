@@ -3,7 +3,7 @@
 use crate::{
     inventory::{Inventory, NO_CLUSTER},
     redbutton::{
-        Change, ChangePlan, DataChanged, DryRun, ImpactLevel, ImpactLine, Refusal, Rules, Stop,
+        Change, DataChanged, DryRun, ImpactLevel, ImpactLine, OperationPlan, Refusal, Rules, Stop,
         command::{Assessment, Judgement, TypedCommand, check_plan_again},
     },
     runtime::{
@@ -12,7 +12,7 @@ use crate::{
         git_way,
         print::complain,
         snapshot::gather,
-        writer::{DryRunError, Writer},
+        writer::{DryRunError, WriteConnection},
     },
 };
 
@@ -53,14 +53,12 @@ pub(super) async fn assess(
     let mut git_ways = Vec::new();
     let assessment = match (found, &snapshot) {
         (Assessment::Planned(plan), Some(snapshot)) if !is_final => {
-            let plan = refreshed(ctx, inventory, *plan)
-                .await?
-                .map(|plan| rules.applied_to(plan));
+            let plan = refreshed(ctx, inventory, *plan).await?.with_rules(&rules);
             git_ways = git_way::describe(ctx, snapshot.reader(), inventory, &plan.git_ways()).await;
             Assessment::Planned(Box::new(plan))
         }
         (Assessment::Planned(plan), None) if reaches_data => {
-            Assessment::Planned(Box::new(plan.map(|plan| rules.applied_to(plan))))
+            Assessment::Planned(Box::new(plan.with_rules(&rules)))
         }
         (Assessment::Planned(_), _) => Assessment::unknown(),
         (unplanned, _) => unplanned.with_rules_for_parts(rules),
@@ -109,21 +107,21 @@ pub(super) fn change_of(
 async fn refreshed(
     ctx: &Ctx,
     inventory: &Inventory,
-    mut plan: ChangePlan,
-) -> Result<ChangePlan, DryRunError> {
+    mut plan: OperationPlan,
+) -> Result<OperationPlan, DryRunError> {
     let has_guests = plan.targets.iter().any(|target| target.object.is_guest());
-    if !plan.verb.deploys() && !has_guests {
+    if !plan.operation.deploys() && !has_guests {
         return Ok(plan);
     }
-    let writer = Writer::of(ctx, &plan, Stop::default()).await?;
+    let connection = WriteConnection::of(ctx, &plan, None, Stop::default()).await?;
     loop {
-        let (checked, result) = writer.preflight(plan.plan.clone()).await;
-        match (checked.rebuilt(inventory, &ctx.profile, ctx.now()), result) {
+        let result = connection.writer().preflight(&mut plan).await;
+        match (plan.revised(inventory, &ctx.profile, ctx.now()), result) {
             (Some(revised), _) => plan = revised,
             (None, result @ (DryRun::Refused(_) | DryRun::Unknown(_))) => {
                 return Err(DryRunError::Failed(result));
             }
-            (None, _) => return Ok(plan.map(|_| checked)),
+            (None, _) => return Ok(plan),
         }
     }
 }

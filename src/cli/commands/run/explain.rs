@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use serde::Serialize;
 
-use crate::cli::{confirm::marker, output::reads};
 use crate::{
+    cli::{confirm::marker, output::reads},
     insight::backup::BackupStatus,
     inventory::Inventory,
     redbutton::{
         ImpactLevel, ImpactLine, Refusal,
-        command::{Assessment, BrokenRule, Judgement, Verdict, as_plan},
+        command::{Assessment, BrokenRule, Judgement, Verdict, plan_command},
     },
     runtime::{
         context::Ctx,
@@ -75,7 +75,7 @@ impl Impact {
             let assessment = Assessment::of(judgement, &empty, &ctx.profile, ctx.now());
             return (Self::of(judgement, &assessment, true), Exit::Healthy);
         }
-        let has_plan = as_plan(judgement, &empty, &ctx.profile, ctx.now()).is_some();
+        let has_plan = plan_command(judgement, &empty, &ctx.profile, ctx.now()).is_some();
         let read = gather(ctx).await;
         let reader = read.as_ref().ok().and_then(|read| read.reader());
         let (mut inventory, now, exit) = match read {

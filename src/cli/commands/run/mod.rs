@@ -11,7 +11,7 @@ use crate::{
     redbutton::{
         Tier,
         command::{
-            Assessment, BrokenRule, Cleared, Judgement, Verdict, broken_rules, guard_shell,
+            Assessment, BrokenRule, ClearedCommand, Judgement, Verdict, broken_rules, guard_shell,
             is_asked, judge_line, judge_words, terminal_use,
         },
     },
@@ -110,7 +110,11 @@ pub async fn run(args: &RunArgs, ctx: &Ctx) -> Exit {
 ///
 /// # Errors
 /// The exit code if the command must not run, after the reason was printed.
-async fn authorize(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Result<Cleared, Exit> {
+async fn authorize(
+    args: &RunArgs,
+    ctx: &Ctx,
+    judgement: &Judgement,
+) -> Result<ClearedCommand, Exit> {
     let (line, reason) = (&judgement.line, &judgement.why);
     let context = ctx.globals.context.as_deref().unwrap_or_default();
     let is_read_only = judgement.verdict == Verdict::Allowed && judgement.tier == Tier::Observe;
@@ -210,7 +214,7 @@ async fn explain(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Exit {
 }
 
 /// Runs the command attached to the terminal, with a journal record before and after.
-async fn execute(ctx: &Ctx, kubeconfig: Option<&KubeconfigRef>, cleared: Cleared) -> Exit {
+async fn execute(ctx: &Ctx, kubeconfig: Option<&KubeconfigRef>, cleared: ClearedCommand) -> Exit {
     let line = cleared.line();
     let mut command = match subprocess::command(line, cleared.needs_shell(), ctx, kubeconfig) {
         Ok(command) => command,

@@ -5,7 +5,7 @@ use clap::Args;
 use crate::{
     cli::{
         confirm::make_operation,
-        volume_operation::{plan_operation, read},
+        volume_operation::{plan_ways, read},
     },
     domain::{Kind, ObjectRef},
     insight::{
@@ -42,7 +42,7 @@ pub(super) async fn run(args: &FreeArgs, ctx: &Ctx) -> Result<Exit, Exit> {
         say!("no released volume is known to be temporary");
         return Ok(snapshot.exit(Exit::Healthy));
     }
-    let plan = plan_operation(ctx, &snapshot, Operation::FREE_VOLUME, &pvs)?.remove(0);
+    let plan = plan_ways(ctx, &snapshot, Operation::FREE_VOLUME, &pvs)?.remove(0);
     Ok(make_operation(ctx, plan, false).await)
 }
 

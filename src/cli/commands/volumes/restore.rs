@@ -103,7 +103,7 @@ pub(super) async fn run(args: &RestoreArgs, ctx: &Ctx) -> Result<Exit, Exit> {
     }
     if args.pvc.is_none() && offers.plans.len() > 1 {
         for plan in &offers.plans {
-            complain!("· {}", clean(plan.way()));
+            complain!("· {}", clean(&plan.way));
         }
         complain!("redbutton: the Backup has several namespaces: choose one with -n");
         return Err(Exit::Usage);

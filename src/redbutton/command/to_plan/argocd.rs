@@ -4,8 +4,9 @@ use crate::{
     domain::{App, AppResource, AppVia, Kind, Object, ObjectRef, Profile, Selector, Time},
     inventory::Inventory,
     redbutton::{
-        Action, ChangePlan, DataAtRisk, ImpactLevel, ImpactLine, Refusal, SyncOptions, Target,
+        DataAtRisk, ImpactLevel, ImpactLine, OperationPlan, Refusal, SyncOptions, Target,
         model::app_preview::{Preview, TypedFlags},
+        operation::{AppOperation, ObjectOperation, Operation},
         planner::{argocd::qualified_name, plan_apps},
     },
 };
@@ -59,7 +60,7 @@ const OTHER_MANIFESTS: [&str; 6] = [
 /// A parsed `argocd app` command.
 #[derive(Debug, Default, PartialEq, Eq)]
 struct AppCommand<'l> {
-    verb: Option<Action>,
+    operation: Option<Operation>,
     apps: Vec<&'l str>,
     selector: Option<Selector>,
     projects: Vec<&'l str>,
@@ -79,10 +80,12 @@ impl AppCommand<'_> {
         }
     }
 
-    fn may_delete(&self, action: Action) -> bool {
+    fn may_delete(&self, operation: Operation) -> bool {
         self.flags.prune
-            || action == Action::Delete { alone: false }
-            || matches!(action, Action::Sync(options) if (options.prune || options.force) && !options.dry_run)
+            || operation == Operation::DELETE
+            || operation
+                .sync_options()
+                .is_some_and(|options| (options.prune || options.force) && !options.dry_run)
     }
 
     fn has_filter(&self) -> bool {
@@ -104,9 +107,9 @@ pub(super) fn plan_of(
     inventory: &Inventory,
     profile: &Profile,
     now: Time,
-) -> Option<Result<ChangePlan, Refusal>> {
+) -> Option<Result<OperationPlan, Refusal>> {
     let command = parse(line)?;
-    let mut action = command.verb?;
+    let mut operation = command.operation?;
     let all = || inventory.apps.iter();
     let mut apps: Vec<_> = all().filter(|app| command.selects(app)).collect();
     let mut unknown = Vec::new();
@@ -123,11 +126,12 @@ pub(super) fn plan_of(
             }
         }
     }
-    if inventory.apps.iter().next().is_none() && command.may_delete(action) {
-        return Some(Ok(plan_without_apps(&command, action, inventory)));
+    if inventory.apps.iter().next().is_none() && command.may_delete(operation) {
+        return Some(Ok(plan_without_apps(&command, operation, inventory)));
     }
     // `--auto-prune` alone does not turn auto-sync on
-    let keeps_policy = action == Action::AutoSync(true) && !command.flags.drops_settings;
+    let keeps_policy =
+        operation == Operation::App(AppOperation::AutoSync(true)) && !command.flags.drops_settings;
     if keeps_policy && apps.iter().any(|app| app.auto_sync.is_none()) {
         return None;
     }
@@ -135,8 +139,10 @@ pub(super) fn plan_of(
         let no_match = || Refusal::Unseen("such application".into());
         return Some(Err(unknown.pop().unwrap_or_else(no_match)));
     }
-    if let (Action::Rollback(PREVIOUS_DEPLOYMENT), [app]) = (action, apps.as_slice()) {
-        action = Action::Rollback(app.history.iter().rev().nth(1)?.id);
+    if let (Operation::App(AppOperation::Rollback(PREVIOUS_DEPLOYMENT)), [app]) =
+        (operation, apps.as_slice())
+    {
+        operation = Operation::App(AppOperation::Rollback(app.history.iter().rev().nth(1)?.id));
     }
     // a pattern or an exclusion counts as the whole application
     let resources = match apps.as_slice() {
@@ -148,10 +154,10 @@ pub(super) fn plan_of(
             typed: command.flags,
             ..Preview::default()
         };
-        preview.typed.other_manifests |= deletes_from_unseen_commit(action, app);
+        preview.typed.other_manifests |= deletes_from_unseen_commit(operation, app);
         // The preflight refuses a busy application. Without a plan, the command would run unchecked.
         let app = App {
-            operation_filed: app.operation_filed && !action.deploys(),
+            operation_filed: app.operation_filed && !operation.deploys(),
             ..App::clone(app)
         };
         (Object::App(app.into()), preview)
@@ -159,7 +165,7 @@ pub(super) fn plan_of(
     let planned = plan_apps(
         inventory,
         profile,
-        action,
+        operation,
         objects.collect(),
         &resources,
         now,
@@ -176,13 +182,13 @@ pub(super) fn plan_of(
 /// Plans a command that deletes something when no application could be read.
 fn plan_without_apps(
     command: &AppCommand<'_>,
-    action: Action,
+    operation: Operation,
     inventory: &Inventory,
-) -> ChangePlan {
+) -> OperationPlan {
     let name = command.apps.first().unwrap_or(&"applications");
     let object = ObjectRef::new(Kind::App.as_str(), "", name);
     let scope = format!("resource={}", object.short());
-    let mut plan = ChangePlan::new(action, inventory.identity.context.to_string());
+    let mut plan = OperationPlan::new(operation, inventory.identity.context.to_string());
     plan.targets.push(Target::new(object, "", ""));
     plan.require_override(DataAtRisk::Lost);
     let text =
@@ -192,8 +198,10 @@ fn plan_without_apps(
 }
 
 /// With auto-sync on, the command syncs the newest commit, which only the API can show.
-fn deletes_from_unseen_commit(action: Action, app: &App) -> bool {
-    matches!(action, Action::Sync(options) if options.prune || options.force)
+fn deletes_from_unseen_commit(operation: Operation, app: &App) -> bool {
+    operation
+        .sync_options()
+        .is_some_and(|options| options.prune || options.force)
         && app.auto_sync.is_some()
         && app.via == AppVia::Kubernetes
 }
@@ -244,16 +252,22 @@ fn parse(line: &[String]) -> Option<AppCommand<'_>> {
         }
     }
     command.flags.drops_settings = policy.is_some();
-    command.verb = Some(match (*verb, policy) {
-        ("sync", _) => Action::Sync(options),
-        ("terminate-op", _) => Action::Terminate,
-        ("confirm-deletion", _) => Action::ApproveDeletion,
-        ("delete", _) => Action::Delete { alone: orphans },
-        ("rollback", _) if command.apps.len() == 1 => Action::Rollback(PREVIOUS_DEPLOYMENT),
-        ("rollback", _) => Action::Rollback(command.apps.pop()?.parse().ok()?),
-        ("set", Some("none" | "manual")) => Action::AutoSync(false),
-        ("set", Some("auto" | "automated" | "automatic")) => Action::AutoSync(true),
-        ("set", None) if command.flags.prune => Action::AutoSync(true),
+    command.operation = Some(match (*verb, policy) {
+        ("sync", _) => Operation::App(AppOperation::Sync(options)),
+        ("terminate-op", _) => Operation::App(AppOperation::Terminate),
+        ("confirm-deletion", _) => Operation::App(AppOperation::ApproveDeletion),
+        ("delete", _) => Operation::Object(ObjectOperation::Delete { alone: orphans }),
+        ("rollback", _) if command.apps.len() == 1 => {
+            Operation::App(AppOperation::Rollback(PREVIOUS_DEPLOYMENT))
+        }
+        ("rollback", _) => {
+            Operation::App(AppOperation::Rollback(command.apps.pop()?.parse().ok()?))
+        }
+        ("set", Some("none" | "manual")) => Operation::App(AppOperation::AutoSync(false)),
+        ("set", Some("auto" | "automated" | "automatic")) => {
+            Operation::App(AppOperation::AutoSync(true))
+        }
+        ("set", None) if command.flags.prune => Operation::App(AppOperation::AutoSync(true)),
         _ => return None,
     });
     (!command.apps.is_empty() || command.has_filter()).then_some(command)
@@ -286,45 +300,53 @@ mod tests {
             prune: true,
             ..SyncOptions::APPLY
         };
-        for (line, action, apps) in [
+        for (line, operation, apps) in [
             (
                 "argocd app sync a b --prune",
-                Action::Sync(prune),
+                Operation::App(AppOperation::Sync(prune)),
                 &["a", "b"][..],
             ),
-            ("argocd app rollback a 7", Action::Rollback(7), &["a"]),
             (
-                "argocd app rollback a",
-                Action::Rollback(PREVIOUS_DEPLOYMENT),
+                "argocd app rollback a 7",
+                Operation::App(AppOperation::Rollback(7)),
                 &["a"],
             ),
-            ("argocd app terminate-op a", Action::Terminate, &["a"]),
+            (
+                "argocd app rollback a",
+                Operation::App(AppOperation::Rollback(PREVIOUS_DEPLOYMENT)),
+                &["a"],
+            ),
+            (
+                "argocd app terminate-op a",
+                Operation::App(AppOperation::Terminate),
+                &["a"],
+            ),
             (
                 "argocd app delete a -y --cascade=false",
-                Action::Delete { alone: true },
+                Operation::DELETE_ALONE,
                 &["a"],
             ),
             (
                 "argocd app confirm-deletion a",
-                Action::ApproveDeletion,
+                Operation::App(AppOperation::ApproveDeletion),
                 &["a"],
             ),
             (
                 "argocd app set a --sync-policy none",
-                Action::AutoSync(false),
+                Operation::App(AppOperation::AutoSync(false)),
                 &["a"],
             ),
             (
                 "argocd app set a --sync-policy=automated",
-                Action::AutoSync(true),
+                Operation::App(AppOperation::AutoSync(true)),
                 &["a"],
             ),
         ] {
             let words = shlex::split(line).unwrap();
             let command = parse(&words).unwrap();
             assert_eq!(
-                (command.verb, &*command.apps),
-                (Some(action), apps),
+                (command.operation, &*command.apps),
+                (Some(operation), apps),
                 "{line}"
             );
         }

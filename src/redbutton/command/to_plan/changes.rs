@@ -115,7 +115,7 @@ impl Fields {
 }
 
 /// An object that a command creates or changes.
-pub(super) struct Change {
+pub(super) struct ObjectEdit {
     object: ObjectRef,
     fields: Fields,
     /// Whether the command cannot change the object if it exists.
@@ -125,14 +125,14 @@ pub(super) struct Change {
 }
 
 /// Returns what a call creates or changes, or `None` if that cannot be read here.
-pub(super) fn of(command: &Command, call: &Call, inventory: &Inventory) -> Option<Vec<Change>> {
+pub(super) fn of(command: &Command, call: &Call, inventory: &Inventory) -> Option<Vec<ObjectEdit>> {
     let (scope, mut reader) = (scope(call), Reader::new(command));
     let fields = match call.verb.as_str() {
         "edit" => Some(Fields::Any),
         "patch" => Some(patch(call, &mut reader)),
         _ => None,
     };
-    let change = |object, fields| Change {
+    let change = |object, fields| ObjectEdit {
         object,
         fields,
         only_creates: call.verb == "create",
@@ -179,7 +179,7 @@ fn patch(call: &Call, reader: &mut Reader<'_>) -> Fields {
     Fields::Patch(Value::Array(patches))
 }
 
-impl Change {
+impl ObjectEdit {
     /// Whether it can make a later deletion take more with it.
     pub fn may_widen_deletions(&self) -> bool {
         !is_stateless(&self.object.kind) || self.may_be_collected()

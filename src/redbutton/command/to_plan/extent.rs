@@ -9,13 +9,14 @@ use crate::{
     domain::ObjectRef,
     inventory::Inventory,
     redbutton::{
-        Action, Tier,
+        Tier,
         command::{
             Judgement,
             catalog::{flags::Flag, invocation::Call},
             normalize::{Command, Context, commands},
             words::joined,
         },
+        operation::Operation,
         planner::impact::{
             reach::Extent,
             release::{Release, ReleaseChange},
@@ -40,7 +41,7 @@ const DEPLOY_NOTHING: [&str; 9] = [
 #[derive(Default)]
 pub(in crate::redbutton::command) struct Reached {
     /// The commands that have a plan of their own.
-    pub actions: Vec<(Action, Vec<ObjectRef>)>,
+    pub actions: Vec<(Operation, Vec<ObjectRef>)>,
     /// Extents of this cluster, each with the positional arguments that may name its objects.
     pub here: Vec<(Extent, Vec<String>)>,
     /// Whether it may also do so in a place that cannot be told from the line.

@@ -6,7 +6,11 @@ use super::kubectl_args::{DELETE_EMPTYDIR_DATA, FORCE, IGNORE_DAEMONSETS, Kubect
 use crate::{
     domain::{ObjectRef, Profile, Time, counted},
     inventory::Inventory,
-    redbutton::{Action, ChangePlan, ImpactLevel, Refusal, planner::plan_typed},
+    redbutton::{
+        ImpactLevel, OperationPlan, Refusal,
+        operation::{NodeOperation, Operation, VmOperation},
+        planner::plan_typed,
+    },
 };
 
 /// The plan of a command. `None` if the command or one of its flags is not known.
@@ -15,22 +19,22 @@ pub(super) fn plan_of(
     inventory: &Inventory,
     profile: &Profile,
     now: Time,
-) -> Option<Result<ChangePlan, Refusal>> {
+) -> Option<Result<OperationPlan, Refusal>> {
     let typed = KubectlCommand::parse(line)?;
-    let (mut action, objects) = typed.resolve(inventory)?;
+    let (mut operation, objects) = typed.resolve(inventory)?;
     let Some(first) = objects.first() else {
         return Some(Err(Refusal::Unseen("such object".into())));
     };
     let mut facts = Vec::new();
     if typed.has(FORCE) {
-        facts.push((ImpactLevel::Loss, force_warning(action).to_owned()));
+        facts.push((ImpactLevel::Loss, force_warning(operation).to_owned()));
     }
-    if action == Action::Drain
+    if operation == Operation::Node(NodeOperation::Drain)
         && let Some(reason) = missing_drain_flags(&typed, inventory, first)
     {
         let text = format!("the command only cordons the node and then fails: {reason}");
         facts = vec![(ImpactLevel::Caution, text)];
-        action = Action::Cordon;
+        operation = Operation::Node(NodeOperation::Cordon);
     }
     let kinds: BTreeSet<&str> = objects.iter().map(|object| &*object.kind).collect();
     for kind in kinds.into_iter().filter(|kind| !inventory.is_listed(kind)) {
@@ -47,7 +51,7 @@ pub(super) fn plan_of(
         );
         facts.push((ImpactLevel::Plain, text));
     }
-    let planned = plan_remaining(inventory, profile, action, objects, now);
+    let planned = plan_remaining(inventory, profile, operation, objects, now);
     Some(planned.map(|mut plan| {
         for (weight, text) in facts {
             plan.add_impact(weight, text);
@@ -61,13 +65,13 @@ pub(super) fn plan_of(
 pub(in crate::redbutton::command) fn plan_remaining(
     inventory: &Inventory,
     profile: &Profile,
-    action: Action,
+    operation: Operation,
     mut objects: Vec<ObjectRef>,
     now: Time,
-) -> Result<ChangePlan, Refusal> {
+) -> Result<OperationPlan, Refusal> {
     let mut skipped: Vec<Refusal> = Vec::new();
     loop {
-        let refusal = match plan_typed(inventory, profile, action, &objects, now) {
+        let refusal = match plan_typed(inventory, profile, operation, &objects, now) {
             Ok(mut plan) => {
                 for refusal in skipped {
                     plan.add_impact(ImpactLevel::Caution, refusal.to_string());
@@ -88,12 +92,12 @@ pub(in crate::redbutton::command) fn plan_remaining(
 }
 
 /// The additional risk of `--force`.
-const fn force_warning(action: Action) -> &'static str {
-    match action {
-        Action::Drain => {
+const fn force_warning(operation: Operation) -> &'static str {
+    match operation {
+        Operation::Node(NodeOperation::Drain) => {
             "--force: pods without a controller are deleted too, and will not be recreated"
         }
-        Action::Stop | Action::RestartMachine => {
+        Operation::Vm(VmOperation::Stop) | Operation::Vm(VmOperation::Restart) => {
             "--force: the guest is powered off as in a power failure: data not yet written to disk is lost"
         }
         _ => "--force: termination is not awaited, so its processes may keep running",

@@ -4,7 +4,13 @@ use super::resources::Scope;
 use crate::{
     domain::{Kind, ObjectRef, Selector},
     inventory::Inventory,
-    redbutton::{Action, planner::impact::ownership::deletes_resources},
+    redbutton::{
+        operation::{
+            JobOperation, NodeOperation, ObjectOperation, Operation, PodOperation,
+            StorageOperation, VmOperation, WorkloadOperation,
+        },
+        planner::impact::ownership::deletes_resources,
+    },
 };
 
 /// Boolean flags that are either neutral or handled here.
@@ -102,7 +108,7 @@ impl KubectlCommand {
         self.has("--all") || self.selector.is_some()
     }
 
-    pub(super) fn resolve(&self, inventory: &Inventory) -> Option<(Action, Vec<ObjectRef>)> {
+    pub(super) fn resolve(&self, inventory: &Inventory) -> Option<(Operation, Vec<ObjectRef>)> {
         let words: Vec<&str> = self.words.iter().map(String::as_str).collect();
         match (self.tool.as_str(), words.as_slice()) {
             ("kubectl", ["delete", rest @ ..]) => {
@@ -110,32 +116,36 @@ impl KubectlCommand {
                 Some((delete_action(&objects, self.orphans, inventory), objects))
             }
             ("kubectl", ["scale", rest @ ..]) => Some((
-                Action::Scale(self.replicas?),
+                Operation::Workload(WorkloadOperation::Scale(self.replicas?)),
                 self.scope().objects(rest, inventory)?,
             )),
-            ("kubectl", ["rollout", "restart", rest @ ..]) => {
-                Some((Action::Restart, self.scope().objects(rest, inventory)?))
-            }
+            ("kubectl", ["rollout", "restart", rest @ ..]) => Some((
+                Operation::Workload(WorkloadOperation::Restart),
+                self.scope().objects(rest, inventory)?,
+            )),
             ("kubectl", ["adm", verb, node] | [verb, node]) => {
-                let action = match *verb {
-                    "cordon" => Action::Cordon,
-                    "uncordon" => Action::Uncordon,
-                    "drain" => Action::Drain,
+                let operation = match *verb {
+                    "cordon" => Operation::Node(NodeOperation::Cordon),
+                    "uncordon" => Operation::Node(NodeOperation::Uncordon),
+                    "drain" => Operation::Node(NodeOperation::Drain),
                     _ => return None,
                 };
                 let name = node.rsplit('/').next().unwrap_or(node);
-                Some((action, vec![ObjectRef::new(Kind::Node.as_str(), "", name)]))
+                Some((
+                    operation,
+                    vec![ObjectRef::new(Kind::Node.as_str(), "", name)],
+                ))
             }
             ("virtctl", [verb, name]) => {
-                let action = match *verb {
-                    "start" => Action::Start,
-                    "stop" => Action::Stop,
-                    "restart" => Action::RestartMachine,
-                    "migrate" => Action::Migrate,
+                let operation = match *verb {
+                    "start" => Operation::Vm(VmOperation::Start),
+                    "stop" => Operation::Vm(VmOperation::Stop),
+                    "restart" => Operation::Vm(VmOperation::Restart),
+                    "migrate" => Operation::Vm(VmOperation::Migrate),
                     _ => return None,
                 };
                 Some((
-                    action,
+                    operation,
                     vec![self.scope().object(Kind::Vm.as_str(), name, inventory)],
                 ))
             }
@@ -163,7 +173,11 @@ impl KubectlCommand {
 }
 
 /// The action that deletes these objects.
-pub(super) fn delete_action(objects: &[ObjectRef], orphans: bool, inventory: &Inventory) -> Action {
+pub(super) fn delete_action(
+    objects: &[ObjectRef],
+    orphans: bool,
+    inventory: &Inventory,
+) -> Operation {
     let cascades = |object: &ObjectRef| {
         inventory
             .object(object)
@@ -172,15 +186,15 @@ pub(super) fn delete_action(objects: &[ObjectRef], orphans: bool, inventory: &In
     let kind = objects.first().map(|object| &object.kind);
     let only_kind = kind.filter(|kind| objects.iter().all(|object| object.kind == **kind));
     match only_kind.and_then(|kind| Kind::parse(kind)) {
-        Some(Kind::Claim) => Action::DeleteClaim,
-        Some(Kind::Volume) => Action::DeleteVolume,
-        Some(Kind::Namespace) => Action::Delete { alone: false },
-        Some(Kind::App) => Action::Delete {
+        Some(Kind::Claim) => Operation::Storage(StorageOperation::DeletePvc),
+        Some(Kind::Volume) => Operation::Storage(StorageOperation::DeletePv),
+        Some(Kind::Namespace) => Operation::DELETE,
+        Some(Kind::App) => Operation::Object(ObjectOperation::Delete {
             alone: !objects.iter().any(cascades),
-        },
-        Some(Kind::Pod) => Action::DeletePod,
-        Some(Kind::Job) if !orphans => Action::DeleteJob,
-        _ => Action::Delete { alone: orphans },
+        }),
+        Some(Kind::Pod) => Operation::Pod(PodOperation::Delete),
+        Some(Kind::Job) if !orphans => Operation::Job(JobOperation::Delete),
+        _ => Operation::Object(ObjectOperation::Delete { alone: orphans }),
     }
 }
 
@@ -195,57 +209,57 @@ mod tests {
         },
     };
 
-    pub(super) fn resolve(line: &str) -> Option<(Action, Vec<String>)> {
+    pub(super) fn resolve(line: &str) -> Option<(Operation, Vec<String>)> {
         let mut inventory = Inventory::default();
         std::sync::Arc::make_mut(&mut inventory.identity).namespace = "media".into();
         let judgement = judge_line(line, &Registry::default());
         let typed = KubectlCommand::parse(&single(&judgement, Context::of(&inventory))?.words())?;
-        let (action, objects) = typed.resolve(&inventory)?;
-        Some((action, objects.iter().map(ObjectRef::short).collect()))
+        let (operation, objects) = typed.resolve(&inventory)?;
+        Some((operation, objects.iter().map(ObjectRef::short).collect()))
     }
 
     #[test]
     fn commands_with_an_equivalent_action_are_parsed() {
-        for (line, action, object) in [
+        for (line, operation, object) in [
             (
                 "oc delete pvc plex -n tv",
-                Action::DeleteClaim,
+                Operation::Storage(StorageOperation::DeletePvc),
                 "pvc/tv/plex",
             ),
             (
                 "kubectl delete po/a --force --grace-period 0",
-                Action::DeletePod,
+                Operation::Pod(PodOperation::Delete),
                 "pod/media/a",
             ),
             (
                 "kubectl -n tv scale deploy plex --replicas=0",
-                Action::Scale(0),
+                Operation::Workload(WorkloadOperation::Scale(0)),
                 "deploy/tv/plex",
             ),
             (
                 "oc rollout restart deployment/plex",
-                Action::Restart,
+                Operation::Workload(WorkloadOperation::Restart),
                 "deploy/media/plex",
             ),
             (
                 "oc adm drain n1 --ignore-daemonsets",
-                Action::Drain,
+                Operation::Node(NodeOperation::Drain),
                 "node/n1",
             ),
             (
                 "oc delete persistentvolume old",
-                Action::DeleteVolume,
+                Operation::Storage(StorageOperation::DeletePv),
                 "pv/old",
             ),
             (
                 "virtctl stop router --namespace=vms",
-                Action::Stop,
+                Operation::Vm(VmOperation::Stop),
                 "vm/vms/router",
             ),
         ] {
             assert_eq!(
                 resolve(line),
-                Some((action, vec![object.to_owned()])),
+                Some((operation, vec![object.to_owned()])),
                 "{line}"
             );
         }

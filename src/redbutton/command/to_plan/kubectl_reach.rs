@@ -2,7 +2,7 @@
 //! plan.
 
 use super::{
-    changes::{self, ARGOCD_KEYS, Change},
+    changes::{self, ARGOCD_KEYS, ObjectEdit},
     extent::{Reached, has_flag, scope},
     kubectl_args::{KubectlCommand, delete_action},
     manifests::Reader,
@@ -13,8 +13,8 @@ use crate::{
     domain::{Kind, ObjectRef, Selector, WorkloadKind},
     inventory::Inventory,
     redbutton::{
-        Action,
         command::{catalog::invocation::Call, normalize::Command},
+        operation::{Operation, WorkloadOperation},
         planner::impact::{
             ownership::EVERY_NAME,
             reach::{APP_SET, Extent},
@@ -67,14 +67,14 @@ pub(super) fn of(
         _ => {}
     }
     let typed = KubectlCommand::parse(&command.words()).filter(|_| is_known);
-    let action = typed.as_ref().and_then(|typed| typed.resolve(inventory));
+    let operation = typed.as_ref().and_then(|typed| typed.resolve(inventory));
     let is_selection_stale = earlier.relabels && has_flag(call, &["--selector"]);
     if let ["scale" | "autoscale", arguments @ ..] = call.words.as_slice()
-        && (action.is_none() || is_selection_stale)
+        && (operation.is_none() || is_selection_stale)
     {
         of_scaled(&mut own, command, call, arguments, inventory);
     }
-    own.actions.extend(action);
+    own.actions.extend(operation);
     own
 }
 
@@ -212,7 +212,7 @@ fn of_changes(
             _ => own.add(Extent::Anything),
         };
     };
-    own.widens_deletions = changes.iter().any(Change::may_widen_deletions);
+    own.widens_deletions = changes.iter().any(ObjectEdit::may_widen_deletions);
     for change in &changes {
         own.here
             .extend(change.extents(inventory, earlier.is_empty()));
@@ -292,16 +292,16 @@ fn scaled_sets(objects: &[ObjectRef]) -> Vec<(Extent, Vec<String>)> {
 
 /// What an action can still reach if its plan is refused: kubectl goes on with its other objects.
 pub(in crate::redbutton::command) fn of_refused(
-    action: Action,
+    operation: Operation,
     mut objects: Vec<ObjectRef>,
     inventory: &Inventory,
 ) -> Vec<(Extent, Vec<String>)> {
-    if matches!(action, Action::Scale(_)) {
+    if matches!(operation, Operation::Workload(WorkloadOperation::Scale(_))) {
         return scaled_sets(&objects);
     }
     objects.retain(|object| {
         let found = inventory.object(object);
-        action.takes_away() && found.is_some_and(|found| found.meta().deleting.is_none())
+        operation.deletes_target() && found.is_some_and(|found| found.meta().deleting.is_none())
     });
     Vec::from_iter((!objects.is_empty()).then_some((Extent::Deleted(objects), Vec::new())))
 }

@@ -12,9 +12,6 @@ mod proxmox;
 mod resources;
 pub(super) mod unplanned;
 
-pub(super) use kubectl::plan_remaining;
-pub(super) use kubectl_reach::of_refused;
-
 use super::{
     Judgement,
     normalize::{Context, single},
@@ -22,31 +19,19 @@ use super::{
 use crate::{
     domain::{ObjectRef, Profile, Time},
     inventory::Inventory,
-    redbutton::{ChangePlan, ImpactLevel, Plan, Refusal},
+    redbutton::{ImpactLevel, OperationPlan, Refusal},
 };
+pub(super) use kubectl::plan_remaining;
+pub(super) use kubectl_reach::of_refused;
 
 /// Plans a line that is a single known command on objects selected by name, by label or with
 /// `--all`. Returns `None` for any other line.
-///
-/// # Errors
-/// The change cannot be planned, for example because the object does not exist or is locked.
-pub fn as_plan(
+pub(crate) fn plan_command(
     judgement: &Judgement,
     inventory: &Inventory,
     profile: &Profile,
     now: Time,
-) -> Option<Result<Plan, Refusal>> {
-    let planned = plan_command(judgement, inventory, profile, now)?;
-    Some(planned.map(|planned| planned.plan))
-}
-
-/// Like [`as_plan`], with the volumes of the plan.
-pub(super) fn plan_command(
-    judgement: &Judgement,
-    inventory: &Inventory,
-    profile: &Profile,
-    now: Time,
-) -> Option<Result<ChangePlan, Refusal>> {
+) -> Option<Result<OperationPlan, Refusal>> {
     if judgement.shell {
         return None;
     }
@@ -64,7 +49,7 @@ pub(super) fn plan_command(
         plan.commands = vec![judgement.line.clone()];
         plan.runs_as_typed = true;
         plan.raise_tier(judgement.tier);
-        if !plan.verb.deploys() {
+        if !plan.operation.deploys() {
             let warning =
                 "the command runs as typed: its objects are not checked again right before it runs";
             plan.add_impact(ImpactLevel::Caution, warning);

@@ -3,7 +3,12 @@
 use crate::{
     domain::{Guest, GuestKind, GuestState, ObjectRef, Profile, Time},
     inventory::Inventory,
-    redbutton::{Action, ChangePlan, GuestOptions, Refusal, command::Judgement, plan_guests},
+    redbutton::{
+        GuestOptions, OperationPlan, Refusal,
+        command::Judgement,
+        operation::{GuestOperation, Operation, proxmox::plan::GuestFlags},
+        plan_guests,
+    },
 };
 
 /// A command on a guest, with the subcommand as `pct` and `qm` name it.
@@ -34,7 +39,7 @@ pub(super) fn plan_of(
     inventory: &Inventory,
     profile: &Profile,
     now: Time,
-) -> Option<Result<ChangePlan, Refusal>> {
+) -> Option<Result<OperationPlan, Refusal>> {
     let line: Vec<&str> = line.iter().map(String::as_str).collect();
     let command = parse(&line)?;
     let hosts = inventory.proxmox.iter();
@@ -49,19 +54,22 @@ pub(super) fn plan_of(
         (Some(_), Some(_)) => return None,
         (None, _) => return Some(Err(Refusal::Unseen(format!("guest {}", command.id)))),
     };
-    let action = match command.verb(guest)? {
-        Ok(action) => action,
+    let operation = match command.operation(guest)? {
+        Ok(operation) => Operation::Guest(operation),
         Err(err) => return Some(Err(err)),
     };
     let object = ObjectRef::new(command.kind.as_str(), host, &command.id.to_string());
     let options = GuestOptions {
         snapshot: Some(command.snapshot),
-        typed_start: Some(asks_to_start(&line)),
+        typed: Some(GuestFlags {
+            start: asks_to_start(&line),
+            overrule_shutdown: line.iter().any(|word| word.contains("-overrule-shutdown")),
+        }),
     };
     Some(plan_guests(
         inventory,
         profile,
-        action,
+        operation,
         &[object],
         options,
         now,
@@ -77,25 +85,27 @@ fn asks_to_start(line: &[&str]) -> bool {
 
 impl GuestCommand<'_> {
     /// The equivalent action, with the time of the snapshot that the command names.
-    fn verb(&self, guest: &Guest) -> Option<Result<Action, Refusal>> {
-        let action: fn(i64) -> Action = match self.subcommand {
-            "start" => return Some(Ok(Action::Start)),
-            "resume" if guest.state() == GuestState::Hibernated => return Some(Ok(Action::Start)),
-            "resume" if self.kind == GuestKind::Qemu => return Some(Ok(Action::Unpause)),
-            "stop" => return Some(Ok(Action::Stop)),
-            "shutdown" => return Some(Ok(Action::Shutdown)),
-            "reboot" => return Some(Ok(Action::RestartMachine)),
-            "snapshot" => return Some(Ok(Action::Snapshot(0))),
-            "destroy" => return Some(Ok(Action::DestroyGuest)),
-            "rollback" => Action::RestoreSnapshot,
-            "delsnapshot" => Action::DropSnapshot,
+    fn operation(&self, guest: &Guest) -> Option<Result<GuestOperation, Refusal>> {
+        let operation: fn(i64) -> GuestOperation = match self.subcommand {
+            "start" => return Some(Ok(GuestOperation::Start)),
+            "resume" if guest.state() == GuestState::Hibernated => {
+                return Some(Ok(GuestOperation::Start));
+            }
+            "resume" if self.kind == GuestKind::Qemu => return Some(Ok(GuestOperation::Resume)),
+            "stop" => return Some(Ok(GuestOperation::Stop)),
+            "shutdown" => return Some(Ok(GuestOperation::Shutdown)),
+            "reboot" => return Some(Ok(GuestOperation::Reboot)),
+            "snapshot" => return Some(Ok(GuestOperation::TakeSnapshot(0))),
+            "destroy" => return Some(Ok(GuestOperation::Destroy)),
+            "rollback" => GuestOperation::Rollback,
+            "delsnapshot" => GuestOperation::DeleteSnapshot,
             _ => return None,
         };
         let mut snapshots = guest.snapshots.iter().flatten();
         let snapshots = snapshots.find(|item| *item.name == *self.snapshot);
         let at = snapshots.and_then(|item| item.at).map(Time::as_second);
         let not_found = || Refusal::Unseen(format!("snapshot {} of {}", self.snapshot, self.id));
-        Some(at.map(action).ok_or_else(not_found))
+        Some(at.map(operation).ok_or_else(not_found))
     }
 }
 

@@ -11,7 +11,9 @@ use super::{
 use crate::{
     domain::{AppVia, json::text},
     redbutton::{
-        Action, DryRun, ImpactLevel, ImpactLine, Plan, Shown, Stop, exec::response::Response,
+        DryRun, ImpactLevel, ImpactLine, OperationPlan, Shown, Stop,
+        exec::response::Response,
+        operation::{AppOperation, Operation},
     },
 };
 
@@ -64,15 +66,20 @@ impl AppClient for ApiApp<'_> {
         Some(self.sender.send(&call).await)
     }
 
-    async fn check_access(&self, plan: &Plan, nth: usize) -> Result<Vec<ImpactLine>, DryRun> {
+    async fn check_access(
+        &self,
+        plan: &OperationPlan,
+        nth: usize,
+    ) -> Result<Vec<ImpactLine>, DryRun> {
         let snapshot = &plan.apps.shown[nth];
-        // a typed command uses its own login
-        let mut facts = if plan.runs_as_typed {
-            Vec::new()
-        } else {
-            self.permissions(plan.verb, snapshot).await?
+        let mut facts = match plan.operation {
+            // a typed command uses its own login
+            Operation::App(operation) if !plan.runs_as_typed => {
+                self.permissions(operation, snapshot).await?
+            }
+            _ => Vec::new(),
         };
-        if matches!(plan.verb, Action::Sync(_) | Action::Rollback(_)) {
+        if plan.operation.starts_sync() {
             facts.extend(self.sync_windows().await?);
         }
         Ok(facts)
@@ -89,7 +96,11 @@ impl ApiApp<'_> {
         Ok(self.get(path).await?["value"] == "no")
     }
 
-    async fn permissions(&self, verb: Action, snapshot: &Shown) -> Result<Vec<ImpactLine>, DryRun> {
+    async fn permissions(
+        &self,
+        operation: AppOperation,
+        snapshot: &Shown,
+    ) -> Result<Vec<ImpactLine>, DryRun> {
         let user = self.get("/session/userinfo".into()).await?;
         if user["loggedIn"] != true {
             return Err(DryRun::Refused(
@@ -97,7 +108,7 @@ impl ApiApp<'_> {
                     .into(),
             ));
         }
-        let (name, action) = (text(&user["username"]), permission(verb));
+        let (name, action) = (text(&user["username"]), permission(&operation.request()));
         let subject = format!("{}/{}", self.place.project, snapshot.named);
         if self.is_denied(action, &subject).await? {
             return Err(DryRun::Refused(format!(
@@ -107,7 +118,9 @@ impl ApiApp<'_> {
         let text = format!("you are logged in to Argo CD as {name}, who may {action} {subject}");
         let plural = format!("allow you to {action}: you are logged in to Argo CD as {name}");
         let mut facts = vec![ImpactLine::new(ImpactLevel::Plain, text).with_plural(plural)];
-        if matches!(verb, Action::Sync(_)) && self.is_denied("override", &subject).await? {
+        if matches!(operation, AppOperation::Sync(_))
+            && self.is_denied("override", &subject).await?
+        {
             let text = "whether this server needs the override permission, which you lack, to pin a revision: if so, Git is checked again and the sync is sent unpinned";
             facts.push(ImpactLine::new(ImpactLevel::Unknown, text));
         }

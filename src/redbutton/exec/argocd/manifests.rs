@@ -7,7 +7,7 @@ use serde_json::Value;
 use crate::{
     domain::{CompactSort, json::text},
     redbutton::model::app_preview::{
-        Effect, FORCE, Hazard, Manifests, REPLACE, SYNC_OPTIONS, lists_option,
+        FORCE, Hazard, HazardKind, Manifests, REPLACE, SYNC_OPTIONS, lists_option,
     },
 };
 
@@ -70,7 +70,7 @@ impl Rendered {
     }
 }
 
-fn effects(object: &Value, forced: bool) -> impl Iterator<Item = Effect> + use<> {
+fn effects(object: &Value, forced: bool) -> impl Iterator<Item = HazardKind> + use<> {
     let options = text(&object["metadata"]["annotations"][SYNC_OPTIONS]);
     let force = lists_option(options, FORCE);
     // without force, a replace is an update
@@ -82,9 +82,9 @@ fn effects(object: &Value, forced: bool) -> impl Iterator<Item = Effect> + use<>
     let start = number(&spec["ordinals"]["start"]).unwrap_or(0);
     let replicas = number(&spec["replicas"]).filter(|_| scales);
     [
-        force.then_some(Effect::Force),
-        replace.then_some(Effect::Replace),
-        replicas.map(|replicas| Effect::KeepsOrdinals {
+        force.then_some(HazardKind::Force),
+        replace.then_some(HazardKind::Replace),
+        replicas.map(|replicas| HazardKind::KeepsOrdinals {
             start,
             end: start.saturating_add(replicas),
         }),
@@ -98,7 +98,7 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    fn effects_of(object: &Value, forced: bool) -> Vec<Effect> {
+    fn effects_of(object: &Value, forced: bool) -> Vec<HazardKind> {
         effects(object, forced).collect()
     }
 
@@ -106,10 +106,13 @@ mod tests {
     fn replace_is_a_hazard_only_with_force() {
         let with = |options: &str| json!({"metadata": {"annotations": {SYNC_OPTIONS: options}}});
         assert_eq!(effects_of(&with("Replace=true"), false), []);
-        assert_eq!(effects_of(&with("Replace=true"), true), [Effect::Replace]);
+        assert_eq!(
+            effects_of(&with("Replace=true"), true),
+            [HazardKind::Replace]
+        );
         assert_eq!(
             effects_of(&with("Replace=true, Force=true"), false),
-            [Effect::Force, Effect::Replace]
+            [HazardKind::Force, HazardKind::Replace]
         );
     }
 
@@ -119,7 +122,7 @@ mod tests {
         assert_eq!(effects_of(&with("Retain"), false), []);
         assert_eq!(
             effects_of(&with("Delete"), false),
-            [Effect::KeepsOrdinals { start: 1, end: 3 }]
+            [HazardKind::KeepsOrdinals { start: 1, end: 3 }]
         );
     }
 }

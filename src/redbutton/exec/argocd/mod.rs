@@ -12,33 +12,25 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use super::{
-    batch::{TargetWriter, execute_plan},
-    executor::{Executor, NotStarted},
-    kube::app_deletion::wait_after_approval,
-};
+use super::{kube::app_deletion::wait_after_approval, response::Response};
 use crate::{
     domain::{AppVia, redacted},
-    journal::Journal,
     redbutton::{
-        Action, Confirmed, DryRun, Outcome, Plan, Stop, Target,
-        exec::response::Response,
-        model::{
-            outcome::{ProgressFn, WaitResult},
-            spec::Completion,
-        },
+        DryRun, OperationPlan, Stop, Target,
+        model::outcome::{ProgressFn, WaitResult},
+        operation::{AppOperation, argocd::AppCompletion},
     },
     sources::argocd::{ArgoSettings, application},
 };
 use client::ApiApp;
-use operation::{AppReader, done, dropped, state, watch_operation};
+use operation::{AppReader, state, watch_operation};
 use request::{AppLocator, Sender, call};
 use verify::CheckStage;
 
 /// The client that writes through Argo CD's API.
 pub struct ArgoWriter {
     sender: Sender,
-    stop: Stop,
+    pub(super) stop: Stop,
 }
 
 impl ArgoWriter {
@@ -73,110 +65,31 @@ impl ArgoWriter {
 
     /// Checks a plan without starting an operation: permissions, sync windows, and whether each
     /// application is as the plan shows it after a refresh. The findings are added to the plan.
-    /// A plan that turns out to be outdated is refused: see [`Plan::revised`].
-    pub async fn preflight(&self, plan: Plan) -> (Plan, DryRun) {
-        let (plan, checked) = verify::preflight(&self.clients(&plan), plan).await;
-        let result = match checked {
-            Err(objection) => objection,
-            Ok(()) if matches!(plan.verb, Action::Sync(_) | Action::Rollback(_)) => DryRun::Passed,
-            Ok(()) => DryRun::None,
-        };
-        (plan, result)
+    pub(super) async fn complete(&self, plan: &mut OperationPlan) -> Result<(), DryRun> {
+        verify::preflight(&self.clients(plan), plan).await
     }
 
-    /// Checks the applications of a typed command right before it runs.
-    pub(crate) async fn recheck(&self, plan: &Plan) -> Result<(), DryRun> {
+    pub(super) async fn recheck(&self, plan: &OperationPlan) -> Result<(), DryRun> {
         verify::before_running(&self.clients(plan), plan).await
     }
 
-    /// Executes a confirmed plan and reports its progress. The intent is written to the journal
-    /// before the first request.
-    ///
-    /// # Errors
-    /// The intent could not be written. Nothing was changed.
-    pub async fn execute(
+    /// Sends the request for one application, and waits for its result.
+    pub(super) async fn run_app(
         &self,
-        confirmed: Confirmed,
-        journal: &Journal,
-        user: &str,
-        on_progress: &(dyn Fn(String) + Send + Sync),
-    ) -> Result<Outcome, String> {
-        let executor = Executor::new(journal.clone(), user);
-        let outcome = self.execute_with(confirmed, &executor, on_progress).await;
-        outcome.map_err(|err| err.describe())
-    }
-
-    pub(crate) async fn execute_with(
-        &self,
-        confirmed: Confirmed,
-        executor: &Executor,
-        on_progress: &(dyn Fn(String) + Send + Sync),
-    ) -> Result<Outcome, NotStarted> {
-        let change = execute_plan(self, confirmed.plan(), on_progress);
-        executor
-            .run(confirmed.authorized.authorization(), change)
-            .await
-    }
-
-    /// Waits for the result of an accepted request.
-    async fn await_result(
-        &self,
-        action: Action,
-        client: &ApiApp<'_>,
-        target: &Target,
-        body: &Value,
-        on_progress: ProgressFn<'_>,
-    ) -> WaitResult {
-        if let Some(reason) = dropped(action, body) {
-            return WaitResult::Failed(reason.into());
-        }
-        if action == Action::ApproveDeletion {
-            return wait_after_approval(client, AppVia::Api, target, on_progress).await;
-        }
-        if action.spec().completion != Completion::AppOperation {
-            return WaitResult::Reached(done(action, target, describe(client, target).await));
-        }
-        on_progress("requested".into());
-        watch_operation(client, AppVia::Api, action, target, on_progress).await
-    }
-
-    fn client(&self, plan: &Plan, nth: usize) -> ApiApp<'_> {
-        ApiApp {
-            sender: &self.sender,
-            place: AppLocator::new(&plan.targets[nth], &plan.apps.shown[nth]),
-            stop: &self.stop,
-        }
-    }
-
-    fn clients(&self, plan: &Plan) -> Vec<ApiApp<'_>> {
-        let indexes = 0..plan.apps.shown.len();
-        indexes.map(|nth| self.client(plan, nth)).collect()
-    }
-
-    /// Checks an application once more, and sends the request for it.
-    async fn send(&self, plan: &Plan, nth: usize, stage: CheckStage) -> Result<Response, DryRun> {
-        let client = self.client(plan, nth);
-        let app = verify::before_sending(&client, plan, nth, stage).await?;
-        let call = call(plan.verb, &client.place, &plan.apps.resources, &app)
-            .ok_or_else(|| DryRun::Refused("Argo CD has no such action".into()))?;
-        Ok(self.sender.send(&call).await)
-    }
-}
-
-impl TargetWriter for ArgoWriter {
-    async fn execute_one(
-        &self,
-        plan: &Plan,
+        operation: AppOperation,
+        plan: &OperationPlan,
         nth: usize,
         on_progress: ProgressFn<'_>,
     ) -> WaitResult {
         let (target, client) = (&plan.targets[nth], self.client(plan, nth));
-        let mut sent = self.send(plan, nth, CheckStage::Sending).await;
+        let mut sent = self.send(operation, plan, nth, CheckStage::Sending).await;
         // A server can be configured to accept a revision only with the override permission. In
         // that case nothing has started, and the dialog has announced this second request.
         if matches!(&sent, Ok(Response::Rejected(403, err)) if err.contains("applications, override"))
         {
-            sent = self.send(plan, nth, CheckStage::SendingUnpinned).await;
+            sent = self
+                .send(operation, plan, nth, CheckStage::SendingUnpinned)
+                .await;
         }
         let response = match sent {
             Ok(response) => response,
@@ -184,7 +97,7 @@ impl TargetWriter for ArgoWriter {
         };
         match response {
             Response::Ok(body) => {
-                self.await_result(plan.verb, &client, target, &body, on_progress)
+                self.await_result(operation, &client, target, &body, on_progress)
                     .await
             }
             Response::Rejected(code, err) => WaitResult::Failed(format!("{err} ({code})")),
@@ -195,8 +108,63 @@ impl TargetWriter for ArgoWriter {
         }
     }
 
-    fn stop(&self) -> &Stop {
-        &self.stop
+    /// Waits for the result of an accepted request.
+    async fn await_result(
+        &self,
+        operation: AppOperation,
+        client: &ApiApp<'_>,
+        target: &Target,
+        body: &Value,
+        on_progress: ProgressFn<'_>,
+    ) -> WaitResult {
+        if let Err(failure) = operation.check_response(body) {
+            return failure;
+        }
+        match operation.completion() {
+            AppCompletion::Accepted(_) => {
+                let state = describe(client, target).await;
+                WaitResult::Reached(operation.describe_accepted(target, state))
+            }
+            AppCompletion::OperationEnded => {
+                on_progress("requested".into());
+                watch_operation(client, AppVia::Api, operation, target, on_progress).await
+            }
+            AppCompletion::Deleted => {
+                wait_after_approval(client, AppVia::Api, target, on_progress).await
+            }
+        }
+    }
+
+    fn client(&self, plan: &OperationPlan, nth: usize) -> ApiApp<'_> {
+        ApiApp {
+            sender: &self.sender,
+            place: AppLocator::new(&plan.targets[nth], &plan.apps.shown[nth]),
+            stop: &self.stop,
+        }
+    }
+
+    fn clients(&self, plan: &OperationPlan) -> Vec<ApiApp<'_>> {
+        let indexes = 0..plan.apps.shown.len();
+        indexes.map(|nth| self.client(plan, nth)).collect()
+    }
+
+    /// Checks an application once more, and sends the request for it.
+    async fn send(
+        &self,
+        operation: AppOperation,
+        plan: &OperationPlan,
+        nth: usize,
+        stage: CheckStage,
+    ) -> Result<Response, DryRun> {
+        let client = self.client(plan, nth);
+        let app = verify::before_sending(&client, plan, nth, stage).await?;
+        let call = call(
+            operation.request(),
+            &client.place,
+            &plan.apps.resources,
+            &app,
+        );
+        Ok(self.sender.send(&call).await)
     }
 }
 

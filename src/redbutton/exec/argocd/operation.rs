@@ -3,23 +3,23 @@
 use std::time::Duration;
 
 use serde_json::Value;
-use tokio::time::Instant;
 
 use crate::{
     domain::{App, AppVia, Operation, Phase, SyncStatus, short_revision},
     redbutton::{
-        Action, Stop, Target,
-        exec::response::Response,
+        Stop, Target,
+        exec::{
+            response::Response,
+            wait::{Progress, Wait, WaitEnd},
+        },
         model::outcome::{ProgressFn, WaitResult, with_state},
+        operation::AppOperation,
     },
     sources::argocd::application,
 };
 
-const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// A longer operation continues unobserved: hooks have no time limit.
 const OPERATION_TIMEOUT: Duration = Duration::from_secs(15 * 60);
-/// Time after which an unreadable server is given up on.
-const READ_TIMEOUT: Duration = Duration::from_secs(60);
 /// Argo CD updates the health and the sync status shortly after an operation ends.
 const COMPARISON_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -30,8 +30,8 @@ enum WaitError {
     Deleted,
     #[error("Argo CD accepted it and continues. The result is no longer awaited")]
     Stopped,
-    /// Holds the message of the last failed read.
-    #[error("it can no longer be read: {0}")]
+    /// Holds the description of the last failed read.
+    #[error("{0}")]
     Unreadable(String),
     /// Holds the last reported progress.
     #[error("it has not finished after {seconds} s: {0}", seconds = OPERATION_TIMEOUT.as_secs())]
@@ -54,7 +54,7 @@ pub(in crate::redbutton::exec) trait AppReader: Sync {
 pub(in crate::redbutton::exec) async fn watch_operation(
     reader: &impl AppReader,
     via: AppVia,
-    action: Action,
+    action: AppOperation,
     target: &Target,
     on_progress: ProgressFn<'_>,
 ) -> WaitResult {
@@ -73,15 +73,15 @@ pub(in crate::redbutton::exec) async fn watch_operation(
     let now = format!("{name} {}", state(&app));
     match (verdict(&app), action) {
         // Argo CD records a terminated operation as failed.
-        (Err(message), Action::Terminate) => WaitResult::Reached(with_state(&message, &now)),
-        (Ok(counts), Action::Terminate) => WaitResult::Reached(format!(
+        (Err(message), AppOperation::Terminate) => WaitResult::Reached(with_state(&message, &now)),
+        (Ok(counts), AppOperation::Terminate) => WaitResult::Reached(format!(
             "the operation had already succeeded{counts}. Now {now}"
         )),
-        (Ok(counts), Action::Sync(options)) if options.dry_run => WaitResult::Reached(format!(
-            "the dry run succeeded{counts}. Nothing was changed"
-        )),
+        (Ok(counts), AppOperation::Sync(options)) if options.dry_run => WaitResult::Reached(
+            format!("the dry run succeeded{counts}. Nothing was changed"),
+        ),
         // `app.revision` is the revision in Git, not the one that was rolled back to.
-        (Ok(counts), Action::Rollback(_)) => {
+        (Ok(counts), AppOperation::Rollback(_)) => {
             let deployed = app.operation.as_ref().map_or("", |op| &op.revision);
             let deployed = short_revision(deployed);
             let (sync, health) = (app.sync.as_str(), app.true_health().as_str());
@@ -100,38 +100,27 @@ async fn wait_for_end(
     via: AppVia,
     on_progress: ProgressFn<'_>,
 ) -> Result<Value, WaitError> {
-    let start = Instant::now();
-    let mut last_read = start;
-    let mut reported = String::new();
-    let mut last_error = String::new();
-    while start.elapsed() < OPERATION_TIMEOUT {
+    let read = || async {
         match reader.read_app().await {
             Response::Ok(object) if object["operation"].is_object() => {
-                last_read = Instant::now();
-                let message = progress(&application(&object, via));
-                if message != reported {
-                    on_progress(message.clone());
-                    reported = message;
-                }
+                Progress::Running(progress(&application(&object, via)))
             }
-            Response::Ok(object) => return Ok(object),
-            Response::Rejected(404, _) => return Err(WaitError::Deleted),
-            Response::Rejected(_, reason) | Response::Unknown(reason) => last_error = reason,
+            Response::Ok(object) => Progress::Done(Some(object)),
+            Response::Rejected(404, _) => Progress::Done(None),
+            Response::Rejected(_, reason) | Response::Unknown(reason) => {
+                Progress::Unreadable(format!("it can no longer be read: {reason}"))
+            }
         }
-        if reader.stop().is_requested() {
-            return Err(WaitError::Stopped);
-        }
-        if last_read.elapsed() > READ_TIMEOUT {
-            return Err(WaitError::Unreadable(last_error));
-        }
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
-    let status = if reported.is_empty() {
-        "requested"
-    } else {
-        &reported
     };
-    Err(WaitError::TimedOut(status.to_owned()))
+    let wait = Wait::at_most(OPERATION_TIMEOUT)
+        .stopped_by(reader.stop())
+        .reporting_to(on_progress);
+    match wait.until(read).await {
+        Ok(object) => object.ok_or(WaitError::Deleted),
+        Err(_) if reader.stop().is_requested() => Err(WaitError::Stopped),
+        Err(last) if last.end == WaitEnd::Unreadable => Err(WaitError::Unreadable(last.state)),
+        Err(last) => Err(WaitError::TimedOut(last.state)),
+    }
 }
 
 /// Returns the Application once it was compared with Git after the operation, or its latest state
@@ -139,30 +128,39 @@ async fn wait_for_end(
 async fn wait_for_comparison(
     reader: &impl AppReader,
     via: AppVia,
-    action: Action,
-    mut object: Value,
+    action: AppOperation,
+    object: Value,
 ) -> App {
-    let deadline = Instant::now() + COMPARISON_TIMEOUT;
-    loop {
-        let app = application(&object, via);
-        let is_dry_run = app.operation.as_ref().is_some_and(|op| op.dry_run);
-        if is_dry_run || was_compared(&app, action) || Instant::now() >= deadline {
-            return app;
-        }
-        tokio::time::sleep(POLL_INTERVAL).await;
-        if let Response::Ok(current) = reader.read_app().await {
-            object = current;
-        }
+    let is_final = |app: &App| {
+        app.operation.as_ref().is_some_and(|op| op.dry_run) || was_compared(app, action)
+    };
+    let ended = application(&object, via);
+    if is_final(&ended) {
+        return ended;
     }
+    let latest = tokio::sync::Mutex::new(ended);
+    let read = || async {
+        let mut app = latest.lock().await;
+        if let Response::Ok(current) = reader.read_app().await {
+            *app = application(&current, via);
+        }
+        if is_final(&app) {
+            Progress::Done(app.clone())
+        } else {
+            Progress::Running(state(&app))
+        }
+    };
+    let compared = Wait::at_most(COMPARISON_TIMEOUT).until(read).await;
+    compared.unwrap_or_else(|_| latest.into_inner())
 }
 
 /// Whether the sync status was computed after the last operation.
 ///
 /// Timestamps have whole seconds, so an equal one may belong to the previous comparison. It counts
 /// only if the status is the one that the action leads to.
-fn was_compared(app: &App, action: Action) -> bool {
+fn was_compared(app: &App, action: AppOperation) -> bool {
     let finished = app.operation.as_ref().and_then(|op| op.finished);
-    let expected = if matches!(action, Action::Rollback(_)) {
+    let expected = if matches!(action, AppOperation::Rollback(_)) {
         SyncStatus::OutOfSync
     } else {
         SyncStatus::Synced
@@ -233,30 +231,6 @@ fn resource_counts(operation: &Operation) -> String {
     format!(" ({})", parts.join(", "))
 }
 
-/// Explains why an accepted change of auto-sync had no effect: older servers silently drop the field.
-pub(in crate::redbutton::exec) fn dropped(
-    action: Action,
-    response: &Value,
-) -> Option<&'static str> {
-    let Action::AutoSync(on) = action else {
-        return None;
-    };
-    let is_on = application(response, AppVia::Api).auto_sync.is_some();
-    (is_on != on).then_some(
-        "this Argo CD does not support `automated.enabled`, so nothing changed. `argocd app set NAME --sync-policy none` works but discards the prune and self-heal settings",
-    )
-}
-
-/// Describes the result of an action that takes effect at once. `now` describes the Application.
-pub(in crate::redbutton) fn done(action: Action, target: &Target, now: String) -> String {
-    let name = target.object.short();
-    match action {
-        Action::Refresh | Action::HardRefresh => with_state("the refresh was requested", &now),
-        Action::AutoSync(on) => format!("auto-sync of {name} is {}", if on { "on" } else { "off" }),
-        _ => now,
-    }
-}
-
 /// Describes the Application's state, as a fragment that follows its name.
 pub(in crate::redbutton) fn state(app: &App) -> String {
     let mut text = format!(
@@ -290,10 +264,10 @@ mod tests {
             }});
             was_compared(&application(&object, AppVia::Api), action)
         };
-        assert!(!compared("Synced", 1, Action::Rollback(6)));
-        assert!(!compared("OutOfSync", 0, Action::Rollback(6)));
-        assert!(compared("OutOfSync", 1, Action::Rollback(6)));
-        assert!(compared("Synced", 2, Action::Rollback(6)));
+        assert!(!compared("Synced", 1, AppOperation::Rollback(6)));
+        assert!(!compared("OutOfSync", 0, AppOperation::Rollback(6)));
+        assert!(compared("OutOfSync", 1, AppOperation::Rollback(6)));
+        assert!(compared("Synced", 2, AppOperation::Rollback(6)));
     }
 
     fn recorded(text: &str) -> App {

@@ -11,16 +11,17 @@ use serde_json::{Value, json};
 
 use super::verify::Verified;
 use crate::{
-    domain::{AppResource, AppVia, Time, namespace_there},
+    domain::{AppResource, AppVia, namespace_there},
     redbutton::{
-        Action, Shown, SyncOptions, Target,
+        Shown, SyncOptions, Target,
         exec::{
             http::{self, ClientError},
             request_log::RequestLog,
             response::Response,
         },
         model::app_preview::REPLACE,
-        planner::argocd,
+        operation::argocd::AppRequest,
+        planner::argocd::is_selected,
     },
     sources::{
         argocd::{ArgoError, ArgoSettings, application, session_token},
@@ -144,9 +145,8 @@ pub(in crate::redbutton::exec) fn prunes(
     let app = application(app, AppVia::Kubernetes);
     let mut resources = app.resources.iter();
     options.prune
-        && resources.any(|resource| {
-            resource.prune && !resource.hook && argocd::is_selected(selected, resource)
-        })
+        && resources
+            .any(|resource| resource.prune && !resource.hook && is_selected(selected, resource))
 }
 
 /// Returns an application's own sync options, plus `Replace=true` if `replace` is set.
@@ -202,45 +202,31 @@ fn patch(locator: &AppLocator, patch: &Value) -> ArgoCall {
     }
 }
 
-/// Builds the request for an action.
+/// Builds the API call for a request.
 pub(super) fn call(
-    action: Action,
+    request: AppRequest,
     locator: &AppLocator,
     resources: &[AppResource],
     app: &Verified,
-) -> Option<ArgoCall> {
-    Some(match action {
-        Action::Refresh => locator.refresh("normal"),
-        Action::HardRefresh => locator.refresh("hard"),
-        Action::Sync(options) => sync(locator, options, resources, app),
-        Action::Terminate => ArgoCall {
+) -> ArgoCall {
+    match request {
+        AppRequest::Refresh(kind) => locator.refresh(kind),
+        AppRequest::Patch(body) => patch(locator, &body),
+        AppRequest::Sync(options) => sync(locator, options, resources, app),
+        AppRequest::Rollback(id) => rollback(locator, id),
+        AppRequest::Terminate => ArgoCall {
             method: Method::DELETE,
             ..locator.subresource("/operation")
         },
-        Action::Rollback(id) => rollback(locator, id),
-        Action::AutoSync(on) => patch(locator, &argocd::auto_sync_patch(on)),
-        Action::ApproveDeletion => patch(
-            locator,
-            &json!({"metadata": {"annotations": {APPROVED: now()}}}),
-        ),
-        _ => return None,
-    })
+    }
 }
 
-/// The annotation that approves a pending deletion. Its value is the time of the approval.
-pub(in crate::redbutton::exec) const APPROVED: &str = "argocd.argoproj.io/deletion-approved";
-
-/// The current time in whole seconds, as the controller requires.
-pub(in crate::redbutton) fn now() -> String {
-    Time::now().strftime("%Y-%m-%dT%H:%M:%SZ").to_string()
-}
-
-/// The permission that an action needs, as the API calls it.
-pub(super) const fn permission(action: Action) -> &'static str {
-    match action {
-        Action::Refresh | Action::HardRefresh => "get",
-        Action::AutoSync(_) | Action::ApproveDeletion => "update",
-        _ => "sync",
+/// The permission that a request needs, as the API calls it.
+pub(super) const fn permission(request: &AppRequest) -> &'static str {
+    match request {
+        AppRequest::Refresh(_) => "get",
+        AppRequest::Patch(_) => "update",
+        AppRequest::Sync(_) | AppRequest::Rollback(_) | AppRequest::Terminate => "sync",
     }
 }
 
@@ -361,6 +347,7 @@ fn classify_response(status: StatusCode, body: &[u8]) -> Response {
 #[cfg(test)]
 mod tests {
     use super::{super::revisions::Revisions, *};
+    use crate::redbutton::operation::AppOperation;
 
     fn locator() -> AppLocator {
         AppLocator {
@@ -392,16 +379,21 @@ mod tests {
         );
         // zero is a valid history ID
         assert_eq!(rollback(&locator(), 0).body["id"], 0);
-        let off = call_of(Action::AutoSync(false));
+        let off = call_of(AppOperation::AutoSync(false));
         assert_eq!(
             off.body["patch"],
             r#"{"spec":{"syncPolicy":{"automated":{"enabled":false}}}}"#
         );
-        assert_eq!(call_of(Action::Terminate).method, Method::DELETE);
+        assert_eq!(call_of(AppOperation::Terminate).method, Method::DELETE);
     }
 
-    fn call_of(action: Action) -> ArgoCall {
-        call(action, &locator(), &[], &verified(&json!({}), None)).unwrap()
+    fn call_of(operation: AppOperation) -> ArgoCall {
+        call(
+            operation.request(),
+            &locator(),
+            &[],
+            &verified(&json!({}), None),
+        )
     }
 
     fn verified(policy: &Value, pin: Option<Revisions>) -> Verified {

@@ -17,13 +17,14 @@ use super::{
 use crate::{
     domain::{App, AppVia, SyncStatus, join_truncated},
     redbutton::{
-        Action, DryRun, ImpactLevel, ImpactLine, Plan,
+        DryRun, ImpactLevel, ImpactLine, OperationPlan,
         exec::response::Response,
         model::{
             app_preview::{FORCE, Manifests, Preview},
             app_snapshot::changed_since_shown,
             batch::{self, ObjectImpact},
         },
+        operation::{AppOperation, Operation},
     },
     sources::argocd::application,
 };
@@ -48,7 +49,7 @@ pub(in crate::redbutton::exec) trait AppClient: AppReader {
     /// the dialog.
     fn check_access(
         &self,
-        plan: &Plan,
+        plan: &OperationPlan,
         nth: usize,
     ) -> impl Future<Output = Result<Vec<ImpactLine>, DryRun>> + Send;
 }
@@ -91,8 +92,8 @@ impl From<DryRun> for Objection {
 /// Checks every application of a plan before its dialog opens, and adds what was found to the plan.
 pub(in crate::redbutton::exec) async fn preflight(
     clients: &[impl AppClient],
-    mut plan: Plan,
-) -> (Plan, Result<(), DryRun>) {
+    plan: &mut OperationPlan,
+) -> Result<(), DryRun> {
     for (command, snapshot) in plan.commands.iter_mut().zip(&mut plan.apps.shown) {
         let pin = std::mem::take(&mut snapshot.standing.preview.pin);
         if let Some(unpinned) = command.strip_suffix(&pin) {
@@ -100,7 +101,7 @@ pub(in crate::redbutton::exec) async fn preflight(
         }
     }
     let checks: Vec<_> = (clients.iter().enumerate())
-        .map(|(nth, client)| check_before_dialog(client, &plan, nth))
+        .map(|(nth, client)| check_before_dialog(client, plan, nth))
         .collect();
     let checked: Vec<_> = stream::iter(checks)
         .buffered(MAX_CONCURRENT)
@@ -112,8 +113,8 @@ pub(in crate::redbutton::exec) async fn preflight(
         match check {
             Ok((verified, permitted)) => {
                 facts = permitted;
-                facts.extend(guarantees(&plan, nth, &verified));
-                record(&mut plan, nth, &verified);
+                facts.extend(guarantees(plan, nth, &verified));
+                record(plan, nth, &verified);
             }
             Err(objection) => {
                 plan.apps.shown[nth].standing.preview.latest = objection.latest;
@@ -128,12 +129,12 @@ pub(in crate::redbutton::exec) async fn preflight(
     }
     plan.impact.extend(batch::merge(&impacts));
     plan.sort();
-    (plan, result)
+    result
 }
 
 async fn check_before_dialog(
     client: &impl AppClient,
-    plan: &Plan,
+    plan: &OperationPlan,
     nth: usize,
 ) -> Result<(Verified, Vec<ImpactLine>), Objection> {
     let permitted = client.check_access(plan, nth).await?;
@@ -146,7 +147,7 @@ async fn check_before_dialog(
 /// Checks one application right before the request for it is sent.
 pub(in crate::redbutton::exec) async fn before_sending(
     client: &impl AppClient,
-    plan: &Plan,
+    plan: &OperationPlan,
     nth: usize,
     stage: CheckStage,
 ) -> Result<Verified, DryRun> {
@@ -157,7 +158,7 @@ pub(in crate::redbutton::exec) async fn before_sending(
 /// Checks every application right before a typed command runs.
 pub(in crate::redbutton::exec) async fn before_running(
     clients: &[impl AppClient],
-    plan: &Plan,
+    plan: &OperationPlan,
 ) -> Result<(), DryRun> {
     for (nth, client) in clients.iter().enumerate() {
         before_sending(client, plan, nth, CheckStage::Sending).await?;
@@ -165,13 +166,13 @@ pub(in crate::redbutton::exec) async fn before_running(
     Ok(())
 }
 
-fn preview(plan: &Plan, nth: usize) -> &Preview {
+fn preview(plan: &OperationPlan, nth: usize) -> &Preview {
     &plan.apps.shown[nth].standing.preview
 }
 
 async fn check<C: AppClient>(
     client: &C,
-    plan: &Plan,
+    plan: &OperationPlan,
     nth: usize,
     stage: CheckStage,
 ) -> Result<Verified, Objection> {
@@ -179,12 +180,15 @@ async fn check<C: AppClient>(
     let preview = preview(plan, nth);
     let mut object = client.read_app().await.into_result()?;
     target.check_identity(&object)?;
-    let is_pinned = match plan.verb {
-        Action::Sync(_) => can_pin(plan, preview, &object, C::VIA, stage),
-        action => matches!(action, Action::Rollback(_)),
+    let is_pinned = match plan.operation {
+        Operation::App(AppOperation::Sync(_)) => can_pin(plan, preview, &object, C::VIA, stage),
+        operation => matches!(operation, Operation::App(AppOperation::Rollback(_))),
     };
     let mut was_refreshed = false;
-    if plan.verb.deploys() && may_refresh(&object) && (stage == CheckStage::Opening || !is_pinned) {
+    if plan.operation.deploys()
+        && may_refresh(&object)
+        && (stage == CheckStage::Opening || !is_pinned)
+    {
         match client.refresh(&object).await {
             // a typed command uses its own login, and the pin makes it safe without a refresh
             Response::Rejected(403, _) if plan.runs_as_typed && is_pinned => {}
@@ -192,8 +196,8 @@ async fn check<C: AppClient>(
         }
         target.check_identity(&object)?;
     }
-    let unchanged = shown.check(target, &object, C::VIA, plan.verb);
-    if !plan.verb.deploys() || (unchanged.is_err() && stage != CheckStage::Opening) {
+    let unchanged = shown.check(target, &object, C::VIA, plan.operation);
+    if !plan.operation.deploys() || (unchanged.is_err() && stage != CheckStage::Opening) {
         unchanged?;
         return Ok(Verified {
             object,
@@ -204,7 +208,7 @@ async fn check<C: AppClient>(
     }
     let app = application(&object, C::VIA);
     let compared = Revisions::compared(&object).filter(|_| app.sync != SyncStatus::Unknown);
-    let syncs_compared = matches!(plan.verb, Action::Sync(_)) && !preview.typed.other_manifests;
+    let syncs_compared = plan.operation.sync_options().is_some() && !preview.typed.other_manifests;
     let mut is_head = was_refreshed;
     if syncs_compared {
         let compared = compared.as_ref().ok_or_else(|| not_compared(&app))?;
@@ -253,7 +257,13 @@ fn may_refresh(object: &Value) -> bool {
 }
 
 /// Whether a sync can name its revisions.
-fn can_pin(plan: &Plan, preview: &Preview, object: &Value, via: AppVia, stage: CheckStage) -> bool {
+fn can_pin(
+    plan: &OperationPlan,
+    preview: &Preview,
+    object: &Value,
+    via: AppVia,
+    stage: CheckStage,
+) -> bool {
     if stage == CheckStage::SendingUnpinned || preview.typed.other_manifests {
         return false;
     }
@@ -271,7 +281,10 @@ fn can_pin(plan: &Plan, preview: &Preview, object: &Value, via: AppVia, stage: C
     }
     // with auto-sync on, the API takes no other revision than the one in the spec
     !has_auto_sync(object)
-        || matches!(plan.verb, Action::Sync(options) if options.dry_run)
+        || plan
+            .operation
+            .sync_options()
+            .is_some_and(|options| options.dry_run)
         || Revisions::compared(object).is_some_and(|compared| compared.are_targets_of(object))
 }
 
@@ -311,14 +324,14 @@ async fn check_head(client: &impl AppClient, compared: &Revisions) -> Result<boo
 /// Reads the manifests that the action deploys, and returns their hazards.
 async fn read_manifests(
     client: &impl AppClient,
-    plan: &Plan,
+    plan: &OperationPlan,
     preview: &Preview,
     object: &Value,
     app: &App,
 ) -> Manifests {
-    let (entry, forced) = match plan.verb {
-        Action::Sync(options) if options.dry_run => return Manifests::Plain,
-        Action::Rollback(id) => match history_entry(object, id) {
+    let (entry, forced) = match plan.operation {
+        Operation::App(AppOperation::Sync(options)) if options.dry_run => return Manifests::Plain,
+        Operation::App(AppOperation::Rollback(id)) => match history_entry(object, id) {
             Some(entry) => (entry, false),
             None => return Manifests::Plain,
         },
@@ -326,15 +339,17 @@ async fn read_manifests(
         _ if preview.typed.other_manifests || app.sync == SyncStatus::Unknown => {
             return Manifests::Plain;
         }
-        action => (
+        operation => (
             &object["status"]["sync"],
-            matches!(action, Action::Sync(options) if options.force),
+            operation
+                .sync_options()
+                .is_some_and(|options| options.force),
         ),
     };
     let Some(revisions) = Revisions::of(entry) else {
         return Manifests::Unknown("Argo CD names no revision".into());
     };
-    let is_rollback = matches!(plan.verb, Action::Rollback(_));
+    let is_rollback = matches!(plan.operation, Operation::App(AppOperation::Rollback(_)));
     match client.manifests(Some(&revisions)).await {
         None => Manifests::Plain,
         // the API renders a revision with the current source settings
@@ -374,7 +389,7 @@ fn spec_hash(object: &Value) -> u64 {
 }
 
 /// Stores the spec hash for the check before sending, and appends the pin to the command.
-fn record(plan: &mut Plan, nth: usize, verified: &Verified) {
+fn record(plan: &mut OperationPlan, nth: usize, verified: &Verified) {
     let preview = &mut plan.apps.shown[nth].standing.preview;
     preview.spec = Some(spec_hash(&verified.object));
     let flags = verified.pin.as_ref().and_then(Revisions::flags);
@@ -385,30 +400,30 @@ fn record(plan: &mut Plan, nth: usize, verified: &Verified) {
 }
 
 /// Lines that say what is guaranteed, and which race remains.
-fn guarantees(plan: &Plan, nth: usize, verified: &Verified) -> Vec<ImpactLine> {
+fn guarantees(plan: &OperationPlan, nth: usize, verified: &Verified) -> Vec<ImpactLine> {
     let object = &verified.object;
     let revision =
         Revisions::compared(object).map_or_else(String::new, |revisions| revisions.short());
     let mut facts = Vec::new();
-    match (plan.verb, &verified.pin) {
-        (Action::Sync(_), _) if preview(plan, nth).typed.other_manifests => {}
-        (Action::Sync(_), Some(_)) => {
+    match (plan.operation, &verified.pin) {
+        (Operation::App(AppOperation::Sync(_)), _) if preview(plan, nth).typed.other_manifests => {}
+        (Operation::App(AppOperation::Sync(_)), Some(_)) => {
             let text = format!("pinned to revision {revision}: this sync applies no later commit");
             let plural = "are pinned to the revision that was compared";
             facts.push(ImpactLine::new(ImpactLevel::Plain, text).with_plural(plural));
         }
-        (Action::Sync(_), None) if !verified.is_head => {
+        (Operation::App(AppOperation::Sync(_)), None) if !verified.is_head => {
             let text = "the newest commit is synced: without Argo CD's API it can be neither pinned nor checked";
             facts.push(ImpactLine::new(ImpactLevel::Caution, text));
         }
-        (Action::Sync(_), None) => {
+        (Operation::App(AppOperation::Sync(_)), None) => {
             let text = format!(
                 "revision {revision} cannot be pinned: Git is checked again before sending, but a commit pushed in the moment after that check would be applied"
             );
             let plural = "cannot be pinned to a revision: a commit pushed right after the last check would be applied";
             facts.push(ImpactLine::new(ImpactLevel::Caution, text).with_plural(plural));
         }
-        (Action::AutoSync(true), _) => {
+        (Operation::App(AppOperation::AutoSync(true)), _) => {
             let text = format!(
                 "revision {revision} is checked again before sending; every later commit is deployed without confirmation"
             );
@@ -417,7 +432,7 @@ fn guarantees(plan: &Plan, nth: usize, verified: &Verified) -> Vec<ImpactLine> {
         }
         _ => {}
     }
-    if matches!(plan.verb, Action::Sync(_)) && !verified.was_refreshed && has_auto_sync(object) {
+    if plan.operation.sync_options().is_some() && !verified.was_refreshed && has_auto_sync(object) {
         let prunes = object["spec"]["syncPolicy"]["automated"]["prune"] == true;
         let acts = if prunes {
             "deploys and prunes"
@@ -429,8 +444,11 @@ fn guarantees(plan: &Plan, nth: usize, verified: &Verified) -> Vec<ImpactLine> {
         );
         facts.push(ImpactLine::new(ImpactLevel::Caution, text));
     }
-    if matches!(plan.verb, Action::Sync(options) if !options.dry_run)
-        || matches!(plan.verb, Action::Rollback(_))
+    if plan
+        .operation
+        .sync_options()
+        .is_some_and(|options| !options.dry_run)
+        || matches!(plan.operation, Operation::App(AppOperation::Rollback(_)))
     {
         let text = "whether the cluster accepts each manifest: no dry-run sync is sent";
         facts.push(ImpactLine::new(ImpactLevel::Unknown, text));

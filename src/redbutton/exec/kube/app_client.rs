@@ -1,6 +1,6 @@
 //! Reads and refreshes one Application through its Kubernetes object.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde_json::{Value, json};
 
@@ -12,10 +12,11 @@ use super::{
 use crate::{
     domain::{AppVia, ObjectRef},
     redbutton::{
-        DryRun, ImpactLine, KubeWriter, Plan, Stop,
+        DryRun, ImpactLine, KubeWriter, OperationPlan, Stop,
         exec::{
             argocd::{operation::AppReader, revisions::Revisions, verify::AppClient},
             response::Response,
+            wait::{Progress, Wait},
         },
     },
 };
@@ -48,7 +49,7 @@ impl AppClient for KubeApp<'_> {
     /// Sets the refresh annotation, which the controller removes when it has compared.
     async fn refresh(&self, app: &Value) -> Response {
         let is_pending = |app: &Value| app["metadata"]["annotations"][REFRESH].is_string();
-        let mut response = if is_pending(app) {
+        let response = if is_pending(app) {
             Response::Ok(app.clone())
         } else {
             let uid = &app["metadata"]["uid"];
@@ -57,16 +58,26 @@ impl AppClient for KubeApp<'_> {
             let call = KubeCall::patch(path, MERGE_PATCH, patch);
             self.writer.send(&call, false).await
         };
-        let (started, timeout) = (Instant::now(), self.writer.timeout);
-        while matches!(&response, Response::Ok(app) if is_pending(app)) {
-            if started.elapsed() >= timeout {
-                let seconds = timeout.as_secs();
-                return Response::Unknown(format!("Argo CD did not refresh it within {seconds} s"));
-            }
-            tokio::time::sleep(POLL).await;
-            response = self.read_app().await;
+        if !matches!(&response, Response::Ok(app) if is_pending(app)) {
+            return response;
         }
-        response
+        let read = || async {
+            match self.read_app().await {
+                Response::Ok(app) if is_pending(&app) => {
+                    Progress::Running("Argo CD did not refresh it".into())
+                }
+                response => Progress::Done(response),
+            }
+        };
+        let timeout = self.writer.timeout;
+        let refreshed = Wait::at_most(timeout).every(POLL).until(read).await;
+        refreshed.unwrap_or_else(|unfinished| {
+            Response::Unknown(format!(
+                "{} within {} s",
+                unfinished.state,
+                timeout.as_secs()
+            ))
+        })
     }
 
     async fn manifests(&self, _: Option<&Revisions>) -> Option<Response> {
@@ -74,7 +85,7 @@ impl AppClient for KubeApp<'_> {
     }
 
     /// The server-side dry run of the patch checks the permission.
-    async fn check_access(&self, _: &Plan, _: usize) -> Result<Vec<ImpactLine>, DryRun> {
+    async fn check_access(&self, _: &OperationPlan, _: usize) -> Result<Vec<ImpactLine>, DryRun> {
         Ok(Vec::new())
     }
 }

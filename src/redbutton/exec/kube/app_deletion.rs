@@ -4,17 +4,18 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use serde_json::Value;
-use tokio::time::Instant;
 
 use crate::{
     domain::{AppResource, AppVia, join_truncated},
     redbutton::{
-        Action, KubeWriter, Target,
+        KubeWriter, Target,
         exec::{
             argocd::operation::{AppReader, watch_operation},
             response::Response,
+            wait::{Progress, Wait, WaitEnd},
         },
         model::outcome::{ProgressFn, WaitResult},
+        operation::AppOperation,
     },
     sources::argocd::application,
     text::capitalized,
@@ -40,7 +41,14 @@ pub(in crate::redbutton) async fn wait_after_approval(
             wait_for_deletion(reader, target, on_progress).await
         }
         Response::Ok(found) if found["operation"].is_object() => {
-            watch_operation(reader, via, Action::ApproveDeletion, target, on_progress).await
+            watch_operation(
+                reader,
+                via,
+                AppOperation::ApproveDeletion,
+                target,
+                on_progress,
+            )
+            .await
         }
         Response::Rejected(404, _) => WaitResult::Reached(format!("{name} no longer exists")),
         Response::Ok(_) => WaitResult::Reached(format!(
@@ -60,36 +68,35 @@ async fn wait_for_deletion(
     on_progress: ProgressFn<'_>,
 ) -> WaitResult {
     let name = &target.title;
-    let started = Instant::now();
-    loop {
-        let remaining = match reader.read_app().await {
-            Response::Rejected(404, _) => {
-                return WaitResult::Reached(format!(
-                    "{name} was deleted, with all the resources that it managed"
-                ));
+    let read = || async {
+        match reader.read_app().await {
+            Response::Rejected(404, _) => Progress::Done(format!(
+                "{name} was deleted, with all the resources that it managed"
+            )),
+            Response::Ok(found) if found["metadata"]["uid"] != target.uid => Progress::Done(
+                format!("{name} was deleted. A new object has the same name"),
+            ),
+            Response::Ok(found) => {
+                Progress::Running(describe_remaining(&reader.remaining(&found).await))
             }
-            Response::Ok(found) if found["metadata"]["uid"] != target.uid => {
-                return WaitResult::Reached(format!(
-                    "{name} was deleted. A new object has the same name"
-                ));
-            }
-            Response::Ok(found) => describe_remaining(&reader.remaining(&found).await),
             Response::Rejected(_, err) | Response::Unknown(err) => {
-                format!("it cannot be read: {err}")
+                Progress::Running(format!("it cannot be read: {err}"))
             }
-        };
-        let message = format!(
-            "the deletion of {name} was approved. {}",
-            capitalized(&remaining)
-        );
-        if reader.stop().is_requested() {
-            return WaitResult::Stopped(message);
         }
-        if started.elapsed() >= TIMEOUT {
-            return WaitResult::Blocked(message);
-        }
-        on_progress(remaining);
-        tokio::time::sleep(POLL_INTERVAL).await;
+    };
+    let wait = Wait::at_most(TIMEOUT)
+        .every(POLL_INTERVAL)
+        .stopped_by(reader.stop())
+        .reporting_to(on_progress);
+    let unfinished = match wait.until(read).await {
+        Ok(done) => return WaitResult::Reached(done),
+        Err(unfinished) => unfinished,
+    };
+    let remaining = capitalized(&unfinished.state);
+    let message = format!("the deletion of {name} was approved. {remaining}");
+    match unfinished.end {
+        WaitEnd::Stopped => WaitResult::Stopped(message),
+        _ => WaitResult::Blocked(message),
     }
 }
 

@@ -4,15 +4,15 @@ use serde_json::{Value, json};
 
 use super::request::{JSON_PATCH, KubeCall, path};
 use crate::{
-    domain::AppVia,
+    domain::{AppResource, AppVia},
     redbutton::{
-        Action, DryRun, Plan, Target,
+        DryRun, OperationPlan, SyncOptions,
         exec::argocd::{
-            request::{APPROVED, now, prunes, resource_json, strategy, sync_options},
+            request::{prunes, resource_json, strategy, sync_options},
             revisions::Revisions,
             verify::history_entry,
         },
-        planner::argocd,
+        operation::argocd::AppRequest,
     },
     sources::argocd::application,
 };
@@ -25,13 +25,14 @@ pub(super) const REFRESH: &str = "argocd.argoproj.io/refresh";
 /// Builds the request for an application. Refuses if the application has changed since it was
 /// shown.
 pub(super) fn call(
-    plan: &Plan,
+    request: AppRequest,
+    plan: &OperationPlan,
     nth: usize,
-    target: &Target,
     found: &Value,
 ) -> Result<KubeCall, DryRun> {
+    let target = &plan.targets[nth];
     match plan.apps.shown.get(nth) {
-        Some(snapshot) => snapshot.check(target, found, AppVia::Kubernetes, plan.verb)?,
+        Some(snapshot) => snapshot.check(target, found, AppVia::Kubernetes, plan.operation)?,
         None => target.check_version(found)?,
     }
     let app_path = path(&target.object, "").unwrap_or_default();
@@ -41,26 +42,29 @@ pub(super) fn call(
         patch["metadata"]["resourceVersion"] = found["metadata"]["resourceVersion"].clone();
         KubeCall::patch(app_path.clone(), "application/merge-patch+json", patch)
     };
-    let annotate =
-        |name: &str, value: Value| merge_patch(json!({"metadata": {"annotations": {name: value}}}));
-    Ok(match plan.verb {
-        Action::Refresh => annotate(REFRESH, json!("normal")),
-        Action::HardRefresh => annotate(REFRESH, json!("hard")),
-        Action::ApproveDeletion => annotate(APPROVED, json!(now())),
-        Action::AutoSync(on) => merge_patch(argocd::auto_sync_patch(on)),
+    Ok(match request {
+        AppRequest::Refresh(kind) => {
+            merge_patch(json!({"metadata": {"annotations": {REFRESH: kind}}}))
+        }
+        AppRequest::Patch(patch) => merge_patch(patch),
         // on an idle application the phase would stay `Terminating` forever
-        Action::Terminate if !found["operation"].is_object() => {
+        AppRequest::Terminate if !found["operation"].is_object() => {
             return Err(DryRun::Refused("no operation is in progress".into()));
         }
-        Action::Terminate => {
+        AppRequest::Terminate => {
             merge_patch(json!({"status": {"operationState": {"phase": "Terminating"}}}))
         }
-        _ if found["operation"].is_object() => {
+        AppRequest::Sync(_) | AppRequest::Rollback(_) if found["operation"].is_object() => {
             return Err(DryRun::Refused(
                 "another operation is already in progress".into(),
             ));
         }
-        _ => operation_patch(&app_path, found, operation(plan, found)?),
+        AppRequest::Sync(options) => operation_patch(
+            &app_path,
+            found,
+            sync(options, &plan.apps.resources, found)?,
+        ),
+        AppRequest::Rollback(id) => operation_patch(&app_path, found, rollback(id, found)?),
     })
 }
 
@@ -83,42 +87,47 @@ fn operation_patch(app_path: &str, found: &Value, sync: Value) -> KubeCall {
     KubeCall::patch(app_path.to_owned(), JSON_PATCH, steps.into())
 }
 
-/// The `sync` of the operation. It always names its revisions: without them the controller takes the
-/// newest commit.
-fn operation(plan: &Plan, found: &Value) -> Result<Value, DryRun> {
-    let refused = |message: &str| DryRun::Refused(message.into());
+/// The `sync` field of an operation that syncs the compared revision.
+fn sync(options: SyncOptions, resources: &[AppResource], found: &Value) -> Result<Value, DryRun> {
     let mut sync = json!({});
-    let (revisions, sources, replace) = match plan.verb {
-        Action::Sync(options) => {
-            let prune = prunes(options, &plan.apps.resources, found);
-            for (field, on) in [("dryRun", options.dry_run), ("prune", prune)] {
-                if on {
-                    sync[field] = json!(true);
-                }
-            }
-            sync["syncStrategy"] = strategy(options);
-            if !plan.apps.resources.is_empty() {
-                sync["resources"] = plan.apps.resources.iter().map(resource_json).collect();
-            }
-            // the spec may be newer than the comparison that was shown
-            let compared = &found["status"]["sync"];
-            (compared, &compared["comparedTo"], options.replace)
+    let prune = prunes(options, resources, found);
+    for (field, on) in [("dryRun", options.dry_run), ("prune", prune)] {
+        if on {
+            sync[field] = json!(true);
         }
-        Action::Rollback(id) => {
-            if application(found, AppVia::Kubernetes).auto_sync.is_some() {
-                return Err(refused(
-                    "rollback cannot be initiated when auto-sync is enabled",
-                ));
-            }
-            let entry = history_entry(found, id)
-                .ok_or_else(|| refused(&format!("its history has no deployment with id {id}")))?;
-            sync["syncStrategy"] = json!({"apply": {}});
-            (entry, entry, false)
-        }
-        _ => return Err(refused("applications have no such action")),
-    };
+    }
+    sync["syncStrategy"] = strategy(options);
+    if !resources.is_empty() {
+        sync["resources"] = resources.iter().map(resource_json).collect();
+    }
+    // the spec may be newer than the comparison that was shown
+    let compared = &found["status"]["sync"];
+    let options = sync_options(found, options.replace);
+    pinned(sync, compared, &compared["comparedTo"], options)
+}
+
+/// The `sync` field of an operation that returns to a past deployment.
+fn rollback(id: i64, found: &Value) -> Result<Value, DryRun> {
+    if application(found, AppVia::Kubernetes).auto_sync.is_some() {
+        let message = "rollback cannot be initiated when auto-sync is enabled";
+        return Err(DryRun::Refused(message.into()));
+    }
+    let entry = history_entry(found, id)
+        .ok_or_else(|| DryRun::Refused(format!("its history has no deployment with id {id}")))?;
+    let sync = json!({"syncStrategy": {"apply": {}}});
+    pinned(sync, entry, entry, sync_options(found, false))
+}
+
+/// Adds the revisions, sources and options to a `sync`. Without revisions the controller would take
+/// the newest commit.
+fn pinned(
+    mut sync: Value,
+    revisions: &Value,
+    sources: &Value,
+    options: Vec<Value>,
+) -> Result<Value, DryRun> {
     Revisions::of(revisions)
-        .ok_or_else(|| refused("Argo CD names no revision to sync"))?
+        .ok_or_else(|| DryRun::Refused("Argo CD names no revision to sync".into()))?
         .set_in_operation(&mut sync);
     if let Some(field) = ["sources", "source"]
         .iter()
@@ -126,9 +135,8 @@ fn operation(plan: &Plan, found: &Value) -> Result<Value, DryRun> {
     {
         sync[field] = sources[field].clone();
     }
-    let options = sync_options(found, replace);
     if !options.is_empty() {
-        sync["syncOptions"] = json!(options);
+        sync["syncOptions"] = options.into();
     }
     Ok(sync)
 }

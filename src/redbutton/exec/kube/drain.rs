@@ -6,20 +6,20 @@ use std::time::{Duration, Instant};
 use futures::future::join_all;
 use serde_json::Value;
 
-use super::{readiness::has_ended, request::evict, status, vm::Guest};
+use super::{readiness::has_ended, request::evict, session::Session, status, vm::VmGuest};
 use crate::{
     domain::join_truncated,
     redbutton::{
         DryRun, KubeWriter, Target,
-        exec::response::Response,
-        model::outcome::{ProgressFn, WaitResult, with_sentence},
-        planner::kubevirt,
+        exec::{
+            response::Response,
+            wait::{Progress, WaitEnd},
+        },
+        model::outcome::{WaitResult, with_sentence},
     },
     text::capitalized,
 };
 
-/// The polling interval.
-const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The delay before a blocked eviction is retried, as in kubectl.
 const RETRY_DELAY: Duration = Duration::from_secs(5);
 /// The time after which a drain is no longer awaited.
@@ -42,14 +42,17 @@ enum EvictionState {
 
 /// Dry-runs the evictions of a drain. A blocked eviction does not refuse the drain, since a PDB may allow it
 /// later.
-pub(super) async fn dry_run_evictions(writer: &KubeWriter, pods: &[Target]) -> DryRun {
+pub(in crate::redbutton::exec) async fn dry_run_evictions(
+    writer: &KubeWriter,
+    pods: &[Target],
+) -> DryRun {
     let calls: Vec<_> = pods.iter().map(evict).collect();
     let responses = join_all(calls.iter().map(|call| writer.send(call, true))).await;
     let mut refused = Vec::new();
     for (pod, response) in pods.iter().zip(responses) {
         match response {
             Response::Ok(_) | Response::Rejected(404, _) => {}
-            Response::Rejected(code, message) if kubevirt::evacuates_instead(code, &message) => {}
+            Response::Rejected(code, message) if evacuates_instead(code, &message) => {}
             Response::Rejected(_, message) => refused.push((
                 pod,
                 EvictionState::Blocked(strip_webhook_name(&message).to_owned()),
@@ -74,39 +77,41 @@ async fn is_uncordoned(writer: &KubeWriter, node: &Target) -> bool {
     matches!(response, Response::Ok(found) if found["spec"]["unschedulable"] != true)
 }
 
-/// Evicts pods and waits until they are deleted. A drain stops if its node is uncordoned.
-pub(super) async fn evict_pods(
-    writer: &KubeWriter,
-    node: Option<&Target>,
-    pods: &[Target],
-    on_progress: ProgressFn<'_>,
-) -> WaitResult {
-    let guests = join_all(pods.iter().map(|pod| Guest::of(writer, pod))).await;
-    let mut pods: Vec<(&Target, EvictionState)> = pods
-        .iter()
-        .map(|pod| (pod, EvictionState::Blocked(String::new())))
-        .collect();
-    let timeout = writer.cap_timeout(TIMEOUT);
-    let started = Instant::now();
-    let mut last_attempt: Option<Instant> = None;
-    loop {
+/// The evictions of a drain or of a batch of pods.
+struct Evictions<'a> {
+    session: &'a Session<'a>,
+    /// The node that is drained.
+    node: Option<&'a Target>,
+    pods: Vec<(&'a Target, EvictionState)>,
+    /// The guest in each pod, if it has one.
+    guests: Vec<Option<VmGuest>>,
+    last_attempt: Option<Instant>,
+}
+
+impl Evictions<'_> {
+    /// Sends the evictions that are due, and reads the pods.
+    async fn advance(&mut self) -> Progress<()> {
+        let writer = self.session.writer;
         if writer.stop.is_requested() {
-            return stopped("no more pods are evicted", &pods);
+            return Progress::Running(progress(&self.pods));
         }
-        if last_attempt.is_none_or(|at| at.elapsed() >= RETRY_DELAY) {
-            if let Some(node) = node
+        if self
+            .last_attempt
+            .is_none_or(|at| at.elapsed() >= RETRY_DELAY)
+        {
+            if let Some(node) = self.node
                 && is_uncordoned(writer, node).await
             {
-                return stopped("the node was uncordoned", &pods);
+                return Progress::Stuck("the node was uncordoned".into());
             }
-            for (pod, stage) in &mut pods {
+            for (pod, stage) in &mut self.pods {
                 if matches!(stage, EvictionState::Blocked(_)) {
-                    *stage = send_eviction(writer, pod).await;
+                    *stage = send_eviction(self.session, pod).await;
                 }
             }
-            last_attempt = Some(Instant::now());
+            self.last_attempt = Some(Instant::now());
         }
-        for ((pod, stage), guest) in pods.iter_mut().zip(&guests) {
+        for ((pod, stage), guest) in self.pods.iter_mut().zip(&self.guests) {
             if matches!(stage, EvictionState::Done) {
                 continue;
             }
@@ -118,33 +123,61 @@ pub(super) async fn evict_pods(
                 _ => {}
             }
         }
-        let is_waiting = pods.iter().any(|(_, stage)| {
+        let pending = count(&self.pods, |stage| {
             matches!(
                 stage,
                 EvictionState::Blocked(_) | EvictionState::InProgress(_)
             )
         });
-        if !is_waiting || started.elapsed() >= timeout {
-            let result = final_result(node.is_some(), &pods, started.elapsed());
-            let guests = evicted_guests(&pods, &guests);
-            return match (Guest::summary(writer, &guests).await, result) {
-                (Some(vms), WaitResult::Reached(done)) => {
-                    WaitResult::Reached(with_sentence(&vms, &capitalized(&done)))
-                }
-                (Some(vms), result) => result.followed_by(&vms),
-                (None, result) => result,
-            };
+        match pending {
+            0 => Progress::Done(()),
+            _ => Progress::Running(progress(&self.pods)),
         }
-        on_progress(progress(&pods));
-        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// Evicts pods and waits until they are deleted. A drain stops if its node is uncordoned.
+pub(in crate::redbutton) async fn evict_pods(
+    session: &Session<'_>,
+    node: Option<&Target>,
+    pods: &[Target],
+) -> WaitResult {
+    let writer = session.writer;
+    let evictions = tokio::sync::Mutex::new(Evictions {
+        session,
+        node,
+        guests: join_all(pods.iter().map(|pod| VmGuest::of(writer, pod))).await,
+        pods: pods
+            .iter()
+            .map(|pod| (pod, EvictionState::Blocked(String::new())))
+            .collect(),
+        last_attempt: None,
+    });
+    let wait = writer.wait(TIMEOUT).reporting_to(session.on_progress);
+    let advance = || async { evictions.lock().await.advance().await };
+    let ended = wait.until(advance).await;
+    let Evictions { pods, guests, .. } = evictions.into_inner();
+    match ended.map_err(|unfinished| (unfinished.end, unfinished.state)) {
+        Err((WaitEnd::Stopped, _)) => return stopped("no more pods are evicted", &pods),
+        Err((WaitEnd::Blocked, reason)) => return stopped(&reason, &pods),
+        _ => {}
+    }
+    let result = final_result(node.is_some(), &pods, wait.elapsed());
+    let guests = evicted_guests(&pods, &guests);
+    match (VmGuest::summary(writer, &guests).await, result) {
+        (Some(vms), WaitResult::Reached(done)) => {
+            WaitResult::Reached(with_sentence(&vms, &capitalized(&done)))
+        }
+        (Some(vms), result) => result.followed_by(&vms),
+        (None, result) => result,
     }
 }
 
 /// The guests of the pods that are gone.
 fn evicted_guests<'g>(
     pods: &[(&Target, EvictionState)],
-    guests: &'g [Option<Guest>],
-) -> Vec<&'g Guest> {
+    guests: &'g [Option<VmGuest>],
+) -> Vec<&'g VmGuest> {
     let all = pods.iter().zip(guests);
     let evicted = all.filter(|((_, stage), _)| matches!(stage, EvictionState::Done));
     evicted.filter_map(|(_, guest)| guest.as_ref()).collect()
@@ -161,11 +194,11 @@ impl EvictionState {
 }
 
 /// Sends one eviction. After a lost response it is not resent: polling shows whether the pod ends.
-async fn send_eviction(writer: &KubeWriter, pod: &Target) -> EvictionState {
-    match writer.send(&evict(pod), false).await {
+async fn send_eviction(session: &Session<'_>, pod: &Target) -> EvictionState {
+    match session.exchange(&evict(pod)).await {
         Response::Ok(_) | Response::Unknown(_) => EvictionState::InProgress(String::new()),
         Response::Rejected(404, _) => EvictionState::Done,
-        Response::Rejected(code, message) if kubevirt::evacuates_instead(code, &message) => {
+        Response::Rejected(code, message) if evacuates_instead(code, &message) => {
             EvictionState::InProgress(String::new())
         }
         // a PDB blocks it for now
@@ -188,7 +221,7 @@ async fn remaining_pod(writer: &KubeWriter, pod: &Target) -> Option<Value> {
 }
 
 /// Describes what an evicted pod is waiting for. A launcher pod stays until its VM runs elsewhere.
-async fn waiting_reason(writer: &KubeWriter, guest: Option<&Guest>, found: &Value) -> String {
+async fn waiting_reason(writer: &KubeWriter, guest: Option<&VmGuest>, found: &Value) -> String {
     if found["metadata"]["deletionTimestamp"].is_string() {
         return match status::finalizers(found).as_slice() {
             [] => String::new(),
@@ -289,6 +322,11 @@ fn final_result(
     } else {
         WaitResult::Unknown(message)
     }
+}
+
+/// Whether an eviction was refused because KubeVirt has marked the VMI for evacuation instead.
+pub(in crate::redbutton) fn evacuates_instead(code: u16, message: &str) -> bool {
+    code == 429 && message.contains("triggered evacuation")
 }
 
 #[cfg(test)]

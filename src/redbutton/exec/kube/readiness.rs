@@ -17,7 +17,7 @@ pub(super) fn number(object: &Value, path: &str) -> i64 {
 }
 
 /// Whether a condition of an object is true.
-pub(super) fn is_condition_true(object: &Value, condition: &str) -> bool {
+pub(in crate::redbutton) fn is_condition_true(object: &Value, condition: &str) -> bool {
     object["status"]["conditions"]
         .as_array()
         .into_iter()
@@ -26,7 +26,7 @@ pub(super) fn is_condition_true(object: &Value, condition: &str) -> bool {
 }
 
 /// Whether a pod has finished.
-pub(in crate::redbutton::exec) fn has_ended(pod: &Value) -> bool {
+pub(in crate::redbutton) fn has_ended(pod: &Value) -> bool {
     matches!(
         pod["status"]["phase"].as_str(),
         Some("Succeeded" | "Failed")
@@ -38,7 +38,7 @@ fn is_observed(object: &Value) -> bool {
     number(object, "/status/observedGeneration") >= number(object, "/metadata/generation")
 }
 
-pub(super) fn has_replicas(object: &Value, wanted: i64) -> bool {
+pub(in crate::redbutton) fn has_replicas(object: &Value, wanted: i64) -> bool {
     is_observed(object)
         && number(object, "/status/replicas") == wanted
         && number(object, "/status/readyReplicas") == wanted
@@ -87,7 +87,7 @@ pub(in crate::redbutton) fn vm_status(object: &Value) -> &str {
 ///
 /// # Errors
 /// The message of a failed Job.
-pub(super) fn job_completed(object: &Value) -> Result<bool, WorkloadFailure> {
+pub(in crate::redbutton) fn job_completed(object: &Value) -> Result<bool, WorkloadFailure> {
     let conditions = object["status"]["conditions"].as_array();
     let mut active = conditions
         .into_iter()

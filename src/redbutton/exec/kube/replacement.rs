@@ -1,14 +1,15 @@
 //! Waits for the pod that replaces a deleted one.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use crate::{
     domain::{Kind, ObjectRef},
-    redbutton::{KubeWriter, Target, exec::response::Response},
+    redbutton::{
+        KubeWriter, Target,
+        exec::{response::Response, wait::Progress},
+    },
 };
 
-/// The polling interval.
-const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The time after which a replacement is reported as not ready.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
@@ -33,26 +34,28 @@ pub(in crate::redbutton) async fn controller_of(
 }
 
 /// Waits until a workload has all its pods ready. The result is worded to follow the report on the old pod.
-pub(super) async fn wait_for_replacement(writer: &KubeWriter, controller: &ObjectRef) -> String {
-    let timeout = writer.cap_timeout(TIMEOUT);
-    let started = Instant::now();
-    loop {
+pub(in crate::redbutton) async fn wait_for_replacement(
+    writer: &KubeWriter,
+    controller: &ObjectRef,
+) -> String {
+    let read = || async {
         let Response::Ok(found) = writer.read(controller).await else {
-            return String::new();
+            return Progress::Done(String::new());
         };
         let count = |path: &str| found.pointer(path).and_then(serde_json::Value::as_i64);
         let wanted = count("/spec/replicas").or_else(|| count("/status/desiredNumberScheduled"));
         let ready = count("/status/readyReplicas").or_else(|| count("/status/numberReady"));
         let (wanted, ready) = (wanted.unwrap_or(0), ready.unwrap_or(0));
         if wanted == 0 {
-            return String::new();
+            return Progress::Done(String::new());
         }
         if ready >= wanted {
-            return ". A new pod is running".into();
+            return Progress::Done(". A new pod is running".into());
         }
-        if started.elapsed() >= timeout || writer.stop.is_requested() {
-            return format!(". Its replacement is not ready: {ready} of {wanted} pods are ready");
-        }
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
+        Progress::Running(format!(
+            ". Its replacement is not ready: {ready} of {wanted} pods are ready"
+        ))
+    };
+    let replaced = writer.wait(TIMEOUT).until(read).await;
+    replaced.unwrap_or_else(|unfinished| unfinished.state)
 }

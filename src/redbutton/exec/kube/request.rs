@@ -1,22 +1,22 @@
-//! Builds the requests to a cluster, each with the preconditions that its API supports.
+//! The requests that several operations share, each with the preconditions that its API supports.
 
 use serde_json::{Value, json};
 
 use crate::{
-    domain::{Kind, ObjectRef, Time, namespace_there},
-    redbutton::{Plan, Target},
+    domain::{Kind, ObjectRef, namespace_there},
+    redbutton::Target,
 };
 
 /// The base path of KubeVirt's subresources.
-pub(super) const KUBEVIRT_SUBRESOURCES: &str = "/apis/subresources.kubevirt.io/v1";
+pub(in crate::redbutton) const KUBEVIRT_SUBRESOURCES: &str = "/apis/subresources.kubevirt.io/v1";
 
-pub(super) const JSON: &str = "application/json";
-pub(super) const MERGE_PATCH: &str = "application/merge-patch+json";
+pub(in crate::redbutton) const JSON: &str = "application/json";
+pub(in crate::redbutton) const MERGE_PATCH: &str = "application/merge-patch+json";
 /// The content type of a JSON patch (RFC 6902).
-pub(super) const JSON_PATCH: &str = "application/json-patch+json";
+pub(in crate::redbutton) const JSON_PATCH: &str = "application/json-patch+json";
 
 /// One request: method, path, content type, body.
-pub(super) struct KubeCall {
+pub(in crate::redbutton) struct KubeCall {
     pub method: &'static str,
     pub path: String,
     pub content_type: &'static str,
@@ -24,7 +24,7 @@ pub(super) struct KubeCall {
 }
 
 impl KubeCall {
-    pub(in crate::redbutton::exec) const fn patch(
+    pub(in crate::redbutton) const fn patch(
         path: String,
         content_type: &'static str,
         body: Value,
@@ -44,23 +44,6 @@ impl KubeCall {
             .find(|step| step["op"] == "test" && step["path"] == "/metadata/resourceVersion")?;
         Some(&test["value"])
     }
-
-    /// The object that the request created, if it creates one.
-    pub(super) fn created_object(&self, response: &Value) -> Option<Target> {
-        self.body["metadata"]["generateName"].as_str()?;
-        let meta = |field: &str| {
-            response["metadata"][field]
-                .as_str()
-                .unwrap_or_default()
-                .to_owned()
-        };
-        let object = ObjectRef::new(
-            self.body["kind"].as_str()?,
-            &meta("namespace"),
-            &meta("name"),
-        );
-        Some(Target::new(object, meta("uid"), meta("resourceVersion")))
-    }
 }
 
 /// A GET request.
@@ -74,7 +57,7 @@ pub(in crate::redbutton) fn get(path: String) -> KubeCall {
 }
 
 /// Creates an object in the target's namespace.
-pub(super) fn create(kind: Kind, target: &Target, body: Value) -> KubeCall {
+pub(in crate::redbutton) fn create(kind: Kind, target: &Target, body: Value) -> KubeCall {
     let resource = kind.resource();
     KubeCall {
         method: "POST",
@@ -85,6 +68,13 @@ pub(super) fn create(kind: Kind, target: &Target, body: Value) -> KubeCall {
         content_type: JSON,
         body,
     }
+}
+
+/// The object in the response to [`create`].
+pub(in crate::redbutton) fn created_object(kind: Kind, response: &Value) -> Target {
+    let meta = |field: &str| response["metadata"][field].as_str().unwrap_or_default();
+    let object = ObjectRef::new(kind.as_str(), meta("namespace"), meta("name"));
+    Target::new(object, meta("uid"), meta("resourceVersion"))
 }
 
 /// The VMI of a VM.
@@ -126,16 +116,9 @@ pub(in crate::redbutton) fn path(object: &ObjectRef, sub: &str) -> Option<String
     })
 }
 
-/// Path of a target, in the API resource that its plan names for it, if any.
-pub(super) fn target_path(plan: &Plan, target: &Target) -> Option<String> {
-    let resource = plan.resource_of(target);
-    let planned = resource.map(|resource| resource.path(&target.object));
-    planned.or_else(|| path(&target.object, ""))
-}
-
 /// Evicts a pod. Only the UID is a precondition, because a pod's `resourceVersion` changes during a drain or
 /// a crash loop.
-pub(super) fn evict(pod: &Target) -> KubeCall {
+pub(in crate::redbutton) fn evict(pod: &Target) -> KubeCall {
     let key = &pod.object.key;
     KubeCall {
         method: "POST",
@@ -146,7 +129,7 @@ pub(super) fn evict(pod: &Target) -> KubeCall {
 }
 
 /// A merge patch with the UID and the resourceVersion as preconditions.
-fn guarded(target: &Target, mut patch: Value) -> KubeCall {
+pub(in crate::redbutton) fn guarded(target: &Target, mut patch: Value) -> KubeCall {
     patch["metadata"]["uid"] = json!(target.uid);
     patch["metadata"]["resourceVersion"] = json!(target.version);
     KubeCall::patch(
@@ -157,75 +140,15 @@ fn guarded(target: &Target, mut patch: Value) -> KubeCall {
 }
 
 /// A guarded merge patch of the target's spec.
-pub(super) fn spec_patch(target: &Target, spec: &Value) -> KubeCall {
+pub(in crate::redbutton) fn spec_patch(target: &Target, spec: &Value) -> KubeCall {
     guarded(target, json!({"metadata": {}, "spec": spec}))
 }
 
-/// Restarts a rollout in the way kubectl does.
-pub(super) fn restart(target: &Target, now: Time) -> KubeCall {
-    let annotations = json!({"kubectl.kubernetes.io/restartedAt": now.to_string()});
-    spec_patch(
-        target,
-        &json!({"template": {"metadata": {"annotations": annotations}}}),
-    )
-}
-
-/// Cordons or uncordons a node. Only the UID is a precondition, because the kubelet keeps changing
-/// `resourceVersion`.
-pub(super) fn cordon_patch(node: &Target, cordoned: bool) -> KubeCall {
-    let patch =
-        json!({"metadata": {"uid": node.uid}, "spec": {"unschedulable": cordoned.then_some(true)}});
-    KubeCall::patch(
-        path(&node.object, "").unwrap_or_default(),
-        MERGE_PATCH,
-        patch,
-    )
-}
-
-/// Removes the finalizer at an index, or all of them. An index is only valid for the version that was
-/// shown. `replace` checks that version, because a failed `test` gives no reason.
-pub(super) fn remove_finalizers(target: &Target, index: Option<usize>) -> KubeCall {
-    let Some(nth) = index else {
-        return guarded(target, json!({"metadata": {"finalizers": null}}));
-    };
-    let patch = json!([
-        {"op": "test", "path": "/metadata/uid", "value": target.uid},
-        {"op": "replace", "path": "/metadata/resourceVersion", "value": target.version},
-        {"op": "remove", "path": format!("/metadata/finalizers/{nth}")},
-    ]);
-    KubeCall::patch(
-        path(&target.object, "").unwrap_or_default(),
-        JSON_PATCH,
-        patch,
-    )
-}
-
-pub(super) fn delete(target: &Target) -> KubeCall {
+pub(in crate::redbutton) fn delete(target: &Target) -> KubeCall {
     KubeCall {
         method: "DELETE",
         path: path(&target.object, "").unwrap_or_default(),
         content_type: JSON,
         body: json!({"apiVersion": "v1", "kind": "DeleteOptions", "propagationPolicy": "Background", "preconditions": {"uid": target.uid, "resourceVersion": target.version}}),
-    }
-}
-
-/// Deletes an object whose status keeps changing, so only the UID is a precondition.
-pub(super) fn delete_by_uid(target: &Target) -> KubeCall {
-    let mut call = delete(target);
-    call.body["preconditions"] = json!({"uid": target.uid});
-    call
-}
-
-/// Calls a subresource of a VM or VMI.
-pub(super) fn kubevirt_subresource(target: &Target, plural: &str, subresource: &str) -> KubeCall {
-    let key = &target.object.key;
-    KubeCall {
-        method: "PUT",
-        path: format!(
-            "{KUBEVIRT_SUBRESOURCES}/namespaces/{}/{plural}/{}/{subresource}",
-            key.namespace, key.name
-        ),
-        content_type: JSON,
-        body: json!({}),
     }
 }

@@ -1,120 +1,105 @@
 //! Detects that another writer, usually Argo CD's self-heal, has undone a change.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use serde_json::Value;
 
+use super::session::Session;
 use crate::{
     domain::{AppVia, ObjectRef, SyncStatus},
     redbutton::{
-        Action, KubeWriter, Plan, Target,
-        exec::response::Response,
-        model::{
-            outcome::{ProgressFn, WaitResult, with_sentence},
-            spec::Request,
-        },
+        KubeWriter,
+        exec::{response::Response, wait::Progress},
+        model::outcome::{WaitResult, with_sentence},
     },
     sources::argocd::application,
 };
 
 /// Self-heal first acts within a few seconds. After repeated drift it backs off for minutes.
 pub(super) const SELF_HEAL: Duration = Duration::from_secs(5);
-/// Time between two reads.
-const POLL: Duration = Duration::from_millis(500);
 
-/// The field that contradicts an accepted action, with its present value.
-fn contradiction(action: Action, object: &Value) -> Option<String> {
-    let spec = &object["spec"];
-    let flag = |field: &str, wanted: bool| {
-        let value = spec[field] == true;
-        (value != wanted).then(|| format!("spec.{field} is {value}"))
-    };
-    let run_strategy = |strategy: &str, running: bool| {
-        if spec["runStrategy"] == strategy {
-            return Some(format!("spec.runStrategy is {strategy}"));
-        }
-        (spec["running"] == running).then(|| format!("spec.running is {running}"))
-    };
-    match action.spec().request {
-        Request::SetReplicas(wanted) => {
-            let replicas = spec["replicas"].as_i64()?;
-            (replicas != i64::from(wanted)).then(|| format!("spec.replicas is {replicas}"))
-        }
-        Request::SetSuspend(wanted) => flag("suspend", wanted),
-        Request::SetUnschedulable(wanted) => flag("unschedulable", wanted),
-        Request::KubeVirt(_, "start") => run_strategy("Halted", false),
-        Request::KubeVirt(_, "stop") => run_strategy("Always", true),
-        Request::ArgoCd => {
-            let Action::AutoSync(wanted) = action else {
-                return None;
-            };
-            let is_on = application(object, AppVia::Kubernetes).auto_sync.is_some();
-            let state = if is_on { "on" } else { "off" };
-            (is_on != wanted).then(|| format!("auto-sync is {state}"))
-        }
-        Request::KubeVirt(..)
-        | Request::Delete
-        | Request::DeleteByUid
-        | Request::Evict
-        | Request::SetStorage(_)
-        | Request::RestartRollout
-        | Request::RemoveFinalizers(_)
-        | Request::CreateJob
-        | Request::CreateMigration
-        | Request::ProxmoxOnly => None,
-    }
+/// A value that a change has set.
+#[derive(Clone, Copy, Debug)]
+pub(in crate::redbutton) enum Setting {
+    Replicas(i32),
+    /// A boolean field of the spec.
+    Flag(&'static str, bool),
+    /// Whether a VM is meant to run.
+    VmRuns(bool),
+    AutoSync(bool),
 }
 
-/// Whether [`contradiction`] knows the field that an action sets.
-const fn can_be_reverted(action: Action) -> bool {
-    matches!(
-        action,
-        Action::Scale(_)
-            | Action::Suspend
-            | Action::Resume
-            | Action::Cordon
-            | Action::Uncordon
-            | Action::Start
-            | Action::Stop
-            | Action::AutoSync(_)
-    )
+impl Setting {
+    /// The field that contradicts it, with its present value.
+    fn contradiction(self, object: &Value) -> Option<String> {
+        let spec = &object["spec"];
+        match self {
+            Self::Replicas(wanted) => {
+                let replicas = spec["replicas"].as_i64()?;
+                (replicas != i64::from(wanted)).then(|| format!("spec.replicas is {replicas}"))
+            }
+            Self::Flag(field, wanted) => {
+                let value = spec[field] == true;
+                (value != wanted).then(|| format!("spec.{field} is {value}"))
+            }
+            Self::VmRuns(wanted) => {
+                let opposite = if wanted { "Halted" } else { "Always" };
+                if spec["runStrategy"] == opposite {
+                    return Some(format!("spec.runStrategy is {opposite}"));
+                }
+                let running = spec["running"].as_bool()?;
+                (running != wanted).then(|| format!("spec.running is {running}"))
+            }
+            Self::AutoSync(wanted) => {
+                let is_on = application(object, AppVia::Kubernetes).auto_sync.is_some();
+                let state = if is_on { "on" } else { "off" };
+                (is_on != wanted).then(|| format!("auto-sync is {state}"))
+            }
+        }
+    }
 }
 
 /// An accepted change of one object, which another writer may undo.
-#[derive(Clone)]
 pub(super) struct AppliedChange {
-    verb: Action,
-    object: ObjectRef,
+    pub setting: Setting,
+    pub object: ObjectRef,
     /// The Application that manages the object with self-heal.
-    self_heal_app: Option<ObjectRef>,
+    pub self_heal_app: Option<ObjectRef>,
 }
 
 impl AppliedChange {
-    pub(super) fn new(plan: &Plan, target: &Target) -> Self {
-        Self {
-            verb: plan.verb,
-            object: target.object.clone(),
-            self_heal_app: plan.self_heal_app_of(&target.object).cloned(),
-        }
-    }
-
-    /// Returns what the change did to the object, if the object's state does not tell.
-    pub(super) fn effect(&self, object: &Value) -> Option<String> {
-        Some(match self.verb.spec().request {
-            Request::SetReplicas(replicas) => format!("was scaled to {replicas}"),
-            Request::SetStorage(_) => "was expanded".into(),
-            // its pods are replaced only when they are deleted
-            Request::RestartRollout if object["spec"]["updateStrategy"]["type"] == "OnDelete" => {
-                "was marked for a restart".into()
+    /// Returns its result, once self-heal has had time to undo it.
+    pub(super) async fn after_self_heal(
+        &self,
+        session: &Session<'_>,
+        done: String,
+    ) -> Result<String, WaitResult> {
+        let Some(app) = &self.self_heal_app else {
+            return Ok(done);
+        };
+        let (writer, name) = (session.writer, &app.key.name);
+        let revert = || async {
+            let object = writer.read(&self.object).await.into_result().ok();
+            match object.and_then(|object| self.reverted(&object)) {
+                Some(message) => Progress::Done(message),
+                None => {
+                    Progress::Running(format!("checking whether self-heal of {name} reverts it"))
+                }
             }
-            Request::RestartRollout | Request::KubeVirt(_, "restart") => "was restarted".into(),
-            _ => return None,
-        })
+        };
+        let wait = writer.wait(SELF_HEAL).reporting_to(session.on_progress);
+        if let Ok(message) = wait.until(revert).await {
+            return Err(WaitResult::Failed(message));
+        }
+        if writer.is_synced(app, &self.object).await {
+            return Ok(done);
+        }
+        Ok(with_self_heal_caveat(&done, name))
     }
 
     /// Returns a message if the change was reverted, or `None` while it is still in effect.
     pub(super) fn reverted(&self, object: &Value) -> Option<String> {
-        let field = contradiction(self.verb, object)?;
+        let field = self.setting.contradiction(object)?;
         let app = self.self_heal_app.as_ref();
         Some(revert_message(&field, app.map(|app| app.key.name.as_str())))
     }
@@ -137,37 +122,6 @@ pub(super) fn with_self_heal_caveat(done: &str, app: &str) -> String {
 }
 
 impl KubeWriter {
-    /// The result of a change that has taken effect, once self-heal has had time to undo it.
-    pub(super) async fn after_self_heal(
-        &self,
-        change: &AppliedChange,
-        done: String,
-        on_progress: ProgressFn<'_>,
-    ) -> WaitResult {
-        let Some(app) = change
-            .self_heal_app
-            .as_ref()
-            .filter(|_| can_be_reverted(change.verb))
-        else {
-            return WaitResult::Reached(done);
-        };
-        let name = &app.key.name;
-        on_progress(format!("checking whether self-heal of {name} reverts it"));
-        let started = Instant::now();
-        while started.elapsed() < self.cap_timeout(SELF_HEAL) && !self.stop.is_requested() {
-            tokio::time::sleep(POLL).await;
-            if let Response::Ok(object) = self.read(&change.object).await
-                && let Some(message) = change.reverted(&object)
-            {
-                return WaitResult::Failed(message);
-            }
-        }
-        if self.is_synced(app, &change.object).await {
-            return WaitResult::Reached(done);
-        }
-        WaitResult::Reached(with_self_heal_caveat(&done, name))
-    }
-
     /// Whether an Application reports that an object matches Git.
     async fn is_synced(&self, app: &ObjectRef, object: &ObjectRef) -> bool {
         let Response::Ok(app) = self.read(app).await else {
@@ -187,36 +141,43 @@ mod tests {
 
     #[test]
     fn only_a_field_that_the_action_set_can_contradict_it() {
-        for (action, spec, expected) in [
-            (Action::Scale(3), json!({"replicas": 3}), None),
+        for (setting, spec, expected) in [
+            (Setting::Replicas(3), json!({"replicas": 3}), None),
             (
-                Action::Scale(3),
+                Setting::Replicas(3),
                 json!({"replicas": 1}),
                 Some("spec.replicas is 1"),
             ),
-            (Action::Suspend, json!({}), Some("spec.suspend is false")),
-            (Action::Uncordon, json!({}), None),
             (
-                Action::Stop,
+                Setting::Flag("suspend", true),
+                json!({}),
+                Some("spec.suspend is false"),
+            ),
+            (Setting::Flag("unschedulable", false), json!({}), None),
+            (
+                Setting::VmRuns(false),
                 json!({"running": true}),
                 Some("spec.running is true"),
             ),
-            (Action::Stop, json!({"runStrategy": "Manual"}), None),
             (
-                Action::Start,
+                Setting::VmRuns(false),
+                json!({"runStrategy": "Manual"}),
+                None,
+            ),
+            (
+                Setting::VmRuns(true),
                 json!({"runStrategy": "Halted"}),
                 Some("spec.runStrategy is Halted"),
             ),
             (
-                Action::AutoSync(false),
+                Setting::AutoSync(false),
                 json!({"syncPolicy": {"automated": {}}}),
                 Some("auto-sync is on"),
             ),
-            (Action::Restart, json!({"replicas": 1}), None),
+            (Setting::VmRuns(true), json!({"replicas": 1}), None),
         ] {
-            let found = contradiction(action, &json!({"spec": spec}));
-            assert_eq!(found.as_deref(), expected, "{action:?}");
-            assert!(found.is_none() || can_be_reverted(action));
+            let found = setting.contradiction(&json!({"spec": spec}));
+            assert_eq!(found.as_deref(), expected, "{setting:?}");
         }
     }
 }

@@ -22,7 +22,7 @@ const OUTDATED: &str = "it changed right after it was checked: try again";
 
 impl KubeWriter {
     /// Reads an object.
-    pub(super) async fn read(&self, object: &ObjectRef) -> Response {
+    pub(in crate::redbutton) async fn read(&self, object: &ObjectRef) -> Response {
         self.read_at(object, path(object, "")).await
     }
 

@@ -1,9 +1,9 @@
-//! The requests of a change that takes several, each depending on the response to the one before.
+//! The requests of one step to a cluster. Until the change is confirmed, every write is a dry run.
 
 use std::{io, time::Duration};
 
+use futures::TryFutureExt as _;
 use serde_json::{Value, json};
-use tokio::time::Instant;
 
 use super::request::{JSON, KUBEVIRT_SUBRESOURCES, KubeCall, MERGE_PATCH, get};
 use crate::{
@@ -11,17 +11,15 @@ use crate::{
     journal::{EntryKind, Journal, Record},
     redbutton::{
         DryRun, KubeWriter,
-        exec::response::Response,
+        exec::{
+            response::Response,
+            wait::{Progress, WaitEnd},
+        },
         model::outcome::{ProgressFn, WaitResult},
-        operation::step::Progress,
     },
 };
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// How long a controller may retry an error before the wait has failed.
-const RETRY_TIMEOUT: Duration = Duration::from_secs(15);
-/// The longest wait for an object that cannot be read.
-const UNREADABLE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The reason why a request did not succeed.
 #[derive(Debug, thiserror::Error)]
@@ -57,10 +55,10 @@ impl From<RequestError> for WaitResult {
 
 /// Reads and writes by API path. Nothing is sent twice.
 pub(in crate::redbutton) struct Session<'a> {
-    writer: &'a KubeWriter,
+    pub(super) writer: &'a KubeWriter,
     /// The journal and the intent of the confirmed change. Without them, every write is a dry run.
     confirmed: Option<(&'a Journal, &'a Record)>,
-    on_progress: ProgressFn<'a>,
+    pub(super) on_progress: ProgressFn<'a>,
 }
 
 impl<'a> Session<'a> {
@@ -181,13 +179,18 @@ impl<'a> Session<'a> {
         self.send(call).await.map(drop)
     }
 
+    /// Sends a request, even if the user has asked to stop.
+    pub(in crate::redbutton) async fn exchange(&self, call: &KubeCall) -> Response {
+        let is_dry_run = call.method != "GET" && self.confirmed.is_none();
+        self.writer.send(call, is_dry_run).await
+    }
+
     async fn send(&self, call: KubeCall) -> Result<Value, RequestError> {
         let writes = call.method != "GET";
         if writes && self.writer.stop.is_requested() {
             return Err(RequestError::Stopped);
         }
-        let is_dry_run = writes && self.confirmed.is_none();
-        match self.writer.send(&call, is_dry_run).await {
+        match self.exchange(&call).await {
             Response::Ok(body) => Ok(body),
             Response::Rejected(code, message) => Err(RequestError::Rejected { code, message }),
             Response::Unknown(err) => Err(RequestError::Lost(err)),
@@ -237,42 +240,26 @@ impl<'a> Session<'a> {
     where
         F: Future<Output = Result<Progress, RequestError>>,
     {
-        let started = Instant::now();
-        let (mut last_read, mut failing_since) = (started, None);
-        loop {
-            let progress = read().await;
-            if progress.is_ok() {
-                last_read = Instant::now();
+        let report = |state: String| (self.on_progress)(format!("{title} {state}"));
+        let unreadable =
+            |err: RequestError| Progress::Unreadable(format!("could not be read: {err}"));
+        let wait = self
+            .writer
+            .wait(timeout)
+            .every(POLL_INTERVAL)
+            .reporting_to(&report);
+        let unfinished = match wait.until(|| read().unwrap_or_else(unreadable)).await {
+            Ok(state) => return Ok(format!("{title} {state}")),
+            Err(unfinished) => unfinished,
+        };
+        let state = format!("{title} {}", unfinished.state);
+        Err(match unfinished.end {
+            WaitEnd::Failed => WaitResult::Failed(state),
+            WaitEnd::Blocked => WaitResult::Blocked(state),
+            _ if self.writer.stop.is_requested() => {
+                WaitResult::Stopped(format!("no longer waiting. Now {state}"))
             }
-            let state = match progress {
-                Ok(Progress::Done(state)) => return Ok(format!("{title} {state}")),
-                Ok(Progress::Failed(state)) => {
-                    return Err(WaitResult::Failed(format!("{title} {state}")));
-                }
-                Ok(Progress::Retrying(state)) => {
-                    if failing_since.get_or_insert(last_read).elapsed() >= RETRY_TIMEOUT {
-                        return Err(WaitResult::Failed(format!("{title} {state}")));
-                    }
-                    state
-                }
-                Ok(Progress::Running(state)) => {
-                    failing_since = None;
-                    state
-                }
-                Err(err) => format!("could not be read: {err}"),
-            };
-            let state = format!("{title} {state}");
-            if self.writer.stop.is_requested() {
-                let message = format!("no longer waiting. Now {state}");
-                return Err(WaitResult::Stopped(message));
-            }
-            if started.elapsed() >= self.writer.cap_timeout(timeout)
-                || last_read.elapsed() >= UNREADABLE_TIMEOUT
-            {
-                return Err(WaitResult::Unknown(state));
-            }
-            (self.on_progress)(state);
-            tokio::time::sleep(POLL_INTERVAL).await;
-        }
+            _ => WaitResult::Unknown(state),
+        })
     }
 }

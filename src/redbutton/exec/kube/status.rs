@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::readiness::{is_condition_true, job_completed, number};
 use crate::{
     domain::{counted, json::text_at},
-    redbutton::model::action::size,
+    redbutton::operation::kubernetes::storage::size,
 };
 
 /// An object's state, worded to follow its name.

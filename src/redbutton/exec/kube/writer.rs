@@ -4,8 +4,9 @@ use std::time::Duration;
 
 use tokio::sync::Semaphore;
 
+use super::request::is_addressable;
 use crate::{
-    redbutton::Stop,
+    redbutton::{OperationPlan, Stop, exec::wait::Wait},
     sources::kube::{ConnectError, KubeSettings, Logins, connect, context},
 };
 
@@ -18,21 +19,13 @@ pub struct KubeWriter {
     /// The address of the API server.
     pub(super) server: String,
     pub(super) timeout: Duration,
-    pub(super) stop: Stop,
+    pub(in crate::redbutton::exec) stop: Stop,
     pub(super) permits: Semaphore,
     max_wait: Option<Duration>,
 }
 
 impl KubeWriter {
-    /// Connects with the same settings as the reader.
-    ///
-    /// # Errors
-    /// Returns a [`ConnectError`] if no client can be built from the settings.
-    pub async fn connect(settings: &KubeSettings) -> Result<Self, ConnectError> {
-        Self::connect_with(settings, &Logins::default()).await
-    }
-
-    /// Like [`Self::connect`], with the reader's logins, so that the user is not prompted again.
+    /// Connects with the reader's settings and logins, so that the user is not prompted again.
     pub(crate) async fn connect_with(
         settings: &KubeSettings,
         logins: &Logins,
@@ -66,6 +59,20 @@ impl KubeWriter {
     pub const fn waiting_at_most(mut self, max_wait: Duration) -> Self {
         self.max_wait = Some(max_wait);
         self
+    }
+
+    /// Whether a dry run of its requests says anything about a plan. A typed command may reach another
+    /// server, or objects that no request can address.
+    pub(in crate::redbutton::exec) fn can_dry_run(plan: &OperationPlan) -> bool {
+        // an Application that was read through Argo CD's API may live in another cluster
+        let goes_to_argocd = plan.operation.deploys()
+            || plan.operation.is_generic_deletion() && !plan.apps.instance.is_empty();
+        !plan.runs_as_typed || !goes_to_argocd && plan.targets.iter().all(is_addressable)
+    }
+
+    /// A wait that respects the writer's limit and its stop.
+    pub(super) fn wait(&self, timeout: Duration) -> Wait<'_> {
+        Wait::at_most(self.cap_timeout(timeout)).stopped_by(&self.stop)
     }
 
     pub(super) fn cap_timeout(&self, timeout: Duration) -> Duration {

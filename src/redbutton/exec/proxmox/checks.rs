@@ -5,11 +5,13 @@ use serde_json::Value;
 use super::{
     PveWriter,
     error::{CheckError, RequestError},
-    request::{self, LiveSnapshot, PreparedAction},
+    request::{LiveSnapshot, PveCall},
 };
 use crate::{
-    domain::GuestState,
-    redbutton::{Action, Plan, Target, model::guest_action::GuestAction},
+    redbutton::{
+        OperationPlan, Target,
+        operation::{GuestOperation, Operation},
+    },
     sources::proxmox::{describe_state, truthy},
 };
 
@@ -17,35 +19,27 @@ impl PveWriter {
     /// Builds the request for one target of a plan.
     pub(super) async fn prepare(
         &self,
-        plan: &Plan,
+        operation: GuestOperation,
+        plan: &OperationPlan,
         target: &Target,
-    ) -> Result<PreparedAction, CheckError> {
-        let action = GuestAction::from_verb(plan.verb).ok_or(CheckError::Unsupported)?;
-        let terms = plan.guest_terms(target);
-        let name = terms.and_then(|terms| terms.snapshot.as_deref());
-        let snapshot = self.snapshot(action, name, target).await?;
-        // a typed rollback starts the guest, or not, by its own options and privileges
-        let status = target.version.split(',').next().unwrap_or_default();
-        let restart = GuestState::new(status, "").is_powered_on() && !plan.runs_as_typed;
-        let mut call = request::call(action, &snapshot, restart);
-        if terms.is_some_and(|terms| terms.overrules_shutdown) {
-            call.form.push(("overrule-shutdown", "1".into()));
-        }
-        Ok(PreparedAction {
-            action,
-            snapshot,
-            call,
-        })
+    ) -> Result<PveCall, CheckError> {
+        let terms = plan.guest_terms(target).ok_or(CheckError::Unsupported)?;
+        let snapshot = self
+            .snapshot(operation, terms.snapshot.as_deref(), target)
+            .await?;
+        operation
+            .request(terms, &snapshot)
+            .ok_or(CheckError::Unsupported)
     }
 
     /// The snapshot that an action acts on. Another one may have its time, and a newer one its name.
     async fn snapshot(
         &self,
-        action: GuestAction,
+        operation: GuestOperation,
         name: Option<&str>,
         target: &Target,
     ) -> Result<LiveSnapshot, CheckError> {
-        let Some(second) = action.snapshot() else {
+        let Some(second) = operation.snapshot() else {
             return Ok(LiveSnapshot::default());
         };
         let rows = self.snapshots(target).await?;
@@ -57,7 +51,7 @@ impl PveWriter {
             (Some(_), Some(_)) => return Err(CheckError::SnapshotAmbiguous),
             (None, _) => return Err(CheckError::SnapshotMissing),
         };
-        if let (GuestAction::Rollback(_), Some(state)) = (action, row["snapstate"].as_str()) {
+        if let (GuestOperation::Rollback(_), Some(state)) = (operation, row["snapstate"].as_str()) {
             return Err(CheckError::SnapshotUnfinished(state.to_owned()));
         }
         Ok(LiveSnapshot {
@@ -88,9 +82,11 @@ impl PveWriter {
     }
 
     /// Whether a shutdown would block a stop that was shown without it.
-    pub(super) async fn has_new_shutdown(&self, plan: &Plan, target: &Target) -> bool {
+    pub(super) async fn has_new_shutdown(&self, plan: &OperationPlan, target: &Target) -> bool {
         let terms = plan.guest_terms(target);
-        if plan.verb != Action::Stop || terms.is_some_and(|terms| terms.overrules_shutdown) {
+        if plan.operation != Operation::Guest(GuestOperation::Stop)
+            || terms.is_some_and(|terms| terms.overrules_shutdown)
+        {
             return false;
         }
         let task = self.locking_task(plan, target).await;

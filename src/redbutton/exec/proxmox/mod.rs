@@ -1,26 +1,23 @@
 //! The writer for Proxmox VE guests. A request starts a task, which is followed to its end.
 
+mod backup;
 mod checks;
 mod client;
 mod error;
-mod operation;
 mod preflight;
-mod request;
+pub(in crate::redbutton) mod request;
 mod retention;
 mod task;
 mod verify;
 
 use std::time::Duration;
 
-use super::{
-    batch::{TargetWriter, execute_plan},
-    executor::{Executor, NotStarted},
-};
+use super::wait::Wait;
 use crate::{
-    journal::Journal,
     redbutton::{
-        Confirmed, DryRun, Outcome, Plan, Stop,
+        DryRun, OperationPlan, Stop, Target,
         model::outcome::{ProgressFn, WaitResult},
+        operation::GuestOperation,
     },
     sources::proxmox::{Credentials, ProxmoxSettings},
 };
@@ -36,7 +33,7 @@ const TASK_TIMEOUT: Duration = Duration::from_secs(200);
 /// Performs confirmed actions on Proxmox VE guests.
 pub struct PveWriter {
     client: Client,
-    stop: Stop,
+    pub(super) stop: Stop,
     /// The ID of the token, or the user, as tasks name their owner.
     account: String,
 }
@@ -70,90 +67,47 @@ impl PveWriter {
         self
     }
 
-    /// Checks a plan and records its guests' configuration digests in it. A guest has no UID, so only
-    /// the digest shows that it was changed or recreated while the dialog was open. It also adds
-    /// the volumes that a rollback resets without a backup, and a shutdown that a stop overrules.
-    pub async fn preflight(&self, mut plan: Plan) -> (Plan, DryRun) {
-        let digests = plan.targets.iter().map(|target| self.digest(target));
-        let result = match futures::future::try_join_all(digests).await {
-            Ok(digests) => {
-                plan.digests = digests;
-                self.complete(&mut plan).await;
-                self.dry_run(&plan).await
-            }
-            Err(err) => DryRun::Refused(err.to_string()),
-        };
-        (plan, result)
-    }
-
-    /// Proxmox VE has no dry run. This checks that the guests are still in the state shown, that their
-    /// storages can do it, and that the account has the privileges.
-    pub async fn dry_run(&self, plan: &Plan) -> DryRun {
-        for target in &plan.targets {
-            if let Some(err) = self.state_mismatch(target).await {
-                return DryRun::Refused(err);
-            }
-            let prepared = match self.prepare(plan, target).await {
-                Ok(prepared) => prepared,
-                Err(err) => return DryRun::Refused(err.to_string()),
-            };
-            // a typed command does not use this account
-            let acl_path = format!("/vms/{}", target.object.key.name);
-            if !plan.runs_as_typed
-                && let Some(err) = self.lacks(&acl_path, &prepared.call.privileges).await
-            {
-                return DryRun::Refused(err);
-            }
-            if let Err(err) = self.check_storage(plan, prepared.action, target).await {
-                return DryRun::Refused(err.to_string());
-            }
+    /// Proxmox VE has no dry run. This checks that the guest is still in the state shown, that its
+    /// storage can do it, and that the account has the privileges.
+    pub(super) async fn check_guest(
+        &self,
+        operation: GuestOperation,
+        plan: &OperationPlan,
+        target: &Target,
+    ) -> DryRun {
+        if let Some(err) = self.state_mismatch(target).await {
+            return DryRun::Refused(err);
         }
-        DryRun::None
+        let call = match self.prepare(operation, plan, target).await {
+            Ok(call) => call,
+            Err(err) => return DryRun::Refused(err.to_string()),
+        };
+        // a typed command does not use this account
+        let acl_path = format!("/vms/{}", target.object.key.name);
+        if !plan.runs_as_typed
+            && let Some(err) = self.lacks(&acl_path, &call.privileges).await
+        {
+            return DryRun::Refused(err);
+        }
+        match self.check_storage(plan, operation, target).await {
+            Ok(()) => DryRun::None,
+            Err(err) => DryRun::Refused(err.to_string()),
+        }
     }
 
-    /// Executes a confirmed plan and reports its progress. The intent is written to the journal before
-    /// the first request.
-    ///
-    /// # Errors
-    /// If the intent cannot be written. Nothing was sent then.
-    pub async fn execute(
+    /// Sends the request for one guest, and follows its task.
+    pub(super) async fn run_guest(
         &self,
-        confirmed: Confirmed,
-        journal: &Journal,
-        user: &str,
-        on_progress: &(dyn Fn(String) + Send + Sync),
-    ) -> Result<Outcome, String> {
-        let executor = Executor::new(journal.clone(), user);
-        let outcome = self.execute_with(confirmed, &executor, on_progress).await;
-        outcome.map_err(|err| err.describe())
-    }
-
-    pub(crate) async fn execute_with(
-        &self,
-        confirmed: Confirmed,
-        executor: &Executor,
-        on_progress: &(dyn Fn(String) + Send + Sync),
-    ) -> Result<Outcome, NotStarted> {
-        let change = execute_plan(self, confirmed.plan(), on_progress);
-        executor
-            .run(confirmed.authorized.authorization(), change)
-            .await
-    }
-}
-
-impl TargetWriter for PveWriter {
-    async fn execute_one(
-        &self,
-        plan: &Plan,
-        nth: usize,
+        operation: GuestOperation,
+        plan: &OperationPlan,
+        target: &Target,
         on_progress: ProgressFn<'_>,
     ) -> WaitResult {
-        let target = &plan.targets[nth];
         // the API takes no preconditions, so check right before the request
         if let Some(err) = self.state_mismatch(target).await {
             return WaitResult::not_sent(err);
         }
-        if let Some(shown) = plan.digests.get(nth)
+        if let Some(shown) = plan.guest_terms(target).and_then(|it| it.digest.as_ref())
             && let Some(err) = self.config_mismatch(target, shown).await
         {
             return WaitResult::not_sent(err);
@@ -161,11 +115,10 @@ impl TargetWriter for PveWriter {
         if self.has_new_shutdown(plan, target).await {
             return WaitResult::not_sent("a shutdown has begun since it was shown");
         }
-        let prepared = match self.prepare(plan, target).await {
-            Ok(prepared) => prepared,
+        let call = match self.prepare(operation, plan, target).await {
+            Ok(call) => call,
             Err(err) => return WaitResult::not_sent(err),
         };
-        let call = &prepared.call;
         let path = format!("{}/{}", target.uid, call.path);
         let upid = match self
             .client
@@ -181,7 +134,7 @@ impl TargetWriter for PveWriter {
         };
         match self.wait_for_task(&upid, TASK_TIMEOUT, on_progress).await {
             TaskEnd::Succeeded(warning) => {
-                let result = self.verify(&prepared, &upid, target, on_progress).await;
+                let result = self.verify(&call, &upid, target, on_progress).await;
                 with_warning(result, warning)
             }
             TaskEnd::Failed(err) => WaitResult::Failed(err),
@@ -195,7 +148,11 @@ impl TargetWriter for PveWriter {
         }
     }
 
-    fn stop(&self) -> &Stop {
-        &self.stop
+    /// A wait that the user can stop.
+    fn wait<'a>(&'a self, timeout: Duration, on_progress: ProgressFn<'a>) -> Wait<'a> {
+        Wait::at_most(timeout)
+            .every(POLL_INTERVAL)
+            .stopped_by(&self.stop)
+            .reporting_to(on_progress)
     }
 }

@@ -1,39 +1,55 @@
 //! Reads what only a dialog needs: what the storage can do, the volumes of a snapshot and of a backup,
 //! and the tasks that hold a guest's lock.
 
+use futures::future::try_join_all;
 use serde_json::Value;
 
 use super::{PveWriter, error::CheckError, request::node_of, task::LockingTask};
 use crate::{
     domain::{Archive, GuestVolume},
     redbutton::{
-        Action, ImpactLevel, Plan, Target,
-        model::guest_terms::overruling,
-        model::{guest_action::GuestAction, guest_rollback::SnapshotVolumes},
+        DryRun, ImpactLevel, OperationPlan, Target,
+        operation::{
+            GuestOperation, Operation,
+            proxmox::{rollback::SnapshotVolumes, terms::overruling},
+        },
     },
     sources::proxmox::archive_path,
 };
 
 impl PveWriter {
     /// Adds to a plan what the inventory could not tell.
-    pub(super) async fn complete(&self, plan: &mut Plan) {
+    pub(in crate::redbutton::exec) async fn complete(
+        &self,
+        plan: &mut OperationPlan,
+    ) -> Result<(), DryRun> {
+        self.fit_retention(plan).await?;
+        if plan.details.guests.is_empty() {
+            return Ok(());
+        }
         let targets = plan.targets.clone();
-        for target in &targets {
+        let digests = try_join_all(targets.iter().map(|target| self.digest(target))).await;
+        let digests = digests.map_err(|err| DryRun::Refused(err.to_string()))?;
+        for (target, digest) in targets.iter().zip(digests) {
+            if let Some(terms) = plan.guest_terms_mut(target) {
+                terms.digest = Some(digest);
+            }
             self.check_volumes(plan, target).await;
             self.check_lock_file(plan, target).await;
         }
         plan.sort();
+        Ok(())
     }
 
     /// Refuses an action that the guest's storage cannot perform. If that cannot be read, the task
     /// decides, and fails before it changes anything.
     pub(super) async fn check_storage(
         &self,
-        plan: &Plan,
-        action: GuestAction,
+        plan: &OperationPlan,
+        operation: GuestOperation,
         target: &Target,
     ) -> Result<(), CheckError> {
-        if let GuestAction::TakeSnapshot(_) = action {
+        if let GuestOperation::TakeSnapshot(_) = operation {
             let path = format!("{}/feature?feature=snapshot", target.uid);
             let feature = self.client.get(&path).await.unwrap_or_default();
             if feature["hasFeature"] == 0 || feature["hasFeature"] == false {
@@ -50,7 +66,7 @@ impl PveWriter {
     }
 
     /// Judges a rollback by the volumes that its snapshot and the last backup really have.
-    async fn check_volumes(&self, plan: &mut Plan, target: &Target) {
+    async fn check_volumes(&self, plan: &mut OperationPlan, target: &Target) {
         let Some(facts) = plan.rollback_of(target) else {
             return;
         };
@@ -63,7 +79,7 @@ impl PveWriter {
         plan.judge_rollback(target, &snapshot, &archive);
     }
 
-    async fn snapshot_volumes(&self, plan: &Plan, target: &Target) -> SnapshotVolumes {
+    async fn snapshot_volumes(&self, plan: &OperationPlan, target: &Target) -> SnapshotVolumes {
         let terms = plan.guest_terms(target);
         let Some(name) = terms.and_then(|terms| terms.snapshot.as_ref()) else {
             return SnapshotVolumes::Unreadable;
@@ -90,7 +106,7 @@ impl PveWriter {
     }
 
     /// Lets a stop overrule a running shutdown, and warns of a task that will block the action.
-    async fn check_lock_file(&self, plan: &mut Plan, target: &Target) {
+    async fn check_lock_file(&self, plan: &mut OperationPlan, target: &Target) {
         let Some(task) = self.locking_task(plan, target).await else {
             return;
         };
@@ -98,18 +114,21 @@ impl PveWriter {
         let blocked = format!(
             "a running {kind} holds the lock of {guest}: this fails unless that ends first"
         );
-        let has_option = |line: &String| line.contains("-overrule-shutdown");
-        let warning = if plan.verb != Action::Stop || !task.is_shutdown() {
-            Some(blocked)
-        } else if plan.runs_as_typed && !plan.commands.iter().any(has_option) {
-            Some(format!("{blocked}, or you add --overrule-shutdown 1"))
-        } else {
-            plan.overrule_shutdown(target);
-            match plan.runs_as_typed {
-                true => None,
-                false => self.cannot_abort(&task, target).await,
-            }
-        };
+        let may_overrule = plan
+            .guest_terms(target)
+            .is_some_and(|terms| terms.may_overrule_shutdown);
+        let warning =
+            if plan.operation != Operation::Guest(GuestOperation::Stop) || !task.is_shutdown() {
+                Some(blocked)
+            } else if !may_overrule {
+                Some(format!("{blocked}, or you add --overrule-shutdown 1"))
+            } else {
+                plan.overrule_shutdown(target);
+                match plan.runs_as_typed {
+                    true => None,
+                    false => self.cannot_abort(&task, target).await,
+                }
+            };
         if let Some(text) = warning {
             plan.impact.retain(|line| line.text != overruling(target));
             plan.add_impact(ImpactLevel::Caution, text);

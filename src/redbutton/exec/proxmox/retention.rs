@@ -7,10 +7,9 @@ use super::{PveWriter, request::node_of};
 use crate::{
     domain::{bytes, counted},
     redbutton::{
-        DryRun, ImpactLevel, ImpactLine, Target,
-        model::guest_terms::with_option,
+        DryRun, ImpactLevel, ImpactLine, OperationPlan, Target,
         operation::{
-            OperationPlan,
+            proxmox::terms::with_option,
             step::{Call, Step},
         },
     },
@@ -43,13 +42,10 @@ enum Room {
 impl PveWriter {
     /// Makes each backup of a plan a protected one where the retention allows no other, and says so.
     /// Refuses the plan if that is not possible either.
-    pub(in crate::redbutton::exec) async fn fit_retention(
-        &self,
-        plan: &mut OperationPlan,
-    ) -> Result<(), DryRun> {
-        let steps = plan.steps().to_vec();
+    pub(super) async fn fit_retention(&self, plan: &mut OperationPlan) -> Result<(), DryRun> {
+        let steps = plan.steps.clone();
         for (nth, mut step) in steps.into_iter().enumerate() {
-            let Call::Proxmox(task) = &step.call else {
+            let Call::GuestBackup(task) = &step.call else {
                 continue;
             };
             let (storage, guest) = (task.storage.clone(), step.target.title.clone());
@@ -155,7 +151,7 @@ impl PveWriter {
 }
 
 fn protect(step: &mut Step) {
-    if let Call::Proxmox(task) = &mut step.call
+    if let Call::GuestBackup(task) = &mut step.call
         && task.form.iter().all(|(name, _)| *name != PROTECTED)
     {
         task.form.push((PROTECTED, "1".into()));

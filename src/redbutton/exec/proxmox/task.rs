@@ -4,11 +4,15 @@ use std::time::Duration;
 
 use serde_json::Value;
 
-use super::{POLL_INTERVAL, PveWriter, error::RequestError, request::node_of};
+use super::{PveWriter, error::RequestError, request::node_of};
 use crate::{
     domain::{PveTask, join_truncated},
     mask::Masked,
-    redbutton::{Plan, Target, model::outcome::ProgressFn},
+    redbutton::{
+        OperationPlan, Target,
+        exec::wait::{Progress, WaitEnd},
+        model::outcome::ProgressFn,
+    },
 };
 
 /// The longest wait for a task whose status cannot be read.
@@ -82,38 +86,32 @@ impl PveWriter {
         on_progress: ProgressFn<'_>,
     ) -> TaskEnd {
         let path = Upid(upid).path();
-        let started = tokio::time::Instant::now();
-        let mut last_read = started;
-        while started.elapsed() < timeout {
-            let state = match self.client.get(&format!("{path}/status")).await {
-                Ok(state) => state,
-                Err(err) => {
-                    if last_read.elapsed() > UNREADABLE_TIMEOUT {
-                        return TaskEnd::Unknown(format!("its task cannot be read: {err}"));
-                    }
-                    tokio::time::sleep(POLL_INTERVAL).await;
-                    continue;
+        let read = || async {
+            match self.client.get(&format!("{path}/status")).await {
+                Ok(task) if task["status"] == "stopped" => Progress::Done(task),
+                Ok(task) => {
+                    let kind = task["type"].as_str().unwrap_or("task");
+                    Progress::Running(format!("{kind} is running"))
                 }
-            };
-            last_read = tokio::time::Instant::now();
-            if state["status"] != "stopped" {
-                if self.stop.is_requested() {
-                    return TaskEnd::Unknown(
-                        "its task is still running, and is no longer awaited".into(),
-                    );
-                }
-                let kind = state["type"].as_str().unwrap_or("task");
-                on_progress(format!("{kind} is running"));
-                tokio::time::sleep(POLL_INTERVAL).await;
-                continue;
+                Err(err) => Progress::Unreadable(format!("its task cannot be read: {err}")),
             }
-            let exit = state["exitstatus"].as_str().unwrap_or_default();
-            return self.end_of(Upid(upid), exit).await;
+        };
+        let wait = self
+            .wait(timeout, on_progress)
+            .unreadable_for(UNREADABLE_TIMEOUT);
+        match wait.until(read).await {
+            Ok(task) => {
+                let exit = task["exitstatus"].as_str().unwrap_or_default();
+                self.end_of(Upid(upid), exit).await
+            }
+            Err(unfinished) => TaskEnd::Unknown(match unfinished.end {
+                WaitEnd::Stopped => "its task is still running, and is no longer awaited".into(),
+                WaitEnd::TimedOut => {
+                    format!("its task is still running after {} s", timeout.as_secs())
+                }
+                WaitEnd::Unreadable | WaitEnd::Failed | WaitEnd::Blocked => unfinished.state,
+            }),
         }
-        TaskEnd::Unknown(format!(
-            "its task is still running after {} s",
-            timeout.as_secs()
-        ))
     }
 
     /// Interprets the exit status of a task. The text of a warning, and that of most errors, is only in
@@ -178,7 +176,11 @@ impl PveWriter {
     }
 
     /// The task that would block a plan's request for a guest. A request to HA takes no lock.
-    pub(super) async fn locking_task(&self, plan: &Plan, target: &Target) -> Option<LockingTask> {
+    pub(super) async fn locking_task(
+        &self,
+        plan: &OperationPlan,
+        target: &Target,
+    ) -> Option<LockingTask> {
         if plan.guest_terms(target)?.goes_to_ha {
             return None;
         }

@@ -2,16 +2,16 @@
 
 use std::time::Duration;
 
-use tokio::time::Instant;
-
-use super::{POLL_INTERVAL, PveWriter, TASK_TIMEOUT, request::PreparedAction, task::TaskEnd};
+use super::{
+    PveWriter, TASK_TIMEOUT,
+    request::{GuestResult, PveCall},
+    task::TaskEnd,
+};
 use crate::{
     redbutton::{
         Target,
-        model::{
-            guest_action::{GuestAction, snapshot_name},
-            outcome::{ProgressFn, WaitResult, with_state},
-        },
+        exec::wait::{Progress, Wait},
+        model::outcome::{ProgressFn, WaitResult, with_state},
     },
     sources::proxmox::{describe_state, run_state},
 };
@@ -24,23 +24,15 @@ impl PveWriter {
     /// Waits for the guest's state and checks its snapshots, after the task with this ID.
     pub(super) async fn verify(
         &self,
-        prepared: &PreparedAction,
+        call: &PveCall,
         upid: &str,
         target: &Target,
         on_progress: ProgressFn<'_>,
     ) -> WaitResult {
-        let deadline = Instant::now() + STATE_TIMEOUT;
-        let wanted = prepared.call.end_status;
-        let before_start = match prepared.action {
-            GuestAction::Rollback(_) if wanted.is_some() => {
-                Some(format!("it was rolled back to {}", prepared.snapshot.name))
-            }
-            GuestAction::Reboot => Some("it was shut down".to_owned()),
-            _ => None,
-        };
+        let wait = self.wait(STATE_TIMEOUT, on_progress);
         let mut warning = None;
-        if let Some(done) = before_start {
-            let start = self.wait_for_start(upid, target, deadline, on_progress);
+        if let Some(done) = &call.before_start {
+            let start = self.wait_for_start(upid, target, &wait, on_progress);
             match start.await {
                 Some(TaskEnd::Failed(err)) => {
                     let message = format!("{done}, but did not start again: {err}");
@@ -51,8 +43,8 @@ impl PveWriter {
             }
         }
         let verified = async {
-            let state = self.wait_for_status(wanted, target, deadline, on_progress);
-            self.describe_result(prepared, target, state.await?).await
+            let state = self.wait_for_status(call.end_status, target, &wait);
+            self.describe_result(call, target, state.await?).await
         };
         let result = match verified.await {
             Ok(message) => WaitResult::Reached(message),
@@ -68,20 +60,18 @@ impl PveWriter {
         &self,
         upid: &str,
         target: &Target,
-        deadline: Instant,
+        wait: &Wait<'_>,
         on_progress: ProgressFn<'_>,
     ) -> Option<TaskEnd> {
-        loop {
-            if let Some(start) = self.start_after(upid, target).await {
-                return Some(self.wait_for_task(&start, TASK_TIMEOUT, on_progress).await);
+        let read = || async {
+            let start = self.start_after(upid, target).await;
+            if start.is_some() || self.has_status(target, "running").await {
+                return Progress::Done(start);
             }
-            let is_over = Instant::now() >= deadline || self.stop.is_requested();
-            if is_over || self.has_status(target, "running").await {
-                return None;
-            }
-            on_progress(format!("waiting for {} to start", target.title));
-            tokio::time::sleep(POLL_INTERVAL).await;
-        }
+            Progress::Running(format!("waiting for {} to start", target.title))
+        };
+        let start = wait.until(read).await.ok().flatten()?;
+        Some(self.wait_for_task(&start, TASK_TIMEOUT, on_progress).await)
     }
 
     /// Waits until a guest has the wanted status. For an HA guest the task ends as soon as the request
@@ -90,24 +80,22 @@ impl PveWriter {
         &self,
         wanted: Option<&str>,
         target: &Target,
-        deadline: Instant,
-        on_progress: ProgressFn<'_>,
+        wait: &Wait<'_>,
     ) -> Result<String, String> {
-        loop {
+        let read = || async {
             let reached = match wanted {
                 Some(status) => self.has_status(target, status).await,
                 None => true,
             };
             let now = self.describe(target).await;
             if reached {
-                return Ok(now);
+                Progress::Done(now)
+            } else {
+                Progress::Running(now)
             }
-            if Instant::now() >= deadline || self.stop.is_requested() {
-                return Err(format!("its task has ended, but {now}"));
-            }
-            on_progress(now);
-            tokio::time::sleep(POLL_INTERVAL).await;
-        }
+        };
+        let reached = wait.until(read).await;
+        reached.map_err(|unfinished| format!("its task has ended, but {}", unfinished.state))
     }
 
     async fn has_status(&self, target: &Target, status: &str) -> bool {
@@ -117,24 +105,16 @@ impl PveWriter {
     /// Describes what an action did, as an error if the guest's snapshots are not the expected ones.
     async fn describe_result(
         &self,
-        prepared: &PreparedAction,
+        call: &PveCall,
         target: &Target,
         state: String,
     ) -> Result<String, String> {
-        let (guest, snapshot) = (&target.title, &prepared.snapshot.name);
-        let (name, wanted) = match prepared.action {
-            GuestAction::TakeSnapshot(second) => (snapshot_name(second), true),
-            GuestAction::DeleteSnapshot(_) => (snapshot.clone(), false),
-            GuestAction::Rollback(_) => {
-                return Ok(format!(
-                    "{guest} was rolled back to {snapshot}. Now {state}"
-                ));
-            }
-            GuestAction::Reboot => return Ok(format!("{guest} was rebooted. Now {state}")),
-            GuestAction::Start
-            | GuestAction::Resume
-            | GuestAction::Shutdown
-            | GuestAction::Stop => return Ok(state),
+        let guest = &target.title;
+        let (name, wanted) = match &call.result {
+            GuestResult::State => return Ok(state),
+            GuestResult::Effect(effect) => return Ok(format!("{guest} {effect}. Now {state}")),
+            GuestResult::SnapshotTaken(name) => (name, true),
+            GuestResult::SnapshotDeleted(name) => (name, false),
         };
         let rows = self
             .snapshots(target)

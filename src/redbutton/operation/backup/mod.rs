@@ -1,25 +1,22 @@
 //! "Back up now": the way out of a deletion whose backup is missing.
 
-pub(super) mod guest;
 pub(super) mod pvc;
 
 use std::collections::BTreeMap;
 
-use super::Operation;
+use super::{Operation, proxmox};
 use crate::{
     domain::{Kind, ObjectRef, Profile, Text, Time},
     insight::backup::{BackupStatus, Backups},
     inventory::Inventory,
-    redbutton::{
-        ChangePlan, DataAtRisk, Summary, command::Assessment, model::data_effect::DeletedPvc,
-    },
+    redbutton::{DataAtRisk, OperationPlan, command::Assessment, model::data_effect::DeletedPvc},
 };
 
 /// The PVCs or guests for which a change needs the override, because they have no proven backup.
 #[derive(Clone, Debug)]
 pub(crate) struct MissingBackups {
     /// The operation that backs them up.
-    pub operation: &'static Operation,
+    pub operation: Operation,
     pub objects: Vec<ObjectRef>,
     /// The namespaces that the change deletes, with their VolumeSnapshots.
     pub deleted_namespaces: Vec<Text>,
@@ -28,7 +25,7 @@ pub(crate) struct MissingBackups {
 }
 
 impl MissingBackups {
-    pub(crate) fn of_plan(plan: &ChangePlan, inventory: &Inventory) -> Option<Self> {
+    pub(crate) fn of_plan(plan: &OperationPlan, inventory: &Inventory) -> Option<Self> {
         if plan.unsaved == DataAtRisk::Nothing {
             return None;
         }
@@ -56,11 +53,6 @@ impl MissingBackups {
         Self::of_pvcs(data.pvcs())
     }
 
-    /// Those of an operation that has a controller delete PVCs.
-    pub(crate) fn of_operation(summary: &Summary) -> Option<Self> {
-        Self::of_pvcs(summary.volumes.pvcs())
-    }
-
     fn of_pvcs<'a>(pvcs: impl Iterator<Item = &'a DeletedPvc>) -> Option<Self> {
         let unsaved: Vec<&DeletedPvc> = pvcs.filter(|pvc| pvc.is_unsaved()).collect();
         let objects: Vec<ObjectRef> = unsaved.iter().map(|pvc| Kind::Claim.at(&pvc.pvc)).collect();
@@ -86,7 +78,7 @@ impl MissingBackups {
         let backups = Backups::new(inventory, profile.backup_max_age_days, now);
         self.objects.iter().find_map(|object| {
             let reason = if let Some(guest) = inventory.guest(object) {
-                guest::unproven(guest, self.outdated.get(object).copied())?
+                proxmox::backup::unproven(guest, self.outdated.get(object).copied())?
             } else if let Some(pvc) = inventory.claims.get(&object.key) {
                 let backup = backups
                     .check_after(pvc, &|key| self.deleted_namespaces.contains(&key.namespace));

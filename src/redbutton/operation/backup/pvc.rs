@@ -9,12 +9,29 @@ use crate::{
         released_volumes::vm_of,
     },
     redbutton::{
-        DataAtRisk, ImpactLevel, ImpactLine, Refusal, Target,
+        DataAtRisk, ImpactLevel, ImpactLine, Refusal, Target, Tier,
+        exec::wait::Progress,
+        model::stakes::Stakes,
         operation::{
-            step::{Inputs, Progress, Step, Ways, create},
+            guided::Guided,
+            spec::{Drift, Spec},
+            step::{Inputs, Step, Ways, create},
             vm,
         },
     },
+};
+
+pub(in crate::redbutton::operation) const DEFINITION: Guided = Guided {
+    spec: Spec {
+        name: "claim.backup",
+        tier: Tier::Disrupt,
+        kinds: &["PersistentVolumeClaim"],
+        stakes: Stakes::deletes_nothing("delete the backup"),
+        drift: Drift::None,
+    },
+    label: "back up now",
+    is_listed: |_, _| true,
+    ways,
 };
 
 const SNAPSHOT: &str = "VolumeSnapshot";
@@ -24,7 +41,7 @@ pub(in crate::redbutton::operation) const SAME_STORAGE: &str =
 const NOT_QUIESCED: &str =
     "applications keep running: data that they have not written to disk is not in the copy";
 
-pub(in crate::redbutton::operation) fn ways(inputs: &Inputs<'_>, object: &ObjectRef) -> Ways {
+fn ways(inputs: &Inputs<'_>, object: &ObjectRef) -> Ways {
     let Some(pvc) = inputs.inventory.claims.get(&object.key) else {
         return vec![Err(Refusal::Gone(object.clone()).to_string())];
     };
@@ -88,6 +105,7 @@ fn snapshot(inputs: &Inputs<'_>, pvc: &Claim) -> Result<Step, NoWay> {
     let place = (&*key.namespace, &*key.name);
     let (command, call) = create(
         inputs,
+        target(pvc),
         Kind::VolumeSnapshot,
         place,
         &spec,
@@ -149,7 +167,14 @@ fn velero(inputs: &Inputs<'_>, pvc: &Claim) -> Result<Step, NoWay> {
         ),
     };
     let place = (location.namespace().as_str(), stem);
-    let (command, call) = create(inputs, Kind::Backup, place, &backup.spec, velero_progress);
+    let (command, call) = create(
+        inputs,
+        target(pvc),
+        Kind::Backup,
+        place,
+        &backup.spec,
+        velero_progress,
+    );
     let mut impact = vec![
         ImpactLine::new(
             ImpactLevel::Plain,

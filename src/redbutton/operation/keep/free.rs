@@ -13,19 +13,43 @@ use crate::{
         released_volumes::describe_release,
     },
     redbutton::{
-        DataAtRisk, DryRun, ImpactLevel, ImpactLine, Refusal, Target,
-        exec::kube::session::{RequestError, Session},
+        DataAtRisk, DryRun, ImpactLevel, ImpactLine, Refusal, Target, Tier,
+        exec::{
+            kube::session::{RequestError, Session},
+            wait::Progress,
+        },
         keep::{after_failed_patch, forget, volume_path},
-        model::{outcome::WaitResult, target::target},
-        operation::step::{Call, Inputs, Procedure, Progress, Step, Ways},
+        model::{
+            outcome::WaitResult,
+            stakes::{IRREVERSIBLE, Stakes},
+            target::target,
+        },
+        operation::{
+            guided::Guided,
+            spec::{Drift, Spec},
+            step::{Call, Inputs, Procedure, Step, Ways},
+        },
     },
     text::shell_word,
+};
+
+pub(in crate::redbutton::operation) const DEFINITION: Guided = Guided {
+    spec: Spec {
+        name: "volume.free",
+        tier: Tier::Catastrophe,
+        kinds: &["PersistentVolume"],
+        stakes: Stakes::risks("the data of the volume", IRREVERSIBLE),
+        drift: Drift::None,
+    },
+    label: "free the volume",
+    is_listed: |_, _| true,
+    ways,
 };
 
 /// The longest wait for the storage to delete a volume.
 const TIMEOUT: Duration = Duration::from_secs(300);
 
-pub(in crate::redbutton::operation) fn ways(inputs: &Inputs<'_>, object: &ObjectRef) -> Ways {
+fn ways(inputs: &Inputs<'_>, object: &ObjectRef) -> Ways {
     vec![step(inputs, object)]
 }
 
@@ -67,7 +91,7 @@ fn step(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Step, String> {
         ),
         impact,
         at_risk,
-        call: Call::Procedure(Arc::new(Free {
+        call: Call::Kubernetes(Arc::new(Free {
             pv: target.clone(),
             had_failed: &*pv.phase == "Failed",
         })),

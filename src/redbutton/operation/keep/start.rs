@@ -10,15 +10,32 @@ use crate::{
     insight::keeping::{BoundVolumes, LeftAlone, class::describe_classes},
     inventory::{Exclusions, Inventory, KeepChoice},
     redbutton::{
-        DataAtRisk, DryRun, ImpactLevel, ImpactLine, describe_sources,
+        DataAtRisk, DryRun, ImpactLevel, ImpactLine, Tier, describe_sources,
         exec::kube::session::Session,
         keep::{Backlog, KeepError, after_failed_patch, choice},
-        model::outcome::WaitResult,
-        operation::step::{Call, Inputs, Procedure, Step, Ways},
+        model::{outcome::WaitResult, stakes::Stakes},
+        operation::{
+            guided::Guided,
+            spec::{Drift, Spec},
+            step::{Call, Inputs, Procedure, Step, Ways},
+        },
     },
 };
 
-pub(in crate::redbutton::operation) fn ways(inputs: &Inputs<'_>, _: &ObjectRef) -> Ways {
+pub(in crate::redbutton::operation) const DEFINITION: Guided = Guided {
+    spec: Spec {
+        name: "volume.keep",
+        tier: Tier::Disrupt,
+        kinds: &["PersistentVolumeClaim", "PersistentVolume"],
+        stakes: Stakes::deletes_nothing("stop keeping volumes, from the menu of a PV"),
+        drift: Drift::None,
+    },
+    label: "keep all volumes",
+    is_listed: |_, _| true,
+    ways,
+};
+
+fn ways(inputs: &Inputs<'_>, _: &ObjectRef) -> Ways {
     let inventory = inputs.inventory;
     let step = |file| Step {
         way: "reclaim policy Retain".into(),
@@ -26,7 +43,7 @@ pub(in crate::redbutton::operation) fn ways(inputs: &Inputs<'_>, _: &ObjectRef) 
         command: "redbutton volumes keep".into(),
         impact: impact(inventory),
         at_risk: DataAtRisk::Nothing,
-        call: Call::Procedure(Arc::new(Keep {
+        call: Call::Kubernetes(Arc::new(Keep {
             file,
             exclusions: inventory.keeping().exclusions.clone(),
         })),

@@ -14,15 +14,35 @@ use crate::{
     },
     inventory::KeepChoice,
     redbutton::{
-        DataAtRisk, DryRun, ImpactLevel, ImpactLine, Target,
+        DataAtRisk, DryRun, ImpactLevel, ImpactLine, Target, Tier,
         exec::kube::session::{RequestError, Session},
         keep::{KEPT_PVC, after_failed_patch, choice, forget, volume_path},
-        model::outcome::WaitResult,
-        operation::step::{Call, Inputs, Procedure, Step, Ways},
+        model::{outcome::WaitResult, stakes::Stakes},
+        operation::{
+            guided::Guided,
+            spec::{Drift, Spec},
+            step::{Call, Inputs, Procedure, Step, Ways},
+        },
     },
 };
 
-pub(in crate::redbutton::operation) fn ways(inputs: &Inputs<'_>, _: &ObjectRef) -> Ways {
+pub(in crate::redbutton::operation) const DEFINITION: Guided = Guided {
+    spec: Spec {
+        name: "volume.unkeep",
+        tier: Tier::Disrupt,
+        kinds: &["PersistentVolume"],
+        stakes: Stakes::risks(
+            "the data of PVCs that are deleted later",
+            "keep all volumes again",
+        ),
+        drift: Drift::None,
+    },
+    label: "stop keeping volumes",
+    is_listed: |_, _| true,
+    ways,
+};
+
+fn ways(inputs: &Inputs<'_>, _: &ObjectRef) -> Ways {
     vec![step(inputs)]
 }
 
@@ -94,7 +114,7 @@ fn step(inputs: &Inputs<'_>) -> Result<Step, String> {
             true => DataAtRisk::Nothing,
             false => DataAtRisk::Lost,
         },
-        call: Call::Procedure(Arc::new(Unkeep {
+        call: Call::Kubernetes(Arc::new(Unkeep {
             file,
             volumes,
             staying: staying.len(),

@@ -18,7 +18,9 @@ use std::sync::Arc;
 use serde_json::Value;
 
 use super::{
-    Operation, OperationPlan,
+    Operation,
+    guided::Guided,
+    spec::{Drift, Spec},
     step::{Call, Inputs, Step, Ways},
 };
 use crate::{
@@ -29,7 +31,10 @@ use crate::{
         released_volumes::{RESTORED_FROM, former_pvc, vm_of},
     },
     inventory::Inventory,
-    redbutton::{DataAtRisk, Refusal, Rules, Target, keep::SavedVolume},
+    redbutton::{
+        DataAtRisk, OperationPlan, Refusal, Rules, Target, Tier, keep::SavedVolume,
+        model::stakes::Stakes,
+    },
 };
 use destination::Occupant;
 pub(super) use destination::{Destination, reserved_for};
@@ -37,6 +42,19 @@ pub(super) use namespace::{NAMESPACES, NamespacePlan, NamespaceState};
 pub(crate) use obstacle::Obstacle;
 pub(super) use obstacle::check_can_be_kept;
 pub(super) use procedure::swap_in;
+
+pub(in crate::redbutton::operation) const DEFINITION: Guided = Guided {
+    spec: Spec {
+        name: "volume.rebind",
+        tier: Tier::Disrupt,
+        kinds: &["PersistentVolume"],
+        stakes: Stakes::deletes_nothing("delete the PVC while its volume is kept"),
+        drift: Drift::None,
+    },
+    label: "bring the volume back",
+    is_listed: |_, _| true,
+    ways,
+};
 
 /// A rebind as its dialog shows it.
 #[derive(Debug)]
@@ -62,7 +80,7 @@ impl Rebind {
     }
 }
 
-pub(super) fn ways(inputs: &Inputs<'_>, object: &ObjectRef) -> Ways {
+fn ways(inputs: &Inputs<'_>, object: &ObjectRef) -> Ways {
     vec![step(inputs, object, None).map_err(String::from)]
 }
 
@@ -116,7 +134,7 @@ fn step(inputs: &Inputs<'_>, object: &ObjectRef, to: Option<&Key>) -> Result<Ste
         command: dialog::command(inputs, &rebind),
         impact: dialog::impact(inputs, &rebind),
         at_risk: DataAtRisk::Nothing,
-        call: Call::Procedure(Arc::new(rebind)),
+        call: Call::Kubernetes(Arc::new(rebind)),
     })
 }
 

@@ -25,12 +25,15 @@ use crate::{
     },
     redbutton::{
         DryRun, Tier,
-        exec::kube::session::{RequestError, Session},
+        exec::{
+            kube::session::{RequestError, Session},
+            wait::Progress,
+        },
         keep::{VOLUMES, displace, keep_volume, volume_path},
         model::outcome::{WaitResult, with_sentence},
         operation::{
             requests::{bound_pv, core, is_deleted, path},
-            step::{Procedure, Progress},
+            step::Procedure,
         },
     },
     sources::kube::{decode_pv, decode_pvc},

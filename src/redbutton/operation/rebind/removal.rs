@@ -15,12 +15,12 @@ use crate::{
     },
     insight::backup::restores::RESTORE_LABEL,
     redbutton::{
-        exec::kube::session::{RequestError, Session},
-        model::outcome::WaitResult,
-        operation::{
-            requests::{core, path, uses},
-            step::Progress,
+        exec::{
+            kube::session::{RequestError, Session},
+            wait::Progress,
         },
+        model::outcome::WaitResult,
+        operation::requests::{core, path, uses},
     },
 };
 

@@ -12,12 +12,12 @@ use crate::{
         DryRun,
         exec::{
             kube::session::{RequestError, Session},
-            operation::STEP_TIMEOUT,
+            wait::Progress,
         },
         model::outcome::WaitResult,
         operation::{
             requests::{core, is_deleted, uses},
-            step::Progress,
+            step::STEP_TIMEOUT,
         },
     },
 };

@@ -8,18 +8,45 @@ mod velero;
 
 use super::{
     Offers, Operation,
+    guided::Guided,
     rebind::reserved_for,
+    spec::{Drift, Spec},
     step::{Inputs, Step, Ways},
 };
 use crate::{
     domain::{Custom, Key, Kind, Lookup, Object, ObjectRef, Text},
-    insight::backup::{
-        copies::{self, Copies},
-        describe_copy,
+    insight::{
+        backup::{
+            copies::{self, Copies},
+            describe_copy,
+        },
+        released_volumes::{describe_release, former_pvc, is_displaced, released_volumes},
     },
-    insight::released_volumes::{describe_release, former_pvc, is_displaced, released_volumes},
     inventory::Inventory,
-    redbutton::{ImpactLevel, ImpactLine, Refusal, Rules, Target, model::target::target},
+    redbutton::{
+        ImpactLevel, ImpactLine, Refusal, Rules, Target, Tier,
+        model::{stakes::Stakes, target::target},
+    },
+};
+
+pub(in crate::redbutton::operation) const DEFINITION: Guided = Guided {
+    spec: Spec {
+        name: "claim.restore",
+        tier: Tier::Disrupt,
+        kinds: &[
+            "PersistentVolumeClaim",
+            "VolumeSnapshot",
+            "VolumeSnapshotContent",
+            "Backup",
+        ],
+        stakes: Stakes::deletes_nothing(
+            "rebind the volume that it displaces, or delete what it creates",
+        ),
+        drift: Drift::None,
+    },
+    label: "restore",
+    is_listed: |_, _| true,
+    ways,
 };
 
 /// The number of copies that are offered for a PVC.
@@ -58,7 +85,7 @@ struct Request<'a> {
     target: Target,
 }
 
-pub(super) fn ways(inputs: &Inputs<'_>, object: &ObjectRef) -> Ways {
+fn ways(inputs: &Inputs<'_>, object: &ObjectRef) -> Ways {
     ways_with(inputs, object, &RestoreOptions::default())
 }
 

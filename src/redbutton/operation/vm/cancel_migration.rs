@@ -8,36 +8,60 @@ use futures::future::BoxFuture;
 
 use super::{
     find,
-    requests::{Shown, describe, not_sent, path},
+    requests::{Shown, describe, path},
 };
 use crate::{
     domain::{AbortStatus, Key, Kind, Migration, Object, ObjectRef, Vmi},
     inventory::Inventory,
     redbutton::{
-        DataAtRisk, DryRun, ImpactLevel, ImpactLine,
-        exec::kube::{
-            session::{RequestError, Session},
-            status::vmi_state,
+        DataAtRisk, DryRun, ImpactLevel, ImpactLine, Tier,
+        exec::{
+            kube::{
+                session::{RequestError, Session},
+                status::vmi_state,
+            },
+            wait::Progress,
         },
-        model::outcome::{WaitResult, with_state},
-        operation::step::{Call, Inputs, Procedure, Progress, Step, Ways},
+        model::{
+            outcome::{WaitResult, not_sent, with_state},
+            stakes::Stakes,
+        },
+        operation::{
+            guided::Guided,
+            spec::{Drift, Spec},
+            step::{Call, Inputs, Procedure, Step, Ways},
+        },
     },
     sources::kube::{decode_migration, decode_vmi},
     text::shell_word,
 };
 
+pub(in crate::redbutton::operation) const DEFINITION: Guided = Guided {
+    spec: Spec {
+        name: "machine.cancel-migration",
+        tier: Tier::Disrupt,
+        kinds: &[
+            "VirtualMachine",
+            "VirtualMachineInstance",
+            "VirtualMachineInstanceMigration",
+        ],
+        stakes: Stakes::deletes_nothing("migrate again"),
+        drift: Drift::None,
+    },
+    label: "cancel the migration",
+    is_listed: may_be_migrating,
+    ways,
+};
+
 /// The longest wait for the source node to abort the transfer.
 const TIMEOUT: Duration = Duration::from_secs(180);
 
-pub(in crate::redbutton::operation) fn ways(inputs: &Inputs<'_>, object: &ObjectRef) -> Ways {
+fn ways(inputs: &Inputs<'_>, object: &ObjectRef) -> Ways {
     vec![step(inputs, object)]
 }
 
 /// Whether a VM, a VMI or a migration is not known to have nothing to cancel.
-pub(in crate::redbutton::operation) fn may_be_migrating(
-    inventory: &Inventory,
-    object: &ObjectRef,
-) -> bool {
+fn may_be_migrating(inventory: &Inventory, object: &ObjectRef) -> bool {
     if let Some(Object::Migration(migration)) = inventory.object(object) {
         return !migration.has_ended();
     }
@@ -75,7 +99,7 @@ fn step(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Step, String> {
         ),
         impact: impact(migration, vmi),
         at_risk: DataAtRisk::Nothing,
-        call: Call::Procedure(Arc::new(cancel)),
+        call: Call::Kubernetes(Arc::new(cancel)),
     })
 }
 

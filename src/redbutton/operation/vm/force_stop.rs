@@ -8,30 +8,53 @@ use futures::future::BoxFuture;
 use serde_json::json;
 
 use super::{
-    requests::{Shown, describe, not_sent},
+    requests::{Shown, describe},
     selected_vm, vmi_at,
 };
 use crate::{
     domain::{Kind, ObjectRef, Text, Vm, Vmi},
     insight::vm_fate::{RunStrategy, VmRequest, strategy_after},
     redbutton::{
-        DataAtRisk, DryRun, ImpactLevel, ImpactLine,
-        exec::kube::{
-            session::{RequestError, Session},
-            status::vmi_state,
+        DataAtRisk, DryRun, ImpactLevel, ImpactLine, Tier,
+        exec::{
+            kube::{
+                session::{RequestError, Session},
+                status::vmi_state,
+            },
+            wait::Progress,
         },
-        model::outcome::WaitResult,
-        operation::step::{Call, Inputs, Procedure, Progress, Step, Ways},
+        model::{
+            outcome::{WaitResult, not_sent},
+            stakes::{Stakes, UNWRITTEN},
+        },
+        operation::{
+            guided::Guided,
+            spec::{Drift, Spec},
+            step::{Call, Inputs, Procedure, Step, Ways},
+        },
         planner::{caused::power_off, impact::gitops::of_changed_field},
     },
     sources::kube::{decode_vm, decode_vmi},
     text::shell_word,
 };
 
+pub(in crate::redbutton::operation) const DEFINITION: Guided = Guided {
+    spec: Spec {
+        name: "machine.force-stop",
+        tier: Tier::Destroy,
+        kinds: &["VirtualMachine"],
+        stakes: Stakes::risks(UNWRITTEN, "start it again"),
+        drift: Drift::Field("the run strategy", &["spec", "runStrategy"]),
+    },
+    label: "force a stop",
+    is_listed: |_, _| true,
+    ways,
+};
+
 /// The longest wait for the VMI to end. It stays for as long as its node does not respond.
 const TIMEOUT: Duration = Duration::from_secs(180);
 
-pub(in crate::redbutton::operation) fn ways(inputs: &Inputs<'_>, object: &ObjectRef) -> Ways {
+fn ways(inputs: &Inputs<'_>, object: &ObjectRef) -> Ways {
     vec![step(inputs, object)]
 }
 
@@ -55,7 +78,7 @@ fn step(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Step, String> {
         ),
         impact: impact(inputs, vm, vmi),
         at_risk: DataAtRisk::Nothing,
-        call: Call::Procedure(Arc::new(stop)),
+        call: Call::Kubernetes(Arc::new(stop)),
     })
 }
 
@@ -79,7 +102,7 @@ fn impact(inputs: &Inputs<'_>, vm: &Vm, vmi: &Vmi) -> Vec<ImpactLine> {
     let apps = inputs.inventory.apps_managing(Kind::Vm.as_str(), &vm.meta);
     lines.extend(
         apps.first()
-            .map(|app| of_changed_field(app, "the run strategy")),
+            .map(|app| of_changed_field(app, DEFINITION.spec.drift)),
     );
     lines
 }

@@ -3,6 +3,8 @@
 pub(super) mod cancel_migration;
 mod disk_names;
 pub(super) mod force_stop;
+mod halt;
+pub(super) mod lifecycle;
 pub(super) mod restore;
 mod restore_run;
 pub(super) mod snapshot;

@@ -27,16 +27,37 @@ use crate::{
     },
     inventory::Inventory,
     redbutton::{
-        ImpactLevel, ImpactLine, Target,
-        operation::step::{Call, Inputs, Step, Ways},
+        ImpactLevel, ImpactLine, Target, Tier,
+        model::stakes::Stakes,
+        operation::{
+            guided::Guided,
+            spec::{Drift, Spec},
+            step::{Call, Inputs, Step, Ways},
+        },
         planner::{caused::CausedDeletion, impact::gitops::of_changed_field},
     },
+};
+
+pub(in crate::redbutton::operation) const DEFINITION: Guided = Guided {
+    spec: Spec {
+        name: "machine.restore",
+        tier: Tier::Destroy,
+        kinds: &["VirtualMachine", "VirtualMachineSnapshot"],
+        stakes: Stakes::risks(
+            "everything since the snapshot",
+            "restore a later snapshot, if there is one",
+        ),
+        drift: Drift::Field("the VM's definition", &["spec"]),
+    },
+    label: "restore the VM",
+    is_listed: |_, _| true,
+    ways,
 };
 
 /// The number of snapshots that are offered for a VM.
 const MAX_SNAPSHOTS: usize = 5;
 
-pub(in crate::redbutton::operation) fn ways(inputs: &Inputs<'_>, object: &ObjectRef) -> Ways {
+fn ways(inputs: &Inputs<'_>, object: &ObjectRef) -> Ways {
     let ways = if object.kind == Kind::Vm.as_str() {
         from_vm(inputs, object)
     } else {
@@ -202,7 +223,7 @@ fn step(
         command: commands.join(" && "),
         impact,
         at_risk: restore.deletion.plan.unsaved,
-        call: Call::Procedure(Arc::new(restore)),
+        call: Call::Kubernetes(Arc::new(restore)),
     })
 }
 
@@ -363,7 +384,7 @@ fn of_present_disks(
         }
     }
     if let Some(app) = inventory.apps_managing(Kind::Vm.as_str(), &vm.meta).first() {
-        lines.push(of_changed_field(app, "the VM's definition"));
+        lines.push(of_changed_field(app, DEFINITION.spec.drift));
         if contents.names.are_those_of(vm) {
             return lines;
         }

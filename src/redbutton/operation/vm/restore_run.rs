@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use super::{
     disk_names::{DiskNames, STATE},
-    requests::{NewObject, Shown, bound_pv, not_sent, path, reason},
+    requests::{NewObject, Shown, bound_pv, path, reason},
     restore::defect,
 };
 use crate::{
@@ -15,10 +15,13 @@ use crate::{
     },
     redbutton::{
         DryRun, Tier,
-        exec::kube::session::{RequestError, Session},
+        exec::{
+            kube::session::{RequestError, Session},
+            wait::Progress,
+        },
         keep::displace,
-        model::outcome::{WaitResult, with_sentence},
-        operation::step::{Procedure, Progress},
+        model::outcome::{WaitResult, not_sent, with_sentence},
+        operation::step::Procedure,
         planner::caused::CausedDeletion,
     },
     sources::kube::decode_vm,

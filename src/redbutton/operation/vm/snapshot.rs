@@ -7,7 +7,7 @@ use futures::future::BoxFuture;
 use serde_json::{Value, json};
 
 use super::{
-    requests::{NewObject, Shown, not_sent, reason},
+    requests::{NewObject, Shown, reason},
     selected_vm, vmi_at,
 };
 use crate::{
@@ -15,14 +15,32 @@ use crate::{
     insight::backup::{NoWay, Outlive, VM_SNAPSHOT, snapshot_class},
     inventory::Inventory,
     redbutton::{
-        DataAtRisk, DryRun, ImpactLevel, ImpactLine,
-        exec::kube::session::Session,
-        model::outcome::WaitResult,
+        DataAtRisk, DryRun, ImpactLevel, ImpactLine, Tier,
+        exec::{kube::session::Session, wait::Progress},
+        model::{
+            outcome::{WaitResult, not_sent},
+            stakes::Stakes,
+        },
         operation::{
             backup::pvc::SAME_STORAGE,
-            step::{Call, Inputs, Procedure, Progress, Step, Ways},
+            guided::Guided,
+            spec::{Drift, Spec},
+            step::{Call, Inputs, Procedure, Step, Ways},
         },
     },
+};
+
+pub(in crate::redbutton::operation) const DEFINITION: Guided = Guided {
+    spec: Spec {
+        name: "machine.snapshot",
+        tier: Tier::Disrupt,
+        kinds: &["VirtualMachine"],
+        stakes: Stakes::deletes_nothing("delete the snapshot"),
+        drift: Drift::None,
+    },
+    label: "snapshot the VM",
+    is_listed: |_, _| true,
+    ways,
 };
 
 /// The indications that the guest's file systems were not frozen for the whole snapshot.
@@ -56,7 +74,7 @@ fn step(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Step, String> {
         command: snapshot.new.command(inputs.tool()),
         impact: impact(inventory, vm)?,
         at_risk: DataAtRisk::Nothing,
-        call: Call::Procedure(Arc::new(snapshot)),
+        call: Call::Kubernetes(Arc::new(snapshot)),
     })
 }
 

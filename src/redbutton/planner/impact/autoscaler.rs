@@ -5,12 +5,23 @@ use serde_json::Value;
 use super::context::ImpactContext;
 use crate::{
     domain::{Custom, Kind, Workload},
-    redbutton::{Action, ImpactLevel, Plan},
+    redbutton::{
+        ImpactLevel, OperationPlan,
+        operation::{Operation, WorkloadOperation},
+    },
 };
 
 /// Adds the autoscalers that set the workload's replicas or requests.
-pub(super) fn of_autoscalers(plan: &mut Plan, cx: &ImpactContext<'_>, workload: &Workload) {
-    if !matches!(plan.verb, Action::Scale(_) | Action::Restart) {
+pub(super) fn of_autoscalers(
+    plan: &mut OperationPlan,
+    cx: &ImpactContext<'_>,
+    workload: &Workload,
+) {
+    if !matches!(
+        plan.operation,
+        Operation::Workload(WorkloadOperation::Scale(_))
+            | Operation::Workload(WorkloadOperation::Restart)
+    ) {
         return;
     }
     let keda = objects_of_kind(plan, cx, Kind::ScaledObject, "KEDA's ScaledObjects");
@@ -55,7 +66,7 @@ pub(super) fn of_autoscalers(plan: &mut Plan, cx: &ImpactContext<'_>, workload: 
 
 /// All objects of a kind. Adds a line if they could not be read.
 fn objects_of_kind<'a>(
-    plan: &mut Plan,
+    plan: &mut OperationPlan,
     cx: &ImpactContext<'a>,
     kind: Kind,
     label: &str,
@@ -88,13 +99,18 @@ fn number(object: &Custom, path: &str) -> Option<i64> {
 }
 
 /// Adds the effect of an autoscaler on a new number of replicas.
-fn of_replica_bounds(plan: &mut Plan, autoscaler: &str, (min, max): (i64, i64), at_zero: &str) {
+fn of_replica_bounds(
+    plan: &mut OperationPlan,
+    autoscaler: &str,
+    (min, max): (i64, i64),
+    at_zero: &str,
+) {
     let range = format!("{autoscaler} keeps it at {min} to {max} pods");
-    match plan.verb {
-        Action::Scale(0) => {
+    match plan.operation {
+        Operation::Workload(WorkloadOperation::Scale(0)) => {
             plan.add_impact(ImpactLevel::Caution, format!("{range}, and {at_zero}"))
         }
-        Action::Scale(_) => plan.add_impact(
+        Operation::Workload(WorkloadOperation::Scale(_)) => plan.add_impact(
             ImpactLevel::Caution,
             format!(
                 "{range} and resets the replica count within a minute: change its bounds instead"
@@ -105,7 +121,7 @@ fn of_replica_bounds(plan: &mut Plan, autoscaler: &str, (min, max): (i64, i64), 
 }
 
 /// A VPA may give the new pods different requests.
-fn of_vpa(plan: &mut Plan, vpa: &Custom) {
+fn of_vpa(plan: &mut OperationPlan, vpa: &Custom) {
     let mode = vpa.text("spec.updatePolicy.updateMode").unwrap_or("Auto");
     if mode != "Off" {
         plan.add_impact(

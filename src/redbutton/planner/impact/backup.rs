@@ -5,14 +5,15 @@ use crate::{
     domain::Claim,
     insight::backup::{BackupStatus, Coverage, phase},
     redbutton::{
-        Action, ChangePlan, DataAtRisk, ImpactLevel, ImpactLine, Plan,
+        DataAtRisk, ImpactLevel, ImpactLine, OperationPlan,
         model::data_effect::DeletedPvc,
+        operation::{Operation, StorageOperation},
     },
 };
 
 /// Adds the backup of a PVC whose data a change removes. `unsaved` is what happens to data without one.
 pub(super) fn of_backup(
-    plan: &mut ChangePlan,
+    plan: &mut OperationPlan,
     cx: &ImpactContext<'_>,
     pvc: &Claim,
     unsaved: DataAtRisk,
@@ -33,7 +34,7 @@ pub(super) fn of_backup(
     if backup.status != BackupStatus::Proven {
         plan.require_override(unsaved);
     }
-    let prefix = prefix(plan.verb, pvc);
+    let prefix = prefix(plan.operation, pvc);
     let newer = cx.backups.newest_incomplete(pvc).filter(|newest| {
         backup
             .source
@@ -67,11 +68,11 @@ fn deleted(pvc: &Claim, data: DataAtRisk, backup: Coverage) -> DeletedPvc {
 }
 
 /// Adds a PVC that is deleted before it was ever bound.
-pub(super) fn of_unbound(plan: &mut ChangePlan, pvc: &Claim) {
+pub(super) fn of_unbound(plan: &mut OperationPlan, pvc: &Claim) {
     let reason = "it is not bound to a PV, so no data is lost";
     let fact = ImpactLine::new(
         ImpactLevel::Plain,
-        format!("{}{reason}", prefix(plan.verb, pvc)),
+        format!("{}{reason}", prefix(plan.operation, pvc)),
     );
     let backup = Coverage::new(BackupStatus::None, reason);
     push(plan, fact, "are not bound, so no data is lost");
@@ -79,17 +80,19 @@ pub(super) fn of_unbound(plan: &mut ChangePlan, pvc: &Claim) {
 }
 
 /// Adds a line about a PVC. Lines about several PVCs merge only where the PVCs themselves are the targets.
-pub(super) fn push(plan: &mut Plan, fact: ImpactLine, plural: &str) {
-    plan.impact.push(if plan.verb == Action::DeleteClaim {
-        fact.with_plural(plural)
-    } else {
-        fact
-    });
+pub(super) fn push(plan: &mut OperationPlan, fact: ImpactLine, plural: &str) {
+    plan.impact.push(
+        if plan.operation == Operation::Storage(StorageOperation::DeletePvc) {
+            fact.with_plural(plural)
+        } else {
+            fact
+        },
+    );
 }
 
 /// The start of a line about a PVC that is not itself the target.
-pub(super) fn prefix(action: Action, pvc: &Claim) -> String {
-    if action == Action::DeleteClaim {
+pub(super) fn prefix(operation: Operation, pvc: &Claim) -> String {
+    if operation == Operation::Storage(StorageOperation::DeletePvc) {
         String::new()
     } else {
         format!("PVC {}: ", pvc.meta.key)

@@ -13,12 +13,15 @@ use super::{
 use crate::{
     domain::{App, Claim, Freshness, Kind, Object, ObjectRef, Vm, Workload, WorkloadKind, counted},
     inventory::Inventory,
-    redbutton::{Action, ChangePlan, DataAtRisk, ImpactLevel, ImpactLine, Tier},
+    redbutton::{
+        DataAtRisk, ImpactLevel, ImpactLine, OperationPlan, Tier,
+        operation::{Operation, StorageOperation},
+    },
 };
 
 /// Adds what stops running when an object is deleted. `orphans` leaves its dependents in place.
-pub(super) fn of_object(
-    plan: &mut ChangePlan,
+pub(in crate::redbutton) fn of_object(
+    plan: &mut OperationPlan,
     cx: &ImpactContext<'_>,
     object: &Object,
     orphans: bool,
@@ -66,7 +69,7 @@ pub(super) fn of_object(
     }
 }
 
-fn of_owned_workloads(plan: &mut ChangePlan, cx: &ImpactContext<'_>, root: &ObjectRef) {
+fn of_owned_workloads(plan: &mut OperationPlan, cx: &ImpactContext<'_>, root: &ObjectRef) {
     let owned: Vec<String> = cx
         .deletion
         .workloads(root)
@@ -80,7 +83,7 @@ fn of_owned_workloads(plan: &mut ChangePlan, cx: &ImpactContext<'_>, root: &Obje
 }
 
 /// The pod garbage collector deletes the pods of a node that does not exist.
-fn of_node(plan: &mut ChangePlan, cx: &ImpactContext<'_>, node: &str) {
+fn of_node(plan: &mut OperationPlan, cx: &ImpactContext<'_>, node: &str) {
     plan.raise_tier(Tier::Catastrophe);
     plan.add_impact(
         ImpactLevel::Loss,
@@ -102,7 +105,7 @@ fn of_node(plan: &mut ChangePlan, cx: &ImpactContext<'_>, node: &str) {
 }
 
 /// Adds the data that is lost with one of the plan's own targets.
-pub(super) fn of_target(plan: &mut ChangePlan, cx: &ImpactContext<'_>, target: &ObjectRef) {
+pub(super) fn of_target(plan: &mut OperationPlan, cx: &ImpactContext<'_>, target: &ObjectRef) {
     of_root(plan, cx, target);
     let pvcs = cx
         .dependent_pvcs
@@ -122,7 +125,7 @@ pub(super) fn of_target(plan: &mut ChangePlan, cx: &ImpactContext<'_>, target: &
 
 /// Adds the data that is lost when a controller deletes these objects of this cluster. Pass all of them
 /// at once: a PVC with several owners is deleted only with the last one.
-pub(super) fn of_deleted(plan: &mut ChangePlan, cx: &ImpactContext<'_>, objects: &[ObjectRef]) {
+pub(super) fn of_deleted(plan: &mut OperationPlan, cx: &ImpactContext<'_>, objects: &[ObjectRef]) {
     let deletion = Deletion::of(cx.inventory, objects);
     let cx = &ImpactContext {
         deletion: &deletion,
@@ -141,15 +144,15 @@ pub(super) fn of_deleted(plan: &mut ChangePlan, cx: &ImpactContext<'_>, objects:
 }
 
 /// Adds the data of a deleted PV, or the dependents of a deleted object that could not be checked.
-fn of_root(plan: &mut ChangePlan, cx: &ImpactContext<'_>, root: &ObjectRef) {
+fn of_root(plan: &mut OperationPlan, cx: &ImpactContext<'_>, root: &ObjectRef) {
     let inventory = cx.inventory;
     let found = inventory.object(root);
     let is_operators = inventory.is_operator_kind(&root.kind);
     definition::of_backing_volume(plan, cx, root);
     let holds_data = match (&found, Kind::parse(&root.kind)) {
         (Some(Object::Volume(pv)), _)
-            if plan.verb != Action::DeleteVolume
-                && !matches!(plan.verb, Action::RemoveFinalizers(_)) =>
+            if plan.operation != Operation::Storage(StorageOperation::DeletePv)
+                && !plan.operation.removes_finalizers() =>
         {
             return pvc::of_volume(plan, cx, pv);
         }
@@ -209,7 +212,7 @@ pub(super) fn are_pvcs_read(inventory: &Inventory, namespace: &str) -> bool {
 }
 
 /// Data that was not read has no proven backup.
-pub(super) fn of_unread(plan: &mut ChangePlan, reason: &str) {
+pub(super) fn of_unread(plan: &mut OperationPlan, reason: &str) {
     plan.require_override(DataAtRisk::Lost);
     plan.add_impact(
         ImpactLevel::Loss,
@@ -217,7 +220,7 @@ pub(super) fn of_unread(plan: &mut ChangePlan, reason: &str) {
     );
 }
 
-fn of_remote_app(plan: &mut ChangePlan, app: &App) {
+fn of_remote_app(plan: &mut OperationPlan, app: &App) {
     let name = app.meta.name();
     of_unread(
         plan,
@@ -225,7 +228,7 @@ fn of_remote_app(plan: &mut ChangePlan, app: &App) {
     );
 }
 
-fn of_pvc(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pvc: &Claim, cause: &Cause) {
+fn of_pvc(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pvc: &Claim, cause: &Cause) {
     if !pvc.volume.is_empty() && kept::of_spared(plan, cx, pvc) {
         return;
     }
@@ -245,7 +248,7 @@ fn of_pvc(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pvc: &Claim, cause: &Ca
     of_data(plan, cx, pvc);
 }
 
-fn of_namespace(plan: &mut ChangePlan, cx: &ImpactContext<'_>, namespace: &str) {
+fn of_namespace(plan: &mut OperationPlan, cx: &ImpactContext<'_>, namespace: &str) {
     let inventory = cx.inventory;
     plan.raise_tier(Tier::Catastrophe);
     plan.add_impact(ImpactLevel::Loss, "everything in the namespace is deleted");
@@ -287,7 +290,7 @@ fn of_namespace(plan: &mut ChangePlan, cx: &ImpactContext<'_>, namespace: &str) 
     }
 }
 
-fn of_workload(plan: &mut ChangePlan, cx: &ImpactContext<'_>, workload: &Workload) {
+fn of_workload(plan: &mut OperationPlan, cx: &ImpactContext<'_>, workload: &Workload) {
     let text = format!(
         "deletes {}, which will not be recreated",
         counted(workload.current, "pod")
@@ -305,7 +308,7 @@ fn of_workload(plan: &mut ChangePlan, cx: &ImpactContext<'_>, workload: &Workloa
     }
 }
 
-fn of_vm(plan: &mut ChangePlan, cx: &ImpactContext<'_>, vm: &Vm) {
+fn of_vm(plan: &mut OperationPlan, cx: &ImpactContext<'_>, vm: &Vm) {
     let fact = ImpactLine::new(ImpactLevel::Loss, "the VM is shut down and deleted");
     plan.impact
         .push(fact.with_plural("are shut down and deleted"));

@@ -7,12 +7,12 @@ use crate::{
     domain::{Claim, CompactSort, Freshness, Key, Kind, Labels, Meta, Profile, Service},
     insight::{backup::Backups, graph::Graph},
     inventory::Inventory,
-    redbutton::{ImpactLevel, Plan},
+    redbutton::{ImpactLevel, OperationPlan},
 };
 
 /// The inputs from which the impact is computed.
 #[derive(Clone, Copy)]
-pub(in crate::redbutton::planner) struct ImpactContext<'a> {
+pub(in crate::redbutton) struct ImpactContext<'a> {
     pub inventory: &'a Inventory,
     pub graph: &'a Graph<'a>,
     pub profile: &'a Profile,
@@ -20,9 +20,9 @@ pub(in crate::redbutton::planner) struct ImpactContext<'a> {
     pub targets: &'a BTreeSet<&'a Key>,
     pub backups: &'a Backups<'a>,
     /// The objects that are deleted, with all their dependents.
-    pub deletion: &'a Deletion<'a>,
+    pub(in crate::redbutton::planner) deletion: &'a Deletion<'a>,
     /// The PVCs that are deleted with the plan's targets.
-    pub dependent_pvcs: &'a [(&'a Claim, Cause)],
+    pub(in crate::redbutton::planner) dependent_pvcs: &'a [(&'a Claim, Cause)],
 }
 
 impl ImpactContext<'_> {
@@ -44,7 +44,7 @@ impl ImpactContext<'_> {
     }
 
     /// Adds a line if a kind was not read completely, and returns whether any of its objects are known.
-    pub(super) fn require_kind(&self, plan: &mut Plan, kind: Kind, label: &str) -> bool {
+    pub(super) fn require_kind(&self, plan: &mut OperationPlan, kind: Kind, label: &str) -> bool {
         let freshness = self.inventory.freshness(kind);
         if !freshness.is_complete() {
             let problem = match freshness {

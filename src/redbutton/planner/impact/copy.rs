@@ -4,18 +4,22 @@ use super::{backup::prefix, context::ImpactContext};
 use crate::{
     domain::Claim,
     insight::backup::{BackupStatus, Coverage},
-    redbutton::{ChangePlan, ImpactLevel},
+    redbutton::{ImpactLevel, OperationPlan},
 };
 
 /// Describes the copy of a PVC, if it has one.
-pub(super) fn of(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pvc: &Claim, backup: &Coverage) {
+pub(super) fn of(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pvc: &Claim, backup: &Coverage) {
     if backup.status < BackupStatus::Likely {
         return;
     }
     let Some(history) = cx.backups.history(pvc, backup) else {
         return;
     };
-    let (prefix, lifetime, restore) = (prefix(plan.verb, pvc), history.lifetime, history.restore);
+    let (prefix, lifetime, restore) = (
+        prefix(plan.operation, pvc),
+        history.lifetime,
+        history.restore,
+    );
     let text = format!("{prefix}the copy was {lifetime}; later writes are lost; {restore}");
     plan.add_impact(ImpactLevel::Plain, text);
     for warning in history.warnings {

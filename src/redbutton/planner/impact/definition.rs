@@ -3,11 +3,11 @@
 use super::{backup::of_backup, context::ImpactContext, format::names};
 use crate::{
     domain::{ObjectRef, counted},
-    redbutton::{ChangePlan, DataAtRisk, ImpactLevel, Tier},
+    redbutton::{DataAtRisk, ImpactLevel, OperationPlan, Tier},
 };
 
 /// Adds the objects that are deleted with the CRD of this name.
-pub(super) fn of_crd(plan: &mut ChangePlan, cx: &ImpactContext<'_>, crd: &str) {
+pub(super) fn of_crd(plan: &mut OperationPlan, cx: &ImpactContext<'_>, crd: &str) {
     plan.raise_tier(Tier::Catastrophe);
     let kind = cx.inventory.kind_of_crd(crd).map(|kind| kind.name);
     let objects = kind
@@ -41,7 +41,11 @@ pub(super) fn of_crd(plan: &mut ChangePlan, cx: &ImpactContext<'_>, crd: &str) {
 
 /// Adds the data behind an object such as Longhorn's Volume or TopoLVM's LogicalVolume, which is named
 /// after its PV. The operator removes the data with it, whatever the PV's reclaim policy is.
-pub(super) fn of_backing_volume(plan: &mut ChangePlan, cx: &ImpactContext<'_>, object: &ObjectRef) {
+pub(super) fn of_backing_volume(
+    plan: &mut OperationPlan,
+    cx: &ImpactContext<'_>,
+    object: &ObjectRef,
+) {
     let inventory = cx.inventory;
     let kind = object.kind.split('.').next().unwrap_or_default();
     if !kind.ends_with("Volume") || !inventory.is_operator_kind(&object.kind) {

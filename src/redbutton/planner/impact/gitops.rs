@@ -4,47 +4,25 @@ use super::context::ImpactContext;
 use crate::{
     domain::{App, AppSource, Kind, Meta, ObjectRef, SyncStatus, edit::FieldPath, redacted},
     insight::vm_fate::{VmRequest, strategy_after},
-    redbutton::{Action, GitField, GitWay, ImpactLevel, ImpactLine, Plan},
+    redbutton::{
+        GitField, GitWay, ImpactLevel, ImpactLine, OperationPlan,
+        operation::{Operation, VmOperation, spec::Drift},
+    },
 };
 
 /// Argo CD's default reconciliation interval in minutes.
 const RECONCILE_MINUTES: u32 = 3;
 
-/// The drift that a manual change causes.
-enum Drift {
-    /// A managed object is missing. Holds what a sync recreates.
-    Missing(&'static str),
-    /// A field that Git may set differs.
-    Field(&'static str),
-    /// A field with two values differs, or matches again if it differed before.
-    Toggle(&'static str),
-    /// A PVC size, which cannot be reverted.
-    Size,
-    /// Nothing that Git sets.
-    None,
-}
-
-const fn drift(action: Action) -> Drift {
-    match action {
-        Action::DeleteClaim => Drift::Missing("an EMPTY PVC"),
-        action if action.takes_away() => Drift::Missing("the deleted object"),
-        Action::Scale(_) => Drift::Field("the number of replicas"),
-        Action::AutoSync(_) => Drift::Field("the sync policy"),
-        Action::Expand(_) => Drift::Size,
-        Action::Suspend | Action::Resume => Drift::Toggle("the suspend field"),
-        Action::Start | Action::Stop => Drift::Toggle("the run strategy"),
-        Action::Cordon | Action::Uncordon | Action::Drain => {
-            Drift::Toggle("the unschedulable field")
-        }
-        _ => Drift::None,
-    }
-}
-
 /// Whether the action starts or stops a VM without changing its spec.
-fn keeps_run_strategy(action: Action, cx: &ImpactContext<'_>, kind: &str, meta: &Meta) -> bool {
-    let request = match action {
-        Action::Start => VmRequest::Start,
-        Action::Stop => VmRequest::Stop,
+fn keeps_run_strategy(
+    operation: Operation,
+    cx: &ImpactContext<'_>,
+    kind: &str,
+    meta: &Meta,
+) -> bool {
+    let request = match operation {
+        Operation::Vm(VmOperation::Start) => VmRequest::Start,
+        Operation::Vm(VmOperation::Stop) => VmRequest::Stop,
         _ => return false,
     };
     let vm = cx.inventory.vms.get(&meta.key);
@@ -52,46 +30,47 @@ fn keeps_run_strategy(action: Action, cx: &ImpactContext<'_>, kind: &str, meta: 
 }
 
 /// Adds the Application that manages the object.
-pub(super) fn of_git(plan: &mut Plan, cx: &ImpactContext<'_>, kind: &str, meta: &Meta) {
+pub(super) fn of_git(plan: &mut OperationPlan, cx: &ImpactContext<'_>, kind: &str, meta: &Meta) {
     let Some(app) = cx.inventory.app_above(kind, meta) else {
         return;
     };
     let manages_directly = !cx.inventory.apps_managing(kind, meta).is_empty();
-    let is_drift = !keeps_run_strategy(plan.verb, cx, kind, meta);
+    let is_drift = !keeps_run_strategy(plan.operation, cx, kind, meta);
+    let drift = if is_drift {
+        plan.operation.spec().drift
+    } else {
+        Drift::None
+    };
     if manages_directly {
         let differs = app.resources.iter().any(|resource| {
             resource.sync == SyncStatus::OutOfSync
                 && (&*resource.kind, &resource.namespace, &resource.name)
                     == (kind, &meta.key.namespace, &meta.key.name)
         });
-        let drift = if is_drift {
-            drift(plan.verb)
-        } else {
-            Drift::None
-        };
+
         let (weight, reaction_text) = reaction(drift, app, differs);
         let text = format!(
             "Argo CD app {} manages this{reaction_text}",
             app.meta.key.name
         );
         let plural = format!("are managed by Argo CD{reaction_text}");
-        let mut fact = ImpactLine::new(weight, text).with_plural(plural);
+        let fact = ImpactLine::new(weight, text).with_plural(plural);
         if is_drift && app.auto_sync.is_some_and(|auto| auto.self_heal) {
             let object = ObjectRef::new(kind, &meta.key.namespace, &meta.key.name);
-            fact = fact.healed_by(object, app.reference());
+            plan.details.self_heal_apps.insert(object, app.reference());
         }
         plan.impact.push(fact);
     }
     let path = manifest_location(cx, app);
     if let Some(instructions) =
-        git_instructions(plan.verb).filter(|_| is_drift && manages_directly && !path.is_empty())
+        git_instructions(drift).filter(|_| manages_directly && !path.is_empty())
     {
         let mut fact = ImpactLine::new(ImpactLevel::Git, instructions.replace("{}", &path));
         fact.git_way = Some(GitWay {
             instructions: instructions.clone(),
             fields: vec![GitField {
                 object: ObjectRef::new(kind, &meta.key.namespace, &meta.key.name),
-                path: changed_field(plan.verb),
+                path: changed_field(drift),
                 sources: describe_sources(app),
             }],
         });
@@ -100,8 +79,8 @@ pub(super) fn of_git(plan: &mut Plan, cx: &ImpactContext<'_>, kind: &str, meta: 
 }
 
 /// Describes how an Application reacts when a field of one of its objects is changed by hand.
-pub(in crate::redbutton) fn of_changed_field(app: &App, field: &'static str) -> ImpactLine {
-    let (weight, reaction) = reaction(Drift::Field(field), app, false);
+pub(in crate::redbutton) fn of_changed_field(app: &App, drift: Drift) -> ImpactLine {
+    let (weight, reaction) = reaction(drift, app, false);
     let name = &app.meta.key.name;
     ImpactLine::new(weight, format!("Argo CD app {name} manages this{reaction}"))
 }
@@ -114,10 +93,10 @@ fn reaction(drift: Drift, app: &App, differs: bool) -> (ImpactLevel, String) {
     );
     let heals = app.auto_sync.map(|auto| auto.self_heal);
     let effect = match (drift, heals) {
-        (Drift::None, _) => {
+        (Drift::None | Drift::RestartAnnotation, _) => {
             return (ImpactLevel::Plain, "; this change causes no drift".into());
         }
-        (Drift::Toggle(field), _) if differs => {
+        (Drift::Toggle(field, _), _) if differs => {
             let text = format!(
                 ", and it differs from Git now: if the difference is {field}, this restores the value in Git"
             );
@@ -127,17 +106,17 @@ fn reaction(drift: Drift, app: &App, differs: bool) -> (ImpactLevel, String) {
             "a PVC cannot shrink, so the app stays OutOfSync until Git has the new size".into()
         }
         (Drift::Missing(object), Some(true)) => format!("self-heal recreates {object} {within}"),
-        (Drift::Field(field) | Drift::Toggle(field), Some(true)) => {
+        (Drift::Field(field, _) | Drift::Toggle(field, _), Some(true)) => {
             format!("self-heal reverts {field} {within}, if Git sets it")
         }
         (Drift::Missing(_), Some(false)) => "without self-heal: the next sync recreates it".into(),
-        (Drift::Field(field) | Drift::Toggle(field), Some(false)) => {
+        (Drift::Field(field, _) | Drift::Toggle(field, _), Some(false)) => {
             format!("without self-heal: the next sync reverts {field}, if Git sets it")
         }
         (Drift::Missing(_), None) => {
             "the app is OutOfSync until the next sync, which recreates it".into()
         }
-        (Drift::Field(field) | Drift::Toggle(field), None) => {
+        (Drift::Field(field, _) | Drift::Toggle(field, _), None) => {
             format!(
                 "the app may be OutOfSync afterwards; the next sync reverts {field}, if Git sets it"
             )
@@ -184,29 +163,25 @@ pub(crate) fn describe_sources(app: &App) -> String {
     sources.join(" or ")
 }
 
-/// The field that the action changes. `kind` stands for the whole object.
-fn changed_field(action: Action) -> FieldPath {
-    FieldPath::of(match action {
-        Action::Scale(_) => &["spec", "replicas"],
-        Action::AutoSync(_) => &["spec", "syncPolicy", "automated"],
-        Action::Expand(_) => &["spec", "resources", "requests", "storage"],
-        Action::Suspend | Action::Resume => &["spec", "suspend"],
-        Action::Start | Action::Stop => &["spec", "runStrategy"],
-        Action::Cordon | Action::Uncordon | Action::Drain => &["spec", "unschedulable"],
-        Action::Restart => &["spec", "template", "metadata", "annotations"],
-        _ => &["kind"],
+/// The field that differs. `kind` stands for the whole object.
+fn changed_field(drift: Drift) -> FieldPath {
+    FieldPath::of(match drift {
+        Drift::Field(_, path) | Drift::Toggle(_, path) => path,
+        Drift::Size => &["spec", "resources", "requests", "storage"],
+        Drift::RestartAnnotation => &["spec", "template", "metadata", "annotations"],
+        Drift::Missing(_) | Drift::None => &["kind"],
     })
 }
 
 /// The same change in Git, with `{}` for the path. `None` if Git cannot express it.
-fn git_instructions(action: Action) -> Option<String> {
-    Some(match drift(action) {
+fn git_instructions(drift: Drift) -> Option<String> {
+    Some(match drift {
         Drift::Missing(_) => "remove it from {}, push, sync with prune".into(),
-        Drift::Field(field) | Drift::Toggle(field) => {
+        Drift::Field(field, _) | Drift::Toggle(field, _) => {
             format!("change {field} in {{}}, push, let Argo CD sync")
         }
         Drift::Size => "change the size in {}, push, let Argo CD sync".into(),
-        Drift::None if action == Action::Restart => {
+        Drift::RestartAnnotation => {
             "a new annotation on the pod template in {} also restarts the rollout".into()
         }
         Drift::None => return None,

@@ -17,8 +17,8 @@ use crate::{
     },
     inventory::Inventory,
     redbutton::{
-        ChangePlan, DataAtRisk, ImpactLevel, ImpactLine, Tier,
-        model::{change_plan::Certainty, data_effect::DeletedPvc},
+        DataAtRisk, ImpactLevel, ImpactLine, OperationPlan, Tier,
+        model::{data_effect::DeletedPvc, plan::Certainty},
     },
 };
 
@@ -30,19 +30,19 @@ fn can_be_kept(inventory: &Inventory, pv: &Volume) -> bool {
 
 /// Whether a PV has Retain by the time that the change is sent. If that is the gate's doing, the plan
 /// relies on it.
-pub(super) fn will_be_kept(plan: &mut ChangePlan, inventory: &Inventory, pv: &Volume) -> bool {
+pub(super) fn will_be_kept(plan: &mut OperationPlan, inventory: &Inventory, pv: &Volume) -> bool {
     let is_new = !is_kept(pv) && inventory.keeps_volumes() && can_be_kept(inventory, pv);
     plan.keeping.is_relied_on |= is_new;
     is_new || is_kept(pv)
 }
 
-fn has_kept_volume(plan: &mut ChangePlan, inventory: &Inventory, pvc: &Claim) -> bool {
+fn has_kept_volume(plan: &mut OperationPlan, inventory: &Inventory, pvc: &Claim) -> bool {
     let pv = inventory.volumes.find("", &pvc.volume);
     pv.is_some_and(|pv| will_be_kept(plan, inventory, pv))
 }
 
 /// Notes whether keeping would spare a PVC the override.
-pub(super) fn offer_for(plan: &mut ChangePlan, inventory: &Inventory, pvc: &Claim) {
+pub(super) fn offer_for(plan: &mut OperationPlan, inventory: &Inventory, pvc: &Claim) {
     let is_unsaved = |it: &DeletedPvc| it.pvc == pvc.meta.key && it.is_unsaved();
     let is_unsaved = plan.deleted_pvcs().any(is_unsaved);
     let pv = inventory.volumes.find("", &pvc.volume);
@@ -67,7 +67,7 @@ fn record(cx: &ImpactContext<'_>, pvc: &Claim, data: DataAtRisk) -> DeletedPvc {
 }
 
 /// Adds a deleted PVC whose volume is kept. `data` describes that volume.
-pub(super) fn of_kept(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pvc: &Claim, data: &str) {
+pub(super) fn of_kept(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pvc: &Claim, data: &str) {
     plan.raise_tier(Tier::Destroy);
     let text = format!("{data} stay (reclaim policy Retain), and can be brought back");
     let several = "leave their data (reclaim policy Retain), and can be brought back";
@@ -76,7 +76,7 @@ pub(super) fn of_kept(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pvc: &Claim
 }
 
 /// Says whether a kept PV can be created again after its deletion.
-pub(super) fn of_manifest(plan: &mut ChangePlan, inventory: &Inventory) {
+pub(super) fn of_manifest(plan: &mut OperationPlan, inventory: &Inventory) {
     if inventory.keeps_volumes() {
         plan.keeping.is_relied_on = true;
         let text = "the journal has its manifest, from which it can be created again";
@@ -90,13 +90,13 @@ pub(super) fn of_manifest(plan: &mut ChangePlan, inventory: &Inventory) {
 
 /// Adds a bound PVC if deleting it takes no typed text: it is temporary, or only within the reach of a
 /// command while its volume is kept. Returns whether it was added.
-pub(super) fn of_spared(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pvc: &Claim) -> bool {
+pub(super) fn of_spared(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pvc: &Claim) -> bool {
     let inventory = cx.inventory;
     if let Some(purpose) = temporary_use(pvc) {
         let line = temporary_line(
             inventory,
             pvc,
-            &prefix(plan.verb, pvc),
+            &prefix(plan.operation, pvc),
             &purpose,
             plan.certainty,
         );
@@ -137,7 +137,7 @@ fn temporary_line(
 
 /// Adds a PVC that the user's keeping leaves alone, if the change is not known to delete it. Returns
 /// whether it was added.
-pub(super) fn of_left_alone(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pvc: &Claim) -> bool {
+pub(super) fn of_left_alone(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pvc: &Claim) -> bool {
     let inventory = cx.inventory;
     let pv = inventory.volumes.find("", &pvc.volume);
     let reason = pv
@@ -156,11 +156,11 @@ pub(super) fn of_left_alone(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pvc: 
 }
 
 /// Adds a bound PVC within the reach of a command.
-pub(super) fn of_reached(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pvc: &Claim) {
+pub(super) fn of_reached(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pvc: &Claim) {
     if has_kept_volume(plan, cx.inventory, pvc) {
         let data = format!(
             "{}{} on {}",
-            prefix(plan.verb, pvc),
+            prefix(plan.operation, pvc),
             pvc.capacity.bytes(),
             pvc.volume
         );
@@ -173,7 +173,7 @@ pub(super) fn of_reached(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pvc: &Cl
 
 /// Adds the bound PVs that may be given another reclaim policy than Retain.
 pub(super) fn of_retain_removed(
-    plan: &mut ChangePlan,
+    plan: &mut OperationPlan,
     cx: &ImpactContext<'_>,
     pvs: &[&Arc<Volume>],
 ) {
@@ -190,7 +190,7 @@ pub(super) fn of_retain_removed(
 }
 
 /// Adds the PVs that may lose the `claimRef` which reserves their data.
-pub(super) fn of_claim_ref_removed(plan: &mut ChangePlan, pvs: &[&Arc<Volume>]) {
+pub(super) fn of_claim_ref_removed(plan: &mut OperationPlan, pvs: &[&Arc<Volume>]) {
     for pv in pvs {
         let Some((pvc, _)) = &pv.claim else { continue };
         let (name, class, used) = (pv.meta.name(), &pv.class, describe_use(pv));
@@ -207,7 +207,7 @@ pub(super) fn of_claim_ref_removed(plan: &mut ChangePlan, pvs: &[&Arc<Volume>]) 
 }
 
 /// Names the kept PVCs within the reach of a command.
-pub(super) fn name_spared(plan: &mut ChangePlan) {
+pub(super) fn name_spared(plan: &mut OperationPlan) {
     let kept = plan.spared_pvcs().filter(|it| it.is_kept());
     let keys: Vec<String> = kept.map(|it| it.pvc.to_string()).collect();
     if !keys.is_empty() {
@@ -222,7 +222,7 @@ pub(super) fn name_spared(plan: &mut ChangePlan) {
 
 /// Adds PVCs of this cluster that a change may delete, and that cannot be listed for this reason.
 pub(in crate::redbutton) fn of_unlisted(
-    plan: &mut ChangePlan,
+    plan: &mut OperationPlan,
     inventory: &Inventory,
     reason: &str,
 ) {

@@ -4,12 +4,12 @@ use super::context::ImpactContext;
 use crate::{
     domain::{Kind, counted},
     insight::backup::BackupStatus,
-    redbutton::{ChangePlan, DataAtRisk, ImpactLevel},
+    redbutton::{DataAtRisk, ImpactLevel, OperationPlan},
 };
 
 /// Names the volumes whose every backup is deleted. Where the backup is all that is left of the data,
 /// the override is needed. Call it after the deleted PVCs were added.
-pub(in crate::redbutton::planner) fn of(plan: &mut ChangePlan, cx: &ImpactContext<'_>) {
+pub(in crate::redbutton::planner) fn of(plan: &mut OperationPlan, cx: &ImpactContext<'_>) {
     if !cx.deletion.may_include_backups() {
         return;
     }

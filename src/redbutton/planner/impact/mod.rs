@@ -1,10 +1,10 @@
 //! Works out the impact of a change from the inventory.
 
-mod argocd;
+pub(in crate::redbutton) mod argocd;
 mod autoscaler;
 mod backup;
-mod cascade;
-pub(super) mod context;
+pub(in crate::redbutton) mod cascade;
+pub(in crate::redbutton) mod context;
 mod copy;
 mod definition;
 mod endpoints;
@@ -12,67 +12,50 @@ mod format;
 pub(in crate::redbutton) mod gitops;
 pub(in crate::redbutton) mod kept;
 pub(super) mod last_copy;
-mod node;
+pub(in crate::redbutton) mod node;
 pub(in crate::redbutton) mod ownership;
 mod placement;
-mod pod;
-pub(super) mod proxmox;
-mod pvc;
+pub(in crate::redbutton) mod pod;
+
+pub(in crate::redbutton) mod pvc;
 pub(in crate::redbutton) mod reach;
 mod references;
 pub(in crate::redbutton) mod release;
 mod terminating_pvc;
-mod vm;
-mod workload;
+pub(in crate::redbutton) mod vm;
+pub(in crate::redbutton) mod workload;
 
 use super::no_op;
 use crate::{
     domain::{Kind, Object, ObjectRef, Vmi},
-    redbutton::{Action, ChangePlan, ImpactLevel},
+    redbutton::{
+        ImpactLevel, OperationPlan,
+        operation::{ObjectOperation, Operation, spec::Drift},
+    },
 };
 use context::ImpactContext;
 
 /// The line of a sync with prune that is known to prune nothing.
 pub(super) const NOTHING_TO_PRUNE: &str = "there is nothing to prune";
 
-/// Adds the impact on one target.
-pub(super) fn of(plan: &mut ChangePlan, cx: &ImpactContext<'_>, object: &Object) {
-    match object {
-        Object::Pod(pod) => pod::of_pod(plan, cx, pod),
-        Object::Claim(pvc) if matches!(plan.verb, Action::Expand(_)) => {
-            pvc::of_expansion(plan, cx, pvc);
-        }
-        Object::Claim(pvc) if plan.verb == Action::DeleteClaim => pvc::of_claim(plan, cx, pvc),
-        Object::Volume(volume) if plan.verb == Action::DeleteVolume => {
-            pvc::of_volume(plan, cx, volume);
-        }
-        Object::Node(node) => node::of_node(plan, cx, node),
-        Object::Workload(workload) => workload::of_workload(plan, cx, workload),
-        Object::CronJob(job) => workload::of_cron_job(plan, cx, job),
-        Object::Job(job) if plan.verb == Action::DeleteJob => {
-            workload::of_job(plan, cx, job);
-        }
-        Object::Vm(_) | Object::Vmi(_) => vm::of_request(plan, cx, object),
-        Object::App(app) => argocd::of(plan, cx, app),
-        _ => {}
-    }
-    if let Action::Delete { alone } = plan.verb {
-        cascade::of_object(plan, cx, object, alone);
-    }
-    if deletes_dependents(plan.verb, object) {
+/// Adds what follows from an operation's own impact on one target: for its dependents, for Argo CD,
+/// and for the controllers behind its finalizers.
+pub(super) fn of_consequences(plan: &mut OperationPlan, cx: &ImpactContext<'_>, object: &Object) {
+    if deletes_dependents(plan.operation, object) {
         cascade::of_target(plan, cx, &ownership::root_of(cx.inventory, object));
     }
-    if !plan.verb.is_of_apps() || matches!(plan.verb, Action::AutoSync(_)) {
+    let causes_drift = !matches!(plan.operation.spec().drift, Drift::None);
+    if causes_drift || !plan.operation.is_for_argocd() {
         gitops::of_git(plan, cx, object.kind(), object.meta());
     }
-    if let Action::RemoveFinalizers(index) = plan.verb {
+    if let Operation::Object(ObjectOperation::RemoveFinalizers(index)) = plan.operation {
         of_finalizers(plan, cx, object, index);
     }
 }
 
 /// Adds the data that is lost when a controller deletes these objects.
 pub(super) fn of_caused_deletion(
-    plan: &mut ChangePlan,
+    plan: &mut OperationPlan,
     cx: &ImpactContext<'_>,
     objects: &[ObjectRef],
 ) {
@@ -80,20 +63,20 @@ pub(super) fn of_caused_deletion(
 }
 
 /// Adds the clients and the disks that are affected when a guest is powered off.
-pub(super) fn of_power_off(plan: &mut ChangePlan, cx: &ImpactContext<'_>, vmi: &Vmi) {
+pub(super) fn of_power_off(plan: &mut OperationPlan, cx: &ImpactContext<'_>, vmi: &Vmi) {
     vm::of_outage(plan, cx, vmi);
     vm::of_disks(plan, &vmi.spec);
 }
 
 /// Whether an action deletes an object together with its dependents. Applications have their own impact.
-pub(super) fn deletes_dependents(action: Action, object: &Object) -> bool {
+pub(super) fn deletes_dependents(operation: Operation, object: &Object) -> bool {
     match Kind::parse(object.kind()) {
         Some(Kind::App) => false,
         // orphaning does not keep their contents
-        Some(Kind::Namespace | Kind::Claim | Kind::Volume) => action.takes_away(),
+        Some(Kind::Namespace | Kind::Claim | Kind::Volume) => operation.deletes_target(),
         _ => {
-            action.takes_away()
-                && (action != Action::Delete { alone: true } || object.kind() == ownership::CRD)
+            operation.deletes_target()
+                && (operation != Operation::DELETE_ALONE || object.kind() == ownership::CRD)
         }
     }
 }
@@ -105,7 +88,7 @@ const PROTECTION_FINALIZERS: [&str; 2] = [
 ];
 
 fn of_finalizers(
-    plan: &mut ChangePlan,
+    plan: &mut OperationPlan,
     cx: &ImpactContext<'_>,
     object: &Object,
     index: Option<usize>,

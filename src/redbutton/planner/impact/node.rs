@@ -10,44 +10,33 @@ use super::{
     terminating_pvc, vm,
 };
 use crate::{
-    domain::{CompactSort, Kind, Node, Object, Pod, Quantity, Text},
+    domain::{CompactSort, Kind, Object, Pod, Quantity, Text},
     insight::{
         capacity::{self, Forecast, NodeCapacity, PodPlacement},
         vm_fate::on_eviction,
     },
     redbutton::{
-        Action, ChangePlan, ImpactLevel, ImpactLine, Target,
+        ImpactLevel, ImpactLine, OperationPlan, Target,
         model::{
             batch::{self, ObjectImpact},
             target::target,
         },
+        operation::NodeOperation,
     },
 };
 
-/// Adds the impact on a node and its pods.
-pub(super) fn of_node(plan: &mut ChangePlan, cx: &ImpactContext<'_>, node: &Node) {
-    let name = node.meta.key.name.clone();
-    match plan.verb {
-        Action::Cordon => plan.add_impact(
-            ImpactLevel::Plain,
-            "no new pod is scheduled here; running pods stay",
-        ),
-        Action::Uncordon => {
-            plan.add_impact(ImpactLevel::Plain, "new pods can be scheduled here again")
-        }
-        Action::Drain => of_drain(plan, cx, &name),
-        _ => return,
-    }
-    of_free_capacity(plan, cx);
-}
-
 /// Adds the CPU and memory that are free for new pods before and after the change, counting all
 /// nodes of the plan.
-fn of_free_capacity(plan: &mut ChangePlan, cx: &ImpactContext<'_>) {
+pub(in crate::redbutton) fn of_free_capacity(
+    plan: &mut OperationPlan,
+    cx: &ImpactContext<'_>,
+    operation: NodeOperation,
+) {
     if !cx.require_kind(plan, Kind::Pod, "pods") {
         return;
     }
-    let (uncordons, drains) = (plan.verb == Action::Uncordon, plan.verb == Action::Drain);
+    let uncordons = operation == NodeOperation::Uncordon;
+    let drains = operation == NodeOperation::Drain;
     let nodes = capacity::nodes(cx.inventory, cx.profile);
     let free = |is_schedulable: &dyn Fn(&NodeCapacity) -> bool| {
         let schedulable = nodes
@@ -99,7 +88,11 @@ fn running_on<'a>(cx: &ImpactContext<'a>, node: &'a str) -> impl Iterator<Item =
 }
 
 /// Adds every evicted pod and what happens to it.
-fn of_drain(plan: &mut ChangePlan, cx: &ImpactContext<'_>, name: &Text) {
+pub(in crate::redbutton) fn of_drain(
+    plan: &mut OperationPlan,
+    cx: &ImpactContext<'_>,
+    name: &Text,
+) {
     let (staying, evicted): (Vec<Arc<Pod>>, Vec<Arc<Pod>>) = running_on(cx, name)
         .cloned()
         .partition(|pod| pod.stays_with_node());
@@ -163,9 +156,9 @@ fn of_drain(plan: &mut ChangePlan, cx: &ImpactContext<'_>, name: &Text) {
         .push(targets.filter(Target::is_identified).collect());
     plan.impact.extend(batch::merge(&impacts));
     rows.compact_sort_by_key(|(vm, _)| *vm);
-    plan.fates.extend(rows.into_iter().map(|(_, row)| row));
+    plan.affected.extend(rows.into_iter().map(|(_, row)| row));
     // the pods that need attention come first
-    plan.fates
+    plan.affected
         .compact_sort_by_key(|fate| std::cmp::Reverse(fate.weight));
     of_budgets(plan, cx, &evicted);
     placement::of_forecast(plan, &forecast);
@@ -224,7 +217,7 @@ fn pod_impact(pod: &Pod, forecast: &Forecast) -> Vec<ImpactLine> {
 }
 
 /// PDBs that delay or block the evictions.
-fn of_budgets(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pods: &[Arc<Pod>]) {
+fn of_budgets(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pods: &[Arc<Pod>]) {
     cx.require_kind(plan, Kind::DisruptionBudget, "PDBs");
     let mut pods_by_pdb: BTreeMap<String, (i32, Vec<&str>)> = BTreeMap::new();
     for pod in pods {

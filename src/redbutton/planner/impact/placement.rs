@@ -4,16 +4,16 @@ use super::context::ImpactContext;
 use crate::{
     domain::{Kind, Pod, Workload, counted},
     insight::capacity::{Forecast, NOT_MODELLED, Verdict},
-    redbutton::{ImpactLevel, ImpactLine, Plan},
+    redbutton::{ImpactLevel, ImpactLine, OperationPlan},
 };
 
-fn add(plan: &mut Plan, weight: ImpactLevel, text: String) {
+fn add(plan: &mut OperationPlan, weight: ImpactLevel, text: String) {
     plan.impact
         .push(ImpactLine::new(weight, text).for_whole_change());
 }
 
 /// Adds the victims of preemption, and what the forecast could not check.
-pub(super) fn of_forecast(plan: &mut Plan, forecast: &Forecast) {
+pub(super) fn of_forecast(plan: &mut OperationPlan, forecast: &Forecast) {
     const NAMED: usize = 8;
     let weight = |victim| match forecast.target(victim) {
         Some(_) => ImpactLevel::Caution,
@@ -46,7 +46,7 @@ pub(super) fn of_forecast(plan: &mut Plan, forecast: &Forecast) {
 }
 
 /// Adds the scheduling constraints that the simulation does not model.
-pub(super) fn of_limits(plan: &mut Plan) {
+pub(super) fn of_limits(plan: &mut OperationPlan) {
     add(
         plan,
         ImpactLevel::Unknown,
@@ -61,7 +61,7 @@ fn knows_nodes(cx: &ImpactContext<'_>) -> bool {
 
 /// Warns if the replacements of evicted or deleted pods may not be scheduled. Runs once, for the
 /// first pod of a batch, and covers the whole batch.
-pub(super) fn of_replacements(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod) {
+pub(super) fn of_replacements(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pod: &Pod) {
     if cx.targets.first() != Some(&&pod.meta.key) || !knows_nodes(cx) {
         return;
     }
@@ -107,7 +107,7 @@ pub(super) fn of_replacements(plan: &mut Plan, cx: &ImpactContext<'_>, pod: &Pod
 
 /// Adds whether the new replicas of a workload can be scheduled.
 pub(super) fn of_scale_up(
-    plan: &mut Plan,
+    plan: &mut OperationPlan,
     cx: &ImpactContext<'_>,
     workload: &Workload,
     more: usize,

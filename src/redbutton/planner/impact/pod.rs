@@ -10,13 +10,16 @@ use super::{
 use crate::{
     domain::{Conditions, DisruptionBudget, Kind, Labels, Pod, VolumeSource},
     insight::{capacity::is_hotplug_pod, vm_fate::Launcher},
-    redbutton::{Action, ChangePlan, ImpactLevel, ImpactLine},
+    redbutton::{
+        ImpactLevel, ImpactLine, OperationPlan,
+        operation::{Operation, PodOperation},
+    },
 };
 
 /// Adds the impact on a pod and its clients.
-pub(super) fn of_pod(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pod: &Pod) {
+pub(in crate::redbutton) fn of_pod(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pod: &Pod) {
     let loses_controller =
-        matches!(plan.verb, Action::Delete { .. }) && cx.deletes_controllers_of(&pod.meta);
+        plan.operation.is_generic_deletion() && cx.deletes_controllers_of(&pod.meta);
     match (Launcher::of(cx.inventory, pod), controller_name(pod)) {
         _ if loses_controller => plan.impact.push(
             ImpactLine::new(
@@ -38,7 +41,7 @@ pub(super) fn of_pod(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pod: &Pod) {
             .with_plural("have no controller: nothing recreates them"),
         ),
     }
-    if matches!(plan.verb, Action::Evict | Action::DeletePod) {
+    if matches!(plan.operation, Operation::Pod(_)) {
         placement::of_replacements(plan, cx, pod);
     }
     of_budgets(plan, cx, pod);
@@ -49,7 +52,7 @@ pub(super) fn of_pod(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pod: &Pod) {
     }
     plan.impact.extend(ephemeral_pvcs(pod));
     terminating_pvc::of_pod(plan, cx, pod);
-    let stays = plan.verb == Action::Evict && is_delayed_by_pdb(cx, pod);
+    let stays = plan.operation == Operation::Pod(PodOperation::Evict) && is_delayed_by_pdb(cx, pod);
     if !is_launcher(pod) && !stays && !loses_controller && pod.is_ready() {
         plan.impact.extend(lost_endpoints(cx, pod));
     }
@@ -124,9 +127,9 @@ fn lost_endpoints(cx: &ImpactContext<'_>, pod: &Pod) -> Option<ImpactLine> {
     Some(ImpactLine::new(ImpactLevel::Caution, text).with_plural(common))
 }
 
-fn of_budgets(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pod: &Pod) {
+fn of_budgets(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pod: &Pod) {
     cx.require_kind(plan, Kind::DisruptionBudget, "PDBs");
-    let is_eviction = plan.verb != Action::DeletePod;
+    let is_eviction = plan.operation != Operation::Pod(PodOperation::Delete);
     for budget in budgets(cx, pod.meta.namespace(), &pod.meta.labels) {
         let name = &budget.meta.key.name;
         let (allowed, removed) = (allowed_evictions(budget), removed_pod_count(cx, budget));

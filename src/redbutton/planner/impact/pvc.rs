@@ -10,12 +10,17 @@ use crate::{
     domain::{Claim, Kind, PodSpec, Quantity, Volume, VolumeSource, WorkloadKind, counted},
     insight::{capacity, released_volumes::describe_release},
     redbutton::{
-        Action, ChangePlan, DataAtRisk, ImpactLevel, ImpactLine, Tier, model::action::size,
+        DataAtRisk, ImpactLevel, ImpactLine, OperationPlan, Tier,
+        operation::{Operation, StorageOperation, kubernetes::storage::size},
     },
 };
 
 /// Adds the impact of deleting a PVC.
-pub(super) fn of_claim(plan: &mut ChangePlan, cx: &ImpactContext<'_>, claim: &Claim) {
+pub(in crate::redbutton) fn of_claim(
+    plan: &mut OperationPlan,
+    cx: &ImpactContext<'_>,
+    claim: &Claim,
+) {
     users(plan, cx, claim);
     recreators(plan, cx, claim);
     of_data(plan, cx, claim);
@@ -23,7 +28,7 @@ pub(super) fn of_claim(plan: &mut ChangePlan, cx: &ImpactContext<'_>, claim: &Cl
 
 /// Adds what happens to the data of a deleted PVC, and whether it is in a backup. Every path that
 /// deletes a PVC ends here.
-pub(super) fn of_data(plan: &mut ChangePlan, cx: &ImpactContext<'_>, claim: &Claim) {
+pub(super) fn of_data(plan: &mut OperationPlan, cx: &ImpactContext<'_>, claim: &Claim) {
     if plan.deleted_pvcs().any(|known| known.pvc == claim.meta.key) {
         return;
     }
@@ -34,7 +39,7 @@ pub(super) fn of_data(plan: &mut ChangePlan, cx: &ImpactContext<'_>, claim: &Cla
         return;
     }
     let (prefix, size, used) = (
-        prefix(plan.verb, claim),
+        prefix(plan.operation, claim),
         claim.capacity.bytes(),
         used(plan, cx, claim),
     );
@@ -63,7 +68,7 @@ pub(super) fn of_data(plan: &mut ChangePlan, cx: &ImpactContext<'_>, claim: &Cla
 }
 
 /// Adds the pods that use the PVC. Finished pods block its deletion too.
-fn users(plan: &mut ChangePlan, cx: &ImpactContext<'_>, claim: &Claim) {
+fn users(plan: &mut OperationPlan, cx: &ImpactContext<'_>, claim: &Claim) {
     let are_pods_read = cx.require_kind(plan, Kind::Pod, "pods");
     let (finished, live): (Vec<_>, Vec<_>) = cx
         .inventory
@@ -106,7 +111,7 @@ fn users(plan: &mut ChangePlan, cx: &ImpactContext<'_>, claim: &Claim) {
             plan.add_impact(ImpactLevel::Plain, "no pod uses it");
         }
         stopped_users(plan, cx, claim);
-    } else if is_protected && plan.verb == Action::DeleteClaim {
+    } else if is_protected && plan.operation == Operation::Storage(StorageOperation::DeletePvc) {
         let text = "the PVC stays Terminating until no pod uses it, and new pods cannot mount it";
         let fact = ImpactLine::new(ImpactLevel::Plain, text);
         plan.impact
@@ -115,7 +120,7 @@ fn users(plan: &mut ChangePlan, cx: &ImpactContext<'_>, claim: &Claim) {
 }
 
 /// Adds the workloads and VMs that have no pod now but need the PVC when they run again.
-fn stopped_users(plan: &mut ChangePlan, cx: &ImpactContext<'_>, claim: &Claim) {
+fn stopped_users(plan: &mut OperationPlan, cx: &ImpactContext<'_>, claim: &Claim) {
     let (inventory, namespace) = (cx.inventory, claim.meta.namespace());
     let name = &claim.meta.key.name;
     let mounts = |template: &PodSpec| {
@@ -153,7 +158,7 @@ fn stopped_users(plan: &mut ChangePlan, cx: &ImpactContext<'_>, claim: &Claim) {
 }
 
 /// Adds the controllers that recreate the PVC empty.
-fn recreators(plan: &mut ChangePlan, cx: &ImpactContext<'_>, claim: &Claim) {
+fn recreators(plan: &mut OperationPlan, cx: &ImpactContext<'_>, claim: &Claim) {
     if let Some(owner) = claim.meta.owners.first() {
         plan.add_impact(
             ImpactLevel::Caution,
@@ -179,14 +184,14 @@ fn recreators(plan: &mut ChangePlan, cx: &ImpactContext<'_>, claim: &Claim) {
 }
 
 /// Formats the used space of a PVC, as a suffix to its size.
-fn used(plan: &mut ChangePlan, cx: &ImpactContext<'_>, claim: &Claim) -> String {
+fn used(plan: &mut OperationPlan, cx: &ImpactContext<'_>, claim: &Claim) -> String {
     match cx.inventory.volume_usage.get(&claim.meta.key) {
         Some(usage) => {
             let used = i64::try_from(usage.used).unwrap_or(i64::MAX);
             format!(" ({} used)", Quantity::whole(used).bytes())
         }
         None => {
-            let prefix = prefix(plan.verb, claim);
+            let prefix = prefix(plan.operation, claim);
             let text = format!("{prefix}used space: no running pod reports it");
             let several = "do not report their used space";
             push(plan, ImpactLine::new(ImpactLevel::Unknown, text), several);
@@ -196,11 +201,12 @@ fn used(plan: &mut ChangePlan, cx: &ImpactContext<'_>, claim: &Claim) -> String 
 }
 
 /// Adds the impact of expanding a PVC.
-pub(super) fn of_expansion(plan: &mut ChangePlan, cx: &ImpactContext<'_>, claim: &Claim) {
-    let wanted = match plan.verb {
-        Action::Expand(gib) => Quantity::whole(i64::from(gib) << 30),
-        _ => return,
-    };
+pub(in crate::redbutton) fn of_expansion(
+    plan: &mut OperationPlan,
+    cx: &ImpactContext<'_>,
+    claim: &Claim,
+    wanted: Quantity,
+) {
     plan.add_impact(
         ImpactLevel::Caution,
         format!(
@@ -232,7 +238,12 @@ pub(super) fn of_expansion(plan: &mut ChangePlan, cx: &ImpactContext<'_>, claim:
 }
 
 /// Adds whether the storage has enough free space, if that is known.
-fn of_free_space(plan: &mut ChangePlan, cx: &ImpactContext<'_>, claim: &Claim, wanted: Quantity) {
+fn of_free_space(
+    plan: &mut OperationPlan,
+    cx: &ImpactContext<'_>,
+    claim: &Claim,
+    wanted: Quantity,
+) {
     let classes = capacity::classes(cx.inventory, cx.profile);
     let class = classes
         .iter()
@@ -253,7 +264,11 @@ fn of_free_space(plan: &mut ChangePlan, cx: &ImpactContext<'_>, claim: &Claim, w
 }
 
 /// Adds the impact of deleting a PV.
-pub(super) fn of_volume(plan: &mut ChangePlan, cx: &ImpactContext<'_>, volume: &Volume) {
+pub(in crate::redbutton) fn of_volume(
+    plan: &mut OperationPlan,
+    cx: &ImpactContext<'_>,
+    volume: &Volume,
+) {
     let media = &cx.profile.media;
     let library = volume.backend.nfs().is_some_and(|(server, path)| {
         !media.server.is_empty() && server == media.server && path.starts_with(media.path.as_str())
@@ -265,7 +280,7 @@ pub(super) fn of_volume(plan: &mut ChangePlan, cx: &ImpactContext<'_>, volume: &
         );
     }
     let size = volume.capacity.bytes();
-    let is_deleted = !matches!(plan.verb, Action::RemoveFinalizers(_));
+    let is_deleted = !plan.operation.removes_finalizers();
     let is_kept = kept::will_be_kept(plan, cx.inventory, volume);
     if !is_deleted {
         let text = format!("{size} may stay in the storage, with nothing referring to them");

@@ -23,7 +23,9 @@ use crate::{
         keeping::temporary_use,
     },
     inventory::Inventory,
-    redbutton::{Action, ChangePlan, DataAtRisk, ImpactLevel, model::change_plan::Certainty},
+    redbutton::{
+        DataAtRisk, ImpactLevel, OperationPlan, model::plan::Certainty, operation::Operation,
+    },
 };
 
 pub(in crate::redbutton) const APP_SET: &str = "ApplicationSet";
@@ -77,13 +79,13 @@ impl Extent {
 /// Returns a plan without targets that joins the plans of a line's commands and has the data within some
 /// extents. Each comes with the command's positional arguments, among which are the names of its objects.
 pub(in crate::redbutton) fn plan_reach(
-    parts: Vec<ChangePlan>,
+    parts: Vec<OperationPlan>,
     extents: &[(Extent, Vec<String>)],
     inventory: &Inventory,
     profile: &Profile,
     now: Time,
-) -> ChangePlan {
-    let mut out = ChangePlan::new(Action::Delete { alone: false }, String::new());
+) -> OperationPlan {
+    let mut out = OperationPlan::new(Operation::DELETE, String::new());
     out.certainty = Certainty::WithinReach;
     let cx = &ImpactContext {
         inventory,
@@ -97,7 +99,7 @@ pub(in crate::redbutton) fn plan_reach(
     let has_several = parts.len() + extents.len() > 1;
     let mut deleted = Vec::new();
     for part in parts {
-        if part.verb.takes_away() && part.verb != (Action::Delete { alone: true }) {
+        if part.operation.deletes_target() && part.operation != Operation::DELETE_ALONE {
             deleted.extend(part.targets.iter().map(|target| target.object.clone()));
         }
         include_part(&mut out, part);
@@ -120,7 +122,7 @@ pub(in crate::redbutton) fn plan_reach(
 
 /// Whether a bound PVC would lose its data to a deletion that is not predicted.
 pub(in crate::redbutton) fn has_exposed_volume(
-    plan: &mut ChangePlan,
+    plan: &mut OperationPlan,
     inventory: &Inventory,
 ) -> bool {
     let pvcs = inventory.claims.iter();
@@ -131,7 +133,7 @@ pub(in crate::redbutton) fn has_exposed_volume(
     })
 }
 
-fn include_part(plan: &mut ChangePlan, mut part: ChangePlan) {
+fn include_part(plan: &mut OperationPlan, mut part: OperationPlan) {
     if let [target] = part.targets.as_slice() {
         let prefix = format!("{}: ", target.object.short());
         for line in &mut part.impact {
@@ -143,7 +145,7 @@ fn include_part(plan: &mut ChangePlan, mut part: ChangePlan) {
 }
 
 /// One command of a line may delete the backup, or the last other owner, that another relies on.
-fn of_joint_deletion(plan: &mut ChangePlan, cx: &ImpactContext<'_>, objects: &[ObjectRef]) {
+fn of_joint_deletion(plan: &mut OperationPlan, cx: &ImpactContext<'_>, objects: &[ObjectRef]) {
     let reason = "the commands of the line delete more together than each by itself";
     let deletion = Deletion::of(cx.inventory, objects);
     let mut joint = plan.clone();
@@ -162,13 +164,18 @@ fn of_joint_deletion(plan: &mut ChangePlan, cx: &ImpactContext<'_>, objects: &[O
             joint.add_impact(ImpactLevel::Loss, text);
         }
     }
-    let count = |plan: &ChangePlan| plan.deleted_pvcs().chain(plan.spared_pvcs()).count();
+    let count = |plan: &OperationPlan| plan.deleted_pvcs().chain(plan.spared_pvcs()).count();
     if count(&joint) > count(plan) || joint.unsaved > plan.unsaved {
         *plan = joint;
     }
 }
 
-fn of_extent(plan: &mut ChangePlan, cx: &ImpactContext<'_>, extent: &Extent, arguments: &[String]) {
+fn of_extent(
+    plan: &mut OperationPlan,
+    cx: &ImpactContext<'_>,
+    extent: &Extent,
+    arguments: &[String],
+) {
     match extent {
         Extent::Deleted(objects) => {
             let reason = "which objects it deletes cannot be computed";
@@ -238,7 +245,7 @@ fn named_or_all<'a, T>(
 
 /// Adds the bound PVCs that `is_reached` selects, and their backups.
 fn of_pvcs(
-    plan: &mut ChangePlan,
+    plan: &mut OperationPlan,
     cx: &ImpactContext<'_>,
     namespace: Option<&str>,
     is_reached: impl Fn(&Claim) -> bool,
@@ -267,7 +274,7 @@ fn of_pvcs(
 }
 
 fn of_release(
-    plan: &mut ChangePlan,
+    plan: &mut OperationPlan,
     cx: &ImpactContext<'_>,
     release: &Release<'_>,
     change: ReleaseChange,
@@ -289,7 +296,7 @@ fn of_release(
 }
 
 /// A new image deletes nothing, but the automatic sync that deploys it may.
-fn of_images(plan: &mut ChangePlan, cx: &ImpactContext<'_>, arguments: &[String]) {
+fn of_images(plan: &mut OperationPlan, cx: &ImpactContext<'_>, arguments: &[String]) {
     let apps = cx.inventory.apps.iter();
     let mut named = apps
         .filter(|app| is_named(app.meta.name(), arguments))
@@ -300,7 +307,7 @@ fn of_images(plan: &mut ChangePlan, cx: &ImpactContext<'_>, arguments: &[String]
 }
 
 fn of_apps(
-    plan: &mut ChangePlan,
+    plan: &mut OperationPlan,
     cx: &ImpactContext<'_>,
     may_start_sync: bool,
     arguments: &[String],
@@ -325,7 +332,7 @@ pub(in crate::redbutton) fn app_set_of(app: &App) -> Option<ObjectRef> {
 }
 
 /// Adds the data of Applications, and of those that they define at any depth.
-fn of_app_trees<'a>(plan: &mut ChangePlan, cx: &ImpactContext<'a>, mut apps: Vec<&'a App>) {
+fn of_app_trees<'a>(plan: &mut OperationPlan, cx: &ImpactContext<'a>, mut apps: Vec<&'a App>) {
     let mut seen = BTreeSet::new();
     while let Some(app) = apps.pop() {
         if !seen.insert(&app.meta.key) {
@@ -344,7 +351,7 @@ fn of_app_trees<'a>(plan: &mut ChangePlan, cx: &ImpactContext<'a>, mut apps: Vec
 }
 
 /// Adds the data of the Applications that `is_reached` selects among all.
-fn of_any_app(plan: &mut ChangePlan, cx: &ImpactContext<'_>, is_reached: impl Fn(&App) -> bool) {
+fn of_any_app(plan: &mut OperationPlan, cx: &ImpactContext<'_>, is_reached: impl Fn(&App) -> bool) {
     let (apps, freshness) = (&cx.inventory.apps, cx.inventory.freshness(Kind::App));
     let is_listed = freshness.is_complete() || matches!(freshness, Freshness::NotInstalled);
     if !is_listed && apps.iter().all(|app| app.via != AppVia::Api) {
@@ -355,14 +362,14 @@ fn of_any_app(plan: &mut ChangePlan, cx: &ImpactContext<'_>, is_reached: impl Fn
 }
 
 /// An Application that its ApplicationSet drops is deleted with its resources.
-fn of_app_sets(plan: &mut ChangePlan, cx: &ImpactContext<'_>, names: &[String]) {
+fn of_app_sets(plan: &mut OperationPlan, cx: &ImpactContext<'_>, names: &[String]) {
     of_any_app(plan, cx, |app| {
         app_set_of(app).is_some_and(|set| names.is_empty() || is_named(&set.key.name, names))
     });
 }
 
 /// The branch is not known, so only a chart from a registry or a pinned commit is out of reach.
-fn of_push(plan: &mut ChangePlan, cx: &ImpactContext<'_>) {
+fn of_push(plan: &mut OperationPlan, cx: &ImpactContext<'_>) {
     let may_move = |source: &AppSource| {
         let revision = &source.revision;
         let is_commit = revision.len() >= 40 && revision.bytes().all(|it| it.is_ascii_hexdigit());
@@ -377,7 +384,7 @@ fn of_push(plan: &mut ChangePlan, cx: &ImpactContext<'_>) {
     }
 }
 
-fn of_dependents(plan: &mut ChangePlan, cx: &ImpactContext<'_>, object: &ObjectRef) {
+fn of_dependents(plan: &mut OperationPlan, cx: &ImpactContext<'_>, object: &ObjectRef) {
     let reason = format!(
         "a change of {} can have it, or what it owns, deleted",
         object.short()
@@ -387,7 +394,7 @@ fn of_dependents(plan: &mut ChangePlan, cx: &ImpactContext<'_>, object: &ObjectR
     });
 }
 
-fn of_anything(plan: &mut ChangePlan, cx: &ImpactContext<'_>) {
+fn of_anything(plan: &mut OperationPlan, cx: &ImpactContext<'_>) {
     of_pvcs(plan, cx, None, |_| true);
     // every deleted PVC leaves a Released PV then, which would have any such command need the override
     if cx.inventory.keeps_volumes() {
@@ -403,7 +410,7 @@ fn of_anything(plan: &mut ChangePlan, cx: &ImpactContext<'_>) {
 }
 
 fn of_stateful_sets(
-    plan: &mut ChangePlan,
+    plan: &mut OperationPlan,
     cx: &ImpactContext<'_>,
     namespace: &str,
     may_set_policy: bool,
@@ -429,7 +436,7 @@ fn of_stateful_sets(
 }
 
 /// A PV whose PVC is gone is reclaimed as soon as its policy allows that.
-fn of_reclaim_policy(plan: &mut ChangePlan, cx: &ImpactContext<'_>, arguments: &[String]) {
+fn of_reclaim_policy(plan: &mut OperationPlan, cx: &ImpactContext<'_>, arguments: &[String]) {
     if !cx.inventory.is_listed(Kind::Volume.as_str()) {
         return cascade::of_unread(plan, "PVs were not read");
     }
@@ -456,7 +463,7 @@ fn of_reclaim_policy(plan: &mut ChangePlan, cx: &ImpactContext<'_>, arguments: &
     }
 }
 
-fn of_backups(plan: &mut ChangePlan, cx: &ImpactContext<'_>, arguments: &[String]) {
+fn of_backups(plan: &mut OperationPlan, cx: &ImpactContext<'_>, arguments: &[String]) {
     if !cx.inventory.is_listed(Kind::Backup.as_str()) {
         return cascade::of_unread(plan, "Velero backups were not read");
     }

@@ -6,13 +6,13 @@ use super::{context::ImpactContext, format::names};
 use crate::{
     domain::{CompactSort, Custom, Freshness, Kind, Object, ObjectRef, counted},
     insight::graph::{Need, Relation, need, spec_of},
-    redbutton::{ImpactLevel, ImpactLine, Plan},
+    redbutton::{ImpactLevel, ImpactLine, OperationPlan},
 };
 
 const SERVICE_ACCOUNT: &str = "ServiceAccount";
 
 /// Adds what refers to an object.
-pub(super) fn of(plan: &mut Plan, cx: &ImpactContext<'_>, object: &Object) {
+pub(super) fn of(plan: &mut OperationPlan, cx: &ImpactContext<'_>, object: &Object) {
     let used = &object.reference();
     match (object.kind(), object) {
         ("ConfigMap" | "Secret" | SERVICE_ACCOUNT, _) => {
@@ -62,7 +62,7 @@ fn named(users: &[Object], is_wanted: impl Fn(&Object) -> bool) -> Vec<String> {
 }
 
 /// Adds the pods and the pod templates that use a ConfigMap, a Secret or a ServiceAccount.
-fn of_pods(plan: &mut Plan, cx: &ImpactContext<'_>, used: &ObjectRef, users: &[Object]) {
+fn of_pods(plan: &mut OperationPlan, cx: &ImpactContext<'_>, used: &ObjectRef, users: &[Object]) {
     let (inventory, kind, key) = (cx.inventory, used.kind.as_str(), &used.key);
     let pods = users.iter().filter_map(|user| match user {
         Object::Pod(pod) if !pod.is_finished() => {
@@ -121,7 +121,7 @@ fn of_pods(plan: &mut Plan, cx: &ImpactContext<'_>, used: &ObjectRef, users: &[O
     add_users(plan, "new pods cannot start for", &templates);
 }
 
-fn of_service(plan: &mut Plan, users: &[Object]) {
+fn of_service(plan: &mut OperationPlan, users: &[Object]) {
     let text = "its DNS name and cluster IP stop working; its pods keep running";
     plan.add_impact(ImpactLevel::Loss, text);
     let routes = named(users, |user| {
@@ -130,7 +130,7 @@ fn of_service(plan: &mut Plan, users: &[Object]) {
     add_users(plan, "the backend is lost for", &routes);
 }
 
-fn of_class(plan: &mut Plan, cx: &ImpactContext<'_>, class: &ObjectRef) {
+fn of_class(plan: &mut OperationPlan, cx: &ImpactContext<'_>, class: &ObjectRef) {
     if !cx.require_kind(plan, Kind::Claim, "PVCs") {
         return;
     }
@@ -145,7 +145,7 @@ fn of_class(plan: &mut Plan, cx: &ImpactContext<'_>, class: &ObjectRef) {
     plan.add_impact(ImpactLevel::Caution, text);
 }
 
-fn of_binding(plan: &mut Plan, binding: &Custom) {
+fn of_binding(plan: &mut OperationPlan, binding: &Custom) {
     let describe = |subject: &Value| {
         Some(format!(
             "{} {}",
@@ -163,7 +163,7 @@ fn of_binding(plan: &mut Plan, binding: &Custom) {
     add_users(plan, &format!("this grant of {role} ends for"), &subjects);
 }
 
-fn add_users(plan: &mut Plan, consequence: &str, users: &[String]) {
+fn add_users(plan: &mut OperationPlan, consequence: &str, users: &[String]) {
     if !users.is_empty() {
         plan.add_impact(ImpactLevel::Loss, format!("{consequence} {}", names(users)));
     }

@@ -3,18 +3,21 @@
 use super::{cascade, context::ImpactContext, pvc::of_data};
 use crate::{
     domain::{Kind, Pod, Text, Workload},
-    redbutton::{Action, ChangePlan, ImpactLevel},
+    redbutton::{
+        ImpactLevel, OperationPlan,
+        operation::{Operation, WorkloadOperation},
+    },
 };
 
 /// Adds the PVCs that are deleted with a pod.
-pub(super) fn of_pod(plan: &mut ChangePlan, cx: &ImpactContext<'_>, pod: &Pod) {
+pub(super) fn of_pod(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pod: &Pod) {
     let is_own = |other: &Pod| other.meta.key == pod.meta.key;
     let is_removed = |other: &Pod| cx.targets.contains(&other.meta.key);
     of_last_users(plan, cx, &is_own, &is_removed);
 }
 
 /// Adds the PVCs that are deleted with the pods of a node.
-pub(super) fn of_node(plan: &mut ChangePlan, cx: &ImpactContext<'_>, node: &Text) {
+pub(super) fn of_node(plan: &mut OperationPlan, cx: &ImpactContext<'_>, node: &Text) {
     let is_own = |pod: &Pod| pod.node.as_ref() == Some(node) && !pod.stays_with_node();
     let is_removed = |pod: &Pod| {
         let mut drained = cx.targets.iter();
@@ -24,15 +27,15 @@ pub(super) fn of_node(plan: &mut ChangePlan, cx: &ImpactContext<'_>, node: &Text
 }
 
 /// Adds the PVCs that are deleted with the pods of a workload, or that its new pods cannot mount.
-pub(super) fn of_workload(plan: &mut ChangePlan, cx: &ImpactContext<'_>, workload: &Workload) {
+pub(super) fn of_workload(plan: &mut OperationPlan, cx: &ImpactContext<'_>, workload: &Workload) {
     let itself = workload.reference();
     let is_own = |pod: &Pod| cx.inventory.top_owner(&pod.meta).as_ref() == Some(&itself);
     let is_set = workload.kind.kind() == Kind::StatefulSet;
-    match plan.verb {
-        Action::Scale(0) | Action::Delete { alone: false } => {
+    match plan.operation {
+        Operation::Workload(WorkloadOperation::Scale(0)) | Operation::DELETE => {
             of_last_users(plan, cx, &is_own, &is_own)
         }
-        Action::Scale(left) if is_set => {
+        Operation::Workload(WorkloadOperation::Scale(left)) if is_set => {
             let is_removed = |pod: &Pod| {
                 is_own(pod)
                     && ordinal(pod)
@@ -40,15 +43,19 @@ pub(super) fn of_workload(plan: &mut ChangePlan, cx: &ImpactContext<'_>, workloa
             };
             of_last_users(plan, cx, &is_removed, &is_removed);
         }
-        Action::Restart if is_set || &*workload.strategy == "Recreate" => {
+        Operation::Workload(WorkloadOperation::Restart)
+            if is_set || &*workload.strategy == "Recreate" =>
+        {
             of_last_users(plan, cx, &is_own, &is_own);
         }
-        Action::Restart => {
+        Operation::Workload(WorkloadOperation::Restart) => {
             of_owned(plan, cx, &is_own);
             of_stuck(plan, cx, &is_own);
         }
         // the controller chooses which pods to remove
-        Action::Scale(left) if left < workload.desired => of_owned(plan, cx, &is_own),
+        Operation::Workload(WorkloadOperation::Scale(left)) if left < workload.desired => {
+            of_owned(plan, cx, &is_own)
+        }
         _ => {}
     }
 }
@@ -62,7 +69,7 @@ fn ordinal(pod: &Pod) -> Option<i32> {
 /// Adds the PVCs that are deleted when these pods are removed. `is_own` selects the pods of one
 /// target, `is_removed` those of all targets.
 fn of_last_users(
-    plan: &mut ChangePlan,
+    plan: &mut OperationPlan,
     cx: &ImpactContext<'_>,
     is_own: &dyn Fn(&Pod) -> bool,
     is_removed: &dyn Fn(&Pod) -> bool,
@@ -90,9 +97,9 @@ fn of_last_users(
 }
 
 /// Adds the PVCs that these pods own, such as those of generic ephemeral volumes.
-fn of_owned(plan: &mut ChangePlan, cx: &ImpactContext<'_>, is_own: &dyn Fn(&Pod) -> bool) {
+fn of_owned(plan: &mut OperationPlan, cx: &ImpactContext<'_>, is_own: &dyn Fn(&Pod) -> bool) {
     // deleting a pod or its owner is covered by `cascade`
-    if plan.verb.takes_away() {
+    if plan.operation.deletes_target() {
         return;
     }
     let owners = cx.inventory.claims.iter().flat_map(|pvc| {
@@ -113,7 +120,7 @@ fn of_owned(plan: &mut ChangePlan, cx: &ImpactContext<'_>, is_own: &dyn Fn(&Pod)
 }
 
 /// In a rolling update the old pods keep a Terminating PVC, which then blocks the new pods.
-fn of_stuck(plan: &mut ChangePlan, cx: &ImpactContext<'_>, is_own: &dyn Fn(&Pod) -> bool) {
+fn of_stuck(plan: &mut OperationPlan, cx: &ImpactContext<'_>, is_own: &dyn Fn(&Pod) -> bool) {
     let claims = cx.inventory.claims.iter();
     for claim in claims.filter(|claim| claim.meta.deleting.is_some()) {
         let mut pods = cx.inventory.pods_of_claim(&claim.meta.key);

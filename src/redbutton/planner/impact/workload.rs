@@ -11,16 +11,15 @@ use super::{
 use crate::{
     domain::{Conditions, CronJob, Freshness, Job, Kind, Workload, counted},
     insight::capacity,
-    redbutton::{Action, ChangePlan, ImpactLevel, ImpactLine},
+    redbutton::{ImpactLevel, ImpactLine, OperationPlan},
 };
 
-/// Adds the impact on a workload.
-pub(super) fn of_workload(plan: &mut ChangePlan, cx: &ImpactContext<'_>, workload: &Workload) {
-    match plan.verb {
-        Action::Scale(replicas) => of_scale(plan, cx, workload, replicas),
-        Action::Restart => of_restart(plan, workload),
-        _ => {}
-    }
+/// Adds what any change to the pods of a workload means for its PVCs, autoscalers and PDBs.
+pub(in crate::redbutton) fn of_disruption(
+    plan: &mut OperationPlan,
+    cx: &ImpactContext<'_>,
+    workload: &Workload,
+) {
     terminating_pvc::of_workload(plan, cx, workload);
     autoscaler::of_autoscalers(plan, cx, workload);
     cx.require_kind(plan, Kind::DisruptionBudget, "PDBs");
@@ -37,7 +36,7 @@ pub(super) fn of_workload(plan: &mut ChangePlan, cx: &ImpactContext<'_>, workloa
     }
 }
 
-fn of_restart(plan: &mut ChangePlan, workload: &Workload) {
+pub(in crate::redbutton) fn of_restart(plan: &mut OperationPlan, workload: &Workload) {
     let strategy = &*workload.strategy;
     let (weight, text, common) = match strategy {
         "OnDelete" => {
@@ -82,7 +81,12 @@ fn of_restart(plan: &mut ChangePlan, workload: &Workload) {
     }
 }
 
-fn of_scale(plan: &mut ChangePlan, cx: &ImpactContext<'_>, workload: &Workload, replicas: i32) {
+pub(in crate::redbutton) fn of_scale(
+    plan: &mut OperationPlan,
+    cx: &ImpactContext<'_>,
+    workload: &Workload,
+    replicas: i32,
+) {
     let more = replicas - workload.desired;
     let weight = if replicas == 0 {
         ImpactLevel::Loss
@@ -110,7 +114,7 @@ fn of_scale(plan: &mut ChangePlan, cx: &ImpactContext<'_>, workload: &Workload, 
 }
 
 /// Adds the PVCs of the pods that scaling down a StatefulSet removes.
-fn of_claims(plan: &mut ChangePlan, cx: &ImpactContext<'_>, set: &Workload, replicas: i32) {
+fn of_claims(plan: &mut OperationPlan, cx: &ImpactContext<'_>, set: &Workload, replicas: i32) {
     if !set.drops_claims {
         return plan.add_impact(
             ImpactLevel::Plain,
@@ -134,7 +138,7 @@ fn of_claims(plan: &mut ChangePlan, cx: &ImpactContext<'_>, set: &Workload, repl
 }
 
 /// Adds the requests of the additional pods, and whether they fit.
-fn of_added_pods(plan: &mut ChangePlan, cx: &ImpactContext<'_>, workload: &Workload, more: i32) {
+fn of_added_pods(plan: &mut OperationPlan, cx: &ImpactContext<'_>, workload: &Workload, more: i32) {
     let (cpu, memory) = (
         workload.template.request("cpu").times(i64::from(more)),
         workload.template.request("memory").times(i64::from(more)),
@@ -166,34 +170,26 @@ fn of_added_pods(plan: &mut ChangePlan, cx: &ImpactContext<'_>, workload: &Workl
     }
 }
 
-/// Adds the impact on a CronJob.
-pub(super) fn of_cron_job(plan: &mut ChangePlan, cx: &ImpactContext<'_>, job: &CronJob) {
+/// Adds the impact of suspending or resuming a CronJob.
+pub(in crate::redbutton) fn of_suspension(plan: &mut OperationPlan, job: &CronJob, suspends: bool) {
     let schedule = &job.schedule;
-    let (weight, text, common) = match plan.verb {
-        Action::Trigger => (
-            ImpactLevel::Caution,
-            "a Job is created from its template now, regardless of its schedule".to_owned(),
-            "create a Job from their template now, regardless of their schedule",
-        ),
-        Action::Suspend => (
+    let (weight, text, common) = match suspends {
+        true => (
             ImpactLevel::Caution,
             format!("it does not run on its schedule ({schedule}) until it is resumed"),
             "do not run on their schedules until they are resumed",
         ),
-        Action::Resume => (
+        false => (
             ImpactLevel::Plain,
             format!(
                 "it runs on its schedule ({schedule}) again; a recently missed run may start at once"
             ),
             "run on their schedules again; recently missed runs may start at once",
         ),
-        _ => return,
     };
     plan.impact
         .push(ImpactLine::new(weight, text).with_plural(common));
-    if plan.verb == Action::Trigger {
-        return of_manual_run(plan, cx, job);
-    }
+
     let text = match job.active {
         0 => return,
         1 => "1 active Job keeps running".to_owned(),
@@ -202,8 +198,16 @@ pub(super) fn of_cron_job(plan: &mut ChangePlan, cx: &ImpactContext<'_>, job: &C
     plan.add_impact(ImpactLevel::Plain, text);
 }
 
-/// Adds what the CronJob controller would have respected, and a manual run does not.
-fn of_manual_run(plan: &mut ChangePlan, cx: &ImpactContext<'_>, cron_job: &CronJob) {
+/// Adds the impact of a manual run, which ignores what the CronJob controller would have respected.
+pub(in crate::redbutton) fn of_manual_run(
+    plan: &mut OperationPlan,
+    cx: &ImpactContext<'_>,
+    cron_job: &CronJob,
+) {
+    let text = "a Job is created from its template now, regardless of its schedule";
+    let common = "create a Job from their template now, regardless of their schedule";
+    plan.impact
+        .push(ImpactLine::new(ImpactLevel::Caution, text).with_plural(common));
     if cron_job.suspended {
         let text = "it is suspended: this Job runs anyway, and the schedule stays suspended";
         let common = "are suspended: their Jobs run anyway, and the schedules stay suspended";
@@ -236,7 +240,7 @@ fn of_manual_run(plan: &mut ChangePlan, cx: &ImpactContext<'_>, cron_job: &CronJ
 }
 
 /// Adds the impact of deleting a Job.
-pub(super) fn of_job(plan: &mut ChangePlan, cx: &ImpactContext<'_>, job: &Job) {
+pub(in crate::redbutton) fn of_job(plan: &mut OperationPlan, cx: &ImpactContext<'_>, job: &Job) {
     let pods: Vec<String> = cx
         .inventory
         .pods_owned_by(&job.meta.uid)

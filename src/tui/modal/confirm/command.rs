@@ -10,11 +10,11 @@ use crate::{
     journal::Registry,
     mask::Masked,
     redbutton::{
-        Authorized, Change, ChangePlan, Confirmation, DataChanged, DryRun, ImpactLevel, ImpactLine,
-        Origin, Refusal, Work,
+        Change, Confirmation, DataChanged, DryRun, ImpactLevel, ImpactLine, OperationPlan, Origin,
+        Refusal, Work,
         command::{
-            Assessment, BrokenRule, Judgement, TerminalUse, TypedCommand, check_plan_again,
-            judge_line, judge_words, learnable, runs_freely,
+            Assessment, BrokenRule, ClearedCommand, Judgement, TerminalUse, TypedCommand,
+            check_plan_again, judge_line, judge_words, learnable, runs_freely,
         },
     },
     tui::{
@@ -213,15 +213,15 @@ fn on_assessed(app: &mut App, judgement: Judgement, assessment: Assessment) {
     } = change.work();
     match assessment.plan() {
         Some(plan) if change.needs().confirmation || assessment.depends_on_preflight(judgement) => {
-            let plan = plan.clone().map(|plan| app.rules.applied_to(plan));
-            start_dry_run(app, plan);
+            let plan = plan.clone().with_rules(&app.rules);
+            start_dry_run(app, plan, None);
         }
         _ => review(app, change),
     }
 }
 
 /// Continues with a command whose dry run has ended. That may have pinned the revision in its line.
-pub(super) fn on_preflighted(app: &mut App, plan: ChangePlan, dry_run: DryRun) {
+pub(super) fn on_preflighted(app: &mut App, plan: OperationPlan, dry_run: DryRun) {
     let Some(launch) = app.interactive.launches.last() else {
         return;
     };
@@ -308,7 +308,7 @@ pub(super) fn learn(app: &mut App, pattern: String) {
 }
 
 /// Runs the command that has passed the gate, in the terminal, in a new pane or for a diagnosis.
-pub(crate) fn run(app: &mut App, cleared: Authorized<TypedCommand>) {
+pub(crate) fn run(app: &mut App, cleared: ClearedCommand) {
     let id = app.next_id();
     let Some(who) = requests::claim(app, id) else {
         return;

@@ -1,4 +1,4 @@
-//! The one dialog that confirms a change: an action, an operation, a typed command, a commit or a push.
+//! The one dialog that confirms a change: an operation, a typed command, a commit or a push.
 
 pub(crate) mod command;
 pub(crate) mod dialog;
@@ -15,10 +15,10 @@ use super::{
 use crate::{
     domain::Time,
     redbutton::{
-        Authorized, AuthorizedWork, Change, ChangePlan, Confirmation, DataChanged, DryRun,
-        GateError, Origin, Work, command::check_plan_again,
+        AuthorizedWork, Change, Confirmation, DataChanged, DryRun, GateError, OperationPlan,
+        Origin, Work, command::check_plan_again,
     },
-    tui::{app::App, channel::Job, fix, requests},
+    tui::{app::App, channel::Job, fix},
 };
 use input::{ConfirmInput, KeyOutcome};
 
@@ -114,21 +114,26 @@ fn show(app: &mut App, dialog: Box<ConfirmDialog>) {
     app.modal = Some(Modal::Confirm(dialog));
 }
 
-pub(super) fn plan_of(work: &Work) -> Option<&ChangePlan> {
+pub(super) fn plan_of(work: &Work) -> Option<&OperationPlan> {
     match work {
-        Work::Action(plan) => Some(plan),
+        Work::Operation(plan) => Some(plan),
         Work::Command(command) => command.assessment.plan(),
-        Work::Operation(_) | Work::Git(_) => None,
+        Work::Git(_) => None,
     }
 }
 
 /// Continues with a plan whose dry run has ended.
-pub(super) fn on_preflighted(app: &mut App, plan: ChangePlan, dry_run: DryRun) {
+pub(super) fn on_preflighted(
+    app: &mut App,
+    plan: OperationPlan,
+    dry_run: DryRun,
+    detour: Option<Detour>,
+) {
     if plan.runs_as_typed {
         return command::on_preflighted(app, plan, dry_run);
     }
-    let change = Change::of_action(plan, dry_run);
-    open(app, change.any(Work::Action), Opener::User);
+    let change = plan.into_change(dry_run);
+    open(app, change.any(Work::Operation), Opener::of(detour));
 }
 
 /// Shows the files that were looked up for the dialog with this ID, if it is still open.
@@ -144,14 +149,17 @@ pub(crate) fn on_git_ways(app: &mut App, id: u64, texts: Vec<String>) {
 /// Continues once the glass is broken. The change may have gone stale meanwhile, so it is checked again.
 pub(super) fn resume(app: &mut App, change: Change, opener: Opener) {
     match change.work() {
-        Work::Action(plan) => start_dry_run(app, ChangePlan::clone(plan)),
         Work::Command(command) => command::ask(app, &command.judgement.line),
-        Work::Operation(plan) => operation::check(app, (**plan).clone(), opener.into_detour()),
+        Work::Operation(plan) => start_dry_run(app, (**plan).clone(), opener.into_detour()),
         Work::Git(_) => open(app, change, opener),
     }
 }
 
 impl Opener {
+    pub(super) fn of(detour: Option<Detour>) -> Self {
+        detour.map_or(Self::User, Self::Detour)
+    }
+
     fn into_detour(self) -> Option<Detour> {
         match self {
             Self::Detour(detour) => Some(detour),
@@ -204,13 +212,13 @@ fn cancel(app: &mut App, dialog: ConfirmDialog) {
     }
 }
 
-/// Plans a confirmed change again. The executors of operations and of Git compare their own targets.
+/// Plans a confirmed change again. The executor of Git compares its own targets.
 fn check_again(app: &mut App, mut dialog: Box<ConfirmDialog>) {
     if dialog.objection(app).is_some() {
         return refuse(app, dialog);
     }
     let checked = match dialog.change.work() {
-        Work::Action(plan) => {
+        Work::Operation(plan) => {
             let inventory = app.inventory.with_supplement(&app.planned_with);
             check_plan_again(plan, &inventory, &app.profile, app.now)
         }
@@ -221,7 +229,7 @@ fn check_again(app: &mut App, mut dialog: Box<ConfirmDialog>) {
             return;
         }
         Work::Command(command) => command::check_again(app, command),
-        Work::Operation(plan) => plan.check_again(&app.inventory, &app.profile, app.now),
+
         Work::Git(_) => Ok(()),
     };
     confirm(app, dialog, checked);
@@ -249,7 +257,6 @@ fn confirm(app: &mut App, mut dialog: Box<ConfirmDialog>, checked: Result<(), Da
         }
     };
     match (authorized.by_kind(), dialog.opener) {
-        (AuthorizedWork::Action(action), _) => execute(app, action),
         (AuthorizedWork::Command(command), _) => {
             if let Some((pattern, true)) = dialog.approval {
                 command::learn(app, pattern);
@@ -262,19 +269,4 @@ fn confirm(app: &mut App, mut dialog: Box<ConfirmDialog>, checked: Result<(), Da
         (AuthorizedWork::Git(plan), Opener::Fix(id)) => fix::update::execute(app, id, plan),
         (AuthorizedWork::Git(_), _) => app.notify("nothing was changed: its fix is not open"),
     }
-}
-
-fn execute(app: &mut App, action: Authorized<ChangePlan>) {
-    let id = app.next_id();
-    let Some(who) = requests::claim(app, id) else {
-        return;
-    };
-    let (plan, reason) = (action.work(), action.authorization().reason());
-    app.tray.begin(id, plan, app.now);
-    app.notes.begin_plan(id, plan, reason);
-    app.outbox.push(Job::Execute {
-        id,
-        confirmed: Box::new(action),
-        who,
-    });
 }

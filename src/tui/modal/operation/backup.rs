@@ -10,7 +10,7 @@ use super::{
 };
 use crate::{
     redbutton::{
-        Action, Change, Outcome, Work,
+        Change, Outcome, Work,
         command::{Assessment, judge_line},
         operation::backup::MissingBackups,
     },
@@ -48,7 +48,7 @@ pub(in crate::tui::modal) fn missing(app: &App, change: &Change) -> Option<Missi
         _ if change.is_refused() => None,
         (_, Some(plan)) => MissingBackups::of_plan(plan, &app.inventory),
         (Work::Command(command), None) => MissingBackups::of_command(&command.assessment),
-        (Work::Operation(_), None) => MissingBackups::of_operation(change.summary()),
+
         _ => None,
     }
 }
@@ -66,19 +66,19 @@ pub(in crate::tui::modal) fn leave(app: &mut App, work: Work, missing: MissingBa
 /// Plans the change again and opens its confirmation. It never runs without one.
 pub(in crate::tui::modal) fn return_to(app: &mut App, change: LeftChange) {
     match change {
-        LeftChange::Action(Action::Delete { .. }, objects, ..) => {
+        LeftChange::Operation(operation, objects, ..) if operation.is_guided() => {
+            offer(app, operation, &objects, None)
+        }
+        LeftChange::Operation(operation, objects, ..) if operation.is_generic_deletion() => {
             delete::read_then(app, objects, AfterReading::Delete)
         }
-        LeftChange::Action(action, objects, resources, snapshot) => {
+        LeftChange::Operation(operation, objects, resources, snapshot) => {
             let request = ActionRequest {
                 resources,
                 snapshot,
-                ..ActionRequest::new(action, objects)
+                ..ActionRequest::new(operation, objects)
             };
             request_action(app, request);
-        }
-        LeftChange::Operation(operation, objects) => {
-            offer(app, operation, &objects, None);
         }
         LeftChange::Command(line) => {
             let judgement = judge_line(&line, &app.registry);
@@ -95,7 +95,7 @@ pub(in crate::tui::modal) fn return_to(app: &mut App, change: LeftChange) {
 }
 
 /// Handles the end of the operation with this ID, if the user still waits for it.
-pub(super) fn on_ended(app: &mut App, id: u64, outcome: &Result<Outcome, String>) {
+pub(crate) fn on_ended(app: &mut App, id: u64, outcome: &Result<Outcome, String>) {
     if let Some(Modal::Operation(dialog)) = &mut app.modal
         && matches!(dialog.stage, Stage::Running(awaited) if awaited == id)
     {

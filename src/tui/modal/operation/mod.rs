@@ -1,8 +1,8 @@
-//! The dialogs of every private action: the choice of a way, and the wait for its dry run.
+//! The choice among the ways of a guided operation, and the start of any confirmed one.
 
 pub(crate) mod backup;
 pub(crate) mod keep;
-pub(crate) mod protocol;
+
 pub(super) mod silence;
 pub(crate) mod state;
 pub(super) mod view;
@@ -11,19 +11,19 @@ use crossterm::event::{KeyCode, KeyEvent};
 
 use super::{
     UNBOUND_KEY,
-    confirm::{self, Opener},
-    start::ask_reason,
+    confirm::Opener,
+    start::{ask_reason, start_dry_run},
     state::{Modal, PendingAction},
 };
 use crate::{
     domain::ObjectRef,
+    inventory::Supplement,
     redbutton::{
-        Authorized, DryRun, Tier, Work,
-        operation::{Inputs, Offers, Operation, OperationPlan},
+        Authorized, DryRun, OperationPlan, Tier, Work,
+        operation::{Inputs, Offers, Operation},
     },
-    tui::{app::App, channel::Job, fix},
+    tui::{app::App, channel::Job, fix, requests},
 };
-use protocol::{OperationReply, OperationRequest};
 use state::{Choice, Detour, Entry, OperationDialog, Stage};
 
 fn show(app: &mut App, stage: Stage, detour: Option<Detour>) {
@@ -34,20 +34,16 @@ fn show(app: &mut App, stage: Stage, detour: Option<Detour>) {
 }
 
 /// Starts an operation from the menu.
-pub(crate) fn begin(app: &mut App, operation: &'static Operation, objects: &[ObjectRef]) {
+pub(crate) fn begin(app: &mut App, operation: Operation, objects: &[ObjectRef]) {
     offer(app, operation, objects, None);
 }
 
 /// Plans an operation, and shows its ways unless there is nothing to choose or to explain.
-fn offer(
-    app: &mut App,
-    operation: &'static Operation,
-    objects: &[ObjectRef],
-    detour: Option<Detour>,
-) {
+fn offer(app: &mut App, operation: Operation, objects: &[ObjectRef], detour: Option<Detour>) {
     if let Some(reason) = app.glass.seal() {
         return app.notify(reason.to_string());
     }
+    app.planned_with = Supplement::default();
     let mut choice = Choice {
         operation,
         objects: objects.to_vec(),
@@ -62,7 +58,7 @@ fn offer(
 
 fn offers(
     app: &App,
-    operation: &'static Operation,
+    operation: Operation,
     objects: &[ObjectRef],
     detour: Option<&Detour>,
 ) -> Offers {
@@ -105,20 +101,13 @@ pub(crate) fn refresh_choice(app: &mut App) {
 }
 
 /// Starts the dry run, after asking to break the glass if that is needed.
-pub(super) fn check(app: &mut App, plan: OperationPlan, detour: Option<Detour>) {
-    let change = plan.into_change(DryRun::None, Vec::new());
+fn check(app: &mut App, plan: OperationPlan, detour: Option<Detour>) {
+    let change = plan.into_change(DryRun::None);
     if change.is_behind(&app.glass, app.now) {
-        let (change, opener) = (change.any(Work::Operation), opener(detour));
+        let (change, opener) = (change.any(Work::Operation), Opener::of(detour));
         return ask_reason(app, Some(PendingAction::Review(Box::new(change), opener)));
     }
-    let (id, plan) = (app.next_id(), change.into_work());
-    let request = OperationRequest::DryRun(Box::new(plan.clone()));
-    app.outbox.push(Job::Operation(id, request));
-    show(app, Stage::Checking(id, plan), detour);
-}
-
-fn opener(detour: Option<Detour>) -> Opener {
-    detour.map_or(Opener::User, Opener::Detour)
+    start_dry_run(app, change.into_work(), detour);
 }
 
 /// Handles a key in any stage.
@@ -141,7 +130,7 @@ pub(super) fn key(app: &mut App, key: KeyEvent, dialog: OperationDialog) {
 }
 
 /// Closes the dialog, and returns to the change that was left for it.
-fn cancel(app: &mut App, detour: Option<Detour>) {
+pub(super) fn cancel(app: &mut App, detour: Option<Detour>) {
     if let Some(detour) = detour {
         return backup::return_to(app, detour.change);
     }
@@ -169,43 +158,32 @@ fn choose(app: &mut App, code: KeyCode, mut choice: Choice, detour: Option<Detou
 /// Starts a confirmed operation.
 pub(super) fn execute(app: &mut App, confirmed: Authorized<OperationPlan>, detour: Option<Detour>) {
     let (id, plan, authorization) = (app.next_id(), confirmed.work(), confirmed.authorization());
-    let summary = authorization.summary();
-    if summary.tier > Tier::Nudge {
-        app.notes
-            .begin_task(id, &summary.title, authorization.reason());
-    }
-    let title = format!("{} ({})", plan.title(), plan.way());
-    app.tray.begin_titled(id, title, app.now);
+    let reason = authorization.reason();
+    let who = if plan.operation.is_guided() {
+        if plan.tier > Tier::Nudge {
+            app.notes
+                .begin_task(id, &authorization.summary().title, reason);
+        }
+        let title = format!("{} ({})", plan.title(), plan.way);
+        app.tray.begin_titled(id, title, app.now);
+        // no other program can request it, so an open request is for the change that was left
+        app.inventory.identity.user.to_string()
+    } else {
+        let Some(who) = requests::claim(app, id) else {
+            return;
+        };
+        app.notes.begin_plan(id, plan, reason);
+        app.tray.begin(id, plan, app.now);
+        who
+    };
     if let Some(mut detour) = detour {
         // the way may not be possible for all of them
         if let Some(missing) = &mut detour.missing {
-            let targets = plan.targets().iter();
+            let targets = plan.targets.iter();
             missing.objects = targets.map(|target| target.object.clone()).collect();
         }
         show(app, Stage::Running(id), Some(detour));
     }
-    let who = app.inventory.identity.user.to_string();
-    let request = OperationRequest::Execute(Box::new(confirmed), who);
-    app.outbox.push(Job::Operation(id, request));
-}
-
-/// Handles the console's reply to the request with this ID.
-pub(crate) fn on_reply(app: &mut App, id: u64, reply: OperationReply) {
-    match reply {
-        OperationReply::Checked(change) => {
-            let awaits = |modal: &mut Modal| {
-                matches!(modal, Modal::Operation(dialog)
-                    if matches!(dialog.stage, Stage::Checking(awaited, _) if awaited == id))
-            };
-            if let Some(Modal::Operation(dialog)) = app.modal.take_if(awaits) {
-                confirm::open(app, change.any(Work::Operation), opener(dialog.detour));
-            }
-        }
-        OperationReply::Ended(outcome) => {
-            app.notes.finish(id, &outcome);
-            backup::on_ended(app, id, &outcome);
-            app.tray.ended(id, outcome, app.now);
-            app.outbox.push(Job::ReadActions);
-        }
-    }
+    let confirmed = Box::new(confirmed);
+    app.outbox.push(Job::Execute { id, confirmed, who });
 }

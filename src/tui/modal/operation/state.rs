@@ -1,15 +1,15 @@
-//! State of the dialogs of a private action.
+//! State of the dialogs of a guided operation.
 
 use super::silence::SilenceForm;
 use crate::{
     domain::{AppResource, ObjectRef, Text, Time},
     redbutton::{
-        Action, Work,
-        operation::{Offers, Operation, OperationPlan, Rollback, backup::MissingBackups},
+        OperationPlan, Work,
+        operation::{Offers, Operation, Rollback, backup::MissingBackups},
     },
 };
 
-/// The dialog of a private action, from the choice of a way to its result.
+/// The dialog of a guided operation, from the choice of a way to its result.
 pub(crate) struct OperationDialog {
     pub(super) stage: Stage,
     /// The change to return to, if the action is a backup that it lacks.
@@ -19,8 +19,7 @@ pub(crate) struct OperationDialog {
 pub(super) enum Stage {
     Choosing(Choice),
     Drafting(SilenceForm),
-    /// The dry run with this ID is in progress.
-    Checking(u64, OperationPlan),
+
     /// The backup with this ID is running.
     Running(u64),
     /// The backup ended at this time, and is not proven yet for this reason.
@@ -31,7 +30,7 @@ pub(super) enum Stage {
 
 /// The ways to choose from.
 pub(super) struct Choice {
-    pub operation: &'static Operation,
+    pub operation: Operation,
     pub objects: Vec<ObjectRef>,
     pub offers: Offers,
     /// An index into [`Self::entries`].
@@ -65,7 +64,7 @@ impl Choice {
 impl Entry<'_> {
     /// Its text in the list, which no other entry has.
     pub(super) fn label(&self) -> String {
-        let way = self.plan.way();
+        let way = &self.plan.way;
         match self.plan.rollback().and_then(|it| it.app.as_ref()) {
             None => way.into(),
             Some(_) if self.in_git.is_some() => format!("in Git: {way}"),
@@ -85,29 +84,25 @@ pub(crate) struct Detour {
 /// What is needed to plan a change again.
 pub(in crate::tui::modal) enum LeftChange {
     /// With the selected resources of an application, and the name of a guest's snapshot.
-    Action(Action, Vec<ObjectRef>, Vec<AppResource>, Option<Text>),
+    Operation(Operation, Vec<ObjectRef>, Vec<AppResource>, Option<Text>),
     Command(String),
-    Operation(&'static Operation, Vec<ObjectRef>),
 }
 
 impl LeftChange {
     /// A push is planned again from its fix, which stays open.
     pub(super) fn of(work: Work) -> Option<Self> {
         match work {
-            Work::Action(plan) => {
+            Work::Operation(plan) => {
                 let objects = plan.targets.iter().map(|target| target.object.clone());
-                Some(Self::Action(
-                    plan.verb,
+                Some(Self::Operation(
+                    plan.operation,
                     objects.collect(),
                     plan.apps.resources.clone(),
                     plan.snapshot_name().cloned(),
                 ))
             }
             Work::Command(command) => Some(Self::Command(command.judgement.line)),
-            Work::Operation(plan) => {
-                let objects = plan.targets().iter().map(|target| target.object.clone());
-                Some(Self::Operation(plan.operation(), objects.collect()))
-            }
+
             Work::Git(_) => None,
         }
     }

@@ -1,4 +1,4 @@
-//! Draws the dialogs of a private action.
+//! Draws the dialogs of a guided operation.
 
 use ratatui::{style::Style, text::Line};
 
@@ -35,12 +35,9 @@ pub(in crate::tui::modal) fn lines(
     };
     let theme = &app.theme;
     let (title, state, style, note) = match &dialog.stage {
-        Stage::Choosing(choice) => return (choice.operation.label.into(), ways(app, choice, room)),
+        Stage::Choosing(choice) => return (choice.operation.label(), ways(app, choice, room)),
         Stage::Drafting(form) => return silence::lines(app, form, room, height),
-        Stage::Checking(_, plan) => {
-            let state = format!("◌ dry run of {}", plan.title());
-            ("waiting for server", state, theme.text(), "")
-        }
+
         Stage::Running(id) => {
             let progress = app.tray.progress_of(*id).filter(|text| !text.is_empty());
             let state = format!("◌ {}", progress.unwrap_or("requested"));
@@ -113,7 +110,7 @@ pub(in crate::tui::modal) fn hints(dialog: &OperationDialog) -> Vec<(&'static st
         Stage::Choosing(choice) if choice.offers.plans.is_empty() => vec![escape],
         Stage::Choosing(_) => vec![("enter", "review"), ("↑↓", "choose"), escape],
         Stage::Drafting(_) => silence::HINTS.to_vec(),
-        Stage::Checking(..) => vec![escape],
+
         Stage::Running(_) | Stage::Proving(..) => vec![("esc", "stop waiting")],
         Stage::Failed(_) => vec![("r", "review the change again"), ("esc", "close")],
     }

@@ -6,7 +6,7 @@ use super::with_reason;
 use crate::{
     domain::{Condition, Kind, Vm, Vmi, counted},
     insight::diagnosis::unplaced,
-    redbutton::{KubeWriter, exec::kube::wait::Progress},
+    redbutton::{KubeWriter, exec::wait::Progress},
     sources::kube::decode_vm,
 };
 
@@ -20,22 +20,24 @@ const ERRORS: [&str; 5] = [
 ];
 
 impl KubeWriter {
-    /// How far a VM is with the VMI that follows the one with the UID `previous`.
-    pub(in crate::redbutton::exec::kube) async fn boot_progress(
+    /// How far a VM is with the VMI that follows the one with the UID `previous`. `state` is the
+    /// text unless something fails or holds it up.
+    pub(in crate::redbutton) async fn boot_progress(
         &self,
         found: &Value,
         previous: &str,
+        state: String,
     ) -> Progress {
         let vm = decode_vm(found);
         let vmi = self.read_vmi(&vm.meta.key).await;
         let vmi = match vmi {
             // the VM's status still describes the old VMI
-            Some(vmi) if *vmi.meta.uid == *previous => return Progress::Waiting,
+            Some(vmi) if *vmi.meta.uid == *previous => return Progress::Running(state),
             vmi => vmi,
         };
         let is_up = matches!(&*vm.status, "Running" | "Paused" | "Migrating");
         match vmi.as_ref().map(|vmi| (&*vmi.phase, &vmi.meta.uid)) {
-            Some(("Running", _)) if is_up => return Progress::Reached,
+            Some(("Running", _)) if is_up => return Progress::Done(state),
             Some(("Succeeded", _)) => {
                 return Progress::Failed("its new VMI has already shut down".into());
             }
@@ -56,12 +58,12 @@ impl KubeWriter {
             let message = format!("{} to boot failed", counted(failure.count, "attempt"));
             return Progress::Failed(with_reason(&message, reason));
         }
-        hold_up(&vm, vmi.as_ref())
+        hold_up(&vm, vmi.as_ref(), state)
     }
 }
 
 /// What keeps a VM from booting, as its status and conditions report it.
-fn hold_up(vm: &Vm, vmi: Option<&Vmi>) -> Progress {
+fn hold_up(vm: &Vm, vmi: Option<&Vmi>, state: String) -> Progress {
     let complaints = vmi.into_iter().flat_map(Vmi::complaints);
     let mut complaints = complaints.chain(vm.complaints());
     let complaint = complaints.find(|condition| match &*condition.kind {
@@ -81,8 +83,8 @@ fn hold_up(vm: &Vm, vmi: Option<&Vmi>) -> Progress {
     match complaint {
         _ if is_error => Progress::Stuck(message),
         Some(condition) if &*condition.reason == "FailedCreate" => Progress::Stuck(message),
-        Some(_) => Progress::Blocked(message),
-        None => Progress::Waiting,
+        Some(_) => Progress::blocked_by(message),
+        None => Progress::Running(state),
     }
 }
 

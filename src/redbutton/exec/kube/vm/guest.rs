@@ -1,6 +1,6 @@
 //! Finds out what became of the guest whose pod or VMI was taken away.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use futures::future::join_all;
 
@@ -9,23 +9,18 @@ use crate::{
     insight::vm_fate::{AfterShutdown, Disruption, by_run_strategy},
     redbutton::{
         KubeWriter, Target,
-        exec::{
-            kube::{readiness::has_ended, wait::Progress},
-            response::Response,
-        },
+        exec::{kube::readiness::has_ended, response::Response, wait::Progress},
     },
     sources::kube::{decode_vm, decode_vmi},
 };
 
-/// The polling interval.
-const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The time that a guest is given to boot again before its state is reported as it is.
 const TIMEOUT: Duration = Duration::from_secs(60);
 /// The maximum number of VMs that a summary describes.
 const MAX_LISTED: usize = 5;
 
 /// A guest as it was before a change.
-pub(in crate::redbutton::exec::kube) struct Guest {
+pub(in crate::redbutton) struct VmGuest {
     vmi: Key,
     uid: String,
     node: String,
@@ -51,7 +46,7 @@ impl Observation {
     }
 }
 
-impl Guest {
+impl VmGuest {
     /// The guest in a virt-launcher pod or a VMI. Call it before the change is sent.
     pub async fn of(writer: &KubeWriter, target: &Target) -> Option<Self> {
         let key = &target.object.key;
@@ -132,14 +127,14 @@ impl Guest {
 
     /// Reads its state until nothing further is expected.
     async fn settle(&self, writer: &KubeWriter) -> Observation {
-        let (started, timeout) = (Instant::now(), writer.cap_timeout(TIMEOUT));
-        loop {
-            let observation = self.observe(writer).await;
-            if observation.is_final || started.elapsed() >= timeout || writer.stop.is_requested() {
-                return observation;
+        let read = || async {
+            match self.observe(writer).await {
+                observation if observation.is_final => Progress::Done(observation),
+                observation => Progress::Running(observation.text),
             }
-            tokio::time::sleep(POLL_INTERVAL).await;
-        }
+        };
+        let settled = writer.wait(TIMEOUT).until(read).await;
+        settled.unwrap_or_else(|unfinished| Observation::new(unfinished.state, false))
     }
 
     async fn observe(&self, writer: &KubeWriter) -> Observation {
@@ -183,7 +178,7 @@ impl Guest {
             let text = format!("stopped and is off (run strategy {})", vm.run_strategy);
             return Observation::new(text, !may_rerun);
         }
-        match writer.boot_progress(&found, &self.uid).await {
+        match writer.boot_progress(&found, &self.uid, String::new()).await {
             Progress::Failed(reason) | Progress::Stuck(reason) => {
                 Observation::new(format!("stopped, and {reason}"), true)
             }

@@ -9,7 +9,10 @@ use crate::{
         diagnosis::unplaced,
         vm_fate::{EvictionStrategy, failed_migrations},
     },
-    redbutton::{KubeWriter, exec::kube::wait::Progress},
+    redbutton::{
+        KubeWriter,
+        exec::{kube::follow::LiveObject, wait::Progress},
+    },
     sources::kube::decode_migration,
 };
 
@@ -17,14 +20,11 @@ const CANCELLED: &str = "the migration was cancelled";
 
 impl KubeWriter {
     /// How far a requested migration has come.
-    pub(in crate::redbutton::exec::kube) async fn migration_progress(
-        &self,
-        found: &Value,
-    ) -> Progress {
-        let migration = decode_migration(found);
+    pub(in crate::redbutton) async fn migration_progress(&self, live: &LiveObject) -> Progress {
+        let migration = decode_migration(&live.json);
         let key = &migration.meta.key;
         match &*migration.phase {
-            "Succeeded" => Progress::Reached,
+            "Succeeded" => live.done(),
             "Failed" if migration.is_cancelled() || migration.meta.deleting.is_some() => {
                 Progress::Failed(CANCELLED.into())
             }
@@ -38,29 +38,25 @@ impl KubeWriter {
                 Progress::Failed(with_reason("the migration failed", reason))
             }
             _ => match self.unscheduled_target(&migration).await {
-                Some(reason) => Progress::Blocked(format!(
+                Some(reason) => Progress::blocked_by(format!(
                     "the target pod of migration {} cannot be scheduled: {reason}",
                     key.name
                 )),
-                None => Progress::Waiting,
+                None => live.running(),
             },
         }
     }
 
     /// The end of a migration that was deleted. A cancellation can come too late, and only the VMI
     /// still knows that.
-    pub(in crate::redbutton::exec::kube) async fn deleted_migration(
-        &self,
-        vmi: &Key,
-        uid: &str,
-    ) -> Progress {
+    pub(in crate::redbutton) async fn deleted_migration(&self, vmi: &Key, uid: &str) -> Progress {
         let Some(vmi) = self.read_vmi(vmi).await else {
             return Progress::Failed("the migration was deleted".into());
         };
         let state = vmi.migration.as_ref();
         let state = state.filter(|_| vmi.migration_uid() == Some(uid));
         if state.is_some_and(|state| state.completed && !state.failed) {
-            Progress::Reached
+            Progress::Done("the migration succeeded".into())
         } else {
             Progress::Failed(CANCELLED.into())
         }

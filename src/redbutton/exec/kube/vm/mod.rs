@@ -2,13 +2,12 @@
 
 mod boot;
 mod guest;
-mod halt;
+
 mod migration;
 
 use serde_json::Value;
 
-pub(super) use guest::Guest;
-pub(super) use halt::halting_calls;
+pub(in crate::redbutton) use guest::VmGuest;
 
 use super::request::get;
 use crate::{
@@ -19,7 +18,7 @@ use crate::{
 
 impl KubeWriter {
     /// A VMI, or `None` if it does not exist or could not be read.
-    async fn read_vmi(&self, key: &Key) -> Option<Vmi> {
+    pub(in crate::redbutton) async fn read_vmi(&self, key: &Key) -> Option<Vmi> {
         match self.read(&Kind::Vmi.at(key)).await {
             Response::Ok(found) => Some(decode_vmi(&found)),
             Response::Rejected(..) | Response::Unknown(_) => None,

@@ -175,7 +175,7 @@ fn way(request: &Request<'_>, placement: &Placement) -> Result<Step, String> {
         command: commands.join(" && "),
         impact,
         at_risk: DataAtRisk::Nothing,
-        call: Call::Procedure(Arc::new(restore)),
+        call: Call::Kubernetes(Arc::new(restore)),
     })
 }
 

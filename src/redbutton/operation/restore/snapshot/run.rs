@@ -11,7 +11,7 @@ use crate::{
         DryRun, Tier,
         exec::{
             kube::session::{RequestError, Session},
-            operation::STEP_TIMEOUT,
+            wait::Progress,
         },
         model::outcome::{WaitResult, with_sentence},
         operation::{
@@ -22,7 +22,7 @@ use crate::{
                 follow::{self, pvc_path, refuse},
                 in_place::swap_command,
             },
-            step::{Procedure, Progress},
+            step::{Procedure, STEP_TIMEOUT},
         },
     },
 };

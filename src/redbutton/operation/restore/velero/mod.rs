@@ -409,7 +409,7 @@ impl Part<'_> {
             command: self.command(&restore),
             impact,
             at_risk: DataAtRisk::Nothing,
-            call: Call::Procedure(Arc::new(restore)),
+            call: Call::Kubernetes(Arc::new(restore)),
         }
     }
 }

@@ -19,7 +19,7 @@ use crate::{
         DryRun, Tier,
         exec::{
             kube::session::{RequestError, Session},
-            operation::STEP_TIMEOUT,
+            wait::Progress,
         },
         model::outcome::{WaitResult, with_sentence},
         operation::{
@@ -32,7 +32,7 @@ use crate::{
                 },
                 in_place::swap_command,
             },
-            step::{Procedure, Progress},
+            step::{Procedure, STEP_TIMEOUT},
         },
     },
 };
@@ -439,8 +439,8 @@ async fn awaited(session: &Session<'_>, transfer: &Value) -> Result<String, Requ
             ));
         }
         return Ok(match pvc_progress(session, &key).await? {
-            Progress::Retrying(state) | Progress::Failed(state) => format!("PVC {key} {state}"),
             Progress::Running(_) | Progress::Done(_) => by_agent,
+            held_up => format!("PVC {key} {}", held_up.into_state()),
         });
     }
     let found = session

@@ -3,10 +3,10 @@
 use crate::{
     domain::{App, AppResource, AppVia, Kind, Object, ObjectRef, SyncStatus},
     redbutton::{
-        ChangePlan, DataAtRisk, ImpactLevel, Tier,
+        DataAtRisk, ImpactLevel, OperationPlan, Tier,
         model::{
             app_preview::{SYNC_OPTIONS, lists_option},
-            change_plan::Certainty,
+            plan::Certainty,
         },
         planner::{
             argocd::names,
@@ -23,13 +23,13 @@ use crate::{
 pub(super) const MAY_BE_PRUNED: &str = "any resource may be pruned";
 
 /// Adds the resources that the cascading deletion of an application deletes.
-pub(super) fn of_app(plan: &mut ChangePlan, cx: &ImpactContext<'_>, app: &App) {
+pub(super) fn of_app(plan: &mut OperationPlan, cx: &ImpactContext<'_>, app: &App) {
     let deleted: Vec<&AppResource> = deleted_with(cx, app).collect();
     of_listed(plan, cx, app, &deleted);
 }
 
 pub(super) fn of_listed(
-    plan: &mut ChangePlan,
+    plan: &mut OperationPlan,
     cx: &ImpactContext<'_>,
     app: &App,
     deleted: &[&AppResource],
@@ -46,7 +46,7 @@ pub(super) fn of_listed(
 }
 
 /// An application that cannot be compared may list nothing, while Argo CD still deletes what it tracks.
-pub(super) fn of_unlisted(plan: &mut ChangePlan, cx: &ImpactContext<'_>, app: &App) {
+pub(super) fn of_unlisted(plan: &mut OperationPlan, cx: &ImpactContext<'_>, app: &App) {
     if app.resources.is_empty() && app.sync == SyncStatus::Unknown && !app.history.is_empty() {
         let name = &app.meta.key.name;
         if app.deploys_beside_itself() && cx.inventory.keeps_volumes() {
@@ -73,7 +73,7 @@ fn deleted_with<'a>(cx: &ImpactContext<'_>, app: &'a App) -> impl Iterator<Item 
 
 /// Adds the data that is deleted with resources of an application.
 pub(super) fn of_resources<'a>(
-    plan: &mut ChangePlan,
+    plan: &mut OperationPlan,
     cx: &ImpactContext<'_>,
     app: &App,
     resources: impl Iterator<Item = &'a AppResource>,
@@ -104,7 +104,7 @@ pub(super) fn of_resources<'a>(
 
 /// Names what is deleted with a Namespace, a CRD or a child application.
 fn of_contents(
-    plan: &mut ChangePlan,
+    plan: &mut OperationPlan,
     cx: &ImpactContext<'_>,
     resource: &AppResource,
     object: Option<&Object>,
@@ -126,9 +126,9 @@ fn of_contents(
 
 /// Adds deletions that are possible but not certain, and their `reason`, if they would reach any data.
 pub(in crate::redbutton::planner::impact) fn of_possible(
-    plan: &mut ChangePlan,
+    plan: &mut OperationPlan,
     reason: &str,
-    add_deletions: impl FnOnce(&mut ChangePlan),
+    add_deletions: impl FnOnce(&mut OperationPlan),
 ) {
     let (tier, existing_lines) = (plan.tier, plan.impact.len());
     let pvcs = plan.deleted_pvcs().count();
@@ -173,7 +173,7 @@ fn may_hold_data(resource: &AppResource) -> bool {
 }
 
 /// Data that cannot be inspected has no proven backup.
-pub(super) fn of_uninspectable(plan: &mut ChangePlan, resource: &AppResource) {
+pub(super) fn of_uninspectable(plan: &mut OperationPlan, resource: &AppResource) {
     plan.require_override(DataAtRisk::Lost);
     let (kind, name) = (&resource.kind, &resource.name);
     let text = format!("{kind} {name}: its data and backups cannot be checked from here");

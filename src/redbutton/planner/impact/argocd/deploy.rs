@@ -7,8 +7,8 @@ use super::deletion::{self, has_option};
 use crate::{
     domain::{App, AppResource, AppVia, Kind, Object, ObjectRef, SyncStatus, Workload},
     redbutton::{
-        ChangePlan, ImpactLevel, Tier,
-        model::app_preview::{Effect, FORCE, Manifests, Preview, REPLACE},
+        ImpactLevel, OperationPlan, Tier,
+        model::app_preview::{FORCE, HazardKind, Manifests, Preview, REPLACE},
         planner::{
             argocd::names,
             impact::{cascade, context::ImpactContext},
@@ -95,7 +95,7 @@ impl<'a> Deploy<'a> {
         !self.is_compared || differs(resource)
     }
 
-    fn effects(&self, resource: &AppResource) -> impl Iterator<Item = Effect> {
+    fn effects(&self, resource: &AppResource) -> impl Iterator<Item = HazardKind> {
         let hazards = match &self.preview.manifests {
             Manifests::Hazards(hazards) => hazards.as_slice(),
             Manifests::Plain | Manifests::Unknown(_) => &[],
@@ -106,13 +106,13 @@ impl<'a> Deploy<'a> {
 
     /// Whether a resource is applied with force, and whether with replace.
     fn options(&self, cx: &ImpactContext<'_>, resource: &AppResource) -> (bool, bool) {
-        let has = |option: &str, effect: Effect| {
+        let has = |option: &str, effect: HazardKind| {
             has_option(cx, self.app, resource, option)
                 || self.effects(resource).any(|found| found == effect)
         };
         (
-            self.force || has(FORCE, Effect::Force),
-            self.replace || has(REPLACE, Effect::Replace),
+            self.force || has(FORCE, HazardKind::Force),
+            self.replace || has(REPLACE, HazardKind::Replace),
         )
     }
 
@@ -132,7 +132,7 @@ impl<'a> Deploy<'a> {
     }
 
     /// Adds the data that is deleted, or may be, and applies the backup rule to it.
-    pub fn add_deletions(&self, plan: &mut ChangePlan, cx: &ImpactContext<'_>) {
+    pub fn add_deletions(&self, plan: &mut OperationPlan, cx: &ImpactContext<'_>) {
         let app = self.app;
         if self.prune && self.is_compared {
             deletion::of_resources(plan, cx, app, self.to_prune(cx));
@@ -210,12 +210,12 @@ impl<'a> Deploy<'a> {
     /// Adds the PVCs that a StatefulSet deletes when its manifest has fewer replicas.
     fn add_scale_down(
         &self,
-        plan: &mut ChangePlan,
+        plan: &mut OperationPlan,
         cx: &ImpactContext<'_>,
         resource: &AppResource,
     ) {
         for effect in self.effects(resource) {
-            let Effect::KeepsOrdinals { start, end } = effect else {
+            let HazardKind::KeepsOrdinals { start, end } = effect else {
                 continue;
             };
             let is_read = |kind: Kind| cx.inventory.is_listed(kind.as_str());

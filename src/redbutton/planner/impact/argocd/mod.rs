@@ -2,13 +2,13 @@
 
 mod deletion;
 mod deploy;
-mod sync;
+pub(in crate::redbutton) mod sync;
 
 use super::context::ImpactContext;
 use crate::{
     domain::{App, AppResource, AppVia, Deployed, SyncStatus, short_revision},
     redbutton::{
-        Action, ChangePlan, ImpactLevel, ImpactLine, Tier,
+        ImpactLevel, ImpactLine, OperationPlan, Tier,
         model::app_preview::{FORCE, Preview},
         planner::argocd::names,
     },
@@ -16,38 +16,43 @@ use crate::{
 pub(super) use deletion::of_possible;
 use deploy::{Deploy, differs};
 
-/// Adds the impact of a plan on an application, which is the last of its targets so far.
-pub(super) fn of(plan: &mut ChangePlan, cx: &ImpactContext<'_>, app: &App) {
-    let snapshot = plan.apps.shown.last();
-    let preview = snapshot.map_or_else(Preview::default, |snapshot| {
-        snapshot.standing.preview.clone()
-    });
-    match plan.verb {
-        Action::Refresh | Action::HardRefresh => of_refresh(plan, app),
-        Action::Sync(options) => sync::of(plan, cx, app, &preview, options),
-        Action::Terminate => of_termination(plan, app),
-        Action::Rollback(id) => of_rollback(plan, cx, app, &preview, id),
-        Action::AutoSync(true) => of_auto_sync_on(plan, cx, app, &preview),
-        Action::AutoSync(false) => of_auto_sync_off(plan, app, &preview),
-        Action::ApproveDeletion if app.meta.deleting.is_none() => {
-            sync::of_approved_prune(plan, cx, app);
-        }
-        Action::ApproveDeletion | Action::Delete { alone: false } => {
-            deletion::of_app(plan, cx, app)
-        }
-        Action::Delete { alone: true } => {
-            let text =
-                "only the Application is deleted: its resources stay, and nothing syncs them";
-            plan.add_impact(ImpactLevel::Caution, text);
-        }
-        _ => return,
+/// Adds the impact of deleting an Application, with or without its resources.
+pub(in crate::redbutton) fn of_deletion(
+    plan: &mut OperationPlan,
+    cx: &ImpactContext<'_>,
+    app: &App,
+    alone: bool,
+) {
+    if alone {
+        let text = "only the Application is deleted: its resources stay, and nothing syncs them";
+        plan.add_impact(ImpactLevel::Caution, text);
+    } else {
+        deletion::of_app(plan, cx, app);
     }
+    of_state(plan, app);
+}
+
+/// Adds what waits for an approval: a prune, or the Application's own deletion.
+pub(in crate::redbutton) fn of_approval(
+    plan: &mut OperationPlan,
+    cx: &ImpactContext<'_>,
+    app: &App,
+) {
+    if app.meta.deleting.is_none() {
+        sync::of_approved_prune(plan, cx, app);
+    } else {
+        deletion::of_app(plan, cx, app);
+    }
+}
+
+/// Ends the impact on an Application with its error, and with what cannot be checked.
+pub(in crate::redbutton) fn of_state(plan: &mut OperationPlan, app: &App) {
     if let Some(error) = app.error() {
         let text = format!("{}: {}", error.kind, error.message);
         plan.add_impact(ImpactLevel::Caution, text);
     }
-    let is_operation = matches!(plan.verb, Action::Sync(_) | Action::Rollback(_));
-    if app.via == AppVia::Kubernetes && is_operation {
+
+    if app.via == AppVia::Kubernetes && plan.operation.starts_sync() {
         let text = "without Argo CD's API, its RBAC and sync windows are not checked";
         plan.add_impact(ImpactLevel::Unknown, text);
     }
@@ -56,7 +61,7 @@ pub(super) fn of(plan: &mut ChangePlan, cx: &ImpactContext<'_>, app: &App) {
 }
 
 /// Adds the data that a change of unknown effect can delete: that of all resources.
-pub(super) fn of_unknown_change(plan: &mut ChangePlan, cx: &ImpactContext<'_>, app: &App) {
+pub(super) fn of_unknown_change(plan: &mut OperationPlan, cx: &ImpactContext<'_>, app: &App) {
     let reason = format!(
         "the effect on application {} cannot be computed, and a sync can delete any of its resources",
         app.meta.name()
@@ -83,7 +88,7 @@ pub(super) fn sync_may_delete(cx: &ImpactContext<'_>, app: &App) -> bool {
         || recreates(FORCE)
 }
 
-fn of_refresh(plan: &mut ChangePlan, app: &App) {
+pub(in crate::redbutton) fn of_refresh(plan: &mut OperationPlan, app: &App) {
     let fact = ImpactLine::new(ImpactLevel::Plain, "Argo CD compares it with Git again");
     plan.impact
         .push(fact.with_plural("are compared with Git again"));
@@ -97,7 +102,7 @@ fn of_refresh(plan: &mut ChangePlan, app: &App) {
     }
 }
 
-fn of_termination(plan: &mut ChangePlan, app: &App) {
+pub(in crate::redbutton) fn of_termination(plan: &mut OperationPlan, app: &App) {
     let state = app.operation.as_ref().map_or_else(
         || "an operation is requested but has not started".to_owned(),
         |operation| {
@@ -119,8 +124,8 @@ fn of_termination(plan: &mut ChangePlan, app: &App) {
     }
 }
 
-fn of_rollback(
-    plan: &mut ChangePlan,
+pub(in crate::redbutton) fn of_rollback(
+    plan: &mut OperationPlan,
     cx: &ImpactContext<'_>,
     app: &App,
     preview: &Preview,
@@ -167,7 +172,11 @@ fn of_rollback(
     .add_deletions(plan, cx);
 }
 
-fn of_auto_sync_off(plan: &mut ChangePlan, app: &App, preview: &Preview) {
+pub(in crate::redbutton) fn of_auto_sync_off(
+    plan: &mut OperationPlan,
+    app: &App,
+    preview: &Preview,
+) {
     plan.add_impact(
         ImpactLevel::Caution,
         "commits and drift wait for a manual sync",
@@ -188,7 +197,12 @@ fn of_auto_sync_off(plan: &mut ChangePlan, app: &App, preview: &Preview) {
     }
 }
 
-fn of_auto_sync_on(plan: &mut ChangePlan, cx: &ImpactContext<'_>, app: &App, preview: &Preview) {
+pub(in crate::redbutton) fn of_auto_sync_on(
+    plan: &mut OperationPlan,
+    cx: &ImpactContext<'_>,
+    app: &App,
+    preview: &Preview,
+) {
     // a typed command may change the settings of an auto-sync that is already on
     let resting = app.resting_sync.filter(|_| !preview.typed.drops_settings);
     let kept = app.auto_sync.or(resting);

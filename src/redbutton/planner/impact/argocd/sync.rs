@@ -7,7 +7,7 @@ use super::{
 use crate::{
     domain::{App, AppResource},
     redbutton::{
-        ChangePlan, ImpactLevel, SyncOptions, Tier,
+        ImpactLevel, OperationPlan, SyncOptions, Tier,
         model::app_preview::{FORCE, Preview, REPLACE},
         planner::{
             argocd::{is_selected, names},
@@ -16,8 +16,8 @@ use crate::{
     },
 };
 
-pub(super) fn of(
-    plan: &mut ChangePlan,
+pub(in crate::redbutton) fn of(
+    plan: &mut OperationPlan,
     cx: &ImpactContext<'_>,
     app: &App,
     preview: &Preview,
@@ -53,7 +53,7 @@ pub(super) fn of(
     deploy.add_deletions(plan, cx);
 }
 
-fn of_dry_run(plan: &mut ChangePlan, app: &App) {
+fn of_dry_run(plan: &mut OperationPlan, app: &App) {
     plan.add_impact(ImpactLevel::Plain, "a dry run: no resource is changed");
     let text = "it replaces the last operation in the Application's status";
     plan.add_impact(ImpactLevel::Caution, text);
@@ -63,7 +63,7 @@ fn of_dry_run(plan: &mut ChangePlan, app: &App) {
     }
 }
 
-fn of_options(plan: &mut ChangePlan, app: &App, options: SyncOptions) {
+fn of_options(plan: &mut OperationPlan, app: &App, options: SyncOptions) {
     if options.force {
         let text = "force: resources that cannot be patched are deleted and recreated, and their pods stop meanwhile";
         plan.add_impact(ImpactLevel::Loss, text);
@@ -109,7 +109,7 @@ fn describe_applied(deploy: &Deploy<'_>) -> String {
 }
 
 fn of_pruning(
-    plan: &mut ChangePlan,
+    plan: &mut OperationPlan,
     cx: &ImpactContext<'_>,
     deploy: &Deploy<'_>,
     is_dry_run: bool,
@@ -118,6 +118,7 @@ fn of_pruning(
     let is = if count == 1 { "is" } else { "are" };
     let extra = format!("no longer in Git: {}", names(deploy.to_prune(cx)));
     let prunes_itself = deploy.app.auto_sync.is_some_and(|auto| auto.prune);
+    plan.prunes_nothing |= deploy.prune && count == 0;
     let (weight, text) = match (deploy.prune, count) {
         (true, 0) => (ImpactLevel::Plain, NOTHING_TO_PRUNE.to_owned()),
         (false, 0) => return,
@@ -139,7 +140,7 @@ fn of_pruning(
 }
 
 /// Adds the resources that a sync waiting for approval prunes.
-pub(super) fn of_approved_prune(plan: &mut ChangePlan, cx: &ImpactContext<'_>, app: &App) {
+pub(super) fn of_approved_prune(plan: &mut OperationPlan, cx: &ImpactContext<'_>, app: &App) {
     let preview = Preview::default();
     let deploy = Deploy {
         prune: true,

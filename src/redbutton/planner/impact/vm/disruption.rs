@@ -4,17 +4,21 @@ use super::{guest, placement};
 use crate::{
     domain::Vmi,
     insight::vm_fate::{AfterShutdown, Disruption, Fate, Launcher, VmState, after_shutdown, fate},
-    redbutton::{Action, ChangePlan, ImpactLevel, planner::impact::context::ImpactContext},
+    redbutton::{
+        ImpactLevel, OperationPlan,
+        operation::{Operation, PodOperation},
+        planner::impact::context::ImpactContext,
+    },
 };
 
 /// Adds the impact on the VM of a virt-launcher pod.
 pub(in crate::redbutton::planner::impact) fn of_launcher(
-    plan: &mut ChangePlan,
+    plan: &mut OperationPlan,
     cx: &ImpactContext<'_>,
     launcher: Launcher<'_>,
 ) {
-    let disruption = match plan.verb {
-        Action::Evict => Disruption::Eviction,
+    let disruption = match plan.operation {
+        Operation::Pod(PodOperation::Evict) => Disruption::Eviction,
         _ => Disruption::PodDeletion,
     };
     match launcher {
@@ -36,7 +40,7 @@ pub(in crate::redbutton::planner::impact) fn of_launcher(
 
 /// Adds the impact of deleting a VMI.
 pub(in crate::redbutton::planner::impact) fn of_vmi_deletion(
-    plan: &mut ChangePlan,
+    plan: &mut OperationPlan,
     cx: &ImpactContext<'_>,
     vmi: &Vmi,
 ) {
@@ -51,7 +55,12 @@ pub(in crate::redbutton::planner::impact) fn of_vmi_deletion(
     plan.add_impact(weight, format!("its guest has ended, and the VM {after}"));
 }
 
-fn of_disruption(plan: &mut ChangePlan, cx: &ImpactContext<'_>, vmi: &Vmi, disruption: Disruption) {
+fn of_disruption(
+    plan: &mut OperationPlan,
+    cx: &ImpactContext<'_>,
+    vmi: &Vmi,
+    disruption: Disruption,
+) {
     let fate = fate(cx.inventory, vmi, disruption);
     let weight = match fate {
         Fate::Migrates | Fate::Blocks(_) | Fate::WaitsForController => ImpactLevel::Caution,

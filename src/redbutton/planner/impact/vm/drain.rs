@@ -7,7 +7,7 @@ use crate::{
         capacity::{Forecast, PodPlacement},
         vm_fate::{Disruption, Fate, fate},
     },
-    redbutton::{ChangePlan, ImpactLevel, ImpactLine, planner::impact::context::ImpactContext},
+    redbutton::{ImpactLevel, ImpactLine, OperationPlan, planner::impact::context::ImpactContext},
 };
 
 /// The effect of a drain on one VM.
@@ -21,7 +21,7 @@ pub(in crate::redbutton::planner::impact) struct DrainedVm {
 /// Adds the impact on the VMs of a node that is drained, and returns them. Those that block the drain
 /// come first.
 pub(in crate::redbutton::planner::impact) fn on_node(
-    plan: &mut ChangePlan,
+    plan: &mut OperationPlan,
     cx: &ImpactContext<'_>,
     node: &str,
     forecast: &Forecast,

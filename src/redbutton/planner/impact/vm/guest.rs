@@ -4,7 +4,7 @@ use crate::{
     domain::{Conditions, DiskSource, Vm, VmSpec, Vmi},
     insight::capacity,
     redbutton::{
-        ChangePlan, ImpactLevel, ImpactLine,
+        ImpactLevel, ImpactLine, OperationPlan,
         planner::impact::{
             context::{ImpactContext, services},
             format::singular_or_plural,
@@ -13,7 +13,7 @@ use crate::{
 };
 
 /// Adds what a running guest loses when it is shut down.
-pub(super) fn of_shutdown(plan: &mut ChangePlan, cx: &ImpactContext<'_>, vmi: &Vmi) {
+pub(super) fn of_shutdown(plan: &mut OperationPlan, cx: &ImpactContext<'_>, vmi: &Vmi) {
     of_outage(plan, cx, vmi);
     if !vmi.conditions.as_slice().holds("AgentConnected") {
         plan.add_impact(
@@ -25,7 +25,7 @@ pub(super) fn of_shutdown(plan: &mut ChangePlan, cx: &ImpactContext<'_>, vmi: &V
 }
 
 /// Adds the disks whose data is lost with the VMI.
-pub(in crate::redbutton::planner::impact) fn of_disks(plan: &mut ChangePlan, spec: &VmSpec) {
+pub(in crate::redbutton::planner::impact) fn of_disks(plan: &mut OperationPlan, spec: &VmSpec) {
     plan.impact.extend(lost_disks(spec));
 }
 
@@ -49,7 +49,7 @@ pub(super) fn lost_disks(spec: &VmSpec) -> Option<ImpactLine> {
 
 /// Adds the clients that lose access to the VM.
 pub(in crate::redbutton::planner::impact) fn of_outage(
-    plan: &mut ChangePlan,
+    plan: &mut OperationPlan,
     cx: &ImpactContext<'_>,
     vmi: &Vmi,
 ) {
@@ -74,7 +74,7 @@ pub(in crate::redbutton::planner::impact) fn of_outage(
 }
 
 /// Adds what is different about a VM's next boot. Returns whether a node may take it.
-pub(super) fn of_boot(plan: &mut ChangePlan, cx: &ImpactContext<'_>, vm: &Vm) -> bool {
+pub(super) fn of_boot(plan: &mut OperationPlan, cx: &ImpactContext<'_>, vm: &Vm) -> bool {
     if let Some(condition) = vm.restart_required() {
         let text = match &*condition.message {
             "" => "pending changes to the VM take effect".to_owned(),

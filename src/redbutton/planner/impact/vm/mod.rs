@@ -9,4 +9,4 @@ mod request;
 pub(super) use disruption::{of_launcher, of_vmi_deletion};
 pub(super) use drain::on_node;
 pub(super) use guest::{of_disks, of_outage};
-pub(super) use request::of_request;
+pub(in crate::redbutton) use request::of_request;

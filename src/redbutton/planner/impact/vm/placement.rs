@@ -7,7 +7,7 @@ use crate::{
         vm_fate::{Fate, failed_migrations, on_eviction},
     },
     redbutton::{
-        ChangePlan, ImpactLevel,
+        ImpactLevel, OperationPlan,
         planner::impact::{context::ImpactContext, placement},
     },
 };
@@ -25,7 +25,7 @@ pub(super) fn failures(cx: &ImpactContext<'_>, vmi: &Vmi) -> Option<String> {
 }
 
 /// Adds the likely target node of a VM, given that the plan's other VMs migrate too.
-pub(super) fn of_migration(plan: &mut ChangePlan, cx: &ImpactContext<'_>, vmi: &Vmi) {
+pub(super) fn of_migration(plan: &mut OperationPlan, cx: &ImpactContext<'_>, vmi: &Vmi) {
     let vmis = cx.targets.iter();
     let vmis = vmis.filter_map(|key| cx.inventory.vmis.get(key));
     let launchers = vmis.filter_map(|vmi| launcher(cx, vmi)).collect();
@@ -33,7 +33,7 @@ pub(super) fn of_migration(plan: &mut ChangePlan, cx: &ImpactContext<'_>, vmi: &
 }
 
 /// Adds the likely target node of the VM in an evicted pod, given the plan's other evictions.
-pub(super) fn of_evacuation(plan: &mut ChangePlan, cx: &ImpactContext<'_>, vmi: &Vmi) {
+pub(super) fn of_evacuation(plan: &mut OperationPlan, cx: &ImpactContext<'_>, vmi: &Vmi) {
     let pods = cx.targets.iter();
     let pods = pods.filter_map(|key| cx.inventory.pods.get(key));
     let launchers = pods
@@ -42,7 +42,7 @@ pub(super) fn of_evacuation(plan: &mut ChangePlan, cx: &ImpactContext<'_>, vmi: 
     of_target(plan, cx, vmi, launchers.collect());
 }
 
-fn of_target(plan: &mut ChangePlan, cx: &ImpactContext<'_>, vmi: &Vmi, launchers: Vec<&Pod>) {
+fn of_target(plan: &mut OperationPlan, cx: &ImpactContext<'_>, vmi: &Vmi, launchers: Vec<&Pod>) {
     if let Some(failures) = failures(cx, vmi) {
         plan.add_impact(ImpactLevel::Caution, format!("so far, {failures}"));
     }

@@ -2,27 +2,21 @@
 
 use super::{guest, placement};
 use crate::{
-    domain::{Object, Vm},
+    domain::{Key, Vm},
     insight::vm_fate::{
-        RunStrategy, VmRequest, has_pending_start, stops_by_halting, strategy_after,
+        RunStrategy, VmRequest, VmState, has_pending_start, stops_by_halting, strategy_after,
     },
-    redbutton::{
-        ChangePlan, ImpactLevel, ImpactLine,
-        planner::{impact::context::ImpactContext, kubevirt},
-    },
+    redbutton::{ImpactLevel, ImpactLine, OperationPlan, planner::impact::context::ImpactContext},
 };
 
 /// Adds the impact of a request to KubeVirt on a VM or VMI.
-pub(in crate::redbutton::planner::impact) fn of_request(
-    plan: &mut ChangePlan,
+pub(in crate::redbutton) fn of_request(
+    plan: &mut OperationPlan,
     cx: &ImpactContext<'_>,
-    object: &Object,
+    key: &Key,
+    request: VmRequest,
+    state: &VmState<'_>,
 ) {
-    let state = kubevirt::state(object, Some(cx.inventory));
-    let (Some(request), Some(state)) = (kubevirt::request(plan.verb), state) else {
-        return;
-    };
-    let key = &object.meta().key;
     let (vm, vmi) = (cx.inventory.vms.get(key), cx.inventory.vmis.get(key));
     let boots = matches!(request, VmRequest::Start | VmRequest::Restart);
     let may_fit = !boots || vm.is_none_or(|vm| guest::of_boot(plan, cx, vm));
@@ -91,7 +85,7 @@ fn effect(request: VmRequest, has_guest: bool, may_fit: bool) -> ImpactLine {
 }
 
 /// Adds the change of the run strategy that comes with a start or a stop.
-fn of_run_strategy(plan: &mut ChangePlan, vm: &Vm, request: VmRequest) {
+fn of_run_strategy(plan: &mut OperationPlan, vm: &Vm, request: VmRequest) {
     let (Some(before), Some(after)) = (RunStrategy::of(vm), strategy_after(vm, request)) else {
         return;
     };

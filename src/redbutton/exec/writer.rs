@@ -1,0 +1,236 @@
+//! Checks and executes the plan of any operation.
+
+use super::{
+    batch::{CallRunner, run_calls},
+    executor::NotStarted,
+    kube::{
+        drain::{dry_run_evictions, evict_pods},
+        session::Session,
+    },
+};
+use crate::{
+    journal::{Journal, Record},
+    redbutton::{
+        ArgoWriter, Authorized, DryRun, Executor, KubeWriter, OperationPlan, Outcome, PveWriter,
+        SilenceWriter, Stop,
+        model::outcome::{ProgressFn, WaitResult},
+        operation::{
+            spec::Batch,
+            step::{Call, PlannedCall},
+        },
+    },
+};
+
+const OTHER_SERVER: &str = "the request is for another kind of server";
+
+/// The client for the server that has the targets of a plan.
+#[derive(Clone, Copy)]
+pub(crate) enum Writer<'a> {
+    Kubernetes(&'a KubeWriter),
+    ArgoCd(&'a ArgoWriter),
+    Proxmox(&'a PveWriter),
+    Alertmanager(&'a SilenceWriter),
+}
+
+impl<'a> Writer<'a> {
+    /// Checks a plan before its dialog opens, and adds what only the server knows. A plan that turns
+    /// out to be outdated is refused: see [`OperationPlan::revised`].
+    pub(crate) async fn preflight(self, plan: &mut OperationPlan) -> DryRun {
+        let completed = match self {
+            Self::Kubernetes(writer) => writer.complete(plan).await,
+            Self::ArgoCd(writer) => writer.complete(plan).await,
+            Self::Proxmox(writer) => writer.complete(plan).await,
+            Self::Alertmanager(_) => Ok(()),
+        };
+        if let Err(objection) = completed {
+            return objection;
+        }
+        let (dry_run, fields) = tokio::join!(self.dry_run(plan), self.changed_fields(plan));
+        plan.fields = fields;
+        dry_run
+    }
+
+    /// Checks each request without changing anything, and returns the first failure.
+    pub(crate) async fn dry_run(self, plan: &OperationPlan) -> DryRun {
+        if matches!(self, Self::Kubernetes(_)) && !KubeWriter::can_dry_run(plan) {
+            return DryRun::None;
+        }
+        let mut result = DryRun::Passed;
+        for planned in plan.calls() {
+            match self.check_call(plan, &planned).await {
+                DryRun::Passed => {}
+                incomplete @ (DryRun::None | DryRun::Partly(_)) => result = incomplete,
+                failure @ (DryRun::Refused(_) | DryRun::Unknown(_)) => return failure,
+            }
+        }
+        match self {
+            Self::Kubernetes(writer) if !plan.evicted.is_empty() => {
+                dry_run_evictions(writer, &plan.evicted.concat()).await
+            }
+            _ => result,
+        }
+    }
+
+    async fn check_call(self, plan: &OperationPlan, planned: &PlannedCall) -> DryRun {
+        match (self, &planned.call) {
+            (Self::Kubernetes(writer), Call::Kubernetes(procedure)) => {
+                let checked = procedure.check(&Session::dry_run(writer)).await;
+                checked.err().unwrap_or(DryRun::Passed)
+            }
+            (Self::Kubernetes(writer), Call::ArgoCd(operation)) => {
+                let checked = Session::dry_run(writer)
+                    .check_app(*operation, plan, planned.index)
+                    .await;
+                checked.err().unwrap_or(DryRun::Passed)
+            }
+            // the API has no dry run, and `complete` has made the checks that it allows
+            (Self::ArgoCd(_), Call::ArgoCd(_)) if plan.operation.starts_sync() => DryRun::Passed,
+            (Self::ArgoCd(_), Call::ArgoCd(_)) => DryRun::None,
+            (Self::Proxmox(writer), Call::Guest(operation)) => {
+                writer.check_guest(*operation, plan, &planned.target).await
+            }
+            (Self::Proxmox(writer), Call::GuestBackup(task)) => {
+                writer.check_backup(&planned.target, task).await
+            }
+            (Self::Alertmanager(writer), Call::Alertmanager(silence)) => {
+                writer.check_silence(silence).await
+            }
+            _ => DryRun::Refused(OTHER_SERVER.into()),
+        }
+    }
+
+    /// Describes the fields that the rollbacks of a plan change.
+    async fn changed_fields(self, plan: &OperationPlan) -> Vec<String> {
+        let calls = plan.calls();
+        let mut all = Vec::new();
+        for planned in &calls {
+            let (Self::Kubernetes(writer), Some(rollback)) = (self, planned.call.rollback()) else {
+                continue;
+            };
+            let changes = writer.rollback_changes(&planned.target, rollback).await;
+            let changes = changes.unwrap_or_else(|failure| {
+                vec![format!(
+                    "its fields were not compared: {}",
+                    failure.describe()
+                )]
+            });
+            all.extend(changes.into_iter().map(|change| match calls.len() {
+                1 => change,
+                _ => format!("{}: {change}", planned.target.called),
+            }));
+        }
+        all
+    }
+
+    /// Checks the Applications of a typed command right before it runs.
+    pub(crate) async fn recheck(self, plan: &OperationPlan) -> Result<(), DryRun> {
+        match self {
+            Self::Kubernetes(writer) => writer.recheck(plan).await,
+            Self::ArgoCd(writer) => writer.recheck(plan).await,
+            Self::Proxmox(_) | Self::Alertmanager(_) => Ok(()),
+        }
+    }
+
+    /// Executes a confirmed plan between its two journal entries.
+    pub(crate) async fn execute(
+        self,
+        authorized: Authorized<OperationPlan>,
+        executor: &Executor,
+        on_progress: &(dyn Fn(String) + Send + Sync),
+    ) -> Result<Outcome, NotStarted> {
+        let running = executor.begin(authorized.authorization()).await?;
+        let execution = Execution {
+            writer: self,
+            journal: executor.journal(),
+            intent: &running.intent().clone(),
+        };
+        let change = execution.run(authorized.work(), on_progress);
+        Ok(running.complete(change).await)
+    }
+
+    const fn stop(self) -> &'a Stop {
+        match self {
+            Self::Kubernetes(writer) => &writer.stop,
+            Self::ArgoCd(writer) => &writer.stop,
+            Self::Proxmox(writer) => &writer.stop,
+            Self::Alertmanager(writer) => &writer.stop,
+        }
+    }
+}
+
+/// A writer whose change is confirmed, and has its intent in the journal.
+struct Execution<'a> {
+    writer: Writer<'a>,
+    journal: &'a Journal,
+    intent: &'a Record,
+}
+
+impl Execution<'_> {
+    async fn run(&self, plan: &OperationPlan, on_progress: ProgressFn<'_>) -> Outcome {
+        match (plan.operation.batch(), self.writer) {
+            _ if plan.targets.len() < 2 => {}
+            (Batch::Evictions, Writer::Kubernetes(writer)) => {
+                let session = Session::confirmed(writer, self.journal, self.intent, on_progress);
+                return evict_pods(&session, None, &plan.targets).await.into();
+            }
+            (Batch::After { first, if_failed }, _) => {
+                let mut preparation = plan.clone();
+                preparation.operation = first;
+                match run_calls(self, &preparation, on_progress).await {
+                    Outcome::Done(_) => {}
+                    Outcome::Failed(err) => return Outcome::Failed(format!("{if_failed}: {err}")),
+                    Outcome::Unknown(err) => {
+                        return Outcome::Unknown(format!("{if_failed}: {err}"));
+                    }
+                    other => return other,
+                }
+            }
+            _ => {}
+        }
+        run_calls(self, plan, on_progress).await
+    }
+}
+
+impl CallRunner for Execution<'_> {
+    async fn run_call(
+        &self,
+        plan: &OperationPlan,
+        planned: &PlannedCall,
+        on_progress: ProgressFn<'_>,
+    ) -> WaitResult {
+        let session = |writer| Session::confirmed(writer, self.journal, self.intent, on_progress);
+        match (self.writer, &planned.call) {
+            (Writer::Kubernetes(writer), Call::Kubernetes(procedure)) => {
+                procedure.run(&session(writer)).await.into()
+            }
+            (Writer::Kubernetes(writer), Call::ArgoCd(operation)) => {
+                let session = session(writer);
+                session
+                    .run_app(*operation, plan, planned.index)
+                    .await
+                    .into()
+            }
+            (Writer::ArgoCd(writer), Call::ArgoCd(operation)) => {
+                writer
+                    .run_app(*operation, plan, planned.index, on_progress)
+                    .await
+            }
+            (Writer::Proxmox(writer), Call::Guest(operation)) => {
+                writer
+                    .run_guest(*operation, plan, &planned.target, on_progress)
+                    .await
+            }
+            (Writer::Proxmox(writer), Call::GuestBackup(task)) => {
+                writer.run_backup(&planned.target, task, on_progress).await
+            }
+            (Writer::Alertmanager(writer), Call::Alertmanager(silence)) => {
+                writer.create(silence, self.intent).await
+            }
+            _ => WaitResult::not_sent(OTHER_SERVER),
+        }
+    }
+
+    fn stop(&self) -> &Stop {
+        self.writer.stop()
+    }
+}
