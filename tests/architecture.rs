@@ -1,12 +1,13 @@
 //! Checks the architecture from the source text: which layer may import which, which may do I/O or
-//! write to a server, the size of folders, and that each dev-dependency is used.
+//! write to a server, that the program does not use `compat`, that `gitops` has no import cycle, that
+//! some type names are unique, the size of folders, and that each dev-dependency is used.
 //!
 //! A layer is a folder or a file directly under `src`. Each check scans all layers except those that
 //! it exempts by name, so a new layer is covered without editing the check.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     fs,
     path::{Path, PathBuf},
     sync::LazyLock,
@@ -44,6 +45,9 @@ const LAYERS: &[(&str, &[&str])] = &[
 /// Layers that every layer may import, except the helpers themselves.
 const HELPERS: [&str; 3] = ["mask", "text", "yaml"];
 
+/// Names that only one type outside `compat` may have.
+const UNIQUE_TYPE_NAMES: [&str; 3] = ["Change", "Evidence", "Progress"];
+
 /// Maximum number of files directly in one folder.
 const MAX_FILES_PER_FOLDER: usize = 25;
 
@@ -56,6 +60,10 @@ struct SourceFile {
     /// The code without comment lines and without its test module.
     code: String,
 }
+
+/// The only way to name `compat` outside it.
+static RELEASED_PATH: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"(?m)^pub use crate::compat::[^;]+;").unwrap());
 
 static SOURCES: LazyLock<Vec<SourceFile>> = LazyLock::new(|| {
     let paths = folders(&src()).into_iter().flat_map(|path| entries(&path));
@@ -94,26 +102,188 @@ impl SourceFile {
         &self.module[0]
     }
 
-    /// Returns the absolute paths of everything that the code names through `crate::` or `super::`.
+    /// Returns the layer whose rules for I/O apply. A file in `compat` has those of the layer that
+    /// it is named after.
+    fn served_layer(&self) -> &str {
+        match self.module.as_slice() {
+            [layer, served, ..] if layer == "compat" => served,
+            _ => self.layer(),
+        }
+    }
+
+    /// Returns the absolute paths of everything that the code names through `crate::` or `super::`,
+    /// except what it re-exports from `compat`.
     fn imports(&self) -> Vec<Vec<String>> {
         static START: LazyLock<Regex> =
             LazyLock::new(|| Regex::new(r"(?:^|[^:\w])((?:crate|super)::)").unwrap());
         let mut imports = Vec::new();
-        for start in START.captures_iter(&self.code) {
-            let rest = &self.code[start.get(1).unwrap().start()..];
+        let code = RELEASED_PATH.replace_all(&self.code, "");
+        for start in START.captures_iter(&code) {
+            let rest = &code[start.get(1).unwrap().start()..];
             parse_paths(rest, self.module.clone(), &mut imports);
         }
-        imports
+        imports.into_iter().map(|import| import.path).collect()
+    }
+
+    /// Returns the items and the `use` declarations at the top level of the file.
+    fn bindings(&self) -> Vec<Binding> {
+        static DECLARATION: LazyLock<Regex> = LazyLock::new(|| {
+            let item = r"(?:const |async )?fn|struct|enum|trait|type|const|static";
+            let start = r"(?m)^(pub(?:\(.*?\))? )?";
+            Regex::new(&format!(
+                r"{start}(?:use ([^;]+)|(?:{item}) (\w+)|mod (\w+) \{{)"
+            ))
+            .unwrap()
+        });
+        let mut bindings = Vec::new();
+        for found in DECLARATION.captures_iter(&self.code) {
+            let is_private = found.get(1).is_none();
+            let mut bind = |name, target| {
+                bindings.push(Binding {
+                    name,
+                    target,
+                    is_private,
+                })
+            };
+            if let Some(name) = found.get(3).or(found.get(4)) {
+                bind(name.as_str().to_owned(), None);
+                continue;
+            }
+            let mut imports = Vec::new();
+            parse_paths(&found[2], self.module.clone(), &mut imports);
+            for import in imports {
+                bind(import.name, Some(import.path));
+            }
+        }
+        bindings
+    }
+
+    /// Returns the paths, capitalized names and called functions in the code, outside its strings
+    /// and the declarations that `ignored` matches.
+    fn references(&self, ignored: &Regex) -> BTreeSet<Reference> {
+        static LITERAL: LazyLock<Regex> = LazyLock::new(|| {
+            Regex::new(r##"(?s)//[^\n]*|r#".*?"#|'\\?"'|"(?:[^"\\]|\\.)*""##).unwrap()
+        });
+        static NAME: LazyLock<Regex> =
+            LazyLock::new(|| Regex::new(r"\w+(::|\()|\w*[A-Z]").unwrap());
+        let code = LITERAL.replace_all(&self.code, "");
+        let code = ignored.replace_all(&code, "");
+        let mut references = BTreeSet::new();
+        let mut rest = code.as_ref();
+        while let Some(name) = NAME.find(rest) {
+            let (before, text) = rest.split_at(name.start());
+            let mut found = Vec::new();
+            rest = parse_paths(text, self.module.clone(), &mut found);
+            let is_member = before.ends_with('.') && !before.ends_with("..");
+            if is_member || before.ends_with("fn ") || before.ends_with("::") {
+                continue;
+            }
+            let is_call = rest.starts_with('(');
+            references.extend(
+                found
+                    .into_iter()
+                    .map(|Import { path, .. }| Reference { path, is_call }),
+            );
+        }
+        references
+    }
+}
+
+/// An absolute path, and the name that a `use` gives it. The name of a glob is `*`.
+struct Import {
+    path: Vec<String>,
+    name: String,
+}
+
+/// A name that a module defines or imports.
+struct Binding {
+    name: String,
+    /// The imported path, or `None` for a definition.
+    target: Option<Vec<String>>,
+    is_private: bool,
+}
+
+/// An absolute path that the code uses.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct Reference {
+    path: Vec<String>,
+    /// Tells a function from a module of the same name.
+    is_call: bool,
+}
+
+/// Follows paths through re-exports. It knows no types, so it does not find the file of a method.
+struct Resolver<'f> {
+    modules: BTreeMap<&'f [String], (&'f SourceFile, Vec<Binding>)>,
+}
+
+impl<'f> Resolver<'f> {
+    fn new(files: &'f [SourceFile]) -> Self {
+        let modules = files
+            .iter()
+            .map(|file| (file.module.as_slice(), (file, file.bindings())));
+        Self {
+            modules: modules.collect(),
+        }
+    }
+
+    /// Returns the file that defines an item, and then the files through which `user` gets it.
+    /// Returns no file for an item of another crate.
+    fn route(&self, user: &SourceFile, reference: &Reference) -> Vec<&'f SourceFile> {
+        self.follow(user, reference, &mut Vec::new())
+            .unwrap_or_default()
+    }
+
+    fn follow<'r>(
+        &'r self,
+        user: &SourceFile,
+        reference: &Reference,
+        followed: &mut Vec<&'r Binding>,
+    ) -> Option<Vec<&'f SourceFile>> {
+        let Reference { path, is_call } = reference;
+        let longest = path.len().saturating_sub(usize::from(*is_call));
+        let (file, bindings) = (1..=longest)
+            .rev()
+            .find_map(|length| self.modules.get(&path[..length]))?;
+        let inside = &path[file.module.len()..];
+        let Some((name, members)) = inside.split_first() else {
+            return Some(vec![file]);
+        };
+        let sees_private = user.module.starts_with(&file.module);
+        let visible = bindings
+            .iter()
+            .filter(|binding| sees_private || !binding.is_private);
+        // A name shadows the globs.
+        let (name, rest) = match visible.clone().any(|binding| binding.name == *name) {
+            true => (name.as_str(), members),
+            false => ("*", inside),
+        };
+        visible
+            .filter(|binding| binding.name == name)
+            .find_map(|binding| {
+                let Some(target) = &binding.target else {
+                    return Some(vec![*file]);
+                };
+                if followed
+                    .iter()
+                    .any(|earlier| std::ptr::eq(*earlier, binding))
+                {
+                    return None;
+                }
+                followed.push(binding);
+                let next = Reference {
+                    path: [target, rest].concat(),
+                    is_call: *is_call,
+                };
+                let mut route = self.follow(file, &next, followed)?;
+                route.push(file);
+                Some(route)
+            })
     }
 }
 
 /// Parses a path with nested `{…}` groups at the start of `text`, and adds each full path to `paths`.
 /// Returns the remaining text.
-fn parse_paths<'t>(
-    mut text: &'t str,
-    mut path: Vec<String>,
-    paths: &mut Vec<Vec<String>>,
-) -> &'t str {
+fn parse_paths<'t>(mut text: &'t str, mut path: Vec<String>, paths: &mut Vec<Import>) -> &'t str {
     loop {
         if let Some(mut group) = text.strip_prefix('{') {
             loop {
@@ -126,8 +296,7 @@ fn parse_paths<'t>(
                 group = rest[rest.find([',', '}']).unwrap()..].trim_start_matches(',');
             }
         }
-        let end = text.find(|c: char| !c.is_alphanumeric() && c != '_');
-        let (segment, rest) = text.split_at(end.unwrap_or(text.len()));
+        let (segment, rest) = split_identifier(text);
         match segment {
             "crate" => path.clear(),
             "super" => drop(path.pop()),
@@ -135,11 +304,21 @@ fn parse_paths<'t>(
             name => path.push(name.to_owned()),
         }
         let Some(next) = rest.strip_prefix("::") else {
-            paths.push(path);
+            let name = match rest.strip_prefix(" as ") {
+                Some(alias) => split_identifier(alias).0.to_owned(),
+                None if rest.starts_with('*') => "*".to_owned(),
+                None => path.last().cloned().unwrap_or_default(),
+            };
+            paths.push(Import { path, name });
             return rest;
         };
         text = next;
     }
+}
+
+fn split_identifier(text: &str) -> (&str, &str) {
+    let end = text.find(|c: char| !c.is_alphanumeric() && c != '_');
+    text.split_at(end.unwrap_or(text.len()))
 }
 
 fn src() -> PathBuf {
@@ -166,7 +345,7 @@ fn folders(folder: &Path) -> Vec<PathBuf> {
 fn files_outside(exempt: &[&str]) -> impl Iterator<Item = &'static SourceFile> {
     SOURCES
         .iter()
-        .filter(|file| !exempt.contains(&file.layer()))
+        .filter(|file| !exempt.contains(&file.served_layer()))
 }
 
 /// Returns a line for each of `words` that is used outside the `exempt` layers.
@@ -192,7 +371,6 @@ fn is_layer(name: &str) -> bool {
 fn may_import(layer: &str, imported: &str) -> bool {
     let mut rules = LAYERS.iter();
     layer == imported
-        || imported == "compat"
         || HELPERS.contains(&imported) && !HELPERS.contains(&layer)
         || rules.any(|(name, allowed)| *name == layer && allowed.contains(&imported))
 }
@@ -217,6 +395,89 @@ fn layers_import_only_what_their_rule_allows() {
         }
     }
     assert_none(violations);
+}
+
+/// Returns a line for each use of `compat` outside it, and for each deprecated item there.
+fn compat_violations(files: &[SourceFile]) -> Vec<String> {
+    let resolver = Resolver::new(files);
+    let mut violations = Vec::new();
+    for file in files.iter().filter(|file| file.layer() != "compat") {
+        if file.code.contains("#[deprecated") {
+            violations.push(format!("{} has a deprecated item", file.path));
+        }
+        for reference in file.references(&RELEASED_PATH) {
+            let route = resolver.route(file, &reference);
+            if let Some(source) = route.iter().find(|step| step.layer() == "compat") {
+                let name = reference.path.last().unwrap();
+                violations.push(format!("{} uses {name} of {}", file.path, source.path));
+            }
+        }
+    }
+    violations
+}
+
+#[test]
+fn the_program_uses_nothing_from_compat() {
+    assert_none(compat_violations(&SOURCES));
+}
+
+/// Returns a line for each import between the files of `layer` that is part of a cycle. A re-export
+/// is not an import: its users import the file that defines the item.
+fn cyclic_imports(files: &[SourceFile], layer: &str) -> Vec<String> {
+    let re_export = Regex::new(r"(?m)^pub(\(.*\))? use [^;]+;|pub\(in .*?\)").unwrap();
+    let resolver = Resolver::new(files);
+    let mut imports = BTreeSet::new();
+    for file in files.iter().filter(|file| file.layer() == layer) {
+        for reference in file.references(&re_export) {
+            if let Some(source) = resolver.route(file, &reference).first()
+                && source.path != file.path
+                && source.module != reference.path
+            {
+                imports.insert((file.path.as_str(), source.path.as_str()));
+            }
+        }
+    }
+    let cyclic = imports
+        .iter()
+        .filter(|(from, to)| reachable(&imports, to).contains(from));
+    cyclic
+        .map(|(from, to)| format!("{from} imports {to}"))
+        .collect()
+}
+
+fn reachable<'n>(edges: &BTreeSet<(&'n str, &'n str)>, start: &'n str) -> BTreeSet<&'n str> {
+    let mut reached = BTreeSet::new();
+    let mut pending = vec![start];
+    while let Some(node) = pending.pop() {
+        if reached.insert(node) {
+            let outgoing = edges.iter().filter(|(from, _)| *from == node);
+            pending.extend(outgoing.map(|(_, to)| *to));
+        }
+    }
+    reached
+}
+
+#[test]
+fn gitops_has_no_import_cycle() {
+    assert_none(cyclic_imports(&SOURCES, "gitops"));
+}
+
+/// Returns the file of each type outside `compat` that is defined or imported under this name.
+fn types_named<'f>(files: &'f [SourceFile], name: &str) -> Vec<&'f str> {
+    let definition = format!(r"(struct|enum|trait|type) {name} ?[<({{;:=]| as {name}[,;}}]");
+    let definition = Regex::new(&definition).unwrap();
+    let files = files.iter().filter(|file| file.layer() != "compat");
+    files
+        .flat_map(|file| definition.find_iter(&file.code).map(|_| file.path.as_str()))
+        .collect()
+}
+
+#[test]
+fn a_central_name_means_one_type() {
+    assert_none(UNIQUE_TYPE_NAMES.iter().filter_map(|name| {
+        let files = types_named(&SOURCES, name);
+        (files.len() != 1).then(|| format!("`{name}` must name one type, but is in {files:?}"))
+    }));
 }
 
 #[test]
@@ -325,7 +586,7 @@ fn the_gate_checks_the_glass_and_journals_an_intent_in_one_place() {
         let paths: BTreeSet<&str> = files.map(|file| file.path.as_str()).collect();
         paths.into_iter().collect()
     };
-    let writers = ["redbutton", "runtime", "console", "cli"];
+    let writers = ["redbutton", "runtime", "console", "cli", "compat"];
     assert_eq!(
         users(".open_for(", &writers),
         ["redbutton/gate/confirm.rs", "redbutton/gate/glass.rs"]
@@ -410,4 +671,69 @@ mod tests {
     let imports = SourceFile::new("tui/table/mod.rs", code).imports();
     let imports: Vec<String> = imports.iter().map(|path| path.join("::")).collect();
     assert_eq!(imports, ["a", "a::B", "d", "e::g"]);
+}
+
+#[test]
+fn a_use_of_compat_is_found_behind_its_released_path() {
+    let violations = |code| {
+        compat_violations(&[
+            SourceFile::new(
+                "compat/tui.rs",
+                "use crate::tui::App;\npub use App as Old;\npub enum Msg {}\npub fn view() {}",
+            ),
+            SourceFile::new(
+                "tui/mod.rs",
+                "pub use crate::compat::tui::*;\npub use view::*;",
+            ),
+            SourceFile::new("tui/view.rs", "pub struct App;"),
+            SourceFile::new("tui/user.rs", code),
+        ])
+    };
+    for forbidden in [
+        "use crate::compat::tui::Msg;",
+        "pub(crate) use crate::compat::tui::Msg;",
+        "pub use crate::compat::tui::Msg;\nfn f(_: Msg) {}",
+        "use super::{App, Msg as Message};",
+        "use super::Old;",
+        "use super::*;\nfn f(_: Msg) {}",
+        "use crate::tui;\nfn f() { tui::view() }",
+        "#[deprecated]\npub fn f() {}",
+    ] {
+        assert!(!violations(forbidden).is_empty(), "{forbidden}");
+    }
+    for allowed in [
+        "pub use crate::compat::tui::{Msg, view};",
+        "use super::{App, view};",
+        "use super::*;\nstruct Msg;\nfn f(app: App) { app.view(\"Old\") }",
+    ] {
+        assert_none(violations(allowed));
+    }
+}
+
+#[test]
+fn a_cycle_is_found_through_re_exports() {
+    let cycle = |code| {
+        let files = [
+            SourceFile::new("x/mod.rs", "pub(crate) use a::A;\nstruct Shared;"),
+            SourceFile::new("x/a.rs", "use super::b;\npub struct A(b::B);"),
+            SourceFile::new("x/b.rs", code),
+        ];
+        cyclic_imports(&files, "x")
+    };
+    assert_none(cycle("pub struct B(super::Shared);"));
+    assert_eq!(
+        cycle("pub struct B(super::A);"),
+        ["x/a.rs imports x/b.rs", "x/b.rs imports x/a.rs"]
+    );
+}
+
+#[test]
+fn a_second_type_of_one_name_is_found_outside_compat() {
+    let files = [
+        SourceFile::new("a.rs", "pub struct Change<T>(T);\nstruct ChangePlan;"),
+        SourceFile::new("b.rs", "enum Change {}"),
+        SourceFile::new("c.rs", "use crate::d::Edit as Change;"),
+        SourceFile::new("compat/a.rs", "pub type Change = u8;"),
+    ];
+    assert_eq!(types_named(&files, "Change"), ["a.rs", "b.rs", "c.rs"]);
 }
