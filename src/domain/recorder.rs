@@ -62,7 +62,11 @@ impl Recorder {
     }
 
     fn edit<T>(&self, edit: impl FnOnce(&mut ReadSet) -> T) -> Option<T> {
-        let mut reads = (self.0.as_ref()?.lock()).unwrap_or_else(PoisonError::into_inner);
+        let mut reads = self
+            .0
+            .as_ref()?
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
         Some(edit(&mut reads))
     }
 

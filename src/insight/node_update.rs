@@ -68,7 +68,10 @@ pub(crate) fn is_under_way(inventory: &Inventory, now: Time) -> bool {
     let versions = inventory.custom("ClusterVersion").into_iter();
     let mut versions = versions.flat_map(|table| table.in_namespace(""));
     versions.any(|version| version.conditions.as_slice().holds("Progressing"))
-        || (inventory.nodes.in_namespace("")).any(|node| is_on_time(node, now))
+        || inventory
+            .nodes
+            .in_namespace("")
+            .any(|node| is_on_time(node, now))
 }
 
 /// Whether an update is why a pod is not ready: its node reboots, or it waits for a drained node.
@@ -77,7 +80,10 @@ pub(crate) fn explains(inventory: &Inventory, pod: &Pod, now: Time) -> bool {
         return false;
     }
     match &pod.node {
-        Some(name) => (inventory.nodes.find("", name)).is_some_and(|node| is_rebooting(node, now)),
+        Some(name) => inventory
+            .nodes
+            .find("", name)
+            .is_some_and(|node| is_rebooting(node, now)),
         None => waits_for_node(inventory, pod, now) && can_wait(inventory, pod),
     }
 }
@@ -94,7 +100,10 @@ fn waits_for_node(inventory: &Inventory, pod: &Pod, now: Time) -> bool {
             && ["cpu", "memory"].iter().all(fits)
     };
     scheduled.is_some_and(|condition| condition.message.contains("unschedulable"))
-        && (inventory.nodes.in_namespace("")).any(|node| would_take(node))
+        && inventory
+            .nodes
+            .in_namespace("")
+            .any(|node| would_take(node))
 }
 
 /// The platform is built for updates. Any other workload is down unless another replica is ready.
@@ -105,5 +114,8 @@ fn can_wait(inventory: &Inventory, pod: &Pod) -> bool {
             .any(|replica| replica.is_ready())
     };
     is_platform_namespace(pod.meta.namespace())
-        || (pod.meta.controller()).is_some_and(|owner| has_ready_replica(&owner.uid))
+        || pod
+            .meta
+            .controller()
+            .is_some_and(|owner| has_ready_replica(&owner.uid))
 }

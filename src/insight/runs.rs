@@ -105,7 +105,10 @@ pub(crate) fn later<'a>(
     run: &'a Custom,
 ) -> impl Iterator<Item = &'a Custom> {
     let own = series(&run.meta).filter(|_| is_run(run));
-    let whole = (run.meta.controller()).filter(|owner| is_pipeline(&owner.kind));
+    let whole = run
+        .meta
+        .controller()
+        .filter(|owner| is_pipeline(&owner.kind));
     let table = own.and_then(|_| inventory.custom(&run.kind)).into_iter();
     let all = table.flat_map(|table| table.in_namespace(run.meta.namespace()));
     all.map(|other| &**other).filter(move |other| {
@@ -120,7 +123,9 @@ pub(crate) fn labelled_series(meta: &Meta) -> Option<Series<'_>> {
     let value = |label: &str| meta.labels.get(label).map(|value| &**value);
     let named = |label: &'static str| Some((label, value(label)?));
     let numbered = |label: &'static str| Some((label, value(label)?.rsplit_once('-')?.0));
-    let (label, name) = (SERIES_LABELS.into_iter().find_map(named))
+    let (label, name) = SERIES_LABELS
+        .into_iter()
+        .find_map(named)
         .or_else(|| NUMBERED_LABELS.into_iter().find_map(numbered))?;
     let task = value("tekton.dev/pipelineTask");
     Some(Series { label, name, task })

@@ -181,13 +181,18 @@ fn is_superseded(inventory: &Inventory, run: &Custom, now: Time) -> bool {
     };
     runs::is_run(run)
         && (is_outdated(inventory, run, now)
-            || (runs::enclosing(inventory, &run.meta).iter()).any(|whole| is_settled(whole)))
+            || runs::enclosing(inventory, &run.meta)
+                .iter()
+                .any(|whole| is_settled(whole)))
 }
 
 /// Whether a failed run is old, or a later one has succeeded. Of a pipeline that keeps failing, only
 /// the last run counts.
 fn is_outdated(inventory: &Inventory, run: &Custom, now: Time) -> bool {
-    let is_old = (run.meta.created.time())
+    let is_old = run
+        .meta
+        .created
+        .time()
         .is_some_and(|at| now.duration_since(at).as_secs() > runs::OBSOLETE_SECS);
     let is_pipeline = runs::is_pipeline(&run.kind) && runs::labelled_series(&run.meta).is_some();
     is_old && has_failed(run)
@@ -207,7 +212,9 @@ fn is_degraded_by_update(
 ) -> bool {
     let is_brief = |problem: &Problem| {
         problem.name == "Degraded"
-            && (problem.since).is_some_and(|at| now.duration_since(at).as_secs() < STUCK_SECS)
+            && problem
+                .since
+                .is_some_and(|at| now.duration_since(at).as_secs() < STUCK_SECS)
     };
     object.kind == "ClusterOperator"
         && problems.iter().all(is_brief)
@@ -216,13 +223,17 @@ fn is_degraded_by_update(
 
 /// Whether an object has been in its state for longer than work in progress should take.
 pub(crate) fn has_lasted(object: &Custom, now: Time) -> bool {
-    let typed = (object.conditions.iter()).filter(|condition| !condition.kind.is_empty());
+    let typed = object
+        .conditions
+        .iter()
+        .filter(|condition| !condition.kind.is_empty());
     let changed = typed.filter_map(|condition| condition.since.time()).max();
     // A ClusterServiceVersion lists its phases. One that fails goes through them again and again.
     let mut steps = object.conditions.windows(2);
     let left_success = steps.rfind(|pair| pair[0].reason == "InstallSucceeded");
     let since = changed.or_else(|| left_success?[1].since.time());
-    (since.or(object.meta.created.time()))
+    since
+        .or(object.meta.created.time())
         .is_none_or(|at| now.duration_since(at).as_secs() >= STUCK_SECS)
 }
 
@@ -278,7 +289,10 @@ fn own_status(object: &Custom, now: Time) -> Status {
         return Status::Cancelled;
     }
     let is_rolling_out = states(object).any(|(_, word)| word == "Progressing")
-        || (object.conditions.iter()).any(|condition| condition.reason == "RollingOut");
+        || object
+            .conditions
+            .iter()
+            .any(|condition| condition.reason == "RollingOut");
     let (mut problems, mut progressing, mut healthy) = (Vec::new(), is_rolling_out, false);
     for condition in conditions(object) {
         let verdict = match condition.verdict() {

@@ -66,9 +66,14 @@ fn was_repeated(inventory: &Inventory, pod: &Pod, now: Time) -> bool {
         }
     };
     series.is_some() && pod.meta.created.time().is_some_and(is_old)
-        || (inventory.pods.in_namespace(pod.meta.namespace())).any(|other| {
-            other.phase == "Succeeded" && other.meta.created >= pod.meta.created && repeats(other)
-        })
+        || inventory
+            .pods
+            .in_namespace(pod.meta.namespace())
+            .any(|other| {
+                other.phase == "Succeeded"
+                    && other.meta.created >= pod.meta.created
+                    && repeats(other)
+            })
 }
 
 fn is_complete(job: &Job) -> bool {

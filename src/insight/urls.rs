@@ -47,7 +47,9 @@ fn of_ingress(ingress: &Ingress) -> Vec<ServedUrl> {
     let has_tls = |host: &str| {
         // an entry without hosts applies to all
         is_terminated
-            || (ingress.tls.iter())
+            || ingress
+                .tls
+                .iter()
                 .any(|(names, _)| names.is_empty() || names.iter().any(|name| covers(name, host)))
     };
     let mut urls = Vec::new();

@@ -211,7 +211,9 @@ impl<T: HasMeta> Table<T> {
 
     /// Whether it has objects, and none of them has a namespace.
     pub(super) fn is_cluster_scoped(&self) -> bool {
-        (self.parts.last()).is_some_and(|part| part.last.namespace.is_empty())
+        self.parts
+            .last()
+            .is_some_and(|part| part.last.namespace.is_empty())
     }
 
     /// Returns an object, to learn about its kind. That does not count as reading the table.

@@ -8,7 +8,8 @@ impl Inventory {
     /// `None` where the instancetype could not be read.
     pub(crate) fn vm_size(&self, vm: &Vm) -> Option<VmSize> {
         let vmi = self.vmis.get(&vm.meta.key).filter(|vmi| !vmi.has_ended());
-        (vmi.and_then(|vmi| vmi.size())).or_else(|| self.declared_vm_size(vm))
+        vmi.and_then(|vmi| vmi.size())
+            .or_else(|| self.declared_vm_size(vm))
     }
 
     /// The size that the VM's next instance gets.

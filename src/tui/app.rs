@@ -513,7 +513,11 @@ impl App {
             namespaces: self.derived.totals.namespaces.as_ref(),
             containers: &[],
             incidents: scan.map_or(&[], |scan| &scan.incidents),
-            alerts: (self.derived.alerts.as_ref()).map_or(&[], |alerts| &alerts.firing),
+            alerts: self
+                .derived
+                .alerts
+                .as_ref()
+                .map_or(&[], |alerts| &alerts.firing),
             resource: None,
             symptoms: &self.derived.totals.symptoms,
             changes: &self.derived.changes,

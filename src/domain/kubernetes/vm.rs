@@ -42,7 +42,8 @@ impl Vm {
         let is_normal = match &*self.status {
             // During a restart, the request to start is pending.
             "Stopped" => &*self.run_strategy != "Always" || !self.pending.is_empty(),
-            "Paused" => (conditions.condition("Paused"))
+            "Paused" => conditions
+                .condition("Paused")
                 .is_none_or(|paused| &*paused.reason != "PausedIOError"),
             "Stopping" | "Terminating" | "Provisioning" | "WaitingForReceiver" => true,
             "" | "Running" | "Starting" | "Migrating" => !conditions.fails("Synchronized"),
@@ -57,11 +58,13 @@ impl Vm {
         let conditions = self.conditions.as_slice();
         let may_pass = match &*self.status {
             "Stopped" | "Starting" | "Running" | "Migrating" | "WaitingForVolumeBinding" => true,
-            "ErrorUnschedulable" => (conditions.condition("PodScheduled"))
+            "ErrorUnschedulable" => conditions
+                .condition("PodScheduled")
                 .is_some_and(|scheduled| scheduled.message.contains("unbound immediate")),
             _ => false,
         };
-        let changes = (conditions.iter())
+        let changes = conditions
+            .iter()
             .filter(|condition| matches!(&*condition.kind, "Ready" | "Synchronized"))
             .map(|condition| condition.since);
         let since = changes.fold(self.meta.created, Ord::max).time();

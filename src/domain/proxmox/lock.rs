@@ -29,7 +29,9 @@ impl PveState {
             _ if guest.state() == GuestState::Unknown => {
                 LockOwner::Unknown("its host reports no status")
             }
-            _ => (self.hidden_tasks(&guest.node)).map_or(LockOwner::Nobody, LockOwner::Unknown),
+            _ => self
+                .hidden_tasks(&guest.node)
+                .map_or(LockOwner::Nobody, LockOwner::Unknown),
         })
     }
 

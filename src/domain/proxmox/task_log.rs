@@ -62,7 +62,10 @@ impl PveTask {
     pub(crate) fn failure_reason(&self) -> &str {
         match &*self.kind {
             _ if self.error.is_empty() => &self.status,
-            "vzdump" => (self.error.split_once(" failed - ")).map_or(&*self.error, |(_, why)| why),
+            "vzdump" => self
+                .error
+                .split_once(" failed - ")
+                .map_or(&*self.error, |(_, why)| why),
             _ if has_any(&self.status, &RELAYED) => &self.error,
             _ => &self.status,
         }
@@ -144,7 +147,9 @@ fn first_error<'a>(lines: &[&'a str]) -> Option<&'a str> {
     let messages = || lines.iter().copied().map(without_source);
     let mut causes = messages().filter(|line| !has_any(line, &STAGES));
     let stage = |stage: &str| messages().find(|line| line.contains(stage));
-    (causes.find(is_error)).or_else(|| STAGES.into_iter().find_map(stage))
+    causes
+        .find(is_error)
+        .or_else(|| STAGES.into_iter().find_map(stage))
 }
 
 /// Removes the function and the line number that LXC puts first, as in `lxc_init: 845 `.

@@ -112,7 +112,8 @@ impl<'a> Check<'a> {
     /// Follows the new objects up to an Application that no other deploys.
     fn chain(&mut self) -> Result<Vec<String>, Reach> {
         let (objects, manifests) = (self.objects, self.addition.manifests);
-        let mut wanted: Vec<&Declared> = (objects.iter())
+        let mut wanted: Vec<&Declared> = objects
+            .iter()
             .filter(|object| manifests.contains(&object.path))
             .collect();
         let mut passed: Vec<&Declared> = Vec::new();

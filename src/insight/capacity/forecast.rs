@@ -105,7 +105,8 @@ impl Forecast {
                 .iter()
                 .find(|stranded| stranded.pod == *pod)
         };
-        (tight.map(|(_, reason)| PodPlacement::Tight(reason)))
+        tight
+            .map(|(_, reason)| PodPlacement::Tight(reason))
             .or_else(|| stranded().map(|stranded| PodPlacement::Nowhere(&stranded.why)))
             .or_else(|| self.target(pod).map(PodPlacement::On))
     }

@@ -37,7 +37,9 @@ pub(super) fn check_limits(
             answer.add_reason(level, text);
         }
     }
-    let full: Vec<String> = (answer.landings.iter())
+    let full: Vec<String> = answer
+        .landings
+        .iter()
         .filter(|placement| placement.count > 0 && placement.after.level > Level::Ok)
         .map(|placement| {
             let share = |share: Option<f64>| share.unwrap_or_default() * 100.0;

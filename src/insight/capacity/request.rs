@@ -325,7 +325,9 @@ mod tests {
             Some(("lvms-vg1".into(), "20Gi".parse().unwrap()))
         );
         assert!(request.selector.is("disk", "ssd"));
-        let tolerations: Vec<(&str, &str, &str)> = (request.tolerations.iter())
+        let tolerations: Vec<(&str, &str, &str)> = request
+            .tolerations
+            .iter()
             .map(|toleration| (&*toleration.key, &*toleration.value, &*toleration.operator))
             .collect();
         assert_eq!(

@@ -286,7 +286,9 @@ pub(super) fn vm_requests(inventory: &Inventory, vcpus: i64, memory: Quantity) -
         let pod = inventory.launchers(vmi).next()?;
         Some(pod.request("cpu").milli() / i64::from(vmi.spec.vcpus()))
     };
-    let mut milli_per_vcpu: Vec<i64> = (inventory.vmis.iter())
+    let mut milli_per_vcpu: Vec<i64> = inventory
+        .vmis
+        .iter()
         .filter_map(running)
         .filter(|milli| *milli > 0)
         .take(MAX_SAMPLED_VMS)

@@ -172,7 +172,10 @@ pub(crate) fn diagnose_sharing(
             let (state, fault) = messages::examine(&mut cx, subject);
             let mut found = concluded(&mut cx, &subject.object, state, fault, description);
             if !messages::is_addressable(subject) {
-                (found.causes.iter_mut()).for_each(|cause| cause.fix.verify.clear());
+                found
+                    .causes
+                    .iter_mut()
+                    .for_each(|cause| cause.fix.verify.clear());
             }
             found
         }),
@@ -237,7 +240,9 @@ fn concluded(
 ) -> Conclusion {
     let mut findings = conclude::settle(cx, fault);
     // Only the full evidence names the pods of a server that refuses, whose incident this one joins.
-    let is_refused = (findings.iter()).any(|found| found.cause == causes::DEPENDENCY_REFUSED);
+    let is_refused = findings
+        .iter()
+        .any(|found| found.cause == causes::DEPENDENCY_REFUSED);
     let (causes, grounds, checks) = match description == Description::Full || is_refused {
         true => {
             let causes = conclude::describe(cx, subject, fault, &mut findings);

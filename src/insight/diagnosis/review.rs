@@ -42,7 +42,9 @@ impl Grounds {
             target_ports.extend(ports.map(|port| target_port::candidates(cx, service, port)));
         }
         if cx.case.runbooks.edits(&cause.runbook).is_empty() {
-            (finding.facts).retain(|name, _| !WORDING.split(' ').any(|word| word == name));
+            finding
+                .facts
+                .retain(|name, _| !WORDING.split(' ').any(|word| word == name));
         }
         Self {
             runbook: cause.runbook.clone(),

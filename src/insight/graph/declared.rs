@@ -64,8 +64,18 @@ impl Graph<'_> {
             (Mounts, Object::Vmi(vmi)) => found = disks(&vmi.spec),
             (RefersTo, Object::Workload(set)) => found.push(known(Kind::Service, &set.service)),
             (RefersTo, Object::Ingress(ingress)) => {
-                found.extend((ingress.rules.iter()).map(|rule| known(Kind::Service, &rule.2)));
-                found.extend((ingress.tls.iter()).map(|(_, name)| known(Kind::Secret, name)));
+                found.extend(
+                    ingress
+                        .rules
+                        .iter()
+                        .map(|rule| known(Kind::Service, &rule.2)),
+                );
+                found.extend(
+                    ingress
+                        .tls
+                        .iter()
+                        .map(|(_, name)| known(Kind::Secret, name)),
+                );
                 found.push(at("IngressClass", &ingress.class));
             }
             (RefersTo, Object::Claim(pvc)) => {
@@ -88,7 +98,11 @@ impl Graph<'_> {
                 let sets = inventory.stateful_sets.in_namespace(namespace);
                 let sets = sets.filter(|set| set.number_of_claim(meta.name()).is_some());
                 found.extend(sets.map(|set| set.reference()));
-                found.extend((pvc.source.iter()).map(|source| at(&source.kind, &source.name)));
+                found.extend(
+                    pvc.source
+                        .iter()
+                        .map(|source| at(&source.kind, &source.name)),
+                );
             }
             (MadeFrom, Object::DataVolume(_)) => {
                 let vms = inventory.vms.in_namespace(namespace);
@@ -119,7 +133,9 @@ impl Graph<'_> {
 
     /// Returns an owner, unless another object has taken its name.
     fn owner(&self, namespace: &str, owner: &Owner) -> Option<ObjectRef> {
-        let kind = (self.inventory).kind_in_group(&owner.kind, group_of(&owner.api_version));
+        let kind = self
+            .inventory
+            .kind_in_group(&owner.kind, group_of(&owner.api_version));
         let reference = self.locate(&kind, namespace, &owner.name);
         let is_replaced = self.inventory.object(&reference).is_some_and(|present| {
             let uid = &present.meta().uid;
@@ -134,7 +150,9 @@ impl Graph<'_> {
         let name = match value {
             _ if ["metadata", "status"].contains(&field) => None,
             Value::Array(items) => {
-                return (items.iter()).for_each(|item| self.references(custom, field, item, found));
+                return items
+                    .iter()
+                    .for_each(|item| self.references(custom, field, item, found));
             }
             Value::Object(fields) => {
                 for (field, inner) in fields {
@@ -145,8 +163,12 @@ impl Graph<'_> {
             _ => value.as_str().filter(|_| field.ends_with("Name")),
         };
         let Some(name) = name else { return };
-        let kind = (value["kind"].as_str()).or_else(|| self.implied_kind(custom, field));
-        let namespace = (value["namespace"].as_str()).unwrap_or(custom.meta.namespace());
+        let kind = value["kind"]
+            .as_str()
+            .or_else(|| self.implied_kind(custom, field));
+        let namespace = value["namespace"]
+            .as_str()
+            .unwrap_or(custom.meta.namespace());
         found.extend(kind.map(|kind| self.locate(kind, namespace, name)));
     }
 
@@ -158,12 +180,15 @@ impl Graph<'_> {
         let stem = suffixes.iter().find_map(|end| field.strip_suffix(end))?;
         let ends_stem = |kind: &&str| {
             let end = stem.len().checked_sub(kind.len());
-            (end.and_then(|at| stem.get(at..))).is_some_and(|end| end.eq_ignore_ascii_case(kind))
+            end.and_then(|at| stem.get(at..))
+                .is_some_and(|end| end.eq_ignore_ascii_case(kind))
         };
         let kinds = Kind::ALL.iter().map(|kind| kind.as_str());
         let kinds = kinds.chain(self.inventory.customs.keys().map(Text::as_str));
         let named = kinds.chain(["ServiceAccount"]).filter(ends_stem);
         let implied = IMPLIED_KINDS.iter().find(|(name, _)| *name == field);
-        (implied.map(|(_, kind)| *kind)).or_else(|| named.max_by_key(|kind| kind.len()))
+        implied
+            .map(|(_, kind)| *kind)
+            .or_else(|| named.max_by_key(|kind| kind.len()))
     }
 }

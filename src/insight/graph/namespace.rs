@@ -37,7 +37,9 @@ pub(crate) struct NamespaceIndex {
 }
 
 fn pairs(labels: &Labels) -> impl Iterator<Item = Label> {
-    (labels.iter()).map(|(key, value)| (key.clone(), value.clone()))
+    labels
+        .iter()
+        .map(|(key, value)| (key.clone(), value.clone()))
 }
 
 fn by_label<T>(labels: &Labels, object: &Arc<T>) -> impl Iterator<Item = (Label, Arc<T>)> {
@@ -56,7 +58,11 @@ impl NamespaceIndex {
         let selectors = group(services().flat_map(|one| by_label(&one.selector, one)));
         let selected: FxHashSet<&Text> = selectors.keys().map(|(key, _)| key).collect();
         let pods = inventory.pods.in_namespace(namespace).flat_map(|pod| {
-            let labels = (pod.meta.labels.iter()).filter(|(key, _)| selected.contains(*key));
+            let labels = pod
+                .meta
+                .labels
+                .iter()
+                .filter(|(key, _)| selected.contains(*key));
             labels.map(move |(key, value)| ((key.clone(), value.clone()), pod.clone()))
         });
         let tables = [&inventory.deployments, &inventory.stateful_sets];
@@ -67,13 +73,20 @@ impl NamespaceIndex {
         let slices = inventory.endpoint_slices.in_namespace(namespace);
         let mut index = Self {
             pods: group(pods),
-            workloads: group((all_workloads.iter()).flat_map(|w| by_label(&w.template_labels, w))),
+            workloads: group(
+                all_workloads
+                    .iter()
+                    .flat_map(|w| by_label(&w.template_labels, w)),
+            ),
             services: group(services().filter_map(|service| {
                 let own = by_label(&service.selector, service);
                 own.min_by_key(|(label, _)| listed(&selectors, label).len())
             })),
             replica_sets: group(sets.flat_map(|set| {
-                (set.meta.owners.iter()).map(move |owner| (owner.name.clone(), set.clone()))
+                set.meta
+                    .owners
+                    .iter()
+                    .map(move |owner| (owner.name.clone(), set.clone()))
             })),
             slices: group(slices.filter_map(|slice| {
                 let service = slice.meta.labels.get("kubernetes.io/service-name")?;
@@ -152,7 +165,9 @@ impl NamespaceIndex {
 impl Graph<'_> {
     pub(crate) fn namespace(&self, name: &str) -> Arc<NamespaceIndex> {
         let build = || NamespaceIndex::new(self.inventory, name);
-        (self.indexes.namespaces).get(self.inventory, name.into(), build)
+        self.indexes
+            .namespaces
+            .get(self.inventory, name.into(), build)
     }
 
     /// Returns the Services, NetworkPolicies and PDBs that select pods with these labels.
@@ -168,7 +183,8 @@ impl Graph<'_> {
         let policies = policies.filter(|policy| policy.pods.matches(labels));
         let budgets = self.inventory.budgets.in_namespace(namespace);
         let budgets = budgets.filter(|budget| budget.selector.matches(labels));
-        (policies.map(|policy| Kind::NetworkPolicy.at(&policy.meta.key)))
+        policies
+            .map(|policy| Kind::NetworkPolicy.at(&policy.meta.key))
             .chain(budgets.map(|budget| Kind::DisruptionBudget.at(&budget.meta.key)))
             .collect()
     }

@@ -58,8 +58,15 @@ pub(super) fn uses(spec: &PodSpec) -> Vec<(Relation, &'static str, &str, Need)> 
             _ => {}
         }
     }
-    named.extend((mounted.iter()).map(|(kind, from)| (Mounts, *kind, &from.name, from.optional)));
-    named.extend((spec.claims()).map(|name| (Mounts, "PersistentVolumeClaim", name, false)));
+    named.extend(
+        mounted
+            .iter()
+            .map(|(kind, from)| (Mounts, *kind, &from.name, from.optional)),
+    );
+    named.extend(
+        spec.claims()
+            .map(|name| (Mounts, "PersistentVolumeClaim", name, false)),
+    );
     named.push((RefersTo, "PriorityClass", &spec.priority_class, false));
     named.push((RefersTo, "RuntimeClass", &spec.runtime_class, false));
     let named = named
@@ -85,12 +92,14 @@ pub(crate) fn need(spec: &PodSpec, object: &ObjectRef) -> Option<Need> {
 /// Returns the ConfigMaps and Secrets that configure the containers of a spec.
 pub(crate) fn config_of(namespace: &str, spec: &PodSpec) -> Vec<DetailKey> {
     let key = |name| Key::new(namespace, name);
-    let config = (uses(spec).into_iter()).filter_map(|(_, kind, name, need)| match kind {
-        CONFIG_MAP if !PLATFORM_CONFIG_MAPS.contains(&name) => {
-            Some(DetailKey::ConfigMap(key(name)))
-        }
-        SECRET if need != Need::ImagePull => Some(DetailKey::Secret(key(name))),
-        _ => None,
-    });
+    let config = uses(spec)
+        .into_iter()
+        .filter_map(|(_, kind, name, need)| match kind {
+            CONFIG_MAP if !PLATFORM_CONFIG_MAPS.contains(&name) => {
+                Some(DetailKey::ConfigMap(key(name)))
+            }
+            SECRET if need != Need::ImagePull => Some(DetailKey::Secret(key(name))),
+            _ => None,
+        });
     distinct(config).collect()
 }

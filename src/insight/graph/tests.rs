@@ -158,11 +158,15 @@ fn outlasts_changes(rule: impl Fn(&DiagnosisInput<'_>, &Graph<'_>) -> bool) -> [
         });
         let key = Key::new("books", "ledger");
         match is_service {
-            true => (dump.inventory).apply(Update::Changes(vec![ObjectChange::Gone(
-                Kind::Service,
-                key,
-            )])),
-            false => (dump.logs).put(LogKey::of(&key, &"a".into(), false), Ok("up".into())),
+            true => dump
+                .inventory
+                .apply(Update::Changes(vec![ObjectChange::Gone(
+                    Kind::Service,
+                    key,
+                )])),
+            false => dump
+                .logs
+                .put(LogKey::of(&key, &"a".into(), false), Ok("up".into())),
         }
         with_case(&dump, |case| stamp.is_current(case, false))
     })

@@ -74,7 +74,9 @@ pub(super) fn subjects(inventory: &Inventory, namespace: &str) -> BTreeSet<Objec
             .map(|volume| volume.reference()),
     );
     // A pool reports the nodes whose update has failed.
-    let has_pools = (inventory.custom("MachineConfigPool")).is_some_and(|pools| !pools.is_empty());
+    let has_pools = inventory
+        .custom("MachineConfigPool")
+        .is_some_and(|pools| !pools.is_empty());
     let nodes = inventory.nodes.in_namespace(namespace);
     all.extend(
         nodes

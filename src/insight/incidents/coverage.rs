@@ -92,7 +92,9 @@ impl Diagnosis {
     /// it. "No fault found" requires a check that passed, and that every source was read.
     pub(crate) fn verdict(&self, inventory: &Inventory) -> Option<&'static str> {
         if self.fault {
-            return (self.causes.is_empty())
+            return self
+                .causes
+                .is_empty()
                 .then_some("There is a fault, but its cause is unknown.");
         }
         let passed = self.has_check(CheckResult::Pass);

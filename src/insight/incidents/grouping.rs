@@ -105,8 +105,12 @@ impl<'a> IncidentBuilder<'a> {
             .next()
             .filter(|_| first.id == causes::WAIT_FOR_FIRST_CONSUMER_CONSUMER_UNSCHEDULABLE)
             .unwrap_or(first);
-        let own = HostFault::of(symptom)
-            .and_then(|fault| (diagnosis.causes.iter()).find(|cause| cause.id == fault.cause()));
+        let own = HostFault::of(symptom).and_then(|fault| {
+            diagnosis
+                .causes
+                .iter()
+                .find(|cause| cause.id == fault.cause())
+        });
         let first = own.unwrap_or(first);
         // the reason a pod fails may be a guess, but the fact that this pod fails is not
         let is_root =
@@ -143,7 +147,9 @@ impl<'a> IncidentBuilder<'a> {
                 affected: Vec::new(),
                 site: site.clone(),
                 leads_to: leads_to(self.inventory, first),
-                suspects: (diagnosis.causes.iter())
+                suspects: diagnosis
+                    .causes
+                    .iter()
                     .map(|cause| cause.object.clone())
                     .filter(|other| other != root)
                     .collect(),
@@ -301,7 +307,9 @@ fn leads_to(inventory: &Inventory, cause: &Cause) -> Vec<ObjectRef> {
             causes::RESOURCE_HEALTH_DEGRADED | causes::APP_STUCK_PROGRESSING | causes::UNEXPLAINED,
             Some(Object::App(app)),
         ) => app.resources.iter().map(AppResource::reference).collect(),
-        (causes::DEPENDENCY_REFUSED, _) => (cause.evidence.iter())
+        (causes::DEPENDENCY_REFUSED, _) => cause
+            .evidence
+            .iter()
             .map(|item| inventory.workload_of(&item.object))
             .collect(),
         _ => same_unpack(inventory, &cause.object),

@@ -118,7 +118,10 @@ fn failure(inventory: &Inventory, pod: &Pod) -> Option<u64> {
     let warnings = events.iter().filter(|event| event.warning);
     BTreeSet::from_iter(warnings.map(|event| wording(pod, &event.message))).hash(&mut hasher);
     // A node can keep a pod from starting, and an unhealthy one can break it in any way.
-    let node = (pod.node.as_ref()).and_then(|name| inventory.nodes.find("", name));
+    let node = pod
+        .node
+        .as_ref()
+        .and_then(|name| inventory.nodes.find("", name));
     let is_node_healthy = node.is_some_and(|node| {
         node.conditions.as_slice().holds("Ready") && node.ailments().next().is_none()
     });

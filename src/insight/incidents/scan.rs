@@ -135,7 +135,8 @@ impl Cache {
                 true => Some(conclusion.clone()),
                 false => self.compute(case, &subject),
             };
-            (scan.diagnoses).extend(full.map(|full| (subject, Arc::new(full))));
+            scan.diagnoses
+                .extend(full.map(|full| (subject, Arc::new(full))));
         }
         scan.reconcile_with_grounds(conclusion);
     }

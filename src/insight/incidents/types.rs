@@ -77,7 +77,9 @@ impl Incident {
         let is_counted = |object: &ObjectRef| {
             object.kind == "VirtualMachineInstance" && vms.contains(&object.key)
         };
-        let parts: Vec<String> = (self.holds_up.iter())
+        let parts: Vec<String> = self
+            .holds_up
+            .iter()
             .filter(|consequence| !consequence.objects.iter().all(is_counted))
             .map(Consequence::describe)
             .collect();

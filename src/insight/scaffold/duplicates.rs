@@ -83,7 +83,9 @@ fn serves_root(object: &Declared, host: &str) -> bool {
     let is_root = |holder: &Value| matches!(text(&holder["path"]), "" | "/");
     match object.kind() {
         "Route" => object.text("/spec/host") == Some(host) && is_root(&object.manifest["spec"]),
-        "Ingress" => (object.items("/spec/rules").iter())
+        "Ingress" => object
+            .items("/spec/rules")
+            .iter()
             .any(|rule| rule["host"] == host && items(&rule["http"]["paths"]).iter().any(is_root)),
         "HTTPRoute" => {
             let is_for_root = |rule: &Value| {

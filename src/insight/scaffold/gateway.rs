@@ -54,7 +54,12 @@ pub(super) fn usual<'a>(
     let names: Vec<&str> = found.value.iter().map(|parent| parent.name).collect();
     let what = format!("An HTTPRoute on Gateway {}", names.join(" and "));
     notes.push(origin(&what, found.file));
-    notes.extend((found.value.iter()).filter_map(|parent| refusal(site, parent, namespace)));
+    notes.extend(
+        found
+            .value
+            .iter()
+            .filter_map(|parent| refusal(site, parent, namespace)),
+    );
     let domain = site.usual(namespace, |route| {
         let is_alike = parents(route).is_some_and(|own| own == found.value);
         domains_of(route).into_iter().filter(move |_| is_alike)

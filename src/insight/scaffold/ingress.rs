@@ -124,7 +124,9 @@ impl IngressOptions {
         ingress.class = class.or_else(|| usual_class(site, namespace, notes));
         ingress.annotations = site.profile.ingress.annotations.clone();
         // cert-manager rejects an Ingress that names both kinds of issuer
-        (ingress.annotations).retain(|key, _| key != ISSUER && key != CLUSTER_ISSUER);
+        ingress
+            .annotations
+            .retain(|key, _| key != ISSUER && key != CLUSTER_ISSUER);
         self.secure(site, (namespace, name), &mut ingress, notes)?;
         Ok(Some(ingress))
     }

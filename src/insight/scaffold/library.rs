@@ -132,7 +132,10 @@ pub(super) fn claim<'a>(site: Site<'a>, namespace: &str, parent: &str) -> Option
 
 /// Returns where the workloads mount the whole of a PVC, and whether read-only.
 fn mounts_of<'a>(site: Site<'a>, claim: &Declared) -> Vec<(&'a str, bool)> {
-    let workloads = (site.checkout.iter()).filter(|one| one.namespace == claim.namespace);
+    let workloads = site
+        .checkout
+        .iter()
+        .filter(|one| one.namespace == claim.namespace);
     let mut found = Vec::new();
     for pod in workloads.filter_map(|workload| pod_spec(&workload.manifest)) {
         for volume in items(&pod["volumes"]) {

@@ -33,7 +33,10 @@ pub(super) fn is_needed(
         return false;
     }
     let is_in_use = site.inventory.pods.in_namespace(namespace).next().is_some()
-        || (site.checkout.iter()).any(|object| may_run_pods_in(object, namespace));
+        || site
+            .checkout
+            .iter()
+            .any(|object| may_run_pods_in(object, namespace));
     if is_in_use {
         notes.push(format!(
             "There is no LimitRange, because it would also limit the pods that run in {namespace}."
@@ -56,7 +59,9 @@ pub(super) fn may_run_pods_in(object: &Declared, namespace: &str) -> bool {
 }
 
 fn declared<'a>(site: Site<'a>, namespace: &str) -> Option<Existing<'a>> {
-    let range = (site.declared("LimitRange")).find(|range| range.namespace == namespace)?;
+    let range = site
+        .declared("LimitRange")
+        .find(|range| range.namespace == namespace)?;
     let mut items = range.items("/spec/limits").iter();
     let item = items.find(|item| item["type"] == "Container");
     let bound = |side: &str, resource: &str| -> Option<Quantity> {

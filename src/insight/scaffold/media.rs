@@ -171,7 +171,10 @@ impl MediaOptions {
                 ("the name of a neighbour's rclone remote", sidecar)
             })),
             None => all.extend(
-                (site.profile.media.sidecars.iter())
+                site.profile
+                    .media
+                    .sidecars
+                    .iter()
                     .map(|name| ("the profile's media.sidecars", named(name.clone()))),
             ),
         }

@@ -30,7 +30,9 @@ pub(super) fn origin(what: &str, source: &str) -> String {
 impl<'a> Site<'a> {
     /// Returns the objects of a kind in the checkout.
     pub(super) fn declared(self, kind: &'a str) -> impl Iterator<Item = &'a Declared> {
-        (self.checkout.iter()).filter(move |object| object.kind() == kind)
+        self.checkout
+            .iter()
+            .filter(move |object| object.kind() == kind)
     }
 
     /// Returns the most frequent of the values that `values` finds in the checkout's objects. A value

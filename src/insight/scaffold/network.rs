@@ -108,7 +108,8 @@ fn declared_networks(vm: &Declared) -> Vec<&str> {
             .filter(|one| one["name"] == network["name"]);
         match network.get("pod") {
             Some(_) => Some(POD),
-            None => (own.any(|one| one.get("bridge").is_some()))
+            None => own
+                .any(|one| one.get("bridge").is_some())
                 .then(|| text(&network["multus"]["networkName"])),
         }
     });

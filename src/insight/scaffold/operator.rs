@@ -108,7 +108,8 @@ impl OperatorOptions {
     /// Returns the arguments of Helm that print the chart's default values, if they are needed.
     pub(crate) fn defaults_command(&self, site: Site<'_>) -> Option<Vec<String>> {
         let command = vec!["show".to_owned(), "values".to_owned()];
-        (site.is_openshift()).then(|| [command, self.chart_arguments()].concat())
+        site.is_openshift()
+            .then(|| [command, self.chart_arguments()].concat())
     }
 
     /// Prepares `helm template`. It removes the fixed IDs that are in `defaults`, the output of

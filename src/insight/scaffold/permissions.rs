@@ -232,7 +232,8 @@ pub(super) fn label(
     {
         return LabelIn::Nothing;
     }
-    if (objects.iter())
+    if objects
+        .iter()
         .any(|one| one["kind"] == "Namespace" && one["metadata"]["name"] == namespace)
     {
         return LabelIn::Overlay;

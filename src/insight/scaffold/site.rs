@@ -33,7 +33,11 @@ impl<'a> Site<'a> {
     pub(super) fn is_openshift(self) -> bool {
         let mut annotations = self.profile.ingress.annotations.keys();
         !self.inventory.identity.openshift.is_empty()
-            || (self.inventory.namespaces.find("", "openshift-ingress")).is_some()
+            || self
+                .inventory
+                .namespaces
+                .find("", "openshift-ingress")
+                .is_some()
             || annotations.any(|key| key.starts_with("route.openshift.io/"))
             || self.checkout.iter().any(|object| {
                 let version = object.text("/apiVersion").unwrap_or_default();

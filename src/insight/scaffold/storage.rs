@@ -158,10 +158,14 @@ fn claim_specs(object: &Declared) -> Vec<&Value> {
     match object.kind() {
         "PersistentVolumeClaim" => vec![&object.manifest["spec"]],
         "DataVolume" => of_data_volume(&object.manifest).to_vec(),
-        "StatefulSet" => (object.items("/spec/volumeClaimTemplates").iter())
+        "StatefulSet" => object
+            .items("/spec/volumeClaimTemplates")
+            .iter()
             .map(|claim| &claim["spec"])
             .collect(),
-        "VirtualMachine" => (object.items("/spec/dataVolumeTemplates").iter())
+        "VirtualMachine" => object
+            .items("/spec/dataVolumeTemplates")
+            .iter()
             .flat_map(of_data_volume)
             .collect(),
         _ => Vec::new(),

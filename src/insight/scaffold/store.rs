@@ -85,7 +85,8 @@ impl<'a> Store<'a> {
             let own = references(object).into_iter();
             entries.extend(own.map(|(old, value)| (value, names.clone().renaming(old, key))));
         }
-        let all: Vec<Example<'_>> = (entries.iter())
+        let all: Vec<Example<'_>> = entries
+            .iter()
             .map(|(value, names)| Example { value, names })
             .collect();
         let usual = |field: &str| {

@@ -99,7 +99,10 @@ impl Syntax {
 
 /// Whether a text is not empty and has only ASCII letters, digits and the `extra` characters.
 fn consists_of(text: &str, extra: &str) -> bool {
-    !text.is_empty() && (text.chars()).all(|c| c.is_ascii_alphanumeric() || extra.contains(c))
+    !text.is_empty()
+        && text
+            .chars()
+            .all(|c| c.is_ascii_alphanumeric() || extra.contains(c))
 }
 
 /// Quotes a word for a shell.

@@ -114,7 +114,9 @@ fn related(graph: &Graph<'_>, subject: &ObjectRef) -> BTreeSet<ObjectRef> {
     let owners = reach(vec![subject.clone()], |object| {
         graph.sources(object, Relation::Owns)
     });
-    let apps = (owners.iter()).flat_map(|owner| graph.targets(owner, Relation::DeployedBy));
+    let apps = owners
+        .iter()
+        .flat_map(|owner| graph.targets(owner, Relation::DeployedBy));
     let mut starts = graph.sources(subject, Relation::DeployedBy);
     starts.push(subject.clone());
     let used = reach(starts, |object| {
@@ -125,10 +127,10 @@ fn related(graph: &Graph<'_>, subject: &ObjectRef) -> BTreeSet<ObjectRef> {
             _ if object != subject && object.key.namespace.is_empty() => &[],
             _ => &[Relation::Owns],
         };
-        (relations
+        relations
             .iter()
-            .flat_map(|relation| graph.targets(object, *relation)))
-        .collect()
+            .flat_map(|relation| graph.targets(object, *relation))
+            .collect()
     });
     let pvcs = used.iter().filter(|one| one.kind == Kind::Claim.as_str());
     let users = pvcs.flat_map(|pvc| graph.pods(&graph.sources(pvc, Relation::Mounts)));

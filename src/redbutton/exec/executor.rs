@@ -135,7 +135,10 @@ impl Executor {
             started: Instant::now(),
             if_dropped: None,
             notice,
-            entry: (self.progress.as_ref()).and_then(|log| ProgressEntry::of(log, authorization)),
+            entry: self
+                .progress
+                .as_ref()
+                .and_then(|log| ProgressEntry::of(log, authorization)),
         })
     }
 

@@ -186,7 +186,10 @@ impl Authorization {
             reason: self.reason.clone(),
             command: summary.commands.join("; "),
             objects: summary.recorded_objects.clone(),
-            plan: (summary.fields.iter().cloned())
+            plan: summary
+                .fields
+                .iter()
+                .cloned()
                 .chain(impact)
                 .chain(namespace)
                 .collect(),

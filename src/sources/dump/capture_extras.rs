@@ -66,7 +66,9 @@ impl CaptureExtras {
                 .iter()
                 .map(|(name, state)| (name.clone(), (**state).clone()))
                 .collect(),
-            proxmox_details: (inventory.proxmox.keys())
+            proxmox_details: inventory
+                .proxmox
+                .keys()
                 .map(|name| (name.clone(), inventory.pve_details(name).clone()))
                 .collect(),
             probes: inventory.probes.to_vec(),

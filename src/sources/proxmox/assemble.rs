@@ -77,7 +77,12 @@ fn host(node: &Text, state: &PveState, parts: &Schedule, reads: HostReads) -> Ho
             }
             Lookup::Found(pools)
         }
-        _ if (parts.error(&part(HostPart::ZfsPools))).is_some_and(lacks_program) => Lookup::Absent,
+        _ if parts
+            .error(&part(HostPart::ZfsPools))
+            .is_some_and(lacks_program) =>
+        {
+            Lookup::Absent
+        }
         _ => Lookup::NotRead(reason(HostPart::ZfsPools)),
     };
     let thin_pools = match answer(HostPart::ThinPools) {

@@ -26,7 +26,9 @@ impl Lines<'_> {
         all.retain(|(role, to)| !linked.contains(to) && (*role == OWNER || can_open(to)));
         let is_pod = |(_, to): &(&str, ObjectRef)| to.kind == Kind::Pod.as_str();
         let (pods, others): (Vec<_>, Vec<_>) = all.into_iter().partition(is_pod);
-        let pods_are_read = (inventory.why_not_read(Kind::Pod, &reference.key.namespace)).is_none();
+        let pods_are_read = inventory
+            .why_not_read(Kind::Pod, &reference.key.namespace)
+            .is_none();
         let lacks_pods = pods_are_read && object.is_some_and(expects_pods);
         for (title, group, if_empty) in [("Related", others, false), ("Pods", pods, lacks_pods)] {
             if if_empty || !group.is_empty() {

@@ -256,7 +256,10 @@ impl Lines<'_> {
         let inventory = self.inventory;
         let state = inventory.proxmox.get(&object.key.namespace);
         let found = state.and_then(|state| {
-            let at = (state.nodes.iter()).position(|node| node.name == object.key.name)?;
+            let at = state
+                .nodes
+                .iter()
+                .position(|node| node.name == object.key.name)?;
             Some((state, at))
         });
         let Some((state, at)) = found else {

@@ -125,8 +125,12 @@ impl Lines<'_> {
         }
         let (inventory, key) = (self.inventory, &service.meta.key);
         let slices = inventory.endpoint_slices.in_namespace(&key.namespace);
-        let own =
-            slices.filter(|slice| (slice.meta.labels).is("kubernetes.io/service-name", &key.name));
+        let own = slices.filter(|slice| {
+            slice
+                .meta
+                .labels
+                .is("kubernetes.io/service-name", &key.name)
+        });
         let endpoints: Vec<_> = own.flat_map(|slice| slice.endpoints.iter()).collect();
         if !endpoints.is_empty() {
             let ready = endpoints

@@ -144,7 +144,9 @@ pub(crate) fn paste(app: &mut App, text: &str) {
 
 /// Handles a key in the dialog.
 pub(crate) fn key(app: &mut App, key: KeyEvent, mut form: Box<WhatIf>) {
-    let plain = !(key.modifiers).intersects(KeyModifiers::CONTROL | KeyModifiers::ALT);
+    let plain = !key
+        .modifiers
+        .intersects(KeyModifiers::CONTROL | KeyModifiers::ALT);
     match key.code {
         KeyCode::Esc | KeyCode::Enter => return,
         KeyCode::Up | KeyCode::Down | KeyCode::PageUp | KeyCode::PageDown

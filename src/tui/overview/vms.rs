@@ -117,7 +117,10 @@ fn notes(vm: &Vm, vmi: Option<&Vmi>) -> (Vec<String>, bool) {
     let migration = vmi.migration.as_ref();
     match migration.filter(|state| !state.completed && !state.failed) {
         Some(state) => notes.push(format!("migrating to {}", state.target)),
-        None => notes.extend((vmi.evacuation_node()).map(|node| format!("has to leave {node}"))),
+        None => notes.extend(
+            vmi.evacuation_node()
+                .map(|node| format!("has to leave {node}")),
+        ),
     }
     if conditions.fails("LiveMigratable") {
         let reason = conditions

@@ -100,7 +100,10 @@ impl TemplateList {
         let heading = format!("{:>7} {:>5} {:>5}  TEMPLATE", "COUNT", "SHARE", "LAST");
         frame.render_widget(Line::styled(heading, app.theme.dim()), head);
         let room = usize::from(area.height - 1).max(1);
-        self.offset = (self.offset.min(self.cursor)).max((self.cursor + 1).saturating_sub(room));
+        self.offset = self
+            .offset
+            .min(self.cursor)
+            .max((self.cursor + 1).saturating_sub(room));
         let templates = self.catalog.listed.iter().zip(&self.last_lines).enumerate();
         for ((at, (template, (tone, stamp))), row) in templates.skip(self.offset).zip(rows) {
             let share = match template.count * 100 / self.lines.max(1) {

@@ -91,7 +91,10 @@ fn draw_limits(frame: &mut Frame<'_>, inner: Rect, app: &App, view: &TextView) {
     let limits = [
         range.map(|range| range.label(&app.local(app.log_time()))),
         terms.map(|text| format!("filter {text}")),
-        (filter.template.as_ref()).map(|it| format!("template {}", it.pattern)),
+        filter
+            .template
+            .as_ref()
+            .map(|it| format!("template {}", it.pattern)),
     ];
     let limits: Vec<String> = limits.into_iter().flatten().collect();
     if !limits.is_empty() {
@@ -130,7 +133,7 @@ fn draw_lines(frame: &mut Frame<'_>, inner: Rect, app: &App, view: &TextView) ->
     for (at, line) in view.lines.iter().enumerate().skip(view.offset) {
         let texts = view.styled(line);
         let marks: Vec<_> = texts.iter().map(|text| marks(view, &text.text)).collect();
-        let rows = (texts.iter().zip(&marks)).flat_map(|(text, marks)| {
+        let rows = texts.iter().zip(&marks).flat_map(|(text, marks)| {
             row_ranges(view, &text.text).map(move |it| (text, marks, it))
         });
         for (nth, (text, marks, range)) in rows.enumerate().skip(std::mem::take(&mut hidden)) {
@@ -245,7 +248,10 @@ fn margin(app: &App, view: &TextView, line: &Entry, is_first_row: bool) -> Vec<S
 fn marks(view: &TextView, text: &str) -> Vec<Range<usize>> {
     match &view.search.pattern {
         Some(pattern) => pattern.marks(text).collect(),
-        None => (view.filter.terms.required())
+        None => view
+            .filter
+            .terms
+            .required()
             .flat_map(|it| it.marks(text))
             .collect(),
     }

@@ -144,7 +144,10 @@ pub(crate) fn on_reply(app: &mut App, id: u64, reply: RevealReply) {
 pub(crate) fn hide_if_glass_closed(app: &mut App) {
     if let Some(Modal::Reveal(dialog)) = &mut app.modal
         && matches!(dialog.stage, Stage::Reading(_) | Stage::Showing(_))
-        && (app.glass.open_for(&app.inventory.identity.context, app.now)).is_none()
+        && app
+            .glass
+            .open_for(&app.inventory.identity.context, app.now)
+            .is_none()
     {
         dialog.stage = Stage::Choosing;
         app.notify("the glass has closed, so the value is hidden");

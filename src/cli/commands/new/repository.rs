@@ -111,9 +111,13 @@ pub(super) fn destination(
 /// Returns the profile's URL, unless the checkout is a clone of another repository. Then it is the URL
 /// of `origin`, or of the only remote.
 fn own_url(in_profile: &str, remotes: &[(String, String)]) -> Option<String> {
-    let only = (remotes.first()).filter(|(first, _)| remotes.iter().all(|(name, _)| name == first));
+    let only = remotes
+        .first()
+        .filter(|(first, _)| remotes.iter().all(|(name, _)| name == first));
     let origin = remotes.iter().find(|(name, _)| name == "origin");
-    let is_clone = (remotes.iter()).any(|(_, url)| same_repository(in_profile, url));
+    let is_clone = remotes
+        .iter()
+        .any(|(_, url)| same_repository(in_profile, url));
     match origin.or(only) {
         Some((_, url)) if !is_clone => Some(url.clone()),
         _ => (!in_profile.is_empty()).then(|| in_profile.to_owned()),

@@ -75,7 +75,10 @@ pub(super) async fn run(args: &RestoreArgs, ctx: &Ctx) -> Result<Exit, Exit> {
     let is_beside = args.beside || args.name.is_some();
     let options = RestoreOptions {
         copy: args.copy(&snapshot.inventory),
-        namespace: (ctx.globals.namespace.as_deref())
+        namespace: ctx
+            .globals
+            .namespace
+            .as_deref()
             .filter(|name| !name.is_empty())
             .map(Text::from),
         // A restore beside the original may start pods, so it is never chosen unasked.

@@ -220,7 +220,9 @@ pub(crate) fn report(
         only.is_none_or(|only| belongs_to(inventory, object, only))
     });
     if !inventory.is_dump() {
-        (scope.not_checked).extend(unread_logs::of_ready(snapshot, only));
+        scope
+            .not_checked
+            .extend(unread_logs::of_ready(snapshot, only));
     }
     Report {
         time: snapshot.now,

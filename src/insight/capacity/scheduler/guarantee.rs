@@ -368,7 +368,9 @@ impl<'p, 's, 'a> Proof<'p, 's, 'a> {
             nodes.iter().copied().filter(is_safe).collect()
         };
         self.keeps_a_node(&safe_except(None))
-            || (skews.iter().enumerate())
+            || skews
+                .iter()
+                .enumerate()
                 .any(|(at, skew)| self.keeps_a_domain(skew, counted[at], &safe_except(Some(at))))
     }
 

@@ -33,7 +33,10 @@ pub(super) fn hotplug_pods<'a>(inventory: &'a Inventory, launcher: &Pod) -> Vec<
 /// The labels that the target of a live migration needs, beyond the node selector of the source pod.
 pub(super) fn target_labels(vmi: &Vmi, launcher: &Pod, source: &Node) -> Vec<Text> {
     // the first migration pins the CPU model in the node selector, and later ones keep it
-    let is_fixed = (launcher.spec.node_selector.iter())
+    let is_fixed = launcher
+        .spec
+        .node_selector
+        .iter()
         .any(|(key, _)| key.starts_with(TARGET_MODEL) || key.starts_with(TARGET_FEATURE));
     if is_fixed || !matches!(&*vmi.spec.cpu_model, "" | "host-model") {
         return Vec::new();

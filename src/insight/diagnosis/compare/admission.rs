@@ -35,7 +35,9 @@ fn is_routine(template: &PodSpec, difference: &Difference) -> bool {
             let container = difference.container.as_deref();
             let container = container.and_then(|name| template.container(name));
             let resource = difference.field.strip_suffix(" request");
-            (container.zip(resource)).is_some_and(|(own, name)| own.limits.get(name).is_some())
+            container
+                .zip(resource)
+                .is_some_and(|(own, name)| own.limits.get(name).is_some())
         }
         _ => false,
     }

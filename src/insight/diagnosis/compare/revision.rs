@@ -110,7 +110,9 @@ pub(super) fn template_of<'a>(inventory: &'a Inventory, pod: &'a Pod) -> Option<
 fn replica_sets(cx: &Context<'_>, pod: &Pod, owner: &Owner) -> Option<Vec<Version>> {
     let (inventory, namespace) = (cx.inventory(), pod.meta.namespace());
     let own = inventory.replica_sets.find(namespace, &owner.name)?;
-    let deployment = (inventory.deployments).find(namespace, &own.meta.controller()?.name)?;
+    let deployment = inventory
+        .deployments
+        .find(namespace, &own.meta.controller()?.name)?;
     let sets = workloads::replica_sets(cx, deployment).into_iter();
     let versions = sets.filter_map(|set| {
         Some(Version {

@@ -161,7 +161,8 @@ fn pull_secrets(inventory: &Inventory, pod: &Pod) -> Option<Vec<Fact>> {
 fn serving_requests(inventory: &Inventory) -> Option<Vec<Fact>> {
     let pending = signing_requests::pending(inventory, signing_requests::SERVING);
     let is_node = |name: &str| inventory.nodes.find("", name).is_some();
-    let names: Vec<&str> = (pending.iter())
+    let names: Vec<&str> = pending
+        .iter()
         .filter(|request| request.node.as_deref().is_some_and(is_node))
         .map(|request| &**request.object.meta.name())
         .collect();
@@ -174,7 +175,12 @@ pub(crate) fn quote_named_fields(inventory: &Inventory, cause: &mut Cause) {
     else {
         return;
     };
-    for found in (cause.fix.steps.iter()).flat_map(|step| named.captures_iter(step)) {
+    for found in cause
+        .fix
+        .steps
+        .iter()
+        .flat_map(|step| named.captures_iter(step))
+    {
         let evidence = match (found.get(1), found.get(2)) {
             (Some(path), _) => scalar(&object, path.as_str()),
             (_, kind) => kind.and_then(|kind| condition(&object, kind.as_str())),

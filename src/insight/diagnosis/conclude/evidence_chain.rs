@@ -77,7 +77,10 @@ fn behind(cx: &Context<'_>, object: &Object) -> Vec<Object> {
         Object::Pod(pod) => {
             let claims = pod.claims().filter_map(|key| inventory.claims.get(&key));
             let pending = claims.filter(|claim| claim.phase == "Pending");
-            let node = (pod.node.as_ref()).and_then(|name| inventory.nodes.find("", name));
+            let node = pod
+                .node
+                .as_ref()
+                .and_then(|name| inventory.nodes.find("", name));
             let mut ends = pod
                 .all_statuses()
                 .filter_map(ContainerStatus::last_termination);
@@ -92,10 +95,15 @@ fn behind(cx: &Context<'_>, object: &Object) -> Vec<Object> {
         Object::Claim(claim) if claim.phase == "Pending" => {
             inventory.pods_of_claim(&claim.meta.key).cloned().collect()
         }
-        _ => (inventory.pods_owned_by(&object.meta().uid).cloned()).collect(),
+        _ => inventory
+            .pods_owned_by(&object.meta().uid)
+            .cloned()
+            .collect(),
     };
     // The newest pod is the one that should be working now.
-    let unhealthy = (pods.into_iter()).filter(|pod| pod_stage::stage(cx, pod) != Stage::Healthy);
+    let unhealthy = pods
+        .into_iter()
+        .filter(|pod| pod_stage::stage(cx, pod) != Stage::Healthy);
     Vec::from_iter(
         unhealthy
             .max_by_key(|pod| pod.meta.created.time())
@@ -127,9 +135,13 @@ fn state(cx: &Context<'_>, object: &Object) -> Vec<Evidence> {
         }
         Object::App(app) => {
             evidence.extend(
-                (app.conditions.iter()).map(|own| conditions::signal(&reference, own).evidence()),
+                app.conditions
+                    .iter()
+                    .map(|own| conditions::signal(&reference, own).evidence()),
             );
-            let failed = (app.operation.iter())
+            let failed = app
+                .operation
+                .iter()
                 .filter(|op| matches!(op.phase, Phase::Failed | Phase::Error));
             evidence.extend(
                 failed.map(|op| field(&reference, "status.operationState.message", &*op.message)),
@@ -148,7 +160,9 @@ fn state(cx: &Context<'_>, object: &Object) -> Vec<Evidence> {
         }
         _ => {}
     }
-    let failing = (conditions.iter()).filter(|own| own.is_bad() && !own.message.is_empty());
+    let failing = conditions
+        .iter()
+        .filter(|own| own.is_bad() && !own.message.is_empty());
     evidence.extend(failing.map(|own| conditions::signal(&reference, own).evidence()));
     evidence.extend(events(cx, object, &reference));
     evidence

@@ -69,7 +69,8 @@ pub(super) fn describe(
     fault: bool,
     findings: &mut [Finding],
 ) -> Vec<Cause> {
-    let mut causes: Vec<Cause> = (findings.iter_mut())
+    let mut causes: Vec<Cause> = findings
+        .iter_mut()
         .map(|finding| cause(cx, subject, finding))
         .collect();
     if let Some((first, finding)) = causes.first_mut().zip(findings.first()).filter(|_| fault) {

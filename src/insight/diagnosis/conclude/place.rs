@@ -80,7 +80,11 @@ fn provisioner(cx: &Context<'_>, object: &ObjectRef) -> Option<ObjectRef> {
     let claim = claim.filter(|_| object.kind == Kind::Claim.as_str())?;
     let class = inventory.classes.find("", claim.class_name()?)?;
     let controllers = csi_drivers::provisioners(cx, &class.provisioner);
-    Some((controllers.first()).map_or_else(|| class.reference(), |workload| workload.reference()))
+    Some(
+        controllers
+            .first()
+            .map_or_else(|| class.reference(), |workload| workload.reference()),
+    )
 }
 
 /// Returns the PVC of a pod that has exactly one.

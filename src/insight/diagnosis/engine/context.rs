@@ -223,7 +223,11 @@ impl<'a> Context<'a> {
 
     fn names_with(&self, object: &ObjectRef, facts: &[(&str, &str)]) -> Facts {
         let mut names = self.names(object);
-        names.extend((facts.iter()).map(|(name, value)| ((*name).into(), (*value).into())));
+        names.extend(
+            facts
+                .iter()
+                .map(|(name, value)| ((*name).into(), (*value).into())),
+        );
         names
     }
 
@@ -250,12 +254,14 @@ impl<'a> Context<'a> {
     /// Remarks that evidence speaks for a cause that was found.
     pub fn support(&mut self, cause: &str, evidence: &[Evidence]) {
         let remark = Remark::Supported(evidence.to_vec());
-        (self.findings).remark(Mark::START, |found| found.cause == cause, remark);
+        self.findings
+            .remark(Mark::START, |found| found.cause == cause, remark);
     }
 
     /// Remarks that evidence speaks for everything that was found after a mark.
     pub fn support_since(&mut self, mark: Mark, evidence: Evidence) {
-        (self.findings).remark(mark, |_| true, Remark::Supported(vec![evidence]));
+        self.findings
+            .remark(mark, |_| true, Remark::Supported(vec![evidence]));
     }
 
     /// Remarks that the root causes after a mark that have this confidence explain the findings that
@@ -276,8 +282,10 @@ impl<'a> Context<'a> {
         let effects = self.findings.iter().filter(|found| is_effect(found));
         let evidence = effects.flat_map(|found| &found.evidence);
         let remark = Remark::Supported(evidence.take(2).cloned().collect());
-        (self.findings).remark(since, |found| found.is_among(&ids), remark);
-        (self.findings).remark(Mark::START, is_effect, Remark::Explained(ids));
+        self.findings
+            .remark(since, |found| found.is_among(&ids), remark);
+        self.findings
+            .remark(Mark::START, is_effect, Remark::Explained(ids));
         true
     }
 
@@ -293,7 +301,7 @@ impl<'a> Context<'a> {
     /// Remarks that a cause has at most this confidence, for example because it rests on data that
     /// could not be read.
     pub fn cap_confidence(&mut self, cause: &str, limit: f64) {
-        (self.findings).remark(
+        self.findings.remark(
             Mark::START,
             |found| found.cause == cause,
             Remark::AtMost(limit),
@@ -303,7 +311,8 @@ impl<'a> Context<'a> {
     /// Like `cap_confidence`, but only for findings on one object.
     pub fn cap_confidence_at(&mut self, object: &ObjectRef, cause: &str, limit: f64) {
         let is_about = |found: &Finding| found.cause == cause && found.object == *object;
-        (self.findings).remark(Mark::START, is_about, Remark::AtMost(limit));
+        self.findings
+            .remark(Mark::START, is_about, Remark::AtMost(limit));
     }
 
     /// Whether a cause that is neither a symptom nor a note was found with at least this
@@ -398,7 +407,9 @@ impl<'a> Context<'a> {
 
     /// Whether the deletion of an object began at least `seconds` ago.
     pub fn is_terminating_for(&self, meta: &Meta, seconds: i64) -> bool {
-        (meta.deleting.time()).is_some_and(|since| !self.is_newer_than(since, seconds))
+        meta.deleting
+            .time()
+            .is_some_and(|since| !self.is_newer_than(since, seconds))
     }
 
     /// Matches the selected events about an object against the runbooks, newest first. Skips an
@@ -439,7 +450,10 @@ impl<'a> Context<'a> {
             pods.get(&event.about).filter(|_| event.about_kind == "Pod")
         };
         let has_run = |pod: &Pod| {
-            let mut ends = (pod.statuses.iter()).filter_map(ContainerStatus::last_termination);
+            let mut ends = pod
+                .statuses
+                .iter()
+                .filter_map(ContainerStatus::last_termination);
             pod.is_finished() && ends.any(|end| end.started.is_some())
         };
         is_resolved(event, events)

@@ -91,7 +91,9 @@ struct Entry {
 
 impl Entry {
     fn is_superseded(&self) -> bool {
-        (self.remarks.iter()).any(|remark| matches!(remark, Remark::Superseded))
+        self.remarks
+            .iter()
+            .any(|remark| matches!(remark, Remark::Superseded))
     }
 
     fn is_symptom(&self) -> bool {

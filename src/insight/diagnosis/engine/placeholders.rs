@@ -100,7 +100,10 @@ fn add_pod_facts(case: &DiagnosisInput<'_>, pod: &Pod, facts: &mut Facts) {
         .filter(|top| top.kind != "Node")
     {
         // The name of a TaskRun also says which task of its pipeline it is.
-        let run = (pod.meta.controller()).filter(|owner| runs::is_pipeline(&owner.kind));
+        let run = pod
+            .meta
+            .controller()
+            .filter(|owner| runs::is_pipeline(&owner.kind));
         let name = run.map_or(&top.key.name, |run| &run.name);
         facts.insert("workload".into(), name.to_string());
         facts.insert("controller".into(), target(&top));

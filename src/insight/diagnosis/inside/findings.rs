@@ -103,7 +103,9 @@ impl InsideResults {
         diagnosis.checks.splice(0..0, self.checks.iter().cloned());
         let causes = &mut diagnosis.causes;
         let is_explained = |bearing: &Bearing| causes.iter().any(|cause| bearing.concerns(cause));
-        let mut found: Vec<Cause> = (self.proposals.iter())
+        let mut found: Vec<Cause> = self
+            .proposals
+            .iter()
             .filter(|proposal| !proposal.unless.as_ref().is_some_and(is_explained))
             .map(|proposal| proposal.cause.clone())
             // A program that works may log an error that it does not mind.

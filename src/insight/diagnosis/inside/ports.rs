@@ -171,7 +171,10 @@ impl Sockets<'_> {
     /// Something listens on the port, so the port is right. The address may be wrong.
     fn assess_listener(&self, assessment: &mut Assessment<'_>, expected: &ExpectedPort) {
         let (inspection, client) = (assessment.inspection, &expected.client);
-        let mut siblings = (inspection.ports.iter()).filter(|other| other.client.is_same(client));
+        let mut siblings = inspection
+            .ports
+            .iter()
+            .filter(|other| other.client.is_same(client));
         let is_first = siblings.clone().next() == Some(expected);
         if is_first && siblings.all(|other| self.on(other.port).next().is_some()) {
             assessment.add(Bearing {
@@ -222,7 +225,10 @@ impl Sockets<'_> {
             let mut others = inspection.ports.iter();
             others.any(|other| other.port == port && other.client.is_same(client))
         };
-        let served: BTreeSet<u16> = (self.listeners.iter().map(SocketAddr::port))
+        let served: BTreeSet<u16> = self
+            .listeners
+            .iter()
+            .map(SocketAddr::port)
             .filter(|port| self.is_reachable(*port) && !is_taken(*port))
             .collect();
         if served.is_empty() || pod.spec.host_network || !client.may_fail(pod) {

@@ -51,7 +51,10 @@ impl Catalog {
             of_shape.entry(shape_hash(text)).or_insert(id);
             variants[id].push(text);
         }
-        let mut ranks: Vec<_> = (templates.all.iter().enumerate())
+        let mut ranks: Vec<_> = templates
+            .all
+            .iter()
+            .enumerate()
             .map(|(id, template)| (Reverse(template.count), id))
             .collect();
         ranks.sort_unstable();

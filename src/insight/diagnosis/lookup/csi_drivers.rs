@@ -108,10 +108,10 @@ fn is_lvms(spec: &PodSpec, driver: &str) -> bool {
 /// Returns the workloads that most likely provision a driver's volumes.
 pub(crate) fn provisioners(cx: &Context<'_>, driver: &str) -> Vec<Arc<Workload>> {
     let search = || search_provisioners(cx, driver);
-    (cx.memo
+    cx.memo
         .provisioners
-        .get(cx.inventory(), driver.to_owned(), search))
-    .to_vec()
+        .get(cx.inventory(), driver.to_owned(), search)
+        .to_vec()
 }
 
 fn search_provisioners(cx: &Context<'_>, driver: &str) -> Vec<Arc<Workload>> {

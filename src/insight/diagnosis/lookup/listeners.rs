@@ -110,7 +110,8 @@ fn listener(
 
 /// Returns the listeners that bind a port to loopback, unless another binds it to all addresses.
 pub(crate) fn loopback_only(listeners: &[Listener], port: i32) -> Vec<&Listener> {
-    let mut on_port: Vec<&Listener> = (listeners.iter())
+    let mut on_port: Vec<&Listener> = listeners
+        .iter()
         .filter(|listener| listener.has_host && listener.port.is_none_or(|own| own == port))
         .collect();
     if on_port.iter().any(|listener| listener.loopback.is_none()) {
@@ -148,7 +149,8 @@ fn configured(variable: Option<&str>, text: &str) -> Vec<HostAndPort> {
         };
         DIRECTIVES.into_iter().any(ends_with)
     };
-    let words: Vec<&str> = (variable.into_iter())
+    let words: Vec<&str> = variable
+        .into_iter()
         .chain(text.split([' ', '\t', '=', ',', '"', '\'', '{', ';']))
         .filter(|word| !word.is_empty())
         .collect();

@@ -88,7 +88,8 @@ pub(crate) fn references(source: &VolumeSource) -> Vec<(Kind, &RefVolume)> {
     match source {
         VolumeSource::ConfigMap(reference) => vec![(Kind::ConfigMap, reference)],
         VolumeSource::Secret(reference) => vec![(Kind::Secret, reference)],
-        VolumeSource::Projected(sources) => (sources.iter())
+        VolumeSource::Projected(sources) => sources
+            .iter()
             .map(|source| match source {
                 ProjectedSource::ConfigMap(reference) => (Kind::ConfigMap, reference),
                 ProjectedSource::Secret(reference) => (Kind::Secret, reference),

@@ -25,7 +25,8 @@ pub(crate) struct PendingRequest<'a> {
 pub(crate) fn pending<'a>(inventory: &'a Inventory, signer: &str) -> Vec<PendingRequest<'a>> {
     let all = inventory.custom(Kind::SigningRequest.as_str());
     // An approved or denied request has a condition.
-    (all.into_iter().flat_map(Table::iter))
+    all.into_iter()
+        .flat_map(Table::iter)
         .filter(|csr| csr.conditions.is_empty() && csr.text("spec.signerName") == Some(signer))
         .map(|csr| PendingRequest {
             object: csr,

@@ -19,7 +19,10 @@ const HELD: [&str; 4] = [
 
 /// Whether a pod is being deleted and still has time. `deletionTimestamp` is the end of that time.
 pub(crate) fn is_on_time(cx: &Context<'_>, pod: &Pod) -> bool {
-    (pod.meta.deleting.time()).is_some_and(|end| cx.is_newer_than(end, CLEANUP_SECONDS))
+    pod.meta
+        .deleting
+        .time()
+        .is_some_and(|end| cx.is_newer_than(end, CLEANUP_SECONDS))
 }
 
 /// Whether a pending pod waits for the place of a pod of its workload that is stopping on time.
@@ -46,6 +49,7 @@ pub(crate) fn awaits_predecessor(cx: &Context<'_>, pod: &Pod) -> bool {
         is_held || requests.eq(pod.spec.containers.iter().map(|own| &own.requests))
     };
     workload.desired <= MAX_REPLICAS
-        && (workloads::pods_of(cx, &workload).iter())
+        && workloads::pods_of(cx, &workload)
+            .iter()
             .any(|old| is_on_time(cx, old) && makes_room(old))
 }

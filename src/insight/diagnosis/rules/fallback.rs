@@ -22,7 +22,11 @@ const RECENT: i64 = 1200;
 
 /// Reports the subject's last warning, its owner's message or its state, if no better cause was found.
 pub(crate) fn subject(cx: &mut Context<'_>, object: &Object) {
-    if (cx.findings.iter()).any(|finding| finding.confidence >= confidence::WEAK) {
+    if cx
+        .findings
+        .iter()
+        .any(|finding| finding.confidence >= confidence::WEAK)
+    {
         return;
     }
     let (reference, cause) = (object.reference(), causes::UNEXPLAINED);
@@ -30,8 +34,11 @@ pub(crate) fn subject(cx: &mut Context<'_>, object: &Object) {
         return report_event(cx, cause, &reference, confidence::WEAK, event);
     }
     // A Service and its pod lead to the same finding, and must get the same answer.
-    let failing =
-        (cx.findings.iter().next()).and_then(|found| cx.inventory().object(&found.object));
+    let failing = cx
+        .findings
+        .iter()
+        .next()
+        .and_then(|found| cx.inventory().object(&found.object));
     let failing = failing.as_ref().unwrap_or(object);
     let reference = failing.reference();
     let state = field(&reference, "status", summary::describe(&cx.case, failing));

@@ -58,7 +58,9 @@ pub(crate) fn report(cx: &mut Context<'_>, job: &Job, failed: &Condition) {
     let is_open = |event: &&&Arc<Event>| event.warning && !is_resolved(event, &events);
     let has_started = events.iter().any(|event| event.reason == "Started");
     // Once a container has started, only a restart shows that the pod did not get on with its work.
-    let warning = (events.iter().filter(is_open))
+    let warning = events
+        .iter()
+        .filter(is_open)
         .filter(|event| !has_started || event.reason == "BackOff")
         .max_by_key(|event| event.message.len());
     let last = warning.or(events.iter().rfind(|event| event.reason != "Killing"));

@@ -97,7 +97,10 @@ pub(crate) fn name_in(cx: &Context<'_>, finding: &Finding, cause: &mut Cause) {
     let areas = areas(finding);
     let is_source = lead.runbook == causes::CHANGED_BY_ROLLOUT
         && runbook.is_some_and(|runbook| runbook.elsewhere)
-        && (lead.differences.iter()).all(|difference| areas.contains(&difference.area));
+        && lead
+            .differences
+            .iter()
+            .all(|difference| areas.contains(&difference.area));
     let fix = &mut cause.fix;
     if is_source {
         cause.title = format!("{}; {}", cause.title, lead.sentence());
@@ -138,7 +141,9 @@ fn rollout(cx: &Context<'_>, pod: &Pod, finding: &Finding) -> Option<Lead> {
     let mut rollout = revision::suspect(cx, pod)?;
     if let Some(container) = finding.facts.get("container") {
         // The failing container's own differences come first.
-        (rollout.differences).compact_sort_by_key(|difference| !difference.affects(container));
+        rollout
+            .differences
+            .compact_sort_by_key(|difference| !difference.affects(container));
     }
     let (number, baseline) = (rollout.number, rollout.baseline);
     let state = match rollout.baseline_is_ready {

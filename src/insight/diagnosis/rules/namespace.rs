@@ -29,10 +29,13 @@ pub(crate) fn examine(cx: &mut Context<'_>, namespace: &Arc<Namespace>) -> bool 
         return false;
     }
     let (object, cause) = (namespace.reference(), causes::NAMESPACE_TERMINATING);
-    let mut raised =
-        (namespace.conditions.iter()).filter(|condition| condition.status == ConditionStatus::True);
-    let evidence =
-        (raised.clone()).map(|condition| conditions::signal(&object, condition).evidence());
+    let mut raised = namespace
+        .conditions
+        .iter()
+        .filter(|condition| condition.status == ConditionStatus::True);
+    let evidence = raised
+        .clone()
+        .map(|condition| conditions::signal(&object, condition).evidence());
     let values = Comparison::differs(field(&object, "status.phase", "Terminating"), "Active");
     cx.confirm(
         values,
@@ -47,7 +50,10 @@ pub(crate) fn examine(cx: &mut Context<'_>, namespace: &Arc<Namespace>) -> bool 
         let before = cx.findings.mark();
         let apis = cx.inventory().custom("APIService").into_iter();
         for api in apis.flat_map(|table| table.iter()) {
-            if (api.text("spec.group")).is_some_and(|group| failure.message.contains(group)) {
+            if api
+                .text("spec.group")
+                .is_some_and(|group| failure.message.contains(group))
+            {
                 rules::resource(cx, &api.reference());
             }
         }

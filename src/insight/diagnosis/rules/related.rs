@@ -46,8 +46,11 @@ pub(crate) fn lacks_companion(cx: &mut Context<'_>, object: &Custom) -> bool {
         Lookup::Found(all) => all.is_empty(),
         other => other.is_absent(),
     };
-    let is_new =
-        (object.meta.created.time()).is_some_and(|at| cx.is_newer_than(at, COMPANION_GRACE));
+    let is_new = object
+        .meta
+        .created
+        .time()
+        .is_some_and(|at| cx.is_newer_than(at, COMPANION_GRACE));
     if is_new || !needed.iter().all(is_absent) {
         return false;
     }

@@ -117,8 +117,12 @@ impl Links<'_> {
             sources.retain(|source| !is_shared || !self.serves_others(source));
         }
         if relation == Relation::RunsOn {
-            let is_agent =
-                |key: &Key| (inventory.pods.get(key)).is_some_and(|pod| pod.stays_with_node());
+            let is_agent = |key: &Key| {
+                inventory
+                    .pods
+                    .get(key)
+                    .is_some_and(|pod| pod.stays_with_node())
+            };
             let is_near =
                 |key: &Key| is_close || is_agent(key) || home.contains_key(&key.namespace);
             let failing = sources

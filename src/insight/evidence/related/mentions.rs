@@ -50,9 +50,9 @@ pub(in crate::insight::evidence) fn words(text: &str) -> impl Iterator<Item = &s
 pub(super) fn programs(inventory: &Inventory) -> Vec<ObjectRef> {
     let is_program = |object: &&Object| match object {
         Object::Workload(_) => object.kind() != Kind::ReplicaSet.as_str(),
-        Object::Pod(pod) => {
-            (inventory.top_owner(&pod.meta)).is_none_or(|top| inventory.object(&top).is_none())
-        }
+        Object::Pod(pod) => inventory
+            .top_owner(&pod.meta)
+            .is_none_or(|top| inventory.object(&top).is_none()),
         _ => false,
     };
     let all = inventory.objects_in(None);
@@ -158,7 +158,8 @@ impl Links<'_> {
         } else if !far.is_empty() && word.len() >= DISTINCT_LEN && word.contains(['-', '.']) {
             far
         } else {
-            (self.graph).services_in(&self.from.object.key.namespace, word.as_bytes())
+            self.graph
+                .services_in(&self.from.object.key.namespace, word.as_bytes())
         }
     }
 
@@ -175,10 +176,16 @@ impl Links<'_> {
 
     /// Adds the links to the pods that have all these labels.
     fn selected(&mut self, labels: &Map<String, Value>) {
-        let pods = (self.input.inventory.pods).in_namespace(&self.from.object.key.namespace);
+        let pods = self
+            .input
+            .inventory
+            .pods
+            .in_namespace(&self.from.object.key.namespace);
         let pods = pods.filter(|pod| {
             let has = |(key, value): (&String, &Value)| {
-                (value.as_str()).is_some_and(|value| pod.meta.labels.is(key, value))
+                value
+                    .as_str()
+                    .is_some_and(|value| pod.meta.labels.is(key, value))
             };
             !labels.is_empty() && labels.iter().all(has)
         });
@@ -193,7 +200,7 @@ impl Links<'_> {
         if group.contains('.') && !group.ends_with(".k8s.io") {
             let tables = inventory.customs.values();
             let rare = tables.filter(|table| table.len() <= MAX_SETTINGS);
-            let same = (rare.flat_map(|table| table.iter())).filter(|other| {
+            let same = rare.flat_map(|table| table.iter()).filter(|other| {
                 other.kind != object.kind() && group_of(&other.api_version) == group
             });
             self.add(
@@ -204,7 +211,9 @@ impl Links<'_> {
         }
         let events = inventory.events_about(object.kind(), object.meta());
         let reporters = events.iter().map(|event| event.reporter.as_str());
-        let fields = (ACTORS.split(' ')).filter_map(|path| manifest.pointer(path)?.as_str());
+        let fields = ACTORS
+            .split(' ')
+            .filter_map(|path| manifest.pointer(path)?.as_str());
         let finalizers = object.meta().finalizers.iter();
         let domains = finalizers.filter_map(|finalizer| finalizer.split('/').next());
         let actors = reporters.chain(fields).chain([group]).chain(domains);
@@ -215,7 +224,12 @@ impl Links<'_> {
             wanted.iter().filter(is_in).count()
         };
         let score = |of: &ObjectRef| 2 * count(&of.key.name) + count(&of.key.namespace);
-        let mut best: Vec<_> = (self.search.programs.iter().filter(|of| score(of) > 0)).collect();
+        let mut best: Vec<_> = self
+            .search
+            .programs
+            .iter()
+            .filter(|of| score(of) > 0)
+            .collect();
         best.compact_sort_by_cached_key(|of| (Reverse(score(of)), !self.is_failing(of)));
         best.truncate(MAX_CONTROLLERS);
         self.add(best.into_iter().cloned(), 2, "may act on");
@@ -230,7 +244,9 @@ fn is_among(list: &str, word: &str) -> bool {
 fn has_text(value: &Value, text: &str) -> bool {
     match value {
         Value::Array(items) => items.iter().any(|item| has_text(item, text)),
-        Value::Object(all) => (all.iter()).any(|(name, v)| name != "metadata" && has_text(v, text)),
+        Value::Object(all) => all
+            .iter()
+            .any(|(name, v)| name != "metadata" && has_text(v, text)),
         _ => value == text,
     }
 }

@@ -74,11 +74,13 @@ impl Search {
     ) -> Self {
         let (inventory, subject) = (input.inventory, &diagnosis.subject);
         let starts = of_diagnosis(input, diagnosis);
-        let node = (starts.iter()).find_map(|start| match inventory.object(&start.object)? {
-            Object::Pod(pod) => pod.node.clone(),
-            Object::Node(node) => Some(node.meta.name().clone()),
-            _ => None,
-        });
+        let node = starts
+            .iter()
+            .find_map(|start| match inventory.object(&start.object)? {
+                Object::Pod(pod) => pod.node.clone(),
+                Object::Node(node) => Some(node.meta.name().clone()),
+                _ => None,
+            });
         let namespace = match subject.kind == Kind::Namespace.as_str() {
             true => subject.key.name.as_str(),
             false => subject.key.namespace.as_str(),
@@ -90,7 +92,9 @@ impl Search {
         };
         let cause = diagnosis.first();
         let of_cause = cause.map_or("", |cause| &cause.object.key.namespace);
-        let failing = (incidents.iter()).flat_map(|incident| [&incident.subject, &incident.root]);
+        let failing = incidents
+            .iter()
+            .flat_map(|incident| [&incident.subject, &incident.root]);
         let mut search = Self {
             indexes: Arc::default(),
             home: ["", namespace, of_cause].map(members).into(),
@@ -139,7 +143,10 @@ impl Search {
         }
         if !self.is_confirmed {
             let is_unowned = |object: &&ObjectRef| {
-                (input.inventory.object(object)).is_some_and(|found| found.meta().owners.is_empty())
+                input
+                    .inventory
+                    .object(object)
+                    .is_some_and(|found| found.meta().owners.is_empty())
             };
             let unowned = members.filter(is_unowned).cloned();
             links.add(unowned, 5, "in the namespace of");
@@ -198,7 +205,9 @@ fn of_diagnosis(input: &DiagnosisInput<'_>, diagnosis: &Diagnosis) -> Vec<Relate
         }
     }
     let reads = Reads::plan(input, [diagnosis]);
-    let logs = (reads.logs()).map(|key| ObjectRef::new("Pod", &key.namespace, &key.pod));
+    let logs = reads
+        .logs()
+        .map(|key| ObjectRef::new("Pod", &key.namespace, &key.pod));
     for object in logs.chain(trail::examined(input, &diagnosis.subject)) {
         add(&object, 3, "examined by the rules");
     }

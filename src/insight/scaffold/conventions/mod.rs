@@ -142,7 +142,8 @@ impl<'a> Conventions<'a> {
         let group = |manifest: &Value| group_of(text(&manifest["apiVersion"])).to_owned();
         let is_beside = |object: &Declared| is_within(self.parent, &object.path);
         let all = self.site.checkout.iter();
-        let mut found: Vec<&Declared> = (all.clone())
+        let mut found: Vec<&Declared> = all
+            .clone()
             .filter(|one| one.manifest["kind"] == new["kind"] && group(&one.manifest) == group(new))
             .filter(|one| one.kind() != "HTTPRoute" || has_backend(one))
             .collect();

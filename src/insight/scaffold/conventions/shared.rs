@@ -150,7 +150,10 @@ impl Comparison<'_> {
                 .map(|index| self.whole(key, &parts(examples, |value| value.get(index))?))
                 .collect::<Option<Vec<_>>>()
                 .map(Value::Array),
-            _ => (examples.iter().all(|one| one.value == first)).then(|| first.clone()),
+            _ => examples
+                .iter()
+                .all(|one| one.value == first)
+                .then(|| first.clone()),
         }
     }
 

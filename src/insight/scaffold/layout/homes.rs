@@ -205,7 +205,9 @@ fn members<'a>(
 ) -> Vec<Neighbour<'a>> {
     let recurses = app.is_some_and(|app| {
         let sources = app.directories();
-        (sources.iter()).any(|(_, source)| source["directory"]["recurse"] == true)
+        sources
+            .iter()
+            .any(|(_, source)| source["directory"]["recurse"] == true)
     });
     let member = |workload: &'a Declared| {
         let mut way: Vec<&str> = workload.trail.iter().map(String::as_str).collect();

@@ -151,7 +151,10 @@ impl Placement<'_> {
         missing: &Missing<'_>,
         notes: &mut Vec<String>,
     ) -> bool {
-        let reason = if (objects.iter()).any(|one| one.to_string().len() > MAX_ANNOTATION_BYTES) {
+        let reason = if objects
+            .iter()
+            .any(|one| one.to_string().len() > MAX_ANNOTATION_BYTES)
+        {
             "an object is over 256 KiB"
         } else if missing.needs_admin() {
             "that lets a role limit by name what Argo CD creates"
@@ -368,7 +371,13 @@ impl Placement<'_> {
             return;
         }
         let is_new = matches!(self.via, Via::Application | Via::Set);
-        if is_new && (site.inventory.apps.iter()).any(|app| **app.meta.name() == *application) {
+        if is_new
+            && site
+                .inventory
+                .apps
+                .iter()
+                .any(|app| **app.meta.name() == *application)
+        {
             scaffold.notes.push(format!(
                 "An Application named {application} exists in the cluster. The new one can replace it and prune its objects."
             ));
@@ -389,7 +398,10 @@ fn is_new_namespace(site: Site<'_>, objects: &[Value], namespace: &str) -> bool 
     !BUILT_IN_NAMESPACES.contains(&namespace)
         && site.inventory.namespaces.find("", namespace).is_none()
         && !all.any(|one| one["kind"] == "Namespace" && one["metadata"]["name"] == namespace)
-        && !(site.checkout.iter()).any(|one| may_run_pods_in(one, namespace))
+        && !site
+            .checkout
+            .iter()
+            .any(|one| may_run_pods_in(one, namespace))
 }
 
 /// Gives the namespaced objects of a rendered template their namespace, on the line after the name.

@@ -325,7 +325,9 @@ fn home<'a>(site: Site<'a>, destination: &Destination, purpose: Purpose) -> Vec<
 fn suits(group: &[Neighbour<'_>], purpose: Purpose) -> bool {
     let parent = group.first().map_or("", |one| split(&one.shape.folder).0);
     let is_infrastructure = !COLLECTIONS.contains(&split(parent).1)
-        && (parent.split(['/', '-'])).any(|word| INFRASTRUCTURE.contains(&word));
+        && parent
+            .split(['/', '-'])
+            .any(|word| INFRASTRUCTURE.contains(&word));
     let has = |is_vm: bool| {
         let mut workloads = group.iter().flat_map(|one| &one.workloads);
         workloads.any(|one| (one.kind() == "VirtualMachine") == is_vm)

@@ -94,9 +94,14 @@ impl AppCommand<'_> {
 
     fn selects(&self, app: &App) -> bool {
         self.has_filter()
-            && (self.selector.as_ref()).is_none_or(|selector| selector.matches(&app.meta.labels))
+            && self
+                .selector
+                .as_ref()
+                .is_none_or(|selector| selector.matches(&app.meta.labels))
             && (self.projects.is_empty() || self.projects.contains(&&*app.project))
-            && (self.namespace).is_none_or(|namespace| namespace == app.namespace_there())
+            && self
+                .namespace
+                .is_none_or(|namespace| namespace == app.namespace_there())
     }
 }
 

@@ -100,7 +100,9 @@ pub(in crate::redbutton::exec) async fn preflight(
             *command = unpinned.to_owned();
         }
     }
-    let checks: Vec<_> = (clients.iter().enumerate())
+    let checks: Vec<_> = clients
+        .iter()
+        .enumerate()
         .map(|(nth, client)| check_before_dialog(client, plan, nth))
         .collect();
     let checked: Vec<_> = stream::iter(checks)

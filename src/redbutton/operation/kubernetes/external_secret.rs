@@ -61,7 +61,10 @@ fn step(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Step, String> {
 }
 
 fn has_generator(object: &Custom) -> bool {
-    let mut sources = (object.list("spec.dataFrom").iter()).chain(object.list("spec.data"));
+    let mut sources = object
+        .list("spec.dataFrom")
+        .iter()
+        .chain(object.list("spec.data"));
     sources.any(|source| source["sourceRef"]["generatorRef"].is_object())
 }
 

@@ -110,7 +110,9 @@ fn ways_with(inputs: &Inputs<'_>, object: &ObjectRef, options: &RestoreOptions) 
         copies: &copies,
         copy,
         pvc,
-        target: (found.as_ref()).map_or_else(|| Target::new(object.clone(), "", ""), target),
+        target: found
+            .as_ref()
+            .map_or_else(|| Target::new(object.clone(), "", ""), target),
     };
     if object.kind != Kind::Claim.as_str() {
         return match &found {

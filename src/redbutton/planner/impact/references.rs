@@ -53,7 +53,10 @@ fn users(cx: &ImpactContext<'_>, used: &ObjectRef) -> Vec<Object> {
         .collect();
     users.compact_sort();
     users.dedup();
-    (users.iter().filter_map(|user| cx.inventory.object(user))).collect()
+    users
+        .iter()
+        .filter_map(|user| cx.inventory.object(user))
+        .collect()
 }
 
 fn named(users: &[Object], is_wanted: impl Fn(&Object) -> bool) -> Vec<String> {

@@ -63,7 +63,10 @@ impl Translator {
         let rules = all.map(|(inbound, peer_count, ports)| StoredRule {
             inbound,
             peer_count,
-            ports: (ports.iter().map(|port| self.policy_port(port))).collect_list(),
+            ports: ports
+                .iter()
+                .map(|port| self.policy_port(port))
+                .collect_list(),
         });
         let rules = rules.collect_list();
         self.extras(NetworkPolicyExtras { rules })

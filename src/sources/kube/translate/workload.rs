@@ -153,7 +153,9 @@ impl Translator {
 
     pub(crate) fn revision(&mut self, wire: wire::ControllerRevision) -> Revision {
         // The data is stored as a patch of the owner: `{"spec":{"template":{...}}}`.
-        let data: serde_json::Value = (wire.data.as_ref())
+        let data: serde_json::Value = wire
+            .data
+            .as_ref()
             .and_then(|data| serde_json::from_slice(&data.raw).ok())
             .unwrap_or_default();
         let template = data.pointer("/spec/template").and_then(|template| {

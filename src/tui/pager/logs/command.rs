@@ -92,7 +92,10 @@ fn parse(arguments: &str, namespace: Option<String>, now: &Zoned) -> Result<Opti
             }
         };
         let mut value = || match attached {
-            "" => (words.next().map(Some)).ok_or_else(|| CommandError::MissingValue(flag.into())),
+            "" => words
+                .next()
+                .map(Some)
+                .ok_or_else(|| CommandError::MissingValue(flag.into())),
             value => Ok(Some(value.to_owned())),
         };
         match (flag, attached) {

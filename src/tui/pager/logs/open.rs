@@ -90,7 +90,9 @@ fn selected_log_source(app: &App) -> Option<LogSource> {
 fn default_container(pod: &Pod) -> Option<String> {
     let ran = |status: &&ContainerStatus| has_run(status);
     let mains = pod.statuses.iter().filter(ran);
-    let failing = (pod.all_statuses()).find(|status| !status.ready && status.restarts > 0);
+    let failing = pod
+        .all_statuses()
+        .find(|status| !status.ready && status.restarts > 0);
     let first = failing.or_else(|| mains.min_by_key(|status| container_index(pod, status)));
     let any = first.or_else(|| pod.all_statuses().filter(ran).last());
     any.map(|status| status.name.to_string())

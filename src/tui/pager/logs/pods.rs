@@ -123,7 +123,9 @@ impl PodLogs {
         self.members.retain_mut(|member| {
             let meta = member.pod.meta.clone();
             let is_same = |pod: &&Arc<Pod>| pod.meta.uid == meta.uid;
-            let at = (self.matching).binary_search_by(|pod| pod.meta.key.cmp(&meta.key));
+            let at = self
+                .matching
+                .binary_search_by(|pod| pod.meta.key.cmp(&meta.key));
             if let Some(pod) = at.ok().map(|at| &self.matching[at]).filter(is_same) {
                 (member.pod, member.left) = (pod.clone(), None);
                 return true;
@@ -151,10 +153,14 @@ impl PodLogs {
 
     /// Adds pods while there is room: failing ones first, then running ones, the newest first.
     fn add_members(&mut self) {
-        let known: BTreeSet<(&Key, &Text)> = (self.members.iter())
+        let known: BTreeSet<(&Key, &Text)> = self
+            .members
+            .iter()
             .map(|member| (&member.pod.meta.key, &member.pod.meta.uid))
             .collect();
-        let mut waiting: Vec<Arc<Pod>> = (self.matching.iter())
+        let mut waiting: Vec<Arc<Pod>> = self
+            .matching
+            .iter()
             .filter(|pod| !known.contains(&(&pod.meta.key, &pod.meta.uid)))
             .filter(|pod| self.containers_of(pod).next().is_some())
             .cloned()

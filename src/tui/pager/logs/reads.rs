@@ -102,7 +102,10 @@ fn sync_view(app: &mut App, view: &mut TextView) -> Vec<Read> {
     let reads = pods.poll(app.now, || app.next_id());
     // replicas share their spec
     let mut specs = BTreeSet::new();
-    let distinct = (pods.matching.iter()).filter(|pod| specs.insert(Arc::as_ptr(&pod.spec)));
+    let distinct = pods
+        .matching
+        .iter()
+        .filter(|pod| specs.insert(Arc::as_ptr(&pod.spec)));
     for container in distinct.flat_map(|pod| pod.spec.all_containers()) {
         if !log.containers.iter().any(|name| **name == *container.name) {
             log.containers.push(container.name.to_string());

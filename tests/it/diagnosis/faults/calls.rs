@@ -17,7 +17,9 @@ fn mounting(cluster: Cluster, name: &str, mut volume: Value, path: &str) -> Clus
     volume["name"] = "files".into();
     let mounts = json!({"volumeMounts": [{"name": "files", "mountPath": path}]});
     let spec = json!({"spec": {"volumes": [volume]}});
-    (cluster.container(name, mounts)).patch("Pod", &format!("{name}-1-a"), spec)
+    cluster
+        .container(name, mounts)
+        .patch("Pod", &format!("{name}-1-a"), spec)
 }
 
 fn configured(cluster: Cluster, name: &str, text: &str) -> Cluster {
@@ -62,7 +64,9 @@ fn a_proxys_error_leads_to_the_name_that_its_backend_waits_for() {
 #[test]
 fn a_client_is_part_of_the_incident_of_a_backend_that_crashes() {
     let cluster = web_logs("ERROR dial tcp 10.96.0.97:80: connect: connection refused");
-    (cluster.crashing("api").log("api", "FATAL no licence\n"))
+    cluster
+        .crashing("api")
+        .log("api", "FATAL no licence\n")
         .assert_one_incident("app-error-unknown", "Deployment/api");
 }
 

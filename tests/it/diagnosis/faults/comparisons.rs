@@ -87,7 +87,8 @@ fn a_known_cause_names_who_changed_the_pod() {
 fn a_change_by_admission_is_a_lead_only_if_it_fits_the_error() {
     let user = json!({"securityContext": {"runAsUser": 1_000_680_000}});
     let cluster = admitted(json!({"openshift.io/scc": "restricted-v2"}), user).crashing("web");
-    let cause = (cluster.clone())
+    let cause = cluster
+        .clone()
         .log("web", "FATAL: this flux is not permitted")
         .assert_one_incident("changed-by-admission", "Deployment/web");
     assert!(cause.title.contains("SCC restricted-v2"), "{cause:?}");
@@ -124,7 +125,9 @@ fn a_replica_that_fails_on_one_node_is_compared_with_the_others() {
 fn joining_as(name: &str) -> Cluster {
     let mut params = rcgen::CertificateParams::default();
     let subject = format!("system:node:{name}");
-    (params.distinguished_name).push(rcgen::DnType::CommonName, subject);
+    params
+        .distinguished_name
+        .push(rcgen::DnType::CommonName, subject);
     let key = rcgen::KeyPair::generate().unwrap();
     let pem = params.serialize_request(&key).unwrap().pem().unwrap();
     let request = json!({"metadata": {"creationTimestamp": ago(600)}, "spec": {

@@ -130,7 +130,8 @@ fn a_worker_whose_work_fails_is_reported_with_the_course_of_its_error() {
         "invoice 2 failed: no rate\n".repeat(6)
     );
     let worker = Cluster::healthy().without("Service", "web");
-    let cause = (worker.log("web", &timed(&log, 1)))
+    let cause = worker
+        .log("web", &timed(&log, 1))
         .assert_one_incident("recurring-error", "Deployment/web");
     assert!(
         cause
@@ -148,7 +149,9 @@ fn a_worker_whose_work_fails_is_reported_with_the_course_of_its_error() {
 #[test]
 fn a_runbook_explains_the_error_of_a_ready_pod() {
     let log = "ERROR x509: certificate signed by unknown authority\nsleeping\n".repeat(4);
-    (Cluster::healthy().log("web", &log)).assert_one_incident("tls-untrusted-ca", "Deployment/web");
+    Cluster::healthy()
+        .log("web", &log)
+        .assert_one_incident("tls-untrusted-ca", "Deployment/web");
 }
 
 #[test]

@@ -131,7 +131,8 @@ fn an_application_joins_the_incident_of_a_resource_without_knowing_its_health() 
         .collect();
     resources.push(resource("Deployment", "web"));
     let cluster = application(resources.into(), json!({"health": {"status": "Degraded"}}));
-    (names.iter())
+    names
+        .iter()
         .fold(cluster, |cluster, name| {
             cluster.add("v1", "ConfigMap", name, json!({}))
         })

@@ -247,7 +247,8 @@ fn a_job_past_its_deadline_names_the_field_unless_its_pod_was_blocked() {
             "created",
             normal("Job", "export", "SuccessfulCreate", "Created pod: export-x"),
         );
-    let cause = (cluster.clone())
+    let cause = cluster
+        .clone()
         .add(
             "v1",
             "Event",

@@ -90,7 +90,8 @@ fn a_pod_that_is_older_than_a_service_needs_a_restart() {
         "request failed: API_SERVICE_HOST is not set",
     ] {
         let created = json!({"metadata": {"creationTimestamp": ago(AFTER_START)}});
-        let cause = (failing(error).patch("Service", "api", created))
+        let cause = failing(error)
+            .patch("Service", "api", created)
             .assert_one_incident("restart-needed", "Deployment/web");
         assert!(cause.title.contains("Service api"), "{cause:#?}");
         assert!(!needs_restart(&failing(error), "Deployment", "web"));

@@ -52,7 +52,9 @@ fn command_lines(path: &[String], command: &clap::Command) -> Vec<Vec<String>> {
     }
     let output = command.get_arguments().find(|arg| arg.get_id() == "output");
     let formats: Vec<Vec<String>> = match output {
-        Some(output) => (output.get_possible_values().iter())
+        Some(output) => output
+            .get_possible_values()
+            .iter()
             .map(|format| vec!["-o".into(), format.get_name().into()])
             .collect(),
         None => vec![Vec::new()],

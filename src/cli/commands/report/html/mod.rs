@@ -172,7 +172,10 @@ fn storage(page: &mut Page, overview: &Overview<'_>) {
     page.put("h2", "", "Storage");
     page.grid(&grid);
     let limits = &overview.profile.thresholds;
-    let mut full: Vec<(f64, &Key, u64)> = (overview.inventory.volume_usage.values())
+    let mut full: Vec<(f64, &Key, u64)> = overview
+        .inventory
+        .volume_usage
+        .values()
         .filter_map(|usage| Some((usage.share()?, &usage.claim, usage.capacity)))
         .filter(|(share, ..)| *share >= limits.storage_warning)
         .collect();

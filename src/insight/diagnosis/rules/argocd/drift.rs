@@ -58,7 +58,10 @@ pub(crate) fn examine(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bo
     let Some((count, mut evidence)) = sync_count(cx, app, object, op) else {
         return false;
     };
-    let drifting = (app.resources.iter()).filter(|resource| resource.sync == SyncStatus::OutOfSync);
+    let drifting = app
+        .resources
+        .iter()
+        .filter(|resource| resource.sync == SyncStatus::OutOfSync);
     let drifting: Vec<&AppResource> = drifting.take(3).collect();
     let mut conflict = ConflictingWriter::default();
     for resource in &drifting {
@@ -66,7 +69,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bo
         evidence.push(field(object, "status.resources[]", text));
         find_writer(cx, app, resource, &mut conflict);
     }
-    let resource = (drifting.first()).map_or_else(String::new, |first| {
+    let resource = drifting.first().map_or_else(String::new, |first| {
         format!("{} {}", first.kind, first.name)
     });
     let times = count.to_string();
@@ -86,12 +89,17 @@ pub(crate) fn examine(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bo
             ("scaled_name", &*scaled.key.name),
         ]);
     }
-    let values = (conflict.named_in.as_ref())
+    let values = conflict
+        .named_in
+        .as_ref()
         .and_then(|writer| Comparison::against(evidence.first(), writer));
     let unchanged = drifting
         .first()
         .and_then(|first| unchanged_by(cx, first, count));
-    let is_shared = (app.conditions.iter()).any(|own| own.kind == "SharedResourceWarning");
+    let is_shared = app
+        .conditions
+        .iter()
+        .any(|own| own.kind == "SharedResourceWarning");
     let (cause, level) = match unchanged {
         _ if is_shared => (causes::SELFHEAL_DRIFT, confidence::LIKELY),
         _ if values.is_some() => (causes::SELFHEAL_DRIFT, confidence::CERTAIN),
@@ -170,7 +178,9 @@ fn find_writer(
     let objects = [Some(resource.reference()), scaler.clone()];
     // Argo CD's own lines name the Application.
     let is_foreign = |line: &str| !line.contains("application=");
-    let logged = (objects.iter().flatten())
+    let logged = objects
+        .iter()
+        .flatten()
         .find_map(|reference| controller_logs::line_about(cx, reference, is_foreign));
     conflict.writes.extend(logged);
     let events = cx.inventory().events.in_namespace(&resource.namespace);

@@ -37,7 +37,10 @@ pub(crate) fn examine(cx: &mut Context<'_>, app: &Arc<App>, object: &ObjectRef) 
         }
     }
     // The messages of the resources are more specific than the operation's.
-    let failed = (op.results.iter()).filter(|result| result.status == "SyncFailed");
+    let failed = op
+        .results
+        .iter()
+        .filter(|result| result.status == "SyncFailed");
     for result in failed.take(2) {
         cx.support_since(before, result_of(object, result).evidence());
     }

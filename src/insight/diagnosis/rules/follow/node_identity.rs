@@ -66,7 +66,10 @@ fn awaits_approval(finding: &mut Finding, node: &Node, pending: &[PendingRequest
     let Some(last) = requests.last() else {
         return false;
     };
-    let names: Vec<&str> = (requests.iter().map(|csr| &**csr.object.meta.name())).collect();
+    let names: Vec<&str> = requests
+        .iter()
+        .map(|csr| &**csr.object.meta.name())
+        .collect();
     let is_verified = last.node.is_some();
     finding.runbook = causes::KUBELET_NOT_SIGNED.into();
     finding.confirmed = is_verified;

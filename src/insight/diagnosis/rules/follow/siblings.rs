@@ -115,7 +115,8 @@ fn siblings(cx: &Context<'_>, object: &Object) -> Vec<(Arc<Pod>, bool)> {
         .all_workloads()
         .iter()
         .filter(|other| is_sibling(&other.meta));
-    let groups = (jobs.map(|job| (owned_by(&job.meta), is_owned(&job.meta))))
+    let groups = jobs
+        .map(|job| (owned_by(&job.meta), is_owned(&job.meta)))
         .chain(others.map(|other| (workloads::pods_of(cx, other), is_owned(&other.meta))))
         .chain(owner.map(|owner| (owned_by(&owner.meta), true)));
     let node = match object {

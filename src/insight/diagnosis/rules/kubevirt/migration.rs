@@ -67,7 +67,9 @@ fn migrations_of<'a>(cx: &Context<'a>, vmi: &Vmi) -> Vec<&'a Migration> {
 /// Returns the migrations since the last one that succeeded, without those that were cancelled.
 fn attempts<'a>(cx: &Context<'a>, vmi: &Vmi) -> Vec<&'a Migration> {
     let mut own = migrations_of(cx, vmi);
-    let success = (own.iter()).rposition(|migration| migration.phase == "Succeeded");
+    let success = own
+        .iter()
+        .rposition(|migration| migration.phase == "Succeeded");
     let mut later = own.split_off(success.map_or(0, |at| at + 1));
     later.retain(|migration| !migration.is_cancelled() && migration.meta.deleting.is_none());
     later
@@ -75,7 +77,8 @@ fn attempts<'a>(cx: &Context<'a>, vmi: &Vmi) -> Vec<&'a Migration> {
 
 /// Whether someone cancelled the last migration that a VMI reports.
 fn was_cancelled(vmi: &Vmi) -> bool {
-    (vmi.migration_abort()).is_some_and(|abort| abort.is_requested)
+    vmi.migration_abort()
+        .is_some_and(|abort| abort.is_requested)
 }
 
 /// Whether a VMI's warning is about a migration that no longer matters.
@@ -87,7 +90,10 @@ pub(crate) fn is_obsolete(cx: &Context<'_>, vmi: &Vmi, event: &Event) -> bool {
         // A VMI that runs has its pod, so only a target pod can be lacking.
         return vmi.phase == "Running" && attempts(cx, vmi).iter().all(|one| one.has_ended());
     }
-    let has_moved = (vmi.migration.as_ref()).is_some_and(|state| state.completed && !state.failed);
+    let has_moved = vmi
+        .migration
+        .as_ref()
+        .is_some_and(|state| state.completed && !state.failed);
     event.reason.contains("Migrat")
         && attempts(cx, vmi).is_empty()
         && (has_moved || was_cancelled(vmi) || !migrations_of(cx, vmi).is_empty())
@@ -106,7 +112,9 @@ pub(crate) fn examine(cx: &mut Context<'_>, migration: &Migration) -> bool {
         return false;
     }
     let vmis = &cx.inventory().vmis;
-    let vmi = (vmis.find(migration.meta.namespace(), &migration.vmi)).map(Arc::as_ref);
+    let vmi = vmis
+        .find(migration.meta.namespace(), &migration.vmi)
+        .map(Arc::as_ref);
     match migration.failure_reason(vmi) {
         _ if phase != "Failed" => cx.unknown(format!("{name} has not ended yet"), phase),
         reason => cx.fail(format!("{name} has failed"), reason.unwrap_or_default()),
@@ -148,7 +156,10 @@ fn read(cx: &mut Context<'_>, migration: &Migration) {
     cx.read_events(&object.kind, &migration.meta, |event| {
         event.warning || &*event.reason == "SuccessfulDelete"
     });
-    let stated = (migration.conditions.iter()).filter(|own| !own.message.is_empty());
+    let stated = migration
+        .conditions
+        .iter()
+        .filter(|own| !own.message.is_empty());
     conditions::match_all(cx, &object, stated);
 }
 
@@ -229,7 +240,9 @@ fn evacuation(cx: &mut Context<'_>, vmi: &Vmi) -> bool {
     );
     evidence.push(field(&object, "spec.evictionStrategy", "External"));
     // An update has controllers of its own, but whoever drains by hand is left waiting.
-    let holds_up_drain = (inventory.nodes.find("", &vmi.node))
+    let holds_up_drain = inventory
+        .nodes
+        .find("", &vmi.node)
         .is_some_and(|node| node.unschedulable && !node_update::is_on_time(node, cx.case.now));
     let (cause, level) = (causes::VM_EVACUATION_EXTERNAL, confidence::STRONG);
     let fault = is_late || holds_up_drain;
@@ -266,7 +279,10 @@ pub(crate) fn unschedulable_target(cx: &mut Context<'_>, vmi: &Vmi, target: &Pod
         evidence.first(),
         &field(&object, "status.nodeName", &*vmi.node),
     );
-    let labels: Vec<String> = (vmi.spec.node_selector.iter())
+    let labels: Vec<String> = vmi
+        .spec
+        .node_selector
+        .iter()
         .map(|(key, value)| format!("{key}={value}"))
         .collect();
     evidence.extend(
@@ -294,7 +310,11 @@ pub(crate) fn unschedulable_target(cx: &mut Context<'_>, vmi: &Vmi, target: &Pod
 /// the pod off every node but `source`.
 pub(crate) fn missing_cpu(cx: &Context<'_>, pod: &Pod, source: &str) -> Option<Evidence> {
     let is_cpu = |label: &str| label.contains("cpu") && label.contains(".node.kubevirt.io/");
-    let others = (cx.inventory().nodes.iter()).filter(|node| node.meta.name() != source);
+    let others = cx
+        .inventory()
+        .nodes
+        .iter()
+        .filter(|node| node.meta.name() != source);
     let lacking = others.map(|node| {
         let wanted = pod.spec.node_selector.iter();
         let lacking = wanted.filter(|(label, value)| !node.meta.labels.is(label, value));

@@ -49,7 +49,9 @@ pub(crate) fn examine_vm(cx: &mut Context<'_>, vm: &Arc<Vm>) -> bool {
         }
         None => fault |= crash::examine(cx, key),
     }
-    let may_pass = (vm.waiting_since()).is_some_and(|at| cx.is_newer_than(at, GRACE_SECONDS));
+    let may_pass = vm
+        .waiting_since()
+        .is_some_and(|at| cx.is_newer_than(at, GRACE_SECONDS));
     let is_stuck = !(vm.is_in_order() || is_off || may_pass);
     fault |= is_stuck;
     check_state(cx, vm, fault);
@@ -157,7 +159,9 @@ pub(crate) fn examine_vmi(cx: &mut Context<'_>, vmi: &Arc<Vmi>) -> bool {
     let disks = vmi.spec.disks.iter().filter_map(|disk| disk.source.claim());
     fault |= volumes(cx, key, disks);
     let is_running = vmi.phase == "Running";
-    let obsolete: Vec<&Key> = (cx.events("VirtualMachineInstance", &**vmi).into_iter())
+    let obsolete: Vec<&Key> = cx
+        .events("VirtualMachineInstance", &**vmi)
+        .into_iter()
         .filter(|event| event.warning && is_obsolete(cx, vmi, event))
         .map(|event| &event.meta.key)
         .collect();
@@ -197,7 +201,9 @@ pub(crate) fn examine_vmi(cx: &mut Context<'_>, vmi: &Arc<Vmi>) -> bool {
 
 /// Whether a VMI has overcome what one of its warnings reports.
 fn is_obsolete(cx: &Context<'_>, vmi: &Vmi, event: &Event) -> bool {
-    let is_before_start = (event.last.zip(vmi.running_since))
+    let is_before_start = event
+        .last
+        .zip(vmi.running_since)
         .is_some_and(|(last, running)| last < running && vmi.phase == "Running");
     is_before_start && !event.message.contains("migratable")
         || event.reason == "IOerror" && !vmi.is_paused()
@@ -307,7 +313,10 @@ pub(crate) fn handler(cx: &mut Context<'_>, object: &ObjectRef, scheduling: Vec<
     for daemon_set in &down {
         let reference = daemon_set.reference();
         evidence.push(workloads::counts(daemon_set));
-        let selector: Vec<String> = (daemon_set.template.node_selector.iter())
+        let selector: Vec<String> = daemon_set
+            .template
+            .node_selector
+            .iter()
             .map(|(label, value)| format!("{label}={value}"))
             .collect();
         if daemon_set.desired == 0 && !selector.is_empty() {
@@ -325,7 +334,7 @@ pub(crate) fn handler(cx: &mut Context<'_>, object: &ObjectRef, scheduling: Vec<
         (true, true) => confidence::STRONG,
         (true, false) => confidence::POSSIBLE,
     };
-    let values = (down.first()).and_then(|set| {
+    let values = down.first().and_then(|set| {
         Comparison::exceeds(&workloads::counts(set), set.desired.max(1), set.ready)
     });
     let facts = [("nodes", &*unschedulable_nodes.join(", "))];

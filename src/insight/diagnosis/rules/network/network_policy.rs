@@ -247,7 +247,9 @@ fn allows(
 
 fn has_port(rule: &PolicyRule<'_>, port: i32, protocol: &str, names: &[&str]) -> bool {
     rule.ports.is_empty()
-        || (rule.ports.iter())
+        || rule
+            .ports
+            .iter()
             .any(|allowed| allowed.protocol == protocol && allowed.ports.includes(port, names))
 }
 

@@ -146,7 +146,11 @@ pub(crate) fn ingress(cx: &mut Context<'_>, ingress: &Ingress) -> bool {
             true => SECRET_GRACE,
             false => ADDRESS_GRACE,
         };
-        let is_late = (ingress.meta.created.time()).is_none_or(|at| cx.is_older_than(at, grace));
+        let is_late = ingress
+            .meta
+            .created
+            .time()
+            .is_none_or(|at| cx.is_older_than(at, grace));
         return backends | ingress_to_route::examine(cx, ingress, is_late && !backends);
     }
     backends | (missing_class(cx, ingress, &object) || missing_address(cx, ingress, &object))

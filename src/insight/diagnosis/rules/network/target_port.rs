@@ -90,7 +90,10 @@ fn wrong_protocol(cx: &mut Context<'_>, service: &Service, port: &ServicePort, p
     ];
     let usage = usage::of(cx, service);
     // TCP is also the default for a port that is declared without a protocol.
-    let probed = (pod.spec.all_containers()).any(|own| ports::is_probed(own, served.container));
+    let probed = pod
+        .spec
+        .all_containers()
+        .any(|own| ports::is_probed(own, served.container));
     let index = cx.index(service.meta.namespace());
     let has_matching_port = index
         .services(&pod.meta.labels)

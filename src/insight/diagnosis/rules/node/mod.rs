@@ -175,7 +175,9 @@ fn evicted(cx: &Context<'_>, node: &Node, phrases: &[&str]) -> impl Iterator<Ite
 /// its pods or of the API server.
 fn certificate_rejected(cx: &mut Context<'_>, node: &Node) -> Option<Evidence> {
     let relevant = |line: &str| line.contains("certificate has expired or is not yet valid");
-    let in_pod_logs = (cx.inventory().pods_on(node.meta.name()))
+    let in_pod_logs = cx
+        .inventory()
+        .pods_on(node.meta.name())
         .flat_map(|pod| controller_logs::lines(cx, pod, "log:app"))
         .find(|line| relevant(&line.text))
         .map(|line| line.evidence());

@@ -37,7 +37,9 @@ pub(crate) fn operands(cx: &mut Context<'_>, operator: &Custom) {
     for pod in &unhealthy {
         rules::resource(cx, pod);
     }
-    let evidence: Vec<Evidence> = (operator.conditions.iter())
+    let evidence: Vec<Evidence> = operator
+        .conditions
+        .iter()
         .filter(|own| matches!(&*own.kind, "Available" | "Degraded") && own.is_bad())
         .map(|condition| conditions::signal(&reference, condition).evidence())
         .collect();

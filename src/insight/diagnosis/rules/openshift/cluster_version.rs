@@ -24,7 +24,8 @@ pub(crate) fn is_shipped(inventory: &Inventory, object: &ObjectRef) -> bool {
     match inventory.object(&inventory.workload_of(object)) {
         // OpenShift's operators create these without an owner.
         Some(Object::Custom(custom)) if custom.api_version.starts_with("migration.k8s.io/") => {
-            (inventory.custom_objects())
+            inventory
+                .custom_objects()
                 .any(|other| other.api_version.starts_with("config.openshift.io/"))
         }
         Some(found) if object.kind != "ClusterOperator" => {

@@ -20,7 +20,11 @@ pub(crate) fn operator_groups(cx: &mut Context<'_>, object: &Custom) -> bool {
         && object.api_version.starts_with("operators.coreos.com/")
         && object.text("status.currentCSV").is_none_or(str::is_empty);
     if !is_waiting
-        || (object.meta.created.time()).is_some_and(|at| cx.is_newer_than(at, APPLY_GRACE))
+        || object
+            .meta
+            .created
+            .time()
+            .is_some_and(|at| cx.is_newer_than(at, APPLY_GRACE))
     {
         return false;
     }

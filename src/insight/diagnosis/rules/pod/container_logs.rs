@@ -184,7 +184,9 @@ pub(crate) fn unexplained(
         let entry = digest.fatal.as_ref().or(most_frequent(&digest)).or(last)?;
         Some((Signal::entry("log:app", &key, entry, None), entry.message()))
     });
-    let (line, error) = (line.or_else(|| log_tail::termination_error(cx, pod, status))).unzip();
+    let (line, error) = line
+        .or_else(|| log_tail::termination_error(cx, pod, status))
+        .unzip();
     let log = line.as_ref().and_then(|line| line.log.as_ref());
     let is_previous = log.map_or(status.restarts > 0, |key| key.previous);
     let is_init = pod

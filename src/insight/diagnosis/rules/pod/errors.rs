@@ -22,8 +22,9 @@ pub(crate) fn of(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> Vec<S
     let ended = ended(pod, status).filter(|_| end.is_some_and(|end| !end.message.is_empty()));
     let mut all = Vec::from_iter(waiting(pod, status).filter(is_runtime_error).or(ended));
     let probes = ["liveness", "startup", "readiness"].into_iter();
-    let probes: Vec<_> =
-        (probes.filter_map(|name| probe_failures::failing(cx, pod, status, name))).collect();
+    let probes: Vec<_> = probes
+        .filter_map(|name| probe_failures::failing(cx, pod, status, name))
+        .collect();
     let was_stopped = probes.iter().any(|failure| failure.killed.is_some());
     let exit = end.map(|end| end.exit_code).filter(|_| !was_stopped);
     if let Some((key, digest)) = log_tail::failure_log(cx, pod, status) {
@@ -46,7 +47,9 @@ pub(crate) fn of(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> Vec<S
         all.extend(entries.map(|entry| Signal::entry("log:app", &key, entry, exit)));
     }
     let commands = probes.iter().filter(|failure| {
-        (failure.probe).is_some_and(|probe| matches!(probe.action, ProbeAction::Exec(_)))
+        failure
+            .probe
+            .is_some_and(|probe| matches!(probe.action, ProbeAction::Exec(_)))
     });
     all.extend(commands.filter_map(|failure| failure.unhealthy.map(Signal::event)));
     all

@@ -76,7 +76,11 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) -> bool {
     stage != Stage::Starting
         || cx.findings.has_since(before)
         || cx.events("Pod", pod).iter().any(|event| event.warning)
-        || (pod.meta.created.time()).is_none_or(|created| cx.is_older_than(created, START_GRACE))
+        || pod
+            .meta
+            .created
+            .time()
+            .is_none_or(|created| cx.is_older_than(created, START_GRACE))
 }
 
 /// Examines the scheduling of a pod that has no node yet and is too new to count as failing.

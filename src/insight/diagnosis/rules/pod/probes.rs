@@ -50,7 +50,9 @@ fn report(
     let (name, end) = (failure.name, status.last_termination());
     let is_readiness = name == "readiness";
     let mistake = misconfiguration(cx, pod, status, failure);
-    let is_definite = (mistake.iter()).any(|found| found.confidence >= confidence::CONFIRMED);
+    let is_definite = mistake
+        .iter()
+        .any(|found| found.confidence >= confidence::CONFIRMED);
     let has_effect = match is_readiness {
         true => {
             matches!(status.state, ContainerState::Running(_))
@@ -72,13 +74,17 @@ fn report(
     };
     let is_plausible = !log_explains && (is_readiness || by_events >= confidence::LIKELY);
     let mistake = mistake.filter(|_| is_definite || is_plausible);
-    let (kind, actual) = (mistake.as_ref()).map_or(("", ""), |found| (found.kind, &found.actual));
+    let (kind, actual) = mistake
+        .as_ref()
+        .map_or(("", ""), |found| (found.kind, &found.actual));
     let id = match kind {
         "" if is_readiness => causes::READINESS_PROBE_FAILING.into(),
         "" => format!("{name}-probe-kill"),
         _ => format!("{name}-probe-{kind}"),
     };
-    let level = (mistake.as_ref()).map_or(by_events, |found| found.confidence.max(by_events));
+    let level = mistake
+        .as_ref()
+        .map_or(by_events, |found| found.confidence.max(by_events));
     let object = pod.reference();
     let description = failure.probe.map(describe_probe).unwrap_or_default();
     let path = format!("spec.containers[{}].{name}Probe", status.name);
@@ -88,7 +94,10 @@ fn report(
         .map(|event| Signal::event(event).evidence())
         .collect();
     let observed = mistake.iter().flat_map(|found| &found.evidence);
-    let values = (observed.clone().next().or(evidence.first()))
+    let values = observed
+        .clone()
+        .next()
+        .or(evidence.first())
         .zip(declared.clone().filter(|_| is_definite))
         .and_then(|(observed, declared)| Comparison::between(observed.clone(), declared));
     evidence.extend(declared.into_iter().chain(observed.cloned()));

@@ -66,7 +66,9 @@ fn is_callers_fault(cx: &mut Context<'_>, server: &Pod, error: &Repeated) -> boo
         let digest = cx
             .digest(key)
             .filter(|_| client.meta.labels != server.meta.labels)?;
-        let entry = (digest.errors()).rfind(|it| Wording::of(&it.text).has(Sense::Rejection))?;
+        let entry = digest
+            .errors()
+            .rfind(|it| Wording::of(&it.text).has(Sense::Rejection))?;
         let line = Signal::entry("log:app", key, entry, None);
         call::leads_to(cx, client, &line, server).then_some(client.meta.name())
     });
@@ -130,7 +132,9 @@ fn frequent_errors(
             false => found.confidence <= confidence::SUPPORTED,
         };
         cx.findings.remark(before, is_unclear, Remark::Superseded);
-        (signals.iter()).any(|signal| call::follow_if_down(cx, pod, signal))
+        signals
+            .iter()
+            .any(|signal| call::follow_if_down(cx, pod, signal))
     } else {
         explain_all(cx, pod, &log.key.container, &signals)
     };
@@ -149,8 +153,9 @@ fn rare_errors(
     log: &RunningLog<'_>,
     errors: &[&Repeated],
 ) -> bool {
-    let failing =
-        (errors.iter()).any(|error| call::follow_if_down(cx, pod, &signal(pod, log, error)));
+    let failing = errors
+        .iter()
+        .any(|error| call::follow_if_down(cx, pod, &signal(pod, log, error)));
     if !failing && let Some(error) = worth_a_note(log, errors) {
         quote(cx, pod, log, causes::OCCASIONAL_ERROR, false, &[error]);
     }

@@ -75,7 +75,9 @@ pub(crate) fn examine(cx: &mut Context<'_>) {
     let mut findings = cx.findings.weighed();
     findings.retain(|found| !found.is_note);
     findings.compact_sort_by(|a, b| {
-        (a.symptom.cmp(&b.symptom)).then(b.confidence.total_cmp(&a.confidence))
+        a.symptom
+            .cmp(&b.symptom)
+            .then(b.confidence.total_cmp(&a.confidence))
     });
     let sites: BTreeSet<&ObjectRef> = findings.iter().filter_map(site).collect();
     for object in sites.into_iter().take(MAX_PODS) {
@@ -104,7 +106,9 @@ pub(crate) fn examine(cx: &mut Context<'_>) {
         let error = failure.evidence.first().filter(|item| item.log.is_some());
         let error = error.map(|item| ("error", line::message(&item.quote)));
         let facts = outdated.facts.into_iter().chain(error);
-        (finding.facts).extend(facts.map(|(name, value)| (name.into(), value)));
+        finding
+            .facts
+            .extend(facts.map(|(name, value)| (name.into(), value)));
         cx.findings.add(finding.confirmed_by(outdated.values));
     }
 }
@@ -132,7 +136,8 @@ fn old_revision(cx: &Context<'_>, pod: &Pod, failure: &Finding) -> Option<Outdat
     let (changes, areas) = (revision::withheld(cx.inventory(), pod)?, areas(failure));
     let is_relevant = areas.is_empty()
         || changes.is_empty()
-        || (changes.iter())
+        || changes
+            .iter()
             .any(|change| change.area == Area::Image || areas.contains(&change.area));
     let path = format!("metadata.labels[{}]", revision::REVISION_HASH);
     let hash = pod.meta.labels.get(revision::REVISION_HASH)?;
@@ -191,7 +196,7 @@ fn old_settings(
     });
     let mut outdated = by_error.or_else(|| is_open.then(|| run.newer_object(cx))?)?;
     let path = format!("status.containerStatuses[{name}]");
-    (outdated.evidence).push(field(
+    outdated.evidence.push(field(
         &pod.reference(),
         &path,
         format!("started at {started}"),

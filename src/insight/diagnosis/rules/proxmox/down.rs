@@ -89,7 +89,9 @@ fn stopped(cx: &mut Context<'_>, guest: &Guest, state: &PveState) {
     if let Some(reason) = unread {
         cx.unknown("not all tasks of the guest were checked", reason);
     }
-    let stop = (guest.last_change.as_ref())
+    let stop = guest
+        .last_change
+        .as_ref()
         .filter(|change| change.task.ends_with("stop") || change.task.ends_with("shutdown"));
     let (cause, level, fact) = match stop {
         Some(change) => {

@@ -34,7 +34,12 @@ pub(super) fn examine(
     subject: &ObjectRef,
     state: &PveState,
 ) -> Option<(String, bool)> {
-    let named = || (state.storages.iter()).filter(|storage| storage.name == subject.key.name);
+    let named = || {
+        state
+            .storages
+            .iter()
+            .filter(|storage| storage.name == subject.key.name)
+    };
     let rank = |storage: &PveStorage| {
         let node = state.node(&storage.node);
         let is_online = node.is_none_or(|node| node.status == "online");
@@ -67,7 +72,12 @@ pub(super) fn examine(
 
 /// Checks the storages that a guest's configuration names, and reports the faults that can stop it.
 pub(super) fn examine_those_of(cx: &mut Context<'_>, guest: &Guest, state: &PveState) {
-    let in_use = || (guest.config.iter()).filter(|(key, _)| !key.starts_with("unused"));
+    let in_use = || {
+        guest
+            .config
+            .iter()
+            .filter(|(key, _)| !key.starts_with("unused"))
+    };
     let is_used = |storage: &PveStorage| {
         let mut volumes = in_use().filter_map(|(_, value)| value.split_once(':'));
         (storage.shared || storage.node == guest.node)

@@ -89,7 +89,8 @@ pub(super) fn rejected(cx: &Context<'_>, failure: &Failure<'_>) -> Option<Lead> 
 pub(super) fn mentioned<'f>(failure: &'f Failure<'_>) -> Option<&'f Setting> {
     let in_file = failure.files().find_map(|file| line_of(failure, file));
     let mut paths = failure.error.operands().into_iter();
-    (in_file.map(|(setting, _)| setting))
+    in_file
+        .map(|(setting, _)| setting)
         .or_else(|| by_value(failure))
         .or_else(|| paths.find_map(|path| failure.setting_with(path)))
 }
@@ -98,8 +99,11 @@ pub(super) fn mentioned<'f>(failure: &'f Failure<'_>) -> Option<&'f Setting> {
 /// "max number of clients" does for `maxclients`.
 pub(super) fn by_name<'s>(error: &ErrorText, settings: &'s Settings<'_>) -> Option<&'s Setting> {
     let quoted = error.quoted();
-    let parts = (error.words()).flat_map(|word| word.split(|c: char| !c.is_ascii_alphabetic()));
-    let words: BTreeSet<String> = (parts.filter(|word| word.len() >= MIN_WORD))
+    let parts = error
+        .words()
+        .flat_map(|word| word.split(|c: char| !c.is_ascii_alphabetic()));
+    let words: BTreeSet<String> = parts
+        .filter(|word| word.len() >= MIN_WORD)
         .map(str::to_ascii_lowercase)
         .collect();
     let score = |name: &str| {
@@ -135,7 +139,8 @@ fn line_of<'f>(failure: &'f Failure<'f>, file: &'f File<'f>) -> Option<(&'f Sett
     let numbered = lines().take_while(|(at, _)| Some(*at) <= number).last();
     match numbered {
         Some((_, setting)) if is_quoted(setting) => Some((setting, true)),
-        _ => (numbered.or_else(|| lines().find(|(_, setting)| is_quoted(setting))))
+        _ => numbered
+            .or_else(|| lines().find(|(_, setting)| is_quoted(setting)))
             .map(|(_, setting)| (setting, false)),
     }
 }
@@ -173,7 +178,9 @@ fn by_value<'f>(failure: &'f Failure<'_>) -> Option<&'f Setting> {
             .find(is_given)
             .filter(|_| word.len() >= MIN_WORD)
     };
-    (error.variables().find_map(|name| settings.variable(name)))
+    error
+        .variables()
+        .find_map(|name| settings.variable(name))
         // A chain of errors ends with its cause.
         .or_else(|| quoted.iter().rev().find_map(|word| by_value(word)))
         .or_else(|| error.words().filter(is_distinct).find_map(by_value))

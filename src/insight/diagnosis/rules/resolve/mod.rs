@@ -81,7 +81,9 @@ pub(crate) fn errors(cx: &mut Context<'_>, pod: &Pod, container: &str, errors: &
     });
     match leads.min_by(|(a, _), (b, _)| b.confidence.total_cmp(&a.confidence)) {
         Some((lead, signal)) => conclude(cx, pod, container, lead, Some(signal)),
-        None => (failures[1..].iter()).any(|failure| call::follow(cx, failure)),
+        None => failures[1..]
+            .iter()
+            .any(|failure| call::follow(cx, failure)),
     }
 }
 
@@ -155,7 +157,8 @@ fn conclude(
     if let Some(error) = error.filter(|_| values.is_some()) {
         let is_rival =
             |found: &Finding| (found.object == own || !found.confirmed) && quotes(found, error);
-        (cx.findings).remark(Mark::START, is_rival, Remark::AtMost(confidence::LIKELY));
+        cx.findings
+            .remark(Mark::START, is_rival, Remark::AtMost(confidence::LIKELY));
     }
     if let Some(check) = lead.failed_check {
         cx.fail(
@@ -173,7 +176,9 @@ fn conclude(
     }
     finding.facts.extend(cx.names(&own));
     let names = [("container", &container.name), ("image", &container.image)];
-    (finding.facts).extend(names.map(|(name, value)| (name.into(), value.to_string())));
+    finding
+        .facts
+        .extend(names.map(|(name, value)| (name.into(), value.to_string())));
     finding.facts.extend(lead.facts);
     finding.corrections = lead.corrections;
     let is_likely = finding.confidence >= confidence::LIKELY;

@@ -59,7 +59,8 @@ pub(super) fn resolve(cx: &Context<'_>, failure: &Failure<'_>) -> Option<Lead> {
             .iter()
             .filter(|binding| request.is_subject_of(binding))
     };
-    let lead = (own().find_map(|binding| own_binding(cx, &request, binding, true)))
+    let lead = own()
+        .find_map(|binding| own_binding(cx, &request, binding, true))
         .or_else(|| {
             bindings
                 .iter()

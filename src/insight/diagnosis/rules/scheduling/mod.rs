@@ -219,8 +219,9 @@ fn read_message(cx: &mut Context<'_>, pod: &Pod, signal: &Signal) {
         all_facts.extend(facts.iter().map(|(name, value)| (*name, value.as_str())));
         let object = object_of(cx, pod, cause);
         // The scheduler's word is a hypothesis until a value of the pod or of a node bears it out.
-        let values =
-            (evidence.get(1)).and_then(|value| Comparison::against(evidence.first(), value));
+        let values = evidence
+            .get(1)
+            .and_then(|value| Comparison::against(evidence.first(), value));
         cx.confirm(values, cause, &object, confidence, evidence, &all_facts);
         cx.demote_if_deeper(cause, before);
     }

@@ -43,7 +43,9 @@ const CLUSTERS: [(&str, &str, &[&str], f64); 2] = [
 /// Examines the storage clusters behind the PVCs that are pending, or whose pods are.
 pub(crate) fn examine(cx: &mut Context<'_>) {
     let inventory = cx.inventory();
-    let drivers: Vec<&Text> = (cx.seen().filter(|reference| reference.kind == "Pod"))
+    let drivers: Vec<&Text> = cx
+        .seen()
+        .filter(|reference| reference.kind == "Pod")
         .filter_map(|reference| inventory.pods.get(&reference.key))
         .filter(|pod| pod.phase == "Pending")
         .flat_map(|pod| pod.claims())

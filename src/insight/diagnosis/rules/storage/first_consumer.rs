@@ -129,7 +129,10 @@ fn unschedulable(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef, pod: &
         .findings
         .since(before)
         .any(|finding| finding.confidence > confidence::POSSIBLE && is_storage(&finding.cause));
-    let reasons = (cx.findings.since(before)).filter_map(|found| found.evidence.first());
+    let reasons = cx
+        .findings
+        .since(before)
+        .filter_map(|found| found.evidence.first());
     let reasons: Vec<Evidence> = reasons
         .filter(|reason| evidence.iter().all(|own| own.quote != reason.quote))
         .cloned()

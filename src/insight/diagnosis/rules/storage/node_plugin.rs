@@ -58,8 +58,9 @@ pub(crate) fn for_pending(cx: &mut Context<'_>, claim: &Claim, driver: &str) {
         evidence.push(workloads::counts(set));
         rules::resource(cx, &set.reference());
     }
-    let object =
-        (failing.or(sets.first())).map_or_else(|| first.reference(), |set| set.reference());
+    let object = failing
+        .or(sets.first())
+        .map_or_else(|| first.reference(), |set| set.reference());
     let level = match names_topology {
         true => confidence::CONFIRMED,
         false => confidence::SUPPORTED,

@@ -93,7 +93,11 @@ pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, class: &StorageClass)
     backend::probes(cx, class);
     // Provisioning was requested long ago, with no response and no error.
     if let Some(waiting) = waiting.filter(|_| !failed && !cx.has_root_cause(confidence::POSSIBLE))
-        && (claim.meta.created.time()).is_some_and(|at| cx.is_older_than(at, RESPONSE_GRACE))
+        && claim
+            .meta
+            .created
+            .time()
+            .is_some_and(|at| cx.is_older_than(at, RESPONSE_GRACE))
     {
         let (cause, facts) = (causes::PROVISIONER_NOT_RUNNING, [("driver", &*driver)]);
         cx.report(cause, &object, confidence::WEAK, vec![waiting], &facts);
@@ -115,7 +119,11 @@ fn no_provisioner(
         return;
     }
     let driver = class.provisioner.to_string();
-    let nodes = (cx.inventory().csi_nodes.iter()).any(|node| node_plugin::has(node, &driver));
+    let nodes = cx
+        .inventory()
+        .csi_nodes
+        .iter()
+        .any(|node| node_plugin::has(node, &driver));
     let others = provisioner_names(cx);
     let known_drivers: Vec<String> = cx
         .inventory()
@@ -150,7 +158,9 @@ fn no_provisioner(
         cx.demote_if_deeper(cause, before);
     } else if !cx.inventory().deployments.is_empty() || !cx.inventory().csi_drivers.is_empty() {
         let others = [others, similar_drivers(cx, &driver)].concat();
-        let values = (others.first()).and_then(|other| Comparison::against(evidence.last(), other));
+        let values = others
+            .first()
+            .and_then(|other| Comparison::against(evidence.last(), other));
         evidence.extend(others);
         let cause = causes::PROVISIONER_NAME_MISMATCH;
         cx.confirm(values, cause, &object, confidence, evidence, &facts);
@@ -303,7 +313,8 @@ fn read_log(cx: &mut Context<'_>, pod: &Pod, claim: &Claim) {
         }
     }
     let lines = controller_logs::lines(cx, pod, "log:driver").into_iter();
-    let errors = (lines.filter(|line| concerns(&line.text, claim)))
+    let errors = lines
+        .filter(|line| concerns(&line.text, claim))
         .map(|line| cx.match_runbooks(&line.with("claim", &*claim.meta.key.name)))
         .filter(|hits| *hits > 0)
         .count();

@@ -149,7 +149,9 @@ fn failed(cx: &mut Context<'_>, restore: &Custom) -> bool {
     let pods = pods.filter(|pod| pod.phase == "Pending" && is_restored(&pod.meta));
     let pvcs = cx.inventory().claims.iter();
     let pvcs = pvcs.filter(|pvc| pvc.phase == "Pending" && is_restored(&pvc.meta));
-    let pending = (pods.map(|pod| pod.reference())).chain(pvcs.map(|pvc| pvc.reference()));
+    let pending = pods
+        .map(|pod| pod.reference())
+        .chain(pvcs.map(|pvc| pvc.reference()));
     for object in pending.take(MAX_EXAMINED) {
         rules::resource(cx, &object);
     }

@@ -78,7 +78,8 @@ pub(super) fn scale_target(case: &Case<'_>) -> Option<Vec<Remedy>> {
 
 /// Points every reference to a missing object at one with almost that name. Only a typo is settled.
 fn rename(case: &Case<'_>, kind: &str, missing: &str, fields: &[Field]) -> Vec<Remedy> {
-    let paths: Vec<FieldPath> = (references(case, fields, missing).into_iter())
+    let paths: Vec<FieldPath> = references(case, fields, missing)
+        .into_iter()
         .map(|found| found.path)
         .collect();
     let mut names = names_of(case, kind);

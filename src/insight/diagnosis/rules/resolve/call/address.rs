@@ -51,7 +51,8 @@ pub(super) fn check(cx: &Context<'_>, call: &Call<'_>, target: &Target<'_>) -> O
 pub(super) fn slow(call: &Call<'_>) -> Lead {
     let timeouts = call.failure.settings.iter().filter_map(|setting| {
         let name = setting.variable().unwrap_or(setting.text()).to_lowercase();
-        (name.contains("timeout")).then(|| (!name.contains("read"), setting))
+        name.contains("timeout")
+            .then(|| (!name.contains("read"), setting))
     });
     let setting = timeouts.min_by_key(|pair| pair.0).map(|pair| pair.1);
     Lead::new(causes::ANSWER_TOO_SLOW, confidence::STRONG)
@@ -73,7 +74,10 @@ fn port_setting<'f>(failure: &'f Failure<'_>, target: &Target<'f>) -> Option<&'f
 fn wrong_port(failure: &Failure<'_>, target: &Target<'_>, service: &Service) -> Option<Lead> {
     // The port of a published host is that of the ingress controller.
     let is_direct = target.key.is_some() || target.at.ip().is_some();
-    let port = (target.at.port).filter(|port| is_direct && !ports::forwards(service, *port))?;
+    let port = target
+        .at
+        .port
+        .filter(|port| is_direct && !ports::forwards(service, *port))?;
     let served = ports::format_service_ports(service);
     let lead = Lead::new(causes::ADDRESS_PORT_MISMATCH, confidence::CERTAIN)
         .changing(port_setting(failure, target))
@@ -134,7 +138,8 @@ fn loopback(cx: &Context<'_>, failure: &Failure<'_>, target: &Target<'_>) -> Opt
         return Some(lead.checked(checked));
     }
     let (wrong, with_port) = (endpoint.port?, port_setting(failure, target));
-    let corrections: Vec<_> = (siblings.iter())
+    let corrections: Vec<_> = siblings
+        .iter()
         .filter_map(|(_, (port, _))| with_port?.corrected(wrong, port))
         .collect();
     let (container, (port, shown)) = siblings.into_iter().next().filter(|_| setting.is_some())?;
@@ -189,7 +194,9 @@ fn stale_ip(cx: &Context<'_>, failure: &Failure<'_>, target: &Target<'_>) -> Opt
 fn more_than_host(failure: &Failure<'_>) -> Option<Lead> {
     let setting = failure.settings.iter().find(|setting| {
         let value = setting.text();
-        (setting.variable()).is_some_and(|name| name.ends_with("HOST"))
+        setting
+            .variable()
+            .is_some_and(|name| name.ends_with("HOST"))
             && value.contains([':', '/', ' ', '"', '\'', '\n'])
             && (failure.error.text.contains(value.trim_end()) || failure.error.quoted().is_empty())
     })?;
@@ -232,7 +239,8 @@ pub(super) fn unknown_name(cx: &Context<'_>, call: &Call<'_>, target: &Target<'_
     };
     let near = intended(cx, call, target);
     let meant = near.as_ref().and_then(|near| near.split(',').next());
-    let corrections = (setting.zip(meant))
+    let corrections = setting
+        .zip(meant)
         .map(|(setting, meant)| setting.corrected_host(cx, host, target.at.port, meant));
     let lead = lead
         .changing(setting)
@@ -344,7 +352,9 @@ fn wrong_scheme(call: &Call<'_>) -> Option<Lead> {
             ),
             _ => (
                 causes::URL_WITHOUT_SCHEME,
-                (setting.corrected(host, format!("http://{host}"))).filter(|_| is_bare),
+                setting
+                    .corrected(host, format!("http://{host}"))
+                    .filter(|_| is_bare),
             ),
         };
         let lead = Lead::new(runbook, confidence::STRONG).with("endpoint", &target.at);

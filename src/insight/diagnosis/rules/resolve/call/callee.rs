@@ -120,7 +120,9 @@ impl<'f> Call<'f> {
     }
 
     pub fn services(&self) -> impl Iterator<Item = &Arc<Service>> {
-        (self.targets.iter()).filter_map(|target| target.service.as_ref())
+        self.targets
+            .iter()
+            .filter_map(|target| target.service.as_ref())
     }
 
     /// Returns the Service that was called, if the pod knows no other.
@@ -235,14 +237,16 @@ fn named<'f>(
     });
     // A word may be a Service's name by chance, and `code:500` only looks like an address.
     let has_domain = |target: &&Target<'f>| target.at.host.contains('.') || target.at.is_loopback();
-    let sure = (addresses.iter().find(is_set_up)).or_else(|| addresses.iter().find(has_domain));
+    let sure = addresses
+        .iter()
+        .find(is_set_up)
+        .or_else(|| addresses.iter().find(has_domain));
     let doubtful = addresses.first().filter(|_| error.fault.is_lookup());
-    (sure
-        .cloned()
+    sure.cloned()
         .into_iter()
         .chain(by_word)
-        .chain(doubtful.cloned()))
-    .next()
+        .chain(doubtful.cloned())
+        .next()
 }
 
 /// Returns the only Service in a pod's namespace that has a port and has lost its pods.

@@ -85,7 +85,11 @@ fn other_name(failure: &Failure<'_>, server: &Side<'_>, is_unknown: bool) -> Opt
         .as_deref()
         .filter(|expected| *expected != used)?;
     let mut own = failure.settings.containing(used);
-    let own = (failure.settings.containing(used).find(has_role)).or_else(|| own.next());
+    let own = failure
+        .settings
+        .containing(used)
+        .find(has_role)
+        .or_else(|| own.next());
     // A server may have more users than its variables name.
     let confidence = match is_unknown {
         true => confidence::CONFIRMED,

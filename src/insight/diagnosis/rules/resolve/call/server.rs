@@ -162,7 +162,10 @@ pub(super) fn explain(
             && objects.any(|object| found.object == *object || found.quotes(object))
     };
     let earlier = cx.findings.iter().filter(is_about);
-    let deeper: BTreeSet<Text> = (cx.findings.since(before).chain(earlier))
+    let deeper: BTreeSet<Text> = cx
+        .findings
+        .since(before)
+        .chain(earlier)
         .filter(|found| !found.is_note && found.confidence >= confidence::WEAK)
         .filter(|found| found.object != client)
         .map(|found| found.cause.clone())
@@ -177,7 +180,8 @@ pub(super) fn explain(
         let is_same = found.cause == causes::DEPENDENCY_REFUSED || deeper.contains(&found.cause);
         found.object == client && (is_same || resolve::quotes(found, signal))
     };
-    (cx.findings).remark(Mark::START, is_effect, Remark::AtMost(confidence::GUESS));
+    cx.findings
+        .remark(Mark::START, is_effect, Remark::AtMost(confidence::GUESS));
     true
 }
 
@@ -190,7 +194,9 @@ pub(super) fn reachable(cx: &mut Context<'_>, call: &Call<'_>) -> bool {
         return false;
     };
     // An error that a runbook knows is the server's answer.
-    let is_answer = (cx.findings.root_causes(Mark::START, confidence::STRONG))
+    let is_answer = cx
+        .findings
+        .root_causes(Mark::START, confidence::STRONG)
         .any(|found| found.cause != causes::DEPENDENCY_REFUSED && resolve::quotes(found, signal));
     if is_answer || selector::selects_others(cx, service, signal, confidence::STRONG) {
         return !is_answer;
@@ -330,7 +336,7 @@ pub(super) fn line_with(
     let containers = server.spec.containers.iter();
     let mut logs = containers.flat_map(|container| log_tail::digests(cx, server, &container.name));
     logs.find_map(|(key, digest)| {
-        let entry = (digest.entries.iter()).rfind(|entry| is_same(&entry.text))?;
+        let entry = digest.entries.iter().rfind(|entry| is_same(&entry.text))?;
         Some(Signal::entry("log:app", &key, entry, None).evidence())
     })
 }
