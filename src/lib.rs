@@ -24,6 +24,8 @@
 //!
 //! The modules that implement the console are hidden here. What earlier releases made public in
 //! them keeps working (docs/compatibility.md); ARCHITECTURE.md describes them.
+// `pub` marks the released API.
+#![warn(unreachable_pub)]
 // Tests fail by panicking. Outside tests, all three lints are denied.
 #![cfg_attr(test, allow(clippy::unwrap_used, clippy::expect_used, clippy::panic))]
 // A test build also sees the dev-dependencies, which tests/architecture.rs checks.

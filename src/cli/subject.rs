@@ -45,7 +45,7 @@ impl Unresolved {
 ///
 /// # Errors
 /// [`Exit::Usage`] after the reason was printed, also if `--namespace` contradicts the subject.
-pub fn parse(ctx: &Ctx, first: &str, name: Option<&str>) -> Result<Subject, Exit> {
+pub(super) fn parse(ctx: &Ctx, first: &str, name: Option<&str>) -> Result<Subject, Exit> {
     let text = name.map_or_else(|| first.to_owned(), |name| format!("{first} {name}"));
     if name.is_some() && first.contains('/') {
         complain!("redbutton: `{text}`: expected one object, as kind/name or as kind name");
@@ -89,7 +89,11 @@ fn is_namespace(of_key: &str, typed: &str) -> bool {
 /// After the reason was printed: [`Exit::Usage`] if the kind is unknown, [`Exit::Unreadable`] if
 /// there is no such object or its source could not be read, [`Exit::Config`] if the runbooks needed
 /// to find the unhealthy one cannot be read.
-pub async fn find(ctx: &Ctx, snapshot: &mut Snapshot, typed: &Subject) -> Result<ObjectRef, Exit> {
+pub(super) async fn find(
+    ctx: &Ctx,
+    snapshot: &mut Snapshot,
+    typed: &Subject,
+) -> Result<ObjectRef, Exit> {
     resolve(ctx, snapshot, typed)
         .await
         .map_err(Unresolved::print)

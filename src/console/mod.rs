@@ -55,7 +55,7 @@ pub(crate) use views::NamedView;
 
 /// Open the console
 #[derive(Clone, Debug, Default, Args)]
-pub struct ConsoleArgs {
+pub(crate) struct ConsoleArgs {
     /// Theme: auto, dark, light, either, high-contrast, colour-blind, or the name of a custom theme
     #[arg(long, value_name = "NAME")]
     theme: Option<String>,

@@ -43,7 +43,7 @@ use super::{
 /// Handles `/lab/faults`, `/lab/fault/NAME`, `/lab/outage/KIND?seconds=N&server=NAME`,
 /// `/lab/argocd/…`, `/lab/guest/ID`, `/lab/proxmox/…`, `/lab/kubevirt/…`, `/lab/watches` and
 /// `/lab/compact`. Requires the admin token.
-pub fn admin(
+pub(super) fn admin(
     lab: &Lab,
     method: &Method,
     path: &[&str],

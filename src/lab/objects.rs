@@ -9,7 +9,7 @@ use super::{
 
 /// Returns the value at a JSON pointer. `Value::pointer` allocates for each step, which slows the
 /// start of a lab.
-pub fn field<'v>(object: &'v Value, path: &str) -> Option<&'v Value> {
+pub(super) fn field<'v>(object: &'v Value, path: &str) -> Option<&'v Value> {
     let step = |value: &'v Value, step: &str| match value {
         Value::Array(items) => items.get(step.parse::<usize>().ok()?),
         other => other.get(step),
@@ -21,41 +21,41 @@ pub fn field<'v>(object: &'v Value, path: &str) -> Option<&'v Value> {
 }
 
 /// Returns the string at a JSON pointer, or an empty string if there is none.
-pub fn text<'v>(object: &'v Value, path: &str) -> &'v str {
+pub(super) fn text<'v>(object: &'v Value, path: &str) -> &'v str {
     field(object, path)
         .and_then(Value::as_str)
         .unwrap_or_default()
 }
 
 /// Returns the items of the list at a JSON pointer, or none if there is no list.
-pub fn list<'v>(object: &'v Value, path: &str) -> &'v [Value] {
+pub(super) fn list<'v>(object: &'v Value, path: &str) -> &'v [Value] {
     field(object, path).map_or(&[], items)
 }
 
 /// Returns the items of a list, or none for any other value.
-pub fn items(value: &Value) -> &[Value] {
+pub(super) fn items(value: &Value) -> &[Value] {
     value.as_array().map_or(&[], Vec::as_slice)
 }
 
 /// Formats a timestamp as the API does.
-pub fn stamp(at: jiff::Timestamp) -> String {
+pub(super) fn stamp(at: jiff::Timestamp) -> String {
     at.strftime("%Y-%m-%dT%H:%M:%SZ").to_string()
 }
 
 /// Creates an object unless it already exists.
-pub fn put(world: &World, object: Value, at: jiff::Timestamp) {
+pub(super) fn put(world: &World, object: Value, at: jiff::Timestamp) {
     if world.create(object, &stamp(at)).is_err() {
         tracing::debug!("object already exists in the lab");
     }
 }
 
 /// Builds a Namespace.
-pub fn namespace(name: &str) -> Value {
+pub(super) fn namespace(name: &str) -> Value {
     json!({"kind": "Namespace", "metadata": {"name": name, "labels": {"kubernetes.io/metadata.name": name}}, "spec": {"finalizers": ["kubernetes"]}, "status": {"phase": "Active"}})
 }
 
 /// Builds a Node.
-pub fn node(name: &str, address: &str, worker_label: &str) -> Value {
+pub(super) fn node(name: &str, address: &str, worker_label: &str) -> Value {
     let condition = |kind: &str, status: &str, reason: &str, message: &str| json!({"type": kind, "status": status, "reason": reason, "message": message, "lastHeartbeatTime": stamp(jiff::Timestamp::now()), "lastTransitionTime": "2026-01-02T08:00:00Z"});
     let size = json!({"cpu": "24", "memory": "131072Mi", "pods": "250", "ephemeral-storage": "480Gi", "devices.kubevirt.io/kvm": "1k", "devices.kubevirt.io/tun": "1k", "devices.kubevirt.io/vhost-net": "1k"});
     json!({
@@ -72,17 +72,17 @@ pub fn node(name: &str, address: &str, worker_label: &str) -> Value {
 }
 
 /// Builds a StorageClass.
-pub fn class(name: &str, provisioner: &str, binding: &str, default: bool) -> Value {
+pub(super) fn class(name: &str, provisioner: &str, binding: &str, default: bool) -> Value {
     json!({"kind": "StorageClass", "metadata": {"name": name, "annotations": {"storageclass.kubernetes.io/is-default-class": default.to_string()}}, "provisioner": provisioner, "reclaimPolicy": "Delete", "volumeBindingMode": binding, "allowVolumeExpansion": true})
 }
 
 /// Builds a PVC.
-pub fn claim(store: &PvcRow) -> Value {
+pub(super) fn claim(store: &PvcRow) -> Value {
     json!({"kind": "PersistentVolumeClaim", "metadata": {"namespace": store.namespace, "name": store.name, "labels": {"velero.io/backup": "true"}, "annotations": {"argocd.argoproj.io/sync-options": "Delete=confirm"}, "finalizers": ["kubernetes.io/pvc-protection"]}, "spec": {"accessModes": [store.mode], "resources": {"requests": {"storage": store.size}}, "storageClassName": store.class, "volumeMode": "Filesystem"}, "status": {"phase": "Pending"}})
 }
 
 /// Builds a workload.
-pub fn workload(load: &WorkloadRow) -> Value {
+pub(super) fn workload(load: &WorkloadRow) -> Value {
     let labels = json!({"app": load.name});
     let mut spec = json!({"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod_spec(load)}});
     if load.kind != "DaemonSet" {
@@ -144,7 +144,7 @@ fn cloud_mount(remote: &str, path: &str) -> Value {
 }
 
 /// Builds a Service for a workload.
-pub fn service(namespace: &str, name: &str, port: u16) -> Value {
+pub(super) fn service(namespace: &str, name: &str, port: u16) -> Value {
     json!({"kind": "Service", "metadata": {"namespace": namespace, "name": name}, "spec": {"type": "ClusterIP", "clusterIP": format!("172.30.{}.{}", name.len(), port % 250), "selector": {"app": name}, "ports": [{"name": "main", "port": port, "targetPort": port, "protocol": "TCP"}]}})
 }
 
@@ -167,7 +167,7 @@ fn reporter(reason: &str) -> &'static str {
 
 /// Records an event. If one with the same object, reason and message exists, its count is
 /// incremented.
-pub fn event(
+pub(super) fn event(
     world: &World,
     involved: &Value,
     warning: bool,
@@ -220,7 +220,7 @@ pub fn event(
 }
 
 /// Parses a size into MiB.
-pub fn mebi(text: &str) -> i64 {
+pub(super) fn mebi(text: &str) -> i64 {
     let number = text.trim_end_matches(char::is_alphabetic);
     let factor = match &text[number.len()..] {
         "Ti" => 1_048_576.0,

@@ -11,11 +11,11 @@ use jiff::Timestamp;
 
 /// Outages that affect only writes: admission denies the write, or it is applied and the response
 /// is lost.
-pub const WRITE_OUTAGES: [&str; 2] = ["deny", "lost"];
+pub(super) const WRITE_OUTAGES: [&str; 2] = ["deny", "lost"];
 
 /// An outage of the server.
 #[derive(Clone, Debug, Default)]
-pub struct Outage {
+pub(super) struct Outage {
     pub kind: String,
     until: Option<Timestamp>,
 }
@@ -29,7 +29,7 @@ impl Outage {
     }
 
     /// Returns the outage while it lasts.
-    pub fn active(slot: &Mutex<Self>) -> Option<Self> {
+    pub(super) fn active(slot: &Mutex<Self>) -> Option<Self> {
         let outage = slot
             .lock()
             .unwrap_or_else(std::sync::PoisonError::into_inner)
@@ -41,12 +41,12 @@ impl Outage {
     }
 
     /// Whether reads and watches still work.
-    pub fn affects_only_writes(&self) -> bool {
+    pub(super) fn affects_only_writes(&self) -> bool {
         WRITE_OUTAGES.contains(&self.kind.as_str())
     }
 
     /// Returns the remaining time.
-    pub fn remaining(&self) -> Duration {
+    pub(super) fn remaining(&self) -> Duration {
         let seconds = self.until.map_or(0, |until| {
             until.duration_since(Timestamp::now()).as_secs().max(0)
         });
@@ -55,7 +55,7 @@ impl Outage {
 }
 
 /// Starts an outage of one server.
-pub fn begin_at(slot: &Mutex<Outage>, kind: &str, lasts: Duration) {
+pub(super) fn begin_at(slot: &Mutex<Outage>, kind: &str, lasts: Duration) {
     let until = Timestamp::now().checked_add(lasts).ok();
     let outage = Outage {
         kind: kind.into(),
@@ -65,18 +65,18 @@ pub fn begin_at(slot: &Mutex<Outage>, kind: &str, lasts: Duration) {
 }
 
 /// Ends the outage of one server early.
-pub fn end_at(slot: &Mutex<Outage>) {
+pub(super) fn end_at(slot: &Mutex<Outage>) {
     Outage::set(slot, Outage::default());
 }
 
 /// Returns whether a server currently presents a different certificate.
-pub fn is_cert_replaced(slot: &Mutex<Outage>) -> bool {
+pub(super) fn is_cert_replaced(slot: &Mutex<Outage>) -> bool {
     Outage::active(slot).is_some_and(|outage| outage.kind == "certificate")
 }
 
 /// Closes the connection while the certificate is replaced, because that simulates a server
 /// restart.
-pub fn close_if_cert_replaced(outage: &Mutex<Outage>, mut response: Response) -> Response {
+pub(super) fn close_if_cert_replaced(outage: &Mutex<Outage>, mut response: Response) -> Response {
     if is_cert_replaced(outage) {
         let close = HeaderValue::from_static("close");
         response.headers_mut().insert(header::CONNECTION, close);

@@ -29,7 +29,7 @@ use super::{
 };
 
 /// A server's TLS configuration, and the certificate that clients must trust.
-pub struct Identity {
+pub(super) struct Identity {
     acceptor: TlsAcceptor,
     /// The CA certificate in PEM format.
     pub authority: String,
@@ -41,7 +41,7 @@ pub struct Identity {
 ///
 /// # Errors
 /// Fails if the certificate cannot be generated.
-pub fn identity(protocols: &[&str]) -> io::Result<Identity> {
+pub(super) fn identity(protocols: &[&str]) -> io::Result<Identity> {
     let certified =
         rcgen::generate_simple_self_signed(["127.0.0.1".to_owned(), "localhost".to_owned()])
             .map_err(io::Error::other)?;
@@ -72,7 +72,7 @@ pub fn identity(protocols: &[&str]) -> io::Result<Identity> {
 const HANDSHAKE: Duration = Duration::from_secs(30);
 
 /// A server of the lab.
-pub struct Server {
+pub(super) struct Server {
     /// The listening socket.
     pub listener: TcpListener,
     /// The certificate that the server presents.
@@ -84,7 +84,7 @@ pub struct Server {
 }
 
 /// Serves until the lab stops.
-pub async fn serve(lab: Arc<Lab>, server: Server, service: Router) {
+pub(super) async fn serve(lab: Arc<Lab>, server: Server, service: Router) {
     let service = TowerToHyperService::new(service);
     loop {
         let accepted = tokio::select! {

@@ -1,7 +1,7 @@
 //! The lab's object store, called the world: all objects with their versions, and the recent
 //! changes.
 
-pub mod git_store;
+pub(super) mod git_store;
 mod identity;
 mod query;
 mod stored_object;
@@ -18,8 +18,8 @@ use tokio::sync::watch;
 use super::kube::kinds::{ServedKind, of_kind};
 use git_store::Git;
 
-pub use identity::{digest, name_suffix, template_hash, uid};
-pub use stored_object::{ObjectKey, StoredObject};
+pub(super) use identity::{digest, name_suffix, template_hash, uid};
+pub(super) use stored_object::{ObjectKey, StoredObject};
 
 const UID_RANGE: &str = "openshift.io/sa.scc.uid-range";
 /// Number of changes kept for watches. Older versions get 410 Gone.
@@ -27,7 +27,7 @@ const MAX_CHANGES: usize = 4000;
 
 /// The type of a change, as in a watch event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum WatchEventType {
+pub(super) enum WatchEventType {
     /// The object was created.
     Added,
     /// The object was changed.
@@ -39,7 +39,7 @@ pub enum WatchEventType {
 impl WatchEventType {
     /// Returns the name that the API uses.
     #[must_use]
-    pub const fn as_str(self) -> &'static str {
+    pub(super) const fn as_str(self) -> &'static str {
         match self {
             Self::Added => "ADDED",
             Self::Modified => "MODIFIED",
@@ -50,7 +50,7 @@ impl WatchEventType {
 
 /// One change of an object.
 #[derive(Clone, Debug)]
-pub struct ObjectEvent {
+pub(super) struct ObjectEvent {
     /// The resource version that the change produced.
     pub version: u64,
     /// The type of the change.
@@ -94,7 +94,7 @@ struct State {
 /// The object store. All access goes through short closures, and nothing awaits while the lock is
 /// held.
 #[derive(Debug)]
-pub struct World {
+pub(super) struct World {
     state: Mutex<State>,
     version_tx: watch::Sender<u64>,
     /// The Git history of the Argo CD applications.
@@ -122,7 +122,7 @@ impl Default for World {
 
 /// The reason why a write was rejected.
 #[derive(Debug, PartialEq, Eq)]
-pub enum WriteError {
+pub(super) enum WriteError {
     /// The object does not exist.
     NotFound,
     /// The object already exists.
@@ -159,23 +159,23 @@ impl World {
 
     /// Returns a receiver that is notified of each new version.
     #[must_use]
-    pub fn subscribe(&self) -> watch::Receiver<u64> {
+    pub(super) fn subscribe(&self) -> watch::Receiver<u64> {
         self.version_tx.subscribe()
     }
 
     /// Returns the current version.
     #[must_use]
-    pub fn version(&self) -> u64 {
+    pub(super) fn version(&self) -> u64 {
         self.with(|state| state.version)
     }
 
     /// Stores objects as text from now on. A very large cluster would not fit in memory otherwise.
-    pub fn pack(&self) {
+    pub(super) fn pack(&self) {
         self.with(|state| state.packs = true);
     }
 
     /// Drops the change history. Watches from older versions get 410.
-    pub fn compact(&self) {
+    pub(super) fn compact(&self) {
         self.with(|state| {
             state.changes.clear();
             state.compacted = state.version;
@@ -187,7 +187,7 @@ impl World {
     ///
     /// # Errors
     /// [`WriteError::Exists`] if the object already exists.
-    pub fn create(&self, mut object: Value, now: &str) -> Result<Value, WriteError> {
+    pub(super) fn create(&self, mut object: Value, now: &str) -> Result<Value, WriteError> {
         let Some(kind) = object["kind"].as_str().and_then(of_kind) else {
             return Err(WriteError::NotFound);
         };
@@ -228,7 +228,7 @@ impl World {
     ///
     /// # Errors
     /// [`WriteError::NotFound`], or the error that `change` returns.
-    pub fn change(
+    pub(super) fn change(
         &self,
         kind: &ServedKind,
         namespace: &str,
@@ -280,7 +280,13 @@ impl World {
 
     /// Like `change`, but takes the kind's name and ignores a missing object. Used by the
     /// simulation.
-    pub fn edit(&self, kind: &str, namespace: &str, name: &str, change: impl FnOnce(&mut Value)) {
+    pub(super) fn edit(
+        &self,
+        kind: &str,
+        namespace: &str,
+        name: &str,
+        change: impl FnOnce(&mut Value),
+    ) {
         if let Some(kind) = of_kind(kind) {
             // An object that was deleted in the meantime needs no change.
             drop(self.change(kind, namespace, name, |object| {
@@ -292,7 +298,7 @@ impl World {
 
     /// Returns the fault that affects an object.
     #[must_use]
-    pub fn fault(&self, object: &Value) -> Option<String> {
+    pub(super) fn fault(&self, object: &Value) -> Option<String> {
         let kind = of_kind(object["kind"].as_str()?)?;
         let key = (kind.kind.to_owned(), object_key(kind, object));
         self.with(|state| state.faults.get(&key).cloned())
@@ -310,7 +316,7 @@ impl World {
     }
 
     /// Sets or clears the fault of an object.
-    pub fn set_fault(&self, kind: &str, key: ObjectKey, fault: Option<&str>) {
+    pub(super) fn set_fault(&self, kind: &str, key: ObjectKey, fault: Option<&str>) {
         self.with(|state| match fault {
             Some(fault) => state
                 .faults
@@ -320,18 +326,18 @@ impl World {
     }
 
     /// Wakes all subscribers.
-    pub fn wake(&self) {
+    pub(super) fn wake(&self) {
         self.version_tx.send_modify(|_| {});
     }
 
     /// Removes an object.
-    pub fn remove(&self, kind: &ServedKind, namespace: &str, name: &str) -> Option<Value> {
+    pub(super) fn remove(&self, kind: &ServedKind, namespace: &str, name: &str) -> Option<Value> {
         let kind = super::kube::kinds::served(kind.group, kind.plural)?;
         self.with(|state| state.drop_object(kind, &(namespace.to_owned(), name.to_owned())))
     }
 
     /// Adds objects to a Velero Backup.
-    pub fn archive(&self, backup: &str, objects: Vec<Value>) {
+    pub(super) fn archive(&self, backup: &str, objects: Vec<Value>) {
         self.with(|state| {
             state
                 .archives
@@ -343,12 +349,19 @@ impl World {
 
     /// Returns the objects in a Velero Backup.
     #[must_use]
-    pub fn archived(&self, backup: &str) -> Vec<Value> {
+    pub(super) fn archived(&self, backup: &str) -> Vec<Value> {
         self.with(|state| state.archives.get(backup).cloned().unwrap_or_default())
     }
 
     /// Stores a container's log.
-    pub fn set_log(&self, namespace: &str, pod: &str, container: &str, previous: bool, text: &str) {
+    pub(super) fn set_log(
+        &self,
+        namespace: &str,
+        pod: &str,
+        container: &str,
+        previous: bool,
+        text: &str,
+    ) {
         self.with(|state| {
             state.logs.insert(
                 (namespace.into(), pod.into(), container.into(), previous),
@@ -359,7 +372,7 @@ impl World {
 
     /// Returns a container's log.
     #[must_use]
-    pub fn log(
+    pub(super) fn log(
         &self,
         namespace: &str,
         pod: &str,
@@ -448,7 +461,7 @@ fn node_of<'v>(kind: &ServedKind, object: &'v Value) -> Option<&'v str> {
 
 /// Returns the namespace and name of an object.
 #[must_use]
-pub fn object_key(kind: &ServedKind, object: &Value) -> ObjectKey {
+pub(super) fn object_key(kind: &ServedKind, object: &Value) -> ObjectKey {
     let namespace = if kind.namespaced {
         object["metadata"]["namespace"]
             .as_str()

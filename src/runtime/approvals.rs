@@ -7,7 +7,7 @@ use crate::{config, journal::Registry};
 ///
 /// # Errors
 /// [`Exit::Unreadable`] after the reason was printed.
-pub fn registry(ctx: &Ctx) -> Result<Registry, Exit> {
+pub(crate) fn registry(ctx: &Ctx) -> Result<Registry, Exit> {
     let registry = approved(ctx).map_err(|err| {
         complain!("redbutton: {err}");
         Exit::Unreadable

@@ -18,7 +18,7 @@ use crate::{
 
 /// The reason why the credentials of a backend are not available.
 #[derive(Debug, thiserror::Error)]
-pub enum CredentialsError {
+pub(crate) enum CredentialsError {
     #[error("no credentials are configured")]
     Missing,
     #[error(transparent)]
@@ -28,7 +28,7 @@ pub enum CredentialsError {
 /// Watches every configured Argo CD and Proxmox VE and probes every endpoint, until the returned
 /// set is dropped.
 #[must_use]
-pub fn follow(ctx: &Ctx, tx: &mpsc::Sender<Update>) -> JoinSet<()> {
+pub(crate) fn follow(ctx: &Ctx, tx: &mpsc::Sender<Update>) -> JoinSet<()> {
     let mut tasks = JoinSet::new();
     for (index, config) in ctx.config.argocd.iter().enumerate() {
         let (ctx, config, tx) = (ctx.clone(), config.clone(), tx.clone());
@@ -127,7 +127,7 @@ async fn send_refused(
 ///
 /// # Errors
 /// If the secret cannot be resolved.
-pub async fn proxmox_settings(
+pub(crate) async fn proxmox_settings(
     ctx: &Ctx,
     config: &ProxmoxConfig,
 ) -> Result<ProxmoxSettings, CredentialsError> {
@@ -167,7 +167,7 @@ async fn resolve_proxmox(config: &ProxmoxConfig) -> Result<ProxmoxSettings, Cred
 ///
 /// # Errors
 /// If the secret cannot be resolved.
-pub async fn argo_settings(
+pub(crate) async fn argo_settings(
     ctx: &Ctx,
     config: &ArgoConfig,
 ) -> Result<ArgoSettings, CredentialsError> {

@@ -8,13 +8,13 @@ use std::{
 /// A file that cannot be read or written.
 #[derive(Debug, thiserror::Error)]
 #[error("{}: {source}", path.display())]
-pub struct FileError {
+pub(crate) struct FileError {
     path: PathBuf,
     source: io::Error,
 }
 
 impl FileError {
-    pub fn new(path: &Path, source: io::Error) -> Self {
+    pub(crate) fn new(path: &Path, source: io::Error) -> Self {
         Self {
             path: path.into(),
             source,

@@ -17,7 +17,7 @@ use crate::{
 
 /// Returns the configured journal.
 #[must_use]
-pub fn of(ctx: &Ctx) -> Journal {
+pub(crate) fn of(ctx: &Ctx) -> Journal {
     let folder = ctx
         .config
         .journal
@@ -36,13 +36,13 @@ pub(crate) fn auto_progress(ctx: &Ctx) -> Option<AutoProgress> {
 
 /// Reads the history from the configured journal and progress log.
 #[must_use]
-pub fn history(ctx: &Ctx) -> History {
+pub(crate) fn history(ctx: &Ctx) -> History {
     let progress = ctx.config.journal.progress.as_deref().map(config::expand);
     History::read(progress.as_deref(), &of(ctx))
 }
 
 /// Status of a change without an outcome, while a process is still running it.
-pub const IN_PROGRESS: &str = "in progress";
+pub(crate) const IN_PROGRESS: &str = "in progress";
 
 const NO_OUTCOME: &str = "unknown: its outcome was never recorded";
 
@@ -68,7 +68,7 @@ fn outcomes(entries: &[Record]) -> BTreeMap<&str, &Record> {
 /// Returns the journal's changes to the objects of a context, for the timeline. An empty name
 /// selects all contexts.
 #[must_use]
-pub fn actions(ctx: &Ctx, context: &str) -> Vec<TimedChange> {
+pub(crate) fn actions(ctx: &Ctx, context: &str) -> Vec<TimedChange> {
     // an unreadable journal is reported by the journal commands
     let journal = of(ctx);
     let entries = journal.entries().unwrap_or_default();
@@ -116,7 +116,7 @@ pub fn actions(ctx: &Ctx, context: &str) -> Vec<TimedChange> {
 ///
 /// # Errors
 /// If the journal cannot be read.
-pub fn format_records(ctx: &Ctx, started: Option<Time>) -> Result<String, FileError> {
+pub(crate) fn format_records(ctx: &Ctx, started: Option<Time>) -> Result<String, FileError> {
     let journal = of(ctx);
     let entries = journal.entries();
     let entries = entries.map_err(|err| FileError::new(journal.path(), err))?;
@@ -161,7 +161,12 @@ const ASSUMED_AGE_HOURS: i64 = 24;
 
 /// Adds earlier occurrences of each cause to a diagnosis. Records made after the problem began are
 /// left out, because they are not earlier occurrences.
-pub fn add_history(history: &History, diagnosis: &mut Diagnosis, began: Option<Time>, now: Time) {
+pub(crate) fn add_history(
+    history: &History,
+    diagnosis: &mut Diagnosis,
+    began: Option<Time>,
+    now: Time,
+) {
     let day = SignedDuration::from_hours(ASSUMED_AGE_HOURS);
     let before = began.or_else(|| now.checked_sub(day).ok()).unwrap_or(now);
     for cause in &mut diagnosis.causes {

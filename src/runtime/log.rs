@@ -19,7 +19,7 @@ const MAX_BYTES: u64 = 5 * 1024 * 1024;
 const CRATE: &str = env!("CARGO_CRATE_NAME");
 
 /// Starts logging to `path`, at the levels that `REDBUTTON_LOG` selects.
-pub fn start(path: PathBuf) {
+pub(crate) fn start(path: PathBuf) {
     // if the file cannot be renamed, it is appended to
     rotate(&path).ok();
     let levels = std::env::var("REDBUTTON_LOG").unwrap_or_default();

@@ -21,7 +21,7 @@ use crate::{
 
 /// An error in loading the user's runbooks.
 #[derive(Debug, thiserror::Error)]
-pub enum LoadError {
+pub(crate) enum LoadError {
     /// A file cannot be read.
     #[error(transparent)]
     Read(#[from] FileError),
@@ -34,7 +34,7 @@ pub enum LoadError {
 ///
 /// # Errors
 /// [`LoadError`] with file, line and what was expected.
-pub fn load(folder: &Path) -> Result<Runbooks, LoadError> {
+pub(crate) fn load(folder: &Path) -> Result<Runbooks, LoadError> {
     Ok(Runbooks::with_own(
         bundled_runbooks()?,
         load_user_runbooks(folder)?,
@@ -52,7 +52,7 @@ fn load_user_runbooks(folder: &Path) -> Result<Vec<ParsedRunbook>, LoadError> {
 }
 
 /// Runbooks that are compiled when they are first awaited.
-pub type LazyRunbooks = Shared<BoxFuture<'static, Arc<Runbooks>>>;
+pub(crate) type LazyRunbooks = Shared<BoxFuture<'static, Arc<Runbooks>>>;
 
 /// Loads the runbooks for the console. The user's files are parsed at once, so that errors are
 /// printed before the TUI starts. Regular expressions, bundled ones included, are compiled at the
@@ -60,7 +60,7 @@ pub type LazyRunbooks = Shared<BoxFuture<'static, Arc<Runbooks>>>;
 ///
 /// # Errors
 /// [`Exit::Config`] after the reason was printed.
-pub fn load_lazily(ctx: &Ctx) -> Result<LazyRunbooks, Exit> {
+pub(crate) fn load_lazily(ctx: &Ctx) -> Result<LazyRunbooks, Exit> {
     let own = load_user_runbooks(&ctx.paths.runbooks()).map_err(print_error)?;
     let read = move || {
         let bundled = bundled_runbooks().unwrap_or_else(|err| {
@@ -97,7 +97,7 @@ fn files(folder: &Path) -> Vec<PathBuf> {
 ///
 /// # Errors
 /// [`Exit::Config`] after the reason was printed.
-pub fn of(ctx: &Ctx) -> Result<Runbooks, Exit> {
+pub(crate) fn of(ctx: &Ctx) -> Result<Runbooks, Exit> {
     load(&ctx.paths.runbooks()).map_err(print_error)
 }
 

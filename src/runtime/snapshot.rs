@@ -56,7 +56,7 @@ pub struct Snapshot {
 
 /// Builds the settings of the Kubernetes source from the options and the configuration.
 #[must_use]
-pub fn kube_settings(ctx: &Ctx) -> KubeSettings {
+pub(crate) fn kube_settings(ctx: &Ctx) -> KubeSettings {
     KubeSettings {
         kubeconfig: ctx.globals.kubeconfig.clone(),
         context: ctx.globals.context.clone(),
@@ -71,7 +71,7 @@ pub fn kube_settings(ctx: &Ctx) -> KubeSettings {
 ///
 /// # Errors
 /// [`Exit::Unreadable`] after the reason was printed.
-pub async fn gather(ctx: &Ctx) -> Result<Snapshot, Exit> {
+pub(crate) async fn gather(ctx: &Ctx) -> Result<Snapshot, Exit> {
     gather_with_hosts(&ctx.showing(HostReads::NONE)).await
 }
 

@@ -20,7 +20,7 @@ use sha2::{Digest, Sha256};
 
 /// An error while setting up TLS.
 #[derive(Debug, thiserror::Error)]
-pub enum TlsError {
+pub(crate) enum TlsError {
     /// The CA file is unreadable or invalid: its path and the reason.
     #[error("{0}: {1}")]
     CaFile(String, String),
@@ -37,12 +37,12 @@ pub enum TlsError {
 
 /// Records why the last certificate was rejected, so that it can be shown to the user.
 #[derive(Clone, Debug, Default)]
-pub struct CertificateRejection(Arc<Mutex<Option<RejectedCertificate>>>);
+pub(crate) struct CertificateRejection(Arc<Mutex<Option<RejectedCertificate>>>);
 
 impl CertificateRejection {
     /// Returns the reason why the last certificate was rejected, with its fingerprint as `A1:0B:…`.
     #[must_use]
-    pub fn describe(&self) -> Option<String> {
+    pub(crate) fn describe(&self) -> Option<String> {
         self.last().map(|rejected| rejected.to_string())
     }
 
@@ -76,7 +76,7 @@ fn rejection_reason(err: &Error, is_pinned: bool) -> &'static str {
 
 /// Returns the SHA-256 fingerprint of a certificate, in upper case with colons.
 #[must_use]
-pub fn fingerprint_of(certificate: &[u8]) -> String {
+pub(crate) fn fingerprint_of(certificate: &[u8]) -> String {
     let pairs: Vec<String> = Sha256::digest(certificate)
         .iter()
         .map(|byte| format!("{byte:02X}"))
@@ -162,7 +162,7 @@ impl ServerCertVerifier for Verifier {
 ///
 /// # Errors
 /// See [`TlsError`].
-pub fn client_config(
+pub(crate) fn client_config(
     ca_file: Option<&Path>,
     fingerprint: Option<&str>,
 ) -> Result<(ClientConfig, CertificateRejection), TlsError> {

@@ -9,7 +9,7 @@ use crate::{
 
 /// Print shell completions.
 #[derive(Debug, Args)]
-pub struct Completions {
+pub(crate) struct Completions {
     /// Shell to generate completions for
     #[arg(value_enum)]
     shell: clap_complete::Shell,
@@ -17,14 +17,14 @@ pub struct Completions {
 
 /// Prints the completions.
 #[must_use]
-pub fn run(args: &Completions, mut cli: Command) -> Exit {
+pub(crate) fn run(args: &Completions, mut cli: Command) -> Exit {
     clap_complete::generate(args.shell, &mut cli, "redbutton", &mut std::io::stdout());
     Exit::Healthy
 }
 
 /// Prints the manual page.
 #[must_use]
-pub fn man(cli: Command) -> Exit {
+pub(crate) fn man(cli: Command) -> Exit {
     match help::write_man(cli, &mut std::io::stdout()) {
         Ok(()) => Exit::Healthy,
         Err(err) => {

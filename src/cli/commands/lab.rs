@@ -14,7 +14,7 @@ use crate::{
 
 /// Subcommands of `lab`.
 #[derive(Debug, Subcommand)]
-pub enum LabCommand {
+pub(crate) enum LabCommand {
     /// Serve the lab on the loopback interface until stopped
     Serve(ServeArgs),
     /// List the faults that can be injected
@@ -23,7 +23,7 @@ pub enum LabCommand {
 
 /// Options of `lab serve`.
 #[derive(Debug, Args)]
-pub struct ServeArgs {
+pub(crate) struct ServeArgs {
     /// Write kubeconfig and config.toml to this directory
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
@@ -52,7 +52,7 @@ pub struct ServeArgs {
 }
 
 /// Runs the command. `faults` are the values of `--fault`.
-pub async fn run(command: &LabCommand, faults: &[String]) -> Exit {
+pub(crate) async fn run(command: &LabCommand, faults: &[String]) -> Exit {
     match command {
         LabCommand::Faults => {
             for fault in lab::FAULTS {

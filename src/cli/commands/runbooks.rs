@@ -17,7 +17,7 @@ use crate::{
 
 /// Subcommands of `runbooks`.
 #[derive(Debug, Subcommand)]
-pub enum RunbooksCommand {
+pub(crate) enum RunbooksCommand {
     /// List the known faults, including your own
     List,
     /// Show the cause and the fix of one known fault
@@ -36,7 +36,7 @@ pub enum RunbooksCommand {
 }
 
 /// Runs the command.
-pub fn run(command: &RunbooksCommand, ctx: &Ctx) -> Exit {
+pub(crate) fn run(command: &RunbooksCommand, ctx: &Ctx) -> Exit {
     match command {
         RunbooksCommand::List => runbooks::of(ctx).map_or_else(|exit| exit, |all| list(&all)),
         RunbooksCommand::Show { id } => match runbooks::of(ctx) {

@@ -26,7 +26,7 @@ use crate::{
 
 /// Options of `timeline`.
 #[derive(Debug, Args)]
-pub struct TimelineArgs {
+pub(crate) struct TimelineArgs {
     /// Object to show changes for: pod/NAME, deploy/NAME, app/NAME, … or kind/namespace/name; if
     /// omitted, show all changes
     subject: Option<String>,
@@ -47,7 +47,7 @@ enum Form {
 }
 
 /// Runs the command.
-pub async fn run(args: &TimelineArgs, ctx: &Ctx) -> Exit {
+pub(crate) async fn run(args: &TimelineArgs, ctx: &Ctx) -> Exit {
     let parse = |first| subject::parse(ctx, first, args.object_name.as_deref());
     let subject: Option<Subject> = match args.subject.as_deref().map(parse).transpose() {
         Ok(subject) => subject,

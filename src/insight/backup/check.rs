@@ -43,7 +43,7 @@ pub(crate) struct Backups<'a> {
 
 impl<'a> Backups<'a> {
     /// Copies older than `max_age_days` do not count. Zero means no limit.
-    pub fn new(inventory: &'a Inventory, max_age_days: u32, now: Time) -> Self {
+    pub(crate) fn new(inventory: &'a Inventory, max_age_days: u32, now: Time) -> Self {
         let parse = |object: &'a Custom| Backup {
             object,
             label: label_value(object.meta.name()),
@@ -63,19 +63,19 @@ impl<'a> Backups<'a> {
     }
 
     /// Counts the copies in a VirtualMachineSnapshot with any driver, because new disks hold them by then.
-    pub const fn after_restoring(mut self, vm_snapshot: &'a Key) -> Self {
+    pub(crate) const fn after_restoring(mut self, vm_snapshot: &'a Key) -> Self {
         self.restored = Some(vm_snapshot);
         self
     }
 
     /// Checks whether the data of a PVC is in a backup.
-    pub fn check(&self, pvc: &Claim) -> Coverage {
+    pub(crate) fn check(&self, pvc: &Claim) -> Coverage {
         self.check_without(pvc, None)
     }
 
     /// Like [`Self::check`], but as if the PVC's volume were deleted, and also the VolumeSnapshots for
     /// which `is_deleted` is true.
-    pub fn check_after(&self, pvc: &Claim, is_deleted: &dyn Fn(&Key) -> bool) -> Coverage {
+    pub(crate) fn check_after(&self, pvc: &Claim, is_deleted: &dyn Fn(&Key) -> bool) -> Coverage {
         self.check_without(pvc, Some(is_deleted))
     }
 
@@ -108,7 +108,7 @@ impl<'a> Backups<'a> {
     }
 
     /// The age, expiry and restores of the copy that the coverage of a PVC refers to.
-    pub fn history(&self, pvc: &Claim, coverage: &Coverage) -> Option<CopyHistory> {
+    pub(crate) fn history(&self, pvc: &Claim, coverage: &Coverage) -> Option<CopyHistory> {
         let Object::Custom(copy) = self.inventory.object(coverage.copy.as_ref()?)? else {
             return None;
         };
@@ -123,7 +123,7 @@ impl<'a> Backups<'a> {
     }
 
     /// The newest Backup of the PVC's namespace, if it did not complete.
-    pub fn newest_incomplete(&self, pvc: &Claim) -> Option<&'a Custom> {
+    pub(crate) fn newest_incomplete(&self, pvc: &Claim) -> Option<&'a Custom> {
         let newest = self.of_namespace(pvc).next()?.object;
         (!matches!(phase(newest), "Completed" | "")).then_some(newest)
     }

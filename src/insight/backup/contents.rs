@@ -20,12 +20,12 @@ pub(super) struct Binding<'a> {
 }
 
 impl<'a> Binding<'a> {
-    pub fn is_retained(self) -> bool {
+    pub(super) fn is_retained(self) -> bool {
         self.content.text("spec.deletionPolicy") == Some("Retain")
     }
 
     /// The content and its VolumeSnapshot.
-    pub fn records(self) -> impl Iterator<Item = Record<'a>> {
+    pub(super) fn records(self) -> impl Iterator<Item = Record<'a>> {
         let record = |kind, object| Record { kind, object };
         let snapshot = self.snapshot.into_iter();
         snapshot
@@ -34,7 +34,7 @@ impl<'a> Binding<'a> {
     }
 
     /// The VolumeSnapshot whose deletion deletes the snapshot in the storage. It may not have been read.
-    pub fn deleted_with(self) -> Option<Key> {
+    pub(super) fn deleted_with(self) -> Option<Key> {
         let content = Record {
             kind: RecordKind::VolumeSnapshotContent,
             object: self.content,
@@ -52,7 +52,7 @@ pub(super) struct Contents<'a> {
 }
 
 impl<'a> Contents<'a> {
-    pub fn of(inventory: &'a Inventory) -> Self {
+    pub(super) fn of(inventory: &'a Inventory) -> Self {
         let mut contents = Self::default();
         let mut by_handle = HashMap::new();
         for content in objects(inventory, RecordKind::VolumeSnapshotContent.as_str()) {
@@ -72,32 +72,32 @@ impl<'a> Contents<'a> {
     }
 
     /// Every snapshot in the storage.
-    pub fn all(&self) -> impl Iterator<Item = &[Binding<'a>]> {
+    pub(super) fn all(&self) -> impl Iterator<Item = &[Binding<'a>]> {
         self.stored.iter().map(Vec::as_slice)
     }
 
     /// The bindings of the stored snapshot that a record names; empty if no content of it is known.
-    pub fn sharing(&self, record: Record<'_>) -> &[Binding<'a>] {
+    pub(super) fn sharing(&self, record: Record<'_>) -> &[Binding<'a>] {
         let index = self.by_object.get(&record.object.meta.key);
         let index = index.filter(|_| record.kind.is_snapshot());
         index.map_or(&[], |index| &self.stored[*index])
     }
 
     /// The binding of which a record is a part.
-    pub fn binding(&self, record: Record<'_>) -> Option<Binding<'a>> {
+    pub(super) fn binding(&self, record: Record<'_>) -> Option<Binding<'a>> {
         let key = &record.object.meta.key;
         let mut sharing = self.sharing(record).iter().copied();
         sharing.find(|binding| binding.records().any(|own| own.object.meta.key == *key))
     }
 
     /// The CSI handle of the volume of which a snapshot was taken.
-    pub fn volume_handle(&self, record: Record<'_>) -> Option<&'a str> {
+    pub(super) fn volume_handle(&self, record: Record<'_>) -> Option<&'a str> {
         let mut sharing = self.sharing(record).iter();
         sharing.find_map(|binding| binding.content.text("spec.source.volumeHandle"))
     }
 
     /// Returns the reason why the snapshot in the storage is about to be deleted, if it is.
-    pub fn pending_deletion(&self, record: Record<'_>) -> Option<String> {
+    pub(super) fn pending_deletion(&self, record: Record<'_>) -> Option<String> {
         let is_going = |binding: &&Binding<'_>| {
             // a finalizer holds a content for as long as its VolumeSnapshot exists
             let last = binding.snapshot.unwrap_or(binding.content);

@@ -19,7 +19,7 @@ pub(crate) enum BackupStatus {
 }
 
 impl BackupStatus {
-    pub const fn as_str(self) -> &'static str {
+    pub(crate) const fn as_str(self) -> &'static str {
         match self {
             Self::None => "none",
             Self::Unknown => "unknown",
@@ -42,7 +42,7 @@ pub(crate) struct Coverage {
 }
 
 impl Coverage {
-    pub fn new(status: BackupStatus, reason: impl Into<String>) -> Self {
+    pub(crate) fn new(status: BackupStatus, reason: impl Into<String>) -> Self {
         Self {
             status,
             reason: reason.into(),

@@ -29,7 +29,7 @@ pub(crate) struct Filters {
 }
 
 impl Filters {
-    pub fn of(backup: &Custom) -> Self {
+    pub(crate) fn of(backup: &Custom) -> Self {
         let flag = |path| backup.at(path).and_then(Value::as_bool);
         let single = backup
             .at("spec.labelSelector")
@@ -52,21 +52,21 @@ impl Filters {
         }
     }
 
-    pub fn includes_namespace(&self, namespace: &str) -> bool {
+    pub(crate) fn includes_namespace(&self, namespace: &str) -> bool {
         let matches = |patterns: &[Pattern]| patterns.iter().any(|glob| glob.matches(namespace));
         (self.included_namespaces.is_empty() || matches(&self.included_namespaces))
             && !matches(&self.excluded_namespaces)
     }
 
     /// The entry of `excludedNamespaces` that matches a namespace.
-    pub fn exclusion_of(&self, namespace: &str) -> Option<&str> {
+    pub(crate) fn exclusion_of(&self, namespace: &str) -> Option<&str> {
         let mut patterns = self.excluded_namespaces.iter();
         patterns
             .find(|glob| glob.matches(namespace))
             .map(Pattern::as_str)
     }
 
-    pub fn selects(&self, labels: &Labels) -> bool {
+    pub(crate) fn selects(&self, labels: &Labels) -> bool {
         self.selectors.is_empty()
             || self
                 .selectors
@@ -78,7 +78,7 @@ impl Filters {
     ///
     /// # Errors
     /// Returns the reason, worded to follow the Backup's name.
-    pub fn admits(&self, pvc: &Claim) -> Result<(), &'static str> {
+    pub(crate) fn admits(&self, pvc: &Claim) -> Result<(), &'static str> {
         let created = pvc.meta.created.time();
         if !self.includes_namespace(pvc.meta.namespace()) {
             Err("excludes the namespace")
@@ -94,7 +94,7 @@ impl Filters {
     }
 
     /// Returns the reason that the PVC object is not in the Backup, although its pod may be.
-    pub fn leaves_out(&self, pvc: &Claim) -> Option<&'static str> {
+    pub(crate) fn leaves_out(&self, pvc: &Claim) -> Option<&'static str> {
         if !self.includes_pvcs {
             Some("excludes the resource persistentvolumeclaims")
         } else if is_excluded(&pvc.meta) {

@@ -24,7 +24,7 @@ pub(crate) struct Gaps {
 
 impl Gaps {
     /// Checks every bound PVC. Returns `None` if the cluster has no Backups or they were not read.
-    pub fn of(inventory: &Inventory, profile: &Profile, now: Time) -> Option<Self> {
+    pub(crate) fn of(inventory: &Inventory, profile: &Profile, now: Time) -> Option<Self> {
         inventory.custom(Kind::Backup.as_str())?;
         let backups = Backups::new(inventory, profile.backup_max_age_days, now);
         let mut gaps = Self::default();
@@ -58,7 +58,7 @@ struct Inputs {
 
 impl CachedGaps {
     /// Recomputes the gaps if they may be out of date.
-    pub fn update(&mut self, inventory: &Inventory, profile: &Profile, now: Time) {
+    pub(crate) fn update(&mut self, inventory: &Inventory, profile: &Profile, now: Time) {
         let kinds = [Kind::Backup, Kind::BackupLocation]
             .map(Kind::as_str)
             .into_iter();

@@ -41,7 +41,7 @@ type Copies = BTreeMap<(String, Option<Key>), Vec<(String, bool)>>;
 
 impl Backups<'_> {
     /// The volumes that have a backup now, and none once these objects are deleted.
-    pub fn lost_with(&self, is_deleted: &dyn Fn(&ObjectRef) -> bool) -> Vec<LastCopy> {
+    pub(crate) fn lost_with(&self, is_deleted: &dyn Fn(&ObjectRef) -> bool) -> Vec<LastCopy> {
         let mut copies = self.recorded_copies(is_deleted);
         self.add_vm_snapshots(&mut copies, is_deleted);
         let is_deleted = |object: &Custom| is_deleted(&object.reference());
@@ -65,7 +65,7 @@ impl Backups<'_> {
 
     /// Velero removes its VolumeSnapshots after a backup, and leaves only their number. Returns those in
     /// deleted Backups that no record and no existing PVC accounts for.
-    pub fn unknown_snapshots(
+    pub(crate) fn unknown_snapshots(
         &self,
         is_deleted: &dyn Fn(&ObjectRef) -> bool,
     ) -> Vec<UnknownSnapshots> {

@@ -29,14 +29,14 @@ pub(super) enum RecordKind {
 }
 
 impl RecordKind {
-    pub const ALL: [Self; 4] = [
+    pub(super) const ALL: [Self; 4] = [
         Self::PodVolumeBackup,
         Self::DataUpload,
         Self::VolumeSnapshot,
         Self::VolumeSnapshotContent,
     ];
 
-    pub const fn as_str(self) -> &'static str {
+    pub(super) const fn as_str(self) -> &'static str {
         match self {
             Self::PodVolumeBackup => "PodVolumeBackup",
             Self::DataUpload => "DataUpload",
@@ -45,7 +45,7 @@ impl RecordKind {
         }
     }
 
-    pub const fn is_snapshot(self) -> bool {
+    pub(super) const fn is_snapshot(self) -> bool {
         matches!(self, Self::VolumeSnapshot | Self::VolumeSnapshotContent)
     }
 }
@@ -59,12 +59,12 @@ pub(super) struct Record<'a> {
 
 impl<'a> Record<'a> {
     /// Its kind and name.
-    pub fn title(self) -> String {
+    pub(super) fn title(self) -> String {
         format!("{} {}", self.kind.as_str(), self.object.meta.name())
     }
 
     /// The name of its Backup, in the form of [`label_value`].
-    pub fn backup(self) -> Option<String> {
+    pub(super) fn backup(self) -> Option<String> {
         let meta = &self.object.meta;
         let owner = meta.owners.iter().find(|owner| &*owner.kind == "Backup");
         let name = owner
@@ -76,7 +76,7 @@ impl<'a> Record<'a> {
     }
 
     /// Returns the time at which the data was copied.
-    pub fn taken(self) -> Option<Time> {
+    pub(super) fn taken(self) -> Option<Time> {
         let nanos = self
             .object
             .at("status.creationTime")
@@ -89,7 +89,7 @@ impl<'a> Record<'a> {
     }
 
     /// The VolumeSnapshot that a VolumeSnapshotContent is bound to.
-    pub fn snapshot(self) -> Option<Key> {
+    pub(super) fn snapshot(self) -> Option<Key> {
         self.key(
             "spec.volumeSnapshotRef.namespace",
             "spec.volumeSnapshotRef.name",
@@ -97,7 +97,7 @@ impl<'a> Record<'a> {
     }
 
     /// Returns the reason that the object itself holds no data, worded to follow [`Self::title`].
-    pub fn own_defect(self) -> Option<String> {
+    pub(super) fn own_defect(self) -> Option<String> {
         let text = |path| self.object.text(path).unwrap_or_default();
         if self.object.meta.deleting.is_some() {
             return Some("is being deleted".into());
@@ -117,7 +117,7 @@ impl<'a> Record<'a> {
     }
 
     /// Whether it is a file system backup of a VM's disk. Of a pod that is gone, only the name is known.
-    pub fn is_of_vm_pod(self, inventory: &Inventory) -> bool {
+    pub(super) fn is_of_vm_pod(self, inventory: &Inventory) -> bool {
         let Some(key) = self.key("spec.pod.namespace", "spec.pod.name") else {
             return false;
         };
@@ -194,7 +194,7 @@ pub(super) struct Records<'a> {
 }
 
 impl<'a> Records<'a> {
-    pub fn of(inventory: &'a Inventory) -> Self {
+    pub(super) fn of(inventory: &'a Inventory) -> Self {
         let by_id = &pvcs_by_id(inventory);
         let mut records = Self {
             contents: Contents::of(inventory),
@@ -236,17 +236,17 @@ impl<'a> Records<'a> {
     }
 
     /// The records that name a PVC, each with the name of its Backup.
-    pub fn of_pvc(&self, pvc: &Claim) -> &[(Option<String>, Record<'a>)] {
+    pub(super) fn of_pvc(&self, pvc: &Claim) -> &[(Option<String>, Record<'a>)] {
         self.at(&pvc.meta.key)
     }
 
     /// Like [`Self::of_pvc`], also for a PVC that no longer exists.
-    pub fn at(&self, pvc: &Key) -> &[(Option<String>, Record<'a>)] {
+    pub(super) fn at(&self, pvc: &Key) -> &[(Option<String>, Record<'a>)] {
         self.by_pvc.get(pvc).map_or(&[], Vec::as_slice)
     }
 
     /// The disk of a VirtualMachineSnapshot that a snapshot is the copy of.
-    pub fn disk(&self, record: Record<'_>) -> Option<&DiskCopy<'a>> {
+    pub(super) fn disk(&self, record: Record<'_>) -> Option<&DiskCopy<'a>> {
         let bound = self.contents.binding(record).and_then(|it| it.snapshot);
         let key = &bound.unwrap_or(record.object).meta.key;
         let mut disks = self.disks.iter();
@@ -254,7 +254,7 @@ impl<'a> Records<'a> {
     }
 
     /// Returns the reason that a record holds no data, worded to follow its title.
-    pub fn own_defect(&self, record: Record<'_>) -> Option<String> {
+    pub(super) fn own_defect(&self, record: Record<'_>) -> Option<String> {
         let with_vm_snapshot = || {
             let disk = self.disk(record).filter(|disk| disk.is_being_deleted)?;
             Some(format!("is being deleted with {}", disk.title()))
@@ -267,7 +267,7 @@ impl<'a> Records<'a> {
 
     /// Whether a record is of this PVC's volume, and not of an earlier PVC with the same name. The volume
     /// handle decides where it is known, so a snapshot still counts after its PV was bound again.
-    pub fn is_of(&self, inventory: &Inventory, record: Record<'_>, pvc: &Claim) -> bool {
+    pub(super) fn is_of(&self, inventory: &Inventory, record: Record<'_>, pvc: &Claim) -> bool {
         let handles = self.contents.volume_handle(record);
         match (handles.zip(volume_handle(inventory, pvc)), record.pvc_uid()) {
             (Some((copied, current)), _) => copied == current,
@@ -280,7 +280,7 @@ impl<'a> Records<'a> {
     }
 
     /// All records that name a PVC, whether or not it exists, each with the name of its Backup.
-    pub fn all(&self) -> impl Iterator<Item = (&Key, Option<&String>, Record<'a>)> {
+    pub(super) fn all(&self) -> impl Iterator<Item = (&Key, Option<&String>, Record<'a>)> {
         self.by_pvc.iter().flat_map(|(pvc, records)| {
             let records = records.iter();
             records.map(move |(backup, record)| (pvc, backup.as_ref(), *record))
@@ -288,7 +288,7 @@ impl<'a> Records<'a> {
     }
 
     /// Returns the number of records of a kind that a Backup has, for any PVC.
-    pub fn count(&self, backup: &str, kind: RecordKind) -> usize {
+    pub(super) fn count(&self, backup: &str, kind: RecordKind) -> usize {
         let counts = self.per_backup.get(backup);
         counts
             .and_then(|counts| counts.get(&kind))

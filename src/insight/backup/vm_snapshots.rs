@@ -26,17 +26,17 @@ pub(super) struct DiskCopy<'a> {
 }
 
 impl DiskCopy<'_> {
-    pub fn title(&self) -> String {
+    pub(super) fn title(&self) -> String {
         format!("{} {}", self.holder.kind, self.holder.meta.name())
     }
 
     /// Whether it is a copy of this PVC, and not of an earlier one with its name.
-    pub fn is_of(&self, pvc: &Claim) -> bool {
+    pub(super) fn is_of(&self, pvc: &Claim) -> bool {
         self.pvc == pvc.meta.key && self.pvc_uid == Some(&*pvc.meta.uid)
     }
 
     /// Whether KubeVirt's report is all that is known of it, because VolumeSnapshots were not read.
-    pub fn is_only_reported(&self, inventory: &Inventory) -> bool {
+    pub(super) fn is_only_reported(&self, inventory: &Inventory) -> bool {
         let snapshot = Kind::VolumeSnapshot.at(&self.snapshot);
         !inventory.is_listed(&snapshot.kind) && inventory.object(&snapshot).is_none()
     }

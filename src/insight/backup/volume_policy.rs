@@ -29,7 +29,7 @@ pub(super) enum PolicyError {
 pub(super) struct VolumePolicies(Vec<Value>);
 
 impl VolumePolicies {
-    pub fn of(backup: &Custom, inventory: &Inventory) -> Result<Self, PolicyError> {
+    pub(super) fn of(backup: &Custom, inventory: &Inventory) -> Result<Self, PolicyError> {
         let Some(name) = backup.text("spec.resourcePolicy.name") else {
             return Ok(Self::default());
         };
@@ -46,12 +46,16 @@ impl VolumePolicies {
         Ok(Self(policies.cloned().unwrap_or_default()))
     }
 
-    pub const fn is_empty(&self) -> bool {
+    pub(super) const fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
     /// The action of the first policy whose conditions all match.
-    pub fn action(&self, pvc: &Claim, pv: &Volume) -> Result<Option<VolumeAction>, PolicyError> {
+    pub(super) fn action(
+        &self,
+        pvc: &Claim,
+        pv: &Volume,
+    ) -> Result<Option<VolumeAction>, PolicyError> {
         for policy in &self.0 {
             if !matches_all(&policy["conditions"], pvc, pv)? {
                 continue;

@@ -89,7 +89,7 @@ pub(crate) struct Review<'a> {
 }
 
 impl<'a> Review<'a> {
-    pub fn new(case: DiagnosisInput<'a>, conclusion: &'a Conclusion, cause: &Cause) -> Self {
+    pub(crate) fn new(case: DiagnosisInput<'a>, conclusion: &'a Conclusion, cause: &Cause) -> Self {
         Self {
             cx: Context::new(case, &Arc::default()),
             grounds: conclusion.grounds_of(cause),
@@ -97,7 +97,7 @@ impl<'a> Review<'a> {
     }
 
     /// Returns the words in a container's settings that start with a slash.
-    pub fn configured_paths(&self, pod: &Pod, container: &Container) -> Vec<String> {
+    pub(crate) fn configured_paths(&self, pod: &Pod, container: &Container) -> Vec<String> {
         let settings = Settings::of(&self.cx, pod, container);
         let is_part = |c: char| c.is_ascii_alphanumeric() || "/-_.".contains(c);
         let words = settings
@@ -110,22 +110,22 @@ impl<'a> Review<'a> {
     }
 
     /// Whether an autoscaler sets the replicas of a workload.
-    pub fn is_autoscaled(&self, workload: &ObjectRef) -> bool {
+    pub(crate) fn is_autoscaled(&self, workload: &ObjectRef) -> bool {
         !drift::scalers(&self.cx, workload).is_empty()
     }
 
     /// Returns the workloads that a Service's selector was most likely written for.
-    pub fn intended_workloads(&self, service: &Service) -> Vec<Arc<Workload>> {
+    pub(crate) fn intended_workloads(&self, service: &Service) -> Vec<Arc<Workload>> {
         selector::intended_workloads(&self.cx, service)
     }
 
     /// Returns the workloads that a Service would select with another selector.
-    pub fn selected_by(&self, service: &Service, selector: &Labels) -> Vec<Arc<Workload>> {
+    pub(crate) fn selected_by(&self, service: &Service, selector: &Labels) -> Vec<Arc<Workload>> {
         workloads::selected_by(&self.cx, service.meta.namespace(), selector)
     }
 
     /// Whether a route's port exists. A Route names a port of the endpoints, not of the Service.
-    pub fn has_port(&self, service: &Service, port: &str, of_endpoints: bool) -> bool {
+    pub(crate) fn has_port(&self, service: &Service, port: &str, of_endpoints: bool) -> bool {
         routes::has_port(&self.cx, service, port, of_endpoints)
     }
 }

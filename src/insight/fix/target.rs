@@ -73,12 +73,12 @@ pub(super) struct Target {
 
 impl Target {
     /// Reads the manifest of an object, or of its top workload.
-    pub fn of(input: &FixInput<'_>, object: &ObjectRef) -> Result<Self, NoFix> {
+    pub(super) fn of(input: &FixInput<'_>, object: &ObjectRef) -> Result<Self, NoFix> {
         Self::read(input.inventory, input.manifest, object)
     }
 
     /// Like [`Self::of`], for a fix that is derived from no cause.
-    pub fn read(
+    pub(super) fn read(
         inventory: &Inventory,
         manifest: &dyn Fn(&ObjectRef) -> Option<Value>,
         object: &ObjectRef,
@@ -108,17 +108,17 @@ impl Target {
         })
     }
 
-    pub fn name(&self) -> &str {
+    pub(super) fn name(&self) -> &str {
         &self.object.key.name
     }
 
     /// Returns the live value of a field, or null.
-    pub fn at(&self, path: &FieldPath) -> &Value {
+    pub(super) fn at(&self, path: &FieldPath) -> &Value {
         path.get(&self.manifest).unwrap_or(&Value::Null)
     }
 
     /// Builds a proposal from the edits that change something.
-    pub fn propose(
+    pub(super) fn propose(
         &self,
         summary: String,
         reason: String,
@@ -132,7 +132,12 @@ impl Target {
     }
 
     /// Builds a proposal from all the edits.
-    pub fn proposal(&self, summary: String, reason: String, edits: Vec<FieldEdit>) -> Proposal {
+    pub(super) fn proposal(
+        &self,
+        summary: String,
+        reason: String,
+        edits: Vec<FieldEdit>,
+    ) -> Proposal {
         let is_immutable = matches!(&*self.object.kind, "Pod" | "Job");
         let note = is_immutable.then(|| {
             let (kind, name) = (&self.object.kind, self.name());

@@ -20,27 +20,27 @@ pub(super) struct TemplateContainer<'t> {
 
 impl TemplateContainer<'_> {
     /// Returns the path of one of its fields.
-    pub fn field(&self, keys: &[&str]) -> FieldPath {
+    pub(super) fn field(&self, keys: &[&str]) -> FieldPath {
         self.path.clone().keys(keys)
     }
 
-    pub fn is_privileged(&self) -> bool {
+    pub(super) fn is_privileged(&self) -> bool {
         self.spec["securityContext"]["privileged"] == true
     }
 
-    pub fn mounts(&self) -> &[Value] {
+    pub(super) fn mounts(&self) -> &[Value] {
         items(&self.spec["volumeMounts"])
     }
 }
 
 impl Target {
     /// Returns the path of a field of the pod spec.
-    pub fn pod_field(&self, keys: &[&str]) -> FieldPath {
+    pub(super) fn pod_field(&self, keys: &[&str]) -> FieldPath {
         template::path(&self.object.kind).keys(&["spec"]).keys(keys)
     }
 
     /// Returns all containers, regular ones first.
-    pub fn containers(&self) -> impl Iterator<Item = TemplateContainer<'_>> {
+    pub(super) fn containers(&self) -> impl Iterator<Item = TemplateContainer<'_>> {
         ["containers", "initContainers"]
             .into_iter()
             .flat_map(move |list| {
@@ -53,12 +53,12 @@ impl Target {
             })
     }
 
-    pub fn container(&self, name: &str) -> Option<TemplateContainer<'_>> {
+    pub(super) fn container(&self, name: &str) -> Option<TemplateContainer<'_>> {
         self.containers().find(|container| container.name == name)
     }
 
     /// Names a container in a summary: `web`, or `web/proxy` if the pod has several.
-    pub fn label(&self, container: &str) -> String {
+    pub(super) fn label(&self, container: &str) -> String {
         match container == self.name() || self.containers().count() == 1 {
             true => self.name().to_owned(),
             false => format!("{}/{container}", self.name()),
@@ -66,7 +66,7 @@ impl Target {
     }
 
     /// Returns `stem`, with a number added if a volume has that name.
-    pub fn unused_volume_name(&self, stem: &str) -> String {
+    pub(super) fn unused_volume_name(&self, stem: &str) -> String {
         let volumes = items(self.at(&self.pod_field(&["volumes"])));
         let numbered = (2..).map(|number| format!("{stem}-{number}"));
         std::iter::once(stem.to_owned())

@@ -28,7 +28,7 @@ pub(super) struct PolicyContext<'a> {
 }
 
 impl<'a> PolicyContext<'a> {
-    pub fn new(
+    pub(super) fn new(
         inventory: &'a Inventory,
         extras: &'a Extras,
         profile: &'a Profile,
@@ -48,7 +48,7 @@ impl<'a> PolicyContext<'a> {
     }
 
     /// Whether a namespace is checked: the specified one, or else all but the platform's.
-    pub fn in_scope(&self, namespace: &str) -> bool {
+    pub(super) fn in_scope(&self, namespace: &str) -> bool {
         match self.only_namespace {
             Some(only) => only == namespace,
             None => !self.is_system(namespace),
@@ -56,7 +56,7 @@ impl<'a> PolicyContext<'a> {
     }
 
     /// Whether a namespace belongs to the platform.
-    pub fn is_system(&self, namespace: &str) -> bool {
+    pub(super) fn is_system(&self, namespace: &str) -> bool {
         let configured = self.profile.policy.system_namespaces.iter();
         SYSTEM_NAMESPACES
             .into_iter()
@@ -65,7 +65,7 @@ impl<'a> PolicyContext<'a> {
     }
 
     /// Returns the objects of a table that are in scope.
-    pub fn scoped<'t, T: HasMeta>(
+    pub(super) fn scoped<'t, T: HasMeta>(
         &'t self,
         table: &'t Table<T>,
     ) -> impl Iterator<Item = &'t Arc<T>> {
@@ -75,7 +75,7 @@ impl<'a> PolicyContext<'a> {
     }
 
     /// Returns the objects of a custom kind that are in scope.
-    pub fn custom(&self, kind: &str) -> impl Iterator<Item = &Arc<Custom>> {
+    pub(super) fn custom(&self, kind: &str) -> impl Iterator<Item = &Arc<Custom>> {
         self.inventory
             .custom(kind)
             .into_iter()
@@ -83,7 +83,7 @@ impl<'a> PolicyContext<'a> {
     }
 
     /// Returns the workloads of a namespace.
-    pub fn workloads_in<'t>(
+    pub(super) fn workloads_in<'t>(
         &'t self,
         namespace: &'t str,
     ) -> impl Iterator<Item = &'t PolicyWorkload<'a>> {
@@ -93,7 +93,7 @@ impl<'a> PolicyContext<'a> {
     }
 
     /// Namespaces with workloads.
-    pub fn workload_namespaces(&self) -> BTreeSet<&Text> {
+    pub(super) fn workload_namespaces(&self) -> BTreeSet<&Text> {
         self.workloads
             .iter()
             .map(|workload| &workload.meta.key.namespace)
@@ -101,7 +101,7 @@ impl<'a> PolicyContext<'a> {
     }
 
     /// Returns the Applications in all namespaces, or those that belong to the specified namespace.
-    pub fn apps(&self) -> impl Iterator<Item = &Arc<App>> {
+    pub(super) fn apps(&self) -> impl Iterator<Item = &Arc<App>> {
         self.inventory.apps.iter().filter(|app| {
             self.only_namespace
                 .is_none_or(|only| app.namespace_there() == only || *app.namespace == *only)
@@ -109,7 +109,7 @@ impl<'a> PolicyContext<'a> {
     }
 
     /// Returns the namespaces of this cluster that an Application deploys to.
-    pub fn managed_namespaces(&self) -> BTreeSet<&str> {
+    pub(super) fn managed_namespaces(&self) -> BTreeSet<&str> {
         let local_servers = ["", "https://kubernetes.default.svc", "in-cluster"];
         self.inventory
             .apps
@@ -120,7 +120,7 @@ impl<'a> PolicyContext<'a> {
     }
 
     /// Returns the StorageClass of a PVC, or the default class if it names none.
-    pub fn class_of(&self, claim: &Claim) -> Text {
+    pub(super) fn class_of(&self, claim: &Claim) -> Text {
         match claim.class_name() {
             Some(class) => class.clone(),
             None => self
@@ -132,17 +132,17 @@ impl<'a> PolicyContext<'a> {
     }
 
     /// Whether a StorageClass is node-local.
-    pub fn is_local(&self, class: &str) -> bool {
+    pub(super) fn is_local(&self, class: &str) -> bool {
         is_local_class(self.inventory, self.profile, class)
     }
 
     /// Whether a StorageClass is a shared file system.
-    pub fn is_shared(&self, class: &str) -> bool {
+    pub(super) fn is_shared(&self, class: &str) -> bool {
         is_shared_class(self.inventory, self.profile, class)
     }
 
     /// Returns the Application that manages an object, and its path in Git.
-    pub fn owner(&self, kind: &str, meta: &crate::domain::Meta) -> super::Owner {
+    pub(super) fn owner(&self, kind: &str, meta: &crate::domain::Meta) -> super::Owner {
         match self.inventory.app_above(kind, meta) {
             Some(app) => super::Owner {
                 app: Some(app.meta.key.name.clone()),

@@ -41,7 +41,7 @@ pub(super) struct ReadGaps {
 }
 
 impl ReadGaps {
-    pub fn of(inventory: &Inventory, extras: &Extras, catalogue: &Catalogue) -> Self {
+    pub(super) fn of(inventory: &Inventory, extras: &Extras, catalogue: &Catalogue) -> Self {
         let is_dump = inventory.sources.contains_key(&SourceId::Dump);
         let mut absent = Vec::new();
         let mut lacking: BTreeMap<Text, Vec<ReadGap>> = BTreeMap::new();
@@ -75,7 +75,7 @@ impl ReadGaps {
     }
 
     /// Whether enough could be read for a finding to be reliable.
-    pub fn is_reliable(&self, id: &str, object: &Place) -> bool {
+    pub(super) fn is_reliable(&self, id: &str, object: &Place) -> bool {
         let namespace = if &*object.kind == Kind::Namespace.as_str() {
             &object.name
         } else {
@@ -91,7 +91,7 @@ impl ReadGaps {
 
     /// Returns the rules that could not be evaluated, grouped by reason. Disabled rules are
     /// omitted.
-    pub fn not_checked(&self, off: &[String]) -> Vec<Unjudged> {
+    pub(super) fn not_checked(&self, off: &[String]) -> Vec<Unjudged> {
         let mut reasons: BTreeMap<&str, Vec<Text>> = BTreeMap::new();
         for reason in &self.other_reasons {
             reasons.entry(reason).or_default();

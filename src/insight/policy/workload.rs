@@ -39,7 +39,7 @@ pub(super) enum ContainerKind {
 
 impl ContainerKind {
     /// Returns the name of the list in the pod spec.
-    pub const fn field(self) -> &'static str {
+    pub(super) const fn field(self) -> &'static str {
         match self {
             Self::Main => "containers",
             Self::Init => "initContainers",
@@ -49,7 +49,7 @@ impl ContainerKind {
 
 impl<'a> PolicyWorkload<'a> {
     /// Returns all containers, regular ones first.
-    pub fn containers(&self) -> impl Iterator<Item = (ContainerKind, &'a Container)> {
+    pub(super) fn containers(&self) -> impl Iterator<Item = (ContainerKind, &'a Container)> {
         let spec = self.spec;
         let main = spec
             .containers
@@ -63,12 +63,12 @@ impl<'a> PolicyWorkload<'a> {
     }
 
     /// Whether it is long-running, that is, not a Job or CronJob.
-    pub const fn is_long_running(&self) -> bool {
+    pub(super) const fn is_long_running(&self) -> bool {
         !matches!(self.kind, Kind::Job | Kind::CronJob)
     }
 
     /// Returns the path to a field of the pod spec.
-    pub fn path(&self, field: &str) -> String {
+    pub(super) fn path(&self, field: &str) -> String {
         let start = match self.kind {
             Kind::Pod => "spec",
             Kind::CronJob => "spec.jobTemplate.spec.template.spec",
@@ -78,7 +78,7 @@ impl<'a> PolicyWorkload<'a> {
     }
 
     /// Returns the path to a field of one of its containers.
-    pub fn container_path(
+    pub(super) fn container_path(
         &self,
         container_kind: ContainerKind,
         container: &Container,
@@ -92,7 +92,7 @@ impl<'a> PolicyWorkload<'a> {
     }
 
     /// Builds a patch of the pod spec.
-    pub fn patch_pod_spec(&self, spec: Value) -> String {
+    pub(super) fn patch_pod_spec(&self, spec: Value) -> String {
         let change = match self.kind {
             Kind::Pod => json!({"spec": spec}),
             Kind::CronJob => {
@@ -104,7 +104,7 @@ impl<'a> PolicyWorkload<'a> {
     }
 
     /// Builds a patch of one of its containers.
-    pub fn patch_container(
+    pub(super) fn patch_container(
         &self,
         container_kind: ContainerKind,
         container: &Container,
@@ -118,7 +118,7 @@ impl<'a> PolicyWorkload<'a> {
     }
 
     /// Returns an annotation of the workload, or else of its pod template.
-    pub fn annotation(&self, key: &str) -> Option<&Text> {
+    pub(super) fn annotation(&self, key: &str) -> Option<&Text> {
         let from_template = || {
             self.annotations
                 .and_then(|annotations| annotations.get(key))

@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::response::{ArgoError, json_response};
 
 /// The user that can log in with a password. The password is the lab's secret.
-pub const USER: &str = "admin";
+pub(crate) const USER: &str = "admin";
 /// Session lifetime in seconds.
 const SESSION_SECONDS: i64 = 86_400;
 /// A session with fewer seconds left than this is renewed in the response.
@@ -75,7 +75,7 @@ impl Account {
 
 /// Returns a token for an account. It has the form of a JWT, with the lab's secret as signature.
 #[must_use]
-pub fn token(secret: &str, account: Account, state: Wear) -> String {
+pub(crate) fn token(secret: &str, account: Account, state: Wear) -> String {
     let head = BASE64.encode(r#"{"alg":"HS256","typ":"JWT"}"#);
     let kind = if account == Account::Admin {
         "login"
@@ -99,7 +99,7 @@ pub fn token(secret: &str, account: Account, state: Wear) -> String {
 
 /// A valid login.
 #[derive(Clone, Copy)]
-pub struct Login {
+pub(super) struct Login {
     pub account: Account,
     /// Whether the token is about to expire, in which case the response carries a new one.
     pub expires_soon: bool,
@@ -107,7 +107,7 @@ pub struct Login {
 
 /// A rejected token. The messages are those of the real server.
 #[derive(Debug, thiserror::Error)]
-pub enum AuthError {
+pub(super) enum AuthError {
     #[error("no session information")]
     NoToken,
     #[error("invalid session: token signature is invalid: signature is invalid")]
@@ -123,7 +123,7 @@ pub enum AuthError {
 }
 
 /// Authenticates a request.
-pub fn authenticate(headers: &HeaderMap, secret: &str) -> Result<Login, AuthError> {
+pub(super) fn authenticate(headers: &HeaderMap, secret: &str) -> Result<Login, AuthError> {
     let text = |name: &str| headers.get(name).and_then(|value| value.to_str().ok());
     let cookie = text(header::COOKIE.as_str())
         .into_iter()
@@ -181,7 +181,7 @@ pub fn authenticate(headers: &HeaderMap, secret: &str) -> Result<Login, AuthErro
 }
 
 /// Handles `POST /session`.
-pub fn log_in(secret: &str, body: &[u8]) -> Response {
+pub(super) fn log_in(secret: &str, body: &[u8]) -> Response {
     let credentials: Value = match serde_json::from_slice(body) {
         Ok(credentials) => credentials,
         Err(err) if err.is_eof() => {
@@ -209,7 +209,7 @@ fn set_cookie(response: &mut Response<Body>, token: &str) {
 }
 
 /// Adds a new token to the response if the current one is about to expire.
-pub fn renew(mut response: Response, login: Login, secret: &str) -> Response {
+pub(super) fn renew(mut response: Response, login: Login, secret: &str) -> Response {
     if login.expires_soon {
         let token = token(secret, login.account, Wear::Good);
         if let Ok(value) = token.parse() {

@@ -5,7 +5,7 @@ use serde_json::Value;
 use crate::lab::kube::kinds::{ServedKind, served};
 
 /// Namespace of the instance.
-pub const NAMESPACE: &str = "openshift-gitops";
+pub(crate) const NAMESPACE: &str = "openshift-gitops";
 
 /// Returns an application's name in RBAC rules: `project/name`, or `project/namespace/name` outside
 /// the instance's namespace.
@@ -22,7 +22,7 @@ pub(super) fn kind() -> Option<&'static ServedKind> {
     served("argoproj.io", "applications")
 }
 
-pub fn metadata_field(app: &Value, field: &str) -> String {
+pub(crate) fn metadata_field(app: &Value, field: &str) -> String {
     app["metadata"][field]
         .as_str()
         .unwrap_or_default()

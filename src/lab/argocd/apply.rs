@@ -15,7 +15,7 @@ use crate::lab::{
 };
 
 /// The outcome of a sync.
-pub struct SyncOutcome {
+pub(super) struct SyncOutcome {
     /// The final phase of the operation.
     pub phase: &'static str,
     /// The message of the operation.
@@ -26,7 +26,7 @@ pub struct SyncOutcome {
 
 impl SyncOutcome {
     /// Returns the outcome of a sync that failed without changing anything.
-    pub fn failed(message: &str) -> Self {
+    pub(super) fn failed(message: &str) -> Self {
         Self {
             phase: "Failed",
             message: message.into(),
@@ -36,7 +36,7 @@ impl SyncOutcome {
 }
 
 /// Returns a resource reference as an operation lists it. The core group is omitted.
-pub fn resource_ref(entry: &Value) -> Value {
+pub(super) fn resource_ref(entry: &Value) -> Value {
     let mut out = json!({"kind": entry["kind"], "name": entry["name"]});
     for field in ["group", "namespace"] {
         if entry[field].as_str().is_some_and(|value| !value.is_empty()) {
@@ -74,7 +74,7 @@ impl SyncOptions<'_> {
 }
 
 /// Performs a sync or its dry run.
-pub fn sync(world: &World, app: &Value, operation: &Value, now: Timestamp) -> SyncOutcome {
+pub(super) fn sync(world: &World, app: &Value, operation: &Value, now: Timestamp) -> SyncOutcome {
     let sync = &operation["sync"];
     let has_sync_option = |wanted: &str| {
         sync["syncOptions"]

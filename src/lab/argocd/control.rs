@@ -15,7 +15,7 @@ use super::{
 use crate::lab::world::{World, git_store::at};
 
 /// Runs a control request. Returns `false` if the route or its target does not exist.
-pub fn control(world: &World, method: &str, path: &[&str], manual: bool) -> bool {
+pub(crate) fn control(world: &World, method: &str, path: &[&str], manual: bool) -> bool {
     let app = |name: &str| (NAMESPACE.to_owned(), name.to_owned());
     match (method, path) {
         // Remove a resource from Git.

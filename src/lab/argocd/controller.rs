@@ -28,7 +28,7 @@ const HISTORY_LIMIT: usize = 10;
 const REFRESH: &str = "argocd.argoproj.io/refresh";
 
 /// Runs one step of the controller.
-pub fn tick(world: &World, now: Timestamp) {
+pub(crate) fn tick(world: &World, now: Timestamp) {
     for app in due(world) {
         if deletion::is_requested(&app) {
             deletion::step(world, &app, now);
@@ -52,7 +52,7 @@ pub fn tick(world: &World, now: Timestamp) {
 }
 
 /// Fetches the head of the branch and compares with it. Auto-sync acts on the result at once.
-pub fn refresh(world: &World, app: &Value, now: Timestamp) {
+pub(crate) fn refresh(world: &World, app: &Value, now: Timestamp) {
     let place = app_key(app);
     world.git.fetch(&place);
     let is_idle = !app["operation"].is_object() && !deletion::is_requested(app);
@@ -269,7 +269,7 @@ fn auto_sync(world: &World, place: &ObjectKey, now: Timestamp) {
 }
 
 /// Starts an automated sync to the head of the branch, if the application has auto-sync.
-pub fn sync_head(world: &World, app: &Value, now: Timestamp) {
+pub(crate) fn sync_head(world: &World, app: &Value, now: Timestamp) {
     let head = world.git.head(&app_key(app));
     if let Some(head) = head.filter(|_| has_auto_sync(app)) {
         start_automated_sync(world, app, json!({"revision": head.revision}), now);

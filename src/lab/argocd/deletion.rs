@@ -16,13 +16,13 @@ const CASCADE_FINALIZER: &str = "resources-finalizer.argocd.argoproj.io";
 const APPROVED: &str = "argocd.argoproj.io/deletion-approved";
 
 /// Returns whether deletion of the object was requested.
-pub fn is_requested(app: &Value) -> bool {
+pub(super) fn is_requested(app: &Value) -> bool {
     app["metadata"]["deletionTimestamp"].is_string()
 }
 
 /// Runs one step of a deletion. A resource that needs confirmation blocks the whole deletion, and
 /// the application is removed last.
-pub fn step(world: &World, app: &Value, now: Timestamp) {
+pub(super) fn step(world: &World, app: &Value, now: Timestamp) {
     let cascades = |finalizer: &Value| {
         finalizer
             .as_str()

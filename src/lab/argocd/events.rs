@@ -8,13 +8,13 @@ use super::application::metadata_field;
 use crate::lab::{objects, world::World};
 
 /// Records that self-heal or auto-sync started an operation.
-pub fn started_automatically(world: &World, app: &Value, revision: &str, now: Timestamp) {
+pub(super) fn started_automatically(world: &World, app: &Value, revision: &str, now: Timestamp) {
     let message = format!("Initiated automated sync to '{revision}'");
     event(world, app, "OperationStarted", &message, true, now);
 }
 
 /// Records that a user started a sync through the API.
-pub fn started_by(world: &World, app: &Value, user: &str, revision: &str, now: Timestamp) {
+pub(super) fn started_by(world: &World, app: &Value, user: &str, revision: &str, now: Timestamp) {
     let branch = app["spec"]["source"]["targetRevision"]
         .as_str()
         .unwrap_or("HEAD");
@@ -23,7 +23,7 @@ pub fn started_by(world: &World, app: &Value, user: &str, revision: &str, now: T
 }
 
 /// Records that an operation finished.
-pub fn ended(world: &World, app: &Value, operation: &Value, now: Timestamp) {
+pub(super) fn ended(world: &World, app: &Value, operation: &Value, now: Timestamp) {
     let state = &app["status"]["operationState"];
     let is_partial = operation["sync"]["resources"].is_array();
     let what = if is_partial {

@@ -14,13 +14,13 @@ use crate::lab::{
     },
 };
 
-pub use crate::lab::world::git_store::REVISION;
+pub(crate) use crate::lab::world::git_store::REVISION;
 
 /// The commit before [`REVISION`].
-pub const OLDER: &str = "81d0c9e2f4a6b8d0c2e4f6a8b0d2c4e6f8a0b2c4";
+pub(crate) const OLDER: &str = "81d0c9e2f4a6b8d0c2e4f6a8b0d2c4e6f8a0b2c4";
 
 /// Returns the namespace and name of an application.
-pub fn app_key(app: &Value) -> ObjectKey {
+pub(crate) fn app_key(app: &Value) -> ObjectKey {
     let text = |field: &str| {
         app["metadata"][field]
             .as_str()
@@ -51,7 +51,7 @@ fn manifest(object: &Value) -> Value {
 }
 
 /// Commits the current state of the world for applications that have no commit yet.
-pub fn seed_commits(world: &World) {
+pub(crate) fn seed_commits(world: &World) {
     for app in world.all("Application") {
         let items: Vec<Item> = app["status"]["resources"]
             .as_array()
@@ -102,7 +102,7 @@ fn image_of(manifest: &Value) -> Option<&str> {
 }
 
 /// Sets the image tag of a workload's first container.
-pub fn retag(manifest: &mut Value, tag: &str) {
+pub(crate) fn retag(manifest: &mut Value, tag: &str) {
     let Some(current) = image_of(manifest) else {
         return;
     };
@@ -113,7 +113,7 @@ pub fn retag(manifest: &mut Value, tag: &str) {
 
 /// Runs `work`, which changes the world on purpose (a fault, for example), and commits the changes
 /// so that self-heal does not revert them.
-pub fn with_git(world: &World, work: impl FnOnce()) {
+pub(crate) fn with_git(world: &World, work: impl FnOnce()) {
     let apps = world.all("Application");
     let differing = |app: &Value| -> BTreeSet<usize> {
         let commit = world.git.commit(&app_key(app), None);
@@ -149,7 +149,7 @@ pub fn with_git(world: &World, work: impl FnOnce()) {
 }
 
 /// Returns whether a resource is missing or differs from its manifest in Git.
-pub fn differs_from(world: &World, item: &Item) -> bool {
+pub(crate) fn differs_from(world: &World, item: &Item) -> bool {
     let (kind, namespace, name) = item.key();
     let applied = world
         .git
@@ -168,7 +168,7 @@ pub fn differs_from(world: &World, item: &Item) -> bool {
 
 /// Removes from an object what the manifest had when it was last applied and has lost since, as a
 /// three-way merge does.
-pub fn remove_dropped_fields(applied: Option<&Value>, wanted: &Value, live: &mut Value) {
+pub(crate) fn remove_dropped_fields(applied: Option<&Value>, wanted: &Value, live: &mut Value) {
     match (applied, wanted, live) {
         (Some(Value::Object(applied)), Value::Object(wanted), Value::Object(live)) => {
             live.retain(|key, _| wanted.contains_key(key) || !applied.contains_key(key));
@@ -193,7 +193,7 @@ pub fn remove_dropped_fields(applied: Option<&Value>, wanted: &Value, live: &mut
 }
 
 /// Returns whether an object contains everything in a manifest. Fields added by others are ignored.
-pub fn matches_manifest(wanted: &Value, live: &Value) -> bool {
+pub(crate) fn matches_manifest(wanted: &Value, live: &Value) -> bool {
     match (wanted, live) {
         (Value::Object(wanted), Value::Object(live)) => wanted.iter().all(|(key, value)| {
             value.is_null()
@@ -214,21 +214,21 @@ pub fn matches_manifest(wanted: &Value, live: &Value) -> bool {
 }
 
 /// The annotation with a resource's own sync options.
-pub const SYNC_OPTIONS: &str = "argocd.argoproj.io/sync-options";
+pub(crate) const SYNC_OPTIONS: &str = "argocd.argoproj.io/sync-options";
 
 /// Whether an object or a manifest has a sync option of its own.
-pub fn has_option(object: &Value, option: &str) -> bool {
+pub(crate) fn has_option(object: &Value, option: &str) -> bool {
     let options = object["metadata"]["annotations"][SYNC_OPTIONS].as_str();
     options.is_some_and(|all| all.split(',').any(|entry| entry.trim() == option))
 }
 
 /// Returns whether a fault writes the application's status.
-pub fn is_scripted(world: &World, app: &Value) -> bool {
+pub(crate) fn is_scripted(world: &World, app: &Value) -> bool {
     world.fault(app).is_some()
 }
 
 /// Returns a resource name as it appears in messages, such as `deployment.apps/homer`.
-pub fn qualified_name(kind: &str, name: &str) -> String {
+pub(crate) fn qualified_name(kind: &str, name: &str) -> String {
     let group = of_kind(kind).map_or("", |kind| kind.group);
     let kind = kind.to_lowercase();
     if group.is_empty() {

@@ -2,18 +2,18 @@
 //! the formats, rules and errors of the real server.
 
 mod account;
-pub mod application;
+pub(super) mod application;
 mod apply;
-pub mod control;
-pub mod controller;
+pub(super) mod control;
+pub(super) mod controller;
 mod deletion;
 mod events;
-pub mod git;
+pub(super) mod git;
 mod outage;
 mod project;
 mod representation;
 mod request;
-pub mod response;
+pub(super) mod response;
 mod stream;
 mod tree;
 mod write;
@@ -33,13 +33,14 @@ use response::{
     ArgoError, json_response, no_route, null_if_empty, plain, with_grpc_header, with_type,
 };
 
-pub use account::{Account, USER, Wear, token};
+pub use account::{Account, Wear};
+pub(super) use account::{USER, token};
 
 /// The version that the server reports.
 const VERSION: &str = "v3.6.0+37ee009";
 
 /// Handles a request.
-pub async fn handle(
+pub(super) async fn handle(
     lab: Arc<Lab>,
     method: Method,
     uri: Uri,

@@ -20,7 +20,7 @@ const PROXY: &str = "proxy";
 const PROXY_TIMEOUT: Duration = Duration::from_secs(6);
 
 /// Returns the response to send if an outage affects the request.
-pub async fn outage_response(lab: &Lab, uri: &Uri, headers: &HeaderMap) -> Option<Response> {
+pub(super) async fn outage_response(lab: &Lab, uri: &Uri, headers: &HeaderMap) -> Option<Response> {
     let (kind, left) = lab.argocd_outage()?;
     let accept = headers
         .get(header::ACCEPT)

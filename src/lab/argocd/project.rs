@@ -17,7 +17,12 @@ const RESOURCES: &str = "clusters projects applications applicationsets reposito
 
 /// Handles `/account/can-i/RESOURCE/ACTION/SUBJECT`. The subject may contain slashes, escaped or
 /// not.
-pub fn can_i(request: &ArgoRequest, resource: &str, action: &str, subject: &[&str]) -> Response {
+pub(super) fn can_i(
+    request: &ArgoRequest,
+    resource: &str,
+    action: &str,
+    subject: &[&str],
+) -> Response {
     for (known, given) in [(RESOURCES, resource), (ACTIONS, action)] {
         if !known.split(' ').any(|name| name == given) {
             return ArgoError::new(400, 3, format!("[{known}] does not contain {given}"))
@@ -30,7 +35,7 @@ pub fn can_i(request: &ArgoRequest, resource: &str, action: &str, subject: &[&st
 }
 
 /// Handles `/projects` and the routes below it.
-pub fn route(request: &ArgoRequest, rest: &[&str]) -> Response {
+pub(super) fn route(request: &ArgoRequest, rest: &[&str]) -> Response {
     let world = &request.lab.world;
     let [name, below @ ..] = rest else {
         let all = world.all("AppProject").into_iter();
@@ -60,7 +65,7 @@ pub fn route(request: &ArgoRequest, rest: &[&str]) -> Response {
 
 /// Returns the sync windows of an application's project. Without any, the response has only
 /// `canSync`.
-pub fn windows(request: &ArgoRequest, app: &Value) -> Value {
+pub(super) fn windows(request: &ArgoRequest, app: &Value) -> Value {
     let project = app["spec"]["project"].as_str().unwrap_or_default();
     let Some(manual) = request.lab.world.git.window(project) else {
         return json!({"canSync": true});

@@ -32,7 +32,7 @@ const LISTABLE: &[&str] = &[
 ];
 
 /// Filters a response by `fields`, a list of plain paths that also descend into arrays.
-pub fn select_fields(response: &Value, fields: &str) -> Value {
+pub(super) fn select_fields(response: &Value, fields: &str) -> Value {
     if fields.is_empty() {
         return response.clone();
     }
@@ -70,7 +70,7 @@ fn cut(value: &Value, paths: &[&[&str]]) -> Value {
 }
 
 /// Returns the object without kind, API version and empty lists, which this API omits.
-pub fn bare(app: &Value) -> Value {
+pub(super) fn bare(app: &Value) -> Value {
     let mut app = app.clone();
     if let Some(fields) = app.as_object_mut() {
         fields.shift_remove("kind");
@@ -88,7 +88,7 @@ pub fn bare(app: &Value) -> Value {
 }
 
 /// Like `bare`, but adds the health of each resource, which lists and Kubernetes objects lack.
-pub fn with_health(world: &World, app: &Value) -> Value {
+pub(super) fn with_health(world: &World, app: &Value) -> Value {
     let place = super::git::app_key(app);
     let mut app = bare(app);
     // The lab has no resources for applications that were imported from another cluster.
@@ -121,7 +121,7 @@ pub fn with_health(world: &World, app: &Value) -> Value {
 }
 
 /// Filters a list element by `fields`. Only exact entries of `LISTABLE` can be selected.
-pub fn filter_list_item(app: &Value, fields: &str) -> Value {
+pub(super) fn filter_list_item(app: &Value, fields: &str) -> Value {
     let excludes = fields.starts_with('-');
     let requested: Vec<&str> = fields
         .trim_start_matches('-')
@@ -171,7 +171,7 @@ fn copy(from: &Value, to: &mut Value, key: &str) {
 /// Filters a stream message by `fields` and sorts its keys. A field is kept whole if it is named,
 /// and searched if its path is a prefix of a name. The prefix match ignores segment boundaries, so
 /// `metadata.namespace` also keeps `metadata.name`.
-pub fn filter_stream_message(message: &Value, fields: &str) -> Value {
+pub(super) fn filter_stream_message(message: &Value, fields: &str) -> Value {
     if fields.is_empty() {
         return message.clone();
     }

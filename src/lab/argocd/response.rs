@@ -8,7 +8,7 @@ use axum::{
 use serde_json::{Value, json};
 
 /// Converts a list to JSON. This API sends an empty list as null.
-pub fn null_if_empty(items: Vec<Value>) -> Value {
+pub(crate) fn null_if_empty(items: Vec<Value>) -> Value {
     if items.is_empty() {
         Value::Null
     } else {
@@ -16,7 +16,7 @@ pub fn null_if_empty(items: Vec<Value>) -> Value {
     }
 }
 
-pub fn json_response(value: &Value) -> Response {
+pub(crate) fn json_response(value: &Value) -> Response {
     with_grpc_header(with_type(
         200,
         Body::from(value.to_string()),
@@ -25,7 +25,7 @@ pub fn json_response(value: &Value) -> Response {
 }
 
 /// Adds the header that marks a response as coming from the gRPC server behind the gateway.
-pub fn with_grpc_header(mut response: Response) -> Response {
+pub(crate) fn with_grpc_header(mut response: Response) -> Response {
     response.headers_mut().insert(
         "grpc-metadata-content-type",
         HeaderValue::from_static("application/grpc"),
@@ -34,14 +34,14 @@ pub fn with_grpc_header(mut response: Response) -> Response {
 }
 
 /// An error response: HTTP status, gRPC code and message.
-pub struct ArgoError {
+pub(crate) struct ArgoError {
     pub status: u16,
     pub code: u16,
     pub message: String,
 }
 
 impl ArgoError {
-    pub fn new(status: u16, code: u16, message: impl Into<String>) -> Self {
+    pub(crate) fn new(status: u16, code: u16, message: impl Into<String>) -> Self {
         Self {
             status,
             code,
@@ -49,7 +49,7 @@ impl ArgoError {
         }
     }
 
-    pub fn into_response(self) -> Response {
+    pub(crate) fn into_response(self) -> Response {
         let body = json!({"error": self.message, "code": self.code, "message": self.message});
         with_type(
             self.status,
@@ -59,11 +59,11 @@ impl ArgoError {
     }
 }
 
-pub fn plain(status: u16, text: &'static str) -> Response {
+pub(crate) fn plain(status: u16, text: &'static str) -> Response {
     with_type(status, Body::from(text), "text/plain; charset=utf-8")
 }
 
-pub fn with_type(status: u16, body: Body, content: &'static str) -> Response {
+pub(crate) fn with_type(status: u16, body: Body, content: &'static str) -> Response {
     let mut response = Response::new(body);
     *response.status_mut() = StatusCode::from_u16(status).unwrap_or(StatusCode::OK);
     response
@@ -72,6 +72,6 @@ pub fn with_type(status: u16, body: Body, content: &'static str) -> Response {
     response
 }
 
-pub fn no_route() -> Response {
+pub(crate) fn no_route() -> Response {
     plain(404, "Not Found\n")
 }

@@ -22,7 +22,7 @@ use crate::lab::state::Lab;
 const KEEPALIVE: Duration = Duration::from_secs(15);
 /// The outage in which streams stay open but report no changes, as when the server drops events
 /// it cannot send in time.
-pub const MUTE: &str = "mute";
+pub(super) const MUTE: &str = "mute";
 
 fn is_sse(accept: &str) -> bool {
     accept == "text/event-stream"
@@ -46,13 +46,19 @@ fn framed(accept: &str, message: &Value) -> Bytes {
 
 /// Returns an error that occurs before the first message: the real HTTP status, with a body in
 /// stream format.
-pub fn failure(accept: &str, status: u16, code: u16, message: &str, status_text: &str) -> Response {
+pub(super) fn failure(
+    accept: &str,
+    status: u16,
+    code: u16,
+    message: &str,
+    status_text: &str,
+) -> Response {
     let error = json!({"error": {"grpc_code": code, "http_code": status, "message": message, "http_status": status_text}});
     with_type(status, Body::from(framed(accept, &error)), content(accept))
 }
 
 /// Like `failure`, for an `ArgoError`.
-pub fn refused(accept: &str, err: &ArgoError) -> Response {
+pub(super) fn refused(accept: &str, err: &ArgoError) -> Response {
     let status_text = match err.status {
         400 => "Bad Request",
         403 => "Forbidden",
@@ -73,13 +79,13 @@ async fn deferred_response(accept: &str, mut rx: mpsc::Receiver<Bytes>) -> Respo
 
 /// Returns a stream that sends nothing: the real server sends a tree only when it changes, never
 /// initially.
-pub async fn silent(request: &ArgoRequest) -> Response {
+pub(super) async fn silent(request: &ArgoRequest) -> Response {
     request.lab.stopped().await;
     with_type(200, Body::empty(), content(&request.accept))
 }
 
 /// Streams changes to all applications.
-pub async fn applications(request: &ArgoRequest) -> Response {
+pub(super) async fn applications(request: &ArgoRequest) -> Response {
     let (tx, rx) = mpsc::channel(256);
     let watcher = ApplicationWatcher {
         fields: request.param("fields").to_owned(),

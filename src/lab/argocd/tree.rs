@@ -25,7 +25,7 @@ fn is_missing(resource: &Value) -> bool {
 }
 
 /// Returns the health of an application's resource, or `Missing` if it does not exist.
-pub fn health(resource: &Value, object: Option<&Value>) -> Option<Value> {
+pub(super) fn health(resource: &Value, object: Option<&Value>) -> Option<Value> {
     match object {
         Some(object) => health_of(object),
         None => is_missing(resource).then(|| json!({"status": "Missing"})),
@@ -126,7 +126,7 @@ fn with_group(out: &mut Value, group: &str) {
 }
 
 /// Returns the resource tree: the resources in Git and the objects that they own.
-pub fn resource_tree(world: &World, app: &Value) -> Value {
+pub(super) fn resource_tree(world: &World, app: &Value) -> Value {
     let mut nodes = Vec::new();
     let mut parents = Vec::new();
     for resource in app["status"]["resources"].as_array().into_iter().flatten() {
@@ -167,7 +167,7 @@ pub fn resource_tree(world: &World, app: &Value) -> Value {
 }
 
 /// Returns the live and desired manifests, each as a JSON string.
-pub fn managed_resources(world: &World, app: &Value, request: &ArgoRequest) -> Value {
+pub(super) fn managed_resources(world: &World, app: &Value, request: &ArgoRequest) -> Value {
     let commit = world.git.commit(&app_key(app), None);
     let named = commit.map_or_else(Default::default, |commit| commit.items);
     let fights = world.fault(app).as_deref() == Some("self-heal-fight");
@@ -213,7 +213,7 @@ pub fn managed_resources(world: &World, app: &Value, request: &ArgoRequest) -> V
 
 /// Returns the manifests of a revision, each as a JSON string. Without `noCache`, the branch
 /// resolves to the commit that was last fetched.
-pub fn manifests(request: &ArgoRequest, app: &Value) -> Result<Value, ArgoError> {
+pub(super) fn manifests(request: &ArgoRequest, app: &Value) -> Result<Value, ArgoError> {
     let (git, place) = (&request.lab.world.git, app_key(app));
     let Some(head) = git.head(&place) else {
         return Ok(json!({}));

@@ -58,7 +58,7 @@ fn parse_body(body: &[u8]) -> Result<Value, ArgoError> {
 }
 
 /// Requests a sync.
-pub fn sync(request: &ArgoRequest, app: &Value, body: &[u8]) -> Result<Response, ArgoError> {
+pub(super) fn sync(request: &ArgoRequest, app: &Value, body: &[u8]) -> Result<Response, ArgoError> {
     let params = parse_body(body)?;
     if params["strategy"].is_string() {
         return Err(ArgoError::new(
@@ -165,7 +165,11 @@ fn operation(request: &ArgoRequest, app: &Value, mut sync: Value, params: &Value
 }
 
 /// Requests a rollback.
-pub fn rollback(request: &ArgoRequest, app: &Value, body: &[u8]) -> Result<Response, ArgoError> {
+pub(super) fn rollback(
+    request: &ArgoRequest,
+    app: &Value,
+    body: &[u8],
+) -> Result<Response, ArgoError> {
     let params = parse_body(body)?;
     request.may_write("sync", app)?;
     if app["metadata"]["deletionTimestamp"].is_string() {
@@ -203,7 +207,7 @@ pub fn rollback(request: &ArgoRequest, app: &Value, body: &[u8]) -> Result<Respo
 }
 
 /// Requests termination of the running operation.
-pub fn terminate(request: &ArgoRequest, app: &Value) -> Result<Response, ArgoError> {
+pub(super) fn terminate(request: &ArgoRequest, app: &Value) -> Result<Response, ArgoError> {
     request.may_write("sync", app)?;
     let mut idle = true;
     edit(request, app, |stored| {
@@ -227,7 +231,7 @@ pub fn terminate(request: &ArgoRequest, app: &Value) -> Result<Response, ArgoErr
 }
 
 /// Patches an application. The patch is a string in the request body.
-pub fn patch_application(
+pub(super) fn patch_application(
     request: &ArgoRequest,
     app: &Value,
     body: &[u8],
@@ -263,7 +267,7 @@ pub fn patch_application(
 }
 
 /// Replaces an application. The `resourceVersion` in the body is ignored.
-pub fn put(request: &ArgoRequest, app: &Value, body: &[u8]) -> Result<Response, ArgoError> {
+pub(super) fn put(request: &ArgoRequest, app: &Value, body: &[u8]) -> Result<Response, ArgoError> {
     let after = parse_body(body)?;
     request.may_write("update", app)?;
     Ok(json_response(&representation::bare(&apply_update(
@@ -272,7 +276,11 @@ pub fn put(request: &ArgoRequest, app: &Value, body: &[u8]) -> Result<Response, 
 }
 
 /// Replaces an application's spec. The response contains only the spec.
-pub fn put_spec(request: &ArgoRequest, app: &Value, body: &[u8]) -> Result<Response, ArgoError> {
+pub(super) fn put_spec(
+    request: &ArgoRequest,
+    app: &Value,
+    body: &[u8],
+) -> Result<Response, ArgoError> {
     let spec = parse_body(body)?;
     request.may_write("update", app)?;
     let updated = edit(request, app, |stored| stored["spec"] = spec);

@@ -24,7 +24,7 @@ use super::{
 use crate::lab::state::Lab;
 
 /// Handles a request.
-pub async fn handle(
+pub(crate) async fn handle(
     lab: Arc<Lab>,
     method: Method,
     uri: Uri,

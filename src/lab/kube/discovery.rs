@@ -25,7 +25,7 @@ const VERBS: [&str; 8] = [
 ];
 /// OpenShift projects. They are a view of namespaces and are not stored, so they are not in
 /// `KINDS`.
-pub const PROJECTS: ServedKind = ServedKind {
+pub(super) const PROJECTS: ServedKind = ServedKind {
     group: "project.openshift.io",
     version: "v1",
     plural: "projects",
@@ -98,12 +98,12 @@ fn subresource(kind: &ServedKind, sub: &str) -> Value {
 }
 
 /// Returns the response for `/api`.
-pub fn core_versions() -> Value {
+pub(super) fn core_versions() -> Value {
     json!({"kind": "APIVersions", "versions": ["v1"], "serverAddressByClientCIDRs": []})
 }
 
 /// Returns the response for `/apis`.
-pub fn group_list() -> Value {
+pub(super) fn group_list() -> Value {
     let mut list: Vec<Value> = groups()
         .into_iter()
         .filter(|(group, _)| !group.is_empty())
@@ -131,7 +131,7 @@ fn api_group(group: &str, version: &str) -> Value {
 
 /// Returns the response for `/api/v1` or `/apis/GROUP/VERSION`, or `None` if there is no such
 /// group.
-pub fn resource_list(group: &str, version: &str) -> Option<Value> {
+pub(super) fn resource_list(group: &str, version: &str) -> Option<Value> {
     let api_version = if group.is_empty() {
         version.to_owned()
     } else {
@@ -176,7 +176,7 @@ pub fn resource_list(group: &str, version: &str) -> Option<Value> {
 }
 
 /// Returns aggregated discovery for `/api` (the core group) or `/apis` (all others).
-pub fn aggregated(core: bool) -> Value {
+pub(super) fn aggregated(core: bool) -> Value {
     let mut items: Vec<Value> = groups()
         .into_iter()
         .filter(|(group, _)| group.is_empty() == core)
@@ -248,7 +248,7 @@ fn aggregated_resource(kind: &ServedKind) -> Value {
 }
 
 /// Sends aggregated discovery with the content type by which clients recognize it.
-pub fn aggregated_response(list: &Value) -> Response {
+pub(super) fn aggregated_response(list: &Value) -> Response {
     let mut response = super::response::json_response(StatusCode::OK, list);
     let content_type = "application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList";
     response

@@ -2,7 +2,7 @@
 
 /// Discovery information for a kind that the lab serves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct ServedKind {
+pub(crate) struct ServedKind {
     /// API group; empty for core.
     pub group: &'static str,
     /// Version.
@@ -42,7 +42,7 @@ const fn kind(
 const RBAC: &str = "rbac.authorization.k8s.io";
 
 /// All kinds.
-pub const KINDS: &[ServedKind] = &[
+pub(crate) const KINDS: &[ServedKind] = &[
     kind(
         "",
         "v1",
@@ -581,7 +581,7 @@ pub const KINDS: &[ServedKind] = &[
 
 /// Looks up a kind by API group and plural name.
 #[must_use]
-pub fn served(group: &str, plural: &str) -> Option<&'static ServedKind> {
+pub(crate) fn served(group: &str, plural: &str) -> Option<&'static ServedKind> {
     KINDS
         .iter()
         .find(|kind| kind.group == group && kind.plural == plural)
@@ -589,14 +589,14 @@ pub fn served(group: &str, plural: &str) -> Option<&'static ServedKind> {
 
 /// Looks up a kind by name.
 #[must_use]
-pub fn of_kind(kind: &str) -> Option<&'static ServedKind> {
+pub(crate) fn of_kind(kind: &str) -> Option<&'static ServedKind> {
     KINDS.iter().find(|served| served.kind == kind)
 }
 
 impl ServedKind {
     /// Returns `group/version`, or `v1` for the core group.
     #[must_use]
-    pub fn api_version(&self) -> String {
+    pub(crate) fn api_version(&self) -> String {
         if self.group.is_empty() {
             self.version.into()
         } else {

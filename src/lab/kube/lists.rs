@@ -42,7 +42,7 @@ fn resume_point(
 
 /// Handles a list request. Objects are serialized in place, because copying ten thousand of them
 /// would take longer than the response itself.
-pub fn list(lab: &Lab, request: &KubeRequest, form: Encoding) -> Response {
+pub(super) fn list(lab: &Lab, request: &KubeRequest, form: Encoding) -> Response {
     // The watch cache does not paginate. It holds every kind but events.
     let is_cached = request.param("resourceVersion") == "0" && request.kind.kind != "Event";
     let limit: usize = match request.param("limit").parse() {

@@ -8,7 +8,7 @@ use super::kinds::{KINDS, ServedKind};
 const MESSAGES: &str = include_str!("../../../assets/lab/protobuf.txt");
 
 /// Returns the index of documents served at `/openapi/v3`.
-pub fn index() -> Value {
+pub(super) fn index() -> Value {
     let mut paths = Map::new();
     for kind in KINDS.iter().filter(|kind| message(kind).is_some()) {
         let path = prefix(kind);
@@ -21,12 +21,12 @@ pub fn index() -> Value {
 }
 
 /// An OpenAPI v2 document in protobuf that contains only its version.
-pub const EMPTY_V2: &[u8] = b"\x0a\x032.0";
+pub(super) const EMPTY_V2: &[u8] = b"\x0a\x032.0";
 /// The media type of OpenAPI v2 in protobuf.
-pub const V2: &str = "application/com.github.proto-openapi.spec.v2@v1.0+protobuf";
+pub(super) const V2: &str = "application/com.github.proto-openapi.spec.v2@v1.0+protobuf";
 
 /// Returns the document for one group and version, such as `api/v1` or `apis/apps/v1`.
-pub fn document(path: &str) -> Option<Value> {
+pub(super) fn document(path: &str) -> Option<Value> {
     let kinds: Vec<&ServedKind> = KINDS
         .iter()
         .filter(|kind| prefix(kind) == path && message(kind).is_some())

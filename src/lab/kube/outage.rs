@@ -15,7 +15,11 @@ const OPENSHIFT_APISERVER: &str = "openshift-apiserver";
 const AGGREGATED_GROUPS: [&str; 2] = ["project.openshift.io", "route.openshift.io"];
 
 /// Answers for the aggregated APIs while their server is down: discovery calls them stale.
-pub fn without_openshift_apiserver(lab: &Lab, path: &[&str], accept: &str) -> Option<Response> {
+pub(super) fn without_openshift_apiserver(
+    lab: &Lab,
+    path: &[&str],
+    accept: &str,
+) -> Option<Response> {
     lab.api_outage()
         .filter(|outage| outage.kind == OPENSHIFT_APISERVER)?;
     match path {
@@ -42,7 +46,7 @@ pub fn without_openshift_apiserver(lab: &Lab, path: &[&str], accept: &str) -> Op
 }
 
 /// Returns the admission webhook's response to any write during a `deny` outage.
-pub fn denied(lab: &Lab) -> Option<Response> {
+pub(super) fn denied(lab: &Lab) -> Option<Response> {
     let outage = lab.api_outage().filter(|outage| outage.kind == "deny")?;
     let message = format!(
         "admission webhook \"policy.lab\" denied the request: no changes while `{}` is on",
@@ -53,7 +57,7 @@ pub fn denied(lab: &Lab) -> Option<Response> {
 
 /// Passes the response to a write through. During a `lost` outage, the connection breaks instead,
 /// after the write was applied.
-pub fn drop_if_lost(lab: &Lab, response: Response) -> Response {
+pub(super) fn drop_if_lost(lab: &Lab, response: Response) -> Response {
     if lab.api_outage().is_none_or(|outage| outage.kind != "lost") {
         return response;
     }
@@ -64,7 +68,7 @@ pub fn drop_if_lost(lab: &Lab, response: Response) -> Response {
 }
 
 /// Returns the response to send during an outage.
-pub async fn outage_response(lab: &Lab) -> Option<Response> {
+pub(super) async fn outage_response(lab: &Lab) -> Option<Response> {
     let outage = lab
         .api_outage()
         .filter(|outage| !outage.affects_only_writes() && outage.kind != OPENSHIFT_APISERVER)?;

@@ -3,7 +3,7 @@
 use serde_json::{Map, Value};
 
 /// Applies a merge patch (RFC 7386).
-pub fn merge(target: &mut Value, patch: &Value) {
+pub(crate) fn merge(target: &mut Value, patch: &Value) {
     let Value::Object(patch) = patch else {
         *target = patch.clone();
         return;
@@ -25,7 +25,7 @@ pub fn merge(target: &mut Value, patch: &Value) {
 
 /// Applies a strategic merge patch, as far as kubectl needs it: lists of named items are merged by
 /// name.
-pub fn strategic(target: &mut Value, patch: &Value) {
+pub(crate) fn strategic(target: &mut Value, patch: &Value) {
     match (target, patch) {
         (Value::Object(target), Value::Object(patch)) => {
             for (key, value) in patch {
@@ -72,7 +72,7 @@ fn merge_lists(target: &mut Vec<Value>, patch: &[Value]) {
 
 /// A JSON patch operation that cannot be applied. The messages are those of the API server.
 #[derive(Debug, thiserror::Error)]
-pub enum PatchError {
+pub(crate) enum PatchError {
     #[error("add operation does not apply: doc is missing path")]
     NoPath,
     #[error("the path of the operation does not apply: {0}")]
@@ -87,7 +87,7 @@ pub enum PatchError {
 ///
 /// # Errors
 /// Fails at the first operation that cannot be applied.
-pub fn json(target: &mut Value, operations: &Value) -> Result<(), PatchError> {
+pub(crate) fn json(target: &mut Value, operations: &Value) -> Result<(), PatchError> {
     for operation in operations.as_array().into_iter().flatten() {
         let path = operation["path"].as_str().unwrap_or_default();
         let (parent, last) = path.rsplit_once('/').ok_or(PatchError::NoPath)?;

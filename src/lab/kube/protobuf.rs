@@ -7,16 +7,16 @@ mod encode;
 use prost::Message;
 use serde_json::{Value, json};
 
-pub use encode::{frame, list, message_name, object, status};
+pub(super) use encode::{frame, list, message_name, object, status};
 
 use super::kinds::ServedKind;
 
 /// Media type of protobuf.
-pub const PROTOBUF: &str = "application/vnd.kubernetes.protobuf";
+pub(super) const PROTOBUF: &str = "application/vnd.kubernetes.protobuf";
 
 /// The encoding of a response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Encoding {
+pub(crate) enum Encoding {
     /// JSON.
     Json,
     /// Protobuf.
@@ -26,7 +26,7 @@ pub enum Encoding {
 /// Returns the first accepted media type that the kind supports, with its parameters. Custom
 /// resources support protobuf only for metadata, and tables are always JSON.
 #[must_use]
-pub fn choose<'a>(kind: &ServedKind, accept: &'a str) -> Option<(Encoding, &'a str)> {
+pub(super) fn choose<'a>(kind: &ServedKind, accept: &'a str) -> Option<(Encoding, &'a str)> {
     if accept.trim().is_empty() {
         return Some((Encoding::Json, ""));
     }
@@ -99,13 +99,13 @@ fn unwrap_envelope(body: &[u8]) -> Option<Vec<u8>> {
 
 /// Converts an object that was sent in protobuf to JSON.
 #[must_use]
-pub fn decode_object(kind: &ServedKind, body: &[u8]) -> Option<Value> {
+pub(super) fn decode_object(kind: &ServedKind, body: &[u8]) -> Option<Value> {
     decode::object(kind, &unwrap_envelope(body)?)
 }
 
 /// Parses a request body into JSON. The body is an access review or eviction in protobuf, or JSON.
 #[must_use]
-pub fn body(path: &str, body: &[u8]) -> Option<Value> {
+pub(super) fn body(path: &str, body: &[u8]) -> Option<Value> {
     let Some(raw) = unwrap_envelope(body) else {
         return if body.is_empty() {
             Some(json!({}))

@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::{kinds::ServedKind, protobuf::Encoding, response, role::Role, selector, table};
 
 /// A parsed request.
-pub struct KubeRequest {
+pub(super) struct KubeRequest {
     /// The client's role.
     pub role: Role,
     /// The requested kind.
@@ -29,19 +29,19 @@ pub struct KubeRequest {
 impl KubeRequest {
     /// Returns a query parameter, or an empty string if it is absent.
     #[must_use]
-    pub fn param(&self, name: &str) -> &str {
+    pub(super) fn param(&self, name: &str) -> &str {
         self.query.get(name).map_or("", String::as_str)
     }
 
     /// Returns whether a query parameter is `true` or `1`.
     #[must_use]
-    pub fn flag(&self, name: &str) -> bool {
+    pub(super) fn flag(&self, name: &str) -> bool {
         matches!(self.param(name), "true" | "1")
     }
 
     /// Returns whether the request filters by name, label selector or field selector.
     #[must_use]
-    pub fn has_filter(&self) -> bool {
+    pub(super) fn has_filter(&self) -> bool {
         !(self.name.is_empty()
             && self.param("labelSelector").is_empty()
             && self.param("fieldSelector").is_empty())
@@ -49,7 +49,7 @@ impl KubeRequest {
 
     /// Returns whether an object matches the request.
     #[must_use]
-    pub fn matches_object(&self, object: &Value) -> bool {
+    pub(super) fn matches_object(&self, object: &Value) -> bool {
         let namespace = object["metadata"]["namespace"].as_str().unwrap_or_default();
         (self.namespace.is_empty() || namespace == self.namespace)
             && (self.name.is_empty() || object["metadata"]["name"] == self.name.as_str())
@@ -60,7 +60,7 @@ impl KubeRequest {
     /// Returns the object in the requested representation: whole, metadata only, or a one-row
     /// table.
     #[must_use]
-    pub fn represent(&self, object: &Value) -> Value {
+    pub(super) fn represent(&self, object: &Value) -> Value {
         if self.accept.contains("as=Table") {
             table::single_row(
                 self.kind,

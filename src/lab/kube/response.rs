@@ -13,12 +13,12 @@ use super::{
 };
 
 /// Returns a JSON response.
-pub fn json_response(code: StatusCode, value: &Value) -> Response {
+pub(crate) fn json_response(code: StatusCode, value: &Value) -> Response {
     encoded_response(code, Encoding::Json, value.to_string().into_bytes())
 }
 
 /// Returns a response with a body that is already encoded.
-pub fn encoded_response(code: StatusCode, form: Encoding, body: Vec<u8>) -> Response {
+pub(crate) fn encoded_response(code: StatusCode, form: Encoding, body: Vec<u8>) -> Response {
     let mut response = Response::new(Body::from(body));
     *response.status_mut() = code;
     let content = match form {
@@ -32,7 +32,7 @@ pub fn encoded_response(code: StatusCode, form: Encoding, body: Vec<u8>) -> Resp
 }
 
 /// Returns an object, or its metadata or table, in the requested encoding.
-pub fn object_response(kind: &ServedKind, form: Encoding, object: &Value) -> Response {
+pub(crate) fn object_response(kind: &ServedKind, form: Encoding, object: &Value) -> Response {
     match form {
         Encoding::Json => json_response(StatusCode::OK, object),
         Encoding::Protobuf => {
@@ -42,7 +42,7 @@ pub fn object_response(kind: &ServedKind, form: Encoding, object: &Value) -> Res
 }
 
 /// Converts a JSON error response to the requested encoding.
-pub async fn encode_failure(form: Encoding, response: Response) -> Response {
+pub(crate) async fn encode_failure(form: Encoding, response: Response) -> Response {
     let is_failure = response.status().is_client_error() || response.status().is_server_error();
     if form == Encoding::Json || !is_failure {
         return response;
@@ -63,7 +63,7 @@ pub async fn encode_failure(form: Encoding, response: Response) -> Response {
 }
 
 /// Returns 406: the client accepts none of the media types that the kind supports.
-pub fn not_acceptable() -> Response {
+pub(crate) fn not_acceptable() -> Response {
     failure(
         406,
         "NotAcceptable",
@@ -73,7 +73,7 @@ pub fn not_acceptable() -> Response {
 }
 
 /// Returns a `Status` object for a failure.
-pub fn status(code: u16, reason: &str, message: &str, mut details: Value) -> Value {
+pub(crate) fn status(code: u16, reason: &str, message: &str, mut details: Value) -> Value {
     let mut out = json!({"kind": "Status", "apiVersion": "v1", "metadata": {}, "status": "Failure", "message": message});
     if !reason.is_empty() {
         out["reason"] = json!(reason);
@@ -90,7 +90,7 @@ pub fn status(code: u16, reason: &str, message: &str, mut details: Value) -> Val
 }
 
 /// Returns a response with a failure `Status`.
-pub fn failure(code: u16, reason: &str, message: &str, details: Value) -> Response {
+pub(crate) fn failure(code: u16, reason: &str, message: &str, details: Value) -> Response {
     let status_code = StatusCode::from_u16(code).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
     json_response(status_code, &status(code, reason, message, details))
 }
@@ -112,7 +112,7 @@ fn details(kind: &ServedKind, name: &str) -> Value {
 }
 
 /// Returns 404 for a missing object.
-pub fn not_found(kind: &ServedKind, name: &str) -> Response {
+pub(crate) fn not_found(kind: &ServedKind, name: &str) -> Response {
     failure(
         404,
         "NotFound",
@@ -122,7 +122,7 @@ pub fn not_found(kind: &ServedKind, name: &str) -> Response {
 }
 
 /// Returns 400 for a body that is not JSON.
-pub fn invalid_json(kind: &ServedKind, body: &[u8]) -> Response {
+pub(crate) fn invalid_json(kind: &ServedKind, body: &[u8]) -> Response {
     let cause = match serde_json::from_slice::<Value>(body) {
         Err(err) if err.is_eof() => "unexpected end of JSON input".to_owned(),
         Err(err) => err.to_string(),
@@ -137,7 +137,7 @@ pub fn invalid_json(kind: &ServedKind, body: &[u8]) -> Response {
 }
 
 /// Returns 422 for an invalid object name, or `None` if the name is valid.
-pub fn bad_name(kind: &ServedKind, name: &str) -> Option<Response> {
+pub(crate) fn bad_name(kind: &ServedKind, name: &str) -> Option<Response> {
     let is_valid = name.split('.').all(|part| {
         let inside = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
         !part.is_empty()
@@ -163,7 +163,7 @@ pub fn bad_name(kind: &ServedKind, name: &str) -> Option<Response> {
 }
 
 /// Returns 409 for an object that already exists.
-pub fn exists(kind: &ServedKind, name: &str) -> Response {
+pub(crate) fn exists(kind: &ServedKind, name: &str) -> Response {
     failure(
         409,
         "AlreadyExists",
@@ -174,7 +174,7 @@ pub fn exists(kind: &ServedKind, name: &str) -> Response {
 
 /// Returns 409 for a delete whose precondition fails. Here the real server names the kind instead
 /// of the plural.
-pub fn precondition(
+pub(crate) fn precondition(
     kind: &ServedKind,
     name: &str,
     field: &str,
@@ -196,7 +196,7 @@ pub fn precondition(
 }
 
 /// Returns 409 for a failed precondition.
-pub fn conflict(kind: &ServedKind, name: &str, cause: &str) -> Response {
+pub(crate) fn conflict(kind: &ServedKind, name: &str, cause: &str) -> Response {
     failure(
         409,
         "Conflict",
@@ -209,7 +209,7 @@ pub fn conflict(kind: &ServedKind, name: &str, cause: &str) -> Response {
 }
 
 /// Returns 403 with the message that RBAC uses.
-pub fn forbidden(
+pub(crate) fn forbidden(
     user: &str,
     verb: &str,
     kind: &ServedKind,
@@ -234,18 +234,18 @@ pub fn forbidden(
 }
 
 /// Returns 401.
-pub fn unauthorized() -> Response {
+pub(crate) fn unauthorized() -> Response {
     failure(401, "Unauthorized", "Unauthorized", json!({}))
 }
 
 /// Returns the 410 `Status` for a resource version that is no longer in the history.
-pub fn expired(wanted: u64, oldest: u64) -> Value {
+pub(crate) fn expired(wanted: u64, oldest: u64) -> Value {
     let message = format!("too old resource version: {wanted} ({oldest})");
     status(410, "Expired", &message, json!({}))
 }
 
 /// Returns 404 for an unknown path.
-pub fn no_path() -> Response {
+pub(crate) fn no_path() -> Response {
     failure(
         404,
         "NotFound",
@@ -255,6 +255,6 @@ pub fn no_path() -> Response {
 }
 
 /// Returns only the metadata of an object.
-pub fn metadata_only(object: &Value) -> Value {
+pub(crate) fn metadata_only(object: &Value) -> Value {
     json!({"kind": "PartialObjectMetadata", "apiVersion": "meta.k8s.io/v1", "metadata": object["metadata"]})
 }

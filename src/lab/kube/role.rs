@@ -10,7 +10,7 @@ use super::response;
 
 /// The role of the client that sends a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Role {
+pub(crate) enum Role {
     /// Has all permissions.
     Admin,
     /// Can read everything except Secrets.
@@ -24,7 +24,7 @@ pub enum Role {
 }
 
 /// The namespace of [`Role::NamespaceViewer`].
-pub const OWN_NAMESPACE: &str = "media";
+pub(crate) const OWN_NAMESPACE: &str = "media";
 
 impl Role {
     /// Returns the role for the request's bearer token, or `None` if the token is invalid.
@@ -68,7 +68,7 @@ impl Role {
 
     /// Returns the role's user name.
     #[must_use]
-    pub const fn user(self) -> &'static str {
+    pub(crate) const fn user(self) -> &'static str {
         match self {
             Self::Admin => "lab-admin",
             Self::Viewer => "lab-viewer",
@@ -80,7 +80,7 @@ impl Role {
 
     /// Returns whether the role may use `verb` on a resource in a namespace.
     #[must_use]
-    pub fn may(self, verb: &str, plural: &str, namespace: &str) -> bool {
+    pub(crate) fn may(self, verb: &str, plural: &str, namespace: &str) -> bool {
         let reads = matches!(verb, "get" | "list" | "watch");
         match self {
             Self::Admin => true,

@@ -4,7 +4,7 @@ use serde_json::Value;
 
 /// Returns whether an object's labels match a selector such as `app=web,tier in (a,b),!old`.
 #[must_use]
-pub fn labels(selector: &str, object: &Value) -> bool {
+pub(crate) fn labels(selector: &str, object: &Value) -> bool {
     split(selector)
         .iter()
         .all(|term| label(term, &object["metadata"]["labels"]))
@@ -63,7 +63,7 @@ fn listed(list: &str, value: &str) -> bool {
 /// Returns whether an object's fields match a selector such as
 /// `spec.nodeName=a,status.phase!=Failed`.
 #[must_use]
-pub fn fields(selector: &str, object: &Value) -> bool {
+pub(crate) fn fields(selector: &str, object: &Value) -> bool {
     selector
         .split(',')
         .filter(|term| !term.is_empty())

@@ -122,7 +122,7 @@ async fn send_initial_events(lab: &Lab, request: &KubeRequest, tx: &Sender) -> b
 }
 
 /// Handles a watch request.
-pub fn watch(lab: &Arc<Lab>, request: &KubeRequest, form: Encoding) -> Response {
+pub(super) fn watch(lab: &Arc<Lab>, request: &KubeRequest, form: Encoding) -> Response {
     let initial = request.flag("sendInitialEvents");
     let wanted = request.param("resourceVersion");
     let from: Option<u64> = match wanted {
@@ -258,7 +258,7 @@ async fn send_change(tx: &Sender, request: &KubeRequest, change: &ObjectEvent) -
 }
 
 /// Handles a request for a container's log.
-pub fn log(lab: &Arc<Lab>, request: &KubeRequest) -> Response {
+pub(super) fn log(lab: &Arc<Lab>, request: &KubeRequest) -> Response {
     let Some(pod) = lab
         .world
         .get(request.kind, &request.namespace, &request.name)

@@ -242,7 +242,7 @@ fn columns(kind: &ServedKind) -> &'static [Column] {
 }
 
 /// Returns a table with one object. `include` is `Metadata` (the default), `Object` or `None`.
-pub fn single_row(kind: &ServedKind, object: &Value, include: &str, now: i64) -> Value {
+pub(super) fn single_row(kind: &ServedKind, object: &Value, include: &str, now: i64) -> Value {
     let meta = json!({"resourceVersion": ""});
     let text = encode(
         kind,
@@ -256,7 +256,7 @@ pub fn single_row(kind: &ServedKind, object: &Value, include: &str, now: i64) ->
 
 /// Serializes a table of objects directly. Building a JSON tree of ten thousand rows first would
 /// take longer than the response itself.
-pub fn encode<'v>(
+pub(super) fn encode<'v>(
     kind: &ServedKind,
     objects: impl Iterator<Item = Cow<'v, Value>>,
     include: &str,
@@ -474,7 +474,7 @@ fn pod_status(pod: &Value, _: i64) -> String {
 }
 
 /// Formats an age as kubectl prints it.
-pub fn age(since: &str, now: i64) -> String {
+pub(super) fn age(since: &str, now: i64) -> String {
     let Ok(since) = since.parse::<jiff::Timestamp>() else {
         return "<unknown>".into();
     };

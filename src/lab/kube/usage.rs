@@ -18,7 +18,7 @@ use crate::lab::{
 const SYSTEM_USE: (u64, u64) = (600, 2048);
 
 /// A mounted PVC, with its sizes in bytes.
-pub struct Volume {
+pub(crate) struct Volume {
     pub namespace: String,
     pub name: String,
     pub used: u64,
@@ -43,7 +43,7 @@ fn fill(namespace: &str, name: &str, capacity: u64) -> (u64, u64) {
 
 /// Returns a container's current CPU use in millicores and memory use in MiB. Each is a share of
 /// the request that is fixed per workload and fluctuates slightly.
-pub fn used(pod: &Value, container: &Value) -> (u64, u64) {
+pub(crate) fn used(pod: &Value, container: &Value) -> (u64, u64) {
     let requested = schedule::container_requests(container);
     let name = container["name"].as_str().unwrap_or_default();
     let app = pod["metadata"]["labels"]["app"].as_str().unwrap_or(name);
@@ -76,7 +76,7 @@ fn stamp() -> String {
 }
 
 /// Serves `nodes` and `pods` of metrics.k8s.io.
-pub fn metrics(lab: &Lab, role: Role, path: &[&str]) -> Response {
+pub(crate) fn metrics(lab: &Lab, role: Role, path: &[&str]) -> Response {
     let (plural, namespace) = match path {
         ["nodes", ..] => ("nodes", ""),
         ["pods", ..] => ("pods", ""),
@@ -126,7 +126,7 @@ fn is_running(pod: &Value) -> bool {
 }
 
 /// Returns the CPU and memory use of each node that runs pods.
-pub fn used_by_node(lab: &Lab) -> BTreeMap<String, (u64, u64)> {
+pub(crate) fn used_by_node(lab: &Lab) -> BTreeMap<String, (u64, u64)> {
     let mut used: BTreeMap<String, (u64, u64)> = BTreeMap::new();
     if let Some(kind) = served("", "pods") {
         lab.world.scan(kind, |pods| {
@@ -153,7 +153,7 @@ fn pod_metrics(pod: &Value) -> Value {
 }
 
 /// Serves the kubelet's stats summary for a node.
-pub fn summary(lab: &Lab, role: Role, node: &str) -> Response {
+pub(crate) fn summary(lab: &Lab, role: Role, node: &str) -> Response {
     let Some(kind) = served("", "nodes") else {
         return response::no_path();
     };
@@ -186,7 +186,7 @@ fn volumes(pod: &Value, world: &World) -> Vec<Value> {
 }
 
 /// Returns each PVC that a running pod mounts, once.
-pub fn mounted_volumes(world: &World) -> Vec<Volume> {
+pub(crate) fn mounted_volumes(world: &World) -> Vec<Volume> {
     let pods = world.matching("Pod", |pod| {
         is_running(pod) && pod["spec"]["volumes"].is_array()
     });

@@ -18,7 +18,7 @@ use crate::lab::{
 };
 
 /// Handles a write request.
-pub fn write(
+pub(super) fn write(
     lab: &Arc<Lab>,
     verb: &str,
     request: &KubeRequest,
@@ -376,7 +376,7 @@ fn scale_of(object: &Value) -> Value {
 }
 
 /// Returns the `scale` subresource of a workload.
-pub fn get_scale(lab: &Lab, request: &KubeRequest) -> Response {
+pub(super) fn get_scale(lab: &Lab, request: &KubeRequest) -> Response {
     match lab
         .world
         .get(request.kind, &request.namespace, &request.name)

@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 use super::{release::Release, response::PveError};
 
 /// The user that all tokens belong to.
-pub const USER: &str = "sre-bot@pve";
+pub(crate) const USER: &str = "sre-bot@pve";
 /// A user with the same password, and a second factor.
 const TFA_USER: &str = "two-factor@pve";
 /// Delay before the server rejects invalid credentials.

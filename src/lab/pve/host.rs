@@ -29,7 +29,7 @@ const AGENT_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The state of the simulated Proxmox VE.
 #[derive(Debug)]
-pub struct Host {
+pub(crate) struct Host {
     setup: Setup,
     began: i64,
     guests: Vec<Guest>,
@@ -83,7 +83,7 @@ fn past_tasks(now: i64, is_neglected: bool) -> Vec<Task> {
 
 impl Host {
     /// Creates the initial state.
-    pub fn new(setup: Setup, baseline: Baseline) -> Self {
+    pub(crate) fn new(setup: Setup, baseline: Baseline) -> Self {
         let now = jiff::Timestamp::now().as_second();
         let is_neglected = baseline == Baseline::Neglected;
         Self {
@@ -103,17 +103,17 @@ impl Host {
     }
 
     /// Returns the ID, used bytes and size of each storage.
-    pub fn storage_sizes(&self) -> Vec<(String, u64, u64)> {
+    pub(crate) fn storage_sizes(&self) -> Vec<(String, u64, u64)> {
         storage::sizes(&self.faults).collect()
     }
 
     /// Invalidates all tickets issued so far, as when the signing key changes.
-    pub fn void_tickets(&mut self) {
+    pub(crate) fn void_tickets(&mut self) {
         self.ticket_generation += 1;
     }
 
     /// Simulates another user adding a core to a guest. Returns whether the guest exists.
-    pub fn reconfigure(&mut self, id: &str) -> bool {
+    pub(crate) fn reconfigure(&mut self, id: &str) -> bool {
         let guest = self
             .guests
             .iter_mut()
@@ -122,7 +122,7 @@ impl Host {
     }
 
     /// Simulates another user destroying a guest. Returns whether the guest existed.
-    pub fn destroy(&mut self, id: &str) -> bool {
+    pub(crate) fn destroy(&mut self, id: &str) -> bool {
         self.invalidate_report();
         let index = self
             .guests
@@ -137,7 +137,7 @@ impl Host {
     }
 
     /// Injects a fault, named by the path below `/lab/proxmox`. Returns whether there is such a fault.
-    pub fn inject(&mut self, path: &[&str]) -> bool {
+    pub(crate) fn inject(&mut self, path: &[&str]) -> bool {
         match path {
             ["guest", id, "start-failed"] => self.fail_start(id),
             ["host", "open-shell"] => {

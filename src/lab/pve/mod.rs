@@ -40,16 +40,17 @@ use request::PveRequest;
 use response::{PveError, PveResult, bare, success};
 use setup::LOCAL_NODE;
 
-pub use account::{Account, USER};
-pub use host::Host;
+pub use account::Account;
+pub(super) use account::USER;
+pub(super) use host::Host;
 pub use release::Release;
 pub use setup::Setup;
 
 /// Time after which an idle connection is closed.
-pub const IDLE: Duration = Duration::from_secs(5);
+pub(super) const IDLE: Duration = Duration::from_secs(5);
 
 /// Handles a request.
-pub async fn handle(
+pub(super) async fn handle(
     lab: &Lab,
     (method, uri): (Method, Uri),
     headers: HeaderMap,

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 const DROPPED_ONE_IN: usize = 8;
 
 #[derive(Debug, Default)]
-pub struct Traffic {
+pub(crate) struct Traffic {
     /// By method and path.
     pub counts: BTreeMap<String, usize>,
     total: usize,

@@ -9,11 +9,12 @@ use jiff::Timestamp;
 use crate::lab::{argocd::git::with_git, world::World};
 use catalog::Fault;
 
-pub use catalog::{Crash, FAULTS, crash_of};
-pub use cures::Cures;
+pub use catalog::FAULTS;
+pub(crate) use catalog::{Crash, crash_of};
+pub(crate) use cures::Cures;
 
 /// Turns a fault on or off. Returns whether the fault exists.
-pub fn set(world: &World, name: &str, on: bool, at: Timestamp) -> bool {
+pub(crate) fn set(world: &World, name: &str, on: bool, at: Timestamp) -> bool {
     let Some(fault) = FAULTS.iter().find(|fault| fault.name == name) else {
         return false;
     };

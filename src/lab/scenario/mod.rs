@@ -26,7 +26,7 @@ use selection::Baseline;
 const ONSET_MINUTES: i64 = 42;
 
 /// Builds the scenario as it is some time after the faults began, with the chosen faults on.
-pub fn build(world: &World, wanted: &[String], baseline: Baseline) {
+pub(super) fn build(world: &World, wanted: &[String], baseline: Baseline) {
     let now = Timestamp::now();
     let ago = |span: Span| now.checked_sub(span).unwrap_or(now);
     let long_ago = ago(Span::new().hours(47 * 24));

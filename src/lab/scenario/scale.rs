@@ -69,7 +69,7 @@ impl std::str::FromStr for Scale {
 
 /// Builds the cluster. The controllers are not simulated, because with so many objects they would
 /// dominate the load.
-pub fn build(world: &World, scale: &Scale, seed: u64) {
+pub(crate) fn build(world: &World, scale: &Scale, seed: u64) {
     if scale.pods > MAX_UNPACKED_PODS {
         world.pack();
     }
@@ -123,7 +123,7 @@ pub fn build(world: &World, scale: &Scale, seed: u64) {
 
 /// Generates churn until the lab stops: restarts containers one after another and removes deleted
 /// pods.
-pub async fn keep_busy(lab: &Lab, scale: &Scale) {
+pub(crate) async fn keep_busy(lab: &Lab, scale: &Scale) {
     let mut ticker = tokio::time::interval(CHURN_INTERVAL);
     let Some(kind) = of_kind("Pod") else { return };
     let pods = lab.world.keys(kind);

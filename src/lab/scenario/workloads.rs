@@ -2,7 +2,7 @@
 
 /// A workload.
 #[derive(Clone, Copy, Debug)]
-pub struct WorkloadRow {
+pub(crate) struct WorkloadRow {
     /// Namespace.
     pub namespace: &'static str,
     /// Name.
@@ -26,7 +26,7 @@ pub struct WorkloadRow {
 
 /// A PVC.
 #[derive(Clone, Copy, Debug)]
-pub struct PvcRow {
+pub(crate) struct PvcRow {
     /// Namespace.
     pub namespace: &'static str,
     /// Name.
@@ -44,7 +44,7 @@ pub struct PvcRow {
 
 /// An Argo CD application.
 #[derive(Clone, Debug)]
-pub struct ApplicationRow {
+pub(crate) struct ApplicationRow {
     /// Name.
     pub name: &'static str,
     /// The namespace of its resources.
@@ -62,31 +62,35 @@ fn has_flag(flags: &str, wanted: &str) -> bool {
 
 impl WorkloadRow {
     /// Returns whether the workload was created just before the faults began.
-    pub fn is_late(&self) -> bool {
+    pub(crate) fn is_late(&self) -> bool {
         has_flag(self.flags, "late")
     }
 
     /// Returns whether sidecar containers mount cloud storage for the workload.
-    pub fn has_mounts(&self) -> bool {
+    pub(crate) fn has_mounts(&self) -> bool {
         has_flag(self.flags, "rclone")
     }
 
     /// Returns the network speed that the workload's node must have.
-    pub fn links(&self) -> Option<&'static str> {
+    pub(crate) fn links(&self) -> Option<&'static str> {
         ["10g", "1g"]
             .into_iter()
             .find(|links| has_flag(self.flags, links))
     }
 
     /// Returns whether the workload consists of static pods, which are named after their node.
-    pub fn is_static(&self) -> bool {
+    pub(crate) fn is_static(&self) -> bool {
         has_flag(self.flags, "static")
     }
 }
 
 impl PvcRow {
     /// Returns a PVC for a share that no StorageClass provisioned.
-    pub const fn of_share(namespace: &'static str, name: &'static str, size: &'static str) -> Self {
+    pub(crate) const fn of_share(
+        namespace: &'static str,
+        name: &'static str,
+        size: &'static str,
+    ) -> Self {
         Self {
             namespace,
             name,
@@ -99,14 +103,14 @@ impl PvcRow {
     }
 
     /// Returns whether the PVC was created just before the faults began.
-    pub fn is_late(&self) -> bool {
+    pub(crate) fn is_late(&self) -> bool {
         has_flag(self.flags, "late")
     }
 }
 
 impl ApplicationRow {
     /// Returns whether the application is synced only manually.
-    pub fn is_manual(&self) -> bool {
+    pub(crate) fn is_manual(&self) -> bool {
         has_flag(self.flags, "manual")
     }
 }
@@ -189,19 +193,19 @@ fn parse_application(row: &[&'static str]) -> Option<ApplicationRow> {
 }
 
 /// Returns all workloads.
-pub fn workloads() -> Vec<WorkloadRow> {
+pub(crate) fn workloads() -> Vec<WorkloadRow> {
     rows(WORKLOADS)
         .filter_map(|row| parse_workload(&row))
         .collect()
 }
 
 /// Returns all PVCs.
-pub fn claims() -> Vec<PvcRow> {
+pub(crate) fn claims() -> Vec<PvcRow> {
     rows(CLAIMS).filter_map(|row| parse_pvc(&row)).collect()
 }
 
 /// Returns all applications.
-pub fn apps() -> Vec<ApplicationRow> {
+pub(crate) fn apps() -> Vec<ApplicationRow> {
     rows(APPS)
         .filter_map(|row| parse_application(&row))
         .collect()

@@ -15,12 +15,12 @@ fn before(began: Timestamp, minutes: i64) -> String {
 }
 
 /// Minutes between the last successful sync and the start of the lab: twelve days.
-pub const LAST_SYNC_MINUTES: i64 = 12 * 24 * 60;
+pub(crate) const LAST_SYNC_MINUTES: i64 = 12 * 24 * 60;
 /// The `repoURL` of the applications in a lab without a repository of its own.
-pub const REPOSITORY_URL: &str = "https://github.com/sigtom/wow-ocp.git";
+pub(crate) const REPOSITORY_URL: &str = "https://github.com/sigtom/wow-ocp.git";
 
 /// Builds an Application for a list of resources.
-pub fn application(
+pub(crate) fn application(
     began: Timestamp,
     name: &str,
     namespace: &str,
@@ -35,7 +35,7 @@ pub fn application(
 }
 
 /// Computes the health of an application from its resources.
-pub fn health(world: &World, resources: &[Value]) -> &'static str {
+pub(crate) fn health(world: &World, resources: &[Value]) -> &'static str {
     let mut worst = "Healthy";
     for resource in resources {
         let (kind, namespace) = (text(resource, "/kind"), text(resource, "/namespace"));
@@ -58,18 +58,18 @@ pub fn health(world: &World, resources: &[Value]) -> &'static str {
 }
 
 /// Returns the last operation that an application has at startup.
-pub fn past_operation(world: &World) -> Value {
+pub(crate) fn past_operation(world: &World) -> Value {
     let (began, revision) = (world.began, world.git.first_synced());
     json!({"phase": "Succeeded", "message": "successfully synced (all tasks run)", "startedAt": before(began, LAST_SYNC_MINUTES + 1), "finishedAt": before(began, LAST_SYNC_MINUTES), "operation": {"initiatedBy": {"automated": true}, "sync": {"revision": revision}}, "syncResult": {"revision": revision, "resources": []}})
 }
 
 /// The kind name of CRDs.
-pub const CRD: &str = "CustomResourceDefinition";
+pub(crate) const CRD: &str = "CustomResourceDefinition";
 /// The CRD that is too long for an annotation.
 const TOO_LONG: &str = "clustersecretstores.external-secrets.io";
 
 /// Returns that CRD's manifest in Git: a schema with a branch for each secret provider.
-pub fn too_long_manifest() -> Value {
+pub(crate) fn too_long_manifest() -> Value {
     let provider = json!({"type": "object", "description": "Configures this store to sync secrets using this provider. Credentials are taken from the referenced Secret, whose namespace is ignored where the store is not one of the cluster.", "properties": {"url": {"type": "string", "description": "Address of the server"}, "auth": {"type": "object", "properties": {"secretRef": {"type": "object", "properties": {"name": {"type": "string"}, "key": {"type": "string"}, "namespace": {"type": "string"}}}}}}});
     let providers: serde_json::Map<String, Value> = (1..=600)
         .map(|nth| (format!("provider{nth}"), provider.clone()))
@@ -78,7 +78,7 @@ pub fn too_long_manifest() -> Value {
 }
 
 /// Returns the status of an application whose CRD is too long for an annotation.
-pub fn too_long(world: &World, app: &Value) -> Value {
+pub(crate) fn too_long(world: &World, app: &Value) -> Value {
     let (began, revision) = (world.began, world.git.first_synced());
     let cause = format!(
         "{CRD}.apiextensions.k8s.io \"{TOO_LONG}\" is invalid: metadata.annotations: Too long: may not be more than 262144 bytes"
@@ -98,7 +98,7 @@ pub fn too_long(world: &World, app: &Value) -> Value {
 }
 
 /// Returns the status of an application whose self-heal conflicts with an autoscaler.
-pub fn fight(world: &World, app: &Value) -> Value {
+pub(crate) fn fight(world: &World, app: &Value) -> Value {
     let (began, revision) = (world.began, world.git.first_synced());
     let resources: Vec<Value> = app["status"]["resources"]
         .as_array()

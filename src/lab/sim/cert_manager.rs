@@ -19,7 +19,7 @@ const RENEWED_AFTER: SignedDuration = SignedDuration::from_hours(60 * 24);
 const NEXT_KEY: &str = "nextPrivateKeySecretName";
 
 /// Moves each renewal one step on.
-pub fn tick(world: &World, at: Timestamp) {
+pub(super) fn tick(world: &World, at: Timestamp) {
     for certificate in world.matching("Certificate", is_triggered) {
         let [namespace, name] =
             ["/metadata/namespace", "/metadata/name"].map(|path| text(&certificate, path));

@@ -16,7 +16,7 @@ use crate::lab::{
 const DEADLINE: i64 = 600;
 
 /// Runs one step of the simulation.
-pub fn tick(world: &World, at: Timestamp) {
+pub(crate) fn tick(world: &World, at: Timestamp) {
     schedule::pods(world, at);
     kubelet::tick(world, at);
     super::kubevirt::tick(world, at);

@@ -13,7 +13,7 @@ use crate::lab::{
 const MISSING: &str = "missing";
 
 /// Syncs each annotated ExternalSecret that has changed since its last sync.
-pub fn tick(world: &World, at: Timestamp) {
+pub(super) fn tick(world: &World, at: Timestamp) {
     for object in world.matching("ExternalSecret", is_due) {
         let [namespace, name] =
             ["/metadata/namespace", "/metadata/name"].map(|path| text(&object, path));

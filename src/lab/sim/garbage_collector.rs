@@ -21,7 +21,7 @@ fn dependent_kinds(kind: &str) -> &'static [&'static str] {
 
 /// Deletes an object and its dependents. A pod or an object with finalizers is only marked for
 /// deletion, and the rest of the simulation completes it.
-pub fn remove(world: &World, kind: &str, namespace: &str, name: &str, now: Timestamp) {
+pub(crate) fn remove(world: &World, kind: &str, namespace: &str, name: &str, now: Timestamp) {
     let (Some(served), Some(object)) = (of_kind(kind), world.find(kind, namespace, name)) else {
         return;
     };

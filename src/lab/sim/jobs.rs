@@ -13,7 +13,7 @@ use crate::lab::{
 const RUN_SECONDS: i64 = 3;
 
 /// Runs one step for each unfinished Job.
-pub fn tick(world: &World, at: Timestamp) {
+pub(crate) fn tick(world: &World, at: Timestamp) {
     let is_open = |job: &Value| {
         let conditions = job["status"]["conditions"].as_array();
         let mut ends = conditions.into_iter().flatten();
@@ -58,7 +58,7 @@ fn new_pod(job: &Value) -> Value {
 }
 
 /// Returns the status of a Job that has succeeded.
-pub fn done(began: &str, ended: &str) -> Value {
+pub(crate) fn done(began: &str, ended: &str) -> Value {
     let conditions = ["SuccessCriteriaMet", "Complete"].map(|kind| json!({"type": kind, "status": "True", "lastTransitionTime": ended, "lastProbeTime": ended, "reason": "CompletionsReached", "message": "Reached expected number of succeeded pods"}));
     json!({"startTime": began, "completionTime": ended, "succeeded": 1, "ready": 0, "conditions": conditions})
 }

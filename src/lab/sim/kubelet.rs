@@ -21,7 +21,7 @@ const CRASH_AFTER_SECONDS: i64 = 4;
 const RENEW: i64 = 10;
 
 /// Runs one step of all kubelets.
-pub fn tick(world: &World, at: Timestamp) {
+pub(super) fn tick(world: &World, at: Timestamp) {
     let faulty = world.faulty_namespaces();
     for pod in world.shared("Pod", |pod| has_work(pod, &faulty)) {
         kubelet(world, &pod, at);
@@ -42,7 +42,7 @@ pub fn tick(world: &World, at: Timestamp) {
 }
 
 /// Whether a pod is ready.
-pub fn is_ready(pod: &Value) -> bool {
+pub(super) fn is_ready(pod: &Value) -> bool {
     pod["status"]["conditions"]
         .as_array()
         .into_iter()

@@ -9,7 +9,7 @@ use crate::lab::{
 };
 
 /// Moves each approved InstallPlan to its next phase.
-pub fn tick(world: &World, at: Timestamp) {
+pub(super) fn tick(world: &World, at: Timestamp) {
     for plan in world.matching("InstallPlan", |plan| plan["spec"]["approved"] == true) {
         let (phase, conditions) = match text(&plan, "/status/phase") {
             "RequiresApproval" => ("Installing", json!([])),

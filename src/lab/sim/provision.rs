@@ -14,11 +14,11 @@ const VOLUME: &str = "PersistentVolume";
 /// The driver whose volumes are on the local disks of one node.
 const LOCAL: &str = "topolvm.io";
 /// The finalizer that keeps a PV while it is bound.
-pub const PROTECTION: &str = "kubernetes.io/pv-protection";
+pub(crate) const PROTECTION: &str = "kubernetes.io/pv-protection";
 
 /// Provisions PVs for PVCs whose driver works, and records an event with the reason for the others.
 /// Releases PVCs that are deleted and no longer in use.
-pub fn reconcile_pvcs(world: &World, at: Timestamp) {
+pub(crate) fn reconcile_pvcs(world: &World, at: Timestamp) {
     for claim in world.shared(CLAIM, |_| true) {
         let (namespace, name) = (
             text(&claim, "/metadata/namespace"),
@@ -55,7 +55,7 @@ pub fn reconcile_pvcs(world: &World, at: Timestamp) {
 }
 
 /// Returns the names of the PVCs that a pod mounts.
-pub fn claims_of(pod: &Value) -> impl Iterator<Item = &str> {
+pub(crate) fn claims_of(pod: &Value) -> impl Iterator<Item = &str> {
     let volumes = pod["spec"]["volumes"].as_array().into_iter().flatten();
     volumes.filter_map(|volume| volume["persistentVolumeClaim"]["claimName"].as_str())
 }
@@ -68,13 +68,13 @@ fn local_volumes<'a>(world: &'a World, pod: &'a Value) -> impl Iterator<Item = V
 }
 
 /// Returns the node that holds a local volume of the pod.
-pub fn pinned_to(world: &World, pod: &Value) -> Option<String> {
+pub(crate) fn pinned_to(world: &World, pod: &Value) -> Option<String> {
     let node = "/spec/nodeAffinity/required/nodeSelectorTerms/0/matchExpressions/0/values/0";
     local_volumes(world, pod).find_map(|volume| Some(volume.pointer(node)?.as_str()?.to_owned()))
 }
 
 /// Permanently pins the pod's local volumes to the node of their first pod.
-pub fn pin(world: &World, pod: &Value, node: &str) {
+pub(crate) fn pin(world: &World, pod: &Value, node: &str) {
     let rule = json!({"key": "topology.topolvm.io/node", "operator": "In", "values": [node]});
     for volume in
         local_volumes(world, pod).filter(|volume| volume["spec"]["nodeAffinity"].is_null())
@@ -114,7 +114,7 @@ fn record_failure(world: &World, claim: &Value, at: Timestamp) {
 }
 
 /// Binds a PVC whose StorageClass exists, whether or not its provisioner is running.
-pub fn bind_by_class(world: &World, namespace: &str, name: &str, at: Timestamp) {
+pub(crate) fn bind_by_class(world: &World, namespace: &str, name: &str, at: Timestamp) {
     let Some(claim) = world.find(CLAIM, namespace, name) else {
         return;
     };
@@ -129,7 +129,7 @@ fn size(text: &Value) -> i64 {
 }
 
 /// Returns the API server's error message if the requested size would shrink a PVC.
-pub fn shrink_error(wanted: &Value, live: &Value) -> Option<String> {
+pub(crate) fn shrink_error(wanted: &Value, live: &Value) -> Option<String> {
     let requested = size(&wanted["spec"]["resources"]["requests"]["storage"]);
     let less = requested > 0 && requested < size(&live["status"]["capacity"]["storage"]);
     (less && wanted["kind"] == CLAIM).then(|| {
@@ -141,7 +141,7 @@ pub fn shrink_error(wanted: &Value, live: &Value) -> Option<String> {
 }
 
 /// Returns whether a PVC's StorageClass allows volume expansion.
-pub fn may_grow(world: &World, claim: &Value) -> bool {
+pub(crate) fn may_grow(world: &World, claim: &Value) -> bool {
     let class = text(claim, "/spec/storageClassName");
     let class = world.find("StorageClass", "", class);
     class.is_some_and(|class| class["allowVolumeExpansion"] == true)

@@ -34,7 +34,7 @@ pub(super) fn contents(world: &World, namespace: &str) -> Vec<Value> {
 }
 
 /// Runs one step of the current Restore, or starts the next.
-pub fn tick(world: &World, at: Timestamp) {
+pub(super) fn tick(world: &World, at: Timestamp) {
     let in_phase = |phase: &str| {
         let has_phase = |restore: &Value| text(restore, "/status/phase") == phase;
         let all = world.matching_in("Restore", NAMESPACE, has_phase);

@@ -13,7 +13,7 @@ use crate::lab::{
 const KIND: &str = "ControllerRevision";
 
 /// Makes the current pod template of each workload its newest revision.
-pub fn record(world: &World, at: Timestamp) {
+pub(crate) fn record(world: &World, at: Timestamp) {
     let all = world.shared(KIND, |_| true);
     for kind in ["StatefulSet", "DaemonSet"] {
         for workload in world.shared(kind, |_| true) {

@@ -19,7 +19,7 @@ fn milli(text: &str) -> i64 {
 }
 
 /// Returns a container's CPU request in millicores and memory request in MiB.
-pub fn container_requests(container: &Value) -> (i64, i64) {
+pub(crate) fn container_requests(container: &Value) -> (i64, i64) {
     let requests = &container["resources"]["requests"];
     (
         milli(requests["cpu"].as_str().unwrap_or("0")),
@@ -43,7 +43,7 @@ fn request(pod: &Value) -> (i64, i64) {
 }
 
 /// Schedules pending pods, or records why they cannot be scheduled.
-pub fn pods(world: &World, at: Timestamp) {
+pub(crate) fn pods(world: &World, at: Timestamp) {
     let waiting = world.matching("Pod", |pod| {
         pod["spec"]["nodeName"].is_null()
             && pod["metadata"]["deletionTimestamp"].is_null()

@@ -12,7 +12,7 @@ use crate::lab::{
 const SNAPSHOT_SECONDS: i64 = 2;
 
 /// Runs one step for each VolumeSnapshot that is not ready.
-pub fn tick(world: &World, at: Timestamp) {
+pub(super) fn tick(world: &World, at: Timestamp) {
     let is_open = |snapshot: &Value| snapshot["status"]["readyToUse"] != true;
     for snapshot in world.matching("VolumeSnapshot", is_open) {
         let created = text(&snapshot, "/metadata/creationTimestamp").parse::<Timestamp>();
@@ -55,7 +55,7 @@ fn is_in_dataset(world: &World, snapshot: &Value) -> bool {
 
 /// Returns the driver's error for a PVC whose snapshot was destroyed with its dataset. The VolumeSnapshot
 /// stays ready.
-pub fn missing_source(world: &World, pvc: &Value) -> Option<String> {
+pub(super) fn missing_source(world: &World, pvc: &Value) -> Option<String> {
     let (namespace, name) = (
         text(pvc, "/metadata/namespace"),
         text(pvc, "/spec/dataSource/name"),

@@ -11,13 +11,13 @@ use crate::lab::{
 };
 
 /// The namespace that Velero watches.
-pub const NAMESPACE: &str = "openshift-adp";
+pub(crate) const NAMESPACE: &str = "openshift-adp";
 /// Seconds that a backup takes.
 const BACKUP_SECONDS: i64 = 3;
 const DEFAULT_TTL: SignedDuration = SignedDuration::from_hours(720);
 
 /// Runs one step for each unfinished Backup.
-pub fn tick(world: &World, at: Timestamp) {
+pub(crate) fn tick(world: &World, at: Timestamp) {
     let is_open = |backup: &Value| {
         backup["metadata"]["namespace"] == NAMESPACE
             && matches!(text(backup, "/status/phase"), "" | "New" | "InProgress")
@@ -54,7 +54,7 @@ fn start(world: &World, backup: &Value, at: Timestamp) -> Value {
 }
 
 /// Creates the PodVolumeBackups of a completed Backup.
-pub fn record_volumes(world: &World, backup: &Value, status: &Value, at: Timestamp) {
+pub(crate) fn record_volumes(world: &World, backup: &Value, status: &Value, at: Timestamp) {
     if backup["spec"]["defaultVolumesToFsBackup"] != true {
         return;
     }

@@ -14,7 +14,7 @@ const VOLUME: &str = "PersistentVolume";
 
 /// Binds a pending PVC to the PV that it names, that is reserved for it, or that is free in its class.
 /// Returns whether the PVC needs no new volume.
-pub fn bind_existing(world: &World, claim: &Value, at: Timestamp) -> bool {
+pub(super) fn bind_existing(world: &World, claim: &Value, at: Timestamp) -> bool {
     let (meta, wanted) = (&claim["metadata"], text(claim, "/spec/volumeName"));
     let fits = |volume: &Value| {
         let reference = &volume["spec"]["claimRef"];
@@ -55,7 +55,7 @@ pub fn bind_existing(world: &World, claim: &Value, at: Timestamp) -> bool {
 
 /// Sets the phase of every PV that has no PVC, reclaims those that were released, and lets those go
 /// that were deleted.
-pub fn reconcile(world: &World, at: Timestamp) {
+pub(super) fn reconcile(world: &World, at: Timestamp) {
     for volume in world.shared(VOLUME, |_| true) {
         let (name, reference) = (text(&volume, "/metadata/name"), &volume["spec"]["claimRef"]);
         let claim = world.find(

@@ -11,11 +11,11 @@ use serde_json::Value;
 use super::ObjectKey;
 
 /// The head of the branch at startup, in a lab without a repository of its own.
-pub const REVISION: &str = "3f2c1abd90e1f7a2b6c4d5e8f9012345678abcde";
+pub(crate) const REVISION: &str = "3f2c1abd90e1f7a2b6c4d5e8f9012345678abcde";
 
 /// One resource in Git.
 #[derive(Clone, Debug)]
-pub struct Item {
+pub(crate) struct Item {
     /// The resource as listed in an application's status, without its sync status.
     pub entry: Value,
     /// The resource's manifest.
@@ -24,7 +24,7 @@ pub struct Item {
 
 impl Item {
     /// Returns the kind, namespace and name.
-    pub fn key(&self) -> (&str, &str, &str) {
+    pub(crate) fn key(&self) -> (&str, &str, &str) {
         at(&self.entry)
     }
 
@@ -34,14 +34,14 @@ impl Item {
 }
 
 /// Returns the kind, namespace and name of a resource listed in an application's status.
-pub fn at(entry: &Value) -> (&str, &str, &str) {
+pub(crate) fn at(entry: &Value) -> (&str, &str, &str) {
     let text = |field: &str| entry[field].as_str().unwrap_or_default();
     (text("kind"), text("namespace"), text("name"))
 }
 
 /// A commit.
 #[derive(Clone, Debug)]
-pub struct Commit {
+pub(crate) struct Commit {
     /// The commit hash.
     pub revision: String,
     /// All resources in the commit. Commits with identical content share the list.
@@ -49,7 +49,7 @@ pub struct Commit {
 }
 
 #[derive(Debug, Default)]
-pub struct State {
+pub(crate) struct State {
     /// Commits by application, newest last.
     pub commits: BTreeMap<ObjectKey, Vec<Commit>>,
     /// The hash that the repository gave to [`REVISION`].
@@ -74,21 +74,21 @@ pub struct State {
 
 /// The Git history and the controller's state.
 #[derive(Debug, Default)]
-pub struct Git(Mutex<State>);
+pub(crate) struct Git(Mutex<State>);
 
 impl Git {
-    pub fn with<T>(&self, work: impl FnOnce(&mut State) -> T) -> T {
+    pub(crate) fn with<T>(&self, work: impl FnOnce(&mut State) -> T) -> T {
         work(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// Sets how long self-heal waits.
-    pub fn heal_after(&self, seconds: i64) {
+    pub(crate) fn heal_after(&self, seconds: i64) {
         self.with(|state| state.heals_after = seconds);
     }
 
     /// Returns the application's commit at `revision`, or else the newest one that the controller
     /// has fetched.
-    pub fn commit(&self, app: &ObjectKey, revision: Option<&str>) -> Option<Commit> {
+    pub(crate) fn commit(&self, app: &ObjectKey, revision: Option<&str>) -> Option<Commit> {
         self.with(|state| {
             let all = state.commits.get(app)?;
             match revision {
@@ -102,13 +102,13 @@ impl Git {
     }
 
     /// The head of the branch, whether or not the controller has fetched it.
-    pub fn head(&self, app: &ObjectKey) -> Option<Commit> {
+    pub(crate) fn head(&self, app: &ObjectKey) -> Option<Commit> {
         self.with(|state| state.commits.get(app)?.last().cloned())
     }
 
     /// Removes the application's webhook, so that the controller sees new commits only when it
     /// fetches.
-    pub fn remove_webhook(&self, app: &ObjectKey) -> bool {
+    pub(crate) fn remove_webhook(&self, app: &ObjectKey) -> bool {
         self.with(|state| {
             let count = state.commits.get(app).map(Vec::len);
             state
@@ -119,7 +119,7 @@ impl Git {
     }
 
     /// Lets the controller see the head of the branch.
-    pub fn fetch(&self, app: &ObjectKey) {
+    pub(crate) fn fetch(&self, app: &ObjectKey) {
         self.with(|state| {
             if let Some((fetched, all)) = state.fetched.get_mut(app).zip(state.commits.get(app)) {
                 *fetched = all.len();
@@ -128,7 +128,7 @@ impl Git {
     }
 
     /// Resolves a branch name or a hash to a commit hash.
-    pub fn resolve(&self, app: &ObjectKey, target: &str, revision: &str) -> Option<String> {
+    pub(crate) fn resolve(&self, app: &ObjectKey, target: &str, revision: &str) -> Option<String> {
         let commit = if revision == target || revision.is_empty() {
             self.head(app)
         } else {
@@ -138,7 +138,7 @@ impl Git {
     }
 
     /// Pushes a new commit, made by applying `change` to the last one.
-    pub fn push(&self, app: &ObjectKey, change: impl FnOnce(&mut Vec<Item>)) -> bool {
+    pub(crate) fn push(&self, app: &ObjectKey, change: impl FnOnce(&mut Vec<Item>)) -> bool {
         self.with(|state| {
             let Some(all) = state.commits.get_mut(app) else {
                 return false;
@@ -159,7 +159,7 @@ impl Git {
     }
 
     /// Adds a commit that was pushed to the repository.
-    pub fn append(&self, app: &ObjectKey, commit: Commit) {
+    pub(crate) fn append(&self, app: &ObjectKey, commit: Commit) {
         self.with(|state| {
             state.commits.entry(app.clone()).or_default().push(commit);
             state.seen = 0;
@@ -167,7 +167,7 @@ impl Git {
     }
 
     /// Replaces the simulated history with the repository's. Its newest commit counts as applied.
-    pub fn adopt(&self, app: &ObjectKey, commits: Vec<Commit>) {
+    pub(crate) fn adopt(&self, app: &ObjectKey, commits: Vec<Commit>) {
         self.with(|state| {
             if let Some(newest) = commits.last() {
                 state.first_synced = Some(newest.revision.clone());
@@ -181,18 +181,18 @@ impl Git {
     }
 
     /// Returns the commit that the applications are synced to at startup.
-    pub fn first_synced(&self) -> String {
+    pub(crate) fn first_synced(&self) -> String {
         let hash = self.with(|state| state.first_synced.clone());
         hash.unwrap_or_else(|| REVISION.into())
     }
 
     /// Returns a resource's manifest as it was last applied from the repository.
-    pub fn applied(&self, item: &Item) -> Option<Value> {
+    pub(crate) fn applied(&self, item: &Item) -> Option<Value> {
         self.with(|state| state.applied.get(&item.owned_key()).cloned())
     }
 
     /// Records that a manifest was applied, if the lab has a repository.
-    pub fn record_applied(&self, item: &Item) {
+    pub(crate) fn record_applied(&self, item: &Item) {
         self.with(|state| {
             if state.first_synced.is_some() {
                 state
@@ -203,12 +203,12 @@ impl Git {
     }
 
     /// Returns the reason why an application's manifests cannot be generated.
-    pub fn render_error(&self, app: &ObjectKey) -> Option<String> {
+    pub(crate) fn render_error(&self, app: &ObjectKey) -> Option<String> {
         self.with(|state| state.render_errors.get(app).cloned())
     }
 
     /// Sets or clears that reason.
-    pub fn set_render_error(&self, app: &ObjectKey, error: Option<String>) {
+    pub(crate) fn set_render_error(&self, app: &ObjectKey, error: Option<String>) {
         self.with(|state| {
             match error {
                 Some(error) => state.render_errors.insert(app.clone(), error),
@@ -219,22 +219,22 @@ impl Git {
     }
 
     /// Denies all syncs in a project. Manual syncs are still allowed if `manual` is set.
-    pub fn deny(&self, project: &str, manual: bool) {
+    pub(crate) fn deny(&self, project: &str, manual: bool) {
         self.with(|state| state.denied.insert(project.to_owned(), manual));
     }
 
     /// Allows syncs in a project again.
-    pub fn allow(&self, project: &str) {
+    pub(crate) fn allow(&self, project: &str) {
         self.with(|state| state.denied.remove(project));
     }
 
     /// If a deny window is active, returns whether it allows manual syncs.
-    pub fn window(&self, project: &str) -> Option<bool> {
+    pub(crate) fn window(&self, project: &str) -> Option<bool> {
         self.with(|state| state.denied.get(project).copied())
     }
 
     /// Makes the application's next sync wait for a hook, or lets the hook finish.
-    pub fn set_hook_stuck(&self, app: &str, on: bool) {
+    pub(crate) fn set_hook_stuck(&self, app: &str, on: bool) {
         self.with(|state| {
             if on {
                 state.stuck_hooks.insert(app.to_owned());
@@ -245,12 +245,12 @@ impl Git {
     }
 
     /// Returns whether the application's hook never finishes.
-    pub fn is_hook_stuck(&self, app: &str) -> bool {
+    pub(crate) fn is_hook_stuck(&self, app: &str) -> bool {
         self.with(|state| state.stuck_hooks.contains(app))
     }
 
     /// Records whether an application has drifted. Returns whether self-heal is due now.
-    pub fn drift(&self, app: &ObjectKey, differs: bool, now: Timestamp) -> bool {
+    pub(crate) fn drift(&self, app: &ObjectKey, differs: bool, now: Timestamp) -> bool {
         self.with(|state| {
             if !differs {
                 state.drifted.remove(app);
@@ -262,12 +262,12 @@ impl Git {
     }
 
     /// Returns the applications that have drifted and are waiting for self-heal.
-    pub fn drifting(&self) -> BTreeSet<ObjectKey> {
+    pub(crate) fn drifting(&self) -> BTreeSet<ObjectKey> {
         self.with(|state| state.drifted.keys().cloned().collect())
     }
 
     /// Records `version` as seen and returns the version seen before.
-    pub fn replace_seen_version(&self, version: u64) -> u64 {
+    pub(crate) fn replace_seen_version(&self, version: u64) -> u64 {
         self.with(|state| std::mem::replace(&mut state.seen, version))
     }
 }

@@ -2,7 +2,7 @@
 
 /// Returns a UID that depends only on `number`, so that runs are repeatable.
 #[must_use]
-pub fn uid(number: u64) -> String {
+pub(crate) fn uid(number: u64) -> String {
     let mixed = number.wrapping_mul(0x9E37_79B9_7F4A_7C15);
     format!(
         "{:08x}-{:04x}-4{:03x}-8{:03x}-{:012x}",
@@ -16,7 +16,7 @@ pub fn uid(number: u64) -> String {
 
 /// Returns a deterministic hash of a string.
 #[must_use]
-pub fn digest(text: &str) -> u64 {
+pub(crate) fn digest(text: &str) -> u64 {
     text.bytes().fold(1_469_598_103_934_665_603, |hash, byte| {
         (hash ^ u64::from(byte)).wrapping_mul(1_099_511_628_211)
     })
@@ -27,7 +27,7 @@ const SAFE: &[u8; 27] = b"bcdfghjklmnpqrstvwxz2456789";
 
 /// Returns a five-character suffix like those that Kubernetes appends to generated names.
 #[must_use]
-pub fn name_suffix(number: u64) -> String {
+pub(crate) fn name_suffix(number: u64) -> String {
     let mut rest = number.wrapping_mul(0x9E37_79B9_7F4A_7C15) >> 16;
     (0..5)
         .map(|_| {
@@ -41,7 +41,7 @@ pub fn name_suffix(number: u64) -> String {
 /// Returns a template's hash as Kubernetes puts it in names: decimal digits mapped to safe
 /// characters.
 #[must_use]
-pub fn template_hash(template: &str) -> String {
+pub(crate) fn template_hash(template: &str) -> String {
     let short = digest(template) & u64::from(u32::MAX);
     short
         .to_string()

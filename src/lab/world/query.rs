@@ -10,14 +10,14 @@ use crate::lab::kube::kinds::{ServedKind, of_kind};
 impl World {
     /// Returns all objects of a kind, sorted by key.
     #[must_use]
-    pub fn list(&self, kind: &ServedKind) -> Vec<Value> {
+    pub(crate) fn list(&self, kind: &ServedKind) -> Vec<Value> {
         self.scan(kind, |all| {
             all.map(|stored| stored.value().into_owned()).collect()
         })
     }
 
     /// Calls `visit` with all objects of a kind, sorted by key, without copying them.
-    pub fn scan<T>(
+    pub(crate) fn scan<T>(
         &self,
         kind: &ServedKind,
         visit: impl FnOnce(&mut dyn Iterator<Item = &StoredObject>) -> T,
@@ -27,7 +27,7 @@ impl World {
 
     /// Like `scan`, but limited to one namespace (unless `namespace` is empty) and to keys after
     /// `after`.
-    pub fn scan_in<T>(
+    pub(crate) fn scan_in<T>(
         &self,
         kind: &ServedKind,
         namespace: &str,
@@ -53,13 +53,13 @@ impl World {
 
     /// Returns the objects of the named kind that match a predicate.
     #[must_use]
-    pub fn matching(&self, kind: &str, predicate: impl Fn(&Value) -> bool) -> Vec<Value> {
+    pub(crate) fn matching(&self, kind: &str, predicate: impl Fn(&Value) -> bool) -> Vec<Value> {
         self.matching_in(kind, "", predicate)
     }
 
     /// Like `matching`, but without copying. For what the simulation reads at every step.
     #[must_use]
-    pub fn shared(&self, kind: &str, predicate: impl Fn(&Value) -> bool) -> Vec<Arc<Value>> {
+    pub(crate) fn shared(&self, kind: &str, predicate: impl Fn(&Value) -> bool) -> Vec<Arc<Value>> {
         self.select(kind, "", &predicate)
     }
 
@@ -81,13 +81,13 @@ impl World {
 
     /// Returns all objects of the named kind.
     #[must_use]
-    pub fn all(&self, kind: &str) -> Vec<Value> {
+    pub(crate) fn all(&self, kind: &str) -> Vec<Value> {
         of_kind(kind).map_or_else(Vec::new, |kind| self.list(kind))
     }
 
     /// Returns the pods on a node.
     #[must_use]
-    pub fn on_node(&self, node: &str) -> Vec<Value> {
+    pub(crate) fn on_node(&self, node: &str) -> Vec<Value> {
         self.with(|state| {
             let pods = state.objects.get(&("", "pods"));
             let keys = state.by_node.get(node).into_iter().flatten();
@@ -98,7 +98,7 @@ impl World {
 
     /// Returns the keys of all objects of a kind.
     #[must_use]
-    pub fn keys(&self, kind: &ServedKind) -> Vec<ObjectKey> {
+    pub(crate) fn keys(&self, kind: &ServedKind) -> Vec<ObjectKey> {
         self.with(|state| {
             let table = state.objects.get(&(kind.group, kind.plural));
             table.map_or_else(Vec::new, |table| table.keys().cloned().collect())
@@ -107,7 +107,7 @@ impl World {
 
     /// Returns one object.
     #[must_use]
-    pub fn get(&self, kind: &ServedKind, namespace: &str, name: &str) -> Option<Value> {
+    pub(crate) fn get(&self, kind: &ServedKind, namespace: &str, name: &str) -> Option<Value> {
         self.with(|state| {
             state
                 .objects
@@ -119,12 +119,12 @@ impl World {
 
     /// Returns one object of the named kind.
     #[must_use]
-    pub fn find(&self, kind: &str, namespace: &str, name: &str) -> Option<Value> {
+    pub(crate) fn find(&self, kind: &str, namespace: &str, name: &str) -> Option<Value> {
         self.get(of_kind(kind)?, namespace, name)
     }
 
     /// Calls `visit` with one object of the named kind, without copying it.
-    pub fn read<T>(
+    pub(crate) fn read<T>(
         &self,
         kind: &str,
         namespace: &str,
@@ -140,7 +140,7 @@ impl World {
 
     /// Returns the objects of the named kind in one namespace that match a predicate.
     #[must_use]
-    pub fn matching_in(
+    pub(crate) fn matching_in(
         &self,
         kind: &str,
         namespace: &str,
@@ -152,7 +152,7 @@ impl World {
 
     /// Returns the changes to a kind since a version, or `None` if that version was compacted.
     #[must_use]
-    pub fn since(&self, kind: &ServedKind, version: u64) -> Option<Vec<ObjectEvent>> {
+    pub(crate) fn since(&self, kind: &ServedKind, version: u64) -> Option<Vec<ObjectEvent>> {
         self.with(|state| {
             let expired = state.expired.get(&(kind.group, kind.plural));
             if version < state.expired_for_all || expired.is_some_and(|last| version < *last) {
@@ -172,14 +172,14 @@ impl World {
 
     /// Returns the oldest version that is still in the history.
     #[must_use]
-    pub fn oldest(&self) -> u64 {
+    pub(crate) fn oldest(&self) -> u64 {
         self.with(|state| state.compacted)
     }
 
     /// Returns the keys of objects that changed since a version, or `None` if that version was
     /// compacted.
     #[must_use]
-    pub fn touched_since(&self, version: u64) -> Option<BTreeSet<ObjectKey>> {
+    pub(crate) fn touched_since(&self, version: u64) -> Option<BTreeSet<ObjectKey>> {
         self.with(|state| {
             if version < state.compacted {
                 return None;

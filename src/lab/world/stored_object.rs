@@ -7,7 +7,7 @@ use serde_json::Value;
 /// A stored object, either parsed or as text. Text takes a tenth of the memory but is parsed on
 /// every read.
 #[derive(Debug)]
-pub enum StoredObject {
+pub(crate) enum StoredObject {
     /// Parsed JSON.
     Parsed(Arc<Value>),
     /// Serialized JSON.
@@ -25,7 +25,7 @@ impl StoredObject {
 
     /// Returns the object, parsing it if necessary.
     #[must_use]
-    pub fn value(&self) -> Cow<'_, Value> {
+    pub(crate) fn value(&self) -> Cow<'_, Value> {
         match self {
             Self::Parsed(object) => Cow::Borrowed(object.as_ref()),
             // The text was serialized in `new`, so parsing cannot fail.
@@ -43,7 +43,7 @@ impl StoredObject {
 }
 
 /// The namespace and name of an object. The namespace is empty for cluster-scoped objects.
-pub type ObjectKey = (String, String);
+pub(crate) type ObjectKey = (String, String);
 
 #[cfg(test)]
 mod tests {

@@ -41,7 +41,7 @@ pub(in crate::redbutton) enum Manifests {
 
 impl Manifests {
     /// Whether both lead to the same deletions.
-    pub fn has_same_effect(&self, other: &Self) -> bool {
+    pub(crate) fn has_same_effect(&self, other: &Self) -> bool {
         matches!((self, other), (Self::Unknown(_), Self::Unknown(_))) || self == other
     }
 }
@@ -67,7 +67,7 @@ pub(in crate::redbutton) enum HazardKind {
 }
 
 impl Hazard {
-    pub fn applies_to(&self, resource: &AppResource) -> bool {
+    pub(crate) fn applies_to(&self, resource: &AppResource) -> bool {
         (&self.kind, &self.name) == (&resource.kind, &resource.name)
             && (self.namespace.is_empty()
                 || resource.namespace.is_empty()

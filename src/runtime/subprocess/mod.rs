@@ -22,7 +22,10 @@ use crate::{
 /// # Errors
 /// If a named context cannot be resolved; nothing may be run then. Without a named context, a
 /// broken kubeconfig is left for the tools that read it to report.
-pub fn resolve_context(ctx: &Ctx, context: Option<&str>) -> io::Result<Option<KubeconfigRef>> {
+pub(crate) fn resolve_context(
+    ctx: &Ctx,
+    context: Option<&str>,
+) -> io::Result<Option<KubeconfigRef>> {
     let mut settings: KubeSettings = kube_settings(ctx);
     if let Some(context) = context {
         settings.context = Some(context.into());
@@ -38,7 +41,7 @@ pub fn resolve_context(ctx: &Ctx, context: Option<&str>) -> io::Result<Option<Ku
 ///
 /// # Errors
 /// If the line cannot be parsed, or the context cannot be passed to the child.
-pub fn command(
+pub(crate) fn command(
     line: &str,
     needs_shell: bool,
     ctx: &Ctx,
@@ -107,14 +110,14 @@ pub(crate) fn error_line(stderr: &str) -> String {
 }
 
 /// A running command whose start and exit status are logged.
-pub struct Process {
+pub(crate) struct Process {
     pub child: Child,
     program: String,
 }
 
 impl Process {
     /// Starts a command.
-    pub fn spawn(command: &mut Command) -> io::Result<Self> {
+    pub(crate) fn spawn(command: &mut Command) -> io::Result<Self> {
         let program = program_name(command);
         let child = command.spawn().inspect_err(|err| {
             tracing::warn!(program, %err, "command cannot be started");
@@ -124,7 +127,7 @@ impl Process {
     }
 
     /// Waits for the command to exit.
-    pub async fn wait(mut self) -> io::Result<ExitStatus> {
+    pub(crate) async fn wait(mut self) -> io::Result<ExitStatus> {
         let (program, pid) = (self.program, self.child.id());
         let status = self.child.wait().await;
         match &status {
@@ -170,19 +173,19 @@ const SHARED: [&str; 22] = [
 ];
 
 /// Whether a tool is in a directory of PATH.
-pub fn is_installed(tool: &str) -> bool {
+pub(crate) fn is_installed(tool: &str) -> bool {
     let path = std::env::var_os("PATH").unwrap_or_default();
     std::env::split_paths(&path).any(|folder| folder.join(tool).is_file())
 }
 
 /// Describes why a command could not be started, usually because its tool is not installed.
-pub fn spawn_error(line: &str, err: &io::Error) -> String {
+pub(crate) fn spawn_error(line: &str, err: &io::Error) -> String {
     spawn_error_with(line, err, &is_installed)
 }
 
 /// Returns the reason why a command would fail to start, for use before asking for confirmation:
 /// its tool or manifest is missing. Not for shell lines, which may start with a shell built-in.
-pub fn missing(line: &str) -> Option<String> {
+pub(crate) fn missing(line: &str) -> Option<String> {
     let words = program_words(line)?;
     let tool = words.first().filter(|tool| !tool.contains('/'))?;
     if !is_installed(tool) {

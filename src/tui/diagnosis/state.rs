@@ -51,7 +51,7 @@ pub(crate) struct Inspected {
 
 impl Guide {
     /// Creates a view that is waiting for its diagnosis.
-    pub fn new(subject: ObjectRef) -> Self {
+    pub(crate) fn new(subject: ObjectRef) -> Self {
         Self {
             subject,
             diagnosis: None,
@@ -69,14 +69,14 @@ impl Guide {
     }
 
     /// Shows a diagnosis with the result of checks inside a container, from its first cause.
-    pub fn set_inspected(&mut self, inspected: Inspected, diagnosis: Conclusion, now: Time) {
+    pub(crate) fn set_inspected(&mut self, inspected: Inspected, diagnosis: Conclusion, now: Time) {
         self.inspected = Some(inspected);
         self.diagnosis = None;
         self.set_diagnosis(diagnosis, now);
     }
 
     /// Drops the result of checks inside a container once it may no longer hold.
-    pub fn expire_inspected(&mut self, diagnosis: &Diagnosis, inventory: &Inventory) {
+    pub(crate) fn expire_inspected(&mut self, diagnosis: &Diagnosis, inventory: &Inventory) {
         let expired = self.inspected.take_if(|inspected| {
             inspected.had_fault != diagnosis.fault || !inspected.inspection.is_current(inventory)
         });
@@ -87,7 +87,7 @@ impl Guide {
     }
 
     /// Stores a new diagnosis. The selected cause stays selected if it is still present.
-    pub fn set_diagnosis(&mut self, mut diagnosis: Conclusion, now: Time) {
+    pub(crate) fn set_diagnosis(&mut self, mut diagnosis: Conclusion, now: Time) {
         if let Some(inspected) = &self.inspected {
             inspected.findings.apply(&mut diagnosis);
         }
@@ -126,12 +126,12 @@ impl Guide {
     }
 
     /// Returns the selected cause.
-    pub fn current(&self) -> Option<&Cause> {
+    pub(crate) fn current(&self) -> Option<&Cause> {
         self.diagnosis.as_ref()?.causes.get(self.cause)
     }
 
     /// Moves the selection by `by` causes. Without a list of causes it scrolls instead.
-    pub fn move_selection(&mut self, by: isize) {
+    pub(crate) fn move_selection(&mut self, by: isize) {
         let last = self
             .diagnosis
             .as_ref()
@@ -147,19 +147,19 @@ impl Guide {
     }
 
     /// Switches the focus between the checks pane and the evidence pane.
-    pub fn toggle_pane(&mut self) {
+    pub(crate) fn toggle_pane(&mut self) {
         self.checks_focused = !self.checks_focused;
         self.offset = 0;
     }
 
     /// Whether the selected cause has a command to copy.
-    pub fn has_command(&self) -> bool {
+    pub(crate) fn has_command(&self) -> bool {
         self.current()
             .is_some_and(|cause| !commands(cause).is_empty())
     }
 
     /// Returns the next command to copy, wrapping around after the last one.
-    pub fn next_command(&mut self) -> Option<String> {
+    pub(crate) fn next_command(&mut self) -> Option<String> {
         let commands = commands(self.current()?);
         let at = self.copied % commands.len().max(1);
         self.copied = at + 1;
@@ -167,7 +167,7 @@ impl Guide {
     }
 
     /// Returns the strongest evidence that comes from a log.
-    pub fn log_evidence(&self) -> Option<&Evidence> {
+    pub(crate) fn log_evidence(&self) -> Option<&Evidence> {
         let evidence = &self.current()?.evidence;
         evidence.iter().find(|evidence| evidence.log.is_some())
     }

@@ -35,7 +35,7 @@ pub(crate) enum Filtered {
 
 impl ResponseFilter {
     /// Creates a filter that expects a response only if the query was sent.
-    pub fn new(queried: bool) -> Self {
+    pub(super) fn new(queried: bool) -> Self {
         Self {
             deadline: queried.then(|| Instant::now() + TIMEOUT),
             part: None,
@@ -43,7 +43,7 @@ impl ResponseFilter {
     }
 
     /// Classifies a key event.
-    pub fn classify(&mut self, key: KeyEvent) -> Filtered {
+    pub(super) fn classify(&mut self, key: KeyEvent) -> Filtered {
         let Some(deadline) = self.deadline else {
             return Filtered::Key(key);
         };

@@ -30,7 +30,7 @@ use print::Advice;
 
 /// Options of `advise`.
 #[derive(Debug, Args)]
-pub struct AdviseArgs {
+pub(crate) struct AdviseArgs {
     /// Topic to get advice on
     #[arg(value_parser = ["storage", "scheduling", "ingress"])]
     decision: String,
@@ -62,7 +62,7 @@ enum Form {
 }
 
 /// Runs the command.
-pub async fn run(args: &AdviseArgs, ctx: &Ctx) -> Exit {
+pub(crate) async fn run(args: &AdviseArgs, ctx: &Ctx) -> Exit {
     let text = BUNDLED.iter().find(|(name, _)| *name == args.decision);
     let tree = match Tree::parse(text.map_or("", |(_, text)| text)) {
         Ok(tree) => tree,

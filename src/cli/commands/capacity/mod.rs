@@ -28,7 +28,7 @@ use crate::{
 
 /// Options of `capacity`.
 #[derive(Debug, Args)]
-pub struct CapacityArgs {
+pub(crate) struct CapacityArgs {
     /// Check whether a workload fits: [N x] SIZE or CPU/MEMORY [CLASS/SIZE] [LABEL=VALUE]
     /// [tolerate:TAINT], for example `3 x medium` or `2 x 4/8Gi truenas-nfs/20Gi`; uses the quotas
     /// of --namespace
@@ -44,7 +44,7 @@ pub struct CapacityArgs {
 }
 
 /// Runs the command.
-pub async fn run(args: &CapacityArgs, ctx: &Ctx) -> Exit {
+pub(crate) async fn run(args: &CapacityArgs, ctx: &Ctx) -> Exit {
     let request = match &args.what_if {
         Some(text) => match WorkloadRequest::parse(text, &ctx.profile) {
             Ok(request) => Some(WorkloadRequest {

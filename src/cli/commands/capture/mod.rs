@@ -45,7 +45,7 @@ const CONCURRENT_LISTS: usize = 4;
 
 /// Options of `capture`.
 #[derive(Debug, Args)]
-pub struct CaptureArgs {
+pub(crate) struct CaptureArgs {
     /// Directory to write to; it must not already contain a capture
     dir: PathBuf,
 }

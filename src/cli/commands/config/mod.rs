@@ -19,7 +19,7 @@ use crate::{
 
 /// Create, check and locate the configuration file.
 #[derive(Debug, Subcommand)]
-pub enum ConfigCommand {
+pub(crate) enum ConfigCommand {
     /// Write a configuration with every option commented out
     Init {
         /// Overwrite an existing file
@@ -41,7 +41,7 @@ pub enum ConfigCommand {
 
 /// Runs the command.
 #[must_use]
-pub fn run(command: &ConfigCommand, globals: &Globals) -> Exit {
+pub(crate) fn run(command: &ConfigCommand, globals: &Globals) -> Exit {
     let path = globals
         .config
         .clone()

@@ -48,7 +48,7 @@ const MAX_QUOTE_CHARS: usize = 200;
 
 /// Options of `diagnose`.
 #[derive(Debug, Args)]
-pub struct DiagnoseArgs {
+pub(crate) struct DiagnoseArgs {
     /// Object to diagnose: pvc/NAME, pod/NAME, deploy/NAME, app/NAME, vmi/NAME, node/NAME or
     /// kind/namespace/name; if omitted, list all incidents
     subject: Option<String>,

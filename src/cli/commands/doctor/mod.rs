@@ -13,7 +13,7 @@ use crate::{
 };
 
 /// Runs the command.
-pub async fn run(ctx: &Ctx) -> Exit {
+pub(crate) async fn run(ctx: &Ctx) -> Exit {
     let mut checklist = Checklist::new();
     check_local_files(ctx, &mut checklist);
     secrets(ctx, &mut checklist).await;

@@ -37,7 +37,7 @@ use problem::ProblemError;
 
 /// Options of `fix`.
 #[derive(Debug, Args)]
-pub struct FixArgs {
+pub(crate) struct FixArgs {
     /// Object to fix: deploy/NAME, svc/NAME, pod/NAME, app/NAME or kind/namespace/name
     subject: String,
     /// Name of the object, if the subject is only a kind, as in `pvc data`

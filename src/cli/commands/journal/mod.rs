@@ -17,7 +17,7 @@ use crate::{
 
 /// Subcommands of `journal`.
 #[derive(Debug, Subcommand)]
-pub enum JournalCommand {
+pub(crate) enum JournalCommand {
     /// Search past changes, PROGRESS.md and the known faults
     Search {
         /// Words that must all appear in a line
@@ -36,7 +36,7 @@ pub enum JournalCommand {
 }
 
 /// Runs the command.
-pub fn run(command: &JournalCommand, ctx: &Ctx) -> Exit {
+pub(crate) fn run(command: &JournalCommand, ctx: &Ctx) -> Exit {
     match command {
         JournalCommand::Search { text } => search(ctx, &text.join(" ")).unwrap_or_else(|exit| exit),
         JournalCommand::Add { task, description } => add(ctx, task, description),

@@ -27,7 +27,7 @@ use tools::Shared;
 
 /// Options of `mcp`.
 #[derive(Debug, Args)]
-pub struct McpArgs {
+pub(crate) struct McpArgs {
     /// Checkout for `propose_fix` (default: the one configured for the Application's repository)
     #[arg(long, value_name = "DIR")]
     repo: Option<PathBuf>,

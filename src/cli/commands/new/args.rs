@@ -10,7 +10,7 @@ use crate::insight::scaffold::{
 
 /// Subcommands of `new`.
 #[derive(Debug, Subcommand)]
-pub enum NewCommand {
+pub(crate) enum NewCommand {
     /// Write the manifests of an application, and its Argo CD Application
     App(Box<AppArgs>),
     /// Write the manifests of a KubeVirt VM, and its Argo CD Application
@@ -21,7 +21,7 @@ pub enum NewCommand {
 
 /// Options that applications, VMs and operators share.
 #[derive(Debug, Args)]
-pub struct CommonArgs {
+pub(super) struct CommonArgs {
     /// Name of the objects, and of their namespace unless --namespace is given
     pub(super) name: String,
     /// Directory to write to (default: the profile's checkout, then the current directory)
@@ -52,7 +52,7 @@ pub struct CommonArgs {
 
 /// Options of `new app`.
 #[derive(Debug, Args)]
-pub struct AppArgs {
+pub(crate) struct AppArgs {
     /// Container image, with a version tag or a digest
     #[arg(long)]
     image: String,
@@ -168,7 +168,7 @@ impl AppArgs {
 
 /// Options of `new vm`.
 #[derive(Debug, Args)]
-pub struct VmArgs {
+pub(crate) struct VmArgs {
     /// File with the SSH public keys that may log in
     #[arg(long, value_name = "FILE")]
     pub(super) ssh_key: PathBuf,
@@ -210,7 +210,7 @@ impl VmArgs {
 
 /// Options of `new operator`.
 #[derive(Debug, Args)]
-pub struct OperatorArgs {
+pub(crate) struct OperatorArgs {
     /// Chart as helm takes it: a name in --chart-repo, REPO/NAME, an oci:// reference or a path
     #[arg(long)]
     chart: String,

@@ -4,7 +4,7 @@ mod args;
 mod operator;
 mod repository;
 
-pub use args::NewCommand;
+pub(crate) use args::NewCommand;
 
 use std::{fmt::Write, path::Path};
 
@@ -56,7 +56,7 @@ enum NewError {
 }
 
 /// Runs the command.
-pub async fn run(command: &NewCommand, ctx: &Ctx) -> Exit {
+pub(crate) async fn run(command: &NewCommand, ctx: &Ctx) -> Exit {
     let is_named = ctx.globals.dump.is_some()
         || ctx.globals.kubeconfig.is_some()
         || ctx.globals.context.is_some();

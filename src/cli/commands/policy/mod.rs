@@ -21,7 +21,7 @@ use crate::{
 
 /// Options of `policy`.
 #[derive(Debug, Args)]
-pub struct PolicyArgs {
+pub(crate) struct PolicyArgs {
     /// Output format
     #[arg(short, long, value_enum, default_value_t = OutputFormat::Text)]
     output: OutputFormat,
@@ -34,7 +34,7 @@ pub struct PolicyArgs {
 }
 
 /// Runs the command.
-pub async fn run(args: &PolicyArgs, ctx: &Ctx) -> Exit {
+pub(crate) async fn run(args: &PolicyArgs, ctx: &Ctx) -> Exit {
     if args.rules {
         return rules::run(args.output, &ctx.profile);
     }

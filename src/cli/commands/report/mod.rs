@@ -26,7 +26,7 @@ use crate::{
 
 /// Print the overview and exit
 #[derive(Debug, Args)]
-pub struct ReportArgs {
+pub(crate) struct ReportArgs {
     /// Output format
     #[arg(short, long, value_enum, default_value_t = ReportForm::Text)]
     output: ReportForm,
@@ -34,7 +34,7 @@ pub struct ReportArgs {
 
 /// Output format of a report.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub enum ReportForm {
+pub(crate) enum ReportForm {
     /// Human-readable text
     Text,
     /// Machine-readable JSON
@@ -48,7 +48,7 @@ pub enum ReportForm {
 }
 
 /// Runs the command.
-pub async fn run(args: &ReportArgs, ctx: &Ctx) -> Exit {
+pub(crate) async fn run(args: &ReportArgs, ctx: &Ctx) -> Exit {
     let runbooks = runbooks::in_background(ctx);
     let shown = match args.output {
         _ if ctx.globals.namespace.is_some() => HostReads::NONE,

@@ -35,7 +35,7 @@ const REACHES_DATA: &str = "it can delete the data of a volume, which no approva
 
 /// Options of `run`.
 #[derive(Debug, Args)]
-pub struct RunArgs {
+pub(crate) struct RunArgs {
     /// Print the verdict and run nothing; the exit code is 0 whatever the verdict
     #[arg(long)]
     explain: bool,
@@ -78,7 +78,7 @@ fn judge(words: &[String], registry: &Registry) -> Judgement {
 }
 
 /// Runs the command.
-pub async fn run(args: &RunArgs, ctx: &Ctx) -> Exit {
+pub(crate) async fn run(args: &RunArgs, ctx: &Ctx) -> Exit {
     let registry = match registry(ctx) {
         Ok(registry) => registry,
         Err(exit) => return exit,

@@ -39,7 +39,7 @@ pub(super) struct NamespaceIds {
 }
 
 impl NamespaceIds {
-    pub fn of(annotations: &Labels) -> Self {
+    pub(super) fn of(annotations: &Labels) -> Self {
         let value = |key| annotations.get(key).map_or("", |value| value.as_str());
         let blocks = |key| value(key).split(',').filter_map(block).collect();
         Self {

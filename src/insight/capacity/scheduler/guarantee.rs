@@ -22,7 +22,7 @@ use crate::domain::{Pod, Text};
 
 /// A reason why a pod might not be scheduled.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Risk {
+pub(crate) enum Risk {
     Resource(Text),
     Conflict,
     Spread,
@@ -59,7 +59,7 @@ struct Group<'a> {
 
 /// Returns the pods among `incoming` that could stay Pending. `victims` and the pods that are
 /// already Pending compete with them.
-pub fn risks<'a>(
+pub(crate) fn risks<'a>(
     simulation: &Simulation<'_, 'a>,
     incoming: &[Incoming<'a>],
     victims: &[Incoming<'a>],

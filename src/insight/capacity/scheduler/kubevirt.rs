@@ -6,9 +6,9 @@ use crate::{
 };
 
 /// The label that virt-handler sets to `true` on nodes that can run VMs.
-pub const SCHEDULABLE: &str = "kubevirt.io/schedulable";
+pub(crate) const SCHEDULABLE: &str = "kubevirt.io/schedulable";
 /// The device that a VM needs unless KubeVirt emulates the CPU.
-pub const KVM: &str = "devices.kubevirt.io/kvm";
+pub(crate) const KVM: &str = "devices.kubevirt.io/kvm";
 
 const HOST_MODEL: &str = "host-model-cpu.node.kubevirt.io/";
 const HOST_FEATURE: &str = "host-model-required-features.node.kubevirt.io/";
@@ -16,7 +16,7 @@ const TARGET_MODEL: &str = "cpu-model-migration.node.kubevirt.io/";
 const TARGET_FEATURE: &str = "cpu-feature.node.kubevirt.io/";
 
 /// Whether the pod attaches hot-plugged disks. KubeVirt recreates it on the node of its virt-launcher pod.
-pub fn is_hotplug_pod(pod: &Pod) -> bool {
+pub(crate) fn is_hotplug_pod(pod: &Pod) -> bool {
     pod.meta.labels.is("kubevirt.io", "hotplug-disk")
 }
 

@@ -38,7 +38,7 @@ impl<'a> FromIterator<&'a Pod> for PodIndex<'a> {
 }
 
 impl<'a> PodIndex<'a> {
-    pub fn push(&mut self, pod: &'a Pod) {
+    pub(super) fn push(&mut self, pod: &'a Pod) {
         let at = self.pods.len();
         self.pods.push(pod);
         if let Some(by_label) = self.by_label.get_mut() {
@@ -56,7 +56,7 @@ impl<'a> PodIndex<'a> {
     }
 
     /// Returns the positions of the pods that affect a request, each with its relation to it.
-    pub fn related(
+    pub(super) fn related(
         &self,
         inventory: &Inventory,
         request: &Request<'a>,

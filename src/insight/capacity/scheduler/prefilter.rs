@@ -15,7 +15,7 @@ use crate::{
 
 impl<'a> Snapshot<'a> {
     /// Returns a new pod with the same requirements as `pod`.
-    pub fn incoming(&self, pod: &'a Pod) -> Incoming<'a> {
+    pub(crate) fn incoming(&self, pod: &'a Pod) -> Incoming<'a> {
         let meta = &pod.meta;
         let controller = meta.controller().map(|owner| &owner.uid);
         let template = (
@@ -34,7 +34,7 @@ impl<'a> Snapshot<'a> {
     }
 
     /// The target pod of a live migration away from this virt-launcher pod.
-    pub fn migration_target(&self, pod: &'a Pod) -> Incoming<'a> {
+    pub(crate) fn migration_target(&self, pod: &'a Pod) -> Incoming<'a> {
         let request = Rc::new(Request::new(self, pod, self.node_of(pod)));
         Incoming { pod, request }
     }

@@ -10,7 +10,7 @@ use crate::{
 
 /// The first filter that a node fails.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Refusal {
+pub(crate) enum Refusal {
     Taint(Text),
     NodeAffinity,
     NodeName,
@@ -51,7 +51,7 @@ impl fmt::Display for Refusal {
 
 /// The number of nodes that reject a pod, by reason.
 #[derive(Clone, Debug, Default)]
-pub struct Refusals(BTreeMap<String, usize>);
+pub(crate) struct Refusals(BTreeMap<String, usize>);
 
 impl FromIterator<Refusal> for Refusals {
     fn from_iter<I: IntoIterator<Item = Refusal>>(refusals: I) -> Self {
@@ -67,13 +67,13 @@ impl Refusals {
     const NO_NODE: &str = "no schedulable node is left";
 
     /// Returns the reason that applies to the most nodes.
-    pub fn most_common(&self) -> String {
+    pub(crate) fn most_common(&self) -> String {
         let top = self.0.iter().max_by_key(|(_, count)| **count);
         top.map_or(Self::NO_NODE, |(reason, _)| reason).into()
     }
 
     /// All reasons, as `not enough memory (2 nodes), taint gpu (1 node)`.
-    pub fn summary(&self) -> String {
+    pub(crate) fn summary(&self) -> String {
         if self.0.is_empty() {
             return Self::NO_NODE.into();
         }

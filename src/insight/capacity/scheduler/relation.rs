@@ -43,7 +43,7 @@ pub(super) fn host_ports(spec: &PodSpec) -> impl Iterator<Item = (i32, &str)> {
 impl<'a> Relation<'a> {
     /// Returns `None` if the other pod has no effect beyond the resources that it uses.
     /// `spread` holds the `DoNotSchedule` constraints of `pod`.
-    pub fn of(
+    pub(super) fn of(
         inventory: &Inventory,
         pod: &'a Pod,
         spread: &[&Spread],
@@ -76,7 +76,7 @@ impl<'a> Relation<'a> {
         matters.then_some(relation)
     }
 
-    pub fn conflicts(&self) -> bool {
+    pub(super) fn conflicts(&self) -> bool {
         self.port.is_some() || !self.apart.is_empty()
     }
 }

@@ -7,7 +7,7 @@ use crate::domain::{Node, Pod, Spread, Text};
 
 /// A pod that needs a node.
 #[derive(Clone)]
-pub struct Incoming<'a> {
+pub(crate) struct Incoming<'a> {
     /// The pod that it replaces, or is a replica of.
     pub pod: &'a Pod,
     pub(super) request: Rc<Request<'a>>,
@@ -15,12 +15,12 @@ pub struct Incoming<'a> {
 
 impl<'a> Incoming<'a> {
     /// Returns the hot-plug pods that must run on the same node.
-    pub fn followers(&self) -> &[&'a Pod] {
+    pub(crate) fn followers(&self) -> &[&'a Pod] {
         &self.request.followers
     }
 
     /// Returns the number of nodes that pass the filters that do not depend on other pods.
-    pub fn choices(&self) -> usize {
+    pub(crate) fn choices(&self) -> usize {
         self.request
             .refusals
             .iter()
@@ -48,17 +48,17 @@ pub(super) struct Request<'a> {
 }
 
 impl<'a> Request<'a> {
-    pub fn missing_cpu_label(&self, node: &Node) -> Option<&Text> {
+    pub(super) fn missing_cpu_label(&self, node: &Node) -> Option<&Text> {
         let mut labels = self.cpu_labels.iter();
         labels.find(|label| !node.meta.labels.is(label, "true"))
     }
 
     /// Whether its node selector and required node affinity allow a node.
-    pub fn selects(&self, node: &Node) -> bool {
+    pub(super) fn selects(&self, node: &Node) -> bool {
         self.pod.spec.selects(node) && self.missing_cpu_label(node).is_none()
     }
 
-    pub fn amount(&self, resource: usize) -> i64 {
+    pub(super) fn amount(&self, resource: usize) -> i64 {
         let found = self.amounts.iter().find(|(at, _)| *at == resource);
         found.map_or(0, |(_, amount)| *amount)
     }

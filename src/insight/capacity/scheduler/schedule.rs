@@ -14,7 +14,7 @@ use crate::domain::{Node, Pod};
 
 /// The strategy for choosing among the nodes that pass the filters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Scoring {
+pub(crate) enum Scoring {
     /// Like the scheduler: preferred node affinity, then as [`Self::Spread`].
     Preferred,
     /// The fewest new replicas of the same pod, then the emptiest node.
@@ -25,7 +25,7 @@ pub enum Scoring {
 
 /// A pod that is evicted for one of higher priority.
 #[derive(Clone)]
-pub struct Preempted<'a> {
+pub(crate) struct Preempted<'a> {
     pub victim: Incoming<'a>,
     pub by: &'a Pod,
     pub node: usize,
@@ -35,14 +35,14 @@ pub struct Preempted<'a> {
 
 /// The pods left Pending or preempted by a scheduling run.
 #[derive(Default)]
-pub struct Run<'a> {
+pub(crate) struct Run<'a> {
     pub pending: Vec<(&'a Pod, Refusals)>,
     pub preempted: Vec<Preempted<'a>>,
 }
 
 impl Preempted<'_> {
     /// Whether a controller replaces the victim with a pod that may go to another node.
-    pub fn is_recreated(&self) -> bool {
+    pub(crate) fn is_recreated(&self) -> bool {
         let pod = self.victim.pod;
         pod.meta.controller().is_some() && !pod.stays_with_node()
     }
@@ -50,7 +50,7 @@ impl Preempted<'_> {
 
 impl<'a> Simulation<'_, 'a> {
     /// Schedules one pod, with preemption if necessary. `veto` is an additional filter.
-    pub fn schedule(
+    pub(crate) fn schedule(
         &mut self,
         incoming: &Incoming<'a>,
         scoring: Scoring,
@@ -148,7 +148,7 @@ impl<'a> Simulation<'_, 'a> {
 
     /// Schedules pods in this order, then the replacements of their victims. Like the scheduler, it tries a
     /// pod again when others have been placed.
-    pub fn run(&mut self, pods: Vec<Incoming<'a>>, scoring: Scoring) -> Run<'a> {
+    pub(crate) fn run(&mut self, pods: Vec<Incoming<'a>>, scoring: Scoring) -> Run<'a> {
         let mut queue = VecDeque::from(pods);
         let mut failed: Vec<(Incoming<'a>, Refusals)> = Vec::new();
         let mut preempted = Vec::new();

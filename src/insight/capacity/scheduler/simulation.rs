@@ -12,7 +12,7 @@ use crate::domain::{Pod, PodSpec, Taint};
 
 /// The state of a cluster as pods are removed and scheduled.
 #[derive(Clone)]
-pub struct Simulation<'s, 'a> {
+pub(crate) struct Simulation<'s, 'a> {
     pub snapshot: &'s Snapshot<'a>,
     free: Vec<i64>,
     /// By node: whether it is ready and not cordoned.
@@ -28,7 +28,7 @@ pub struct Simulation<'s, 'a> {
 }
 
 impl<'s, 'a> Simulation<'s, 'a> {
-    pub fn new(snapshot: &'s Snapshot<'a>) -> Self {
+    pub(crate) fn new(snapshot: &'s Snapshot<'a>) -> Self {
         Self {
             snapshot,
             free: snapshot.free.clone(),
@@ -45,7 +45,7 @@ impl<'s, 'a> Simulation<'s, 'a> {
     }
 
     /// The new pods with their nodes.
-    pub fn placed(&self) -> &[(Incoming<'a>, usize)] {
+    pub(crate) fn placed(&self) -> &[(Incoming<'a>, usize)] {
         &self.placed
     }
 
@@ -74,7 +74,7 @@ impl<'s, 'a> Simulation<'s, 'a> {
 
     /// Cordons a node, and removes and returns the pods that were placed on it. The node still
     /// counts as a topology domain.
-    pub fn cordon(&mut self, node: usize) -> Vec<Incoming<'a>> {
+    pub(crate) fn cordon(&mut self, node: usize) -> Vec<Incoming<'a>> {
         self.open[node] = false;
         let here = self.placed.extract_if(.., |(_, at)| *at == node);
         let here = here.map(|(incoming, _)| incoming).collect();
@@ -83,7 +83,7 @@ impl<'s, 'a> Simulation<'s, 'a> {
     }
 
     /// Removes a pod of the snapshot. Returns whether it was still there.
-    pub fn remove(&mut self, pod: &Pod) -> bool {
+    pub(crate) fn remove(&mut self, pod: &Pod) -> bool {
         let was_there = self.removed.insert(pod);
         if let Some(node) = self.snapshot.node_of(pod).filter(|_| was_there) {
             self.release(node, &amounts(self.snapshot, [pod]), 1);

@@ -19,7 +19,7 @@ pub(super) const PODS: usize = 2;
 pub(super) type Template<'a> = (*const PodSpec, &'a Text, &'a Labels, Option<&'a Text>);
 
 /// A cluster as the scheduler sees it. A node is identified by its index in `nodes`.
-pub struct Snapshot<'a> {
+pub(crate) struct Snapshot<'a> {
     pub inventory: &'a Inventory,
     pub nodes: Vec<&'a Node>,
     positions: FxHashMap<&'a str, usize>,
@@ -36,7 +36,7 @@ pub struct Snapshot<'a> {
 }
 
 impl<'a> Snapshot<'a> {
-    pub fn new(inventory: &'a Inventory) -> Self {
+    pub(crate) fn new(inventory: &'a Inventory) -> Self {
         let nodes: Vec<&Node> = inventory.nodes.iter().map(|node| &**node).collect();
         let mut resources: Vec<Text> = vec!["memory".into(), "cpu".into(), "pods".into()];
         for (name, _) in nodes.iter().flat_map(|node| node.allocatable.iter()) {
@@ -92,7 +92,7 @@ impl<'a> Snapshot<'a> {
         }
     }
 
-    pub fn position(&self, node: &str) -> Option<usize> {
+    pub(crate) fn position(&self, node: &str) -> Option<usize> {
         self.positions.get(node).copied()
     }
 

@@ -19,7 +19,7 @@ pub(super) struct Skew<'a> {
 }
 
 impl<'a> Skew<'a> {
-    pub fn lacks_domains(&self) -> bool {
+    pub(super) fn lacks_domains(&self) -> bool {
         self.counts.len() < self.rule.min_domains()
     }
 
@@ -29,13 +29,13 @@ impl<'a> Skew<'a> {
     }
 
     /// The domain of a node that the constraint includes.
-    pub fn domain(&self, node: usize) -> Option<&'a str> {
+    pub(super) fn domain(&self, node: usize) -> Option<&'a str> {
         self.included[node]
     }
 
     /// Returns how many more pods a domain can take before it rejects this one; negative if it
     /// already does.
-    pub fn headroom(&self, domain: &str, minimum: i64) -> i64 {
+    pub(super) fn headroom(&self, domain: &str, minimum: i64) -> i64 {
         let count = self.counts.get(domain).copied().unwrap_or(0);
         minimum + i64::from(self.rule.max_skew) - self.own - count
     }
@@ -56,7 +56,7 @@ pub(super) struct Topology<'s, 'a> {
 
 impl<'s, 'a> Topology<'s, 'a> {
     /// `tolerates` says whether the pod tolerates all taints of a node.
-    pub fn new(
+    pub(super) fn new(
         snapshot: &'s Snapshot<'a>,
         request: &Request<'a>,
         tolerates: impl Fn(usize) -> bool,
@@ -108,7 +108,7 @@ impl<'s, 'a> Topology<'s, 'a> {
     }
 
     /// Adds pods to the counts of their nodes (`change` is 1) or removes them (-1).
-    pub fn count<'r>(
+    pub(super) fn count<'r>(
         &mut self,
         pods: impl IntoIterator<Item = (&'r Relation<'a>, usize)>,
         change: i64,
@@ -148,7 +148,7 @@ impl<'s, 'a> Topology<'s, 'a> {
     }
 
     /// Returns a refusal that scheduling more pods cannot remove.
-    pub fn conflict(&self, node: usize) -> Option<Refusal> {
+    pub(super) fn conflict(&self, node: usize) -> Option<Refusal> {
         let repels = self.repelling.iter().any(|(key, counts)| {
             let count = self
                 .snapshot
@@ -165,11 +165,11 @@ impl<'s, 'a> Topology<'s, 'a> {
 
     /// Whether the pod is the first of a group with affinity to itself, and so may be placed
     /// anywhere.
-    pub fn starts_group(&self) -> bool {
+    pub(super) fn starts_group(&self) -> bool {
         self.matches_own_affinity && self.attracting.values().all(|count| *count == 0)
     }
 
-    pub fn meets_affinity(&self, node: usize) -> bool {
+    pub(super) fn meets_affinity(&self, node: usize) -> bool {
         self.affinity.iter().all(|term| {
             let key = &*term.topology_key;
             self.snapshot.domain(node, key).is_some_and(|domain| {
@@ -181,7 +181,7 @@ impl<'s, 'a> Topology<'s, 'a> {
         })
     }
 
-    pub fn refusal(&self, node: usize) -> Option<Refusal> {
+    pub(super) fn refusal(&self, node: usize) -> Option<Refusal> {
         if !self.meets_affinity(node) {
             return Some(Refusal::PodAffinity);
         }

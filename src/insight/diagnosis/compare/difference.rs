@@ -54,7 +54,7 @@ pub(crate) struct Difference {
 
 impl Difference {
     /// Whether it can affect a container: it is in that container, or in the pod as a whole.
-    pub fn affects(&self, container: &str) -> bool {
+    pub(crate) fn affects(&self, container: &str) -> bool {
         self.container.as_deref().is_none_or(|own| own == container)
     }
 }

@@ -19,52 +19,52 @@ use crate::{
 
 impl<'a> Context<'a> {
     /// Whether less than `seconds` have elapsed since a time.
-    pub fn is_newer_than(&self, since: Time, seconds: i64) -> bool {
+    pub(crate) fn is_newer_than(&self, since: Time, seconds: i64) -> bool {
         let age = self.case.now.duration_since(since).as_secs();
         self.inputs.borrow_mut().add_threshold(age, seconds);
         age < seconds
     }
 
     /// Whether more than `seconds` have elapsed since a time.
-    pub fn is_older_than(&self, since: Time, seconds: i64) -> bool {
+    pub(crate) fn is_older_than(&self, since: Time, seconds: i64) -> bool {
         !self.is_newer_than(since, seconds.saturating_add(1))
     }
 
     /// Returns the seconds elapsed since a time, for a message. Comparing with
     /// [`Self::is_newer_than`] or [`Self::is_older_than`] lets a result be cached for longer.
-    pub fn age(&self, since: Time) -> i64 {
+    pub(crate) fn age(&self, since: Time) -> i64 {
         let age = self.case.now.duration_since(since).as_secs();
         self.inputs.borrow_mut().add_age(age);
         age
     }
 
     /// Returns the relations between the objects.
-    pub fn graph(&self) -> Graph<'a> {
+    pub(crate) fn graph(&self) -> Graph<'a> {
         Graph::sharing(self.inventory(), &self.memo.graph)
     }
 
     /// Returns the index of a namespace.
-    pub fn index(&self, namespace: &str) -> Arc<NamespaceIndex> {
+    pub(crate) fn index(&self, namespace: &str) -> Arc<NamespaceIndex> {
         self.graph().namespace(namespace)
     }
 
     /// Returns the Service that has this IP address.
-    pub fn service_at(&self, address: &str) -> Option<Arc<Service>> {
+    pub(crate) fn service_at(&self, address: &str) -> Option<Arc<Service>> {
         self.graph().service_at(address)
     }
 
     /// Returns the digest of a log, if the log was fetched.
-    pub fn digest(&self, key: &LogKey) -> Option<Arc<Digest>> {
+    pub(crate) fn digest(&self, key: &LogKey) -> Option<Arc<Digest>> {
         self.memo.digest(&self.case, key)
     }
 
     /// Returns the error lines of all fetched logs, indexed by the names that they mention.
-    pub fn mentions(&self) -> Arc<Mentions> {
+    pub(crate) fn mentions(&self) -> Arc<Mentions> {
         self.memo.mentions(&self.case)
     }
 
     /// Requests the current log of a container that has started, unless it was fetched already.
-    pub fn request_log(&mut self, pod: &Pod, container: &Text) {
+    pub(crate) fn request_log(&mut self, pod: &Pod, container: &Text) {
         let key = LogKey::of(&pod.meta.key, container, false);
         let has_run = |status: &ContainerStatus| {
             status.last.is_some() || !matches!(status.state, ContainerState::Waiting { .. })
@@ -75,7 +75,7 @@ impl<'a> Context<'a> {
     }
 
     /// Looks an object up in the table of its kind. If that is not known, records an unknown check.
-    pub fn look_up<'t, T: HasMeta>(
+    pub(crate) fn look_up<'t, T: HasMeta>(
         &mut self,
         kind: Kind,
         table: &'t Table<T>,
@@ -90,7 +90,7 @@ impl<'a> Context<'a> {
 
     /// Whether all objects of a kind are known in a namespace, or with an empty name in the cluster.
     /// If not, records an unknown check: no rule may then say that there is none.
-    pub fn is_read(&mut self, kind: Kind, namespace: &str) -> bool {
+    pub(crate) fn is_read(&mut self, kind: Kind, namespace: &str) -> bool {
         let reason = self.inventory().why_not_read(kind, namespace);
         if let Some(reason) = &reason {
             self.not_read(kind, reason);
@@ -111,7 +111,7 @@ impl<'a> Context<'a> {
     }
 
     /// Whether the objects come from a dump, which may contain only some namespaces.
-    pub fn is_dump(&self) -> bool {
+    pub(crate) fn is_dump(&self) -> bool {
         self.inventory().is_dump()
     }
 }

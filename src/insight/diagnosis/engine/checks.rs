@@ -4,23 +4,23 @@ use crate::insight::diagnosis::engine::context::Context;
 
 impl Context<'_> {
     /// Records a check that passed.
-    pub fn pass(&mut self, title: impl Into<String>, detail: impl Into<String>) {
+    pub(crate) fn pass(&mut self, title: impl Into<String>, detail: impl Into<String>) {
         self.check(title, true, detail);
     }
 
     /// Records a check that failed. The title states the problem, not the expectation.
-    pub fn fail(&mut self, title: impl Into<String>, detail: impl Into<String>) {
+    pub(crate) fn fail(&mut self, title: impl Into<String>, detail: impl Into<String>) {
         self.check(title, false, detail);
     }
 
     /// Records a check that failed, in place of an earlier result that had less to go on.
-    pub fn overrule(&mut self, title: String, detail: &str) {
+    pub(crate) fn overrule(&mut self, title: String, detail: &str) {
         self.checks.retain(|check| check.title != title);
         self.fail(title, detail);
     }
 
     /// Records a check under the title that matches its result.
-    pub fn expect(
+    pub(crate) fn expect(
         &mut self,
         passed: bool,
         passed_title: impl Into<String>,

@@ -13,38 +13,38 @@ pub(crate) struct Comparison(Vec<Evidence>);
 impl Comparison {
     /// Two values that contradict each other, such as a `targetPort` and the container's ports, or an
     /// error and the setting that it names. At least one must come from an object.
-    pub fn between(one: Evidence, other: Evidence) -> Option<Self> {
+    pub(crate) fn between(one: Evidence, other: Evidence) -> Option<Self> {
         let has_both = !one.quote.is_empty() && !other.quote.is_empty();
         (has_both && (is_read(&one) || is_read(&other))).then(|| Self(vec![one, other]))
     }
 
     /// A reference to an object that is known to be absent.
-    pub fn absent<T>(reference: Evidence, object: &Lookup<T>) -> Option<Self> {
+    pub(crate) fn absent<T>(reference: Evidence, object: &Lookup<T>) -> Option<Self> {
         object.is_absent().then(|| Self(vec![reference]))
     }
 
     /// A field that has another value than that of a working object.
-    pub fn differs(actual: Evidence, expected: &str) -> Option<Self> {
+    pub(crate) fn differs(actual: Evidence, expected: &str) -> Option<Self> {
         let differs = !actual.quote.is_empty() && actual.quote != expected;
         (differs && is_read(&actual)).then(|| Self(vec![actual]))
     }
 
     /// Like [`Self::between`], for a failure that may not have been reported.
-    pub fn against(failure: Option<&Evidence>, value: &Evidence) -> Option<Self> {
+    pub(crate) fn against(failure: Option<&Evidence>, value: &Evidence) -> Option<Self> {
         Self::between(failure?.clone(), value.clone())
     }
 
     /// A demand or a usage that is above what there is or what is allowed.
-    pub fn exceeds<T: PartialOrd>(measured: &Evidence, value: T, limit: T) -> Option<Self> {
+    pub(crate) fn exceeds<T: PartialOrd>(measured: &Evidence, value: T, limit: T) -> Option<Self> {
         (value > limit && is_read(measured)).then(|| Self(vec![measured.clone()]))
     }
 
     /// A condition whose status is that of a failure.
-    pub fn failing(quoted: &Evidence, condition: &Condition) -> Option<Self> {
+    pub(crate) fn failing(quoted: &Evidence, condition: &Condition) -> Option<Self> {
         condition.is_bad().then(|| Self(vec![quoted.clone()]))
     }
 
-    pub fn evidence(&self) -> &[Evidence] {
+    pub(crate) fn evidence(&self) -> &[Evidence] {
         &self.0
     }
 }

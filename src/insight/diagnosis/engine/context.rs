@@ -49,7 +49,7 @@ pub(crate) struct Context<'a> {
 
 impl<'a> Context<'a> {
     /// Creates a diagnosis that shares `memo` with others.
-    pub fn new(case: DiagnosisInput<'a>, memo: &Arc<Memo>) -> Self {
+    pub(crate) fn new(case: DiagnosisInput<'a>, memo: &Arc<Memo>) -> Self {
         Self {
             case,
             findings: Findings::default(),
@@ -63,12 +63,12 @@ impl<'a> Context<'a> {
     }
 
     /// Returns the inventory.
-    pub const fn inventory(&self) -> &'a Inventory {
+    pub(crate) const fn inventory(&self) -> &'a Inventory {
         self.case.inventory
     }
 
     /// Runs `examine` one level deeper, at most once per object. Returns whether it added findings.
-    pub fn descend(&mut self, object: &ObjectRef, examine: impl FnOnce(&mut Self)) -> bool {
+    pub(crate) fn descend(&mut self, object: &ObjectRef, examine: impl FnOnce(&mut Self)) -> bool {
         if self.depth >= MAX_DEPTH || !self.seen.insert(object.clone()) {
             return false;
         }
@@ -80,17 +80,17 @@ impl<'a> Context<'a> {
     }
 
     /// Whether an object was examined already.
-    pub fn has_seen(&self, object: &ObjectRef) -> bool {
+    pub(crate) fn has_seen(&self, object: &ObjectRef) -> bool {
         self.seen.contains(object)
     }
 
     /// Returns the objects that were examined.
-    pub fn seen(&self) -> impl Iterator<Item = &ObjectRef> {
+    pub(crate) fn seen(&self) -> impl Iterator<Item = &ObjectRef> {
         self.seen.iter()
     }
 
     /// Returns the examined PVCs that are still pending.
-    pub fn pending_claims(&self) -> impl Iterator<Item = &'a Claim> {
+    pub(crate) fn pending_claims(&self) -> impl Iterator<Item = &'a Claim> {
         let claims = &self.inventory().claims;
         let seen = self
             .seen()
@@ -101,13 +101,13 @@ impl<'a> Context<'a> {
     }
 
     /// Marks an object as examined.
-    pub fn visit(&mut self, object: &ObjectRef) {
+    pub(crate) fn visit(&mut self, object: &ObjectRef) {
         self.seen.insert(object.clone());
     }
 
     /// Matches a signal against the runbooks and keeps the matches that the objects do not
     /// contradict. Returns the number of resulting findings.
-    pub fn match_runbooks(&mut self, signal: &Signal) -> usize {
+    pub(crate) fn match_runbooks(&mut self, signal: &Signal) -> usize {
         let runbooks = self.case.runbooks;
         let full_text = format!("{}{}", signal.text, signal.rest);
         let mut proposals: Vec<_> = runbooks
@@ -158,7 +158,7 @@ impl<'a> Context<'a> {
     }
 
     /// Reports a cause, which is at most likely. The runbook of the same name provides its text.
-    pub fn report(
+    pub(crate) fn report(
         &mut self,
         cause: &str,
         object: &ObjectRef,
@@ -170,7 +170,7 @@ impl<'a> Context<'a> {
     }
 
     /// Reports a cause that compared values confirm. They are quoted after `evidence`.
-    pub fn confirm(
+    pub(crate) fn confirm(
         &mut self,
         values: Option<Comparison>,
         cause: &str,
@@ -188,7 +188,7 @@ impl<'a> Context<'a> {
     }
 
     /// Records a state that the objects do not show to be a fault.
-    pub fn note(
+    pub(crate) fn note(
         &mut self,
         cause: &str,
         object: &ObjectRef,
@@ -205,7 +205,7 @@ impl<'a> Context<'a> {
     }
 
     /// Reports a cause if it is a fault, and otherwise notes it. Returns `fault`.
-    pub fn report_or_note(
+    pub(crate) fn report_or_note(
         &mut self,
         fault: bool,
         cause: &str,
@@ -232,7 +232,7 @@ impl<'a> Context<'a> {
     }
 
     /// Returns an unconfirmed finding for a runbook, without evidence or placeholders.
-    pub fn finding(&self, runbook: &str, object: &ObjectRef, confidence: f64) -> Finding {
+    pub(crate) fn finding(&self, runbook: &str, object: &ObjectRef, confidence: f64) -> Finding {
         let text = self.case.runbooks.get(runbook);
         Finding {
             runbook: runbook.into(),
@@ -252,21 +252,21 @@ impl<'a> Context<'a> {
     }
 
     /// Remarks that evidence speaks for a cause that was found.
-    pub fn support(&mut self, cause: &str, evidence: &[Evidence]) {
+    pub(crate) fn support(&mut self, cause: &str, evidence: &[Evidence]) {
         let remark = Remark::Supported(evidence.to_vec());
         self.findings
             .remark(Mark::START, |found| found.cause == cause, remark);
     }
 
     /// Remarks that evidence speaks for everything that was found after a mark.
-    pub fn support_since(&mut self, mark: Mark, evidence: Evidence) {
+    pub(crate) fn support_since(&mut self, mark: Mark, evidence: Evidence) {
         self.findings
             .remark(mark, |_| true, Remark::Supported(vec![evidence]));
     }
 
     /// Remarks that the root causes after a mark that have this confidence explain the findings that
     /// `is_effect` accepts, whose evidence then speaks for them. Returns whether there are any.
-    pub fn explain(
+    pub(crate) fn explain(
         &mut self,
         is_effect: impl Fn(&Finding) -> bool,
         since: Mark,
@@ -290,7 +290,7 @@ impl<'a> Context<'a> {
     }
 
     /// Like [`Self::explain`], for the findings of one cause and the supported causes after a mark.
-    pub fn demote_if_deeper(&mut self, shallow: &str, before: Mark) -> bool {
+    pub(crate) fn demote_if_deeper(&mut self, shallow: &str, before: Mark) -> bool {
         self.explain(
             |found| found.cause == shallow,
             before,
@@ -300,7 +300,7 @@ impl<'a> Context<'a> {
 
     /// Remarks that a cause has at most this confidence, for example because it rests on data that
     /// could not be read.
-    pub fn cap_confidence(&mut self, cause: &str, limit: f64) {
+    pub(crate) fn cap_confidence(&mut self, cause: &str, limit: f64) {
         self.findings.remark(
             Mark::START,
             |found| found.cause == cause,
@@ -309,7 +309,7 @@ impl<'a> Context<'a> {
     }
 
     /// Like `cap_confidence`, but only for findings on one object.
-    pub fn cap_confidence_at(&mut self, object: &ObjectRef, cause: &str, limit: f64) {
+    pub(crate) fn cap_confidence_at(&mut self, object: &ObjectRef, cause: &str, limit: f64) {
         let is_about = |found: &Finding| found.cause == cause && found.object == *object;
         self.findings
             .remark(Mark::START, is_about, Remark::AtMost(limit));
@@ -317,28 +317,33 @@ impl<'a> Context<'a> {
 
     /// Whether a cause that is neither a symptom nor a note was found with at least this
     /// confidence.
-    pub fn has_root_cause(&self, at_least: f64) -> bool {
+    pub(crate) fn has_root_cause(&self, at_least: f64) -> bool {
         self.has_root_cause_since(Mark::START, at_least)
     }
 
     /// Like [`Self::has_root_cause`], for the findings after a mark.
-    pub fn has_root_cause_since(&self, mark: Mark, at_least: f64) -> bool {
+    pub(crate) fn has_root_cause_since(&self, mark: Mark, at_least: f64) -> bool {
         self.findings.root_causes(mark, at_least).next().is_some()
     }
 
     /// Whether a cause is still at least possible.
-    pub fn has_cause(&self, cause: &str) -> bool {
+    pub(crate) fn has_cause(&self, cause: &str) -> bool {
         self.findings.has_cause(cause)
     }
 
     /// Whether one of the causes is still at least possible.
-    pub fn has_any_cause(&self, causes: &[&str]) -> bool {
+    pub(crate) fn has_any_cause(&self, causes: &[&str]) -> bool {
         causes.iter().any(|cause| self.has_cause(cause))
     }
 
     /// Records a check with the values that were read for it. Without them it cannot pass, and is
     /// left out.
-    pub fn check(&mut self, title: impl Into<String>, passed: bool, values: impl Into<String>) {
+    pub(crate) fn check(
+        &mut self,
+        title: impl Into<String>,
+        passed: bool,
+        values: impl Into<String>,
+    ) {
         let values = values.into();
         let result = match passed {
             true if values.is_empty() => return,
@@ -349,12 +354,12 @@ impl<'a> Context<'a> {
     }
 
     /// Records a check that could not be run.
-    pub fn unknown(&mut self, title: impl Into<String>, reason: impl Into<String>) {
+    pub(crate) fn unknown(&mut self, title: impl Into<String>, reason: impl Into<String>) {
         self.record_check(Check::new(title, CheckResult::Unknown, reason));
     }
 
     /// Records a check that does not apply here.
-    pub fn skip(&mut self, title: &str, reason: &str) {
+    pub(crate) fn skip(&mut self, title: &str, reason: &str) {
         self.record_check(Check::new(title, CheckResult::Skipped, reason));
     }
 
@@ -369,17 +374,21 @@ impl<'a> Context<'a> {
     }
 
     /// Returns the placeholder values for an object.
-    pub fn names(&self, object: &ObjectRef) -> Facts {
+    pub(crate) fn names(&self, object: &ObjectRef) -> Facts {
         placeholders::for_object(&self.case, object)
     }
 
     /// Returns the events about an object, oldest first.
-    pub fn events<T: HasMeta>(&self, kind: &str, object: &T) -> Vec<&'a std::sync::Arc<Event>> {
+    pub(crate) fn events<T: HasMeta>(
+        &self,
+        kind: &str,
+        object: &T,
+    ) -> Vec<&'a std::sync::Arc<Event>> {
         self.inventory().events_about(kind, object.meta())
     }
 
     /// Returns the selected events about an object as evidence, newest first.
-    pub fn quote_events(
+    pub(crate) fn quote_events(
         &self,
         object: &ObjectRef,
         meta: &Meta,
@@ -393,20 +402,25 @@ impl<'a> Context<'a> {
     }
 
     /// Returns the newest event of this reason about an object as evidence.
-    pub fn last_event(&self, object: &ObjectRef, meta: &Meta, reason: &str) -> Option<Evidence> {
+    pub(crate) fn last_event(
+        &self,
+        object: &ObjectRef,
+        meta: &Meta,
+        reason: &str,
+    ) -> Option<Evidence> {
         let events = self.quote_events(object, meta, |event| event.reason == reason);
         events.into_iter().next()
     }
 
     /// Returns the two newest warnings about an object as evidence.
-    pub fn warnings(&self, object: &ObjectRef, meta: &Meta) -> Vec<Evidence> {
+    pub(crate) fn warnings(&self, object: &ObjectRef, meta: &Meta) -> Vec<Evidence> {
         let mut warnings = self.quote_events(object, meta, |event| event.warning);
         warnings.truncate(2);
         warnings
     }
 
     /// Whether the deletion of an object began at least `seconds` ago.
-    pub fn is_terminating_for(&self, meta: &Meta, seconds: i64) -> bool {
+    pub(crate) fn is_terminating_for(&self, meta: &Meta, seconds: i64) -> bool {
         meta.deleting
             .time()
             .is_some_and(|since| !self.is_newer_than(since, seconds))
@@ -414,7 +428,7 @@ impl<'a> Context<'a> {
 
     /// Matches the selected events about an object against the runbooks, newest first. Skips an
     /// event that is much older than a matched event with the same reason.
-    pub fn read_events(
+    pub(crate) fn read_events(
         &mut self,
         kind: &str,
         meta: &Meta,
@@ -444,7 +458,7 @@ impl<'a> Context<'a> {
 
     /// Whether a failure event no longer holds: a later one among `events` reports success, or its
     /// pod has got past that step. The success event may have expired, or not have been collected.
-    pub fn is_past(&self, event: &Event, events: &[&Arc<Event>]) -> bool {
+    pub(crate) fn is_past(&self, event: &Event, events: &[&Arc<Event>]) -> bool {
         let pod = || {
             let pods = &self.inventory().pods;
             pods.get(&event.about).filter(|_| event.about_kind == "Pod")

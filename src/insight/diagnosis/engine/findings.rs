@@ -42,24 +42,24 @@ pub(crate) struct Finding {
 
 impl Finding {
     /// Returns the finding as confirmed, if there are values that confirm it.
-    pub fn confirmed_by(mut self, values: Option<Comparison>) -> Self {
+    pub(crate) fn confirmed_by(mut self, values: Option<Comparison>) -> Self {
         self.confirmed |= values.is_some();
         self.quote(values.iter().flat_map(Comparison::evidence).cloned());
         self
     }
 
     /// Whether it is, or stands for, one of the findings at these positions.
-    pub fn is_among(&self, ids: &[usize]) -> bool {
+    pub(crate) fn is_among(&self, ids: &[usize]) -> bool {
         self.ids.iter().any(|id| ids.contains(id))
     }
 
     /// Whether it quotes an object.
-    pub fn quotes(&self, object: &ObjectRef) -> bool {
+    pub(crate) fn quotes(&self, object: &ObjectRef) -> bool {
         self.evidence.iter().any(|item| item.object == *object)
     }
 
     /// Adds the evidence that it does not quote yet.
-    pub fn quote(&mut self, evidence: impl IntoIterator<Item = Evidence>) {
+    pub(crate) fn quote(&mut self, evidence: impl IntoIterator<Item = Evidence>) {
         for item in evidence {
             if !self.evidence.iter().any(|own| own.quote == item.quote) {
                 self.evidence.push(item);
@@ -134,7 +134,7 @@ pub(crate) struct Mark(usize);
 
 impl Mark {
     /// The position before all findings.
-    pub const START: Self = Self(0);
+    pub(crate) const START: Self = Self(0);
 }
 
 /// All findings, in the order in which they were added.
@@ -142,14 +142,14 @@ impl Mark {
 pub(crate) struct Findings(Vec<Entry>);
 
 impl Findings {
-    pub fn add(&mut self, mut finding: Finding) {
+    pub(crate) fn add(&mut self, mut finding: Finding) {
         finding.ids.push(self.0.len());
         let remarks = Vec::new();
         self.0.push(Entry { finding, remarks });
     }
 
     /// Returns the position after the latest finding.
-    pub const fn mark(&self) -> Mark {
+    pub(crate) const fn mark(&self) -> Mark {
         Mark(self.0.len())
     }
 
@@ -160,26 +160,26 @@ impl Findings {
     }
 
     /// Returns the findings that are not superseded, as their rules reported them.
-    pub fn iter(&self) -> impl Iterator<Item = &Finding> + Clone {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &Finding> + Clone {
         self.since(Mark::START)
     }
 
     /// Like [`Self::iter`], for those added after a mark.
-    pub fn since(&self, mark: Mark) -> impl Iterator<Item = &Finding> + Clone {
+    pub(crate) fn since(&self, mark: Mark) -> impl Iterator<Item = &Finding> + Clone {
         CompactIter(self.entries(mark).map(|entry| &entry.finding))
     }
 
-    pub fn has_since(&self, mark: Mark) -> bool {
+    pub(crate) fn has_since(&self, mark: Mark) -> bool {
         self.since(mark).next().is_some()
     }
 
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         !self.has_since(Mark::START)
     }
 
     /// Returns the findings after a mark that are neither symptoms nor notes, and that still have
     /// this confidence.
-    pub fn root_causes(&self, since: Mark, at_least: f64) -> impl Iterator<Item = &Finding> {
+    pub(crate) fn root_causes(&self, since: Mark, at_least: f64) -> impl Iterator<Item = &Finding> {
         let is_root = move |entry: &&Entry| {
             !entry.is_symptom() && !entry.finding.is_note && entry.confidence() >= at_least
         };
@@ -189,13 +189,18 @@ impl Findings {
     }
 
     /// Whether a cause is still at least possible.
-    pub fn has_cause(&self, cause: &str) -> bool {
+    pub(crate) fn has_cause(&self, cause: &str) -> bool {
         self.entries(Mark::START)
             .any(|entry| entry.finding.cause == cause && entry.confidence() >= confidence::POSSIBLE)
     }
 
     /// Makes a remark on the findings after a mark that `is_about` accepts.
-    pub fn remark(&mut self, since: Mark, is_about: impl Fn(&Finding) -> bool, remark: Remark) {
+    pub(crate) fn remark(
+        &mut self,
+        since: Mark,
+        is_about: impl Fn(&Finding) -> bool,
+        remark: Remark,
+    ) {
         for entry in &mut self.0[since.0..] {
             if is_about(&entry.finding) {
                 entry.remarks.push(remark.clone());
@@ -204,7 +209,11 @@ impl Findings {
     }
 
     /// Supersedes findings, and returns them as the basis of more exact ones.
-    pub fn supersede(&mut self, since: Mark, is_about: impl Fn(&Finding) -> bool) -> Vec<Finding> {
+    pub(crate) fn supersede(
+        &mut self,
+        since: Mark,
+        is_about: impl Fn(&Finding) -> bool,
+    ) -> Vec<Finding> {
         let chosen = self.entries(since).filter(|entry| is_about(&entry.finding));
         let superseded = chosen.map(Entry::weighed).collect();
         self.remark(since, is_about, Remark::Superseded);
@@ -212,7 +221,7 @@ impl Findings {
     }
 
     /// Returns the findings that are not superseded, with their remarks taken into account.
-    pub fn weighed(&self) -> Vec<Finding> {
+    pub(crate) fn weighed(&self) -> Vec<Finding> {
         self.entries(Mark::START).map(Entry::weighed).collect()
     }
 }

@@ -32,7 +32,7 @@ pub(crate) struct Signal {
 
 impl Signal {
     /// Creates a signal from an event.
-    pub fn event(event: &Event) -> Self {
+    pub(crate) fn event(event: &Event) -> Self {
         let object = event.subject();
         Self {
             topic: format!("event:{}", event.reason),
@@ -49,7 +49,7 @@ impl Signal {
     }
 
     /// Creates a signal from a field of an object, given its topic, path and value.
-    pub fn field(
+    pub(crate) fn field(
         object: &ObjectRef,
         topic: impl Into<String>,
         path: &str,
@@ -70,7 +70,13 @@ impl Signal {
     }
 
     /// Creates a signal from a log line.
-    pub fn line(pod: &ObjectRef, topic: &str, key: &LogKey, line: &str, exit: Option<i32>) -> Self {
+    pub(crate) fn line(
+        pod: &ObjectRef,
+        topic: &str,
+        key: &LogKey,
+        line: &str,
+        exit: Option<i32>,
+    ) -> Self {
         let previous = if key.previous { " (previous)" } else { "" };
         Self {
             topic: topic.into(),
@@ -90,7 +96,7 @@ impl Signal {
     }
 
     /// Creates a signal from an entry of a log digest.
-    pub fn entry(topic: &str, key: &LogKey, entry: &Entry, exit: Option<i32>) -> Self {
+    pub(crate) fn entry(topic: &str, key: &LogKey, entry: &Entry, exit: Option<i32>) -> Self {
         let pod = ObjectRef::new("Pod", &key.namespace, &key.pod);
         Self {
             rest: entry.rest.clone(),
@@ -100,19 +106,19 @@ impl Signal {
     }
 
     /// Sets the exit code.
-    pub const fn with_exit(mut self, exit: i32) -> Self {
+    pub(crate) const fn with_exit(mut self, exit: i32) -> Self {
         self.exit = Some(exit);
         self
     }
 
     /// Adds a placeholder value.
-    pub fn with(mut self, name: &str, value: impl Into<String>) -> Self {
+    pub(crate) fn with(mut self, name: &str, value: impl Into<String>) -> Self {
         self.facts.insert(name.into(), value.into());
         self
     }
 
     /// Converts to evidence without a highlighted phrase.
-    pub fn evidence(&self) -> Evidence {
+    pub(crate) fn evidence(&self) -> Evidence {
         Evidence {
             from: self.origin,
             reference: self.reference.clone(),
@@ -125,7 +131,7 @@ impl Signal {
     }
 
     /// Converts to evidence that highlights the phrase a runbook matched.
-    pub fn evidence_of(&self, hit: &Hit<'_>) -> Evidence {
+    pub(crate) fn evidence_of(&self, hit: &Hit<'_>) -> Evidence {
         Evidence {
             telling: Some(hit.telling),
             ..self.evidence()

@@ -150,7 +150,7 @@ pub(super) struct Assessment<'a> {
 }
 
 impl<'a> Assessment<'a> {
-    pub fn new(cx: Context<'a>, inspection: &'a Inspection) -> Self {
+    pub(super) fn new(cx: Context<'a>, inspection: &'a Inspection) -> Self {
         Self {
             cx,
             inspection,
@@ -159,18 +159,18 @@ impl<'a> Assessment<'a> {
     }
 
     /// Returns the workload of the inspected pod.
-    pub fn workload(&self) -> ObjectRef {
+    pub(super) fn workload(&self) -> ObjectRef {
         let pod = self.inspection.pod.reference();
         self.cx.inventory().workload_of(&pod)
     }
 
-    pub fn check(&mut self, title: &str, result: CheckResult, detail: impl Into<String>) {
+    pub(super) fn check(&mut self, title: &str, result: CheckResult, detail: impl Into<String>) {
         let check = Check::new(format!("inside: {title}"), result, detail);
         self.findings.checks.push(check);
     }
 
     /// Returns a result as evidence.
-    pub fn evidence(&self, quote: impl Into<String>) -> Evidence {
+    pub(super) fn evidence(&self, quote: impl Into<String>) -> Evidence {
         let (pod, container) = (&self.inspection.pod, &self.inspection.container);
         Evidence {
             from: Origin::Probe,
@@ -183,12 +183,12 @@ impl<'a> Assessment<'a> {
         }
     }
 
-    pub fn add(&mut self, bearing: Bearing) {
+    pub(super) fn add(&mut self, bearing: Bearing) {
         self.findings.bearings.push(bearing);
     }
 
     /// Proposes the cause of a runbook.
-    pub fn propose(&mut self, found: Found<'_>) {
+    pub(super) fn propose(&mut self, found: Found<'_>) {
         let workload = self.workload().short();
         let mut facts = vec![
             ("container", &*self.inspection.container),
@@ -210,7 +210,7 @@ impl<'a> Assessment<'a> {
         }
     }
 
-    pub fn finish(self) -> InsideResults {
+    pub(super) fn finish(self) -> InsideResults {
         self.findings
     }
 }

@@ -22,7 +22,7 @@ pub(super) struct Failing<'a> {
 }
 
 impl<'a> Failing<'a> {
-    pub fn of(input: &FixInput<'a>, cause: &Cause) -> Result<Self, NoFix> {
+    pub(super) fn of(input: &FixInput<'a>, cause: &Cause) -> Result<Self, NoFix> {
         let target = Target::of(input, &cause.object)?;
         match container_of(input.inventory, cause) {
             Some((pod, container)) => Ok(Self {
@@ -39,7 +39,7 @@ impl<'a> Failing<'a> {
     }
 
     /// Returns the container as the manifest declares it.
-    pub fn declared(&self) -> Result<TemplateContainer<'_>, NoFix> {
+    pub(super) fn declared(&self) -> Result<TemplateContainer<'_>, NoFix> {
         let name = &self.container.name;
         self.target.container(name).ok_or_else(|| {
             NoFix::Undecided(format!(
@@ -49,7 +49,7 @@ impl<'a> Failing<'a> {
         })
     }
 
-    pub fn label(&self) -> String {
+    pub(super) fn label(&self) -> String {
         self.target.label(&self.container.name)
     }
 }

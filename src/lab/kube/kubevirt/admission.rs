@@ -19,7 +19,7 @@ fn denial(code: u16, webhook: &str, cause: &str) -> Response {
 }
 
 /// Sets the defaults of a new object. Returns the response if a webhook denies it.
-pub fn admit(world: &World, object: &mut Value) -> Option<Response> {
+pub(crate) fn admit(world: &World, object: &mut Value) -> Option<Response> {
     if object["kind"] == MIGRATION {
         migration::set_defaults(object);
     }
@@ -78,7 +78,7 @@ fn restore_obstacle(world: &World, restore: &Value) -> Option<String> {
 
 /// Returns the denial of a launcher pod's eviction, if the VM's eviction strategy keeps the pod. A
 /// VMI that is to leave its node is marked for that.
-pub fn intercept_eviction(world: &World, pod: &Value, dry: bool) -> Option<Response> {
+pub(crate) fn intercept_eviction(world: &World, pod: &Value, dry: bool) -> Option<Response> {
     let vmi = launcher::vmi_of(world, pod).filter(|_| launcher::is_active(pod))?;
     let ((namespace, name), node) = (key(&vmi), &vmi["status"]["nodeName"]);
     let deny = |cause: &str| {

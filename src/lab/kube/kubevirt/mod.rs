@@ -3,5 +3,5 @@
 mod admission;
 mod subresources;
 
-pub use admission::{admit, intercept_eviction};
-pub use subresources::{GROUP, SUBRESOURCES, handle};
+pub(super) use admission::{admit, intercept_eviction};
+pub(super) use subresources::{GROUP, SUBRESOURCES, handle};

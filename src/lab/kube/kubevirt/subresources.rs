@@ -22,10 +22,10 @@ use crate::lab::{
 };
 
 /// The API group of the subresources.
-pub const GROUP: &str = "subresources.kubevirt.io";
+pub(crate) const GROUP: &str = "subresources.kubevirt.io";
 
 /// The group's resources, each with its kind.
-pub const SUBRESOURCES: [(&str, &str); 6] = [
+pub(crate) const SUBRESOURCES: [(&str, &str); 6] = [
     ("virtualmachines/start", VM),
     ("virtualmachines/stop", VM),
     ("virtualmachines/restart", VM),
@@ -86,7 +86,13 @@ enum VmTransition {
 }
 
 /// Handles a request to the group: `namespaces/NS/PLURAL/NAME/VERB`.
-pub fn handle(lab: &Lab, role: Role, method: &Method, path: &[&str], body: &Bytes) -> Response {
+pub(crate) fn handle(
+    lab: &Lab,
+    role: Role,
+    method: &Method,
+    path: &[&str],
+    body: &Bytes,
+) -> Response {
     let ["namespaces", namespace, plural, name, verb] = *path else {
         return response::no_path();
     };

@@ -15,7 +15,7 @@ enum WireValue<'a> {
 
 /// Decodes an object of the given kind. Returns `None` if `raw` is not such an object.
 #[must_use]
-pub fn object(kind: &ServedKind, raw: &[u8]) -> Option<Value> {
+pub(super) fn object(kind: &ServedKind, raw: &[u8]) -> Option<Value> {
     message(message_of(kind)?, raw)
 }
 

@@ -113,7 +113,7 @@ fn field(text: &'static str, names: &HashMap<&'static str, usize>) -> Option<Fie
 /// Returns the name of a kind's message in the table, or `None` for kinds without one, such as
 /// custom resources.
 #[must_use]
-pub fn message_name(kind: &ServedKind) -> Option<String> {
+pub(crate) fn message_name(kind: &ServedKind) -> Option<String> {
     let prefix = match kind.group {
         "" => "",
         "apps" => "apps.",
@@ -134,13 +134,13 @@ pub(super) fn message_of(kind: &ServedKind) -> Option<usize> {
 
 /// Whether a kind is served in protobuf.
 #[must_use]
-pub fn has_protobuf(kind: &ServedKind) -> bool {
+pub(super) fn has_protobuf(kind: &ServedKind) -> bool {
     message_of(kind).is_some()
 }
 
 /// Encodes an object of the given kind, its metadata, or a `Status` sent in its place.
 #[must_use]
-pub fn object(kind: &ServedKind, object: &Value) -> Vec<u8> {
+pub(crate) fn object(kind: &ServedKind, object: &Value) -> Vec<u8> {
     let message = match object["kind"].as_str() {
         Some("Status") => SCHEMA.names.get("meta.Status").copied(),
         Some("PartialObjectMetadata") => SCHEMA.names.get("meta.PartialObjectMetadata").copied(),
@@ -155,7 +155,7 @@ pub fn object(kind: &ServedKind, object: &Value) -> Vec<u8> {
 
 /// Encodes a `Status`.
 #[must_use]
-pub fn status(failure: &Value) -> Vec<u8> {
+pub(crate) fn status(failure: &Value) -> Vec<u8> {
     let mut raw = Vec::new();
     if let Some(message) = SCHEMA.names.get("meta.Status") {
         write_message(*message, failure, &mut raw);
@@ -165,7 +165,7 @@ pub fn status(failure: &Value) -> Vec<u8> {
 
 /// Encodes a list. `envelope` holds its kind, version and metadata. `items` are objects of this
 /// kind, or their metadata.
-pub fn list<'v>(
+pub(crate) fn list<'v>(
     kind: &ServedKind,
     envelope: &Value,
     items: impl Iterator<Item = Cow<'v, Value>>,
@@ -188,7 +188,7 @@ pub fn list<'v>(
 
 /// Encodes a watch frame: a length prefix followed by the event, which has no envelope.
 #[must_use]
-pub fn frame(event_type: &str, object: &[u8]) -> Vec<u8> {
+pub(crate) fn frame(event_type: &str, object: &[u8]) -> Vec<u8> {
     let mut inner = Vec::with_capacity(object.len() + 8);
     write_bytes(1, object, &mut inner);
     let mut event = Vec::with_capacity(inner.len() + 16);

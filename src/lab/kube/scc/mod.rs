@@ -49,13 +49,13 @@ static SHIPPED: LazyLock<Vec<Arc<Value>>> = LazyLock::new(|| {
 
 /// Who creates a pod. The SCCs of both the creator and the pod's ServiceAccount count.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Creator {
+pub(crate) enum Creator {
     Controller,
     Admin,
 }
 
 /// Creates the SCCs, and the grants that the existing pods need.
-pub fn install(world: &World, at: Timestamp) {
+pub(crate) fn install(world: &World, at: Timestamp) {
     for scc in SHIPPED.iter() {
         put(world, (**scc).clone(), at);
     }
@@ -77,7 +77,7 @@ pub fn install(world: &World, at: Timestamp) {
 }
 
 /// Marks a pod with the SCC that admits it, or returns the server's refusal.
-pub fn admit(world: &World, pod: &mut Value, creator: Creator) -> Result<(), String> {
+pub(crate) fn admit(world: &World, pod: &mut Value, creator: Creator) -> Result<(), String> {
     let name = choose(world, pod, creator).map_err(|reasons| {
         let name = pod["metadata"]["name"].as_str().unwrap_or_else(|| text(pod, "/metadata/generateName"));
         let reasons = match &reasons[..] {

@@ -172,7 +172,7 @@ pub const FAULTS: &[Fault] = &[
 
 /// Returns the container failure mode that a fault causes.
 #[must_use]
-pub fn crash_of(name: &str) -> Option<&'static Crash> {
+pub(crate) fn crash_of(name: &str) -> Option<&'static Crash> {
     FAULTS
         .iter()
         .find(|fault| fault.name == name)?

@@ -19,11 +19,11 @@ const PROMETHEUS_DATA: i64 = 50 * 1024;
 
 /// The faults that a change has ended.
 #[derive(Debug, Default)]
-pub struct Cures(BTreeSet<&'static str>);
+pub(crate) struct Cures(BTreeSet<&'static str>);
 
 impl Cures {
     /// Compares each fault with the objects as they are.
-    pub fn tick(&mut self, world: &World, now: Timestamp) {
+    pub(crate) fn tick(&mut self, world: &World, now: Timestamp) {
         for fault in FAULTS {
             let Some(object) = world.find(fault.kind, fault.namespace, fault.object) else {
                 continue;

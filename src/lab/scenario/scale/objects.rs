@@ -7,14 +7,14 @@ use serde_json::{Value, json};
 use crate::lab::world::{name_suffix, uid};
 
 /// Number of pods in each application.
-pub const REPLICAS: usize = 6;
+pub(super) const REPLICAS: usize = 6;
 /// One in this many applications stores its data on a PVC.
 const CLAIM_EVERY: usize = 12;
 /// The start of a range of UID numbers that the world does not assign itself.
 const OWN_UIDS: u64 = 1 << 40;
 
 /// One application.
-pub struct App {
+pub(super) struct App {
     /// The application's index.
     pub nth: usize,
     /// Namespace.
@@ -26,7 +26,7 @@ pub struct App {
 
 impl App {
     /// Creates the application with the given index.
-    pub fn new(nth: usize, namespaces: usize, time: &str) -> Self {
+    pub(super) fn new(nth: usize, namespaces: usize, time: &str) -> Self {
         Self {
             nth,
             namespace: format!("team-{:04}", nth % namespaces),
@@ -62,7 +62,7 @@ impl App {
     }
 
     /// Returns the objects other than pods: Deployment, ReplicaSet, Service, and any PVC and PV.
-    pub fn supporting_objects(&self, pods: usize) -> Vec<Value> {
+    pub(super) fn supporting_objects(&self, pods: usize) -> Vec<Value> {
         let meta = |slot: u64, name: &str| json!({"namespace": self.namespace, "name": name, "uid": self.object_uid(slot), "labels": self.labels(), "generation": 1});
         let template = json!({"metadata": {"labels": self.pod_labels(), "annotations": {"checksum/config": format!("{:064x}", self.nth * 7919)}}, "spec": self.template()});
         let selector = json!({"matchLabels": {"app.kubernetes.io/name": self.name}});
@@ -144,7 +144,7 @@ impl App {
     }
 
     /// Builds a pod on a node. `number` is its index among all pods of the cluster.
-    pub fn pod(&self, number: usize, node: &str, ready: bool) -> Value {
+    pub(super) fn pod(&self, number: usize, node: &str, ready: bool) -> Value {
         let name = format!(
             "{}-{}-{}",
             self.name,
@@ -217,7 +217,7 @@ impl App {
     }
 
     /// Builds the application's EndpointSlice.
-    pub fn endpoints(&self, pods: &[Value]) -> Value {
+    pub(super) fn endpoints(&self, pods: &[Value]) -> Value {
         let endpoints: Vec<Value> = pods
             .iter()
             .map(|pod| {

@@ -26,7 +26,7 @@ const NO_SNAPSHOTS: &str = "no-snapshots";
 const VIRT_API: (&str, &str, &str) = ("Deployment", "openshift-cnv", "virt-api");
 
 /// Turns `NAMESPACE/VM/FAULT` or `no-snapshots` on or off. Returns whether there is such a fault.
-pub fn set(world: &World, path: &[&str], on: bool) -> bool {
+pub(crate) fn set(world: &World, path: &[&str], on: bool) -> bool {
     let ((kind, namespace, name), fault) = match *path {
         [NO_SNAPSHOTS] => (VIRT_API, NO_SNAPSHOTS),
         [namespace, name, fault] if OF_VMS.contains(&fault) => ((VM, namespace, name), fault),
@@ -47,6 +47,6 @@ pub(super) fn has(world: &World, vmi: &Value, fault: &str) -> bool {
     is_on(world, (VM, namespace, name), fault)
 }
 
-pub fn are_snapshots_disabled(world: &World) -> bool {
+pub(crate) fn are_snapshots_disabled(world: &World) -> bool {
     is_on(world, VIRT_API, NO_SNAPSHOTS)
 }

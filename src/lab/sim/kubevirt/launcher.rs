@@ -25,7 +25,7 @@ pub(super) fn pods_of(world: &World, vmi: &Value) -> Vec<Value> {
 }
 
 /// Returns the VMI of a launcher pod.
-pub fn vmi_of(world: &World, pod: &Value) -> Option<Value> {
+pub(crate) fn vmi_of(world: &World, pod: &Value) -> Option<Value> {
     let name = pod["metadata"]["labels"][VM_NAME_LABEL].as_str()?;
     world.find(VMI, key(pod).0, name)
 }
@@ -38,7 +38,7 @@ pub(super) fn guest_pod<'a>(vmi: &Value, pods: &'a [Value]) -> Option<&'a Value>
 }
 
 /// Returns whether a pod is neither terminating nor finished.
-pub fn is_active(pod: &Value) -> bool {
+pub(crate) fn is_active(pod: &Value) -> bool {
     !is_deleted(pod) && !has_ended(pod)
 }
 
@@ -111,7 +111,7 @@ pub(super) fn stop<'a>(world: &World, pods: impl IntoIterator<Item = &'a Value>,
 }
 
 /// Marks a pod as completed. A launcher stays in this state after its VM has migrated away.
-pub fn complete(world: &World, pod: &Value, at: Timestamp) {
+pub(crate) fn complete(world: &World, pod: &Value, at: Timestamp) {
     let time = stamp(at);
     world.edit(
         "Pod",

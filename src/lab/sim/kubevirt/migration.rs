@@ -20,7 +20,7 @@ const SCHEDULING_TIMEOUT_SECONDS: i64 = 300;
 const TIMED_OUT: &str = "Live migration is not completed after 150 seconds and has been aborted";
 
 /// Adds what KubeVirt's mutating webhook adds to a new migration.
-pub fn set_defaults(migration: &mut Value) {
+pub(crate) fn set_defaults(migration: &mut Value) {
     let vmi = migration["spec"]["vmiName"].clone();
     let meta = &mut migration["metadata"];
     meta["finalizers"] = json!([FINALIZER]);
@@ -34,7 +34,7 @@ fn migrations_of(world: &World, vmi: &Value) -> Vec<Value> {
 }
 
 /// Returns the migration of a VMI that has not ended.
-pub fn in_flight(world: &World, vmi: &Value) -> Option<Value> {
+pub(crate) fn in_flight(world: &World, vmi: &Value) -> Option<Value> {
     let mut all = migrations_of(world, vmi).into_iter();
     all.find(|migration| !has_ended(migration))
 }

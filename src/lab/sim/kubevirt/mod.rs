@@ -1,13 +1,13 @@
 //! The simulated KubeVirt controllers. They follow recordings of v1.8 and upstream's source.
 
 mod data_volume;
-pub mod faults;
+pub(crate) mod faults;
 mod instance;
-pub mod launcher;
-pub mod migration;
+pub(crate) mod launcher;
+pub(crate) mod migration;
 mod restore;
 mod snapshot;
-pub mod vm;
+pub(crate) mod vm;
 
 use jiff::Timestamp;
 use serde_json::{Value, json};
@@ -17,17 +17,17 @@ use crate::lab::{
     world::World,
 };
 
-pub const VM: &str = "VirtualMachine";
-pub const VMI: &str = "VirtualMachineInstance";
-pub const MIGRATION: &str = "VirtualMachineInstanceMigration";
-pub const SNAPSHOT: &str = "VirtualMachineSnapshot";
-pub const RESTORE: &str = "VirtualMachineRestore";
+pub(crate) const VM: &str = "VirtualMachine";
+pub(crate) const VMI: &str = "VirtualMachineInstance";
+pub(crate) const MIGRATION: &str = "VirtualMachineInstanceMigration";
+pub(crate) const SNAPSHOT: &str = "VirtualMachineSnapshot";
+pub(crate) const RESTORE: &str = "VirtualMachineRestore";
 const CONTENT: &str = "VirtualMachineSnapshotContent";
 const DATA_VOLUME: &str = "DataVolume";
 const CLAIM: &str = "PersistentVolumeClaim";
 
 /// Runs one step of KubeVirt's controllers. VMs come last, because their status sums up the rest.
-pub fn tick(world: &World, at: Timestamp) {
+pub(crate) fn tick(world: &World, at: Timestamp) {
     instance::tick(world, at);
     migration::tick(world, at);
     snapshot::tick(world, at);
@@ -36,7 +36,7 @@ pub fn tick(world: &World, at: Timestamp) {
 }
 
 /// Returns the namespace and name of an object.
-pub fn key(object: &Value) -> (&str, &str) {
+pub(crate) fn key(object: &Value) -> (&str, &str) {
     (
         text(object, "/metadata/namespace"),
         text(object, "/metadata/name"),
@@ -44,7 +44,7 @@ pub fn key(object: &Value) -> (&str, &str) {
 }
 
 /// Returns whether a VMI, a migration or a snapshot is in a final phase.
-pub fn has_ended(object: &Value) -> bool {
+pub(crate) fn has_ended(object: &Value) -> bool {
     matches!(text(object, "/status/phase"), "Succeeded" | "Failed")
 }
 
@@ -52,18 +52,18 @@ fn is_deleted(object: &Value) -> bool {
     !object["metadata"]["deletionTimestamp"].is_null()
 }
 
-pub fn condition<'a>(object: &'a Value, kind: &str) -> Option<&'a Value> {
+pub(crate) fn condition<'a>(object: &'a Value, kind: &str) -> Option<&'a Value> {
     let mut conditions = items(&object["status"]["conditions"]).iter();
     conditions.find(|condition| condition["type"] == kind)
 }
 
 /// Returns whether a condition is True.
-pub fn holds(object: &Value, kind: &str) -> bool {
+pub(crate) fn holds(object: &Value, kind: &str) -> bool {
     condition(object, kind).is_some_and(|condition| condition["status"] == "True")
 }
 
 /// Adds a condition, or replaces the one of its type.
-pub fn set_condition(object: &mut Value, condition: Value) {
+pub(crate) fn set_condition(object: &mut Value, condition: Value) {
     let mut all = items(&object["status"]["conditions"]).to_vec();
     match all.iter().position(|it| it["type"] == condition["type"]) {
         Some(index) => all[index] = condition,
@@ -72,14 +72,14 @@ pub fn set_condition(object: &mut Value, condition: Value) {
     object["status"]["conditions"] = Value::Array(all);
 }
 
-pub fn remove_condition(object: &mut Value, kind: &str) {
+pub(crate) fn remove_condition(object: &mut Value, kind: &str) {
     if let Some(Value::Array(all)) = object.pointer_mut("/status/conditions") {
         all.retain(|condition| condition["type"] != kind);
     }
 }
 
 /// Sets a field of the status, or omits it if it is null, false or an empty list.
-pub fn set_status(object: &mut Value, field: &str, value: Value) {
+pub(crate) fn set_status(object: &mut Value, field: &str, value: Value) {
     if !(value.is_null() || value == false || value.as_array().is_some_and(Vec::is_empty)) {
         object["status"][field] = value;
     } else if let Some(Value::Object(status)) = object.get_mut("status") {
@@ -96,7 +96,7 @@ fn set_phase(object: &mut Value, phase: &str, time: &str) {
 }
 
 /// Changes an object that was read earlier, unless another has taken its name since.
-pub fn update(world: &World, object: &Value, change: impl FnOnce(&mut Value)) {
+pub(crate) fn update(world: &World, object: &Value, change: impl FnOnce(&mut Value)) {
     let (namespace, name) = key(object);
     world.edit(text(object, "/kind"), namespace, name, |stored| {
         if stored["metadata"]["uid"] == object["metadata"]["uid"] {

@@ -14,12 +14,12 @@ use crate::lab::{
 };
 
 /// The field of the status that has the pending starts and stops.
-pub const REQUESTS: &str = "stateChangeRequests";
+pub(crate) const REQUESTS: &str = "stateChangeRequests";
 /// The longest pause after a failed start.
 const MAX_BACK_OFF_SECONDS: i64 = 300;
 
 /// Returns the run strategy, also of a VM that has the older field `running`.
-pub fn run_strategy(vm: &Value) -> &str {
+pub(crate) fn run_strategy(vm: &Value) -> &str {
     match vm["spec"]["runStrategy"].as_str() {
         Some(strategy) => strategy,
         None if vm["spec"]["running"] == true => "Always",
@@ -28,7 +28,7 @@ pub fn run_strategy(vm: &Value) -> &str {
 }
 
 /// Sets the run strategy to Always or Halted, in the field that the VM uses.
-pub fn set_running(vm: &mut Value, running: bool) {
+pub(crate) fn set_running(vm: &mut Value, running: bool) {
     if vm["spec"]["runStrategy"].is_string() {
         vm["spec"]["runStrategy"] = json!(if running { "Always" } else { "Halted" });
     } else {

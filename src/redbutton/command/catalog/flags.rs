@@ -2,7 +2,7 @@
 
 /// A flag and the word after it.
 #[derive(Clone, Copy, Debug)]
-pub struct Flag<'w> {
+pub(crate) struct Flag<'w> {
     /// The flag as typed: `--force`, `-fdx`, `--dry-run=client`.
     pub text: &'w str,
     /// The next word.
@@ -14,13 +14,13 @@ pub struct Flag<'w> {
 impl<'w> Flag<'w> {
     /// The text before `=`.
     #[must_use]
-    pub fn name(&self) -> &'w str {
+    pub(crate) fn name(&self) -> &'w str {
         self.text.split('=').next().unwrap_or(self.text)
     }
 
     /// Returns the flag's value, from after `=` or from the next word.
     #[must_use]
-    pub fn value(&self) -> Option<&'w str> {
+    pub(crate) fn value(&self) -> Option<&'w str> {
         match self.text.split_once('=') {
             Some((_, value)) => Some(value),
             None => self.next.filter(|_| self.takes_value),
@@ -29,7 +29,7 @@ impl<'w> Flag<'w> {
 
     /// Returns the letters of a short flag or of a bundle such as `-fdx`.
     #[must_use]
-    pub fn letters(&self) -> Option<&'w str> {
+    pub(crate) fn letters(&self) -> Option<&'w str> {
         self.text
             .strip_prefix('-')
             .filter(|rest| !rest.starts_with('-'))
@@ -38,7 +38,7 @@ impl<'w> Flag<'w> {
     /// Whether this may be the wanted flag (`--force`, `-o delete`). Used for dangerous flags, so a
     /// letter counts anywhere in a bundle.
     #[must_use]
-    pub fn may_be(&self, wanted: &str, bundles: bool) -> bool {
+    pub(crate) fn may_be(&self, wanted: &str, bundles: bool) -> bool {
         let (name, value) = split_entry(wanted);
         match value {
             // also matches `-odelete`
@@ -62,7 +62,7 @@ impl<'w> Flag<'w> {
     /// Whether this is certainly the wanted flag. Used for read-only flags, so a letter does not
     /// count if it may be the value of an earlier one.
     #[must_use]
-    pub fn is_certainly(
+    pub(crate) fn is_certainly(
         &self,
         wanted: &str,
         bundles: bool,
@@ -90,14 +90,14 @@ impl<'w> Flag<'w> {
 
     /// Whether its value, or the next word, turns it off.
     #[must_use]
-    pub fn is_off(&self) -> bool {
+    pub(crate) fn is_off(&self) -> bool {
         let value = self.joined_value().or(self.next);
         value.is_some_and(is_off)
     }
 
     /// Whether it has no value, a true value, or a dry-run mode.
     #[must_use]
-    pub fn is_on(&self) -> bool {
+    pub(crate) fn is_on(&self) -> bool {
         const ON: [&str; 6] = ["true", "1", "yes", "on", "client", "server"];
         let joined = self.joined_value().or_else(|| self.value());
         !self.is_off() && joined.is_none_or(|value| ON.contains(&value))

@@ -8,7 +8,7 @@ use crate::redbutton::Tier;
 /// One tool, or several with the same command-line syntax.
 #[derive(Debug, Default, Deserialize)]
 #[serde(rename_all = "kebab-case", deny_unknown_fields, default)]
-pub struct Tool {
+pub(crate) struct Tool {
     /// Program names.
     pub names: Vec<String>,
     /// The tier of a verb that is not listed; `None` if such a verb is unknown.
@@ -43,7 +43,7 @@ pub struct Tool {
 impl Tool {
     /// Returns the longest known verb at the start of `words`, and its tier.
     #[must_use]
-    pub fn verb(&self, words: &[&str]) -> Option<(String, Tier)> {
+    pub(crate) fn verb(&self, words: &[&str]) -> Option<(String, Tier)> {
         let lists = [
             (&self.destroy, Tier::Destroy),
             (&self.disrupt, Tier::Disrupt),
@@ -61,7 +61,7 @@ impl Tool {
 
     /// Whether this call needs a confirmation even if the whole tool is approved.
     #[must_use]
-    pub fn always_confirms(&self, words: &[&str]) -> bool {
+    pub(crate) fn always_confirms(&self, words: &[&str]) -> bool {
         let call = words.join(" ");
         self.firm.iter().any(|item| {
             call.strip_prefix(item.as_str())
@@ -71,14 +71,14 @@ impl Tool {
 
     /// Whether a flag takes the next word as its value for this verb.
     #[must_use]
-    pub fn takes_value(&self, name: &str, verb: &str, flag: &str) -> bool {
+    pub(crate) fn takes_value(&self, name: &str, verb: &str, flag: &str) -> bool {
         let mut bound = applicable_flags(&self.values, name, verb);
         bound.any(|wanted| wanted == flag)
     }
 
     /// Whether a flag cancels a dry-run or read-only flag: `--dry-run=false`, `--no-dry-run`.
     #[must_use]
-    pub fn cancels_dry_run(&self, flag: &Flag) -> bool {
+    pub(crate) fn cancels_dry_run(&self, flag: &Flag) -> bool {
         let read_only_flags = self.observe_flags.iter().chain(&self.dry_flags);
         let mut names = read_only_flags.filter_map(|entry| entry.rsplit(':').next());
         let negated = flag.text.strip_prefix("--no-").unwrap_or_default();
@@ -90,7 +90,7 @@ impl Tool {
 
     /// Whether a flag makes the call a dry run, whatever its other flags.
     #[must_use]
-    pub fn is_dry(&self, name: &str, verb: &str, flag: &Flag) -> bool {
+    pub(crate) fn is_dry(&self, name: &str, verb: &str, flag: &Flag) -> bool {
         let takes_value = |short: &str| self.takes_value(name, verb, short);
         let mut bound = applicable_flags(&self.dry_flags, name, verb);
         bound.any(|wanted| {
@@ -101,7 +101,7 @@ impl Tool {
 
     /// Whether every verb of the tool has a dry run.
     #[must_use]
-    pub fn always_has_dry_run(&self, name: &str) -> bool {
+    pub(crate) fn always_has_dry_run(&self, name: &str) -> bool {
         let mut bound = self
             .dry_flags
             .iter()
@@ -111,7 +111,7 @@ impl Tool {
 
     /// The tier that a flag implies for this tool name and verb.
     #[must_use]
-    pub fn flag(&self, name: &str, verb: &str, flag: &Flag) -> Option<Tier> {
+    pub(crate) fn flag(&self, name: &str, verb: &str, flag: &Flag) -> Option<Tier> {
         let is_listed_in = |list: &[String]| {
             applicable_flags(list, name, verb).any(|wanted| {
                 flag.may_be(wanted, self.bundles)

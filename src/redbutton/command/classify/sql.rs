@@ -12,7 +12,7 @@ use crate::redbutton::{
 };
 
 /// Classifies a call of an SQL client.
-pub fn sql(name: &str, arguments: &[Word], command: &str) -> Part {
+pub(super) fn sql(name: &str, arguments: &[Word], command: &str) -> Part {
     let given = match name {
         "sqlite3" => sqlite(arguments),
         _ => statements(name, arguments),

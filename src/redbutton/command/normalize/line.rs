@@ -108,15 +108,15 @@ pub(super) struct Statement {
 }
 
 impl Statement {
-    pub fn name(&self) -> &str {
+    pub(super) fn name(&self) -> &str {
         self.words.first().map_or("", |word| tool_name(&word.text))
     }
 
-    pub fn has_input(&self) -> bool {
+    pub(super) fn has_input(&self) -> bool {
         self.simple.piped || self.simple.input.is_some()
     }
 
-    pub fn is_script(&self) -> bool {
+    pub(super) fn is_script(&self) -> bool {
         let (name, Some(program)) = (self.name(), self.words.first()) else {
             return false;
         };

@@ -26,7 +26,7 @@ pub(super) enum Context<'a> {
 }
 
 impl<'a> Context<'a> {
-    pub fn of(inventory: &'a Inventory) -> Self {
+    pub(super) fn of(inventory: &'a Inventory) -> Self {
         Self::Named(&inventory.identity.context)
     }
 }
@@ -114,18 +114,18 @@ impl Command {
         })
     }
 
-    pub fn is_kubectl(&self) -> bool {
+    pub(super) fn is_kubectl(&self) -> bool {
         self.tool == "kubectl"
     }
 
     /// Its verb, positional arguments and flags, if its tool is in the catalog.
-    pub fn call(&self) -> Option<Call<'_>> {
+    pub(super) fn call(&self) -> Option<Call<'_>> {
         let tool = find_tool(&self.tool)?;
         Some(Call::parse(tool, &self.tool, &self.arguments))
     }
 
     /// Its tool and its arguments.
-    pub fn words(&self) -> Vec<String> {
+    pub(super) fn words(&self) -> Vec<String> {
         let words = [&*self.tool].into_iter().chain(texts(&self.arguments));
         words.map(str::to_owned).collect()
     }

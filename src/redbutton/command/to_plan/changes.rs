@@ -181,7 +181,7 @@ fn patch(call: &Call, reader: &mut Reader<'_>) -> Fields {
 
 impl ObjectEdit {
     /// Whether it can make a later deletion take more with it.
-    pub fn may_widen_deletions(&self) -> bool {
+    pub(super) fn may_widen_deletions(&self) -> bool {
         !is_stateless(&self.object.kind) || self.may_be_collected()
     }
 
@@ -212,7 +212,11 @@ impl ObjectEdit {
 
     /// The rules: which fields of which kinds lead to a deletion. `is_current` says that no earlier
     /// command of the line can have changed the object.
-    pub fn extents(&self, inventory: &Inventory, is_current: bool) -> Vec<(Extent, Vec<String>)> {
+    pub(super) fn extents(
+        &self,
+        inventory: &Inventory,
+        is_current: bool,
+    ) -> Vec<(Extent, Vec<String>)> {
         let (object, fields) = (&self.object, &self.fields);
         let scaled = self.scaled_set(inventory, is_current);
         if self.only_creates || self.is_new(inventory) {
@@ -302,7 +306,7 @@ impl ObjectEdit {
     }
 
     /// What it may lead to beyond its extents.
-    pub fn unknown(&self, inventory: &Inventory) -> Option<Unknown> {
+    pub(super) fn unknown(&self, inventory: &Inventory) -> Option<Unknown> {
         let (object, name) = (&self.object, self.object.short());
         let is_argocd = matches!(&*object.kind, "Application" | APP_SET);
         let steers_argocd =

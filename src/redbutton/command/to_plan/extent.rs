@@ -60,7 +60,7 @@ impl Reached {
     }
 
     /// Whether the objects of the cluster decide what the line needs.
-    pub fn depends_on_cluster(&self) -> bool {
+    pub(crate) fn depends_on_cluster(&self) -> bool {
         let mut unknown = self.unknown.iter();
         !self.actions.is_empty()
             || !self.here.is_empty()

@@ -36,7 +36,7 @@ pub(super) struct Manifest {
 
 impl Manifest {
     /// The object that it describes.
-    pub fn object(&self, scope: &Scope<'_>, inventory: &Inventory) -> Option<ObjectRef> {
+    pub(super) fn object(&self, scope: &Scope<'_>, inventory: &Inventory) -> Option<ObjectRef> {
         let (meta, group) = (&self.value["metadata"], self.value["apiVersion"].as_str()?);
         let kind = inventory.kind_in_group(&self.value["kind"].as_str()?.into(), group_of(group));
         let namespace = meta["namespace"].as_str().filter(|name| !name.is_empty());
@@ -56,7 +56,7 @@ pub(super) struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    pub const fn new(command: &'a Command) -> Self {
+    pub(super) const fn new(command: &'a Command) -> Self {
         Self {
             command,
             entries: 0,
@@ -64,7 +64,7 @@ impl<'a> Reader<'a> {
     }
 
     /// The manifests of `-f` and `-k`. A file that does not exist has none.
-    pub fn manifests(&mut self, call: &Call) -> Option<Vec<Manifest>> {
+    pub(super) fn manifests(&mut self, call: &Call) -> Option<Vec<Manifest>> {
         let is_recursive = has_flag(call, &["-R", "--recursive"]);
         let lists = call.values("--filename", "--filename");
         let files: Vec<&str> = lists.flat_map(|list| list.split(',')).collect();
@@ -93,7 +93,7 @@ impl<'a> Reader<'a> {
     }
 
     /// The documents of a file, of the files in a directory, or of the standard input.
-    pub fn documents(&mut self, file: &str, is_recursive: bool) -> Option<Vec<Value>> {
+    pub(super) fn documents(&mut self, file: &str, is_recursive: bool) -> Option<Vec<Value>> {
         let mut documents = Vec::new();
         match &self.command.stdin {
             _ if !is_stdin(file) => {
@@ -114,7 +114,7 @@ impl<'a> Reader<'a> {
     }
 
     /// The documents of a text in the line.
-    pub fn inline(&self, text: &str) -> Option<Vec<Value>> {
+    pub(super) fn inline(&self, text: &str) -> Option<Vec<Value>> {
         let has_variable = self.command.is_expanded && text.contains(['$', '`']);
         parse(text).filter(|_| !has_variable)
     }
@@ -156,7 +156,7 @@ impl<'a> Reader<'a> {
     }
 
     /// The text of a regular file.
-    pub fn text(&mut self, path: &Path) -> Option<String> {
+    pub(super) fn text(&mut self, path: &Path) -> Option<String> {
         self.count()?;
         let metadata = fs::metadata(path).ok()?;
         (metadata.is_file() && metadata.len() <= MAX_FILE_BYTES)

@@ -38,7 +38,7 @@ pub(super) struct Scope<'a> {
 
 impl Scope<'_> {
     /// Reads `KIND[,KIND…] NAME…`, `KIND/NAME…`, or kinds alone with a selector or `--all`.
-    pub fn objects(&self, words: &[&str], inventory: &Inventory) -> Option<Vec<ObjectRef>> {
+    pub(super) fn objects(&self, words: &[&str], inventory: &Inventory) -> Option<Vec<ObjectRef>> {
         let (first, names) = words.split_first()?;
         let pairs: Vec<(&str, &str)> = if first.contains('/') {
             words
@@ -68,7 +68,7 @@ impl Scope<'_> {
     }
 
     /// An object by name, in the command's namespace unless its kind is cluster-scoped.
-    pub fn object(&self, kind: &str, name: &str, inventory: &Inventory) -> ObjectRef {
+    pub(super) fn object(&self, kind: &str, name: &str, inventory: &Inventory) -> ObjectRef {
         let namespace = match self.namespace {
             _ if is_cluster_scoped(kind, inventory) => "",
             Some(namespace) => namespace,

@@ -65,7 +65,7 @@ impl Unknown {
     }
 
     /// Its impact line. `are_kept` says that every volume of the cluster that is read is kept.
-    pub fn describe(&self, are_kept: bool) -> String {
+    pub(crate) fn describe(&self, are_kept: bool) -> String {
         let advice = match (self.is_here, are_kept) {
             (true, true) => "the volumes are kept, so their data stays",
             (true, false) => "`redbutton volumes keep` protects them",

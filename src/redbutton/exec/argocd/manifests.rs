@@ -16,7 +16,7 @@ use crate::{
 pub(in crate::redbutton) struct Rendered(BTreeSet<String>);
 
 impl Rendered {
-    pub fn from_response(response: &Value) -> Self {
+    pub(crate) fn from_response(response: &Value) -> Self {
         let manifests = response["manifests"].as_array().into_iter().flatten();
         Self(
             manifests
@@ -27,7 +27,7 @@ impl Rendered {
     }
 
     /// Takes manifests that were rendered from a checkout.
-    pub fn from_objects(objects: &[Value]) -> Self {
+    pub(crate) fn from_objects(objects: &[Value]) -> Self {
         Self(objects.iter().map(Value::to_string).collect())
     }
 
@@ -45,12 +45,12 @@ impl Rendered {
     }
 
     /// Kind and name of each manifest that `newer` no longer has.
-    pub fn removed_in(&self, newer: &Self) -> Vec<String> {
+    pub(crate) fn removed_in(&self, newer: &Self) -> Vec<String> {
         self.names().difference(&newer.names()).cloned().collect()
     }
 
     /// The manifests that can delete something. `forced` says that the whole sync uses force.
-    pub fn hazards(&self, forced: bool) -> Manifests {
+    pub(crate) fn hazards(&self, forced: bool) -> Manifests {
         let mut hazards = Vec::new();
         for object in self.objects() {
             let meta = &object["metadata"];

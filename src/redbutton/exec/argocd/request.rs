@@ -41,7 +41,7 @@ pub(super) struct ArgoCall {
 }
 
 impl ArgoCall {
-    pub fn get(path: String) -> Self {
+    pub(super) fn get(path: String) -> Self {
         Self {
             method: Method::GET,
             path,
@@ -60,7 +60,7 @@ pub(super) struct AppLocator {
 }
 
 impl AppLocator {
-    pub fn new(target: &Target, snapshot: &Shown) -> Self {
+    pub(super) fn new(target: &Target, snapshot: &Shown) -> Self {
         let key = &target.object.key;
         Self {
             name: key.name.to_string(),
@@ -69,7 +69,7 @@ impl AppLocator {
         }
     }
 
-    pub fn path(&self) -> String {
+    pub(super) fn path(&self) -> String {
         format!("/applications/{}", self.name)
     }
 
@@ -87,7 +87,7 @@ impl AppLocator {
     }
 
     /// Reads the application after Argo CD has refreshed it. `kind` is `normal` or `hard`.
-    pub fn refresh(&self, kind: &str) -> ArgoCall {
+    pub(super) fn refresh(&self, kind: &str) -> ArgoCall {
         let mut read = self.read();
         read.query.push(("refresh", kind.into()));
         read
@@ -250,7 +250,7 @@ pub(super) struct Sender {
 
 impl Sender {
     /// Connects with the same settings as the reader, and logs in if there is no token.
-    pub async fn connect(settings: &ArgoSettings) -> Result<Self, SenderError> {
+    pub(super) async fn connect(settings: &ArgoSettings) -> Result<Self, SenderError> {
         let ca = settings.ca_file.as_deref();
         let (http, untrusted) = http::client(ca, settings.fingerprint.as_deref())?;
         Ok(Self {
@@ -262,7 +262,7 @@ impl Sender {
         })
     }
 
-    pub async fn send(&self, call: &ArgoCall) -> Response {
+    pub(super) async fn send(&self, call: &ArgoCall) -> Response {
         let log = RequestLog::new(
             call.method.as_str(),
             &call.path,

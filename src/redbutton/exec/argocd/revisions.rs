@@ -22,7 +22,7 @@ pub(super) fn sources(object: &Value) -> &[Value] {
 
 impl Revisions {
     /// Reads the revisions of `status.sync` or of a history entry.
-    pub fn of(object: &Value) -> Option<Self> {
+    pub(crate) fn of(object: &Value) -> Option<Self> {
         let text = |value: &Value| Some(value.as_str()?.to_owned());
         match object["revisions"].as_array() {
             Some(revisions) if !revisions.is_empty() => revisions
@@ -37,7 +37,7 @@ impl Revisions {
     }
 
     /// Reads the revisions that an Application was last compared with.
-    pub fn compared(app: &Value) -> Option<Self> {
+    pub(crate) fn compared(app: &Value) -> Option<Self> {
         Self::of(&app["status"]["sync"])
     }
 
@@ -49,18 +49,18 @@ impl Revisions {
     }
 
     /// Whether the spec names exactly these revisions, rather than a branch, tag or version range.
-    pub fn are_targets_of(&self, app: &Value) -> bool {
+    pub(crate) fn are_targets_of(&self, app: &Value) -> bool {
         let targets = sources(&app["spec"]).iter();
         let targets = targets.map(|source| source["targetRevision"].as_str());
         targets.eq(self.all().iter().map(|revision| Some(revision.as_str())))
     }
 
-    pub fn short(&self) -> String {
+    pub(crate) fn short(&self) -> String {
         short_revision(&self.all().join(","))
     }
 
     /// As query parameters of the API.
-    pub fn query(&self) -> Vec<(&'static str, String)> {
+    pub(crate) fn query(&self) -> Vec<(&'static str, String)> {
         match self {
             Self::Single(revision) => vec![("revision", revision.clone())],
             Self::Several(revisions) => (1_u32..)
@@ -76,7 +76,7 @@ impl Revisions {
     }
 
     /// As flags of `argocd app sync`, each with a space before it. `None` if one cannot be quoted.
-    pub fn flags(&self) -> Option<String> {
+    pub(crate) fn flags(&self) -> Option<String> {
         let flag = |(name, value): (&str, String)| {
             let name = name.replace("sourcePositions", "source-positions");
             Some(format!(" --{name} {}", shlex::try_quote(&value).ok()?))
@@ -85,7 +85,7 @@ impl Revisions {
     }
 
     /// Sets them in an operation's `sync`.
-    pub fn set_in_operation(&self, sync: &mut Value) {
+    pub(crate) fn set_in_operation(&self, sync: &mut Value) {
         match self {
             Self::Single(revision) => sync["revision"] = json!(revision),
             Self::Several(revisions) => sync["revisions"] = json!(revisions),
@@ -93,7 +93,7 @@ impl Revisions {
     }
 
     /// Sets them in the body of the API's sync request.
-    pub fn set_in_request(&self, body: &mut Value) {
+    pub(crate) fn set_in_request(&self, body: &mut Value) {
         self.set_in_operation(body);
         if let Self::Several(revisions) = self {
             body["sourcePositions"] = (1..=revisions.len()).collect();

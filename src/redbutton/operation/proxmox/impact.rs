@@ -21,7 +21,7 @@ pub(super) struct GuestChange<'a> {
 
 impl GuestChange<'_> {
     /// The name of that snapshot; empty if there is none.
-    pub fn snapshot_name(&self) -> &str {
+    pub(super) fn snapshot_name(&self) -> &str {
         self.snapshot.map_or("", |snapshot| &snapshot.name)
     }
 

@@ -50,7 +50,7 @@ pub(in crate::redbutton::planner) struct Deletion<'a> {
 }
 
 impl<'a> Deletion<'a> {
-    pub fn of(inventory: &'a Inventory, roots: &[ObjectRef]) -> Self {
+    pub(crate) fn of(inventory: &'a Inventory, roots: &[ObjectRef]) -> Self {
         let others = roots
             .iter()
             .filter(|root| Kind::parse(&root.kind).is_none());
@@ -63,7 +63,7 @@ impl<'a> Deletion<'a> {
     }
 
     /// The PVCs that are deleted.
-    pub fn pvcs(&self) -> impl Iterator<Item = (&'a Claim, Cause)> {
+    pub(crate) fn pvcs(&self) -> impl Iterator<Item = (&'a Claim, Cause)> {
         let pvcs = self
             .inventory
             .claims

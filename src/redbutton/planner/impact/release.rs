@@ -46,7 +46,11 @@ pub(in crate::redbutton) struct Release<'a> {
 
 impl<'a> Release<'a> {
     /// The namespace defaults to that of the context.
-    pub fn find(inventory: &'a Inventory, namespace: Option<&'a str>, names: &'a [String]) -> Self {
+    pub(crate) fn find(
+        inventory: &'a Inventory,
+        namespace: Option<&'a str>,
+        names: &'a [String],
+    ) -> Self {
         let of_context = Some(&*inventory.identity.namespace).filter(|name| !name.is_empty());
         let mut release = Self {
             inventory,
@@ -78,7 +82,7 @@ impl<'a> Release<'a> {
         self.names.iter().any(|own| own == name)
     }
 
-    pub fn defines_apps(&self) -> bool {
+    pub(crate) fn defines_apps(&self) -> bool {
         self.objects.iter().any(is_app)
     }
 

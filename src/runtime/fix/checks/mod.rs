@@ -30,7 +30,7 @@ pub(super) struct Checker<'a> {
 }
 
 impl<'a> Checker<'a> {
-    pub async fn connect(fixer: &'a Fixer, inventory: &'a Inventory) -> Self {
+    pub(super) async fn connect(fixer: &'a Fixer, inventory: &'a Inventory) -> Self {
         let (ctx, context) = (&fixer.ctx, &*inventory.identity.context);
         // the kubeconfig's current context may have changed since the cluster was read
         let settings = KubeSettings {
@@ -52,7 +52,7 @@ impl<'a> Checker<'a> {
     }
 
     /// Runs every check, and records the results in the patch.
-    pub async fn run(&self, live: &Value, fix: &mut PreparedFix) -> Result<(), FixError> {
+    pub(super) async fn run(&self, live: &Value, fix: &mut PreparedFix) -> Result<(), FixError> {
         self.dry_run(live, fix).await?;
         let of_pods = self.new_pods(live, &fix.proposal).await?;
         let of_others = self.shared_files(fix).await?;
@@ -63,7 +63,7 @@ impl<'a> Checker<'a> {
     }
 
     /// Checks the pods that a proposal leads to.
-    pub async fn new_pods(
+    pub(super) async fn new_pods(
         &self,
         live: &Value,
         proposal: &Proposal,

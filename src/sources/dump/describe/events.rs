@@ -45,7 +45,7 @@ pub(super) fn take_age(rest: &mut &str) -> Option<Option<SignedDuration>> {
 impl Row {
     /// Parses `Type Reason Age From Message`, or the columns of kubectl 1.7 and earlier:
     /// `FirstSeen LastSeen Count From SubObjectPath Type Reason Message`.
-    pub fn parse(text: &str) -> Option<Self> {
+    pub(super) fn parse(text: &str) -> Option<Self> {
         let mut rest = text;
         let mut row = Self::default();
         if is_type(text.split(' ').next()?) {
@@ -69,7 +69,7 @@ impl Row {
     }
 
     /// Takes `5m` or `5m (x3 over 9m)`.
-    pub fn take_series(&mut self, rest: &mut &str) -> Option<()> {
+    pub(super) fn take_series(&mut self, rest: &mut &str) -> Option<()> {
         self.last = take_age(rest)?;
         self.first = self.last;
         if let Some((series, after)) = rest.strip_prefix("(x").and_then(|r| r.split_once(')')) {
@@ -81,7 +81,7 @@ impl Row {
     }
 
     /// Takes `kubelet`, `kubelet, node-1` or `{kubelet node-1}`.
-    pub fn take_source(&mut self, rest: &mut &str) {
+    pub(super) fn take_source(&mut self, rest: &mut &str) {
         // The column may be empty, and a message starts with a capital or a digit.
         if rest.starts_with(|first: char| first.is_ascii_uppercase() || first.is_ascii_digit())
             && !rest
@@ -98,7 +98,7 @@ impl Row {
     }
 
     /// Takes `spec.containers{app}`, which recent versions put before the message.
-    pub fn take_field_path(&mut self, rest: &mut &str) {
+    pub(super) fn take_field_path(&mut self, rest: &mut &str) {
         let first = rest.split(' ').next().unwrap_or_default();
         if first.starts_with("spec.") && between(first, "{", "}").is_some() {
             self.field_path = take_word(rest).trim_end_matches(':').into();
@@ -106,7 +106,7 @@ impl Row {
     }
 
     /// The manifest of the `nth` event about an object.
-    pub fn manifest(&self, about: &Value, nth: usize, now: Time) -> Value {
+    pub(super) fn manifest(&self, about: &Value, nth: usize, now: Time) -> Value {
         let (kind, meta) = (&about["kind"], &about["metadata"]);
         let name = format!(
             "{}.{}.{nth:05}",

@@ -10,11 +10,11 @@ pub(super) struct Line {
 
 impl Line {
     /// The text before the first colon that ends a word, or nothing.
-    pub fn key(&self) -> &str {
+    pub(super) fn key(&self) -> &str {
         key_and_value(&self.text).0
     }
 
-    pub fn value(&self) -> &str {
+    pub(super) fn value(&self) -> &str {
         key_and_value(&self.text).1
     }
 }
@@ -43,14 +43,14 @@ pub(super) struct Entry<'a> {
 
 impl<'a> Entry<'a> {
     /// The entry that holds all lines of an object.
-    pub fn root(body: &'a [Line]) -> Self {
+    pub(super) fn root(body: &'a [Line]) -> Self {
         Self {
             body,
             ..Self::default()
         }
     }
 
-    pub fn children(self) -> impl Iterator<Item = Self> {
+    pub(super) fn children(self) -> impl Iterator<Item = Self> {
         let mut rest = self.body;
         std::iter::from_fn(move || {
             let (first, others) = rest.split_first()?;
@@ -66,42 +66,42 @@ impl<'a> Entry<'a> {
         })
     }
 
-    pub fn has(self, key: &str) -> bool {
+    pub(super) fn has(self, key: &str) -> bool {
         self.children().any(|child| child.key == key)
     }
 
-    pub fn child(self, key: &str) -> Self {
+    pub(super) fn child(self, key: &str) -> Self {
         self.child_of(&[key])
     }
 
     /// The child under one of the names that a field has had.
-    pub fn child_of(self, keys: &[&str]) -> Self {
+    pub(super) fn child_of(self, keys: &[&str]) -> Self {
         let found = self.children().find(|child| keys.contains(&child.key));
         found.unwrap_or_default()
     }
 
     /// The value of a child, unless it is missing or a placeholder.
-    pub fn get(self, key: &str) -> Option<&'a str> {
+    pub(super) fn get(self, key: &str) -> Option<&'a str> {
         Some(self.child(key).value).filter(|value| is_set(value))
     }
 
-    pub fn number(self, key: &str) -> Option<i32> {
+    pub(super) fn number(self, key: &str) -> Option<i32> {
         self.get(key)?.parse().ok()
     }
 
-    pub fn flag(self, key: &str) -> bool {
+    pub(super) fn flag(self, key: &str) -> bool {
         self.child(key).value.eq_ignore_ascii_case("true")
     }
 
     /// The items of a list that has one on each line.
-    pub fn items(self) -> impl Iterator<Item = &'a str> {
+    pub(super) fn items(self) -> impl Iterator<Item = &'a str> {
         let further = self.body.iter().map(|line| line.text.as_str());
         let all = std::iter::once(self.value).chain(further);
         all.filter(|item| is_set(item))
     }
 
     /// The items of a list that may also be in brackets, or separated by commas or spaces.
-    pub fn words(self) -> impl Iterator<Item = &'a str> {
+    pub(super) fn words(self) -> impl Iterator<Item = &'a str> {
         let words = self
             .items()
             .flat_map(|item| item.split([',', ' ', '[', ']']));

@@ -26,7 +26,7 @@ pub(crate) struct Time {
 
 impl Time {
     /// Converts to a timestamp. Returns `None` for Go's zero time and for out-of-range values.
-    pub fn timestamp(self) -> Option<jiff::Timestamp> {
+    pub(crate) fn timestamp(self) -> Option<jiff::Timestamp> {
         if self.seconds == 0 && self.nanos == 0 {
             return None;
         }
@@ -76,7 +76,7 @@ pub(crate) struct Quantity {
 
 impl Quantity {
     /// Parses the quantity. An invalid quantity counts as zero.
-    pub fn amount(&self) -> crate::domain::Quantity {
+    pub(crate) fn amount(&self) -> crate::domain::Quantity {
         self.text.parse().unwrap_or_default()
     }
 }
@@ -138,7 +138,7 @@ pub(crate) struct IntOrString {
 
 impl IntOrString {
     /// Returns the number or name as a string.
-    pub fn as_text(&self) -> String {
+    pub(crate) fn as_text(&self) -> String {
         if self.form == 1 {
             self.text.clone()
         } else {

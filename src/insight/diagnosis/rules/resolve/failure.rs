@@ -26,7 +26,7 @@ pub(super) struct Failure<'a> {
 }
 
 impl<'a> Failure<'a> {
-    pub fn new(
+    pub(super) fn new(
         pod: &'a Pod,
         container: &'a Container,
         settings: &'a Settings<'a>,
@@ -41,16 +41,16 @@ impl<'a> Failure<'a> {
         }
     }
 
-    pub fn mount_at(&self, path: &str) -> Option<Mounted<'_>> {
+    pub(super) fn mount_at(&self, path: &str) -> Option<Mounted<'_>> {
         mounts::at(self.pod, self.container, path)
     }
 
-    pub fn file_at(&self, path: &str) -> Option<&File<'_>> {
+    pub(super) fn file_at(&self, path: &str) -> Option<&File<'_>> {
         self.settings.files.iter().find(|file| file.path == path)
     }
 
     /// Returns the mounted files that the error names, by path or by file name.
-    pub fn files(&self) -> impl Iterator<Item = &File<'_>> {
+    pub(super) fn files(&self) -> impl Iterator<Item = &File<'_>> {
         let paths = self.error.paths();
         self.settings.files.iter().filter(move |file| {
             let is_name = |word: &str| {
@@ -62,7 +62,7 @@ impl<'a> Failure<'a> {
     }
 
     /// Returns the setting that names a path, or the longest directory above it.
-    pub fn setting_with(&self, path: &str) -> Option<&Setting> {
+    pub(super) fn setting_with(&self, path: &str) -> Option<&Setting> {
         let prefixes = || std::iter::successors(Some(path), |path| Some(path.rsplit_once('/')?.0));
         let whole = prefixes().find_map(|prefix| {
             let below = format!("{prefix}/");
@@ -75,13 +75,13 @@ impl<'a> Failure<'a> {
     }
 
     /// Returns the UID that the spec gives the container.
-    pub fn uid(&self) -> Option<i64> {
+    pub(super) fn uid(&self) -> Option<i64> {
         let of_pod = self.pod.spec.security.run_as_user;
         self.container.security.run_as_user.or(of_pod)
     }
 
     /// Quotes the user, the groups and the capabilities of the container.
-    pub fn identity(&self) -> Option<Evidence> {
+    pub(super) fn identity(&self) -> Option<Evidence> {
         let (own, of_pod) = (&self.container.security, &self.pod.spec.security);
         let ids = [
             ("runAsUser", self.uid()),
@@ -116,7 +116,7 @@ pub(super) struct Lead {
 }
 
 impl Lead {
-    pub const fn new(runbook: &'static str, confidence: f64) -> Self {
+    pub(super) const fn new(runbook: &'static str, confidence: f64) -> Self {
         Self {
             runbook,
             confidence,
@@ -130,58 +130,58 @@ impl Lead {
     }
 
     /// Sets a placeholder.
-    pub fn with(self, name: &str, value: impl ToString) -> Self {
+    pub(super) fn with(self, name: &str, value: impl ToString) -> Self {
         self.with_some(name, Some(value))
     }
 
     /// Sets a placeholder if its value is known. A step with an unknown one is left out.
-    pub fn with_some(mut self, name: &str, value: Option<impl ToString>) -> Self {
+    pub(super) fn with_some(mut self, name: &str, value: Option<impl ToString>) -> Self {
         self.facts
             .extend(value.map(|value| (name.to_owned(), value.to_string())));
         self
     }
 
-    pub fn quoting(mut self, evidence: impl IntoIterator<Item = Evidence>) -> Self {
+    pub(super) fn quoting(mut self, evidence: impl IntoIterator<Item = Evidence>) -> Self {
         self.evidence.extend(evidence);
         self
     }
 
     /// Names and quotes a setting that has a part in the failure.
-    pub fn naming(self, setting: Option<&Setting>) -> Self {
+    pub(super) fn naming(self, setting: Option<&Setting>) -> Self {
         self.with_some("setting", setting.map(Setting::describe))
             .quoting(setting.map(Setting::evidence))
     }
 
     /// Names the setting to change, and makes its object the one to fix.
-    pub fn changing(mut self, setting: Option<&Setting>) -> Self {
+    pub(super) fn changing(mut self, setting: Option<&Setting>) -> Self {
         self.object = setting.map(|setting| setting.object().clone());
         self.naming(setting)
     }
 
     /// Hands over corrections, of which any one would remove the cause.
-    pub fn correcting(mut self, corrections: impl IntoIterator<Item = Correction>) -> Self {
+    pub(super) fn correcting(mut self, corrections: impl IntoIterator<Item = Correction>) -> Self {
         self.corrections.extend(corrections);
         self
     }
 
     /// Names and quotes a mount.
-    pub fn on(self, mounted: &Mounted<'_>) -> Self {
+    pub(super) fn on(self, mounted: &Mounted<'_>) -> Self {
         self.with("volume", mounted.describe())
             .with("mount", &mounted.mount.path)
             .quoting([mounted.evidence()])
     }
 
-    pub fn in_object(mut self, object: ObjectRef) -> Self {
+    pub(super) fn in_object(mut self, object: ObjectRef) -> Self {
         self.object = Some(object);
         self
     }
 
-    pub const fn deciding(mut self, causes: &'static [&'static str]) -> Self {
+    pub(super) const fn deciding(mut self, causes: &'static [&'static str]) -> Self {
         self.decides = causes;
         self
     }
 
-    pub fn checked(mut self, result: String) -> Self {
+    pub(super) fn checked(mut self, result: String) -> Self {
         self.failed_check = Some(result);
         self
     }

@@ -32,7 +32,7 @@ pub(super) struct Mounted<'t> {
 }
 
 impl<'t> Mounted<'t> {
-    pub fn of(case: &'t Case<'_>) -> Option<Self> {
+    pub(super) fn of(case: &'t Case<'_>) -> Option<Self> {
         let (container, at) = (case.container()?, case.fact("mount")?);
         let mount = list(&container.spec["volumeMounts"])
             .iter()
@@ -57,7 +57,7 @@ impl<'t> Mounted<'t> {
     }
 
     /// Returns the key of the volume's source, if that is made of ConfigMaps and Secrets.
-    pub fn source(&self) -> Option<&'static str> {
+    pub(super) fn source(&self) -> Option<&'static str> {
         let mut sources = ["configMap", "secret", "projected"].into_iter();
         sources.find(|key| self.volume.get(key).is_some())
     }

@@ -8,7 +8,7 @@ use crate::redbutton::command::{
 };
 
 /// Classifies a call of the MongoDB shell.
-pub fn mongo(arguments: &[Word], command: &str) -> Part {
+pub(crate) fn mongo(arguments: &[Word], command: &str) -> Part {
     let text = texts(arguments)
         .collect::<Vec<_>>()
         .join(" ")

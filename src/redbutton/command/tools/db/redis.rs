@@ -8,7 +8,7 @@ use crate::redbutton::command::{
 };
 
 /// Classifies a call of a Redis client.
-pub fn redis(arguments: &[Word], command: &str) -> Part {
+pub(crate) fn redis(arguments: &[Word], command: &str) -> Part {
     let commands = &catalog().redis;
     let is_listed = |list: &[String], word: &str| list.iter().any(|item| item == word);
     let mut words = Vec::new();

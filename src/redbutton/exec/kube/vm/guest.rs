@@ -48,7 +48,7 @@ impl Observation {
 
 impl VmGuest {
     /// The guest in a virt-launcher pod or a VMI. Call it before the change is sent.
-    pub async fn of(writer: &KubeWriter, target: &Target) -> Option<Self> {
+    pub(crate) async fn of(writer: &KubeWriter, target: &Target) -> Option<Self> {
         let key = &target.object.key;
         match Kind::parse(&target.object.kind)? {
             Kind::Vmi => {
@@ -90,7 +90,7 @@ impl VmGuest {
 
     /// What its pod is waiting for after KubeVirt has taken over the eviction, and whether that is an
     /// obstacle.
-    pub async fn evacuation_state(&self, writer: &KubeWriter) -> (String, bool) {
+    pub(crate) async fn evacuation_state(&self, writer: &KubeWriter) -> (String, bool) {
         match writer.read_vmi(&self.vmi).await {
             Some(vmi) if vmi.meta.deleting.is_some() || vmi.has_ended() => {
                 ("its VM is shutting down".into(), false)
@@ -102,12 +102,12 @@ impl VmGuest {
     }
 
     /// Describes what became of it, as in `its VM has migrated to NODE`.
-    pub async fn outcome(&self, writer: &KubeWriter) -> String {
+    pub(crate) async fn outcome(&self, writer: &KubeWriter) -> String {
         format!("its VM {}", self.settle(writer).await.text)
     }
 
     /// Describes what became of several guests. `None` if there are none.
-    pub async fn summary(writer: &KubeWriter, guests: &[&Self]) -> Option<String> {
+    pub(crate) async fn summary(writer: &KubeWriter, guests: &[&Self]) -> Option<String> {
         let observations = join_all(guests.iter().map(|guest| guest.settle(writer))).await;
         let others = guests.iter().zip(&observations);
         let others: Vec<String> = others

@@ -53,7 +53,7 @@ fn is_never_replaced(resource: &AppResource) -> bool {
 
 impl<'a> Deploy<'a> {
     /// All resources, with the application's own options.
-    pub fn new(app: &'a App, preview: &'a Preview) -> Self {
+    pub(super) fn new(app: &'a App, preview: &'a Preview) -> Self {
         Self {
             app,
             preview,
@@ -66,17 +66,17 @@ impl<'a> Deploy<'a> {
         }
     }
 
-    pub fn applies_only_differing(&self) -> bool {
+    pub(super) fn applies_only_differing(&self) -> bool {
         has_sync_option(self.app, "ApplyOutOfSyncOnly=true")
     }
 
-    pub fn without_hooks(&self) -> impl Iterator<Item = &'a AppResource> {
+    pub(super) fn without_hooks(&self) -> impl Iterator<Item = &'a AppResource> {
         let resources = self.resources.iter().copied();
         resources.filter(|resource| !resource.hook)
     }
 
     /// The resources that may have a manifest.
-    pub fn applied(&self) -> impl Iterator<Item = &'a AppResource> {
+    pub(super) fn applied(&self) -> impl Iterator<Item = &'a AppResource> {
         self.without_hooks()
             .filter(|resource| !resource.prune || !self.is_compared)
     }
@@ -87,7 +87,7 @@ impl<'a> Deploy<'a> {
     }
 
     /// The resources that are no longer in Git and that a prune deletes.
-    pub fn to_prune(&self, cx: &ImpactContext<'_>) -> impl Iterator<Item = &'a AppResource> {
+    pub(super) fn to_prune(&self, cx: &ImpactContext<'_>) -> impl Iterator<Item = &'a AppResource> {
         self.prunable(cx).filter(|resource| resource.prune)
     }
 
@@ -132,7 +132,7 @@ impl<'a> Deploy<'a> {
     }
 
     /// Adds the data that is deleted, or may be, and applies the backup rule to it.
-    pub fn add_deletions(&self, plan: &mut OperationPlan, cx: &ImpactContext<'_>) {
+    pub(super) fn add_deletions(&self, plan: &mut OperationPlan, cx: &ImpactContext<'_>) {
         let app = self.app;
         if self.prune && self.is_compared {
             deletion::of_resources(plan, cx, app, self.to_prune(cx));

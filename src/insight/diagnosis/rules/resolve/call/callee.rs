@@ -50,7 +50,12 @@ pub(super) struct Call<'f> {
 }
 
 impl<'f> Target<'f> {
-    pub fn new(cx: &Context<'_>, pod: &Pod, at: Endpoint, setting: Option<&'f Setting>) -> Self {
+    pub(super) fn new(
+        cx: &Context<'_>,
+        pod: &Pod,
+        at: Endpoint,
+        setting: Option<&'f Setting>,
+    ) -> Self {
         let (inventory, namespace) = (cx.inventory(), pod.meta.namespace());
         let key = addresses::service_of(&at.host, inventory, namespace);
         let key = key.filter(|_| !is_local(cx, pod, &at));
@@ -74,7 +79,7 @@ impl<'f> Target<'f> {
 }
 
 impl<'f> Call<'f> {
-    pub fn of(cx: &Context<'_>, failure: &'f Failure<'f>) -> Self {
+    pub(super) fn of(cx: &Context<'_>, failure: &'f Failure<'f>) -> Self {
         let error = FailedCall::parse(&failure.error);
         let mut targets = configured(cx, failure);
         let named = named(cx, failure, &error, &targets);
@@ -108,32 +113,32 @@ impl<'f> Call<'f> {
     }
 
     /// Whether the error is known to come from a call. Any other may be the program's own.
-    pub fn is_certain(&self) -> bool {
+    pub(super) fn is_certain(&self) -> bool {
         self.tie == Tie::Named || self.fault != Fault::Other || self.status.is_some()
     }
 
     /// Returns what was called, if there is no doubt about it.
-    pub fn target(&self) -> Option<&Target<'f>> {
+    pub(super) fn target(&self) -> Option<&Target<'f>> {
         let first = self.targets.first()?;
         let is_only = self.targets.iter().all(|other| other.is_same(first));
         (is_only && (self.tie == Tie::Named || !hides_address(self.failure))).then_some(first)
     }
 
-    pub fn services(&self) -> impl Iterator<Item = &Arc<Service>> {
+    pub(super) fn services(&self) -> impl Iterator<Item = &Arc<Service>> {
         self.targets
             .iter()
             .filter_map(|target| target.service.as_ref())
     }
 
     /// Returns the Service that was called, if the pod knows no other.
-    pub fn server(&self) -> Option<&Arc<Service>> {
+    pub(super) fn server(&self) -> Option<&Arc<Service>> {
         let first = self.services().next()?;
         let is_only = self.services().all(|other| Arc::ptr_eq(other, first));
         (is_only && (self.tie == Tie::Named || !hides_address(self.failure))).then_some(first)
     }
 
     /// Returns the confidence in a fault that keeps any call from reaching the target.
-    pub const fn confidence(&self) -> f64 {
+    pub(super) const fn confidence(&self) -> f64 {
         match self.tie {
             Tie::Named => confidence::CERTAIN,
             Tie::Inferred => confidence::STRONG,
@@ -142,7 +147,7 @@ impl<'f> Call<'f> {
     }
 
     /// Reports a lead as the cause of the failure. Returns true.
-    pub fn conclude(&self, cx: &mut Context<'_>, mut lead: Lead) -> bool {
+    pub(super) fn conclude(&self, cx: &mut Context<'_>, mut lead: Lead) -> bool {
         if self.tie != Tie::Named {
             lead.confidence = lead.confidence.min(confidence::STRONG);
         }
