@@ -133,7 +133,7 @@ impl InteractiveWorker {
         cleared: &ClearedCommand,
         terminal: TerminalUse,
     ) -> Option<io::Result<ExitStatus>> {
-        let command = match subprocess::cleared_command(&cleared, &self.ctx) {
+        let command = match subprocess::cleared_command(cleared, &self.ctx) {
             Ok(command) => command,
             Err(err) => return Some(Err(err)),
         };

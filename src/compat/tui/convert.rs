@@ -148,7 +148,7 @@ mod tests {
     #[test]
     fn the_text_of_a_notice_says_whether_a_note_was_appended() {
         for (text, expected) in [("noted: Cordon", true), ("permission denied", false)] {
-            let event = event_of(Msg::Notice(text.into()), None);
+            let event = event_of(Msg::Notice(text.into()), || None);
             assert!(matches!(event, Event::Noted { is_appended, .. } if is_appended == expected));
         }
     }
@@ -156,7 +156,7 @@ mod tests {
     #[test]
     fn the_text_of_a_reason_says_whether_a_log_is_forbidden() {
         for (text, expected) in [("forbidden: cannot get pods/log", true), ("reset", false)] {
-            let event = event_of(Msg::LogEnd(1, Some(text.into())), None);
+            let event = event_of(Msg::LogEnd(1, Some(text.into())), || None);
             assert!(matches!(event, Event::LogEnd(1, Some(it)) if it.is_forbidden == expected));
         }
     }

@@ -2,7 +2,6 @@
 
 use serde_json::{Value, json};
 
-use super::*;
 use crate::{
     domain::{ApiKind, Custom, Key, Object, ObjectRef, Profile, ReadState, Time},
     inventory::Inventory,

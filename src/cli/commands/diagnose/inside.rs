@@ -81,11 +81,12 @@ async fn findings(
     };
     let change = command.into_change(&inventory.identity.context, None, DryRun::None);
     let authorized = confirm::ask(change, REASON, true).map_err(|err| err.to_string())?;
-    let cleared = authorized.into();
-    let report = run(cleared, &user(), ctx).await.map_err(|err| match err {
-        InsideError::NoShell => format!("{err}: bring one with `{}`", debug(&inspection)),
-        _ => err.to_string(),
-    })?;
+    let report = run(authorized, &user(), ctx)
+        .await
+        .map_err(|err| match err {
+            InsideError::NoShell => format!("{err}: bring one with `{}`", debug(&inspection)),
+            _ => err.to_string(),
+        })?;
     let input = DiagnosisInput {
         inventory,
         logs: &snapshot.logs,

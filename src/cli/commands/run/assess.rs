@@ -53,12 +53,12 @@ pub(super) async fn assess(
     let mut git_ways = Vec::new();
     let assessment = match (found, &snapshot) {
         (Assessment::Planned(plan), Some(snapshot)) if !is_final => {
-            let plan = refreshed(ctx, inventory, *plan).await?.with_rules(&rules);
+            let plan = refreshed(ctx, inventory, *plan).await?.with_rules(rules);
             git_ways = git_way::describe(ctx, snapshot.reader(), inventory, &plan.git_ways()).await;
             Assessment::Planned(Box::new(plan))
         }
         (Assessment::Planned(plan), None) if reaches_data => {
-            Assessment::Planned(Box::new(plan.with_rules(&rules)))
+            Assessment::Planned(Box::new(plan.with_rules(rules)))
         }
         (Assessment::Planned(_), _) => Assessment::unknown(),
         (unplanned, _) => unplanned.with_rules_for_parts(rules),

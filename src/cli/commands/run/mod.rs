@@ -168,7 +168,7 @@ async fn authorize(
         },
         None => {}
     }
-    Ok(authorized.into())
+    Ok(authorized)
 }
 
 fn not_run(err: &dyn std::error::Error, exit: Exit) -> Exit {
