@@ -250,6 +250,18 @@ fn a_dump_refuses_shells_of_every_origin() {
         assert_eq!(notice(&app), "read-only: this is a dump");
     }
     let arguments = ["virtctl", "console", "win"].map(String::from);
+    run_arguments(&mut app, arguments.into(), false);
+    assert!(app.outbox.is_empty());
+    assert_eq!(notice(&app), "read-only: not run (opens a shell)");
+}
+
+#[test]
+fn arguments_run_in_a_pane_unless_the_terminal_is_asked_for() {
+    let mut app = showing("Pod", "db-1");
+    let arguments = ["echo", "a; $(b)"].map(String::from);
+    run_arguments(&mut app, arguments.to_vec(), false);
+    let jobs = std::mem::take(&mut app.outbox);
+    assert!(matches!(&jobs[..], [Job::Run { cleared, .. }] if !cleared.needs_shell()));
     run_arguments(&mut app, arguments.to_vec(), true);
     let run = started(&mut app).unwrap();
     assert!(app.outbox.is_empty());
