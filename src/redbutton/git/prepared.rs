@@ -3,17 +3,13 @@
 use super::GitChangeError;
 use crate::{
     domain::{ObjectRef, edit::Proposal, redacted},
-    gitops::{self, Patch, PatchCheck},
+    gitops::{self, FileChange, Patch, PatchCheck},
     text::{clean, wrap},
     yaml,
 };
 
 /// The width to which the body of a commit message is wrapped.
 const MESSAGE_WIDTH: usize = 72;
-/// The start of the reason of a fix that was changed in an editor.
-const EDITED: &str = "Edited by hand from the proposal";
-/// The start of the blocker for an edited file that does not parse.
-const INVALID: &str = "the edited file is not valid YAML";
 
 /// A proposal with its checked patch.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,6 +18,8 @@ pub(crate) struct PreparedFix {
     pub patch: Patch,
     /// The Application that deploys the changed files.
     pub app: Option<ObjectRef>,
+    /// Whether the user has changed its files in an editor.
+    pub is_edited: bool,
 }
 
 impl PreparedFix {
@@ -43,23 +41,21 @@ impl PreparedFix {
         }
         // invalid YAML only blocks the commit, so that the user's changes are not lost
         let blockers = &mut fix.patch.blockers;
-        blockers.retain(|blocker| !blocker.starts_with(INVALID));
+        let earlier: Vec<String> = self.patch.files.iter().filter_map(yaml_blocker).collect();
+        blockers.retain(|blocker| !earlier.contains(blocker));
         for change in files.iter() {
             gitops::inspect(change)?;
             // a generator's file may be in any format
-            let before = change.before.as_deref().unwrap_or_default();
-            let was_yaml = yaml::edit::documents(before).is_ok();
-            if was_yaml && let Err(err) = yaml::edit::documents(&change.after) {
-                blockers.push(format!("{INVALID}: {}: {err}", change.file));
-            }
+            blockers.extend(yaml_blocker(change));
         }
         for PatchCheck { ran, detail, .. } in &mut fix.patch.checks {
             (*ran, *detail) = (false, "the files were edited by hand".into());
         }
         fix.patch.rendered = None;
+        fix.is_edited = true;
         let proposal = &mut fix.proposal;
-        if !proposal.reason.starts_with(EDITED) {
-            proposal.reason = format!("{EDITED} \"{}\".", proposal.summary);
+        if !self.is_edited {
+            proposal.reason = format!("Edited by hand from the proposal \"{}\".", proposal.summary);
             proposal.summary = format!("Fix {}", proposal.object.short());
         }
         Ok(fix)
@@ -71,4 +67,11 @@ impl PreparedFix {
         let body = wrap(&redacted(clean(&self.proposal.reason)), MESSAGE_WIDTH);
         format!("{subject}\n\n{}\n", body.join("\n"))
     }
+}
+
+/// Returns the blocker for a file that was YAML, and no longer parses.
+fn yaml_blocker(change: &FileChange) -> Option<String> {
+    yaml::edit::documents(change.before.as_deref().unwrap_or_default()).ok()?;
+    let (file, err) = (&change.file, yaml::edit::documents(&change.after).err()?);
+    Some(format!("the edited file is not valid YAML: {file}: {err}"))
 }

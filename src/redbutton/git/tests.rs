@@ -44,6 +44,7 @@ fn prepared(checkout: PathBuf) -> PreparedFix {
         after: "a: 2\n".into(),
     };
     PreparedFix {
+        is_edited: false,
         proposal: Proposal {
             object: ObjectRef::new("Service", "shop", "web"),
             summary: "Fix the selector".into(),

@@ -318,6 +318,7 @@ impl Fixer {
             patch: patch.await?,
             proposal,
             app,
+            is_edited: false,
         };
         let checker = Checker::connect(self, inventory).await;
         checker.run(&manifest, &mut fix).boxed().await?;

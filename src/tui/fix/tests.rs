@@ -82,6 +82,7 @@ fn prepared() -> PreparedFix {
     };
     let container = FieldPath::of(&["spec", "template", "spec", "containers"]).item("name", "app");
     PreparedFix {
+        is_edited: false,
         proposal: Proposal {
             object: deployment(),
             summary: "Raise the memory limit of sonarr to 1Gi".into(),

@@ -71,6 +71,7 @@ impl Report {
             proposal,
             patch,
             app,
+            ..
         }) = &self.fix
         else {
             return;
@@ -207,6 +208,7 @@ fn fix_json(
         proposal,
         patch,
         app,
+        ..
     }: &PreparedFix,
 ) -> Value {
     json!({
