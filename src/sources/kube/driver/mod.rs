@@ -2,7 +2,7 @@
 //!
 //! The driver speaks the protocol: pages, streaming lists, frames, bookmarks, the resource version,
 //! time-outs and outages. A [`Subscriber`] decodes and keeps the objects, and chooses the next
-//! [`Step`], because the cost of a request differs between them.
+//! [`ReadStep`], because the cost of a request differs between them.
 //!
 //! The watcher of `kube-runtime` is not used because it has no protobuf support.
 
@@ -27,7 +27,7 @@ pub(super) use endpoint::{Endpoint, Pages};
 pub(super) use frames::{MAX_FRAME_BYTES, ObjectEvent};
 pub(super) use page::PageBody;
 use stall::StallDetector;
-pub(super) use step::{Attempt, Interruption, NextStep, OnOutage, Pause, ReadRequest, Step};
+pub(super) use step::{Attempt, Interruption, NextStep, OnOutage, Pause, ReadRequest, ReadStep};
 pub(super) use subscriber::Subscriber;
 
 /// Keeps one subscriber up to date.
@@ -53,7 +53,7 @@ impl<S: Subscriber> Driver<S> {
 
     /// Runs until the subscriber is closed (`None`), or gives up because of an error.
     pub(super) async fn run(mut self, first: ReadRequest) -> Option<ReadError> {
-        let mut step = Step::now(first);
+        let mut step = ReadStep::now(first);
         while step.pause.wait(&mut self.health).await && !self.subscriber.is_closed() {
             let attempt = self.attempt(step.request).await;
             step = match self.subscriber.next_step(attempt).await {

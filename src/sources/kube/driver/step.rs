@@ -27,12 +27,12 @@ pub(in crate::sources::kube) enum ReadRequest {
 }
 
 /// A pause, and the request that follows it.
-pub(in crate::sources::kube) struct Step {
+pub(in crate::sources::kube) struct ReadStep {
     pub pause: Pause,
     pub request: ReadRequest,
 }
 
-impl Step {
+impl ReadStep {
     pub(in crate::sources::kube) const fn now(request: ReadRequest) -> Self {
         Self::after(Pause::None, request)
     }
@@ -43,7 +43,7 @@ impl Step {
 }
 
 /// The next step, or the end: with the error that no retry can overcome, or because nobody listens.
-pub(in crate::sources::kube) type NextStep = ControlFlow<Option<ReadError>, Step>;
+pub(in crate::sources::kube) type NextStep = ControlFlow<Option<ReadError>, ReadStep>;
 
 /// A delay, and how the server's health changes it.
 #[derive(Clone, Copy)]

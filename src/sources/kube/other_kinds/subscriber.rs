@@ -21,7 +21,7 @@ use crate::{
         decode::crd::Json,
         driver::{
             Attempt, Driver, Endpoint, Interruption, ListSource, NextStep, ObjectEvent, OnOutage,
-            PageBody, Pause, ReadRequest, Step, Subscriber,
+            PageBody, Pause, ReadRequest, ReadStep, Subscriber,
         },
         wire::ListMeta,
     },
@@ -148,22 +148,22 @@ impl Subscriber for KindSubscriber {
 }
 
 impl KindSubscriber {
-    async fn plan_watch(&mut self) -> Step {
+    async fn plan_watch(&mut self) -> ReadStep {
         self.watch_planned = Instant::now();
         if selection::is_essential(&self.store.kind) {
-            return Step::now(ReadRequest::Watch);
+            return ReadStep::now(ReadRequest::Watch);
         }
         if self.store.is_empty().await {
             return poll(EMPTY_RELIST_INTERVAL, LIST);
         }
         self.permit = self.store.shared.watches.clone().try_acquire_owned().ok();
         match self.permit {
-            Some(_) => Step::now(ReadRequest::Watch),
+            Some(_) => ReadStep::now(ReadRequest::Watch),
             None => poll(POLL_INTERVAL, ReadRequest::ShortWatch),
         }
     }
 
-    async fn after_failed_list(&self, err: ListError) -> Step {
+    async fn after_failed_list(&self, err: ListError) -> ReadStep {
         if let ListError::Read(err) = &err
             && let Some(delay) = err.retry_after()
         {
@@ -179,21 +179,21 @@ impl KindSubscriber {
 
     /// A failed watch is not reported: listing again either recovers from the error or reports it
     /// in more detail.
-    async fn after_watch(&mut self, err: Option<ListError>, is_outage: bool) -> Step {
+    async fn after_watch(&mut self, err: Option<ListError>, is_outage: bool) -> ReadStep {
         if let Some(err) = &err {
             tracing::debug!(kind = &*self.store.kind.name, error = ?err.for_log(), "watch failed");
         }
         match err {
-            Some(_) if is_outage => Step::now(LIST),
+            Some(_) if is_outage => ReadStep::now(LIST),
             _ if self.watch_planned.elapsed() < MIN_WATCH_DURATION => poll(POLL_INTERVAL, LIST),
-            Some(_) => Step::now(LIST),
+            Some(_) => ReadStep::now(LIST),
             None => self.plan_watch().await,
         }
     }
 }
 
 /// Adds jitter, so that the kinds do not all send requests in the same second.
-fn poll(interval: Duration, request: ReadRequest) -> Step {
+fn poll(interval: Duration, request: ReadRequest) -> ReadStep {
     let interval = interval.mul_f64(1.0 - fastrand::f64() / 4.0);
-    Step::after(Pause::Poll(interval), request)
+    ReadStep::after(Pause::Poll(interval), request)
 }

@@ -19,7 +19,7 @@ use crate::{
         },
         driver::{
             Attempt, Driver, Endpoint, Interruption, ListSource, NextStep, ObjectEvent, OnOutage,
-            PageBody, Pause, ReadRequest, Step, Subscriber,
+            PageBody, Pause, ReadRequest, ReadStep, Subscriber,
         },
         other_kinds::unreadable,
         wire::ListMeta,
@@ -207,11 +207,11 @@ impl Subscriber for TableSubscriber {
         }
         let is_list = attempt.request == LIST;
         let rest = RETRY_DELAY.saturating_sub(self.list_started.elapsed());
-        let list_again = Step::after(Pause::UntilOutage(rest), LIST);
+        let list_again = ReadStep::after(Pause::UntilOutage(rest), LIST);
         ControlFlow::Continue(match attempt.result {
             Ok(()) if is_list => match self.table.poll_seconds {
-                Some(_) => Step::after(Pause::UntilOutage(POLL_INTERVAL), LIST),
-                None => Step::now(ReadRequest::Watch),
+                Some(_) => ReadStep::after(Pause::UntilOutage(POLL_INTERVAL), LIST),
+                None => ReadStep::now(ReadRequest::Watch),
             },
             // A server that ignores `watch` responds with a list, which is unreadable as an event.
             Err(Interruption::Failed(
@@ -221,7 +221,7 @@ impl Subscriber for TableSubscriber {
                 list_again
             }
             Err(Interruption::Failed(err)) if err != ReadError::Gone => {
-                Step::after(Pause::Poll(self.report(err).await), LIST)
+                ReadStep::after(Pause::Poll(self.report(err).await), LIST)
             }
             // Listing again either recovers from an error or reports it in more detail.
             Ok(()) | Err(_) => list_again,

@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use super::retry_log::RetryLog;
 use crate::sources::kube::{
     client::http::ReadError,
-    driver::{Attempt, Interruption, ListSource, Pause, ReadRequest, Step},
+    driver::{Attempt, Interruption, ListSource, Pause, ReadRequest, ReadStep},
 };
 
 /// Initial delay between attempts. It doubles after each failure.
@@ -33,7 +33,7 @@ pub(super) enum Reaction {
     /// Nothing has failed.
     Continue(ReadRequest),
     /// The kind can be listed but not watched.
-    Poll(Step),
+    Poll(ReadStep),
     /// The data is stale until this request, which is sent after the delay, succeeds.
     Retry(ReadError, Duration, ReadRequest),
     /// The kind is forbidden or not found, or the program is exiting.
@@ -123,7 +123,7 @@ impl RetryPolicy {
                 log.restart("watching is not possible, so the kind is polled");
                 self.backoff = INITIAL_BACKOFF;
                 let interval = RELIST_INTERVAL.mul_f64(0.9 + fastrand::f64() / 5.0);
-                Reaction::Poll(Step::after(Pause::Poll(interval), self.list()))
+                Reaction::Poll(ReadStep::after(Pause::Poll(interval), self.list()))
             }
             WatchEnd::Failed(ReadError::Gone) => {
                 log.restart("the resource version is too old");

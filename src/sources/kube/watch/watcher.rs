@@ -22,7 +22,7 @@ use crate::{
             decode,
             driver::{
                 Attempt, Driver, Endpoint, Interruption, ListSource, NextStep, ObjectEvent,
-                OnOutage, PageBody, Pause, ReadRequest, Step, Subscriber,
+                OnOutage, PageBody, Pause, ReadRequest, ReadStep, Subscriber,
             },
             translate::{SharedTranslator, Translator},
             wire::ListMeta,
@@ -235,7 +235,7 @@ impl Subscriber for BuiltinSubscriber {
 
     async fn next_step(&mut self, attempt: Attempt) -> NextStep {
         match self.retry.react(attempt, self.is_listed, &mut self.log) {
-            Reaction::Continue(request) => ControlFlow::Continue(Step::now(request)),
+            Reaction::Continue(request) => ControlFlow::Continue(ReadStep::now(request)),
             Reaction::Poll(step) => {
                 self.is_live = false;
                 ControlFlow::Continue(step)
@@ -244,7 +244,7 @@ impl Subscriber for BuiltinSubscriber {
                 self.log.failure(&err, delay, &self.watcher.health.borrow());
                 match self.report_stale(&err, delay).await {
                     Ok(()) => {
-                        ControlFlow::Continue(Step::after(Pause::UntilRecovery(delay), request))
+                        ControlFlow::Continue(ReadStep::after(Pause::UntilRecovery(delay), request))
                     }
                     Err(_) => ControlFlow::Break(None),
                 }
