@@ -599,6 +599,24 @@ fn the_gate_checks_the_glass_and_journals_an_intent_in_one_place() {
 }
 
 #[test]
+fn a_change_waits_in_one_loop() {
+    let folders = ["redbutton/exec/", "redbutton/operation/"];
+    let files = SOURCES.iter();
+    let files = files.filter(|file| folders.iter().any(|folder| file.path.starts_with(folder)));
+    let sleepers = files.filter(|file| file.code.contains("sleep("));
+    let paths: Vec<&str> = sleepers.map(|file| file.path.as_str()).collect();
+    assert_eq!(paths, ["redbutton/exec/wait.rs"]);
+}
+
+#[test]
+fn only_compat_carries_data_in_an_impact_line() {
+    let files = SOURCES.iter();
+    let users = files.filter(|file| file.code.contains(".compat_details"));
+    let paths: Vec<&str> = users.map(|file| file.path.as_str()).collect();
+    assert_eq!(paths, ["compat/redbutton/plan.rs"]);
+}
+
+#[test]
 fn diagnosis_reads_no_field_that_cannot_record_the_read() {
     let field = Regex::new(
         r"\.(unwell_pods|asked_by_node|(volume|node|pod)_usage|node_disks|probes|proxmox)\s*\.",
