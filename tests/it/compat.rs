@@ -1,5 +1,6 @@
 //! The compatibility promises of `docs/compatibility.md`: files of format version 1 open whole, and
-//! the subcommands, flags and JSON fields of every release still exist.
+//! the subcommands, flags and JSON fields of every release still exist. The tests that need a lab
+//! are in `terminal::compat`.
 
 use std::{
     fs,
@@ -17,7 +18,8 @@ use redbutton::{
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-const RELEASES: [&str; 3] = ["5129dda", "79b49c70", "9ca12480"];
+/// Oldest first.
+const RELEASES: [&str; 4] = ["5129dda", "79b49c70", "9ca12480", "d292bc2b"];
 
 /// Each file that a release stored. Its path in the home directory is the same.
 const STORED: [&str; 7] = [
@@ -53,6 +55,17 @@ fn fixture(name: &str) -> PathBuf {
         .join(name)
 }
 
+/// Returns a file of a release. One that did not change is in the folder of an earlier release.
+pub fn file_of(release: &str, name: &str) -> PathBuf {
+    RELEASES
+        .into_iter()
+        .rev()
+        .skip_while(|folder| *folder != release)
+        .map(|folder| fixture(folder).join(name))
+        .find(|path| path.exists())
+        .unwrap_or_else(|| panic!("{release} has no {name}"))
+}
+
 /// A temporary home directory with copies of the stored files.
 struct Home(TempDir);
 
@@ -60,7 +73,7 @@ impl Home {
     fn of(release: &str) -> Self {
         let home = Self(tempfile::tempdir().unwrap());
         for name in STORED {
-            home.copy(&format!("{release}/{name}"), name);
+            home.copy(&file_of(release, name), name);
         }
         let config = home.read("config.toml") + JOURNAL;
         fs::write(home.0.path().join("config.toml"), config).unwrap();
@@ -71,15 +84,15 @@ impl Home {
     fn typed() -> Self {
         let home = Self::of(RELEASES[0]);
         for (name, path) in TYPED {
-            home.copy(&format!("typed/{name}"), path);
+            home.copy(&fixture("typed").join(name), path);
         }
         home
     }
 
-    fn copy(&self, name: &str, path: &str) {
+    fn copy(&self, source: &Path, path: &str) {
         let path = self.0.path().join(path);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
-        fs::copy(fixture(name), path).unwrap();
+        fs::copy(source, path).unwrap();
     }
 
     fn read(&self, path: &str) -> String {
@@ -136,8 +149,7 @@ fn sections(list: &str) -> Vec<(String, Vec<String>)> {
     sections
 }
 
-/// Whether a subcommand of the built parser has a flag. Trying it would not tell: `run` takes an
-/// unknown flag for the command to run.
+/// Whether a subcommand of the built parser has a flag. Its help omits most global flags.
 fn accepts_flag(parser: &clap::Command, command: &str, flag: &str) -> bool {
     let mut names = command.split_whitespace();
     let found = names.try_fold(parser, |parent, name| parent.find_subcommand(name));
@@ -167,7 +179,8 @@ fn has_field(value: &Value, path: &str) -> bool {
 fn released_subcommands_and_flags_exist() {
     let mut parser = Cli::command();
     parser.build();
-    let is_global = |flag: &&String| !["--theme", "-V", "--version"].contains(&flag.as_str());
+    let top_level_only = ["--all-namespaces", "--theme", "-V", "--version"];
+    let is_global = |flag: &&String| !top_level_only.contains(&flag.as_str());
     let mut missing = Vec::new();
     for release in RELEASES {
         let home = Home::of(release);
@@ -205,10 +218,26 @@ fn released_metrics_exist() {
     for release in &RELEASES[1..] {
         let output = Home::of(release).run("report -o prometheus");
         let printed = String::from_utf8(output.stdout).unwrap();
-        let names = fs::read_to_string(fixture(&format!("{release}/metrics.txt"))).unwrap();
+        let names = fs::read_to_string(file_of(release, "metrics.txt")).unwrap();
         for name in names.lines() {
             let declaration = format!("# TYPE {name} ");
             assert!(printed.contains(&declaration), "{release}: {name}");
+        }
+    }
+}
+
+#[test]
+fn released_key_and_action_names_exist() {
+    let home = Home::of("d292bc2b");
+    for (command, names) in sections("d292bc2b/names.txt") {
+        let (table, value) = match command.as_str() {
+            "keys" => ("keys", "f9"),
+            _ => ("tiers", "catastrophe"),
+        };
+        for name in names {
+            let config = format!("[{table}]\n'{name}' = '{value}'\n");
+            fs::write(home.0.path().join("config.toml"), config).unwrap();
+            home.text("config check");
         }
     }
 }
@@ -275,6 +304,7 @@ fn the_journal_and_progress_log_of_each_release_are_read_and_extended() {
         ("5129dda", 3, "--replicas=2"),
         ("79b49c70", 5, "prod-ledger"),
         ("9ca12480", 9, "plex-config"),
+        ("d292bc2b", 35, "journalled"),
     ] {
         let home = Home::of(release);
         let has_entries = |count| home.text("journal verify").contains(&format!(": {count} "));
@@ -302,6 +332,7 @@ fn the_capture_of_each_release_opens_whole() {
         ("5129dda", [16, 24], 15),
         ("79b49c70", [17, 25], 9),
         ("9ca12480", [16, 24], 92),
+        ("d292bc2b", [17, 25], 92),
     ] {
         let report = Home::of(release).json("report -o json");
         let counts = json!({

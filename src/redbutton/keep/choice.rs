@@ -51,3 +51,21 @@ fn replace(file: &Path, text: &str) -> io::Result<()> {
     next.write_all(text.as_bytes())?;
     next.persist(file)?.sync_all()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_choice_of_format_version_1_holds_for_its_server() {
+        let state = tempfile::tempdir().unwrap();
+        let folder = state.path().join("keep-volumes");
+        fs::create_dir(&folder).unwrap();
+        // the name that release d292bc2b derives from https://api.lab.example
+        fs::write(folder.join("aa44418fe5c015292679d56f"), "").unwrap();
+        let choice = |server: &str| read(&file(state.path(), server));
+        assert_eq!(choice("https://api.lab.example"), KeepChoice::On);
+        assert_eq!(choice("https://API.lab.example:443/"), KeepChoice::On);
+        assert_eq!(choice("https://api.lab.example:6443"), KeepChoice::Off);
+    }
+}

@@ -219,6 +219,7 @@ fn close_gaps(value: &mut Value) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::redbutton::keep::pvc_record;
 
     const SERVER: &str = "https://api.lab.example:6443";
 
@@ -236,6 +237,44 @@ mod tests {
             };
             assert_eq!(is_of_cluster(&note, "admin", SERVER), is_found, "{context}");
         }
+    }
+
+    #[test]
+    fn the_manifests_of_format_version_1_are_read_whole() {
+        let folder = tempfile::tempdir().unwrap();
+        let journal = Journal::in_folder(folder.path());
+        let text = include_str!("../../../tests/fixtures/compat/d292bc2b/journal/journal.jsonl");
+        std::fs::write(journal.path(), text).unwrap();
+        let saved = saved_volumes(&journal, "admin", SERVER).unwrap();
+        assert_eq!(saved.len(), 24);
+        assert!(saved.iter().all(|pv| pv.masked.is_empty()));
+
+        let library = saved.iter().find(|pv| pv.name == "media-library").unwrap();
+        assert_eq!(library.uid, "3188ebe1-e0cd-439c-8539-00000000002c");
+        let spec = json!({
+            "accessModes": ["ReadWriteMany"],
+            "capacity": {"storage": "11Ti"},
+            "nfs": {"server": "172.16.160.100", "path": "/mnt/tank/media"},
+            "persistentVolumeReclaimPolicy": "Retain",
+            "storageClassName": "",
+            "volumeMode": "Filesystem",
+            "claimRef": {
+                "kind": "PersistentVolumeClaim",
+                "namespace": "media",
+                "name": "media-library",
+                "uid": "cfc0659b-6017-4fb1-8cfb-00000000002d",
+            },
+        });
+        assert_eq!(library.manifest["spec"], spec);
+
+        let upload = saved.iter().find(|pv| pv.name.starts_with("pvc-04a77c20"));
+        let mut pvc = json!({});
+        pvc_record::apply(&upload.unwrap().manifest, &mut pvc);
+        let expected = json!({
+            "metadata": {"labels": {"velero.io/backup": "true"}, "annotations": {}},
+            "spec": {"accessModes": ["ReadWriteMany"], "resources": {"requests": {"storage": "500Gi"}}},
+        });
+        assert_eq!(pvc, expected);
     }
 
     fn through_the_journal(pv: &Value) -> (SavedVolume, String) {

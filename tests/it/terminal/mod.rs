@@ -9,6 +9,7 @@ mod backup;
 mod canary;
 mod capacity;
 mod checkout;
+mod compat;
 mod delete;
 mod demo;
 mod details;
