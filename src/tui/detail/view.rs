@@ -6,6 +6,7 @@ use ratatui::{
     style::Style,
     text::{Line, Span},
 };
+use rustc_hash::FxHashMap;
 
 use super::{Detail, line::DetailLine};
 use crate::{
@@ -70,7 +71,13 @@ fn draw_in(frame: &mut Frame<'_>, area: Rect, app: &App, detail: &mut Detail, fo
         frame.render_widget(Span::styled("│", app.theme.border(false)), cell);
     }
     let render = |range, width: u16| rows(&app.theme, &lines, range, usize::from(width));
-    let at = column_break(&lines, |range| render(range, left.width).len());
+    let mut heights = Heights {
+        theme: &app.theme,
+        lines: &lines,
+        width: left.width.into(),
+        known: FxHashMap::default(),
+    };
+    let at = column_break(&lines, |range| heights.of(range));
     draw_column(
         frame,
         left,
@@ -87,9 +94,39 @@ fn draw_in(frame: &mut Frame<'_>, area: Rect, app: &App, detail: &mut Detail, fo
     );
 }
 
+/// Measures possible columns without wrapping each line again for each of them.
+struct Heights<'a> {
+    theme: &'a Theme,
+    lines: &'a [DetailLine],
+    width: usize,
+    /// The rows of a line, by its index and the width of the labels.
+    known: FxHashMap<(usize, usize), usize>,
+}
+
+impl Heights<'_> {
+    fn of(&mut self, range: std::ops::Range<usize>) -> usize {
+        let (first, names) = (
+            range.start,
+            label_width(&self.lines[range.clone()], self.width),
+        );
+        let height = |at: usize| match &self.lines[at] {
+            DetailLine::Head(_) => 1 + usize::from(at > first),
+            DetailLine::Link(..) | DetailLine::Tree { .. } => 1,
+            line => {
+                let wrap = || render_line(self.theme, line, names, self.width).len();
+                *self.known.entry((at, names)).or_insert_with(wrap)
+            }
+        };
+        range.map(height).sum()
+    }
+}
+
 /// Returns the index of the heading that starts the right column, chosen so that the columns are as
 /// even as possible.
-fn column_break(lines: &[DetailLine], height: impl Fn(std::ops::Range<usize>) -> usize) -> usize {
+fn column_break(
+    lines: &[DetailLine],
+    mut height: impl FnMut(std::ops::Range<usize>) -> usize,
+) -> usize {
     let heads = lines
         .iter()
         .enumerate()
@@ -144,6 +181,18 @@ fn draw_column(
     }
 }
 
+/// Returns the width of the labels in a column of these lines.
+fn label_width(lines: &[DetailLine], width: usize) -> usize {
+    let names = lines.iter().filter_map(|line| match line {
+        DetailLine::Field(name, ..)
+        | DetailLine::Entry(name, _)
+        | DetailLine::Link(name, ..)
+        | DetailLine::Past(_, name, _) => Some(cells(name)),
+        _ => None,
+    });
+    names.max().unwrap_or(8).clamp(8, (width / 3).clamp(8, 34))
+}
+
 fn rows(
     theme: &Theme,
     lines: &[DetailLine],
@@ -151,14 +200,7 @@ fn rows(
     width: usize,
 ) -> Vec<Row> {
     let shown = lines.get(range.clone()).unwrap_or_default();
-    let names = shown.iter().filter_map(|line| match line {
-        DetailLine::Field(name, ..)
-        | DetailLine::Entry(name, _)
-        | DetailLine::Link(name, ..)
-        | DetailLine::Past(_, name, _) => Some(cells(name)),
-        _ => None,
-    });
-    let names = names.max().unwrap_or(8).clamp(8, (width / 3).clamp(8, 34));
+    let names = label_width(shown, width);
     let mut rows = Vec::new();
     for (at, line) in range.zip(shown) {
         // an empty row separates sections; it belongs to the section above

@@ -41,13 +41,28 @@ pub(super) fn draw_table(
     table.scroll(visible);
     let columns = table.columns();
     let mut widest = std::mem::take(&mut table.widest);
-    let rows: Vec<Row<'_>> = (table.offset..table.len())
-        .take(visible)
-        .filter_map(|at| table.row(source, at))
+    let widths_for = |widest: &[u16]| {
+        let (shown, wanted) = preferred_widths(&columns, widest, table.sort.as_deref(), without);
+        lay_out(&shown, &wanted, area.width.saturating_sub(SYMBOL))
+    };
+    let before = widths_for(&widest).cells;
+    // an empty column appears as soon as a row has something for it
+    let mut hidden: Vec<usize> = (0..before.len())
+        .filter(|at| before[*at] == 0 && widest[*at] > 0)
         .collect();
-    widen(&mut widest, &columns, &rows);
-    let (shown, wanted) = preferred_widths(&columns, &widest, table.sort.as_deref(), without);
-    let widths = lay_out(&shown, &wanted, area.width.saturating_sub(SYMBOL));
+    let (rows, widths) = loop {
+        let positions = (table.offset..table.len()).take(visible);
+        let rows: Vec<Row<'_>> = positions
+            .filter_map(|at| table.row(source, at, &hidden))
+            .collect();
+        widen(&mut widest, &columns, &rows);
+        let widths = widths_for(&widest);
+        if hidden.iter().all(|at| widths.cells[*at] == 0) {
+            break (rows, widths);
+        }
+        // a column that no longer fits has made room for another
+        hidden.clear();
+    };
     let drawn = head(frame, area, theme, table, &columns, &widths);
     for (at, row) in rows.iter().enumerate() {
         let line = Line::from(spans(theme, table, row, &columns, &widths));

@@ -59,8 +59,8 @@ pub(crate) trait Listing: Send {
     fn object(&self, at: usize) -> Option<ObjectRef>;
     /// Returns the type-erased entry at `at`.
     fn entry_at(&self, at: usize) -> Option<Arc<dyn Any + Send + Sync>>;
-    /// Builds the row at `at`.
-    fn row<'a>(&'a self, source: &TableData<'a>, at: usize) -> Option<Row<'a>>;
+    /// Builds the row at `at`. The cells of the `hidden` columns are empty.
+    fn row<'a>(&'a self, source: &TableData<'a>, at: usize, hidden: &[usize]) -> Option<Row<'a>>;
     /// Returns at most `limit` rows, spread evenly over a namespace and ignoring the filter.
     fn sample<'a>(
         &'a self,
@@ -142,13 +142,16 @@ impl<T> List<T> {
         diff
     }
 
-    fn row_of<'a>(&'a self, source: &TableData<'a>, row: usize) -> Row<'a> {
+    fn row_of<'a>(&'a self, source: &TableData<'a>, row: usize, hidden: &[usize]) -> Row<'a> {
         let object = &*self.objects[row];
         Row {
             object: (self.spec.accessors.object)(object),
             level: self.levels[row],
             cells: (0..)
-                .map_while(|at| self.fields.cell(source, object, at))
+                .map_while(|at| match hidden.contains(&at) {
+                    true => Some(Cell::text("")),
+                    false => self.fields.cell(source, object, at),
+                })
                 .collect(),
         }
     }
@@ -249,8 +252,8 @@ impl<T: Send + Sync> Listing for List<T> {
         Some(self.shown_at(at)?.clone())
     }
 
-    fn row<'a>(&'a self, source: &TableData<'a>, at: usize) -> Option<Row<'a>> {
-        Some(self.row_of(source, *self.shown.get(at)? as usize))
+    fn row<'a>(&'a self, source: &TableData<'a>, at: usize, hidden: &[usize]) -> Option<Row<'a>> {
+        Some(self.row_of(source, *self.shown.get(at)? as usize, hidden))
     }
 
     fn sample<'a>(
@@ -263,7 +266,7 @@ impl<T: Send + Sync> Listing for List<T> {
         (0..self.objects.len())
             .filter(|row| self.spec.is_in(&self.objects[*row], namespace))
             .step_by(step)
-            .map(|row| self.row_of(source, row))
+            .map(|row| self.row_of(source, row, &[]))
             .collect()
     }
 

@@ -142,7 +142,7 @@ impl TableScreen {
     }
 
     /// Replaces the list with one that has other columns.
-    fn replace_list(&mut self, list: Box<dyn Listing>) {
+    pub(super) fn replace_list(&mut self, list: Box<dyn Listing>) {
         self.list = list;
         self.filter = Filter::parse(&self.filter.text, &self.columns()).0;
         self.built_from = None;
@@ -284,8 +284,13 @@ impl TableScreen {
         self.list.columns()
     }
 
-    pub(crate) fn row<'a>(&'a self, source: &TableData<'a>, at: usize) -> Option<Row<'a>> {
-        self.list.row(source, at)
+    pub(crate) fn row<'a>(
+        &'a self,
+        source: &TableData<'a>,
+        at: usize,
+        hidden: &[usize],
+    ) -> Option<Row<'a>> {
+        self.list.row(source, at, hidden)
     }
 
     /// Returns the object under the cursor.
@@ -299,7 +304,7 @@ impl TableScreen {
     }
 
     /// Returns the incident under the cursor, if the rows are incidents.
-    pub(super) fn incident(&self) -> Option<Arc<Incident>> {
+    pub(crate) fn incident(&self) -> Option<Arc<Incident>> {
         self.list.entry_at(self.cursor)?.downcast().ok()
     }
 

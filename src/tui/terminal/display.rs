@@ -1,7 +1,7 @@
 //! The screen and the clipboard. Both accept only what has passed the masking, or what the user has
 //! revealed.
 
-use std::io::{self, Write};
+use std::io::{self, BufWriter, Write};
 
 use base64::{Engine, engine::general_purpose::STANDARD};
 use crossterm::{
@@ -13,13 +13,17 @@ use secrecy::ExposeSecret;
 
 use crate::{mask::Masked, redbutton::reveal::Revealed, tui::masked_frame::MaskedFrame};
 
+/// Size of the output buffer. Most frames fit, and reach the terminal in one piece.
+const BUFFER_BYTES: usize = 64 << 10;
+
 /// The screen of the terminal.
-pub(super) struct Display(Terminal<CrosstermBackend<io::Stdout>>);
+pub(super) struct Display(Terminal<CrosstermBackend<BufWriter<io::Stdout>>>);
 
 impl Display {
     /// Takes over an empty screen.
     pub(super) fn new() -> io::Result<Self> {
-        Terminal::new(CrosstermBackend::new(io::stdout())).map(Self)
+        let out = BufWriter::with_capacity(BUFFER_BYTES, io::stdout());
+        Terminal::new(CrosstermBackend::new(out)).map(Self)
     }
 
     /// Shows the frame that `render` draws and masks. It is marked as one update, so that a terminal
@@ -28,11 +32,11 @@ impl Display {
         &mut self,
         render: impl for<'a, 'b> FnOnce(&'a mut Frame<'b>) -> MaskedFrame<'a>,
     ) -> io::Result<()> {
-        queue!(io::stdout(), BeginSynchronizedUpdate)?;
+        queue!(self.0.backend_mut(), BeginSynchronizedUpdate)?;
         self.0.draw(|frame| {
             render(frame);
         })?;
-        execute!(io::stdout(), EndSynchronizedUpdate)
+        execute!(self.0.backend_mut(), EndSynchronizedUpdate)
     }
 }
 
