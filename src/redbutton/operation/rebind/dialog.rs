@@ -50,10 +50,7 @@ pub(super) fn impact(inputs: &Inputs<'_>, rebind: &Rebind) -> Vec<ImpactLine> {
             Caution,
             "the PV was deleted, and is created again from the journal".into(),
         );
-        add(
-            Unknown,
-            "whether the storage still has its data was not checked".into(),
-        );
+        add(Unknown, "whether the storage still has its data".into());
     }
     if let Some(holder) = &rebind.holder {
         add(
