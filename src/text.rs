@@ -28,7 +28,7 @@ fn is_harmful(c: char) -> bool {
 /// Returns the text on one line, without any characters that a terminal would interpret.
 #[must_use]
 pub fn clean(text: &str) -> Cow<'_, str> {
-    if text.len() <= MAX_TEXT_BYTES && !text.chars().any(is_harmful) {
+    if text.len() <= MAX_TEXT_BYTES && (is_plain(text) || !text.chars().any(is_harmful)) {
         return Cow::Borrowed(text);
     }
     let mut end = text.len().min(MAX_TEXT_BYTES);
@@ -329,11 +329,44 @@ pub(crate) fn indentation(line: &str) -> &str {
     &line[..line.len() - line.trim_start_matches([' ', '\t']).len()]
 }
 
+/// Like [`str::lines`], but several times as fast on a log.
+pub(crate) fn lines(text: &str) -> impl Iterator<Item = &str> {
+    let mut rest = text;
+    std::iter::from_fn(move || {
+        let Some(end) = memchr::memchr(b'\n', rest.as_bytes()) else {
+            return Some(std::mem::take(&mut rest)).filter(|last| !last.is_empty());
+        };
+        let line = &rest[..end];
+        rest = &rest[end + 1..];
+        Some(line.strip_suffix('\r').unwrap_or(line))
+    })
+}
+
+/// Returns the last whole lines that fit in `bytes`.
+pub(crate) fn end(text: &str, bytes: usize) -> &str {
+    let Some(from) = text.len().checked_sub(bytes + 1) else {
+        return text;
+    };
+    let line_end = memchr::memchr(b'\n', &text.as_bytes()[from..]);
+    line_end.map_or("", |at| &text[from + at + 1..])
+}
+
 #[cfg(test)]
 mod tests {
     use proptest::prelude::*;
 
     use super::*;
+
+    #[test]
+    fn a_log_is_split_and_cut_at_the_ends_of_lines() {
+        for text in ["", "\n", "a", "a\r\n\nü\r", "a\nb\n"] {
+            assert!(lines(text).eq(text.lines()), "{text:?}");
+        }
+        assert_eq!(
+            [2, 3, 5, 6].map(|bytes| end("ä\nü\n", bytes)),
+            ["", "ü\n", "ü\n", "ä\nü\n"]
+        );
+    }
 
     #[test]
     fn escapes_and_direction_marks_are_removed() {

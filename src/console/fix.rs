@@ -1,9 +1,17 @@
 //! Runs the jobs of the fix screen, and looks up the files for "Git way" lines.
 
-use super::editor::{self, EditorError};
+use std::sync::Arc;
+
+use tokio::sync::Mutex;
+
+use super::{
+    editor::{self, EditorError},
+    scan::Scanner,
+};
 use crate::{
     config::ConfigError,
-    domain::{Time, edit::Proposal},
+    domain::{LogBook, Time, edit::Proposal},
+    insight::diagnosis::{Conclusion, DiagnosisInput},
     inventory::Inventory,
     redbutton::{
         GitWay,
@@ -32,11 +40,14 @@ enum JobError {
     Editor(#[from] EditorError),
     #[error(transparent)]
     Git(#[from] GitChangeError),
+    #[error("this cause is no longer found: open the diagnosis again")]
+    CauseGone,
 }
 
 /// What the jobs need of the current context.
 pub(super) struct FixWorker {
     pub ctx: Ctx,
+    pub scanner: Arc<Mutex<Scanner>>,
     pub reader: Option<KubeReader>,
     pub runbooks: LazyRunbooks,
     pub ui: EventSender,
@@ -69,6 +80,31 @@ impl FixWorker {
 
     async fn reply(&self, reply: Event) {
         self.ui.send(reply).await.ok();
+    }
+
+    /// Finds a cause of a brief diagnosis in the full one, which has the values for a fix.
+    async fn described(
+        &self,
+        inventory: &Inventory,
+        brief: &Conclusion,
+        index: usize,
+        now: Time,
+    ) -> Option<FixSubject> {
+        let runbooks = self.runbooks.clone().await;
+        let case = DiagnosisInput {
+            inventory,
+            logs: &LogBook::new(),
+            runbooks: &runbooks,
+            profile: &self.ctx.profile,
+            now,
+        };
+        let full = self.scanner.lock().await.describe(&case, &brief.subject)?;
+        let chosen = brief.causes.get(index)?;
+        let index = full
+            .causes
+            .iter()
+            .position(|cause| cause.id == chosen.id && cause.object == chosen.object)?;
+        Some(FixSubject::Cause(Box::new(full), index))
     }
 
     fn fixer(&self) -> Result<Fixer, ConfigError> {
@@ -131,6 +167,10 @@ impl FixWorker {
     ) -> Result<FixResult, JobError> {
         let fixer = self.fixer()?;
         let subject = match problem {
+            Problem::Cause(brief, index) if brief.is_brief => self
+                .described(inventory, &brief, index, now)
+                .await
+                .ok_or(JobError::CauseGone)?,
             Problem::Cause(diagnosis, index) => FixSubject::Cause(diagnosis, index),
             Problem::Finding(finding) => FixSubject::Finding(Box::new((*finding).clone())),
             Problem::Suggested(proposal) => {

@@ -5,14 +5,17 @@ use std::{
     time::{Duration, Instant},
 };
 
+use rustix::time::{ClockId, clock_gettime};
+
 use super::evidence::{EvidenceCache, Needs};
 use crate::{
     domain::{LogBook, Object, ObjectRef, Profile, Time},
     insight::{
         diagnosis::{
-            Conclusion, DiagnosisInput, Reads, Runbooks, add_unread, conclusion_of, sampled_logs,
+            Conclusion, DiagnosisInput, Reads, Runbooks, add_unread, conclusion_of, is_large,
+            sampled_logs,
         },
-        incidents::{Cache, SharedScan},
+        incidents::{Cache, CpuShare, SharedScan, Slice},
     },
     inventory::Inventory,
     journal::History,
@@ -25,6 +28,10 @@ use crate::{
 const HISTORY_TTL: Duration = Duration::from_secs(20);
 /// Maximum number of rounds. A log may name another pod whose log is then needed.
 const ROUNDS: usize = 3;
+/// The first scan goes on for up to this long while logs are missing.
+const FIRST_SCAN_TIME: Duration = Duration::from_secs(15);
+/// Number of the worst incidents whose causes are always worded.
+const DESCRIBED_INCIDENTS: usize = 12;
 /// If fetching logs takes longer than this, the scan is first shown without them.
 const LOG_WAIT: Duration = Duration::from_secs(1);
 
@@ -34,6 +41,9 @@ const LOG_WAIT: Duration = Duration::from_secs(1);
 pub(super) struct Scanner {
     evidence: EvidenceCache,
     cache: Cache,
+    share: CpuShare,
+    /// When `share` was last credited; `None` until the first scan has ended, which is not limited.
+    credited: Option<Instant>,
     /// The objects on screen that the inventory does not hold.
     unlisted: Vec<Object>,
     /// Those whose last read failed.
@@ -48,7 +58,7 @@ impl Scanner {
     pub(super) fn new(logs: LogBook) -> Self {
         Self {
             evidence: EvidenceCache::of_logs(logs),
-            cache: Cache::paced(),
+            cache: Cache::continuous(),
             ..Self::default()
         }
     }
@@ -79,14 +89,29 @@ impl Scanner {
         messages
     }
 
-    /// Runs a scan on a blocking thread. Returns it with the time it took.
+    /// Runs a scan on a blocking thread. Returns it with its CPU time.
     async fn scan(&mut self, request: &Arc<ScanRequest>) -> (SharedScan, Duration) {
         // If the task fails, only the logs remain: those of a dump cannot be read again.
         let spare = Self::new(self.evidence.logs.clone());
         let (mut scanner, request) = (std::mem::replace(self, spare), request.clone());
         let done = tokio::task::spawn_blocking(move || {
-            let started = Instant::now();
-            (scanner.scan_now(&request), started.elapsed(), scanner)
+            let (started, allowance) = (cpu_time(), scanner.allowance(&request.inventory));
+            let slice = allowance.map(|time| Slice::new(time, cpu_time));
+            let case = DiagnosisInput {
+                inventory: &request.inventory,
+                logs: &LogBook::new(),
+                runbooks: &request.runbooks,
+                profile: &request.profile,
+                now: request.now,
+            };
+            let scan = scanner.with_evidence(&case, |scanner, input| {
+                scanner.scan_now(input, &request, slice)
+            });
+            let took = cpu_time().saturating_sub(started);
+            if allowance.is_some() {
+                scanner.share.spend(took);
+            }
+            (scan, took, scanner)
         });
         let Ok((scan, took, scanner)) = done.await else {
             return Default::default();
@@ -95,32 +120,72 @@ impl Scanner {
         (scan, took)
     }
 
-    fn scan_now(&mut self, request: &ScanRequest) -> SharedScan {
-        let mut inventory = (*request.inventory).clone();
+    /// Returns the CPU time that a scan may take now, if it is limited.
+    fn allowance(&mut self, inventory: &Inventory) -> Option<Duration> {
+        let credited = std::mem::replace(self.credited.as_mut()?, Instant::now());
+        self.share.earn(credited.elapsed());
+        is_large(inventory).then(|| self.share.available())
+    }
+
+    /// Calls `work` with a case to which the logs and the details are added.
+    fn with_evidence<T>(
+        &mut self,
+        case: &DiagnosisInput<'_>,
+        work: impl FnOnce(&mut Self, &DiagnosisInput<'_>) -> T,
+    ) -> T {
+        let mut inventory = case.inventory.clone();
         if !inventory.is_dump() {
             inventory.details_mut().clone_from(&self.evidence.details);
         }
-        let logs = std::mem::take(&mut self.evidence.logs);
-        let input = DiagnosisInput {
-            inventory: &inventory,
-            logs: &logs,
-            runbooks: &request.runbooks,
-            profile: &request.profile,
-            now: request.now,
-        };
-        let mut scan = self.cache.scan(&input, &request.also);
-        add_unlisted(&mut scan, &input, self.unlisted.clone());
+        let logs = self.cache.compact_logs(&DiagnosisInput {
+            logs: &self.evidence.logs,
+            ..*case
+        });
+        self.evidence.logs = logs.clone();
+        work(
+            self,
+            &DiagnosisInput {
+                inventory: &inventory,
+                logs: &logs,
+                ..*case
+            },
+        )
+    }
+
+    /// Diagnoses an object in full, with all that the scans have read.
+    pub(super) fn describe(
+        &mut self,
+        case: &DiagnosisInput<'_>,
+        subject: &ObjectRef,
+    ) -> Option<Conclusion> {
+        self.with_evidence(case, |scanner, input| scanner.cache.full(input, subject))
+    }
+
+    fn scan_now(
+        &mut self,
+        input: &DiagnosisInput<'_>,
+        request: &ScanRequest,
+        slice: Option<Slice>,
+    ) -> SharedScan {
+        let mut scan = self.cache.scan_within(input, &request.also, slice);
+        let worst = scan.incidents.iter().take(DESCRIBED_INCIDENTS);
+        let shown = worst
+            .map(|incident| &incident.subject)
+            .chain(&request.shown);
+        let shown: Vec<ObjectRef> = shown.cloned().collect();
+        self.cache.describe(input, &mut scan, &shown);
+        add_unlisted(&mut scan, input, self.unlisted.clone());
         add_history(&mut scan, request);
         for subject in &request.also {
             if let Some(diagnosis) = scan.diagnoses.get_mut(subject) {
                 let diagnosis: &mut Conclusion = Arc::make_mut(diagnosis);
-                add_unread(&input, diagnosis);
+                add_unread(input, diagnosis);
             }
         }
-        if !inventory.is_dump() {
-            self.plan(&input, &scan, &request.also);
+        if !input.inventory.is_dump() {
+            self.plan(input, &scan, &request.also);
         }
-        self.evidence.logs = self.cache.compact_logs(&input);
+
         scan
     }
 
@@ -139,6 +204,11 @@ impl Scanner {
             self.planned = current;
         }
     }
+}
+
+/// Returns the CPU time of this thread. Unlike the clock, it does not count a machine's other work.
+fn cpu_time() -> Duration {
+    Duration::try_from(clock_gettime(ClockId::ThreadCPUTime)).unwrap_or_default()
 }
 
 /// Diagnoses objects in a copy of the inventory, so that looking at one opens no incident.
@@ -178,6 +248,7 @@ fn add_history(scan: &mut SharedScan, request: &ScanRequest) {
 pub(super) struct ScanRequest {
     pub inventory: Box<Inventory>,
     pub also: Vec<ObjectRef>,
+    pub shown: Vec<ObjectRef>,
     pub now: Time,
     pub runbooks: Arc<Runbooks>,
     pub profile: Profile,
@@ -212,8 +283,8 @@ pub(super) async fn run_scan(
     secrets: SecretAccess,
     ui: EventSender,
 ) {
-    let show = async |scan, took| {
-        ui.send(Event::Scanned(Box::new(scan), took)).await.ok();
+    let show = async |scan, pause| {
+        ui.send(Event::Scanned(Box::new(scan), pause)).await.ok();
     };
     let mut scanner = scanner.lock().await;
     let request = Arc::new(request);
@@ -223,8 +294,13 @@ pub(super) async fn run_scan(
         }
     }
     let (mut scan, mut took) = scanner.scan(&request).await;
-    for _ in 0..ROUNDS {
-        let Some(reader) = &reader else { break };
+    let (is_first, began) = (scanner.credited.is_none(), Instant::now());
+    let goes_on = |round: usize| round < ROUNDS || is_first && began.elapsed() < FIRST_SCAN_TIME;
+    for round in 0.. {
+        let Some(reader) = reader.as_ref().filter(|_| goes_on(round)) else {
+            break;
+        };
+        let pause = scanner.share.pause_after(took);
         let Scanner {
             evidence, needs, ..
         } = &mut *scanner;
@@ -233,10 +309,15 @@ pub(super) async fn run_scan(
         if !batch.is_empty() {
             let mut fetching =
                 std::pin::pin!(fetch(reader, &secrets, batch, request.request_timeout));
-            let answers = match tokio::time::timeout(LOG_WAIT, &mut fetching).await {
+            let wait = if round == ROUNDS {
+                Duration::ZERO
+            } else {
+                LOG_WAIT
+            };
+            let answers = match tokio::time::timeout(wait, &mut fetching).await {
                 Ok(answers) => answers,
                 Err(_) => {
-                    show(scan.clone(), took).await;
+                    show(scan.clone(), pause).await;
                     fetching.await
                 }
             };
@@ -245,9 +326,14 @@ pub(super) async fn run_scan(
         if evidence.version() == before {
             break;
         }
+        if request.also.is_empty() && scanner.share.available().is_zero() {
+            scan.is_behind = true;
+            break;
+        }
         let (next, round_took) = scanner.scan(&request).await;
         (scan, took) = (next, took + round_took);
     }
     request.runbooks.release_scratch();
-    show(scan, took).await;
+    scanner.credited.get_or_insert_with(Instant::now);
+    show(scan, scanner.share.pause_after(took)).await;
 }

@@ -1,6 +1,6 @@
 //! The watches and reads of one context. They start and end with that context.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use tokio::{
     sync::{Mutex, mpsc},
@@ -21,13 +21,17 @@ use crate::{
         journal,
         snapshot::{Snapshot, start_sources},
     },
-    sources::kube::{ConnectError, KubeReader, KubeSource, ListSource, Preview},
-    sources::monitoring::Connector,
+    sources::{
+        kube::{ConnectError, KubeReader, KubeSource, ListSource, Preview},
+        monitoring::Connector,
+    },
     tui::{ContextSwitch, Event, EventSender},
 };
 
 /// Capacity of the queue of updates for the UI. When it is full, the sources wait.
 const QUEUE: usize = 1024;
+/// The watch events that follow one within this time wake the UI together.
+const EVENT_PAUSE: Duration = Duration::from_millis(50);
 
 /// The reason why the context cannot be switched.
 #[derive(Debug, thiserror::Error)]
@@ -95,9 +99,17 @@ impl Session {
     /// Forwards updates to the UI as they arrive.
     pub(super) fn forward_updates(&mut self, mut updates: mpsc::Receiver<Update>, ui: EventSender) {
         self.tasks.spawn(async move {
-            while let Some(update) = updates.recv().await {
-                if ui.send(Event::Update(Box::new(update))).await.is_err() {
-                    return;
+            let mut batch = Vec::new();
+            while updates.recv_many(&mut batch, QUEUE).await > 0 {
+                let is_event = |update: &Update| matches!(update, Update::Changes(_));
+                let can_wait = batch.len() < QUEUE / 4 && batch.iter().all(is_event);
+                for update in batch.drain(..) {
+                    if ui.send(Event::Update(Box::new(update))).await.is_err() {
+                        return;
+                    }
+                }
+                if can_wait {
+                    tokio::time::sleep(EVENT_PAUSE).await;
                 }
             }
         });

@@ -161,8 +161,9 @@ impl Worker {
             Job::Scan {
                 inventory,
                 also,
+                shown,
                 now,
-            } => self.scan(inventory, also, now),
+            } => self.scan(inventory, also, shown, now),
             Job::CheckPolicy {
                 inventory,
                 namespace,
@@ -346,7 +347,13 @@ impl Worker {
         }
     }
 
-    fn scan(&mut self, inventory: Box<Inventory>, also: Vec<ObjectRef>, now: Time) {
+    fn scan(
+        &mut self,
+        inventory: Box<Inventory>,
+        also: Vec<ObjectRef>,
+        shown: Vec<ObjectRef>,
+        now: Time,
+    ) {
         let (reader, ui) = (self.session.reader(), self.ui.clone());
         let (runbooks, profile) = (self.runbooks.clone(), self.ctx.profile.clone());
         let (scanner, secrets) = (self.session.scanner.clone(), self.secrets.clone());
@@ -356,6 +363,7 @@ impl Worker {
             let request = ScanRequest {
                 inventory,
                 also,
+                shown,
                 now,
                 runbooks: runbooks.await,
                 profile,
@@ -431,6 +439,7 @@ impl Worker {
     fn fixes(&self) -> FixWorker {
         FixWorker {
             ctx: self.ctx.clone(),
+            scanner: self.session.scanner.clone(),
             reader: self.session.reader(),
             runbooks: self.runbooks.clone(),
             ui: self.ui.clone(),

@@ -6,9 +6,9 @@ use std::{
     sync::Arc,
 };
 
-use rustc_hash::FxBuildHasher;
+use rustc_hash::{FxBuildHasher, FxHashMap};
 
-use super::{Key, Moment, Recorder, Text, Time};
+use super::{Key, Moment, ReadSet, Recorder, Text, Time};
 
 /// Identifies a container log.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -76,8 +76,38 @@ pub(crate) struct Log {
     pub is_partial: bool,
 }
 
-/// A log or a fetch error, with its hash.
-type Entry = (Result<Arc<str>, Text>, u64);
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Entry {
+    /// The log, or the error from fetching it.
+    log: Result<Arc<str>, Text>,
+    /// The hash of the log as it was fetched.
+    hash: u64,
+    /// The hash of what it says, once it is compacted.
+    meaning: Option<u64>,
+}
+
+impl Entry {
+    fn version(&self) -> u64 {
+        self.meaning.unwrap_or(self.hash)
+    }
+}
+
+/// Logs that a result can depend on.
+#[derive(Clone, Copy, Hash)]
+enum Group<'a> {
+    /// What the logs of a namespace say.
+    Namespace(&'a str),
+    /// What those of a pod say, by its namespace and name.
+    Pod(&'a str, &'a str),
+    /// Every line of them.
+    PodText(&'a str, &'a str),
+}
+
+impl Group<'_> {
+    fn id(self) -> u64 {
+        FxBuildHasher.hash_one(self)
+    }
+}
 
 /// Logs by container. Logs that were never requested have no entry. Cloning is cheap.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -87,6 +117,8 @@ pub struct LogBook {
     read_at: Arc<BTreeMap<LogKey, Time>>,
     /// The sum of all hashes.
     fingerprint: u64,
+    /// The version of each [`Group`] that has a log.
+    versions: Arc<FxHashMap<u64, u64>>,
     /// The kubelet's timestamp of each line, for the logs that had them.
     times: Arc<BTreeMap<LogKey, Arc<[Moment]>>>,
     /// The logs whose older lines were not read.
@@ -136,8 +168,45 @@ impl LogBook {
         });
         self.forget(&key);
         let hash = FxBuildHasher.hash_one((&key, &log));
-        self.fingerprint = self.fingerprint.wrapping_add(hash);
-        Arc::make_mut(&mut self.logs).insert(key, (log, hash));
+        self.insert(
+            key,
+            Entry {
+                log,
+                hash,
+                meaning: None,
+            },
+        );
+    }
+
+    fn insert(&mut self, key: LogKey, entry: Entry) {
+        self.update_versions(&key, &entry, u64::wrapping_add);
+        Arc::make_mut(&mut self.logs).insert(key, entry);
+    }
+
+    fn remove(&mut self, key: &LogKey) -> Option<Entry> {
+        Arc::make_mut(&mut self.times).remove(key);
+        let entry = Arc::make_mut(&mut self.logs).remove(key)?;
+        self.update_versions(key, &entry, u64::wrapping_sub);
+        Some(entry)
+    }
+
+    fn update_versions(&mut self, key: &LogKey, entry: &Entry, combine: fn(u64, u64) -> u64) {
+        self.fingerprint = combine(self.fingerprint, entry.hash);
+        let versions = Arc::make_mut(&mut self.versions);
+        for (group, part) in [
+            (Group::Namespace(&key.namespace), entry.version()),
+            (Group::Pod(&key.namespace, &key.pod), entry.version()),
+            (Group::PodText(&key.namespace, &key.pod), entry.hash),
+        ] {
+            let sum = combine(versions.remove(&group.id()).unwrap_or(0), part);
+            if sum != 0 {
+                versions.insert(group.id(), sum);
+            }
+        }
+    }
+
+    fn record(&self, group: Group<'_>) {
+        self.recorder.logs(group.id());
     }
 
     /// Like [`Self::put`], with what else is known of the log.
@@ -162,7 +231,7 @@ impl LogBook {
 
     /// See [`Self::mark_read`].
     pub(crate) fn read_at(&self, key: &LogKey) -> Option<Time> {
-        self.recorder.logs_of(&key.namespace);
+        self.record(Group::Pod(&key.namespace, &key.pod));
         self.read_at.get(key).copied()
     }
 
@@ -173,7 +242,7 @@ impl LogBook {
 
     /// Whether the older lines of a log were not read.
     pub(crate) fn is_partial(&self, key: &LogKey) -> bool {
-        self.recorder.logs_of(&key.namespace);
+        self.record(Group::Pod(&key.namespace, &key.pod));
         self.partial.contains(key)
     }
 
@@ -184,7 +253,7 @@ impl LogBook {
 
     /// Returns the time of each line of a log; empty if they are not known.
     pub(crate) fn times(&self, key: &LogKey) -> &[Moment] {
-        self.recorder.logs_of(&key.namespace);
+        self.record(Group::Pod(&key.namespace, &key.pod));
         self.times.get(key).map_or(&[], |times| times)
     }
 
@@ -197,21 +266,18 @@ impl LogBook {
 
     /// Removes a log.
     pub fn forget(&mut self, key: &LogKey) {
-        Arc::make_mut(&mut self.times).remove(key);
         Arc::make_mut(&mut self.partial).remove(key);
         Arc::make_mut(&mut self.read_at).remove(key);
-        if let Some((_, hash)) = Arc::make_mut(&mut self.logs).remove(key) {
-            self.fingerprint = self.fingerprint.wrapping_sub(hash);
-        }
+        self.remove(key);
     }
 
     /// Returns the log or the fetch error; `None` if the log was never requested.
     #[must_use]
     pub fn at(&self, key: &LogKey) -> Option<Result<&str, &str>> {
-        self.recorder.logs_of(&key.namespace);
+        self.record(Group::Pod(&key.namespace, &key.pod));
         self.logs
             .get(key)
-            .map(|(log, _)| log.as_ref().map(|text| &**text).map_err(|err| &**err))
+            .map(|entry| entry.log.as_ref().map(|text| &**text).map_err(|err| &**err))
     }
 
     /// Returns all available logs of a pod.
@@ -220,9 +286,19 @@ impl LogBook {
         namespace: &'a str,
         pod: &'a str,
     ) -> impl Iterator<Item = (&'a LogKey, &'a str)> {
+        self.record(Group::Pod(namespace, pod));
         self.from(namespace, pod)
             .take_while(move |(key, _)| *key.pod == *pod)
-            .filter_map(|(key, (log, _))| Some((key, log.as_deref().ok()?)))
+            .filter_map(|(key, entry)| Some((key, entry.log.as_deref().ok()?)))
+    }
+
+    /// Like [`Self::of_pod`], for a caller that searches the text and not the digest.
+    pub(crate) fn texts_of_pod<'a>(
+        &'a self,
+        pod: &'a Key,
+    ) -> impl Iterator<Item = (&'a LogKey, &'a str)> {
+        self.record(Group::PodText(&pod.namespace, &pod.name));
+        self.of_pod(&pod.namespace, &pod.name)
     }
 
     /// Returns all available logs.
@@ -230,7 +306,7 @@ impl LogBook {
         self.recorder.all_logs();
         self.logs
             .iter()
-            .filter_map(|(key, (log, _))| Some((key, log.as_deref().ok()?)))
+            .filter_map(|(key, entry)| Some((key, entry.log.as_deref().ok()?)))
     }
 
     /// Returns the entries of a namespace, starting at the given pod.
@@ -239,7 +315,6 @@ impl LogBook {
         namespace: &'a str,
         pod: &str,
     ) -> impl Iterator<Item = (&'a LogKey, &'a Entry)> + use<'a> {
-        self.recorder.logs_of(namespace);
         let first = LogKey::of(&Key::new(namespace, pod), &Text::default(), false);
         self.logs
             .range(first..)
@@ -251,25 +326,39 @@ impl LogBook {
         &'a self,
         namespace: &'a str,
     ) -> impl Iterator<Item = &'a LogKey> {
+        self.record(Group::Namespace(namespace));
         self.from(namespace, "").map(|(key, _)| key)
     }
 
     /// Returns an available log and its hash.
     pub(crate) fn hashed(&self, key: &LogKey) -> Option<(&str, u64)> {
-        self.recorder.logs_of(&key.namespace);
-        let (log, hash) = self.logs.get(key)?;
+        self.record(Group::Pod(&key.namespace, &key.pod));
+        let Entry { log, hash, .. } = self.logs.get(key)?;
         Some((log.as_deref().ok()?, *hash))
     }
 
-    /// Truncates a log to the last lines that fit in `bytes`. The hash does not change, so a digest
-    /// computed earlier from the full log stays valid.
-    pub(crate) fn shorten(&mut self, key: &LogKey, bytes: usize) {
-        if let Some((Ok(text), _)) = Arc::make_mut(&mut self.logs).get_mut(key)
-            && let Some(from) = text.len().checked_sub(bytes).filter(|from| *from > 0)
-        {
-            let start = memchr::memchr(b'\n', &text.as_bytes()[from..]).map(|at| from + at + 1);
-            *text = text[start.unwrap_or(text.len())..].into();
-            Arc::make_mut(&mut self.times).remove(key);
+    /// Returns the available logs that were not compacted yet.
+    pub(crate) fn uncompacted(&self) -> impl Iterator<Item = (&LogKey, &str)> {
+        let whole = self
+            .logs
+            .iter()
+            .filter(|(_, entry)| entry.meaning.is_none());
+        whole.filter_map(|(key, entry)| Some((key, entry.log.as_deref().ok()?)))
+    }
+
+    /// Replaces a log with a part of it. Its hash stays, so the digest of the whole log is still valid.
+    /// A later copy with the same `meaning` has the same version.
+    pub(crate) fn compact(&mut self, key: &LogKey, part: Arc<str>, meaning: u64) {
+        if let Some(entry) = self.remove(key) {
+            let meaning = Some(FxBuildHasher.hash_one((key, meaning)));
+            self.insert(
+                key.clone(),
+                Entry {
+                    log: Ok(part),
+                    meaning,
+                    ..entry
+                },
+            );
         }
     }
 
@@ -279,17 +368,22 @@ impl LogBook {
         self.fingerprint
     }
 
-    /// Returns a hash that changes whenever a log in `namespace` does.
-    pub(crate) fn fingerprint_of(&self, namespace: &str) -> u64 {
-        self.from(namespace, "")
-            .fold(0, |sum, (_, (_, hash))| sum.wrapping_add(*hash))
+    /// Returns a hash that changes when a log says something else.
+    pub(crate) fn version_of(&self, key: &LogKey) -> u64 {
+        self.logs.get(key).map_or(0, Entry::version)
+    }
+
+    /// Returns a hash that changes with the groups of logs that were read.
+    pub(crate) fn version_for(&self, reads: &ReadSet) -> u64 {
+        let versions = reads.logs.iter().filter_map(|id| self.versions.get(id));
+        versions.copied().fold(0, u64::wrapping_add)
     }
 
     /// Returns the number of available logs.
     #[must_use]
     pub fn len(&self) -> usize {
         self.recorder.all_logs();
-        self.logs.values().filter(|(log, _)| log.is_ok()).count()
+        self.logs.values().filter(|entry| entry.log.is_ok()).count()
     }
 
     /// Whether no log is available.

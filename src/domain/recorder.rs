@@ -6,17 +6,21 @@ use std::{
     sync::{Arc, Mutex, PoisonError},
 };
 
-use super::Text;
+use super::{Kind, Text};
 
 /// The parts of the inventory and of the logs that were read.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ReadSet {
-    /// The namespaces whose objects or logs were read. The empty name stands for custom objects
-    /// and events without a namespace. None is added once `cluster` is set.
+    /// The namespaces whose objects were read. The empty name stands for custom objects and events
+    /// without a namespace. None is added once `cluster` is set.
     pub namespaces: BTreeSet<Text>,
-    /// Whether objects of all namespaces, or usage data, were read.
+    /// The kinds that were listed in all namespaces. `None` stands for all custom objects.
+    pub kinds: BTreeSet<Option<Kind>>,
+    /// Whether any change may matter, also one of usage.
     pub cluster: bool,
-    /// Whether the logs of all namespaces were read.
+    /// The hashes of the groups of logs that were read, such as those of one pod.
+    pub logs: BTreeSet<u64>,
+    /// Whether the text of every log was read.
     pub all_logs: bool,
     /// Whether the Applications that manage an object were looked up.
     pub apps: bool,
@@ -33,6 +37,8 @@ impl ReadSet {
         self.cluster |= other.cluster;
         self.all_logs |= other.all_logs;
         self.apps |= other.apps;
+        self.kinds.extend(&other.kinds);
+        self.logs.extend(&other.logs);
         for namespace in &other.namespaces {
             self.add_namespace(namespace);
         }
@@ -41,7 +47,11 @@ impl ReadSet {
 
 /// Collects the reads of the tables that share it. The default one is off, and records nothing.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Recorder(Option<Arc<Mutex<ReadSet>>>);
+pub(crate) struct Recorder {
+    reads: Option<Arc<Mutex<ReadSet>>>,
+    /// The kind of the table that carries it, unless that has custom objects.
+    kind: Option<Kind>,
+}
 
 /// A recorder is no part of the value that carries it.
 impl PartialEq for Recorder {
@@ -54,16 +64,27 @@ impl Eq for Recorder {}
 
 impl Recorder {
     pub(crate) fn on() -> Self {
-        Self(Some(Arc::default()))
+        Self {
+            reads: Some(Arc::default()),
+            kind: None,
+        }
+    }
+
+    /// Returns the recorder for the table of a kind.
+    pub(crate) fn of_kind(&self, kind: Kind) -> Self {
+        Self {
+            reads: self.reads.clone(),
+            kind: Some(kind),
+        }
     }
 
     pub(crate) const fn is_on(&self) -> bool {
-        self.0.is_some()
+        self.reads.is_some()
     }
 
     fn edit<T>(&self, edit: impl FnOnce(&mut ReadSet) -> T) -> Option<T> {
         let mut reads = self
-            .0
+            .reads
             .as_ref()?
             .lock()
             .unwrap_or_else(PoisonError::into_inner);
@@ -78,12 +99,12 @@ impl Recorder {
         self.edit(|reads| reads.cluster = true);
     }
 
-    pub(crate) fn logs_of(&self, namespace: &str) {
-        self.edit(|reads| {
-            if !reads.all_logs {
-                reads.add_namespace(namespace);
-            }
-        });
+    pub(crate) fn whole_table(&self) {
+        self.edit(|reads| reads.kinds.insert(self.kind));
+    }
+
+    pub(super) fn logs(&self, group: u64) {
+        self.edit(|reads| reads.logs.insert(group));
     }
 
     pub(crate) fn all_logs(&self) {

@@ -17,6 +17,13 @@ impl Moment {
         Time::from_nanosecond(i128::from(self.0?.get())).ok()
     }
 
+    pub(crate) fn plus_nanoseconds(self, more: i64) -> Self {
+        Self(
+            self.0
+                .and_then(|own| NonZeroI64::new(own.get().checked_add(more)?)),
+        )
+    }
+
     /// Whether a time is set.
     #[must_use]
     pub const fn is_some(self) -> bool {

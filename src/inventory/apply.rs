@@ -111,6 +111,7 @@ impl Inventory {
                 if let Some(table) = self.customs.get_mut(&kind) {
                     table.remove(&key);
                     self.changes.record_in(&key.namespace);
+                    self.changes.record_kind(None);
                     if kind == KIND_RECORD {
                         self.changes.record_global();
                     }
@@ -125,7 +126,7 @@ impl Inventory {
             Arc::make_mut(&mut self.pve_details).insert(installation, Arc::new(details));
             return;
         }
-        if !self.is_repeat(&object) {
+        if !self.is_repeat(&object) && !self.is_same_crash(&object) {
             self.changes.record_object(&object);
         }
         match object {

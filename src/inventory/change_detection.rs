@@ -2,9 +2,12 @@
 //! not trigger a redraw or a diagnosis.
 
 use super::{Inventory, ObjectChange, SourceState, SourceStatus, Update};
-use crate::domain::{Freshness, Kind, Node, NodeDisk, NodeUsage, Object, PveState, VolumeUsage};
+use crate::domain::{
+    ContainerState, ContainerStatus, Freshness, Kind, Node, NodeDisk, NodeUsage, Object, Pod,
+    PveState, Text, VolumeUsage,
+};
 
-/// No rule distinguishes event counts above this.
+/// No rule distinguishes counts of events or restarts above this.
 const RECURRING_COUNT: i32 = 6;
 
 /// An event that recurs after this many seconds had stopped in between, so it counts as a change.
@@ -163,6 +166,28 @@ impl Inventory {
         }
     }
 
+    /// Whether a pod differs from the stored one only by another crash with the same ending.
+    pub(super) fn is_same_crash(&self, object: &Object) -> bool {
+        let Object::Pod(new) = object else {
+            return false;
+        };
+        let old = self.pods.get(&new.meta.key);
+        old.filter(|old| old.statuses != new.statuses)
+            .is_some_and(|old| {
+                let mut before = Pod::clone(old);
+                before
+                    .meta
+                    .resource_version
+                    .clone_from(&new.meta.resource_version);
+                for (old, new) in before.statuses.iter_mut().zip(&new.statuses) {
+                    if crash(old).is_some_and(|ending| crash(new) == Some(ending)) {
+                        old.clone_from(new);
+                    }
+                }
+                before == **new
+            })
+    }
+
     /// Whether a node differs from the stored one only by its heartbeat.
     fn is_heartbeat(&self, node: &Node) -> bool {
         self.nodes.get(&node.meta.key).is_some_and(|existing| {
@@ -177,6 +202,19 @@ impl Inventory {
             before == *node
         })
     }
+}
+
+/// Returns the image of a container in a crash loop, and how it ended. One that runs may have recovered.
+fn crash(status: &ContainerStatus) -> Option<(&Text, &Text, i32, &Text)> {
+    let is_down = match &status.state {
+        ContainerState::Waiting { reason, .. } => reason == "CrashLoopBackOff",
+        ContainerState::Terminated(_) => true,
+        ContainerState::Running(_) | ContainerState::Unknown => false,
+    };
+    let end = status
+        .last_termination()
+        .filter(|_| is_down && status.restarts >= RECURRING_COUNT)?;
+    Some((&status.image_id, &end.reason, end.exit_code, &end.message))
 }
 
 #[cfg(test)]

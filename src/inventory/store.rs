@@ -139,6 +139,17 @@ impl Inventory {
                 .unwrap_or_default()
     }
 
+    /// Returns a counter that grows with changes to the kinds that `is_counted` accepts. `None` stands
+    /// for all custom objects.
+    pub(crate) fn changes_of(&self, is_counted: impl Fn(Option<Kind>) -> bool) -> u64 {
+        let counted = self
+            .changes
+            .kinds
+            .iter()
+            .filter(|(kind, _)| is_counted(**kind));
+        counted.map(|(_, count)| count).sum()
+    }
+
     /// Returns the part of `changes_in` that is common to all namespaces.
     pub(crate) const fn shared_changes(&self) -> u64 {
         self.changes.shared

@@ -204,7 +204,7 @@ impl<T: HasMeta> Table<T> {
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = &Arc<T>> {
         match self.is_cluster_scoped() {
             true => self.recorder.namespace(""),
-            false => self.recorder.cluster(),
+            false => self.recorder.whole_table(),
         }
         CompactIter(self.parts.iter().flat_map(|part| part.rows.objects.iter()))
     }

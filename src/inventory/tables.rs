@@ -39,6 +39,9 @@ macro_rules! tables {
             /// Returns the objects of a namespace, or with `None` all, except events. The empty name
             /// stands for the cluster-scoped objects. Lists that were read on demand are included.
             pub(crate) fn objects_in(&self, namespace: Option<&str>) -> Vec<Object> {
+                if namespace.is_none() {
+                    self.recorder.cluster();
+                }
                 let mut all = Vec::new();
                 $( if Kind::$kind != Kind::Event {
                     all.extend(rows(&self.$table, namespace).map(Object::$kind));
@@ -56,9 +59,9 @@ macro_rules! tables {
             /// Lets the tables of the kinds that have namespaces report to `recorder`.
             pub(super) fn record_tables(&mut self, recorder: &Recorder) {
                 $( if Kind::$kind.resource().namespaced {
-                    self.$table.recorder = recorder.clone();
+                    self.$table.recorder = recorder.of_kind(Kind::$kind);
                 } )*
-                $( self.$workloads.recorder = recorder.clone(); )*
+                $( self.$workloads.recorder = recorder.of_kind(Kind::$workload); )*
             }
 
             /// Workloads of one of the four kinds.

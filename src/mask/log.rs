@@ -84,11 +84,11 @@ impl LogMasker {
 /// Masks the secrets of a log that only an earlier line gives away, so that any line can then be
 /// masked by itself. It is much faster than masking all of the log, and keeps its lines.
 pub(crate) fn mask_across_lines(log: &str) -> Cow<'_, str> {
-    if log.contains("PRIVATE KEY") {
+    if memchr::memmem::find(log.as_bytes(), b"PRIVATE KEY").is_some() {
         return mask_keeping_lines(log);
     }
     let (mut masker, mut found) = (LogMasker::default(), Vec::new());
-    for line in log.lines() {
+    for line in crate::text::lines(log) {
         let is_open = masker.reach > 0 || !masker.structure.is_idle();
         if is_open || may_name_later_value(line.trim_end()) {
             let start = range_in(log, line).start;
@@ -104,7 +104,8 @@ fn may_name_later_value(line: &str) -> bool {
     if line.len() > LONGEST_NAMING_LINE {
         return false;
     }
-    let (before, last) = line.rsplit_once(' ').unwrap_or(("", line));
+    let space = memchr::memrchr(b' ', line.as_bytes());
+    let (before, last) = space.map_or(("", line), |at| (&line[..at], &line[at + 1..]));
     let has_shape = line.ends_with([':', '=', '|', '>', '-', '[', '{', ','])
         || line.starts_with([' ', '-', '|'])
         || before.is_empty()

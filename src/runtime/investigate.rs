@@ -8,7 +8,7 @@ use crate::{
     insight::{
         diagnosis::{
             Conclusion, Description, DiagnosisInput, Reads, Runbooks, add_unread, conclusion_of,
-            ready_logs, recompute_delay, sampled_logs,
+            is_large, ready_logs, sampled_logs,
         },
         incidents::{Cache, Scan, SharedScan},
     },
@@ -35,12 +35,21 @@ pub(crate) enum Depth<'a> {
     /// More of each log, for more incidents, and ready pods in any cluster. Only `namespace` is read
     /// thoroughly, if there is one.
     Thorough { namespace: Option<&'a str> },
+    /// A thorough scan of all of a large cluster. It reads more than the last lines only of the worst
+    /// incidents' own logs, and leaves only a part of each log in the snapshot.
+    Wide(Description),
 }
 
 impl Depth<'_> {
     fn batch(self, input: &DiagnosisInput<'_>, scan: &SharedScan) -> Batch {
         let (size, worst, namespace, workloads) = match self {
             Self::Quick(_) => (LogSize::Tail, QUICK_INCIDENTS, None, None),
+            Self::Wide(_) => (
+                LogSize::Sample,
+                THOROUGH_INCIDENTS,
+                None,
+                Some(READY_WORKLOADS),
+            ),
             Self::Thorough { namespace } => (
                 LogSize::Recent,
                 THOROUGH_INCIDENTS,
@@ -54,6 +63,15 @@ impl Depth<'_> {
         );
         let ready = workloads.map(|count| ready_logs(input.inventory, namespace, count));
         let wanted = scan.wanted();
+        if let Self::Wide(_) = self {
+            let own = reads.own_logs.iter().map(|key| (key, LogSize::Recent));
+            let running = reads.called_logs.iter().chain(ready.iter().flatten());
+            let failed = wanted.iter().map(|key| (key, LogSize::Tail));
+            return batch(
+                own.chain(running.map(|key| (key, size))).chain(failed),
+                &reads,
+            );
+        }
         let logs = reads.logs().chain(ready.iter().flatten()).chain(&wanted);
         let sampled = sampled_logs(input.inventory, namespace);
         let is_sampled = BTreeSet::from_iter(&sampled);
@@ -124,22 +142,28 @@ pub(crate) async fn scan(
     depth: Depth<'_>,
 ) -> Scan {
     let mut cache = match depth {
-        Depth::Quick(Description::Brief) => Cache::brief(Arc::default()),
+        Depth::Quick(Description::Brief) | Depth::Wide(Description::Brief) => {
+            Cache::brief(Arc::default())
+        }
         _ => Cache::parallel(),
     };
     let mut rounds = match depth {
         _ if !snapshot.is_live() => 0,
         Depth::Quick(_) => QUICK_ROUNDS,
-        Depth::Thorough { .. } => ROUNDS,
+        Depth::Thorough { .. } | Depth::Wide(_) => ROUNDS,
     };
-    // The first logs outdate most of a large cluster's scan, so its healthy objects wait for them.
-    if rounds > 0 && recompute_delay(&snapshot.inventory) > 0 {
+    // The first logs outdate much of a scan, so the objects without a symptom wait for them.
+    if rounds > 0 {
         let input = input(ctx, snapshot, runbooks);
         let batch = depth.batch(&input, &cache.scan_symptoms(&input));
         snapshot.fetch(batch).await;
-        rounds -= 1;
+        rounds -= usize::from(is_large(&snapshot.inventory));
     }
-    let mut scan_now = |snapshot: &Snapshot| {
+    let is_wide = matches!(depth, Depth::Wide(_));
+    let mut scan_now = |snapshot: &mut Snapshot| {
+        if is_wide {
+            snapshot.logs = cache.compact_logs(&input(ctx, snapshot, runbooks));
+        }
         let input = input(ctx, snapshot, runbooks);
         cache.digest_logs(&input);
         cache.scan_without_losses(&input, &[])
@@ -151,6 +175,10 @@ pub(crate) async fn scan(
             break;
         }
         scan = scan_now(snapshot);
+    }
+    if is_wide {
+        let subjects = Vec::from_iter(scan.incidents.iter().map(|one| one.subject.clone()));
+        cache.describe(&input(ctx, snapshot, runbooks), &mut scan, &subjects);
     }
     // Without the cache, the diagnoses need not be copied.
     drop(cache);

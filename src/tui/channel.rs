@@ -57,6 +57,8 @@ pub(crate) enum Job {
         inventory: Box<Inventory>,
         /// Additional objects to diagnose, even if they show no symptom.
         also: Vec<ObjectRef>,
+        /// The subjects of the incidents whose causes are on the screen.
+        shown: Vec<ObjectRef>,
         now: Time,
     },
     /// Run the policy checks on the inventory.
@@ -295,7 +297,7 @@ pub(crate) enum Event {
     Monitoring(MonitoringUpdate),
     /// The choice to keep the volumes of the cluster, at first and whenever it changes.
     Keeping(Box<Keeping>),
-    /// The result of [`Job::Scan`] and the time it took.
+    /// The result of [`Job::Scan`], and the time until the next may start.
     Scanned(Box<SharedScan>, Duration),
     /// A change of the port-forward with this ID.
     Forward(u64, ForwardEvent),

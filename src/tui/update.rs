@@ -153,7 +153,7 @@ pub(super) fn on_event(app: &mut App, event: Event) {
             app.link_changed_alerts();
         }
         Event::Keeping(keeping) => operation::keep::on_choice(app, *keeping),
-        Event::Scanned(scan, took) => apply_scan(app, *scan, took),
+        Event::Scanned(scan, pause) => apply_scan(app, *scan, pause),
         Event::Forward(id, event) => forwards::on_event(app, id, event),
         Event::ChangeRequested(arrival) => requests::on_arrival(app, *arrival),
     }

@@ -3,6 +3,7 @@
 use super::protocol::{Effect, Msg};
 use crate::{
     domain::ObjectRef,
+    insight::incidents::CpuShare,
     redbutton::{Confirmed, OperationPlan, Plan},
     tui::{Event, Job, LogFailure, LogRequest, LogStart},
 };
@@ -41,7 +42,10 @@ pub(super) fn event_of(msg: Msg, awaited: impl FnOnce() -> Option<(u64, Operatio
         Msg::Settled(results) => Event::Rechecked(results),
         Msg::ToolFound(line) => Event::ToolFound(line),
         Msg::Fresh(next) => Event::ContextSwitched(next),
-        Msg::Surveyed(scan, took) => Event::Scanned(Box::new((*scan).into()), took),
+        Msg::Surveyed(scan, took) => Event::Scanned(
+            Box::new((*scan).into()),
+            CpuShare::default().pause_after(took),
+        ),
         Msg::Preflighted(plan, dry_run) => match awaited() {
             Some((id, mut awaited)) if plan.is_of(&awaited) => {
                 plan.write_to(&mut awaited);
@@ -77,6 +81,7 @@ pub(super) fn effect_of(job: Job) -> Result<Effect, Box<Job>> {
             inventory,
             also,
             now,
+            ..
         } => Effect::Survey {
             inventory,
             also,

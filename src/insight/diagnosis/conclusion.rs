@@ -12,6 +12,8 @@ use super::{Cause, Diagnosis, review::Grounds};
 pub(crate) struct Conclusion {
     pub(super) diagnosis: Diagnosis,
     pub(super) grounds: Vec<Grounds>,
+    /// Whether it may lack all but the titles and the own evidence of its causes.
+    pub is_brief: bool,
 }
 
 impl Conclusion {
@@ -36,7 +38,11 @@ impl Conclusion {
 impl From<Diagnosis> for Conclusion {
     fn from(diagnosis: Diagnosis) -> Self {
         let grounds = Vec::new();
-        Self { diagnosis, grounds }
+        Self {
+            diagnosis,
+            grounds,
+            is_brief: false,
+        }
     }
 }
 

@@ -42,7 +42,7 @@ pub use crate::compat::insight::diagnosis::*;
 pub(crate) use conclusion::Conclusion;
 pub(crate) use engine::{
     correction::{Correction, Place},
-    inputs::{Inputs, Recording, Stamp, recompute_delay},
+    inputs::{Inputs, Recording, Stamp, is_large, recompute_delay},
     memo::Memo,
 };
 pub use input::DiagnosisInput;
@@ -52,7 +52,7 @@ pub(crate) use logs::{
     gist::gist,
     line::{Role, level, role},
 };
-pub(crate) use lookup::{shares::Share, similar::is_typo};
+pub(crate) use lookup::{log_tail::compacted, shares::Share, similar::is_typo};
 pub(crate) use reads::{
     MAX_SAMPLED_PODS, Reads, add_unread, ready_logs, sampled_logs, unread_ready_workloads,
 };
@@ -268,5 +268,9 @@ fn concluded(
         checks,
         wanted,
     };
-    Conclusion { diagnosis, grounds }
+    Conclusion {
+        diagnosis,
+        grounds,
+        is_brief: description == Description::Brief,
+    }
 }

@@ -17,6 +17,7 @@ mod types;
 pub use crate::compat::insight::incidents::*;
 pub(crate) use cache::Cache;
 pub(crate) use coverage::coverage;
+pub(crate) use pacing::{CpuShare, Slice};
 pub(crate) use scan::wanted_logs;
 pub use scan::{Scan, incident_of, survey, survey_with};
 pub(crate) use shared_scan::SharedScan;

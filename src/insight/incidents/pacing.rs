@@ -1,135 +1,124 @@
-//! Limits how often the scans of a large cluster check the same namespace.
+//! Keeps the console's scans of a large cluster to a share of one core.
 //!
-//! Any change in a namespace outdates all its diagnoses, so a few dozen updates per second would
-//! make every scan a full one. A namespace whose symptoms changed is checked at once. The others
-//! take turns, at a rate of the whole cluster in [`ROUND_MILLIS`]. An unused allowance is saved up
-//! to one round, so nothing waits in a quiet cluster.
+//! Unused time is saved up, so a single fault does not wait. When many objects fail, each scan gets a
+//! slice of time, and leaves the rest for the next.
 
-use std::{collections::VecDeque, hash::BuildHasher};
-
-use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
-
-use crate::{
-    domain::{ObjectRef, Text, Time},
-    insight::{
-        diagnosis::{DiagnosisInput, recompute_delay},
-        symptoms::Symptom,
+use std::{
+    sync::{
+        OnceLock,
+        atomic::{AtomicBool, Ordering::Relaxed},
     },
+    time::Duration,
 };
 
-/// Time in which every changed namespace gets its turn.
-const ROUND_MILLIS: u128 = 30_000;
+/// The share of a core. Watching and drawing take about as much again in a busy cluster.
+const SHARE: f64 = 0.03;
+/// Maximum number of seconds that are saved up.
+const MAX_SAVED: f64 = 0.3;
+/// A scan waits until it has this many seconds. With less, it would spend most of them on grouping.
+const MIN_SLICE: f64 = 0.08;
+/// A scan is followed by a pause of this many times its duration, so that changes are handled together.
+const BATCH_FACTOR: u32 = 200;
+/// Maximum of that pause.
+const MAX_BATCH: Duration = Duration::from_secs(3);
 
-/// Decides which outdated namespaces wait for a later scan.
+/// The account of the scans' CPU time.
 #[derive(Debug, Default)]
-pub(super) struct Pacer {
-    /// The number of pods that may be checked, times [`ROUND_MILLIS`].
-    allowance: u128,
-    /// The time of the previous scan.
-    at: Option<Time>,
-    /// What the previous scan saw.
-    signs: Signs,
-    /// The namespaces that wait, the longest first.
-    queue: VecDeque<Text>,
-    waiting: FxHashSet<Text>,
+pub(crate) struct CpuShare {
+    /// The seconds that were spent and have not been earned back.
+    spent: f64,
 }
 
-/// The inputs whose change does not wait.
-#[derive(Debug, Default)]
-struct Signs {
-    /// The versions of cluster-scoped objects and permissions, and of the fetched details.
-    shared: (u64, u64),
-    /// A hash of the symptoms and the fetched logs of each namespace.
-    namespaces: FxHashMap<Text, u64>,
+impl CpuShare {
+    /// Credits the share of the time that has passed.
+    pub(crate) fn earn(&mut self, elapsed: Duration) {
+        self.spent = (self.spent - elapsed.as_secs_f64() * SHARE).max(0.0);
+    }
+
+    pub(crate) fn spend(&mut self, cpu_time: Duration) {
+        self.spent += cpu_time.as_secs_f64();
+    }
+
+    pub(crate) fn available(&self) -> Duration {
+        Duration::from_secs_f64((MAX_SAVED - self.spent).max(0.0))
+    }
+
+    /// Returns the time until the next scan, after one that took this long.
+    pub(crate) fn pause_after(&self, took: Duration) -> Duration {
+        let missing = (self.spent + MIN_SLICE - MAX_SAVED).max(0.0);
+        let batch = took.saturating_mul(BATCH_FACTOR).min(MAX_BATCH);
+        batch.max(Duration::from_secs_f64(missing / SHARE))
+    }
 }
 
-impl Signs {
-    fn of(case: &DiagnosisInput<'_>, symptoms: &[Symptom]) -> Self {
-        let inventory = case.inventory;
-        let logs = |namespace: &Text| (namespace.clone(), case.logs.fingerprint_of(namespace));
-        let mut namespaces: FxHashMap<_, _> = inventory.changed_namespaces().map(logs).collect();
-        for symptom in symptoms {
-            let hash = FxBuildHasher.hash_one((&symptom.object, &symptom.what));
-            let namespace = symptom.object.key.namespace.clone();
-            let sum = namespaces.entry(namespace).or_default();
-            *sum = sum.wrapping_add(hash);
-        }
+/// The sorts of work in a slice, in their order.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Turn {
+    /// Diagnoses whose logs have arrived.
+    Logs,
+    /// Results whose inputs have changed otherwise.
+    Old,
+    /// Objects without a diagnosis, the most severe and then the newest first. Half of a slice is
+    /// reserved for them.
+    New,
+}
+
+/// The time that one scan has for diagnoses.
+pub(crate) struct Slice {
+    length: Duration,
+    clock: Box<dyn Fn() -> Duration + Send + Sync>,
+    /// The reading of the clock before the first diagnosis.
+    start: OnceLock<Duration>,
+    has_refused: AtomicBool,
+}
+
+impl Slice {
+    pub(crate) fn new(
+        length: Duration,
+        clock: impl Fn() -> Duration + Send + Sync + 'static,
+    ) -> Self {
         Self {
-            shared: (inventory.shared_changes(), inventory.details().version()),
-            namespaces,
+            length,
+            clock: Box::new(clock),
+            start: OnceLock::new(),
+            has_refused: AtomicBool::new(false),
         }
     }
 
-    fn is_same_in(&self, other: &Self, namespace: &Text) -> bool {
-        self.shared == other.shared
-            && self.namespaces.get(namespace) == other.namespaces.get(namespace)
-    }
-}
-
-impl Pacer {
-    /// Whether the diagnoses of a namespace are kept although they are outdated.
-    pub(super) fn defers(&self, namespace: &Text) -> bool {
-        self.waiting.contains(namespace)
-    }
-
-    /// Whether any namespace waits.
-    pub(super) fn is_behind(&self) -> bool {
-        !self.waiting.is_empty()
+    /// Whether more work of a sort may start.
+    pub(super) fn allows(&self, turn: Turn) -> bool {
+        let now = (self.clock)();
+        let used = now.saturating_sub(*self.start.get_or_init(|| now));
+        let is_allowed = match turn {
+            Turn::Logs | Turn::Old => used < self.length / 2,
+            Turn::New => used < self.length,
+        };
+        self.has_refused.fetch_or(!is_allowed, Relaxed);
+        is_allowed
     }
 
-    /// Starts a scan: chooses those of the `outdated` namespaces that wait.
-    pub(super) fn plan(
-        &mut self,
-        case: &DiagnosisInput<'_>,
-        mut outdated: FxHashSet<Text>,
-        symptoms: &[Symptom],
-        on_screen: &[ObjectRef],
-    ) {
-        // a small cluster is always checked completely
-        if recompute_delay(case.inventory) == 0 {
-            *self = Self::default();
-            return;
-        }
-        let signs = Signs::of(case, symptoms);
-        outdated.retain(|namespace| {
-            let is_shown = |object: &ObjectRef| object.key.namespace == *namespace;
-            signs.is_same_in(&self.signs, namespace) && !on_screen.iter().any(is_shown)
-        });
-        self.signs = signs;
-        self.queue.retain(|namespace| outdated.remove(namespace));
-        self.queue.extend(outdated);
-        self.take_turns(case);
-        self.waiting = self.queue.iter().cloned().collect();
-    }
-
-    /// Removes the namespaces from the queue that the allowance covers.
-    fn take_turns(&mut self, case: &DiagnosisInput<'_>) {
-        let pods = &case.inventory.pods;
-        let elapsed = self.at.replace(case.now).map_or(ROUND_MILLIS, |at| {
-            case.now.duration_since(at).as_millis().unsigned_abs()
-        });
-        let all = pods.len() as u128;
-        self.allowance = (self.allowance + elapsed * all).min(ROUND_MILLIS * all);
-        while let Some(next) = self.queue.front() {
-            let cost = pods.in_namespace(next).count() as u128 * ROUND_MILLIS;
-            let Some(left) = self.allowance.checked_sub(cost) else {
-                break;
-            };
-            self.allowance = left;
-            self.queue.pop_front();
-        }
+    /// Whether any work was left for a later scan.
+    pub(super) fn has_refused(&self) -> bool {
+        self.has_refused.load(Relaxed)
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::sync::atomic::AtomicU64;
+
     use jiff::SignedDuration;
 
     use super::*;
     use crate::{
-        domain::{Condition, ConditionData, ConditionStatus, Key, LogBook, Object, Pod, Profile},
+        domain::{
+            Condition, ConditionData, ConditionStatus, Key, LogBook, Object, ObjectRef, Pod,
+            Profile, Time,
+        },
         insight::{
-            diagnosis::{Inputs, Runbooks, bundled_runbooks},
+            diagnosis::{
+                DiagnosisInput, Inputs, Memo, Runbooks, bundled_runbooks, recompute_delay,
+            },
             incidents::{Cache, SharedScan},
         },
         inventory::Inventory,
@@ -174,13 +163,13 @@ mod tests {
             let mut cluster = Self {
                 inventory: Inventory::new(),
                 runbooks: Runbooks::new(bundled_runbooks().unwrap()),
-                cache: Cache::paced(),
+                cache: Cache::continuous(),
                 now: Time::UNIX_EPOCH,
             };
             for number in 0..PODS {
                 cluster.put(pod(number % NAMESPACES, number, "Running"));
             }
-            assert_eq!(cluster.scan(0, &[]).1, PODS);
+            assert_eq!(cluster.scan(None, &[]).1, PODS);
             cluster
         }
 
@@ -193,12 +182,16 @@ mod tests {
             (0..NAMESPACES).for_each(|number| self.put(pod(number, number, "Running")));
         }
 
-        /// Scans after some seconds. Returns the scan and the number of new diagnoses.
-        fn scan(&mut self, seconds: i64, also: &[ObjectRef]) -> (SharedScan, usize) {
-            self.now += SignedDuration::from_secs(seconds);
+        /// Scans with time for this many objects or namespaces. Returns the scan and the number of
+        /// diagnoses.
+        fn scan(&mut self, steps: Option<u64>, also: &[ObjectRef]) -> (SharedScan, usize) {
+            self.now += SignedDuration::from_secs(1);
+            let readings = AtomicU64::new(0);
+            let clock = move || Duration::from_millis(readings.fetch_add(1, Relaxed));
+            let slice = steps.map(|steps| Slice::new(Duration::from_millis(steps), clock));
             let mut cache = std::mem::take(&mut self.cache);
             let before = cache.computed;
-            let scan = self.with_case(|case| cache.scan_without_losses(case, also));
+            let scan = self.with_case(|case| cache.scan_within(case, also, slice));
             self.cache = cache;
             (scan, self.cache.computed - before)
         }
@@ -215,31 +208,49 @@ mod tests {
     }
 
     #[test]
-    fn changes_everywhere_cost_one_full_scan_in_each_round() {
+    fn scans_that_always_have_work_keep_to_their_share() {
+        for overhead in [1, 40, 2000].map(Duration::from_millis) {
+            let mut share = CpuShare::default();
+            let (mut busy, mut elapsed) = (Duration::ZERO, Duration::ZERO);
+            for _ in 0..200 {
+                let took = share.available() + overhead;
+                share.spend(took);
+                let pause = share.pause_after(took);
+                share.earn(pause);
+                (busy, elapsed) = (busy + took, elapsed + pause);
+            }
+            let used = busy.div_duration_f64(elapsed);
+            assert!((used - SHARE).abs() < 0.001, "{used}");
+        }
+    }
+
+    #[test]
+    fn changed_namespaces_take_turns() {
         let mut cluster = Cluster::new();
         cluster.churn();
-        let (scan, computed) = cluster.scan(3, &[]);
-        assert_eq!((scan.is_behind, computed), (false, PODS), "it was quiet");
-        cluster.churn();
         for turn in 1..=10 {
-            let (scan, computed) = cluster.scan(3, &[]);
-            assert_eq!((scan.is_behind, computed), (turn < 10, PODS / 10));
+            let (scan, computed) = cluster.scan(Some(6), &[]);
+            assert_eq!((scan.is_behind, computed), (turn < 10, 3 * PODS_EACH));
         }
-        assert_eq!(cluster.scan(3, &[]).1, 0);
+        assert_eq!(cluster.scan(Some(6), &[]).1, 0);
     }
 
     #[test]
     fn a_change_in_another_namespace_that_was_read_waits() {
         let mut cluster = Cluster::new();
-        let mut inputs = Inputs::default();
+        let (mut inputs, memo, start) = (Inputs::default(), Memo::default(), cluster.now);
         inputs.reads.add_namespace("team-1");
         let stamps = ["team-0", "team-1"]
-            .map(|own| cluster.with_case(|case| inputs.clone().stamp(case, &own.into())));
+            .map(|own| cluster.with_case(|case| inputs.clone().stamp(case, &memo, &own.into())));
         cluster.put(pod(1, 1, "Failed"));
         let delay = recompute_delay(&cluster.inventory);
         let mut current_after = |seconds| {
-            cluster.now = Time::UNIX_EPOCH + SignedDuration::from_secs(seconds);
-            cluster.with_case(|case| stamps.each_ref().map(|stamp| stamp.is_current(case, false)))
+            cluster.now = start + SignedDuration::from_secs(seconds);
+            cluster.with_case(|case| {
+                stamps
+                    .each_ref()
+                    .map(|stamp| stamp.is_current(case, &memo, false))
+            })
         };
         assert_eq!(current_after(delay - 1), [true, false]);
         assert_eq!(current_after(delay), [false, false]);
@@ -249,19 +260,59 @@ mod tests {
     fn a_changed_symptom_and_an_object_on_screen_do_not_wait() {
         let mut cluster = Cluster::new();
         cluster.churn();
-        cluster.scan(3, &[]);
-        cluster.churn();
         let failed = pod(7, 7, "Failed");
         let subject = failed.reference();
         cluster.put(failed);
-        let (scan, computed) = cluster.scan(0, &[]);
+        let (scan, computed) = cluster.scan(Some(4), &[]);
         assert!(scan.is_behind && scan.diagnoses[&subject].fault);
-        assert_eq!(computed, PODS_EACH);
+        assert_eq!(computed, 2 * PODS_EACH + 1);
         cluster.put(pod(7, 7, "Running"));
-        let (scan, computed) = cluster.scan(0, &[]);
-        assert!(!scan.diagnoses.contains_key(&subject));
-        assert_eq!(computed, PODS_EACH);
-        let shown = pod(8, 8, "Running").reference();
-        assert_eq!(cluster.scan(0, &[shown]).1, PODS_EACH + 1);
+        assert!(cluster.scan(Some(0), &[]).0.incidents.is_empty());
+        let (scan, computed) = cluster.scan(Some(0), std::slice::from_ref(&subject));
+        assert_eq!((scan.diagnoses[&subject].is_brief, computed), (false, 1));
+    }
+
+    #[test]
+    fn severe_symptoms_come_first_and_are_listed_while_they_wait() {
+        let mut cluster = Cluster::new();
+        for number in 0..10 {
+            cluster.put(pod(
+                0,
+                number * NAMESPACES,
+                if number < 5 { "Pending" } else { "Failed" },
+            ));
+        }
+        let (scan, _) = cluster.scan(Some(3), &[]);
+        assert_eq!((scan.undiagnosed, scan.incidents.len()), (8, 5));
+        let waiting = scan
+            .incidents
+            .iter()
+            .filter(|one| one.title.ends_with("Failed (not diagnosed yet)"));
+        assert_eq!(waiting.count(), 3);
+        let (scan, _) = cluster.scan(Some(100), &[]);
+        assert_eq!(
+            (scan.undiagnosed, scan.is_behind, scan.incidents.len()),
+            (0, false, 10)
+        );
+    }
+
+    #[test]
+    fn a_cause_is_worded_once_and_only_when_it_is_shown() {
+        let mut cluster = Cluster::new();
+        let [shown, other] = [1, 2].map(|number| {
+            let failed = pod(number, number, "Failed");
+            cluster.put(failed.clone());
+            failed.reference()
+        });
+        for expected in [1, 0] {
+            let (mut scan, _) = cluster.scan(None, &[]);
+            let mut cache = std::mem::take(&mut cluster.cache);
+            let before = cache.computed;
+            cluster.with_case(|case| cache.describe(case, &mut scan, std::slice::from_ref(&shown)));
+            assert_eq!(cache.computed - before, expected);
+            cluster.cache = cache;
+            let has_steps = |object| !scan.diagnoses[object].causes[0].fix.steps.is_empty();
+            assert!(has_steps(&shown) && !has_steps(&other));
+        }
     }
 }

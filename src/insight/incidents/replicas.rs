@@ -30,8 +30,13 @@ pub(super) struct Alike {
     pub others: Vec<usize>,
 }
 
-/// Groups the pods that fail in the same way. Moves one that has a log to the front of its group.
-pub(super) fn alike(case: &DiagnosisInput<'_>, symptoms: &mut [Symptom]) -> Vec<Alike> {
+/// Groups the pods that fail in the same way. Moves one that has a log, or else one that
+/// `is_diagnosed`, to the front of its group.
+pub(super) fn alike(
+    case: &DiagnosisInput<'_>,
+    symptoms: &mut [Symptom],
+    is_diagnosed: impl Fn(&ObjectRef) -> bool,
+) -> Vec<Alike> {
     let mut groups: FxHashMap<u64, Vec<usize>> = FxHashMap::default();
     for (at, symptom) in symptoms.iter().enumerate() {
         let pod = pod(case.inventory, &symptom.object);
@@ -42,8 +47,9 @@ pub(super) fn alike(case: &DiagnosisInput<'_>, symptoms: &mut [Symptom]) -> Vec<
     let groups = groups.into_values().filter_map(|mut others| {
         let example = others.remove(0);
         let mut all = std::iter::once(example).chain(others.iter().copied());
-        if let Some(logged) = all.find(|at| has_log(case, &symptoms[*at].object)) {
-            symptoms.swap(example, logged);
+        let logged = all.clone().find(|at| has_log(case, &symptoms[*at].object));
+        if let Some(best) = logged.or_else(|| all.find(|at| is_diagnosed(&symptoms[*at].object))) {
+            symptoms.swap(example, best);
         }
         others.retain(|at| !has_log(case, &symptoms[*at].object));
         (!others.is_empty()).then_some(Alike { example, others })

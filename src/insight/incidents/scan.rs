@@ -6,13 +6,18 @@ use std::{
     sync::Arc,
 };
 
-use super::{Incident, SharedScan, cache::Cache, grouping::IncidentBuilder, replicas};
+use rustc_hash::FxHashMap;
+
+use super::{Incident, SharedScan, Slice, cache::Cache, grouping::IncidentBuilder, replicas};
 use crate::{
     domain::{LogKey, ObjectRef, Time, WorkloadKind},
     insight::{
         Level,
         capacity::Loss,
-        diagnosis::{Conclusion, Diagnosis, DiagnosisInput, Keep, confidence, is_shipped},
+        diagnosis::{
+            Conclusion, Description, Diagnosis, DiagnosisInput, Keep, confidence, is_large,
+            is_shipped,
+        },
         pve_health::HostFault,
         symptoms::{Symptom, symptoms},
     },
@@ -106,6 +111,24 @@ impl Cache {
         }
     }
 
+    /// Like [`Self::scan`], but leaves what does not fit into `slice` for later scans. The diagnoses of a
+    /// large cluster are brief.
+    pub(crate) fn scan_within(
+        &mut self,
+        case: &DiagnosisInput<'_>,
+        also: &[ObjectRef],
+        slice: Option<Slice>,
+    ) -> SharedScan {
+        self.description = match is_large(case.inventory) {
+            true => Description::Brief,
+            false => Description::Full,
+        };
+        self.slice = slice;
+        let mut scan = self.scan(case, also);
+        scan.is_behind = self.slice.take().is_some_and(|slice| slice.has_refused());
+        scan
+    }
+
     /// Like [`Self::scan`], but does not simulate the loss of nodes.
     pub(crate) fn scan_without_losses(
         &mut self,
@@ -113,7 +136,10 @@ impl Cache {
         also: &[ObjectRef],
     ) -> SharedScan {
         let symptoms = symptom_subjects(case);
-        self.pace(case, &symptoms, also);
+        self.follow_symptoms(&symptoms);
+        if self.slice.is_some() {
+            self.catch_up(case, &symptoms);
+        }
         let mut examined = self.examine_symptoms(case, symptoms);
         let revealed = self.examine_others(case, &examined);
         examined.extend(revealed);
@@ -122,7 +148,9 @@ impl Cache {
 
     /// Scans only the objects that have a symptom. That shows most of what there is to read.
     pub(crate) fn scan_symptoms(&mut self, case: &DiagnosisInput<'_>) -> SharedScan {
-        let examined = self.examine_symptoms(case, symptom_subjects(case));
+        let symptoms = symptom_subjects(case);
+        self.follow_symptoms(&symptoms);
+        let examined = self.examine_symptoms(case, symptoms);
         self.group(case, examined, &[])
     }
 
@@ -148,16 +176,21 @@ impl Cache {
         examined: Vec<Examined>,
         also: &[ObjectRef],
     ) -> SharedScan {
-        let mut out = SharedScan {
-            is_behind: self.is_behind(),
-            ..SharedScan::default()
-        };
+        let mut out = SharedScan::default();
         let mut builder = IncidentBuilder::new(
             case.inventory,
             examined.iter().map(|(_, symptom)| &symptom.object),
         );
-        for (found, symptom) in examined {
+        for (found, mut symptom) in examined {
             match &found {
+                None if !self.knows(&symptom.object) => {
+                    out.undiagnosed += 1;
+                    // A warning often turns out to be a normal start.
+                    if symptom.level == Level::Critical {
+                        symptom.what.push_str(" (not diagnosed yet)");
+                        builder.add_unexplained(&symptom);
+                    }
+                }
                 Some(found) if found.fault => builder.add(&symptom, found),
                 Some(found)
                     if found.on_its_way
@@ -192,18 +225,25 @@ impl Cache {
         mut symptoms: Vec<Symptom>,
     ) -> Vec<Examined> {
         let groups = match self.shares_replicas {
-            true => replicas::alike(case, &mut symptoms),
+            true => replicas::alike(case, &mut symptoms, |pod| self.knows(pod)),
             false => Vec::new(),
         };
         let mut subjects: Vec<_> = symptoms.iter().map(|symptom| &symptom.object).collect();
-        let examples: Vec<_> = groups.iter().map(|group| subjects[group.example]).collect();
-        for (group, found) in groups
+        let replicas: BTreeSet<&usize> = groups.iter().flat_map(|group| &group.others).collect();
+        let own = (0..subjects.len()).filter(|at| !replicas.contains(at));
+        let own: Vec<_> = own.map(|at| subjects[at]).collect();
+        let found: FxHashMap<_, _> = own
             .iter()
-            .zip(self.diagnoses(case, &examples, Keep::All))
-        {
-            if found.is_some_and(|found| replicas::holds_for_all(case.inventory, &found)) {
+            .zip(self.diagnoses(case, &own, Keep::All))
+            .collect();
+        for group in &groups {
+            let example = subjects[group.example];
+            if found[&example]
+                .as_ref()
+                .is_some_and(|found| replicas::holds_for_all(case.inventory, found))
+            {
                 for &other in &group.others {
-                    subjects[other] = subjects[group.example];
+                    subjects[other] = example;
                 }
             }
         }

@@ -19,6 +19,8 @@ pub(crate) struct SharedScan {
     pub unknown: Vec<ObjectRef>,
     /// Whether some changes were left for a later scan.
     pub is_behind: bool,
+    /// The number of objects with a symptom that wait for their first diagnosis.
+    pub undiagnosed: usize,
 }
 
 impl SharedScan {
@@ -48,10 +50,11 @@ impl SharedScan {
             .filter_map(|incident| self.diagnoses.get(&incident.subject))
     }
 
-    /// Returns the diagnosis of an object, unless it is that of a replica.
+    /// Returns the diagnosis of an object, unless it is brief or that of a replica.
     pub(crate) fn own_diagnosis(&self, object: &ObjectRef) -> Option<&Conclusion> {
         let found: &Conclusion = self.diagnoses.get(object)?;
-        (object.kind != "Pod" || found.subject == *object).then_some(found)
+        let is_own = object.kind != "Pod" || found.subject == *object;
+        (is_own && !found.is_brief).then_some(found)
     }
 
     /// Returns the subjects of the incidents that involve an object.
@@ -89,7 +92,7 @@ impl From<Scan> for SharedScan {
                 .collect(),
             losses: scan.losses,
             unknown: scan.unknown,
-            is_behind: false,
+            ..Self::default()
         }
     }
 }

@@ -161,15 +161,16 @@ impl FileSink for Builder {
             let is_shortened =
                 self.log_bytes > WHOLE_LOGS_BYTES && kept.len() > LogSize::Recent.bytes();
             self.log_bytes += kept.len();
-            let log = Log {
+            let mut log = Log {
                 is_partial: is_shortened || kept.lines().count() < text.lines().count(),
                 times: times.unwrap_or_default(),
                 text: kept,
             };
-            self.logs.put_log(key.clone(), Ok(log));
             if is_shortened {
-                self.logs.shorten(&key, LogSize::Recent.bytes());
+                log.text = crate::text::end(&log.text, LogSize::Recent.bytes()).into();
+                log.times = Default::default();
             }
+            self.logs.put_log(key.clone(), Ok(log));
         }
     }
 

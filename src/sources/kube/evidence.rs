@@ -1,5 +1,7 @@
 //! Reads what a diagnosis asks for: the end of a log, and details that are not watched.
 
+use std::sync::Arc;
+
 use futures::StreamExt;
 use serde_json::Value;
 
@@ -38,7 +40,10 @@ impl KubeReader {
                 is_cut = true;
             }
         }
-        let mut log = parse_log(&String::from_utf8_lossy(&body), size);
+        let mut log = match str::from_utf8(&body) {
+            Ok(text) => parse_log(text, size),
+            Err(_) => parse_log(&String::from_utf8_lossy(&body), size),
+        };
         log.is_partial |= is_cut;
         Ok(log)
     }
@@ -97,32 +102,66 @@ pub(super) fn reason(err: ReaderError) -> Text {
 
 /// Keeps the newest lines that fit, and takes the kubelet's timestamps off them.
 fn parse_log(body: &str, size: LogSize) -> Log {
-    let (mut lines, mut bytes, mut is_partial) = (Vec::new(), 0, false);
-    for line in body.lines().rev() {
-        let (stamp, rest) = line.split_once(' ').unwrap_or((line, ""));
-        let time = (size != LogSize::Tail)
-            .then(|| stamp.parse::<Time>().ok())
-            .flatten();
-        let text = if time.is_some() { rest } else { line };
-        bytes += text.len() + 1;
-        if bytes > size.bytes() && !lines.is_empty() {
-            is_partial = true;
-            break;
-        }
-        lines.push((Moment::from(time), text));
+    let mut stamps = Stamps::default();
+    let split = |line| {
+        let stamped = (size != LogSize::Tail).then(|| stamps.split(line));
+        stamped.flatten().unwrap_or((Moment::default(), line))
+    };
+    let all: Vec<(Moment, &str)> = crate::text::lines(body).map(split).collect();
+    let mut bytes: usize = all.iter().map(|(_, line)| line.len() + 1).sum();
+    let mut lines = &all[..];
+    while bytes > size.bytes() && lines.len() > 1 {
+        bytes -= lines[0].1.len() + 1;
+        lines = &lines[1..];
     }
-    lines.reverse();
-    let has_times = lines.iter().all(|(time, _)| time.is_some());
-    let text: String = lines.iter().flat_map(|(_, text)| [*text, "\n"]).collect();
+    let mut text = String::with_capacity(bytes);
+    for (_, line) in lines {
+        text.push_str(line);
+        text.push('\n');
+    }
     Log {
         text: text.into(),
-        times: lines
-            .iter()
-            .filter(|_| has_times)
-            .map(|(time, _)| *time)
-            .collect(),
-        is_partial: is_partial
+        times: match lines.iter().all(|(time, _)| time.is_some()) {
+            true => lines.iter().map(|(time, _)| *time).collect(),
+            false => Arc::default(),
+        },
+        is_partial: lines.len() < all.len()
             || u32::try_from(lines.len()).is_ok_and(|count| count >= size.lines()),
+    }
+}
+
+/// Reads the kubelet's timestamps. Parsing each date would take longer than diagnosing the log.
+#[derive(Default)]
+struct Stamps<'a> {
+    /// The last timestamp that was parsed.
+    last: Option<(Parts<'a>, Moment)>,
+}
+
+/// The text before and after the seconds of a timestamp, and the nanoseconds into its minute.
+type Parts<'a> = ([&'a str; 2], i64);
+
+impl<'a> Stamps<'a> {
+    fn split(&mut self, line: &'a str) -> Option<(Moment, &'a str)> {
+        let space = memchr::memchr(b' ', line.as_bytes());
+        let (stamp, rest) = space.map_or((line, ""), |at| (&line[..at], &line[at + 1..]));
+        let parts = Self::parts(stamp);
+        if let Some(((minute, nanoseconds), ((known, before), time))) = parts.zip(self.last)
+            && minute == known
+        {
+            return Some((time.plus_nanoseconds(nanoseconds - before), rest));
+        }
+        let time = Moment::from(stamp.parse::<Time>().ok()?);
+        self.last = parts.zip(Some(time));
+        Some((time, rest))
+    }
+
+    /// Takes `2026-01-02T03:04:05.123456789Z` apart.
+    fn parts(stamp: &str) -> Option<Parts<'_>> {
+        let (minute, rest) = stamp.split_at_checked("2026-01-02T03:04:".len())?;
+        let (seconds, rest) = rest.split_at_checked(2)?;
+        let (fraction, zone) = rest.strip_prefix('.')?.split_at_checked(9)?;
+        let (seconds, fraction): (i64, i64) = (seconds.parse().ok()?, fraction.parse().ok()?);
+        Some(([minute, zone], seconds * 1_000_000_000 + fraction))
     }
 }
 
@@ -140,6 +179,24 @@ mod tests {
         assert!(log.text.lines().next_back().unwrap().starts_with("999 x"));
         assert_eq!(log.times.len(), log.text.lines().count());
         assert_eq!(log.times[0].time(), STAMP.parse().ok());
+    }
+
+    #[test]
+    fn each_time_equals_its_parsed_timestamp() {
+        let ends = [
+            "04:05.100000000Z",
+            "04:59.000000007Z",
+            "04:01.900000000Z",
+            "04:01.900000000+02:00",
+            "05:00.000000000+02:00",
+            "05:01.5+02:00",
+            "05:02Z",
+        ];
+        let stamps = ends.map(|end| format!("2026-01-02T03:{end}"));
+        let log = parse_log(&stamps.join(" up\r\n"), LogSize::Sample);
+        let times: Vec<_> = log.times.iter().map(|time| time.time()).collect();
+        assert_eq!(times, stamps.map(|stamp| stamp.parse().ok()));
+        assert_eq!(*log.text, "up\n".repeat(6) + "\n");
     }
 
     #[test]

@@ -1,13 +1,15 @@
 //! Schedules diagnosis scans and applies their results.
 
-use std::time::Duration;
+use std::{cell::LazyCell, time::Duration};
+
+use rustc_hash::FxHashSet;
 
 use super::{
     scan_state::{AbsentIncident, ResolvedIncident, ScanInput},
     state::Guide,
 };
 use crate::{
-    domain::{Freshness, Kind, Object, ObjectRef, Time},
+    domain::{Freshness, Kind, Object, ObjectRef, Text, Time},
     insight::{
         diagnosis::Conclusion,
         incidents::{Incident, SharedScan},
@@ -17,6 +19,7 @@ use crate::{
     tui::{
         app::{App, PANES, Screen, StartMode},
         channel::Job,
+        overview,
         selection::current,
         table::{id::TableId, state::TableScreen},
     },
@@ -28,11 +31,8 @@ const USAGE_RESCAN_SECS: i64 = 60;
 /// Seconds after which a scan runs even if nothing changed: an object that stays in progress for
 /// too long becomes a problem.
 const IDLE_RESCAN_SECS: i64 = 30;
-/// Pause after a scan, as a multiple of its duration. On a cluster that changes constantly, scans
-/// then use 0.5% of a core.
-const PAUSE_FACTOR: u32 = 200;
-/// Maximum pause between scans.
-const MAX_PAUSE: Duration = Duration::from_secs(3);
+/// Number of the first incidents in a namespace that the overview may show with their advice.
+const ADVISED_INCIDENTS: usize = 12;
 /// Maximum delay of the first scan after the first pods arrive, in seconds.
 const FIRST_SCAN_TIMEOUT_SECS: i64 = 30;
 /// Seconds for which a resolved incident is still shown.
@@ -52,11 +52,13 @@ fn is_due(app: &App) -> bool {
         return true;
     };
     let age = app.now.duration_since(last.at).as_secs();
-    let pause = (app.scans.took * PAUSE_FACTOR).min(MAX_PAUSE).as_secs();
+    if age.unsigned_abs() < app.scans.pause.as_secs() {
+        return false;
+    }
     let is_changed = last.facts != app.inventory.facts()
         || app.scans.alerts != app.inventory.monitoring().alerts
         || app.scans.found.as_ref().is_some_and(|scan| scan.is_behind);
-    (is_changed && age.unsigned_abs() >= pause)
+    is_changed
         || (last.version != app.inventory.version_without_repeats() && age >= USAGE_RESCAN_SECS)
         || (age >= IDLE_RESCAN_SECS && app.opening == StartMode::Live)
 }
@@ -82,16 +84,38 @@ fn is_loading(app: &mut App) -> bool {
         && Kind::ALL.iter().any(is_pending)
 }
 
+/// Returns the subjects of the incidents whose first step may be on the screen.
+fn shown_incidents(app: &App) -> Vec<ObjectRef> {
+    match (app.stack.last(), &app.scans.found) {
+        (Some(Screen::Table(table)), _) => {
+            Vec::from_iter(table.incident().map(|incident| incident.subject.clone()))
+        }
+        (None, Some(scan)) => overview::listed_incidents(app, scan)
+            .take(ADVISED_INCIDENTS)
+            .map(|incident| incident.subject.clone())
+            .collect(),
+        _ => Vec::new(),
+    }
+}
+
 /// Requests a scan if the last one is out of date.
 pub(crate) fn scan_if_due(app: &mut App) {
     resolve_absent(app);
     let awaits_diagnosis = app.stack.iter().any(
         |screen| matches!(screen, Screen::Guide(guide) if guide.diagnosis.is_none() && !guide.unknown),
     );
-    if app.scans.running || !(is_due(app) || awaits_diagnosis) || is_loading(app) {
+    let shown = shown_incidents(app);
+    let is_brief = |object| {
+        let scan = app.scans.found.as_ref();
+        scan.and_then(|scan| scan.diagnoses.get(object))
+            .is_some_and(|found| found.is_brief)
+    };
+    let awaits_words = shown != app.scans.shown && shown.iter().any(is_brief);
+    if app.scans.running || !(is_due(app) || awaits_diagnosis || awaits_words) || is_loading(app) {
         return;
     }
     app.scans.running = true;
+    app.scans.shown.clone_from(&shown);
     app.scans.alerts = app.inventory.monitoring().alerts.clone();
     app.scans.last = Some(ScanInput {
         version: app.inventory.version_without_repeats(),
@@ -109,14 +133,15 @@ pub(crate) fn scan_if_due(app: &mut App) {
     app.outbox.push(Job::Scan {
         inventory: Box::new(app.inventory.clone()),
         also,
+        shown,
         now: app.now,
     });
 }
 
-/// Applies the result of a scan that took `took`, and tracks the incidents that have disappeared.
-pub(crate) fn apply_scan(app: &mut App, scan: SharedScan, took: Duration) {
+/// Applies the result of a scan, and tracks the incidents that have disappeared.
+pub(crate) fn apply_scan(app: &mut App, scan: SharedScan, pause: Duration) {
     app.scans.running = false;
-    app.scans.took = took;
+    app.scans.pause = pause;
     track_absent(app, &scan);
     for screen in &mut app.stack {
         if let Screen::Guide(guide) = screen {
@@ -175,8 +200,20 @@ pub(crate) fn open_timeline(app: &mut App) {
 /// Records the incidents that the scan no longer found. An incident that returns counts as never
 /// resolved.
 fn track_absent(app: &mut App, scan: &SharedScan) {
-    let is_open = |id: &str| scan.incidents.iter().any(|incident| &*incident.id == id);
-    let is_gone = |old: &Incident| !is_open(&old.id) && !continues_as_other_incident(scan, old);
+    let ids: FxHashSet<&str> = scan
+        .incidents
+        .iter()
+        .map(|incident| &*incident.id)
+        .collect();
+    let is_open = |id: &str| ids.contains(id);
+    let marks = LazyCell::new(|| FxHashSet::from_iter(scan.incidents.iter().flat_map(marks_of)));
+    // Reading a log can move a problem to its root cause, and a failed pod is replaced by a new one.
+    let continues = |old: &Incident| {
+        let diagnosis = scan.diagnoses.get(&old.subject);
+        diagnosis.is_some_and(|found| found.fault)
+            || marks_of(old).iter().any(|mark| marks.contains(mark))
+    };
+    let is_gone = |old: &Incident| !is_open(&old.id) && !continues(old);
     let scans = &mut app.scans;
     scans.closed.retain(|resolved| !is_open(&resolved.id));
     scans.absent.retain(|absent| is_gone(&absent.incident));
@@ -250,25 +287,32 @@ fn waits_for_pods(app: &App, incident: &Incident) -> bool {
         .any(|diagnosis| diagnosis.on_its_way)
 }
 
-/// Whether the problem persists but is now reported as another incident. Reading a log can move a
-/// problem to its root cause, and a failed pod is replaced by a new one.
-fn continues_as_other_incident(scan: &SharedScan, old: &Incident) -> bool {
-    let has_fault = |object: &ObjectRef| {
-        scan.diagnoses
-            .get(object)
-            .is_some_and(|diagnosis| diagnosis.fault)
-    };
-    has_fault(&old.subject) || scan.incidents.iter().any(|new| is_same_problem(old, new))
+/// Incidents from different scans that share one of these report the same problem.
+#[derive(PartialEq, Eq, Hash)]
+enum Mark {
+    Alert(Text),
+    Root(ObjectRef),
+    Subject(ObjectRef),
+    /// The title without its digits.
+    Title(Vec<u8>),
 }
 
-/// Whether two incidents, from different scans, report the same problem.
-fn is_same_problem(old: &Incident, new: &Incident) -> bool {
-    if old.is_alert() || new.is_alert() {
-        return old.id == new.id;
+fn marks_of(incident: &Incident) -> Vec<Mark> {
+    if incident.is_alert() {
+        return vec![Mark::Alert(incident.id.clone())];
     }
-    let title_pattern =
-        |incident: &Incident| incident.title.replace(|c: char| c.is_ascii_digit(), "");
-    new.root == old.root || new.subject == old.subject || title_pattern(new) == title_pattern(old)
+    let mut title = incident.title.clone().into_bytes();
+    title.retain(|byte| !byte.is_ascii_digit());
+    vec![
+        Mark::Root(incident.root.clone()),
+        Mark::Subject(incident.subject.clone()),
+        Mark::Title(title),
+    ]
+}
+
+fn is_same_problem(old: &Incident, new: &Incident) -> bool {
+    let marks = marks_of(old);
+    marks_of(new).iter().any(|mark| marks.contains(mark))
 }
 
 /// Returns whether the incident is resolved, if that is known. An incident can continue under

@@ -3,7 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use crate::{
-    domain::{Text, Time},
+    domain::{ObjectRef, Text, Time},
     insight::incidents::{Incident, SharedScan},
     inventory::FiringAlerts,
 };
@@ -24,8 +24,10 @@ pub(crate) struct ScanState {
     pub(super) running: bool,
     /// When the first pods arrived and the first scan started to wait for the other kinds.
     pub(super) loading: Option<Time>,
-    /// Duration of the last scan.
-    pub(super) took: Duration,
+    /// The time from the last scan to the next, if something has changed.
+    pub(super) pause: Duration,
+    /// The objects whose causes that scan was asked to word.
+    pub(super) shown: Vec<ObjectRef>,
 }
 
 /// Version of the inventory that a scan used.

@@ -60,7 +60,8 @@ pub(super) fn pane(app: &App, width: u16, limit: usize, free_rows: usize) -> Pan
         } else if !app.inventory.has_cluster() {
             String::new()
         } else {
-            fresh_mark(&namespace::freshness(app, Kind::Pod), app.now)
+            backlog(app)
+                .unwrap_or_else(|| fresh_mark(&namespace::freshness(app, Kind::Pod), app.now))
         },
         brief: worst(app),
         lines,
@@ -70,8 +71,28 @@ pub(super) fn pane(app: &App, width: u16, limit: usize, free_rows: usize) -> Pan
     }
 }
 
+/// Says how far the scans are behind the cluster, unless the pods themselves are not up to date.
+pub(in crate::tui) fn backlog(app: &App) -> Option<String> {
+    let is_live = matches!(
+        app.inventory.freshness(Kind::Pod),
+        Freshness::Live(_) | Freshness::Partial(..)
+    );
+    let scan = app
+        .scans
+        .found
+        .as_ref()
+        .filter(|scan| scan.is_behind && is_live)?;
+    Some(match scan.undiagnosed {
+        0 => "◌ catching up".into(),
+        count => format!("◌ {count} to diagnose"),
+    })
+}
+
 /// Returns the incidents in the selected namespace, or all incidents if none is selected.
-fn incidents<'a>(app: &'a App, survey: &'a SharedScan) -> impl Iterator<Item = &'a Incident> {
+pub(in crate::tui) fn incidents<'a>(
+    app: &'a App,
+    survey: &'a SharedScan,
+) -> impl Iterator<Item = &'a Incident> {
     let all = survey.incidents.iter();
     all.filter(|incident| concerns(incident, app.namespace.as_deref()))
 }
@@ -381,10 +402,15 @@ fn symptom_lines(app: &App, (width, limit): (usize, usize)) -> Vec<PaneLine> {
     lines
 }
 
-/// Returns what to say in place of "no incidents" while a source has not answered.
+/// Returns what to say in place of "no incidents" while a source has not answered, or objects
+/// wait for their diagnosis.
 pub(in crate::tui) fn incomplete(app: &App) -> Option<String> {
     let record = app.inventory.read_record();
-    let summary = record.summary()?;
+    let Some(summary) = record.summary() else {
+        let waiting = app.scans.found.as_ref()?.undiagnosed;
+        return (waiting > 0)
+            .then(|| format!("◌ Diagnosing {}.", domain::counted(waiting, "object")));
+    };
     let is_loading =
         record.dump_gap.is_none() && record.unanswered.iter().all(Unanswered::is_pending);
     Some(match is_loading {

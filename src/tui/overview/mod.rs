@@ -18,7 +18,10 @@ mod vms;
 
 pub(super) use elsewhere::Elsewhere;
 pub(super) use format::spread;
-pub(super) use incidents::{counted, counts as incident_counts, incomplete as incomplete_message};
+pub(super) use incidents::{
+    backlog, counted, counts as incident_counts, incidents as listed_incidents,
+    incomplete as incomplete_message,
+};
 pub(super) use layout::overview;
 
 use super::app::App;
@@ -68,7 +71,8 @@ pub(super) fn selected(app: &App) -> Option<ObjectRef> {
 
 /// Returns how many objects are needed to fill `height` lines around the cursor of a pane.
 fn object_limit(app: &App, number: usize, height: u16) -> usize {
-    app.cursors[number] + usize::from(height)
+    let lines_each = if number == INCIDENTS { 2 } else { 1 };
+    app.cursors[number] + usize::from(height).div_ceil(lines_each)
 }
 
 /// Returns the numbers of the panes that are shown. A system that is neither configured nor

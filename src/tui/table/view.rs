@@ -128,6 +128,7 @@ fn draw_main(
     let freshness = &freshness(app, table);
     let title = title(app, table, freshness);
     let mark = loading_progress(freshness)
+        .or_else(|| overview::backlog(app).filter(|_| table.view == TableId::Incidents))
         .or_else(|| (table.view == TableId::Alerts).then(|| alerts::status::mark(app)))
         .or_else(|| messages::polling_mark(table.resource.as_ref()?))
         .or_else(|| {

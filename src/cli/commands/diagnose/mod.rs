@@ -24,7 +24,7 @@ use crate::{
     domain::{Kind, Subject},
     insight::{
         alerts::{Alerts, LinkedAlert},
-        diagnosis::{Conclusion, Diagnosis, Runbooks, gist},
+        diagnosis::{Conclusion, Description, Diagnosis, Runbooks, gist, is_large},
         incidents::{Incident, Scan, Severity},
     },
     inventory::Inventory,
@@ -38,8 +38,7 @@ use crate::{
         runbooks,
         snapshot::{Snapshot, gather_for_diagnosis},
     },
-    sources::config_data::SecretAccess,
-    sources::proxmox::HostReads,
+    sources::{config_data::SecretAccess, proxmox::HostReads},
     text::shell_word,
 };
 
@@ -226,8 +225,10 @@ async fn diagnose_all(
         Ok(only) => only,
         Err(exit) => return exit,
     };
-    let depth = Depth::Thorough {
-        namespace: only.as_deref(),
+    let depth = match (only.as_deref(), is_large(&snapshot.inventory)) {
+        (None, true) if args.output == OutputFormat::Json => Depth::Wide(Description::Full),
+        (None, true) => Depth::Wide(Description::Brief),
+        (namespace, _) => Depth::Thorough { namespace },
     };
     let mut scan = investigate::scan(ctx, snapshot, runbooks, depth).await;
     let linked = Alerts::link(&snapshot.inventory, &scan.incidents);

@@ -10,7 +10,7 @@ use crate::{
     insight::{
         diagnosis::{
             engine::context::Context,
-            logs::{digest::Digest, mentions::Mentions},
+            logs::{digest::Digest, mentions::MentionsOf},
         },
         graph::{Graph, NamespaceIndex},
     },
@@ -58,9 +58,10 @@ impl<'a> Context<'a> {
         self.memo.digest(&self.case, key)
     }
 
-    /// Returns the error lines of all fetched logs, indexed by the names that they mention.
-    pub(crate) fn mentions(&self) -> Arc<Mentions> {
-        self.memo.mentions(&self.case)
+    /// Looks a name up in the error lines of all fetched logs.
+    pub(crate) fn mentions<'n>(&self, name: &'n str) -> MentionsOf<'n> {
+        self.inputs.borrow_mut().add_mention(name);
+        self.memo.mentions(&self.case).of(name)
     }
 
     /// Requests the current log of a container that has started, unless it was fetched already.

@@ -1,15 +1,17 @@
 //! Tracks the inputs of a diagnosis, so that its result can be cached until they change.
 
-use std::sync::Mutex;
+use std::{collections::BTreeSet, sync::Mutex};
 
 use crate::{
     domain::{LogBook, ReadSet, Recorder, Text, Time},
-    insight::diagnosis::{DiagnosisInput, engine::memo::locked},
+    insight::diagnosis::{DiagnosisInput, Memo, engine::memo::locked, logs::mentions::Mentions},
     inventory::Inventory,
 };
 
 /// Maximum lifetime of a cached result, in seconds. Reading the size of a table is not recorded.
 const MAX_LIFETIME: i64 = 300;
+/// In a large cluster, it is longer by this many times the [`recompute_delay`].
+const DELAYS_PER_LIFETIME: i64 = 3;
 /// Minimum lifetime of a cached result that states an age, in seconds.
 const MIN_LIFETIME: i64 = 10;
 /// In a cluster with more pods than this, changes outside the subject's namespace are noticed after
@@ -24,16 +26,16 @@ pub(crate) struct Inputs {
     pub reads: ReadSet,
     /// Seconds after which time alone may change the result.
     lifetime: i64,
-    /// Seconds after which the description of a fault, such as "Pending for 2m", is out of date.
-    description_lifetime: i64,
+    /// The hashes of the names that were looked up in the errors of all logs.
+    mentions: BTreeSet<u64>,
 }
 
 impl Default for Inputs {
     fn default() -> Self {
         Self {
             reads: ReadSet::default(),
-            lifetime: MAX_LIFETIME,
-            description_lifetime: MAX_LIFETIME,
+            lifetime: i64::MAX,
+            mentions: BTreeSet::new(),
         }
     }
 }
@@ -49,24 +51,28 @@ impl Inputs {
         if age < threshold {
             self.lifetime = self.lifetime.min(threshold.saturating_sub(age));
         }
-        self.description_lifetime = self.description_lifetime.min(age_lifetime(age));
+    }
+
+    pub(super) fn add_mention(&mut self, name: &str) {
+        self.mentions.insert(Mentions::hash(name));
     }
 
     pub(crate) fn add(&mut self, other: &Self) {
         self.reads.add(&other.reads);
         self.lifetime = self.lifetime.min(other.lifetime);
-        self.description_lifetime = self.description_lifetime.min(other.description_lifetime);
+        self.mentions.extend(&other.mentions);
     }
 
-    pub(crate) const fn is_cluster_wide(&self) -> bool {
-        self.reads.cluster || self.reads.all_logs
+    pub(crate) fn is_cluster_wide(&self) -> bool {
+        self.reads.cluster || self.reads.all_logs || !self.reads.kinds.is_empty()
     }
 
     /// Captures the current state of the inputs, for a subject in `namespace`.
-    pub(crate) fn stamp(self, case: &DiagnosisInput<'_>, namespace: &Text) -> Stamp {
+    pub(crate) fn stamp(self, case: &DiagnosisInput<'_>, memo: &Memo, namespace: &Text) -> Stamp {
         Stamp {
-            local: version_of(case, namespace),
-            remote: self.remote_version(case, namespace),
+            local: case.inventory.changes_in(namespace),
+            logs: case.logs.version_for(&self.reads),
+            remote: self.remote_version(case, memo, namespace),
             namespace: namespace.clone(),
             at: case.now,
             inputs: self,
@@ -74,20 +80,18 @@ impl Inputs {
     }
 
     /// Returns the version of all that was read outside a namespace.
-    fn remote_version(&self, case: &DiagnosisInput<'_>, own: &Text) -> u64 {
+    fn remote_version(&self, case: &DiagnosisInput<'_>, memo: &Memo, own: &Text) -> u64 {
         let (reads, inventory) = (&self.reads, case.inventory);
-        let objects = u64::from(reads.cluster) * inventory.version_without_repeats()
-            + u64::from(reads.apps) * inventory.app_changes();
-        let logs = u64::from(self.is_cluster_wide()) * case.logs.fingerprint();
         let others = reads.namespaces.iter().filter(|other| *other != own);
-        let versions = others.map(|other| version_of(case, other));
-        versions.fold(objects.wrapping_add(logs), u64::wrapping_add)
+        let objects = u64::from(reads.cluster) * inventory.version_without_repeats()
+            + u64::from(reads.apps) * inventory.app_changes()
+            + inventory.changes_of(|kind| reads.kinds.contains(&kind))
+            + others.map(|other| inventory.changes_in(other)).sum::<u64>();
+        let logs = u64::from(reads.all_logs) * case.logs.fingerprint();
+        let names = self.mentions.iter();
+        let mentions = names.map(|name| memo.mentions(case).version_of(*name));
+        mentions.fold(objects.wrapping_add(logs), u64::wrapping_add)
     }
-}
-
-fn version_of(case: &DiagnosisInput<'_>, namespace: &Text) -> u64 {
-    let objects = case.inventory.changes_in(namespace);
-    objects.wrapping_add(case.logs.fingerprint_of(namespace))
 }
 
 /// Runs diagnoses on clones of the inventory and the logs that record what is read from them. A
@@ -136,24 +140,45 @@ pub(crate) struct Stamp {
     inputs: Inputs,
     namespace: Text,
     local: u64,
+    logs: u64,
     remote: u64,
     at: Time,
 }
 
 impl Stamp {
+    /// When the result was computed.
+    pub(crate) const fn time(&self) -> Time {
+        self.at
+    }
+
+    /// Whether a log that was read, or was missing, has changed.
+    pub(crate) fn has_new_logs(&self, case: &DiagnosisInput<'_>) -> bool {
+        case.logs.version_for(&self.inputs.reads) != self.logs
+    }
+
     /// Whether the cached result is still valid. `is_fault` is whether the result reports a fault.
-    pub(crate) fn is_current(&self, case: &DiagnosisInput<'_>, is_fault: bool) -> bool {
+    pub(crate) fn is_current(
+        &self,
+        case: &DiagnosisInput<'_>,
+        memo: &Memo,
+        is_fault: bool,
+    ) -> bool {
         let age = case.now.duration_since(self.at).as_secs();
         let delay = recompute_delay(case.inventory);
         // A known fault always has recent timestamps, so it is delayed too.
-        let mut lifetime = self.inputs.lifetime;
-        if is_fault {
-            lifetime = lifetime.min(self.inputs.description_lifetime).max(delay);
-        }
-        (0..lifetime).contains(&age)
-            && version_of(case, &self.namespace) == self.local
-            && (age < delay || self.inputs.remote_version(case, &self.namespace) == self.remote)
+        let shortest = if is_fault { delay } else { 0 };
+        let longest = MAX_LIFETIME + DELAYS_PER_LIFETIME * delay;
+        (0..self.inputs.lifetime.clamp(shortest, longest)).contains(&age)
+            && case.inventory.changes_in(&self.namespace) == self.local
+            && !self.has_new_logs(case)
+            && (age < delay
+                || self.inputs.remote_version(case, memo, &self.namespace) == self.remote)
     }
+}
+
+/// Whether a cluster is too large to diagnose all that changes in it at once.
+pub(crate) fn is_large(inventory: &Inventory) -> bool {
+    recompute_delay(inventory) > 0
 }
 
 /// Returns the seconds for which a result is kept despite changes in other

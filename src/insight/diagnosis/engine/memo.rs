@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use rustc_hash::FxHashMap;
 
 use crate::{
-    domain::{Custom, Key, LogBook, LogKey, Pod, Text, Volume, Workload},
+    domain::{Custom, Key, LogBook, LogKey, Pod, Recorder, Text, Volume, Workload},
     insight::{
         diagnosis::{
             DiagnosisInput,
@@ -83,9 +83,11 @@ impl Memo {
         })
     }
 
-    /// Returns the names mentioned in the error lines of all fetched logs.
+    /// Returns the names mentioned in the error lines of all fetched logs. That does not count as
+    /// reading the logs.
     pub(crate) fn mentions(&self, case: &DiagnosisInput<'_>) -> Arc<Mentions> {
-        let version = case.logs.fingerprint();
+        let logs = &case.logs.recorded_by(&Recorder::default());
+        let (case, version) = (&DiagnosisInput { logs, ..*case }, logs.fingerprint());
         let mut mentions = locked(&self.mentions);
         if let Some((_, index)) = mentions
             .as_ref()
@@ -93,10 +95,9 @@ impl Memo {
         {
             return index.clone();
         }
-        let digests = case
-            .logs
-            .iter()
-            .filter_map(|(key, _)| Some((key.clone(), self.digest(case, key)?)));
+        let digests = case.logs.iter().filter_map(|(key, _)| {
+            Some((key.clone(), logs.version_of(key), self.digest(case, key)?))
+        });
         let index = Arc::new(Mentions::new(digests.collect()));
         *mentions = Some((version, index.clone()));
         index

@@ -2,6 +2,7 @@
 
 use std::sync::LazyLock;
 
+use super::phrases::Phrases;
 use crate::{
     domain::CompactSort,
     insight::diagnosis::{
@@ -80,6 +81,8 @@ const PHRASES: [(Fault, &str); 17] = [
         code = unavailable|link failure|could not be established| - no response|is down"),
 ];
 
+static FAULTS: LazyLock<Phrases<Fault>> =
+    LazyLock::new(|| Phrases::new(PHRASES.map(|(fault, phrases)| (fault, phrases.split('|')))));
 static UNRESOLVED: LazyLock<LazyRegex> = LazyLock::new(|| {
     let patterns = [
         r"\bENOTFOUND|EAI_AGAIN|no such host|server misbehaving|nodename nor servname|getaddrinfo failed",
@@ -116,7 +119,7 @@ pub(crate) struct FailedCall {
 impl FailedCall {
     pub(crate) fn parse(error: &ErrorText) -> Self {
         let own = line::role_and_status(&error.text).1;
-        let status = own.or_else(|| capture(&STATUS, &error.text)?.parse().ok());
+        let status = own.or_else(|| error.text[STATUS.groups(&error.text).next()?].parse().ok());
         let fault = match (own, Fault::of(error), status) {
             (Some(502..=504), ..) => Fault::Gateway,
             (None, Fault::Other, Some(401)) => Fault::LoginRefused,
@@ -160,9 +163,8 @@ impl Fault {
             };
         }
         let lacks = |things: &[&str]| error.has(things) && error.has(&["not exist", "n't exist"]);
-        let has_any = |phrases: &str| phrases.split('|').any(|phrase| error.has(&[phrase]));
-        match PHRASES.iter().find(|(_, phrases)| has_any(phrases)) {
-            Some((fault, _)) => *fault,
+        match FAULTS.first_in(&error.lower) {
+            Some(fault) => fault,
             None if lacks(&["role \"", "database \""]) => Self::UnknownLogin,
             None if lacks(&["relation \"", "column ", "table '"]) => Self::SchemaMissing,
             None if error.errno == Some(Errno::Unreachable) => Self::Unreachable,
@@ -182,26 +184,19 @@ impl Fault {
     }
 }
 
-fn capture<'t>(pattern: &LazyRegex, text: &'t str) -> Option<&'t str> {
-    let found = pattern.get()?.captures(text)?;
-    Some(found.get(1).or_else(|| found.get(2))?.as_str())
-}
-
 /// Returns the name that a lookup failed for. In "failed to resolve upstream", there is none.
 fn unresolved_name(text: &str) -> Option<&str> {
     const NOUNS: &str = "address backend dns domain endpoint host hostname ip name peer proxy remote server service target upstream url";
     const FILLERS: &str = "a an any error failed failure for its of the timed timeout";
-    let all = UNRESOLVED_NAME.get()?.captures_iter(text);
-    let mut names = all.filter_map(|found| found.get(1).or_else(|| found.get(2)));
-    let name = names.find(|name| {
+    let name = UNRESOLVED_NAME.groups(text).find(|name| {
         let is_in = |words: &str| {
             words
                 .split(' ')
-                .any(|word| word.eq_ignore_ascii_case(name.as_str()))
+                .any(|word| word.eq_ignore_ascii_case(&text[name.clone()]))
         };
-        !(is_in(FILLERS) || is_in(NOUNS) && text[..name.start()].ends_with("resolve "))
+        !(is_in(FILLERS) || is_in(NOUNS) && text[..name.start].ends_with("resolve "))
     });
-    name.map(|name| name.as_str())
+    name.map(|name| &text[name])
 }
 
 #[cfg(test)]

@@ -153,17 +153,14 @@ impl Digest {
         let ends = head
             .clone()
             .chain(count.saturating_sub(END_LINES).max(head.end)..count);
-        let ends: Vec<(&str, String)> = ends
-            .map(|at| {
-                (
-                    log.lines[at].text,
-                    log.lines[at].text.trim().to_ascii_lowercase(),
-                )
-            })
-            .collect();
+        let ends = ends.map(|at| &log.lines[at]);
         let matching = |is_wanted: fn(&str) -> bool| {
-            let found = ends.iter().filter(move |(_, lower)| is_wanted(lower));
-            found.map(|(text, _)| (*text).to_owned())
+            let mut verdicts = FxHashMap::default();
+            let found = ends.clone().filter(move |line| {
+                let judge = || is_wanted(&line.text.trim().to_ascii_lowercase());
+                *verdicts.entry(line.shape).or_insert_with(judge)
+            });
+            found.map(|line| line.text.to_owned())
         };
         let mut times = head.clone().filter_map(|at| log.time(at));
         let listening = listening(&log);
@@ -374,7 +371,7 @@ fn listening(log: &Log<'_>) -> Vec<(i32, String)> {
 /// port(s): 8080`.
 fn listening_port(text: &str) -> Option<i32> {
     let mut marks = ["istening ", " on port", "unning on http"].into_iter();
-    let (_, rest) = marks.find_map(|mark| text.split_once(mark))?;
+    let (_, rest) = text.split_once(marks.find(|mark| text.contains(mark))?)?;
     let rest = rest
         .split([',', '('])
         .find(|part| part.contains(|c: char| c.is_ascii_digit()))?;

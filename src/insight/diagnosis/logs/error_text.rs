@@ -1,5 +1,8 @@
 //! Takes an error apart: its errno, and the paths, names and addresses that it mentions.
 
+use std::sync::LazyLock;
+
+use super::phrases::Phrases;
 use crate::insight::diagnosis::{
     logs::line,
     spec::endpoints::{self, Endpoint},
@@ -45,6 +48,8 @@ const WORDINGS: [(Errno, &[&str]); 9] = [
     ]),
 ];
 
+static ERRNOS: LazyLock<Phrases<Errno>> =
+    LazyLock::new(|| Phrases::new(WORDINGS.map(|(errno, words)| (errno, words.iter().copied()))));
 /// Words before a path that make it part of an HTTP request.
 const METHODS: [&str; 6] = ["GET ", "HEAD ", "POST ", "PUT ", "PATCH ", "DELETE "];
 
@@ -55,7 +60,7 @@ pub(crate) struct ErrorText {
     pub text: String,
     /// The text without its time, level and other fields.
     message: String,
-    lower: String,
+    pub(super) lower: String,
     pub errno: Option<Errno>,
 }
 
@@ -63,11 +68,9 @@ impl ErrorText {
     pub(crate) fn new(first_line: &str, rest: &str) -> Self {
         let text = format!("{first_line}{rest}").replace("\\\"", "\"");
         let lower = text.to_ascii_lowercase();
-        let mut known = WORDINGS.iter();
-        let errno = known.find(|(_, words)| words.iter().any(|word| lower.contains(word)));
         Self {
             message: format!("{}{rest}", line::message(first_line)).replace("\\\"", "\""),
-            errno: errno.map(|(errno, _)| *errno),
+            errno: ERRNOS.first_in(&lower),
             text,
             lower,
         }

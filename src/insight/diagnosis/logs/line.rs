@@ -1,7 +1,10 @@
 //! Classifies one log line: its level, whether it is a stack frame, and its message.
 
+use std::sync::LazyLock;
+
 use serde_json::Value;
 
+use super::phrases::Phrases;
 use crate::insight::diagnosis::logs::{access, formats, wording::Wording};
 
 /// The level of a plain-text line must start within this many bytes.
@@ -98,8 +101,8 @@ pub(super) fn role_and_status(line: &str) -> (Role, Option<u16>) {
 /// Whether a text contains an error keyword. This casts a wider net than [`Wording`], for the last
 /// lines of a program that is known to have failed.
 pub(crate) fn has_error_word(text: &str) -> bool {
-    let lower = text.to_ascii_lowercase();
-    ERROR_WORDS.iter().any(|word| lower.contains(word)) || Wording::of(text).states_failure()
+    static WORDS: LazyLock<Phrases<()>> = LazyLock::new(|| Phrases::new([((), ERROR_WORDS)]));
+    WORDS.first_in(&text.to_ascii_lowercase()).is_some() || Wording::of(text).states_failure()
 }
 
 fn is_frame(text: &str, indented: bool) -> bool {

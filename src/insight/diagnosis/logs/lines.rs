@@ -217,7 +217,7 @@ fn ends_with_dial(before: &[u8]) -> bool {
 
 /// Returns the address that a line failed to reach. Another address is another failure.
 pub(super) fn dialed(text: &str) -> Option<&str> {
-    let (_, rest) = DIALS.iter().find_map(|dial| text.split_once(dial))?;
+    let (_, rest) = text.split_once(DIALS.iter().find(|dial| text.contains(**dial))?)?;
     rest.split(' ').next()
 }
 
@@ -226,17 +226,15 @@ pub(crate) fn without_colours(text: &str) -> Cow<'_, str> {
     if memchr::memchr(0x1b, text.as_bytes()).is_none() {
         return text.into();
     }
-    let mut parts = text.split("\u{1b}[");
-    let first = parts.next().unwrap_or_default();
-    let rest = parts.map(|part| {
+    let (mut plain, mut from) = (String::with_capacity(text.len()), 0);
+    for at in memchr::memmem::find_iter(text.as_bytes(), "\u{1b}[") {
+        plain.push_str(&text[from..at]);
+        let part = &text[at + 2..];
         let code = part.trim_start_matches(|c: char| c.is_ascii_digit() || c == ';');
-        code.strip_prefix(|c: char| c.is_ascii_alphabetic())
-            .unwrap_or(part)
-    });
-    std::iter::once(first)
-        .chain(rest)
-        .collect::<String>()
-        .into()
+        let rest = code.strip_prefix(|c: char| c.is_ascii_alphabetic());
+        from = text.len() - rest.unwrap_or(part).len();
+    }
+    (plain + &text[from..]).into()
 }
 
 /// Splits off the kubelet's timestamp prefix, which is recognized by its nine decimals.

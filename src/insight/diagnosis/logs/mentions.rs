@@ -16,22 +16,21 @@ const MIN_NAME_LEN: usize = 3;
 /// The error lines of all logs, indexed by the names that they mention.
 #[derive(Debug)]
 pub(crate) struct Mentions {
-    logs: Vec<(LogKey, Arc<Digest>)>,
+    /// Each log with its version.
+    logs: Vec<(LogKey, u64, Arc<Digest>)>,
     /// Sorted tuples of name hash, log index and entry index.
     names: Vec<(u64, u32, u32)>,
 }
 
 impl Mentions {
-    pub(crate) fn new(logs: Vec<(LogKey, Arc<Digest>)>) -> Self {
+    pub(crate) fn new(logs: Vec<(LogKey, u64, Arc<Digest>)>) -> Self {
         let mut names = Vec::new();
-        for (log, (_, digest)) in (0..).zip(&logs) {
+        for (log, (.., digest)) in (0..).zip(&logs) {
             for (nth, entry) in (0..)
                 .zip(&digest.entries)
                 .filter(|(_, entry)| entry.is_error)
             {
-                names.extend(
-                    words(&entry.text).map(|word| (FxBuildHasher.hash_one(word), log, nth)),
-                );
+                names.extend(words(&entry.text).map(|word| (Self::hash(word), log, nth)));
             }
         }
         names.sort_unstable();
@@ -39,23 +38,47 @@ impl Mentions {
         Self { logs, names }
     }
 
-    /// Returns the error lines that contain `name` as a whole word, in log order.
-    pub(crate) fn lines_with<'a>(
-        &'a self,
-        name: &'a str,
-    ) -> impl Iterator<Item = (&'a LogKey, &'a Entry)> {
-        let hash = FxBuildHasher.hash_one(name);
-        let from = self
-            .names
-            .partition_point(|(name_hash, ..)| *name_hash < hash);
+    pub(crate) fn hash(name: &str) -> u64 {
+        FxBuildHasher.hash_one(name)
+    }
+
+    /// Returns the log index and the entry index of each line that has the name with this hash.
+    fn positions(&self, hash: u64) -> impl Iterator<Item = (usize, usize)> {
+        let from = self.names.partition_point(|(name, ..)| *name < hash);
         let same = self.names[from..]
             .iter()
-            .take_while(move |(name_hash, ..)| *name_hash == hash);
-        same.map(|(_, log, nth)| {
-            let (key, digest) = &self.logs[*log as usize];
-            (key, &digest.entries[*nth as usize])
-        })
-        .filter(move |(_, entry)| entry.text.contains(name))
+            .take_while(move |(name, ..)| *name == hash);
+        same.map(|(_, log, nth)| (*log as usize, *nth as usize))
+    }
+
+    /// Returns a value that changes with the logs that mention the name with this hash.
+    pub(crate) fn version_of(&self, hash: u64) -> u64 {
+        let versions = self.positions(hash).map(|(log, _)| self.logs[log].1);
+        versions.fold(0, u64::wrapping_add)
+    }
+
+    pub(crate) const fn of(self: Arc<Self>, name: &str) -> MentionsOf<'_> {
+        MentionsOf { index: self, name }
+    }
+}
+
+/// The part of the index that is about one name.
+pub(crate) struct MentionsOf<'a> {
+    index: Arc<Mentions>,
+    name: &'a str,
+}
+
+impl MentionsOf<'_> {
+    /// Returns the error lines that contain the name as a whole word, in log order.
+    pub(crate) fn lines(&self) -> impl Iterator<Item = (&LogKey, &Entry)> {
+        let lines = self
+            .index
+            .positions(Mentions::hash(self.name))
+            .map(|(log, nth)| {
+                let (key, _, digest) = &self.index.logs[log];
+                (key, &digest.entries[nth])
+            });
+        lines.filter(|(_, entry)| entry.text.contains(self.name))
     }
 }
 

@@ -38,7 +38,7 @@ const INDIRECT_WEIGHT: f64 = 0.9;
 /// Returns the last lines of the fetched logs of a pod, at any level.
 pub(crate) fn lines(cx: &Context<'_>, pod: &Pod, topic: &str) -> Vec<Signal> {
     let object = pod.reference();
-    let logs = cx.case.logs.of_pod(pod.meta.namespace(), pod.meta.name());
+    let logs = cx.case.logs.texts_of_pod(&pod.meta.key);
     let lines = logs.flat_map(|(key, text)| log_tail::tail(text).map(move |line| (key, line)));
     lines
         .map(|(key, line)| Signal::line(&object, topic, key, line, None))
@@ -98,13 +98,13 @@ fn request_controller_logs(cx: &mut Context<'_>, object: &ObjectRef) {
 pub(crate) fn match_mentions(cx: &mut Context<'_>) {
     let cause_known = cx.has_root_cause(SUFFICIENT_CONFIDENCE);
     let seen: Vec<ObjectRef> = cx.seen().cloned().collect();
-    let mentions = cx.mentions();
     for object in &seen {
         if !cause_known {
             request_controller_logs(cx, object);
         }
         for name in names(cx, object) {
-            let lines = mentions.lines_with(&name).filter(|(key, entry)| {
+            let mentions = cx.mentions(&name);
+            let lines = mentions.lines().filter(|(key, entry)| {
                 !cx.has_seen(&ObjectRef::new("Pod", &key.namespace, &key.pod))
                     && matches_namespace(key, &entry.text, object)
             });
@@ -166,23 +166,21 @@ pub(crate) fn line_about(
 /// Returns the last error that names a custom resource together with its kind or its namespace.
 pub(crate) fn error_about(cx: &Context<'_>, object: &ObjectRef) -> Option<Signal> {
     let kind = object.kind.split('.').next()?.to_lowercase();
-    let mentions = cx.mentions();
-    let lines = mentions
-        .lines_with(&object.key.name)
-        .filter(|(key, entry)| {
-            let text = entry.text.to_lowercase();
-            matches_namespace(key, &text, object)
-                && (text.contains(&kind) || text.contains(&object.key.to_string()))
-        });
+    let mentions = cx.mentions(&object.key.name);
+    let lines = mentions.lines().filter(|(key, entry)| {
+        let text = entry.text.to_lowercase();
+        matches_namespace(key, &text, object)
+            && (text.contains(&kind) || text.contains(&object.key.to_string()))
+    });
     let (key, entry) = lines.last()?;
     Some(Signal::entry("log:app", key, entry, None))
 }
 
 /// Returns the error of a program that is forbidden to create objects of a kind in a namespace.
 pub(crate) fn forbidden(cx: &Context<'_>, namespace: &str, kind: &str) -> Option<Signal> {
-    let mentions = cx.mentions();
+    let mentions = cx.mentions(kind);
     let mut lines = mentions
-        .lines_with(kind)
+        .lines()
         .map(|(key, entry)| (key, entry, entry.text.replace('\\', "")));
     let (in_namespace, action) = (
         format!("in the namespace \"{namespace}\""),

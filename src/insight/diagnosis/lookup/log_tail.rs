@@ -5,15 +5,18 @@ use std::sync::Arc;
 use crate::{
     domain::{CompactSort, Container, ContainerState, ContainerStatus, LogKey, Pod, Text},
     insight::diagnosis::{
-        Evidence,
+        DiagnosisInput, Evidence, Memo,
         engine::{context::Context, signal::Signal},
-        logs::digest::{self, Digest, Entry},
+        logs::{
+            compact::{self, SEARCHED_LINES},
+            digest::{self, Digest, Entry},
+        },
         lookup::csi_drivers,
     },
 };
 
-/// Number of lines that [`tail`] reads from the end of a log.
-const LAST_LINES: usize = 300;
+/// Bytes that are kept as text of the digested log of a failed container.
+const KEPT_BYTES: usize = 2048;
 /// Maximum number of error lines quoted per container.
 const MAX_ERRORS: usize = 5;
 
@@ -106,7 +109,7 @@ pub(crate) fn last_lines(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) 
 
 /// Returns the last non-empty lines of a log, at any level.
 pub(crate) fn tail(text: &str) -> impl Iterator<Item = &str> {
-    let lines = digest::last_lines(text, LAST_LINES).lines();
+    let lines = digest::last_lines(text, SEARCHED_LINES).lines();
     lines.map(str::trim_end).filter(|line| !line.is_empty())
 }
 
@@ -145,4 +148,29 @@ pub(crate) fn listening_ports(
         }
     }
     found
+}
+
+/// Digests a log. Returns the lines that rules may still search as text, and a hash of what it says.
+pub(crate) fn compacted(
+    case: &DiagnosisInput<'_>,
+    memo: &Memo,
+    key: &LogKey,
+    text: &str,
+) -> (Arc<str>, u64) {
+    let pod = case.inventory.pods.find(&key.namespace, &key.pod);
+    let status = pod.and_then(|pod| pod.status_of(&key.container));
+    let has_failed = key.previous || status.is_some_and(|status| !status.ready);
+    let digest = memo.digest(case, key).unwrap_or_default();
+    let part = if has_failed {
+        crate::text::end(text, KEPT_BYTES).into()
+    } else if pod.is_some_and(|pod| csi_drivers::is_driver(&pod.spec)) {
+        // A driver's errors are counted.
+        digest::last_lines(text, SEARCHED_LINES).into()
+    } else {
+        compact::without_repeats(text).into()
+    };
+    (
+        part,
+        compact::meaning(&digest, case.logs.read_at(key), has_failed),
+    )
 }

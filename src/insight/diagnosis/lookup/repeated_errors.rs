@@ -68,7 +68,7 @@ impl RunningLog<'_> {
         };
         !course.has_stopped
             && last.is_none_or(|last| {
-                !cx.is_older_than(last.time, course.quiet_limit) || was_recent(last.time)
+                was_recent(last.time) || !cx.is_older_than(last.time, course.quiet_limit)
             })
     }
 

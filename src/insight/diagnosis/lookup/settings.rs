@@ -1,6 +1,8 @@
 //! Everything that configures a container, as lines of text with their sources: variables, the
 //! command, and mounted ConfigMaps.
 
+use std::cell::OnceCell;
+
 use crate::{
     domain::{
         CompactSort, Container, EnvValue, INLINE_MASK, Key, Kind, Lookup, ObjectRef, Pod, Service,
@@ -203,6 +205,8 @@ pub(crate) struct Settings<'a> {
     pub unread: Vec<ObjectRef>,
     /// The addresses in Secrets whose values the user allowed to be read, by variable.
     secret_addresses: Vec<(Text, Endpoint)>,
+    /// The addresses in each setting.
+    endpoints: OnceCell<Vec<Vec<Endpoint>>>,
 }
 
 impl<'a> Settings<'a> {
@@ -212,6 +216,7 @@ impl<'a> Settings<'a> {
             files: mounts::files(cx, pod, container),
             unread: Vec::new(),
             secret_addresses: Vec::new(),
+            endpoints: OnceCell::new(),
         };
         let setting = |source, text, is_code| Setting {
             source,
@@ -348,9 +353,13 @@ impl<'a> Settings<'a> {
             }
             found
         };
-        let all = self.iter().flat_map(|setting| {
-            let found = of_setting(setting).into_iter();
-            found.map(move |endpoint| (endpoint, setting))
+        let each = self
+            .endpoints
+            .get_or_init(|| self.iter().map(of_setting).collect());
+        let all = self.iter().zip(each).flat_map(|(setting, found)| {
+            found
+                .iter()
+                .map(move |endpoint| (endpoint.clone(), setting))
         });
         all.collect()
     }

@@ -1,9 +1,15 @@
 //! Regular expressions that are compiled on first use. There are hundreds, and few are ever needed.
 
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::{
+    ops::Range,
+    sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError},
+};
 
 use regex::Regex;
-use regex_automata::{Input, meta, util::syntax};
+use regex_automata::{
+    Input, Match, meta,
+    util::{captures::Captures, syntax},
+};
 
 use crate::insight::diagnosis::Facts;
 
@@ -16,36 +22,45 @@ const DFA_CACHE: usize = 256 << 10;
 pub struct LazyRegex {
     text: String,
     compiled: OnceLock<Option<Regex>>,
-    ascii: OnceLock<Option<Arc<AsciiRegex>>>,
+    /// Without Unicode support. It matches the same on ASCII text, and is a fraction of the size.
+    ascii: OnceLock<Option<Arc<SmallRegex>>>,
+    unicode: OnceLock<Option<Arc<SmallRegex>>>,
 }
 
-/// A regex without Unicode support, which matches the same on ASCII text and is a fraction of the
-/// size.
+/// A regex for short texts, which is built quickly and takes little memory.
 #[derive(Debug)]
-struct AsciiRegex {
+struct SmallRegex {
     regex: meta::Regex,
     /// The memory that searches work in. The regex's own pool would keep one for every thread.
     scratch: Mutex<Option<Box<meta::Cache>>>,
 }
 
-impl AsciiRegex {
-    fn new(text: &str) -> Option<Self> {
+impl SmallRegex {
+    fn new(text: &str, is_unicode: bool) -> Option<Arc<Self>> {
+        // A DFA needs the reversed expression too, which takes a megabyte with Unicode classes.
         let config = meta::Config::new()
-            .utf8_empty(false)
+            .utf8_empty(is_unicode)
+            .auto_prefilter(false)
             .onepass(false)
+            .dfa(false)
+            .hybrid(!is_unicode)
             .hybrid_cache_capacity(DFA_CACHE);
         let regex = meta::Regex::builder()
             .configure(config)
-            .syntax(syntax::Config::new().unicode(false).utf8(false))
+            .syntax(syntax::Config::new().unicode(is_unicode).utf8(is_unicode))
             .build(text);
-        Some(Self {
+        Some(Arc::new(Self {
             regex: regex.ok()?,
             scratch: Mutex::default(),
-        })
+        }))
+    }
+
+    fn scratch(&self) -> MutexGuard<'_, Option<Box<meta::Cache>>> {
+        self.scratch.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn search<T>(&self, search: impl FnOnce(&meta::Regex, &mut meta::Cache) -> T) -> T {
-        let mut scratch = self.scratch.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut scratch = self.scratch();
         let scratch = scratch.get_or_insert_with(|| Box::new(self.regex.create_cache()));
         search(&self.regex, scratch)
     }
@@ -59,12 +74,14 @@ impl LazyRegex {
             text,
             compiled: OnceLock::new(),
             ascii: OnceLock::new(),
+            unicode: OnceLock::new(),
         }
     }
 
     /// Wraps one of the program's own patterns. An invalid one fails every test that uses it.
     pub(crate) fn built_in(text: String) -> Self {
-        assert!(regex_syntax::parse(&text).is_ok(), "invalid: {text}");
+        let mut parser = regex_syntax::ast::parse::Parser::new();
+        assert!(parser.parse(&text).is_ok(), "invalid: {text}");
         Self::new(text)
     }
 
@@ -74,53 +91,66 @@ impl LazyRegex {
         &self.text
     }
 
-    fn for_ascii(&self, text: &str) -> Option<&AsciiRegex> {
-        let build = || AsciiRegex::new(&self.text).map(Arc::new);
-        text.is_ascii()
-            .then(|| self.ascii.get_or_init(build).as_deref())?
+    fn for_text(&self, text: &str) -> Option<&SmallRegex> {
+        let ascii = || {
+            self.ascii
+                .get_or_init(|| SmallRegex::new(&self.text, false))
+                .as_deref()
+        };
+        let unicode = || {
+            self.unicode
+                .get_or_init(|| SmallRegex::new(&self.text, true))
+                .as_deref()
+        };
+        text.is_ascii().then(ascii).flatten().or_else(unicode)
     }
 
     /// Whether the regex matches anywhere in `text`.
     pub(crate) fn is_match(&self, text: &str) -> bool {
-        match self.for_ascii(text) {
-            Some(ascii) => ascii.search(|regex, scratch| {
-                let input = Input::new(text).earliest(true);
-                regex.search_half_with(scratch, &input).is_some()
-            }),
-            None => self.get().is_some_and(|regex| regex.is_match(text)),
-        }
+        let input = Input::new(text).earliest(true);
+        self.for_text(text).is_some_and(|small| {
+            small.search(|regex, scratch| regex.search_half_with(scratch, &input).is_some())
+        })
+    }
+
+    fn captures(&self, text: &str, from: usize) -> Option<(Match, Captures)> {
+        self.for_text(text)?.search(|regex, scratch| {
+            let mut groups = regex.create_captures();
+            regex.search_captures_with(scratch, &Input::new(text).range(from..), &mut groups);
+            Some((groups.get_match()?, groups))
+        })
     }
 
     /// Returns the position of the first match and its named groups. `name`, `name2`, … are the
     /// same name in different alternatives.
     pub(crate) fn find(&self, text: &str) -> Option<((usize, usize), Facts)> {
-        let fact = |name: &str, range: std::ops::Range<usize>| {
+        let (whole, groups) = self.captures(text, 0)?;
+        let names = groups.group_info().pattern_names(whole.pattern()).flatten();
+        let facts = names.filter_map(|name| {
             let base = name.trim_end_matches(|digit: char| digit.is_ascii_digit());
-            (base.to_owned(), text[range].to_owned())
-        };
-        if let Some(ascii) = self.for_ascii(text) {
-            let mut groups = ascii.regex.create_captures();
-            ascii.search(|regex, scratch| {
-                regex.search_captures_with(scratch, &Input::new(text), &mut groups);
-            });
-            let whole = groups.get_match()?;
-            let names = groups.group_info().pattern_names(whole.pattern()).flatten();
-            let facts =
-                names.filter_map(|name| Some(fact(name, groups.get_group_by_name(name)?.range())));
-            return Some(((whole.start(), whole.end()), facts.collect()));
-        }
-        let regex = self.get()?;
-        let groups = regex.captures(text)?;
-        let names = regex.capture_names().flatten();
-        let facts = names.filter_map(|name| Some(fact(name, groups.name(name)?.range())));
-        let whole = groups.get(0)?;
+            let range = groups.get_group_by_name(name)?.range();
+            Some((base.to_owned(), text[range].to_owned()))
+        });
         Some(((whole.start(), whole.end()), facts.collect()))
+    }
+
+    /// Returns the first group that takes part in each match.
+    pub(crate) fn groups(&self, text: &str) -> impl Iterator<Item = Range<usize>> {
+        let mut from = 0;
+        std::iter::from_fn(move || {
+            let (whole, groups) = self
+                .captures(text, from)
+                .filter(|(whole, _)| !whole.is_empty())?;
+            from = whole.end();
+            Some(groups.iter().skip(1).flatten().next()?.range())
+        })
     }
 
     /// Frees the memory that searches work in. The next search allocates it again.
     pub(crate) fn release_scratch(&self) {
-        if let Some(Some(ascii)) = self.ascii.get() {
-            *ascii.scratch.lock().unwrap_or_else(PoisonError::into_inner) = None;
+        let built = [self.ascii.get(), self.unicode.get()];
+        for small in built.into_iter().flatten().flatten() {
+            *small.scratch() = None;
         }
     }
 

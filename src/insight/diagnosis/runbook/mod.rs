@@ -111,6 +111,7 @@ impl Runbooks {
     #[must_use]
     pub fn new(runbooks: Vec<Runbook>) -> Self {
         let mut out = Self::default();
+        out.all.reserve_exact(runbooks.len());
         for runbook in runbooks {
             if let Some(index) = out.by_id.get(&runbook.id) {
                 out.all[*index] = runbook;

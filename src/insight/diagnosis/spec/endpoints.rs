@@ -1,6 +1,6 @@
 //! Finds hosts and ports in free text: an error, a command or a line of configuration.
 
-use std::{fmt, net::Ipv4Addr};
+use std::{borrow::Cow, fmt, net::Ipv4Addr};
 
 /// Endings of source and configuration files, which a line number may follow as a port does.
 const FILE_ENDINGS: [&str; 17] = [
@@ -94,9 +94,13 @@ fn words(text: &str) -> Vec<Word<'_>> {
 
 /// Returns the endpoints in a text, in its order. An address in parentheses follows its name.
 pub(crate) fn in_text(text: &str) -> Vec<Endpoint> {
-    let text = text
-        .replace("[::1]", "localhost")
-        .replace(" ::1:", " localhost:");
+    let text: Cow<'_, str> = match text.contains("::1") {
+        true => text
+            .replace("[::1]", "localhost")
+            .replace(" ::1:", " localhost:")
+            .into(),
+        false => text.into(),
+    };
     let words = words(&text);
     let hosts = (0..words.len()).filter(|at| is_host(words[*at].text));
     let mut found: Vec<Endpoint> = hosts.filter_map(|at| endpoint_at(&words, at)).collect();

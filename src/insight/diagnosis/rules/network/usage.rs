@@ -85,13 +85,11 @@ pub(crate) fn of(cx: &mut Context<'_>, service: &Service) -> Usage {
 /// Returns the newest error line in which a pod that is not behind the Service fails to reach it.
 fn client_error_line(cx: &Context<'_>, service: &Service) -> Option<Evidence> {
     let (namespace, name) = (service.meta.namespace(), service.meta.name());
-    let mentions = cx.mentions();
-    let by_name = mentions.lines_with(name).filter(|(key, entry)| {
+    let (named, addressed) = (cx.mentions(name), cx.mentions(&service.cluster_ip));
+    let by_name = named.lines().filter(|(key, entry)| {
         (key.namespace == *namespace || entry.text.contains(&**namespace)) && fails_to_reach(entry)
     });
-    let by_address = mentions
-        .lines_with(&service.cluster_ip)
-        .filter(|_| service.cluster_ip != "None");
+    let by_address = addressed.lines().filter(|_| service.cluster_ip != "None");
     let is_outsider = |key: &LogKey| {
         let pod = cx.inventory().pods.find(&key.namespace, &key.pod);
         !key.previous

@@ -1,0 +1,162 @@
+//! Tests of which diagnoses are computed again.
+
+use std::path::Path;
+
+use jiff::SignedDuration;
+
+use super::*;
+use crate::{
+    domain::{Key, Kind, Object, Pod, Profile},
+    insight::{
+        diagnosis::{Runbooks, bundled_runbooks, conclusion_of},
+        incidents::survey,
+    },
+    inventory::{ObjectChange, Update},
+    sources::dump::{self, Dump},
+};
+
+fn lab() -> (Dump, Runbooks, Profile) {
+    let read =
+        dump::read(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/dump")).unwrap();
+    (
+        read,
+        Runbooks::new(bundled_runbooks().unwrap()),
+        Profile::default(),
+    )
+}
+
+fn case<'a>((dump, runbooks, profile): &'a (Dump, Runbooks, Profile)) -> DiagnosisInput<'a> {
+    DiagnosisInput {
+        inventory: &dump.inventory,
+        logs: &dump.logs,
+        runbooks,
+        profile,
+        now: dump.now,
+    }
+}
+
+#[test]
+fn nothing_is_diagnosed_again_until_its_inputs_change() {
+    let (mut lab, mut cache) = (lab(), Cache::default());
+    cache.scan(&case(&lab), &[]);
+    let all = cache.computed;
+    cache.scan(&case(&lab), &[]);
+    assert_eq!(cache.computed, all);
+    let pod = lab.0.inventory.pods.iter().next().unwrap().clone();
+    lab.0
+        .inventory
+        .apply(Update::Changes(vec![ObjectChange::Put(Object::Pod(pod))]));
+    cache.scan(&case(&lab), &[]);
+    assert!(
+        (all + 1..all * 3 / 2).contains(&cache.computed),
+        "{} after {all}",
+        cache.computed
+    );
+}
+
+#[test]
+fn an_unchanged_diagnosis_is_stored_once() {
+    let (mut lab, mut cache) = (lab(), Cache::default());
+    let before = cache.scan(&case(&lab), &[]);
+    let subject = before.diagnoses.keys().find(|object| object.kind == "Pod");
+    let (subject, computed) = (subject.unwrap(), cache.computed);
+    let pod = lab.0.inventory.object(subject).unwrap();
+    lab.0
+        .inventory
+        .apply(Update::Changes(vec![ObjectChange::Put(pod)]));
+    let after = cache.scan(&case(&lab), &[]);
+    assert!(cache.computed > computed);
+    assert!(Arc::ptr_eq(
+        &before.diagnoses[subject],
+        &after.diagnoses[subject]
+    ));
+}
+
+#[test]
+fn a_starting_pod_is_diagnosed_again_when_a_grace_period_ends() {
+    let (mut lab, mut cache) = (lab(), Cache::default());
+    let start = lab.0.now;
+    let mut pod = Pod {
+        node: Some("node1".into()),
+        phase: "Pending".into(),
+        ..Pod::default()
+    };
+    pod.meta.key = Key::new("quiet", "starting");
+    pod.meta.created = Some(start).into();
+    let subject = pod.reference();
+    lab.0.inventory.put(Object::Pod(pod.into()));
+    let mut diagnose_after = |seconds| {
+        lab.0.now = start + SignedDuration::from_secs(seconds);
+        let found = cache
+            .diagnoses(&case(&lab), &[&subject], Keep::All)
+            .remove(0);
+        cache.finish(&case(&lab));
+        (found.unwrap().fault, cache.computed)
+    };
+    assert_eq!(diagnose_after(0), (false, 1));
+    assert_eq!(diagnose_after(89), (false, 1));
+    assert_eq!(diagnose_after(90), (false, 2));
+    // no result is kept for more than five minutes
+    assert_eq!(diagnose_after(389), (false, 2));
+    assert_eq!(diagnose_after(390), (false, 3));
+    assert_eq!(diagnose_after(600), (false, 3));
+    assert_eq!(diagnose_after(601), (true, 4));
+    assert_eq!(diagnose_after(750), (true, 4));
+}
+
+#[test]
+fn a_healthy_diagnosis_is_kept_only_when_it_is_asked_for() {
+    let (lab, mut cache) = (lab(), Cache::default());
+    let case = case(&lab);
+    cache.scan(&case, &[]);
+    let mut dropped = cache
+        .subjects
+        .iter()
+        .filter(|(_, cached)| cached.keep == Keep::Notable && cached.diagnosis.is_none());
+    let subject = dropped.next().unwrap().0.clone();
+    assert_eq!(cache.diagnoses(&case, &[&subject], Keep::Notable), [None]);
+    let whole = conclusion_of(&case, &subject, &Arc::default()).unwrap();
+    assert!(!whole.fault && !whole.state.is_empty());
+    assert_eq!(
+        cache.diagnoses(&case, &[&subject], Keep::All),
+        [Some(whole.into())]
+    );
+    assert_eq!(cache.diagnoses(&case, &[&subject], Keep::Notable), [None]);
+}
+
+#[test]
+fn a_parallel_scan_equals_a_sequential_one() {
+    let lab = lab();
+    let parallel = Cache::parallel().scan(&case(&lab), &[]);
+    let sequential = Cache::default().scan(&case(&lab), &[]);
+    assert!(!sequential.incidents.is_empty());
+    assert_eq!(parallel.incidents, sequential.incidents);
+    assert_eq!(parallel.diagnoses, sequential.diagnoses);
+}
+
+#[test]
+fn cached_scan_equals_a_fresh_one_after_random_deletions() {
+    let (mut lab, mut cache) = (lab(), Cache::default());
+    let mut random = fastrand::Rng::with_seed(19);
+    let kinds = [
+        Kind::Pod,
+        Kind::Pod,
+        Kind::Service,
+        Kind::Deployment,
+        Kind::Claim,
+        Kind::Event,
+        Kind::StorageClass,
+    ];
+    for _ in 0..40 {
+        let kind = random.choice(kinds).unwrap();
+        let key = random.choice(lab.0.inventory.keys_of(kind));
+        let deletion = key.map(|key| ObjectChange::Gone(kind, key));
+        lab.0
+            .inventory
+            .apply(Update::Changes(deletion.into_iter().collect()));
+        assert_eq!(
+            cache.scan(&case(&lab), &[]).incidents,
+            survey(&case(&lab)).incidents
+        );
+    }
+}
