@@ -52,7 +52,7 @@ pub fn measure(table: &mut ResultTable) {
     input.logs = LogBook::new();
     let matching = with_logs.saturating_sub(time_diagnosis(&input, &runbooks));
     let speed = bytes as f64 / 1e6 / matching.as_secs_f64();
-    table.number("log matching (at least 100)", speed, "MB/s", None);
+    table.at_least("log matching", speed, "MB/s", 100.0);
     measure_long_log(table, &runbooks);
 }
 
@@ -71,7 +71,7 @@ fn measure_long_log(table: &mut ResultTable, runbooks: &Runbooks) {
     let took = time_diagnosis(&input, runbooks);
     table.time("diagnose with a log of 10 MB", took, Some(2000));
     let speed = megabytes / took.as_secs_f64();
-    table.number("log matching, one log (at least 100)", speed, "MB/s", None);
+    table.at_least("log matching, one log", speed, "MB/s", 100.0);
 }
 
 /// Returns an access log in which every tenth request fails.

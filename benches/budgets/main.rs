@@ -3,15 +3,19 @@
 //! A lab with ten thousand pods is served on loopback. The in-process benchmarks run first, then
 //! the program itself runs in a pseudo-terminal. `cargo bench -- inside`, `failing`, `outside`,
 //! `outages`, `keys` or `many` runs one part. `cargo bench -- real` measures against the cluster in `KUBECONFIG`, which must be
-//! on loopback. Nothing here passes or fails, because hardware differs. The table shows each result
+//! on loopback. If `REDBUTTON_STORM` is set, it is a shell command that updates pods there for a minute.
+//! Nothing here passes or fails, because hardware differs. The table shows each result
 //! next to its budget.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 mod cluster;
+mod console;
 mod failing;
 mod inside;
 mod outages;
 mod outside;
+mod process;
+mod real;
 mod results;
 
 use results::ResultTable;
@@ -36,7 +40,7 @@ fn main() {
         failing::measure(&mut table);
     }
     if parts.iter().any(|arg| arg == "real") {
-        outside::real(&mut table);
+        real::measure(&mut table);
         return print!("\nthe cluster of KUBECONFIG, {cores} cores\n\n{table}");
     }
     if wants("outside") {

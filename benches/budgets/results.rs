@@ -30,23 +30,34 @@ impl ResultTable {
         unit: &str,
         budget: Option<f64>,
     ) {
-        let text = |number: f64| {
-            if number < 10.0 {
-                format!("{number:.2} {unit}")
-            } else {
-                format!("{number:.0} {unit}")
-            }
-        };
-        let row = Row {
+        self.add(Row {
             name: name.into(),
-            figure: text(number),
-            budget: budget.map_or_else(String::new, text),
+            figure: text(number, unit),
+            budget: budget.map_or_else(String::new, |limit| format!("≤ {}", text(limit, unit))),
             within: budget.map(|limit| number <= limit),
-        };
+        });
+    }
+
+    /// Records a number whose budget is a minimum.
+    pub fn at_least(&mut self, name: &str, number: f64, unit: &str, minimum: f64) {
+        self.add(Row {
+            name: name.into(),
+            figure: text(number, unit),
+            budget: format!("≥ {}", text(minimum, unit)),
+            within: Some(number >= minimum),
+        });
+    }
+
+    fn add(&mut self, row: Row) {
         // Print progress, because the whole run takes minutes.
         eprintln!("{:58} {:>12}", row.name, row.figure);
         self.rows.push(row);
     }
+}
+
+fn text(number: f64, unit: &str) -> String {
+    let decimals = if number < 10.0 { 2 } else { 0 };
+    format!("{number:.decimals$} {unit}")
 }
 
 impl fmt::Display for ResultTable {
@@ -55,8 +66,8 @@ impl fmt::Display for ResultTable {
         writeln!(f, "|---|---|---|---|")?;
         for row in &self.rows {
             let verdict = match row.within {
-                Some(true) => "within",
-                Some(false) => "over",
+                Some(true) => "met",
+                Some(false) => "missed",
                 None => "",
             };
             writeln!(

@@ -1,0 +1,148 @@
+//! Benchmarks on the real control plane in `KUBECONFIG`. The budgets are for 300 and for 10,000 pods.
+
+use std::{
+    path::Path,
+    process::Command,
+    time::{Duration, Instant},
+};
+
+use http_body_util::BodyExt;
+use redbutton::{domain::Kind, sources::kube::read_list};
+
+use crate::{
+    PODS,
+    cluster::{JSON, PROTOBUF, client, get},
+    console::{Console, IDLE, SETTLED, start},
+    process::run,
+    results::{ResultTable, median},
+};
+
+const ALL_PODS: &str = "/api/v1/pods?resourceVersion=0";
+
+const OF_A_CORE: &str = "% of a core";
+
+/// Runs these benchmarks.
+pub fn measure(table: &mut ResultTable) {
+    let folder = tempfile::tempdir().unwrap();
+    let folder = folder.path();
+    let given = kube::config::Kubeconfig::read().unwrap();
+    let mut servers = given
+        .clusters
+        .iter()
+        .filter_map(|named| named.cluster.as_ref()?.server.as_ref());
+    assert!(
+        servers.all(|server| server.starts_with("https://127.0.0.1:")),
+        "the benchmark only runs against servers on 127.0.0.1"
+    );
+    std::fs::copy(
+        std::env::var("KUBECONFIG").unwrap(),
+        folder.join("kubeconfig"),
+    )
+    .unwrap();
+    let pods = pod_count(folder);
+    let (idle_budget, memory_budget) = if pods >= PODS {
+        large_cluster(table, folder, pods);
+        (1.0, 80.0)
+    } else {
+        table.time(
+            "report, CPU time",
+            median(5, || run(folder, &["report"]).cpu_time),
+            Some(400),
+        );
+        (0.5, 50.0)
+    };
+    let mut console = Console::open(folder);
+    console.watch(SETTLED);
+    table.number(
+        "CPU, idle",
+        console.load(IDLE),
+        OF_A_CORE,
+        Some(idle_budget),
+    );
+    table.number(
+        "resident memory",
+        console.memory("VmRSS"),
+        "MiB",
+        Some(memory_budget),
+    );
+    // It comes last, because it leaves more pods failing.
+    if let Ok(command) = std::env::var("REDBUTTON_STORM") {
+        let mut storm = Command::new("sh").args(["-c", &command]).spawn().unwrap();
+        console.watch(Duration::from_secs(5));
+        table.number(
+            "CPU in a storm",
+            console.load(Duration::from_secs(55)),
+            OF_A_CORE,
+            Some(8.0),
+        );
+        table.number(
+            "resident memory after it",
+            console.memory("VmRSS"),
+            "MiB",
+            None,
+        );
+        assert!(storm.wait().unwrap().success());
+    }
+}
+
+fn large_cluster(table: &mut ResultTable, folder: &Path, pods: usize) {
+    let list = median(3, || whole_list(folder));
+    table.time("the JSON list of all pods", list, None);
+    let (_, full) = start(folder, pods);
+    let report = median(3, || run(folder, &["report"]).time);
+    let diagnose = run(folder, &["diagnose"]);
+    for (name, took, budget) in [
+        ("start to the full pod table", full, 0.2),
+        ("report", report, 1.5),
+        ("diagnose", diagnose.time, 3.0),
+    ] {
+        table.time(name, took, None);
+        table.number(
+            "the same, × the JSON list",
+            took.div_duration_f64(list),
+            "×",
+            Some(budget),
+        );
+    }
+    table.number(
+        "diagnose, peak memory",
+        diagnose.peak_memory,
+        "MiB",
+        Some(130.0),
+    );
+    let capture = run(folder, &["capture", "capture"]);
+    table.number(
+        "capture, peak memory",
+        capture.peak_memory,
+        "MiB",
+        Some(200.0),
+    );
+}
+
+/// Runs `work` with a plain client.
+fn with_client<T>(folder: &Path, work: impl AsyncFnOnce(kube::Client) -> T) -> T {
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let kubeconfig = kube::config::Kubeconfig::read_from(folder.join("kubeconfig")).unwrap();
+    runtime.block_on(async { work(client(kubeconfig).await).await })
+}
+
+/// Returns the time that a plain client needs to list all pods, uncompressed, from the server's
+/// watch cache.
+fn whole_list(folder: &Path) -> Duration {
+    with_client(folder, async |client| {
+        get(&client, "/version", JSON).await;
+        let began = Instant::now();
+        let request = http::Request::get(ALL_PODS).body(kube::client::Body::empty());
+        let mut response = client.send(request.unwrap()).await.unwrap();
+        assert!(response.status().is_success());
+        while response.frame().await.transpose().unwrap().is_some() {}
+        began.elapsed()
+    })
+}
+
+fn pod_count(folder: &Path) -> usize {
+    let body = with_client(folder, async |client| {
+        get(&client, ALL_PODS, PROTOBUF).await
+    });
+    read_list(Kind::Pod, true, body).unwrap().len()
+}
