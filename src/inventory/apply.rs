@@ -21,7 +21,8 @@ impl Inventory {
                 self.repeats += 1;
             }
             UpdateEffect::Usage => self.version += 1,
-            UpdateEffect::Facts => {
+            effect @ (UpdateEffect::SameCrash | UpdateEffect::Facts) => {
+                self.same_crashes += u64::from(effect == UpdateEffect::SameCrash);
                 self.version += 1;
                 self.facts += 1;
             }

@@ -20,6 +20,8 @@ pub(super) enum UpdateEffect {
     None,
     /// A recurring event occurred again, or a node sent a heartbeat.
     Repeats,
+    /// A container crashed again in the same way. Only its log may say something new.
+    SameCrash,
     /// Only usage figures changed.
     Usage,
     /// Something changed that a diagnosis may depend on.
@@ -51,9 +53,16 @@ pub(super) fn effect_of(inventory: &Inventory, update: &Update) -> UpdateEffect 
         }
         Update::Changes(changes) if changes.is_empty() => UpdateEffect::None,
         Update::Changes(changes) => {
-            let repeats = |change: &ObjectChange| matches!(change, ObjectChange::Put(object) if inventory.is_repeat(object));
-            if changes.iter().all(repeats) {
+            let all = |test: fn(&Inventory, &Object) -> bool| {
+                changes.iter().all(|change| match change {
+                    ObjectChange::Put(object) => test(inventory, object),
+                    _ => false,
+                })
+            };
+            if all(Inventory::is_repeat) {
                 UpdateEffect::Repeats
+            } else if all(Inventory::is_same_crash) {
+                UpdateEffect::SameCrash
             } else {
                 UpdateEffect::Facts
             }

@@ -86,6 +86,7 @@ pub struct Inventory {
     pub(super) changes: Changes,
     pub(super) facts: u64,
     pub(super) repeats: u64,
+    pub(super) same_crashes: u64,
     pub(super) unapplied: bool,
     /// What the messages are about, if no objects were read.
     pub(super) message_subjects: Arc<Vec<super::MessageSubject>>,
@@ -124,6 +125,11 @@ impl Inventory {
     /// recurs.
     pub(crate) const fn version_without_repeats(&self) -> u64 {
         self.version - self.repeats + self.details.version()
+    }
+
+    /// Like [`Self::version_without_repeats`], but does not count another crash with the same ending.
+    pub(crate) const fn diagnosed_version(&self) -> u64 {
+        self.version_without_repeats() - self.same_crashes
     }
 
     /// Returns a counter that grows on any change that objects in `namespace` may depend on, except

@@ -154,7 +154,10 @@ fn outlasts_changes(rule: impl Fn(&DiagnosisInput<'_>, &Graph<'_>) -> bool) -> [
             };
             // The second run finds the indexes built.
             recording.run(run);
-            recording.run(run).1.stamp(case, &"shop".into())
+            recording
+                .run(run)
+                .1
+                .stamp(case, &Default::default(), &"shop".into())
         });
         let key = Key::new("books", "ledger");
         match is_service {
@@ -168,7 +171,9 @@ fn outlasts_changes(rule: impl Fn(&DiagnosisInput<'_>, &Graph<'_>) -> bool) -> [
                 .logs
                 .put(LogKey::of(&key, &"a".into(), false), Ok("up".into())),
         }
-        with_case(&dump, |case| stamp.is_current(case, false))
+        with_case(&dump, |case| {
+            stamp.is_current(case, &Default::default(), false)
+        })
     })
 }
 
@@ -179,9 +184,17 @@ fn a_result_is_outdated_by_changes_to_whatever_its_rule_read() {
     });
     assert_eq!(local, [true, true]);
     let direct = outlasts_changes(|case, _| case.inventory.services.find("books", "x").is_none());
-    assert_eq!(direct, [false, false]);
+    assert_eq!(direct, [false, true]);
     let indexed = outlasts_changes(|_, graph| graph.namespace("books").slices("x").is_empty());
-    assert_eq!(indexed, [false, false]);
+    assert_eq!(indexed, [false, true]);
+    assert_eq!(
+        outlasts_changes(|case, _| case.inventory.pods.iter().count() > 0),
+        [true, true]
+    );
+    for (pod, outlasts) in [("ledger", false), ("other", true)] {
+        let logs = outlasts_changes(|case, _| case.logs.of_pod("books", pod).count() == 0);
+        assert_eq!(logs, [true, outlasts]);
+    }
     assert!(!outlasts_changes(|_, graph| graph.service_at("10.0.0.1").is_none())[0]);
     assert_eq!(
         outlasts_changes(|case, _| case.logs.is_empty()),
@@ -197,14 +210,21 @@ fn a_result_that_names_an_application_outlasts_a_refresh_but_not_a_new_revision(
             let apps = Graph::new(case.inventory).targets(&at("StatefulSet/shop/db"), DeployedBy);
             (apps, Inputs::default())
         };
-        Recording::new(case).run(read).1.stamp(case, &"shop".into())
+        Recording::new(case)
+            .run(read)
+            .1
+            .stamp(case, &Default::default(), &"shop".into())
     });
     for (revision, is_current) in [("", true), ("3f2c1ab", false)] {
         let mut app = dump.inventory.apps.iter().next().unwrap().clone();
         Arc::make_mut(&mut app).revision = revision.into();
         dump.inventory.put(Object::App(app));
         assert_eq!(
-            with_case(&dump, |case| stamp.is_current(case, false)),
+            with_case(&dump, |case| stamp.is_current(
+                case,
+                &Default::default(),
+                false
+            )),
             is_current
         );
     }

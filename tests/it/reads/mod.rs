@@ -1,5 +1,7 @@
 //! What the program says while a source is slow, stalled, refusing or absent.
 
+#[cfg(target_os = "linux")]
+mod idle;
 mod matrix;
 mod proxmox_alone;
 mod proxmox_load;

@@ -1,6 +1,11 @@
 //! Plain-HTTP proxies on loopback, one before each server of a lab, that delay or replace replies.
 
-use std::{fs, path::Path, sync::Arc, time::Duration};
+use std::{
+    fs,
+    path::Path,
+    sync::{Arc, Mutex},
+    time::Duration,
+};
 
 use axum::{
     Router,
@@ -70,9 +75,13 @@ pub(super) enum Fault {
     Status(u16),
 }
 
+/// The path of each request so far.
+type Requests = Arc<Mutex<Vec<String>>>;
+
 /// A home directory whose kubeconfig and configuration lead through proxies.
 pub(super) struct Proxied {
     home: tempfile::TempDir,
+    requests: Requests,
     _proxies: JoinSet<()>,
 }
 
@@ -81,9 +90,10 @@ impl Proxied {
     pub(super) fn new(
         runtime: &Runtime,
         lab: &HealthyLab,
-        fault: Fault,
+        fault: impl Into<Option<Fault>>,
         sources: &[Source],
     ) -> Self {
+        let (fault, requests) = (fault.into(), Requests::default());
         let (mut kubeconfig, mut config) = (lab.file("kubeconfig"), lab.file("config.toml"));
         let both = kubeconfig.clone() + &config;
         let pattern = Regex::new(r#""(https://127\.0\.0\.1:\d+)""#).unwrap();
@@ -98,7 +108,7 @@ impl Proxied {
             let own = format!("\"http://{}\"", listener.local_addr().unwrap());
             kubeconfig = kubeconfig.replace(&address[0], &own);
             config = config.replace(&address[0], &own);
-            let proxy = Arc::new(Proxy::new(&address[1], source, fault));
+            let proxy = Arc::new(Proxy::new(&address[1], source, fault, requests.clone()));
             let handle = move |request: Request| proxy.clone().handle(request);
             let serving = axum::serve(listener, Router::new().fallback(handle));
             proxies.spawn_on(async { serving.await.unwrap() }, runtime.handle());
@@ -109,8 +119,13 @@ impl Proxied {
         fs::write(home.path().join("config.toml"), config).unwrap();
         Self {
             home,
+            requests,
             _proxies: proxies,
         }
+    }
+
+    pub(super) fn requests(&self) -> Vec<String> {
+        self.requests.lock().unwrap().clone()
     }
 
     pub(super) fn home(&self) -> &Path {
@@ -122,11 +137,12 @@ struct Proxy {
     client: reqwest::Client,
     upstream: String,
     source: Source,
-    fault: Fault,
+    fault: Option<Fault>,
+    requests: Requests,
 }
 
 impl Proxy {
-    fn new(upstream: &str, source: Source, fault: Fault) -> Self {
+    fn new(upstream: &str, source: Source, fault: Option<Fault>, requests: Requests) -> Self {
         let provider = rustls::crypto::aws_lc_rs::default_provider();
         provider.install_default().ok();
         // the lab's certificates are self-signed
@@ -140,17 +156,22 @@ impl Proxy {
             upstream: upstream.into(),
             source,
             fault,
+            requests,
         }
     }
 
     async fn handle(self: Arc<Self>, request: Request) -> Response {
+        self.requests
+            .lock()
+            .unwrap()
+            .push(request.uri().path().into());
         match self.fault {
-            Fault::Delay => tokio::time::sleep(DELAY).await,
-            Fault::Stall if request.uri().path().contains(self.source.list()) => {
+            Some(Fault::Delay) => tokio::time::sleep(DELAY).await,
+            Some(Fault::Stall) if request.uri().path().contains(self.source.list()) => {
                 std::future::pending::<()>().await;
             }
-            Fault::Stall => {}
-            Fault::Status(code) => {
+            Some(Fault::Stall) | None => {}
+            Some(Fault::Status(code)) => {
                 let message = http::StatusCode::from_u16(code).unwrap().canonical_reason();
                 let status = json!({"kind": "Status", "code": code, "message": message});
                 let response = Response::builder().status(code);

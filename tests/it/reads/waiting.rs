@@ -8,7 +8,7 @@ use super::{
 };
 use crate::support::pty::Screen;
 
-fn open(proxied: &Proxied, arguments: &[&str]) -> Screen {
+pub(super) fn open(proxied: &Proxied, arguments: &[&str]) -> Screen {
     let config = proxied.home().join("config.toml");
     let options = ["--config", config.to_str().unwrap()];
     Screen::open(&[&options[..], arguments].concat(), proxied.home())

@@ -83,7 +83,7 @@ impl Inputs {
     fn remote_version(&self, case: &DiagnosisInput<'_>, memo: &Memo, own: &Text) -> u64 {
         let (reads, inventory) = (&self.reads, case.inventory);
         let others = reads.namespaces.iter().filter(|other| *other != own);
-        let objects = u64::from(reads.cluster) * inventory.version_without_repeats()
+        let objects = u64::from(reads.cluster) * inventory.diagnosed_version()
             + u64::from(reads.apps) * inventory.app_changes()
             + inventory.changes_of(|kind| reads.kinds.contains(&kind))
             + others.map(|other| inventory.changes_in(other)).sum::<u64>();

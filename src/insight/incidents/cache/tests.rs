@@ -6,7 +6,7 @@ use jiff::SignedDuration;
 
 use super::*;
 use crate::{
-    domain::{Key, Kind, Object, Pod, Profile},
+    domain::{Key, Kind, LogKey, Object, Pod, Profile},
     insight::{
         diagnosis::{Runbooks, bundled_runbooks, conclusion_of},
         incidents::survey,
@@ -159,4 +159,67 @@ fn cached_scan_equals_a_fresh_one_after_random_deletions() {
             survey(&case(&lab)).incidents
         );
     }
+}
+
+/// Scans as the console does, and returns the number of diagnoses that this took.
+fn work(lab: &mut (Dump, Runbooks, Profile), cache: &mut Cache) -> usize {
+    let before = cache.computed;
+    lab.0.logs = cache.compact_logs(&case(lab));
+    cache.scan(&case(lab), &[]);
+    cache.computed - before
+}
+
+#[test]
+fn another_restart_costs_no_diagnosis_unless_it_ends_differently() {
+    let (mut lab, mut cache) = (lab(), Cache::continuous());
+    let crashing = lab
+        .0
+        .inventory
+        .pods
+        .iter()
+        .find(|pod| pod.status_word() == "CrashLoopBackOff");
+    let mut pod = Pod::clone(crashing.unwrap());
+    let mut crash = |restarts, exit_code| {
+        let status = &mut pod.statuses[0];
+        status.restarts = restarts;
+        status.last.as_mut().unwrap().exit_code = exit_code;
+        let change = ObjectChange::Put(Object::Pod(pod.clone().into()));
+        lab.0.inventory.apply(Update::Changes(vec![change]));
+        work(&mut lab, &mut cache)
+    };
+    let all = crash(20, 1);
+    let (same, other) = (crash(21, 1), crash(22, 139));
+    assert!(
+        same == 0 && (1..all / 4).contains(&other),
+        "{same} and {other} of {all}"
+    );
+}
+
+#[test]
+fn a_log_that_is_read_again_costs_diagnoses_only_if_it_says_something_new() {
+    let (mut lab, mut cache) = (lab(), Cache::continuous());
+    let pod = lab
+        .0
+        .inventory
+        .pods
+        .iter()
+        .find(|pod| pod.is_ready())
+        .unwrap();
+    let key = LogKey::of(&pod.meta.key, &pod.statuses[0].name, false);
+    let mut read = |line: &str| {
+        lab.0.logs.put(key.clone(), Ok(line.repeat(30).into()));
+        let fresh = survey(&case(&lab)).incidents.len();
+        let computed = work(&mut lab, &mut cache);
+        assert_eq!(cache.scan(&case(&lab), &[]).incidents.len(), fresh);
+        computed
+    };
+    let all = read("INFO served request 1\n");
+    let (same, other) = (
+        read("INFO served request 2\n"),
+        read("ERROR write /data/x: no space left on device\n"),
+    );
+    assert!(
+        same <= 3 && (same + 1..all / 4).contains(&other),
+        "{same} and {other} of {all}"
+    );
 }

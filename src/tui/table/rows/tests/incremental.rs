@@ -1,13 +1,24 @@
 //! A list that follows changes equals one that is built from scratch, and reads only what changed.
 
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::{
+    path::Path,
+    sync::atomic::{AtomicUsize, Ordering},
+};
 
 use proptest::{prelude::*, sample::select, test_runner::RngSeed};
+use ratatui::{Terminal, backend::TestBackend};
 
 use super::*;
 use crate::{
     domain::{Kind, PodUsage, Quantity},
-    tui::table::spec::{ColumnSpec, RowAccessors},
+    tui::{
+        Background, Theme,
+        table::{
+            render::draw_table,
+            spec::{ColumnSpec, RowAccessors},
+            state::TableScreen,
+        },
+    },
 };
 
 const PODS: usize = 120;
@@ -192,4 +203,50 @@ fn only_changed_objects_are_read() {
     let deleted = deleted.map(|key| ObjectChange::Gone(Kind::Pod, key));
     fixture.inventory.apply(Update::Changes(deleted.collect()));
     assert!(reads(&mut fixture) <= 200, "no more than were deleted");
+}
+
+#[test]
+fn a_frame_builds_only_the_cells_that_it_shows() {
+    static CELLS: AtomicUsize = AtomicUsize::new(0);
+    fn counted<'a>(_: &TableData<'a>, pod: &'a Pod) -> Cell<'a> {
+        CELLS.fetch_add(1, Ordering::Relaxed);
+        Cell::text(&*pod.meta.key.name)
+    }
+    static COUNTING: TableSpec<Pod> = TableSpec {
+        fields: &[
+            ColumnSpec::name("NAME", counted),
+            ColumnSpec::new("DETAIL", counted).rank(7),
+        ],
+        each: |source, _, row| source.inventory.pods.iter().for_each(row),
+        level: |_, _| Level::Ok,
+        cacheable: true,
+        worst_first: true,
+        accessors: RowAccessors::of_object(|pod| Kind::Pod.at(&pod.meta.key)),
+    };
+    let mut fixture = Fixture::new();
+    (0..2000).for_each(|nth| fixture.put("a", &format!("pod-{nth:04}"), "Running"));
+    let mut table = TableScreen::new(TableId::Pods);
+    table.replace_list(Box::new(List::new(&COUNTING, TableId::Pods)));
+    table.fill(&fixture.source(), None, 0);
+    let theme = Theme::named("dark", Path::new("none"), Background::Dark).unwrap();
+    for (width, columns) in [(14, 1), (80, 2)] {
+        CELLS.store(0, Ordering::Relaxed);
+        fixture.put("a", "pod-1000", "Failed");
+        table.move_by(1);
+        table.fill(&fixture.source(), None, 0);
+        let mut terminal = Terminal::new(TestBackend::new(width, 21)).unwrap();
+        terminal
+            .draw(|frame| {
+                draw_table(
+                    frame,
+                    frame.area(),
+                    &theme,
+                    &fixture.source(),
+                    &mut table,
+                    None,
+                )
+            })
+            .unwrap();
+        assert_eq!(CELLS.load(Ordering::Relaxed), 20 * columns);
+    }
 }
