@@ -3,7 +3,6 @@
 mod assistant;
 mod browser;
 mod editor;
-mod evidence;
 mod fix;
 mod forwards;
 mod interactive;

@@ -16,8 +16,10 @@ pub(crate) struct ReadSet {
     pub namespaces: BTreeSet<Text>,
     /// The kinds that were listed in all namespaces. `None` stands for all custom objects.
     pub kinds: BTreeSet<Option<Kind>>,
-    /// Whether any change may matter, also one of usage.
+    /// Whether a change of any object may matter.
     pub cluster: bool,
+    /// Whether a change of usage may matter too.
+    pub usage: bool,
     /// The hashes of the groups of logs that were read, such as those of one pod.
     pub logs: BTreeSet<u64>,
     /// Whether the text of every log was read.
@@ -35,6 +37,7 @@ impl ReadSet {
 
     pub(crate) fn add(&mut self, other: &Self) {
         self.cluster |= other.cluster;
+        self.usage |= other.usage;
         self.all_logs |= other.all_logs;
         self.apps |= other.apps;
         self.kinds.extend(&other.kinds);
@@ -97,6 +100,10 @@ impl Recorder {
 
     pub(crate) fn cluster(&self) {
         self.edit(|reads| reads.cluster = true);
+    }
+
+    pub(crate) fn usage(&self) {
+        self.edit(|reads| (reads.cluster, reads.usage) = (true, true));
     }
 
     pub(crate) fn whole_table(&self) {

@@ -3,8 +3,8 @@
 
 use super::{Inventory, ObjectChange, SourceState, SourceStatus, Update};
 use crate::domain::{
-    ContainerState, ContainerStatus, Freshness, Kind, Node, NodeDisk, NodeUsage, Object, Pod,
-    PveState, Text, VolumeUsage,
+    ContainerState, ContainerStatus, Custom, Freshness, Kind, Node, NodeDisk, NodeUsage, Object,
+    Pod, PveState, Text, VolumeUsage,
 };
 
 /// No rule distinguishes counts of events or restarts above this.
@@ -18,7 +18,7 @@ const RECURRENCE_GAP_SECS: i64 = 600;
 pub(super) enum UpdateEffect {
     /// Only a last-contact time changed.
     None,
-    /// A recurring event occurred again, or a node sent a heartbeat.
+    /// A recurring event occurred again, a node sent a heartbeat, or an autoscaler measured the load.
     Repeats,
     /// A container crashed again in the same way. Only its log may say something new.
     SameCrash,
@@ -162,6 +162,7 @@ impl Inventory {
     pub(super) fn is_repeat(&self, object: &Object) -> bool {
         match object {
             Object::Node(node) => self.is_heartbeat(node),
+            Object::Custom(custom) => self.is_measurement(custom),
             Object::Event(event) => self.events.get(&event.meta.key).is_some_and(|existing| {
                 let gap = existing
                     .last
@@ -195,6 +196,21 @@ impl Inventory {
                 }
                 before == **new
             })
+    }
+
+    /// Whether an autoscaler differs from the stored one only by the load, which it writes every 15 s.
+    fn is_measurement(&self, new: &Custom) -> bool {
+        let without_load = |autoscaler: &Custom| {
+            let mut rest = autoscaler.clone();
+            rest.meta.resource_version = Text::new();
+            if let Some(load) = rest.body.pointer_mut("/status/currentMetrics") {
+                load.take();
+            }
+            rest
+        };
+        let old = || self.custom(&new.kind)?.get(&new.meta.key);
+        new.kind == Kind::Autoscaler.as_str()
+            && old().is_some_and(|old| without_load(old) == without_load(new))
     }
 
     /// Whether a node differs from the stored one only by its heartbeat.
@@ -253,6 +269,27 @@ mod tests {
             memory: Quantity::ZERO,
             at: Some(at(second)),
         }])
+    }
+
+    #[test]
+    fn the_load_of_an_autoscaler_is_shown_but_not_diagnosed() {
+        let mut inventory = Inventory::new();
+        let mut put = |load: u32, replicas: u32| {
+            let status = serde_json::json!({"currentMetrics": [load], "desiredReplicas": replicas});
+            let autoscaler = Custom {
+                kind: Kind::Autoscaler.as_str().into(),
+                body: serde_json::json!({"status": status}),
+                ..Custom::default()
+            };
+            inventory.apply(Update::Changes(vec![ObjectChange::Put(Object::Custom(
+                autoscaler.into(),
+            ))]));
+            (inventory.version(), inventory.facts())
+        };
+        assert_eq!(
+            [put(40, 1), put(45, 1), put(90, 2)],
+            [(1, 1), (2, 1), (3, 2)]
+        );
     }
 
     #[test]

@@ -112,7 +112,7 @@ impl Inventory {
     /// Returns a pod's usage, if it was measured.
     #[must_use]
     pub fn usage_of(&self, pod: &Key) -> Option<&PodUsage> {
-        self.recorder.cluster();
+        self.recorder.usage();
         let found = self.pod_usage.binary_search_by(|row| row.pod.cmp(pod));
         found.ok().map(|at| &self.pod_usage[at])
     }

@@ -127,9 +127,9 @@ impl Inventory {
         self.version - self.repeats + self.details.version()
     }
 
-    /// Like [`Self::version_without_repeats`], but does not count another crash with the same ending.
+    /// Like [`Self::facts`], but counts the details, and not another crash with the same ending.
     pub(crate) const fn diagnosed_version(&self) -> u64 {
-        self.version_without_repeats() - self.same_crashes
+        self.facts + self.details.version() - self.same_crashes
     }
 
     /// Returns a counter that grows on any change that objects in `namespace` may depend on, except

@@ -11,8 +11,8 @@ use std::{
     time::Duration,
 };
 
-/// The share of a core. Watching and drawing take about as much again in a busy cluster.
-const SHARE: f64 = 0.03;
+/// The share of a core. Watching and drawing take up to twice as much in a busy cluster.
+const SHARE: f64 = 0.025;
 /// Maximum number of seconds that are saved up.
 const MAX_SAVED: f64 = 0.3;
 /// A scan waits until it has this many seconds. With less, it would spend most of them on grouping.

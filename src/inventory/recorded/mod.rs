@@ -44,7 +44,7 @@ impl Inventory {
 
     /// Returns the file system usage of a PVC, if it was measured.
     pub(crate) fn usage_of_claim(&self, claim: &Key) -> Option<&VolumeUsage> {
-        self.recorder.cluster();
+        self.recorder.usage();
         self.volume_usage.get(claim)
     }
 
@@ -55,13 +55,13 @@ impl Inventory {
 
     /// Returns the Proxmox VE installation with this name.
     pub(crate) fn installation(&self, name: &str) -> Option<&Arc<PveState>> {
-        self.recorder.cluster();
+        self.recorder.usage();
         self.proxmox.get(name)
     }
 
     /// Returns the further data of the Proxmox VE installation with this name.
     pub(crate) fn pve_details(&self, name: &str) -> &PveDetails {
-        self.recorder.cluster();
+        self.recorder.usage();
         match self.pve_details.get(name) {
             Some(details) => details,
             None => PveDetails::unread(),

@@ -98,7 +98,7 @@ fn heavily_throttled(history: &UsageHistory) -> BTreeSet<&ContainerKey> {
 impl Inventory {
     /// Returns the own samples, and what is derived from the history.
     pub(crate) fn usage_log(&self) -> &UsageLog {
-        self.recorder.cluster();
+        self.recorder.usage();
         &self.usage_log
     }
 

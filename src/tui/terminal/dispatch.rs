@@ -20,6 +20,8 @@ const BURST: Duration = Duration::from_millis(2);
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Redraw {
     No,
+    /// Only figures have changed. While the user is idle, they can wait for the clock.
+    Figures,
     /// After the pause between frames.
     Paced,
     Now,
@@ -65,7 +67,11 @@ fn burst_until(app: &mut App, link: &mut Link, first: Event, end: Instant) -> Re
 fn handle(app: &mut App, link: &Link, event: Event) -> Redraw {
     let (version, had_pods) = (app.version(), !app.inventory.pod_rows.is_empty());
     let is_awaited = event.is_awaited();
-    let is_update = matches!(event, Event::Update(_));
+    let (is_update, is_totals) = (
+        matches!(event, Event::Update(_)),
+        matches!(event, Event::Totals(_)),
+    );
+    let facts = app.inventory.facts();
     apply(app, event);
     send(app, link);
     // the user is also waiting for the first rows
@@ -73,6 +79,8 @@ fn handle(app: &mut App, link: &Link, event: Event) -> Redraw {
         Redraw::Now
     } else if is_update && app.version() == version {
         Redraw::No
+    } else if is_totals || is_update && app.inventory.facts() == facts {
+        Redraw::Figures
     } else {
         Redraw::Paced
     }

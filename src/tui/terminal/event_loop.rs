@@ -51,7 +51,7 @@ const TOTALS_INTERVAL: (Duration, Duration) = (Duration::from_millis(100), Durat
 const TICK: Duration = Duration::from_secs(1);
 /// Time without input after which the user counts as idle.
 const IDLE_AFTER: Duration = Duration::from_secs(30);
-/// While the user is idle, the interval between frames in which only the clock and ages advance.
+/// While the user is idle, the interval between frames in which only the clock, ages and usage change.
 const IDLE_FRAME: Duration = Duration::from_secs(6);
 /// Minimum interval between key-triggered frames while a dialog waits for input, so that the keys
 /// of a paste or a held key share a frame. Elsewhere each key gets its own frame, because the next
@@ -138,7 +138,11 @@ pub(crate) async fn run_linked(
             event = link.recv() => {
                 let Some(event) = event else { return Ok(None) };
                 let redraw = dispatch::burst(&mut app, &mut link, event);
-                dirty |= redraw != Redraw::No;
+                dirty |= match redraw {
+                    Redraw::No => false,
+                    Redraw::Figures => pressed.elapsed() <= IDLE_AFTER,
+                    Redraw::Paced | Redraw::Now => true,
+                };
                 at_once |= redraw == Redraw::Now;
                 None
             }

@@ -84,6 +84,7 @@ impl Inputs {
         let (reads, inventory) = (&self.reads, case.inventory);
         let others = reads.namespaces.iter().filter(|other| *other != own);
         let objects = u64::from(reads.cluster) * inventory.diagnosed_version()
+            + u64::from(reads.usage) * inventory.amounts()
             + u64::from(reads.apps) * inventory.app_changes()
             + inventory.changes_of(|kind| reads.kinds.contains(&kind))
             + others.map(|other| inventory.changes_in(other)).sum::<u64>();

@@ -146,7 +146,14 @@ impl RawPattern {
 /// # Errors
 /// Returns an error if the bundled files are invalid, which the tests rule out.
 pub fn bundled_runbooks() -> Result<Vec<Runbook>, RunbookError> {
-    parse(BUNDLED_FILE, BUNDLED, true).map(without_edits)
+    // One at a time, because the tree of all of them takes megabytes.
+    let starts = memchr::memmem::find_iter(BUNDLED.as_bytes(), "\n[[runbook]]\n");
+    let (mut all, mut topics, mut from) = (Vec::new(), BTreeMap::new(), 0);
+    for to in starts.chain([BUNDLED.len()]) {
+        let text = &BUNDLED[std::mem::replace(&mut from, to)..to];
+        all.extend(without_edits(parse(BUNDLED_FILE, text, true, &mut topics)?));
+    }
+    Ok(all)
 }
 
 /// Parses one runbook file.
@@ -165,19 +172,24 @@ pub(crate) struct ParsedRunbook {
 
 /// Like [`parse_runbooks`], but keeps the edits.
 pub(crate) fn parse_with_edits(file: &str, text: &str) -> Result<Vec<ParsedRunbook>, RunbookError> {
-    parse(file, text, false)
+    parse(file, text, false, &mut BTreeMap::new())
 }
 
 fn without_edits(all: Vec<ParsedRunbook>) -> Vec<Runbook> {
     all.into_iter().map(|parsed| parsed.runbook).collect()
 }
 
-fn parse(file: &str, text: &str, is_bundled: bool) -> Result<Vec<ParsedRunbook>, RunbookError> {
+fn parse(
+    file: &str,
+    text: &str,
+    is_bundled: bool,
+    topics: &mut BTreeMap<String, Topics>,
+) -> Result<Vec<ParsedRunbook>, RunbookError> {
     let mut reader = Reader {
         file,
         text,
         is_bundled,
-        topics: BTreeMap::new(),
+        topics,
     };
     let tree = crate::text::toml_tree::parse(text).map(toml::de::Deserializer::from);
     let parsed = tree.and_then(File::deserialize).map_err(|error| {
@@ -254,7 +266,7 @@ struct Reader<'a> {
     /// startup time.
     is_bundled: bool,
     /// Cache of compiled topic regexes. A file repeats the same few many times.
-    topics: BTreeMap<String, Topics>,
+    topics: &'a mut BTreeMap<String, Topics>,
 }
 
 impl Reader<'_> {

@@ -3,6 +3,8 @@
 //! The default client of the `kube` crate lets each connection's read buffer grow to 400 kB and
 //! keep that size, and the console holds a connection for each of some 60 watches.
 
+use std::time::Duration;
+
 use http::{HeaderValue, Uri};
 use hyper_rustls::MaybeHttpsStream;
 use hyper_timeout::TimeoutConnector;
@@ -14,7 +16,7 @@ use hyper_util::{
             proxy::{SocksV5, Tunnel},
         },
     },
-    rt::{TokioExecutor, TokioIo},
+    rt::{TokioExecutor, TokioIo, TokioTimer},
 };
 use kube::client::{Body, ConfigExt};
 use rustls::crypto::aws_lc_rs;
@@ -29,6 +31,9 @@ use crate::sources::timeout::CONNECT_TIMEOUT;
 /// server sends at most 4 kB of warnings.
 const READ_BUFFER_BYTES: usize = 16 << 10;
 
+/// Time after which an unused connection is closed. The first lists leave dozens, with their buffers.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(20);
+
 /// Opens a stream to a server, directly or through a proxy.
 type Dialer = BoxCloneSyncService<Uri, MaybeHttpsStream<TokioIo<TcpStream>>, BoxError>;
 
@@ -42,6 +47,8 @@ pub(super) fn client(config: &kube::Config) -> kube::Result<kube::Client> {
     connector.set_write_timeout(config.write_timeout);
     let http = Client::builder(TokioExecutor::new())
         .http1_max_buf_size(READ_BUFFER_BYTES)
+        .pool_timer(TokioTimer::new())
+        .pool_idle_timeout(IDLE_TIMEOUT)
         .build::<_, Body>(connector);
     let service = ServiceBuilder::new()
         .layer(config.base_uri_layer())

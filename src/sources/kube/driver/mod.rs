@@ -6,6 +6,7 @@
 //!
 //! The watcher of `kube-runtime` is not used because it has no protobuf support.
 
+mod batching;
 mod endpoint;
 mod frames;
 mod page;

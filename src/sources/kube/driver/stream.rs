@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use http_body_util::BodyExt;
 use kube::client::Body;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::{
     Driver,
+    batching::Batching,
     frames::{Frame, FrameDecoder},
     stall::StallDetector,
     step::{Interruption, ReadRequest},
@@ -88,12 +88,13 @@ impl<S: Subscriber> Driver<S> {
         let quiet = sleep(RESUME_CONFIRM_DELAY);
         let overdue = sleep(stream.duration + limit);
         tokio::pin!(quiet, overdue);
+        let mut batching = Batching::new();
         loop {
             // A watch may be silent until its end, but not before its list is complete.
             let is_list = stream.phase == WatchPhase::Listing;
             let flush_due = self.subscriber.flush_due();
             tokio::select! {
-                part = stream.body.frame() => {
+                part = batching.next(&mut stream.body, is_list) => {
                     let Some(part) = part else { break };
                     let part = part.map_err(|err| ReadError::Transport(error_chain(&err).into()))?;
                     self.getter.mark_received();

@@ -50,7 +50,7 @@ pub(crate) struct Translator {
     owners: HashSet<Shared<Owner>>,
     conditions: HashSet<Arc<ConditionData>>,
     container_identities: HashSet<Arc<Which>>,
-    last_spec: Option<replica::LastSpec>,
+    specs: replica::DecodedSpecs,
 }
 
 impl Translator {
@@ -119,6 +119,7 @@ impl Translator {
     /// Frees interned values that no object uses any more. Call this periodically on a long-lived
     /// source.
     pub(crate) fn sweep(&mut self) {
+        self.specs.clear();
         self.templates
             .retain(|template| Arc::strong_count(template) > 1);
         self.containers

@@ -1,7 +1,7 @@
-//! Decodes pods from protobuf. Replicas are adjacent in a list, and their specs differ only in the
+//! Decodes pods from protobuf. The specs of replicas, and of the versions of a pod, differ only in the
 //! node and in the name of the token volume, so a spec is decoded once for all of them.
 
-use std::sync::Arc;
+use std::{collections::HashMap, hash::BuildHasher, sync::Arc};
 
 use memchr::memmem;
 use prost::{
@@ -31,14 +31,9 @@ struct PodParts {
     status: Option<wire::PodStatus>,
 }
 
-/// The spec of the last pod.
-#[derive(Debug)]
-pub(super) struct LastSpec {
-    /// The protobuf, without what differs between replicas.
-    encoded: Vec<u8>,
-    spec: Arc<PodSpec>,
-    extras: Extras,
-}
+/// The specs that were decoded, by the hash of their protobuf without what differs between replicas.
+/// The map's own hasher computes it, whose random key keeps anyone from making two specs collide.
+pub(super) type DecodedSpecs = HashMap<u64, (Arc<PodSpec>, Extras)>;
 
 impl Translator {
     pub(crate) fn protobuf_pod(&mut self, body: &[u8]) -> Result<Pod, DecodeError> {
@@ -49,15 +44,13 @@ impl Translator {
         } = PodParts::decode(body)?;
         let node = take_node_name(&mut encoded)?;
         blank_token_suffixes(&mut encoded);
-        let last = match self.last_spec.take() {
-            Some(last) if last.encoded == encoded => last,
-            _ => {
-                let (spec, extras) = self.shared_pod_spec(wire::PodSpec::decode(&*encoded)?);
-                LastSpec {
-                    encoded,
-                    spec,
-                    extras,
-                }
+        let hash = self.specs.hasher().hash_one(&encoded);
+        let (spec, extras) = match self.specs.get(&hash) {
+            Some(known) => known.clone(),
+            None => {
+                let decoded = self.shared_pod_spec(wire::PodSpec::decode(&*encoded)?);
+                self.specs.insert(hash, decoded.clone());
+                decoded
             }
         };
         let rest = wire::Pod {
@@ -65,9 +58,7 @@ impl Translator {
             spec: None,
             status,
         };
-        let pod = self.pod_with(rest, last.spec.clone(), last.extras.clone(), &node);
-        self.last_spec = Some(last);
-        Ok(pod)
+        Ok(self.pod_with(rest, spec, extras, &node))
     }
 }
 
@@ -142,15 +133,16 @@ mod tests {
     }
 
     #[test]
-    fn replicas_have_the_same_encoded_spec() {
+    fn the_spec_of_replicas_is_decoded_once() {
         let mut translator = Translator::default();
-        let mut encoded = |pod: wire::Pod| {
+        let pods = [
+            replica("blade1", "abcde", "1"),
+            replica("blade1", "klmno", "2"),
+            replica("blade-two", "fghij", "1"),
+        ];
+        for pod in pods {
             translator.protobuf_pod(&pod.encode_to_vec()).unwrap();
-            translator.last_spec.take().unwrap().encoded
-        };
-        assert_eq!(
-            encoded(replica("blade1", "abcde", "1")),
-            encoded(replica("blade-two", "fghij", "1"))
-        );
+        }
+        assert_eq!(translator.specs.len(), 2);
     }
 }

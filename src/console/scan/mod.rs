@@ -1,15 +1,15 @@
 //! Scans the cluster for incidents outside the UI task, and fetches what the scans need.
 
+mod evidence;
+mod thread;
+
 use std::{
     sync::Arc,
     time::{Duration, Instant},
 };
 
-use rustix::time::{ClockId, clock_gettime};
-
-use super::evidence::{EvidenceCache, Needs};
 use crate::{
-    domain::{LogBook, Object, ObjectRef, Profile, Time},
+    domain::{Freshness, Kind, LogBook, Object, ObjectRef, Profile, Time},
     insight::{
         diagnosis::{
             Conclusion, DiagnosisInput, Reads, Runbooks, add_unread, conclusion_of, is_large,
@@ -23,6 +23,8 @@ use crate::{
     sources::{config_data::SecretAccess, kube::KubeReader},
     tui::{Event, EventSender},
 };
+use evidence::{EvidenceCache, Needs};
+use thread::{ScanThread, cpu_time};
 
 /// Time after which the history is read again, because changes made in the console add to it.
 const HISTORY_TTL: Duration = Duration::from_secs(20);
@@ -41,8 +43,10 @@ const LOG_WAIT: Duration = Duration::from_secs(1);
 pub(super) struct Scanner {
     evidence: EvidenceCache,
     cache: Cache,
+    thread: ScanThread,
     share: CpuShare,
-    /// When `share` was last credited; `None` until the first scan has ended, which is not limited.
+    /// When `share` was last credited; `None` until the first scan of all pods has ended, which is not
+    /// limited.
     credited: Option<Instant>,
     /// The objects on screen that the inventory does not hold.
     unlisted: Vec<Object>,
@@ -89,12 +93,13 @@ impl Scanner {
         messages
     }
 
-    /// Runs a scan on a blocking thread. Returns it with its CPU time.
+    /// Runs a scan on its thread. Returns it with its CPU time.
     async fn scan(&mut self, request: &Arc<ScanRequest>) -> (SharedScan, Duration) {
         // If the task fails, only the logs remain: those of a dump cannot be read again.
         let spare = Self::new(self.evidence.logs.clone());
         let (mut scanner, request) = (std::mem::replace(self, spare), request.clone());
-        let done = tokio::task::spawn_blocking(move || {
+        let mut thread = std::mem::take(&mut scanner.thread);
+        let done = thread.run(move || {
             let (started, allowance) = (cpu_time(), scanner.allowance(&request.inventory));
             let slice = allowance.map(|time| Slice::new(time, cpu_time));
             let case = DiagnosisInput {
@@ -113,10 +118,10 @@ impl Scanner {
             }
             (scan, took, scanner)
         });
-        let Ok((scan, took, scanner)) = done.await else {
+        let Some((scan, took, scanner)) = done.await else {
             return Default::default();
         };
-        *self = scanner;
+        *self = Self { thread, ..scanner };
         (scan, took)
     }
 
@@ -204,11 +209,6 @@ impl Scanner {
             self.planned = current;
         }
     }
-}
-
-/// Returns the CPU time of this thread. Unlike the clock, it does not count a machine's other work.
-fn cpu_time() -> Duration {
-    Duration::try_from(clock_gettime(ClockId::ThreadCPUTime)).unwrap_or_default()
 }
 
 /// Diagnoses objects in a copy of the inventory, so that looking at one opens no incident.
@@ -334,6 +334,11 @@ pub(super) async fn run_scan(
         (scan, took) = (next, took + round_took);
     }
     request.runbooks.release_scratch();
-    scanner.credited.get_or_insert_with(Instant::now);
+    if !matches!(
+        request.inventory.freshness(Kind::Pod),
+        Freshness::Loading(..)
+    ) {
+        scanner.credited.get_or_insert_with(Instant::now);
+    }
     show(scan, scanner.share.pause_after(took)).await;
 }
