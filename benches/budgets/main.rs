@@ -20,6 +20,10 @@ mod results;
 
 use results::ResultTable;
 
+/// The allocator of the program, for the benchmarks that run in this process.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 /// Number of pods in the benchmark lab.
 const PODS: usize = 10_000;
 /// Number of nodes in the benchmark lab.

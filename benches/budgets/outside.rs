@@ -80,7 +80,9 @@ struct Lab(Child);
 
 impl Lab {
     fn start(folder: &Path, (pods, nodes): (usize, usize), churn: usize) -> Self {
-        let mut child = Command::new(env!("CARGO_BIN_EXE_redbutton"))
+        // A busy lab fills two cores, and a real server does not run on the user's machine.
+        let mut child = Command::new("nice")
+            .args(["-n", "19", env!("CARGO_BIN_EXE_redbutton")])
             .args(["lab", "serve", "--scale"])
             .arg(format!("nodes={nodes},pods={pods},churn={churn}"))
             .arg("--dir")

@@ -181,6 +181,9 @@ impl Inventory {
         let Object::Pod(new) = object else {
             return false;
         };
+        if new.is_ready() {
+            return false;
+        }
         let old = self.pods.get(&new.meta.key);
         old.filter(|old| old.statuses != new.statuses)
             .is_some_and(|old| {

@@ -161,7 +161,7 @@ impl Inventory {
             let Some(parent) = owner.filter(|owner| owner.kind != "ClusterVersion") else {
                 break;
             };
-            let reference = ObjectRef::new(&parent.kind, &meta.key.namespace, &parent.name);
+            let reference = beside(&meta.key, &parent);
             owner = self
                 .object(&reference)
                 .and_then(|object| object.meta().controller().cloned());
@@ -192,11 +192,7 @@ impl Inventory {
                 .meta()
                 .controller()
                 .filter(|owner| kinds.contains(&&*owner.kind))?;
-            Some(ObjectRef::new(
-                &owner.kind,
-                &object.key.namespace,
-                &owner.name,
-            ))
+            Some(beside(&object.key, owner))
         };
         let pod_controllers = [
             "ReplicaSet",
@@ -326,6 +322,12 @@ impl Inventory {
             .filter(|class| class.is_default())
             .max_by_key(|class| class.meta.created.time())
     }
+}
+
+/// Refers to an owner in an object's namespace. It shares their strings, which tables compare faster.
+fn beside(object: &Key, owner: &Owner) -> ObjectRef {
+    let (namespace, name) = (object.namespace.clone(), owner.name.clone());
+    ObjectRef::at(owner.kind.clone(), &Key { namespace, name })
 }
 
 #[cfg(test)]

@@ -41,6 +41,21 @@ pub(crate) enum Depth<'a> {
 }
 
 impl Depth<'_> {
+    /// In a wide scan, words the causes of the worst incidents, whose evidence says what to read next.
+    fn describe(
+        self,
+        cache: &mut Cache,
+        input: &DiagnosisInput<'_>,
+        scan: &mut SharedScan,
+        count: usize,
+    ) {
+        if let Self::Wide(_) = self {
+            let worst = scan.incidents.iter().take(count);
+            let subjects: Vec<_> = worst.map(|incident| incident.subject.clone()).collect();
+            cache.describe(input, scan, &subjects);
+        }
+    }
+
     fn batch(self, input: &DiagnosisInput<'_>, scan: &SharedScan) -> Batch {
         let (size, worst, namespace, workloads) = match self {
             Self::Quick(_) => (LogSize::Tail, QUICK_INCIDENTS, None, None),
@@ -155,18 +170,22 @@ pub(crate) async fn scan(
     // The first logs outdate much of a scan, so the objects without a symptom wait for them.
     if rounds > 0 {
         let input = input(ctx, snapshot, runbooks);
-        let batch = depth.batch(&input, &cache.scan_symptoms(&input));
+        let mut scan = cache.scan_symptoms(&input);
+        depth.describe(&mut cache, &input, &mut scan, THOROUGH_INCIDENTS);
+        let batch = depth.batch(&input, &scan);
         snapshot.fetch(batch).await;
         rounds -= usize::from(is_large(&snapshot.inventory));
     }
-    let is_wide = matches!(depth, Depth::Wide(_));
+
     let mut scan_now = |snapshot: &mut Snapshot| {
-        if is_wide {
+        if let Depth::Wide(_) = depth {
             snapshot.logs = cache.compact_logs(&input(ctx, snapshot, runbooks));
         }
         let input = input(ctx, snapshot, runbooks);
         cache.digest_logs(&input);
-        cache.scan_without_losses(&input, &[])
+        let mut scan = cache.scan_without_losses(&input, &[]);
+        depth.describe(&mut cache, &input, &mut scan, THOROUGH_INCIDENTS);
+        scan
     };
     let mut scan = scan_now(snapshot);
     for _ in 0..rounds {
@@ -176,10 +195,12 @@ pub(crate) async fn scan(
         }
         scan = scan_now(snapshot);
     }
-    if is_wide {
-        let subjects = Vec::from_iter(scan.incidents.iter().map(|one| one.subject.clone()));
-        cache.describe(&input(ctx, snapshot, runbooks), &mut scan, &subjects);
-    }
+    depth.describe(
+        &mut cache,
+        &input(ctx, snapshot, runbooks),
+        &mut scan,
+        usize::MAX,
+    );
     // Without the cache, the diagnoses need not be copied.
     drop(cache);
     scan.into()

@@ -1,8 +1,8 @@
 //! Schedules diagnosis scans and applies their results.
 
-use std::{cell::LazyCell, time::Duration};
+use std::{cell::LazyCell, hash::BuildHasher, time::Duration};
 
-use rustc_hash::FxHashSet;
+use rustc_hash::{FxBuildHasher, FxHashSet};
 
 use super::{
     scan_state::{AbsentIncident, ResolvedIncident, ScanInput},
@@ -11,7 +11,7 @@ use super::{
 use crate::{
     domain::{Freshness, Kind, Object, ObjectRef, Text, Time},
     insight::{
-        diagnosis::Conclusion,
+        diagnosis::{Conclusion, is_large},
         incidents::{Incident, SharedScan},
         timeline::{TimedChange, suspect, timeline},
     },
@@ -31,6 +31,8 @@ const USAGE_RESCAN_SECS: i64 = 60;
 /// Seconds after which a scan runs even if nothing changed: an object that stays in progress for
 /// too long becomes a problem.
 const IDLE_RESCAN_SECS: i64 = 30;
+/// In a large cluster, changes that bring or end no symptom are scanned at most this often, in seconds.
+const QUIET_RESCAN_SECS: i64 = 20;
 /// Number of the first incidents in a namespace that the overview may show with their advice.
 const ADVISED_INCIDENTS: usize = 12;
 /// Maximum delay of the first scan after the first pods arrive, in seconds.
@@ -46,6 +48,12 @@ pub(super) fn is_resolved(since: Time, now: Time) -> bool {
     now.duration_since(since).as_secs() >= RESOLVE_AFTER_SECS
 }
 
+fn symptoms_hash(app: &App) -> u64 {
+    let all = app.derived.totals.symptoms.iter();
+    let hashes = all.map(|symptom| FxBuildHasher.hash_one((&symptom.object, &symptom.what)));
+    hashes.fold(0, u64::wrapping_add)
+}
+
 /// Whether the last scan is out of date.
 fn is_due(app: &App) -> bool {
     let Some(last) = app.scans.last else {
@@ -55,7 +63,11 @@ fn is_due(app: &App) -> bool {
     if age.unsigned_abs() < app.scans.pause.as_secs() {
         return false;
     }
-    let is_changed = last.facts != app.inventory.facts()
+    let is_urgent = age >= QUIET_RESCAN_SECS
+        || !is_large(&app.inventory)
+        || last.symptoms != symptoms_hash(app)
+        || matches!(app.stack.last(), Some(Screen::Guide(_)));
+    let is_changed = (last.facts != app.inventory.facts() && is_urgent)
         || app.scans.alerts != app.inventory.monitoring().alerts
         || app.scans.found.as_ref().is_some_and(|scan| scan.is_behind);
     is_changed
@@ -120,6 +132,7 @@ pub(crate) fn scan_if_due(app: &mut App) {
     app.scans.last = Some(ScanInput {
         version: app.inventory.version_without_repeats(),
         facts: app.inventory.facts(),
+        symptoms: symptoms_hash(app),
         at: app.now,
     });
     let also = app

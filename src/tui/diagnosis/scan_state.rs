@@ -35,6 +35,8 @@ pub(crate) struct ScanState {
 pub(super) struct ScanInput {
     pub(super) version: u64,
     pub(super) facts: u64,
+    /// A hash of the symptoms in the totals at that time.
+    pub(super) symptoms: u64,
     pub(super) at: Time,
 }
 

@@ -1,6 +1,6 @@
 //! Takes an error apart: its errno, and the paths, names and addresses that it mentions.
 
-use std::sync::LazyLock;
+use std::{cell::OnceCell, sync::LazyLock};
 
 use super::phrases::Phrases;
 use crate::insight::diagnosis::{
@@ -62,6 +62,7 @@ pub(crate) struct ErrorText {
     message: String,
     pub(super) lower: String,
     pub errno: Option<Errno>,
+    endpoints: OnceCell<Vec<Endpoint>>,
 }
 
 impl ErrorText {
@@ -73,6 +74,7 @@ impl ErrorText {
             errno: ERRNOS.first_in(&lower),
             text,
             lower,
+            endpoints: OnceCell::new(),
         }
     }
 
@@ -178,6 +180,10 @@ impl ErrorText {
 
     /// Returns the endpoints that it mentions. Of a proxy's error, that is the upstream alone.
     pub(crate) fn endpoints(&self) -> Vec<Endpoint> {
+        self.endpoints.get_or_init(|| self.find_endpoints()).clone()
+    }
+
+    fn find_endpoints(&self) -> Vec<Endpoint> {
         let text = match self.text.split_once("upstream: \"") {
             Some((_, upstream)) => upstream.split('"').next(),
             None => self.text.split(", client: ").next(),

@@ -128,24 +128,22 @@ fn truncated(text: &str) -> &str {
     &text[..end.unwrap_or_default()]
 }
 
-/// The bit of [`CLASSES`] for letters and digits.
-const WORD: u8 = 1;
-/// The bit of [`CLASSES`] for digits.
-const DIGIT: u8 = 2;
-/// The class of each byte. Every byte of a log is looked up here.
-const CLASSES: [u8; 256] = {
-    let mut classes = [0; 256];
-    let mut byte = 0;
-    while byte < 128_u8 {
-        if byte.is_ascii_digit() {
-            classes[byte as usize] = WORD | DIGIT;
-        } else if byte.is_ascii_alphabetic() {
-            classes[byte as usize] = WORD;
-        }
-        byte += 1;
+/// Returns the position of the first digit. Every byte of a log passes here, so it tests eight at once.
+fn first_digit(bytes: &[u8]) -> Option<usize> {
+    const fn each(byte: u8) -> u64 {
+        u64::from_le_bytes([byte; 8])
     }
-    classes
-};
+    let (words, rest) = bytes.as_chunks::<8>();
+    for (nth, word) in words.iter().enumerate() {
+        // Digits become 0 to 9, the only values that borrow when 10 is subtracted.
+        let values = u64::from_le_bytes(*word) ^ each(b'0');
+        let digits = values.wrapping_sub(each(10)) & !values & each(0x80);
+        if digits != 0 {
+            return Some(8 * nth + digits.trailing_zeros() as usize / 8);
+        }
+    }
+    Some(8 * words.len() + rest.iter().position(u8::is_ascii_digit)?)
+}
 
 /// Returns the hash of the shape that [`Log::new`] gives a line.
 pub(super) fn shape_hash(line: &str) -> u64 {
@@ -162,16 +160,13 @@ fn shape_of(text: &str) -> u64 {
         other => *other,
     }));
     let (mut unhashed, mut at) = (0, 0);
-    while at < bytes.len() {
-        if CLASSES[usize::from(bytes[at])] & DIGIT == 0 {
-            at += 1;
-            continue;
-        }
+    while let Some(skipped) = first_digit(&bytes[at..]) {
+        at += skipped;
         let mut start = at;
-        while start > unhashed && CLASSES[usize::from(bytes[start - 1])] != 0 {
+        while start > unhashed && bytes[start - 1].is_ascii_alphanumeric() {
             start -= 1;
         }
-        while at < bytes.len() && CLASSES[usize::from(bytes[at])] != 0 {
+        while at < bytes.len() && bytes[at].is_ascii_alphanumeric() {
             at += 1;
         }
         hasher.write(&bytes[unhashed..start]);
@@ -253,6 +248,18 @@ fn split_timestamp(line: &str) -> (&str, &str) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_first_digit_is_found_among_any_bytes() {
+        let mut random = fastrand::Rng::with_seed(1);
+        for length in (0..40).cycle().take(10_000) {
+            let bytes: Vec<u8> = (0..length).map(|_| random.u8(..)).collect();
+            assert_eq!(
+                first_digit(&bytes),
+                bytes.iter().position(u8::is_ascii_digit)
+            );
+        }
+    }
 
     #[test]
     fn numbers_that_change_the_meaning_change_the_shape() {

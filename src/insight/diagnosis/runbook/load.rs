@@ -424,6 +424,9 @@ mod tests {
                 }
             }
         }
+        // Only the whole text shows an id that occurs twice.
+        let whole = parse(BUNDLED_FILE, BUNDLED, true, &mut BTreeMap::new());
+        assert_eq!(whole.unwrap().len(), all.len());
         assert!(all.len() >= 120, "{} runbooks", all.len());
     }
 

@@ -134,7 +134,8 @@ fn endpoint_at(words: &[Word<'_>], at: usize) -> Option<Endpoint> {
         return endpoint(attached);
     }
     let url = before.rsplit([' ', '"', '\'', '=']).next()?;
-    if let Some((scheme, user)) = url.split_once("://")
+    if url.contains('/')
+        && let Some((scheme, user)) = url.split_once("://")
         && (user.is_empty() || user.ends_with('@'))
     {
         let mut defaults = DEFAULT_PORTS.iter();
