@@ -21,7 +21,7 @@ fn install(name: &str, folder: &Path) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn stored_views_come_back_with_their_namespace_and_history() {
+async fn stored_views_come_back_with_their_namespace_history_and_order() {
     let world = World::open().await;
     let home = world.folder.path();
     install("views.jsonl", &home.join("redbutton"));
@@ -30,6 +30,16 @@ async fn stored_views_come_back_with_their_namespace_and_history() {
         screen.wait("╭ PVCs · 9 · only media");
         screen.send(":\u{1b}[A");
         screen.wait(":pvc -n media");
+        drop(screen);
+        fs::copy(
+            file_of(RELEASE, "sorted-views.jsonl"),
+            home.join("redbutton/views.jsonl"),
+        )
+        .unwrap();
+        let mut screen = Screen::with_kubeconfig(&[], home, Some(&home.join("kubeconfig")));
+        screen.wait("only media · by NAME ↓");
+        screen.send(":pods\r");
+        screen.wait("only media · by NAME ↑");
     });
 }
 
