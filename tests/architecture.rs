@@ -21,7 +21,7 @@ const LAYERS: &[(&str, &[&str])] = &[
     ("domain",    &[]),
     ("text",      &["domain"]),
     ("yaml",      &["domain", "text"]),
-    ("mask",      &["domain", "yaml"]),
+    ("mask",      &["domain", "text", "yaml"]),
     ("text_file", &[]),
     ("par_map",   &[]),
     ("config",    &["domain", "text_file"]),

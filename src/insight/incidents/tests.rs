@@ -138,6 +138,8 @@ fn the_replica_with_a_log_speaks_for_those_without_one() {
     cluster.log(&replica(3), "panic: the queue has no name\n");
     let (scan, computed) = cluster.scan();
     assert_eq!(scan.diagnoses[&replica(0)].subject, replica(3));
+    assert!(scan.own_diagnosis(&replica(3)).is_none(), "it is brief");
+    let scan = Cache::continuous().scan(&cluster.case(), &[]);
     assert!(scan.own_diagnosis(&replica(0)).is_none());
     assert!(scan.own_diagnosis(&replica(3)).is_some());
     cluster.log(&replica(4), "panic: something else\n");

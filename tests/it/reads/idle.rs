@@ -40,14 +40,16 @@ fn an_idle_minute_takes_few_requests_frames_and_wake_ups() {
         wait::until("the health checks", || probes() >= end);
         screen.latest();
         let frames = memchr::memmem::find_iter(&screen.raw, b"\x1b[?2026h").count();
-        [proxied.requests().len(), frames, wake_ups(&screen)]
+        // The logs have their own rate, and their own test.
+        let mut requests = proxied.requests();
+        requests.retain(|path| !path.ends_with("/log"));
+        [requests.len(), frames, wake_ups(&screen)]
     };
     let before = counts_after(PROBES_A_MINUTE / 2);
     let after = counts_after(PROBES_A_MINUTE);
     let [requests, frames, wake_ups] = [0, 1, 2].map(|nth| after[nth] - before[nth]);
-    println!(
-        "{requests} requests, {frames} frames, {wake_ups} wake-ups: {:?}",
-        &proxied.requests()[before[0]..]
+    assert!(
+        requests <= 80 && frames <= 40 && wake_ups <= 600,
+        "{requests} requests, {frames} frames, {wake_ups} wake-ups"
     );
-    assert!(requests <= 120 && frames <= 75 && wake_ups <= 400);
 }

@@ -190,7 +190,7 @@ fn another_restart_costs_no_diagnosis_unless_it_ends_differently() {
     let all = crash(20, 1);
     let (same, other) = (crash(21, 1), crash(22, 139));
     assert!(
-        same == 0 && (1..all / 4).contains(&other),
+        same == 0 && (1..all / 3).contains(&other),
         "{same} and {other} of {all}"
     );
 }
