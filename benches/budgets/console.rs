@@ -31,7 +31,7 @@ pub fn start(folder: &Path, pods: usize) -> (Duration, Duration) {
     let mut full = Vec::new();
     for _ in 0..5 {
         let mut console = Console::open(folder);
-        console.wait("redbutton");
+        console.wait_for_first_frame();
         first.push(console.began.elapsed());
         console.open_pods(pods);
         full.push(console.began.elapsed());
@@ -90,14 +90,18 @@ impl Console {
         }
     }
 
-    /// Reads output until the screen contains `wanted`.
-    fn wait(&mut self, wanted: &str) {
+    fn wait_for_first_frame(&mut self) {
+        self.wait_until(|screen| screen.contains("redbutton"));
+    }
+
+    fn wait_until(&mut self, is_shown: impl Fn(&str) -> bool) {
         let end = Instant::now() + TIMEOUT;
-        while !self.parser.screen().contents().contains(wanted) {
+        while !is_shown(&self.parser.screen().contents()) {
             let left = end.saturating_duration_since(Instant::now());
             let part = self.output.recv_timeout(left);
-            self.parser
-                .process(&part.unwrap_or_else(|_| panic!("no `{wanted}` on the screen")));
+            let part = part
+                .unwrap_or_else(|_| panic!("timed out on:\n{}", self.parser.screen().contents()));
+            self.parser.process(&part);
         }
     }
 
@@ -106,11 +110,16 @@ impl Console {
         self.input.flush().unwrap();
     }
 
+    /// Opens the pod table, and waits until it has at least `count` rows.
     pub fn open_pods(&mut self, count: usize) {
         // Keys that are typed before the first frame may be lost.
-        self.wait("redbutton");
+        self.wait_for_first_frame();
         self.press(":pods\r");
-        self.wait(&format!("pods · {count}"));
+        self.wait_until(|screen| {
+            let titles = screen.split("pods · ").skip(1);
+            let mut rows = titles.filter_map(|rest| rest.split(' ').next()?.parse::<usize>().ok());
+            rows.any(|rows| rows >= count)
+        });
     }
 
     /// Processes the console's output for a while.

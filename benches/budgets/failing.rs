@@ -8,7 +8,7 @@ use std::{
 
 use redbutton::{
     config::profile,
-    domain::{LogBook, LogKey},
+    domain::LogKey,
     insight::{
         diagnosis::{DiagnosisInput, Runbooks, bundled_runbooks},
         incidents::survey,
@@ -19,7 +19,7 @@ use serde_json::{Value, json};
 
 use crate::{
     PODS,
-    results::{ResultTable, median},
+    results::{ResultTable, percentile},
 };
 
 /// One in this many pods crashes.
@@ -31,8 +31,10 @@ const REPLICAS: usize = 2;
 pub fn measure(table: &mut ResultTable) {
     let runbooks = Runbooks::new(bundled_runbooks().unwrap());
     for (shape, per_namespace) in [("80 pods a namespace", 80), ("one namespace", PODS)] {
-        let [small, large] =
-            [PODS / 10, PODS].map(|pods| time_diagnosis(&cluster(pods, per_namespace), &runbooks));
+        let [small, large] = time_diagnoses(
+            &[PODS / 10, PODS].map(|pods| cluster(pods, per_namespace)),
+            &runbooks,
+        );
         table.time(
             format!("diagnose all with logs, {shape}"),
             large,
@@ -46,11 +48,11 @@ pub fn measure(table: &mut ResultTable) {
             Some(12.0),
         );
     }
-    let mut input = cluster(PODS, 80);
-    let bytes: usize = input.logs.iter().map(|(_, text)| text.len()).sum();
-    let with_logs = time_diagnosis(&input, &runbooks);
-    input.logs = LogBook::new();
-    let matching = with_logs.saturating_sub(time_diagnosis(&input, &runbooks));
+    let mut inputs = [cluster(PODS, 80), cluster(PODS, 80)];
+    let logs = std::mem::take(&mut inputs[1].logs);
+    let bytes: usize = logs.iter().map(|(_, text)| text.len()).sum();
+    let [with_logs, without] = time_diagnoses(&inputs, &runbooks);
+    let matching = with_logs.saturating_sub(without);
     let speed = bytes as f64 / 1e6 / matching.as_secs_f64();
     table.at_least("log matching", speed, "MB/s", 100.0);
     measure_long_log(table, &runbooks);
@@ -68,7 +70,7 @@ fn measure_long_log(table: &mut ResultTable, runbooks: &Runbooks) {
     let log = access_log(10_000_000);
     let megabytes = log.len() as f64 / 1e6;
     input.logs.put(key, Ok(log.into()));
-    let took = time_diagnosis(&input, runbooks);
+    let [took] = time_diagnoses(&[input], runbooks);
     table.time("diagnose with a log of 10 MB", took, Some(2000));
     let speed = megabytes / took.as_secs_f64();
     table.at_least("log matching, one log", speed, "MB/s", 100.0);
@@ -87,6 +89,17 @@ fn access_log(bytes: usize) -> String {
     log
 }
 
+/// Returns the median time for each input. They take turns, because a shared machine's speed drifts.
+fn time_diagnoses<const N: usize>(inputs: &[Dump; N], runbooks: &Runbooks) -> [Duration; N] {
+    let mut times = [const { Vec::new() }; N];
+    for _ in 0..7 {
+        for (input, times) in inputs.iter().zip(&mut times) {
+            times.push(time_diagnosis(input, runbooks));
+        }
+    }
+    times.map(|mut times| percentile(&mut times, 50))
+}
+
 fn time_diagnosis(input: &Dump, runbooks: &Runbooks) -> Duration {
     let profile = profile("neutral").unwrap();
     let case = DiagnosisInput {
@@ -96,12 +109,10 @@ fn time_diagnosis(input: &Dump, runbooks: &Runbooks) -> Duration {
         profile: &profile,
         now: input.now,
     };
-    median(7, || {
-        let began = Instant::now();
-        let found = black_box(survey(&case));
-        assert!(found.incidents.len() >= input.inventory.pods.len() / ONE_IN);
-        began.elapsed()
-    })
+    let began = Instant::now();
+    let found = black_box(survey(&case));
+    assert!(found.incidents.len() >= input.inventory.pods.len() / ONE_IN);
+    began.elapsed()
 }
 
 fn cluster(pods: usize, per_namespace: usize) -> Dump {

@@ -88,7 +88,8 @@ pub fn measure(table: &mut ResultTable) {
 fn large_cluster(table: &mut ResultTable, folder: &Path, pods: usize) {
     let list = median(3, || whole_list(folder));
     table.time("the JSON list of all pods", list, None);
-    let (_, full) = start(folder, pods);
+    // The pods of CronJobs come and go.
+    let (_, full) = start(folder, pods - pods / 100);
     let report = median(3, || run(folder, &["report"]).time);
     let diagnose = run(folder, &["diagnose"]);
     for (name, took, budget) in [
