@@ -1,13 +1,41 @@
 //! Joins the TOML files of each bundled catalog, so that a new file needs no change to the code, and
-//! generates a constant for each runbook and cause.
+//! generates a constant for each runbook and cause. For a release, it also chooses the linker's options.
 
-use std::{collections::BTreeSet, env, fs, io, path::Path};
+use std::{collections::BTreeSet, env, fs, io, path::Path, process::Command};
+
+/// Options that make the program smaller, also in memory: packed relocations need glibc 2.36, and
+/// merging identical functions needs a linker such as LLD.
+const LINKER_OPTIONS: [&str; 2] = ["-Wl,-z,pack-relative-relocs", "-Wl,--icf=all"];
 
 fn main() -> io::Result<()> {
+    if variable("PROFILE")? == "release" && variable("TARGET")? == variable("HOST")? {
+        for option in LINKER_OPTIONS {
+            if is_supported(option)? {
+                println!("cargo::rustc-link-arg-bins={option}");
+            }
+        }
+    }
     let runbooks = join("assets/runbooks")?;
     write("causes.rs", &constants(&runbooks))?;
     write("runbooks.toml", &runbooks)?;
     write("commands.toml", &join("assets/commands")?)
+}
+
+/// Whether an empty program can be linked with an option, and then runs.
+fn is_supported(option: &str) -> io::Result<bool> {
+    write("empty.rs", "fn main() {}")?;
+    let program = Path::new(&variable("OUT_DIR")?).join("empty");
+    let mut rustc = Command::new(variable("RUSTC")?);
+    rustc
+        .args(variable("CARGO_ENCODED_RUSTFLAGS")?.split_terminator('\x1f'))
+        .args(env::var("RUSTC_LINKER").map(|linker| format!("-Clinker={linker}")))
+        .arg(format!("-Clink-arg={option}"))
+        .arg(program.with_extension("rs"))
+        .arg("-o")
+        .arg(&program);
+    let succeeds =
+        |mut command: Command| command.output().is_ok_and(|output| output.status.success());
+    Ok(succeeds(rustc) && succeeds(Command::new(program)))
 }
 
 /// Returns the TOML files of `folder`, in the order of their names.
@@ -34,6 +62,10 @@ fn constants(runbooks: &str) -> String {
 }
 
 fn write(name: &str, text: &str) -> io::Result<()> {
-    let out_dir = env::var("OUT_DIR").map_err(io::Error::other)?;
-    fs::write(Path::new(&out_dir).join(name), text)
+    fs::write(Path::new(&variable("OUT_DIR")?).join(name), text)
+}
+
+/// Returns an environment variable that Cargo sets.
+fn variable(name: &str) -> io::Result<String> {
+    env::var(name).map_err(io::Error::other)
 }
