@@ -177,9 +177,13 @@ fn looks_random(value: &str) -> bool {
 /// Whether a value looks like a generated secret rather than like words, or the name of an object
 /// with its hash suffix.
 pub(crate) fn looks_generated(value: &str) -> bool {
+    const SHORTEST: usize = 7;
+    if value.len() < SHORTEST {
+        return false;
+    }
     let is_uuid = value.split('-').map(str::len).eq([8, 4, 4, 4, 12]);
     let is_random = |part: &str| {
-        if part.eq_ignore_ascii_case("1password") {
+        if part.len() < SHORTEST || part.eq_ignore_ascii_case("1password") {
             return false;
         }
         let count = |class: fn(&u8) -> bool| part.bytes().filter(class).count();
@@ -187,7 +191,7 @@ pub(crate) fn looks_generated(value: &str) -> bool {
         let lower = count(u8::is_ascii_lowercase);
         let is_mixed = upper > 0 && lower > 0;
         let shortest = match is_mixed || part.len() == value.len() {
-            true => 7,
+            true => SHORTEST,
             false => 16,
         };
         match count(u8::is_ascii_digit) {

@@ -16,7 +16,7 @@ use crate::{
     tui::{
         app::App,
         theme::Theme,
-        widgets::{on_border, panel, rule},
+        widgets::{draw_row, on_border, panel, rule},
     },
 };
 
@@ -170,7 +170,7 @@ fn draw_column(
             height: 1,
             ..area
         };
-        frame.render_widget(row, row_area);
+        draw_row(frame.buffer_mut(), row_area, row);
         if focus && *line == detail.cursor {
             frame.buffer_mut().set_style(row_area, app.theme.selected());
         }

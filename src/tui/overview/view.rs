@@ -10,7 +10,7 @@ use ratatui::{
 use super::content::{Pane, PaneArea};
 use crate::tui::{
     app::App,
-    widgets::{on_border, panel},
+    widgets::{draw_row, on_border, panel},
 };
 
 /// Draws a pane.
@@ -60,7 +60,7 @@ pub(super) fn draw(
             width: row.width.saturating_sub(1),
             ..row
         };
-        frame.render_widget(&content.line, text);
+        draw_row(frame.buffer_mut(), text, &content.line);
         if focus && cursor == Some(line) {
             frame.buffer_mut().set_style(row, app.theme.selected());
         }

@@ -21,7 +21,7 @@ use crate::{
     text::{fit, fit_name, width},
     tui::{
         theme::Theme,
-        widgets::{marked, match_style},
+        widgets::{draw_row, marked, match_style},
     },
 };
 
@@ -72,7 +72,7 @@ pub(super) fn draw_table(
             height: 1,
             ..area
         };
-        frame.render_widget(line, row_area);
+        draw_row(frame.buffer_mut(), row_area, &line);
         if table.offset + at == table.cursor {
             frame.buffer_mut().set_style(row_area, theme.selected());
         }

@@ -7,6 +7,7 @@ mod highlight;
 pub(super) mod key_hint;
 mod line_input;
 pub(super) mod panel;
+mod row;
 mod sparkline;
 pub(super) mod text_area;
 
@@ -15,4 +16,5 @@ pub(super) use freshness::{fresh_mark, fresh_message};
 pub(super) use highlight::{marked, match_style};
 pub(super) use line_input::entry;
 pub(super) use panel::{centred, more_lines, on_border, panel, rule, title_room};
+pub(super) use row::draw_row;
 pub(super) use sparkline::{peak, sparkline};
