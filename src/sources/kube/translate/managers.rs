@@ -50,6 +50,7 @@ impl Translator {
             ..fields
         };
         let extras = self.extras(fields);
-        self.meta_with(Some(wire.meta), extras)
+        let meta = self.meta_with(Some(wire.meta), extras);
+        self.share_uid(meta)
     }
 }

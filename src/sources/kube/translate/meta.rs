@@ -57,6 +57,14 @@ impl Translator {
         self.shared_pairs(kept, extras)
     }
 
+    /// Shares an object's UID with the owner references to it.
+    pub(super) fn share_uid(&mut self, meta: Meta) -> Meta {
+        Meta {
+            uid: self.text(&meta.uid),
+            ..meta
+        }
+    }
+
     fn owners(&mut self, wire: &[wire::OwnerReference]) -> Shared<Owner> {
         let owners = wire.iter().map(|owner| self.owner(owner)).collect();
         self.owners

@@ -57,6 +57,7 @@ impl Translator {
         let status = wire.status.unwrap_or_default();
         let (template, template_labels, template_annotations) = self.pod_template(spec.template);
         let meta = self.meta(wire.metadata);
+        let meta = self.share_uid(meta);
         Workload {
             kind: WorkloadKind::ReplicaSet,
             desired: spec.replicas.unwrap_or(1),
