@@ -38,6 +38,11 @@ impl Custom {
         path.split('.')
             .try_fold(&self.body, |value, step| match value {
                 Value::Array(items) => items.get(step.parse::<usize>().ok()?),
+                // Comparing a few keys is faster than hashing one.
+                Value::Object(fields) if fields.len() <= 8 => fields
+                    .iter()
+                    .find(|(key, _)| *key == step)
+                    .map(|(_, field)| field),
                 other => other.get(step),
             })
     }

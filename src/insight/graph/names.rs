@@ -2,6 +2,8 @@
 
 use std::{net::Ipv4Addr, sync::Arc};
 
+use rustc_hash::FxHashSet;
+
 use super::{Graph, config_of, group, listed};
 use crate::{
     domain::{EnvValue, Object, ObjectRef, PodSpec, Service, Text, distinct},
@@ -45,7 +47,10 @@ impl Graph<'_> {
     pub(crate) fn services_in(&self, namespace: &str, text: &[u8]) -> Vec<ObjectRef> {
         let text = &text[..text.len().min(SEARCHED_BYTES)];
         let words = text.split(|byte| !(byte.is_ascii_alphanumeric() || b"-._".contains(byte)));
-        let words = distinct(words.filter_map(|word| str::from_utf8(word).ok()));
+        let mut seen = FxHashSet::default();
+        let words = words
+            .filter(|word| seen.insert(*word))
+            .filter_map(|word| str::from_utf8(word).ok());
         let services = words.filter_map(|host| self.service_of(namespace, host));
         services.map(|service| service.reference()).collect()
     }

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use rustc_hash::{FxHashMap, FxHashSet};
+
 use super::{
     Consequence, Incident, Severity, is_known_cause,
     provider::{self, Provider},
@@ -27,7 +29,7 @@ const MIN_ROOT_CONFIDENCE: f64 = confidence::POSSIBLE;
 pub(super) struct IncidentBuilder<'a> {
     inventory: &'a Inventory,
     /// The objects that fail, and their workloads.
-    failing: BTreeSet<ObjectRef>,
+    failing: FxHashSet<ObjectRef>,
     /// Keyed by the place of the fix and the cause.
     groups: BTreeMap<(Place, Text), Group>,
 }
@@ -186,10 +188,10 @@ impl<'a> IncidentBuilder<'a> {
         // an object's most certain cause absorbs the others, so it must come first
         groups.compact_sort_by(|a, b| rank(&b.incident).total_cmp(&rank(&a.incident)));
         let mut merged: Vec<Group> = Vec::new();
-        let mut explained: BTreeMap<ObjectRef, usize> = BTreeMap::new();
-        let mut by_site: BTreeMap<ObjectRef, usize> = BTreeMap::new();
-        let mut by_namespace: BTreeMap<Text, usize> = BTreeMap::new();
-        let mut by_whole: BTreeMap<ObjectRef, usize> = BTreeMap::new();
+        let mut explained: FxHashMap<ObjectRef, usize> = FxHashMap::default();
+        let mut by_site: FxHashMap<ObjectRef, usize> = FxHashMap::default();
+        let mut by_namespace: FxHashMap<Text, usize> = FxHashMap::default();
+        let mut by_whole: FxHashMap<ObjectRef, usize> = FxHashMap::default();
         for group in groups {
             let incident = &group.incident;
             let parts = std::iter::once(&incident.subject).chain(&group.affected);
@@ -319,7 +321,7 @@ fn leads_to(inventory: &Inventory, cause: &Cause) -> Vec<ObjectRef> {
 /// Moves an incident ahead of a less certain one whose diagnosis suspects its root.
 fn causes_first(sorted: Vec<(Incident, Vec<ObjectRef>)>) -> Vec<Incident> {
     let roots = sorted.iter().enumerate().rev();
-    let position: BTreeMap<_, _> = roots
+    let position: FxHashMap<_, _> = roots
         .map(|(at, (incident, _))| (&incident.root, at))
         .collect();
     // Each incident is listed at its own place, or just before the first that suspects it.

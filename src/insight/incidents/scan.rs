@@ -6,7 +6,7 @@ use std::{
     sync::Arc,
 };
 
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::{Incident, SharedScan, Slice, cache::Cache, grouping::IncidentBuilder, replicas};
 use crate::{
@@ -59,12 +59,12 @@ pub(crate) fn wanted_logs<T>(
         .iter()
         .filter_map(|incident| diagnoses.get(&incident.subject))
         .map(diagnosis);
-    let affected: BTreeSet<&ObjectRef> = incidents.iter().flat_map(Incident::held_up).collect();
+    let affected: FxHashSet<&ObjectRef> = incidents.iter().flat_map(Incident::held_up).collect();
     let others = diagnoses
         .values()
         .map(diagnosis)
         .filter(|diagnosis| !affected.contains(&diagnosis.subject));
-    let mut seen = BTreeSet::new();
+    let mut seen = FxHashSet::default();
     let all = leading.chain(others).flat_map(|diagnosis| {
         let mut containers = BTreeSet::new();
         // replicas fail the same way, and their names differ only after the last dash
@@ -253,7 +253,7 @@ impl Cache {
 
     /// Checks all other objects, and returns those whose diagnosis has something to report.
     fn examine_others(&mut self, case: &DiagnosisInput<'_>, known: &[Examined]) -> Vec<Examined> {
-        let known: BTreeSet<_> = known.iter().map(|(_, symptom)| &symptom.object).collect();
+        let known: FxHashSet<_> = known.iter().map(|(_, symptom)| &symptom.object).collect();
         let others = self.sweep(case, &known);
         let found = self.diagnoses(case, &Vec::from_iter(&others), Keep::Notable);
         let revealed = found.into_iter().zip(others).filter_map(|(found, object)| {

@@ -19,7 +19,8 @@ pub(super) fn fill(template: &str, cause: &str, facts: &Facts) -> String {
         .values()
         .filter(|value| value.starts_with(char::is_alphabetic))
     {
-        if title.matches(name.as_str()).nth(1).is_some() {
+        // `contains` needs no preparation, so it is much faster than `matches`.
+        if title.contains(name.as_str()) && title.matches(name.as_str()).nth(1).is_some() {
             title = RELATIONS
                 .iter()
                 .fold(title, |title, word| once(title, name, word));

@@ -4,9 +4,9 @@ mod catch_up;
 #[cfg(test)]
 mod tests;
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::sync::Arc;
 
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::{
     SharedScan, candidates,
@@ -316,7 +316,7 @@ impl Cache {
     pub(super) fn sweep(
         &mut self,
         case: &DiagnosisInput<'_>,
-        known: &BTreeSet<&ObjectRef>,
+        known: &FxHashSet<&ObjectRef>,
     ) -> Vec<ObjectRef> {
         let namespaces = candidates::namespaces(case.inventory);
         let is_due = |namespace: &&Text| self.slice.is_none() && !self.is_swept(case, namespace);
@@ -349,7 +349,7 @@ impl Cache {
         &self,
         case: &DiagnosisInput<'_>,
         namespace: &Text,
-        known: &BTreeSet<&ObjectRef>,
+        known: &FxHashSet<&ObjectRef>,
     ) -> NewSweep {
         let (mut notable, mut other_inputs) = (Vec::new(), Inputs::default());
         let (mut diagnoses, mut computed) = (Vec::new(), 0);
