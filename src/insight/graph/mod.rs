@@ -72,6 +72,12 @@ pub(crate) struct Indexes {
 }
 
 impl Indexes {
+    /// Drops the indexes of namespaces if there are many. They take about 150 bytes for each pod.
+    pub(crate) fn trim(&self) {
+        const MAX_NAMESPACES: usize = 128;
+        self.namespaces.clear_above(MAX_NAMESPACES);
+    }
+
     pub(crate) fn clear(&self) {
         self.namespaces.clear();
         self.declarers.clear();

@@ -229,3 +229,17 @@ fn a_result_that_names_an_application_outlasts_a_refresh_but_not_a_new_revision(
         );
     }
 }
+
+#[test]
+fn the_indexes_of_namespaces_are_dropped_only_if_there_are_many() {
+    let inventory = Inventory::new();
+    let graph = Graph::new(&inventory);
+    let first = graph.namespace("books");
+    for (count, is_kept) in [(100, true), (1000, false)] {
+        for number in 0..count {
+            graph.namespace(&format!("team-{number}"));
+        }
+        graph.indexes.trim();
+        assert_eq!(Arc::ptr_eq(&first, &graph.namespace("books")), is_kept);
+    }
+}

@@ -42,6 +42,14 @@ impl<K: Hash + Eq, V> Cached<K, V> {
         self.entries().clear();
     }
 
+    /// Drops all results if there are more than `limit`.
+    pub(crate) fn clear_above(&self, limit: usize) {
+        let mut entries = self.entries();
+        if entries.len() > limit {
+            entries.clear();
+        }
+    }
+
     fn entries(&self) -> MutexGuard<'_, FxHashMap<(K, bool), Entry<V>>> {
         self.entries.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -179,6 +179,7 @@ impl Cache {
         subject: &ObjectRef,
         keep: Keep,
     ) -> (Option<Conclusion>, Inputs) {
+        self.memo.graph.trim();
         diagnose_sharing(case, subject, &self.memo, keep, self.description)
     }
 
