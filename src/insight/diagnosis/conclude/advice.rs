@@ -26,7 +26,7 @@ static NAMED: LazyLock<Option<Regex>> = LazyLock::new(|| {
     Regex::new(r"(?-u)\b(?:((?:spec|status)(?:\.\w+)+)|([A-Z]\w+) condition)").ok()
 });
 
-/// A placeholder and its value. An empty value only selects the steps that have the placeholder.
+/// A placeholder and its value.
 type Fact = (&'static str, String);
 
 /// Adds the facts that the steps of a finding depend on.
@@ -145,7 +145,7 @@ fn pull_secrets(inventory: &Inventory, pod: &Pod) -> Option<Vec<Fact>> {
         return None;
     }
     if names.is_empty() {
-        return Some(vec![("no_pull_secret", String::new())]);
+        return Some(vec![("has_pull_secret", false.to_string())]);
     }
     let exists =
         |name: &str| inventory.exists(&ObjectRef::new("Secret", pod.meta.namespace(), name));

@@ -12,6 +12,7 @@ mod rank;
 mod render;
 mod route;
 mod scc;
+mod steps;
 mod title;
 
 use crate::{
@@ -87,7 +88,7 @@ pub(super) fn cause(cx: &Context<'_>, subject: &ObjectRef, finding: &mut Finding
     let recheck = format!("oc get {}", placeholders::target(subject));
     finding.facts.insert("again".into(), recheck);
     advice::name_intended(cx.inventory(), finding);
-    let mut cause = render::cause(&cx.case, finding);
+    let mut cause = render::cause(cx, finding);
     place::to_template(cx, &mut cause);
     cause
 }

@@ -1,17 +1,17 @@
 //! Turns a finding into a cause with a title and steps.
 
-use super::place::object_to_change;
+use super::{
+    place::object_to_change,
+    steps::{commands, sentences},
+};
 use crate::{
     domain::{ObjectRef, cidr::cidr_contains},
     insight::{
         diagnosis::{
             Cause, DiagnosisInput, Evidence, Facts, Fix, Runbook, Via,
-            engine::{findings::Finding, placeholders},
+            engine::{context::Context, findings::Finding, placeholders},
             logs::gist::gist,
-            runbook::{
-                command::{fill_command, fill_step},
-                template::fill,
-            },
+            runbook::{command::fill_command, statement::Statements, template::fill},
         },
         incidents::is_known_cause,
     },
@@ -23,16 +23,13 @@ const MAX_TITLE_CHARS: usize = 280;
 /// Maximum length of an error in a title.
 const MAX_ERROR_CHARS: usize = 150;
 
-pub(super) fn cause(case: &DiagnosisInput<'_>, finding: &Finding) -> Cause {
-    let blank = Runbook::default();
+pub(super) fn cause(cx: &Context<'_>, finding: &Finding) -> Cause {
+    let (case, blank, none) = (&cx.case, Runbook::default(), Statements::default());
     let runbook = case.runbooks.get(&finding.runbook).unwrap_or(&blank);
+    let statements = case.runbooks.statements(&finding.runbook).unwrap_or(&none);
     Cause {
-        fix: fix(
-            runbook,
-            &shorten_errors(title_facts(case, finding)),
-            &finding.facts,
-        ),
-        why: fill(&runbook.why, &finding.facts),
+        fix: fix(cx, finding, runbook, statements),
+        why: fill(&statements.why.text, &finding.facts),
         seen: runbook.seen.clone(),
         ..headline(case, finding)
     }
@@ -161,8 +158,12 @@ fn qualify_container(mut facts: Facts) -> Facts {
 
 /// Builds the fix. Its steps name the workload, as the title does, and its commands name the object
 /// itself.
-fn fix(runbook: &Runbook, display_facts: &Facts, facts: &Facts) -> Fix {
-    let mut steps = known_lines(&runbook.fix, display_facts, fill_step);
+fn fix(cx: &Context<'_>, finding: &Finding, runbook: &Runbook, statements: &Statements) -> Fix {
+    let (facts, display_facts) = (
+        &finding.facts,
+        shorten_errors(title_facts(&cx.case, finding)),
+    );
+    let mut steps = sentences(cx, finding, &statements.fix, &display_facts);
     let is_specific = !steps.is_empty();
     if !is_specific {
         steps.push("Start from the evidence: the objects do not show what to change".into());
@@ -200,17 +201,15 @@ fn fix(runbook: &Runbook, display_facts: &Facts, facts: &Facts) -> Fix {
             "Commit and push, then let Argo CD sync {app}. It renders {path}; `redbutton fix` (f in the console) finds the file to change"
         ));
     }
-    steps.extend(
-        runbook
-            .glass
-            .iter()
-            .filter_map(|line| fill_command(line, facts))
-            .map(|step| format!("Break-glass: {step}")),
-    );
+    let manual = commands(cx, finding, &statements.glass).into_iter();
+    steps.extend(manual.map(|command| format!("Break-glass: {command}")));
+    let verify = runbook.verify.iter();
     Fix {
         summary,
         steps,
-        verify: known_lines(&runbook.verify, facts, fill_command),
+        verify: verify
+            .filter_map(|line| fill_command(line, facts))
+            .collect(),
         via: runbook.via,
     }
 }
@@ -254,18 +253,6 @@ fn with_app_name(title: &str, app: &ObjectRef) -> String {
         Some(rest) => format!("{name}{rest}"),
         None => format!("{name}: {title}"),
     }
-}
-
-/// Renders the lines whose placeholders are all known, because an incomplete command is useless.
-fn known_lines(
-    templates: &[String],
-    facts: &Facts,
-    fill_line: fn(&str, &Facts) -> Option<String>,
-) -> Vec<String> {
-    templates
-        .iter()
-        .filter_map(|line| fill_line(line, facts))
-        .collect()
 }
 
 #[cfg(test)]

@@ -19,11 +19,9 @@ pub(super) fn look_up(inventory: &Inventory, finding: &mut Finding) {
     match &*finding.runbook {
         causes::SCC_FORBIDDEN => add_remedies(inventory, finding),
         causes::CHOWN_WITHOUT_ROOT | causes::NEEDS_ROOT => {
-            let (fact, value) = match forbidding(inventory, finding, &Privilege::User(0)) {
-                Some(scc) => ("rootless_scc", scc),
-                None => ("may_be_root", ""),
-            };
-            finding.facts.insert(fact.into(), value.into());
+            if let Some(scc) = forbidding(inventory, finding, &Privilege::User(0)) {
+                finding.facts.insert("rootless_scc".into(), scc.into());
+            }
         }
         _ => {}
     }
@@ -98,14 +96,7 @@ fn facts(sccs: &Sccs<'_>, pod: &Value, refusal: SccRefusal<'_>) -> Facts {
             .as_ref()
             .is_some_and(|grant| grant.scc.name == "privileged")
             && remedy.refused.iter().all(Privilege::has_default);
-        add(
-            if avoids_privileged {
-                "removal_first"
-            } else {
-                "removal_last"
-            },
-            "",
-        );
+        add("prefers_removal", &avoids_privileged.to_string());
         if remedy
             .refused
             .iter()
@@ -116,8 +107,6 @@ fn facts(sccs: &Sccs<'_>, pod: &Value, refusal: SccRefusal<'_>) -> Facts {
     }
     if let Some(remedy) = &advice.sufficient {
         add("sufficient_scc", remedy.scc.name);
-    } else if advice.removal.is_none() {
-        add("no_scc_known", "");
     }
     // The message lacks the fields that the tried SCCs allow and another may refuse.
     if pod.is_null() {

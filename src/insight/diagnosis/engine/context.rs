@@ -10,7 +10,6 @@ use crate::{
         Check, CheckResult, DiagnosisInput, Evidence, Facts, causes, confidence,
         engine::{
             comparison::Comparison,
-            facts,
             findings::{Finding, Findings, Mark, Remark},
             inputs::Inputs,
             memo::Memo,
@@ -122,12 +121,11 @@ impl<'a> Context<'a> {
             if !runbook.applies.is_empty() && !runbook.applies.contains(&signal.object.kind) {
                 continue;
             }
-            let (confirmed, object_facts) =
-                match facts::agreement(self.inventory(), signal, conditions) {
-                    Agreement::Contradicted => continue,
-                    Agreement::Open(facts) => (false, facts),
-                    Agreement::Confirmed(facts) => (true, facts),
-                };
+            let (confirmed, object_facts) = match self.agreement(signal, &hit, conditions) {
+                Agreement::Contradicted => continue,
+                Agreement::Open(facts) => (false, facts),
+                Agreement::Confirmed(facts) => (true, facts),
+            };
             let mut facts = self.names(&signal.object);
             facts.extend(object_facts);
             facts.extend(signal.facts.clone());
@@ -184,7 +182,7 @@ impl<'a> Context<'a> {
             facts: self.names_with(object, facts),
             ..self.finding(cause, object, confidence)
         };
-        self.findings.add(finding.confirmed_by(values));
+        self.add(finding.confirmed_by(values));
     }
 
     /// Records a state that the objects do not show to be a fault.
@@ -201,7 +199,7 @@ impl<'a> Context<'a> {
             facts: self.names_with(object, facts),
             ..self.finding(cause, object, confidence::GUESS)
         };
-        self.findings.add(finding);
+        self.add(finding);
     }
 
     /// Reports a cause if it is a fault, and otherwise notes it. Returns `fault`.

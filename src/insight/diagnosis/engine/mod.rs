@@ -10,4 +10,5 @@ pub(crate) mod findings;
 pub(crate) mod inputs;
 pub(crate) mod memo;
 pub(crate) mod placeholders;
+mod premises;
 pub(crate) mod signal;

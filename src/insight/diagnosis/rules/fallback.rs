@@ -78,9 +78,7 @@ pub(crate) fn pod(cx: &mut Context<'_>, pod: &Pod) {
         "FailedMount" | "FailedAttachVolume" | "FailedMapVolume"
     );
     let id = match is_mount {
-        true if facts::is_about_nfs(cx.inventory(), &Signal::event(event)) => {
-            causes::MOUNT_FAILED_NFS
-        }
+        true if facts::is_about_nfs(cx, &Signal::event(event)) => causes::MOUNT_FAILED_NFS,
         true => causes::MOUNT_FAILED,
         false => causes::UNEXPLAINED,
     };

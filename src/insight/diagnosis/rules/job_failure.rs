@@ -66,7 +66,7 @@ pub(crate) fn report(cx: &mut Context<'_>, job: &Job, failed: &Condition) {
     let last = warning.or(events.iter().rfind(|event| event.reason != "Killing"));
     evidence.extend(last.map(|event| Signal::event(event).evidence()));
     let has_pod = cx.inventory().pods_owned_by(&job.meta.uid).next().is_some();
-    let mut facts = vec![(if has_pod { "kept" } else { "gone" }, "")];
+    let mut facts = vec![("has_pod", if has_pod { "true" } else { "false" })];
     if let Some(warning) = warning {
         facts.push(("warning", &warning.message));
         // The pod is gone, so its event stands for the Job.

@@ -72,7 +72,7 @@ pub(crate) fn stand_in(cx: &mut Context<'_>) {
         failure.evidence.push(lead.evidence());
         failure.facts.insert("lead".into(), lead.sentence());
         failure.facts.insert("step".into(), lead.step);
-        cx.findings.add(Finding {
+        cx.add(Finding {
             evidence: failure.evidence,
             facts: failure.facts,
             ids: failure.ids,

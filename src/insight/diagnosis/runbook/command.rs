@@ -18,25 +18,54 @@ const SEVERAL_WORDS: [&str; 7] = [
 const PROGRAMS: &str = "argocd ceph cmctl crictl curl git helm journalctl kubectl kustomize oc pct \
     pvesh pvesm qm redbutton showmount skopeo ssh systemctl velero virtctl";
 
-/// Fills in a command. Returns `None` if a fact is unknown.
+/// The texts with which a sentence goes on after a command that is not between backticks.
+const SENTENCE_RESUMES: [&str; 11] = [
+    ", ", "; ", ")", " and ", " for ", " in ", " of ", " on ", " or ", " to ", " with ",
+];
+
+/// Fills in a command. Returns `None` if a fact is unknown and its fallback is no argument.
 pub(crate) fn fill_command(template: &str, facts: &Facts) -> Option<String> {
-    let (line, known) = substitute(template, facts, quoted);
+    let accepts =
+        |before: &str, fallback: &str| is_argument(fallback) || comment_start(before).is_some();
+    let (line, known) = substitute(template, facts, quoted, accepts);
     known.then_some(line)
 }
 
-/// Fills in a sentence that may contain a command. Returns `None` if a fact is unknown.
+/// Like [`fill_command`], for a sentence that may contain a command.
 pub(crate) fn fill_step(template: &str, facts: &Facts) -> Option<String> {
-    let (line, known) = substitute(template, facts, |before, name, value| {
+    let insert = |before: &str, name: &str, value: &str| {
         open_command(before).map_or_else(|| value.into(), |command| quoted(command, name, value))
-    });
+    };
+    let accepts = |before: &str, fallback: &str| is_argument(fallback) || ends_in_prose(before);
+    let (line, known) = substitute(template, facts, insert, accepts);
     known.then_some(line)
+}
+
+/// Whether a fallback is a value or an option, as opposed to a description such as `the pod`.
+fn is_argument(fallback: &str) -> bool {
+    !fallback.contains('<') && (!fallback.contains(' ') || fallback.trim_start().starts_with('-'))
+}
+
+fn ends_in_prose(sentence: &str) -> bool {
+    let has_ended = |command: &str| SENTENCE_RESUMES.iter().any(|text| command.contains(text));
+    !has_open_backtick(sentence) && open_command(sentence).is_none_or(has_ended)
+}
+
+fn has_open_backtick(sentence: &str) -> bool {
+    sentence.matches('`').count() % 2 == 1
+}
+
+/// Returns the position of the comment in a command.
+pub(crate) fn comment_start(command: &str) -> Option<usize> {
+    let mut marks = command.match_indices(" #").map(|(at, _)| at);
+    marks.find(|at| open_quote(&command[..*at]).is_none())
 }
 
 /// Returns the command at the end of a part of a sentence: what follows an open backtick, or the
 /// last name of a program.
 fn open_command(sentence: &str) -> Option<&str> {
     let tail = sentence.rsplit('`').next()?;
-    if sentence.matches('`').count() % 2 == 1 {
+    if has_open_backtick(sentence) {
         return Some(tail);
     }
     let words = tail.rmatch_indices([' ', '(']).map(|(at, _)| at + 1);

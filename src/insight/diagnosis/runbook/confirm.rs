@@ -1,9 +1,10 @@
 //! Conditions on objects that confirm the match of a runbook pattern.
 
-use crate::insight::diagnosis::{Facts, LazyRegex};
+use super::premise::{Condition, Premise, Unrefuted, check_all};
+use crate::insight::diagnosis::Facts;
 
 /// The facts that a condition may name, besides dotted paths into a custom resource.
-pub(crate) const FACT_NAMES: [&str; 19] = [
+pub(crate) const FACT_NAMES: [&str; 29] = [
     "kind",
     "phase",
     "waiting",
@@ -23,11 +24,21 @@ pub(crate) const FACT_NAMES: [&str; 19] = [
     "mount_secret",
     "driver",
     "class",
+    "privileged",
+    "capabilities",
+    "fs_group",
+    "path_on",
+    "path_read_only",
+    "owner",
+    "replicas",
+    "strategy",
+    "deletes_pvcs",
+    "nearby",
 ];
 
 /// The facts that only say what an object is, or that it fails. They limit where a runbook applies, but
 /// hold whatever the cause is, so they confirm none.
-const SCOPE_FACTS: [&str; 10] = [
+const SCOPE_FACTS: [&str; 12] = [
     "kind",
     "phase",
     "status.phase",
@@ -38,11 +49,18 @@ const SCOPE_FACTS: [&str; 10] = [
     "driver",
     "class",
     "spec.type",
+    "owner",
+    "nearby",
 ];
 
-/// The `confirm` table of a runbook: for each fact, a regex that its whole value must match.
+/// The conditions of a pattern.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Confirmation(Vec<(String, LazyRegex)>);
+pub(crate) struct Confirmation {
+    /// The premise of the runbook together with that of the pattern.
+    pub premise: Premise,
+    /// The `confirm` table.
+    pub conditions: Vec<Condition>,
+}
 
 /// The result of checking a match against the objects, ordered from worst to best.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -56,36 +74,33 @@ pub(crate) enum Agreement {
 }
 
 impl Confirmation {
-    /// Creates a confirmation from pairs of fact name and validated regex.
-    pub(crate) fn new(conditions: impl IntoIterator<Item = (String, String)>) -> Self {
-        let anchored = |(fact, text)| (fact, LazyRegex::new(format!("^(?s:{text})$")));
-        Self(conditions.into_iter().map(anchored).collect())
-    }
-
-    /// Compares the conditions with the values of the facts.
-    pub(crate) fn check(&self, value: impl Fn(&str) -> Option<String>) -> Agreement {
-        let mut captured = Facts::new();
-        let mut all_known = true;
-        for (fact, expression) in &self.0 {
-            let Some(value) = value(fact) else {
-                all_known = false;
-                continue;
-            };
-            let Some((_, groups)) = expression.find(&value) else {
-                return Agreement::Contradicted;
-            };
-            captured.extend(groups);
-        }
-        if all_known && self.0.iter().any(|(fact, text)| can_refute(fact, text)) {
-            Agreement::Confirmed(captured)
-        } else {
-            Agreement::Open(captured)
-        }
+    /// Compares the `confirm` table with the facts, once the premise was checked. Returns `None` if
+    /// one has another value.
+    pub(crate) fn check(
+        &self,
+        premise: Unrefuted,
+        value: &dyn Fn(&str) -> Option<String>,
+    ) -> Option<Agreement> {
+        let Unrefuted {
+            is_known,
+            mut captured,
+        } = check_all(&self.conditions, value)?;
+        captured.extend(premise.captured);
+        let is_confirmed = is_known && premise.is_known && self.conditions.iter().any(can_refute);
+        Some(match is_confirmed {
+            true => Agreement::Confirmed(captured),
+            false => Agreement::Open(captured),
+        })
     }
 }
 
+/// Whether a name is that of a fact of the objects.
+pub(crate) fn is_fact(name: &str) -> bool {
+    name.contains('.') || FACT_NAMES.contains(&name)
+}
+
 /// Whether a condition tells this cause from others. One that only captures a field does not.
-fn can_refute(fact: &str, expression: &LazyRegex) -> bool {
+fn can_refute(Condition { fact, expression }: &Condition) -> bool {
     let only_captures = fact.contains('.') && expression.text().ends_with(">.+))$");
-    !SCOPE_FACTS.contains(&fact) && !only_captures
+    !SCOPE_FACTS.contains(&fact.as_str()) && !only_captures
 }

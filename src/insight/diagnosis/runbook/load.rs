@@ -12,6 +12,10 @@ use crate::insight::diagnosis::{
         LOG_TOPICS,
         confirm::{self, Confirmation},
         edit::DeclaredEdit,
+        premise::{Condition, Premise},
+        statement::{Clause, with_clauses},
+        step_entry::{ConditionTable, StepEntry},
+        template::is_placeholder,
     },
 };
 
@@ -69,9 +73,9 @@ struct Entry {
     elsewhere: bool,
     #[serde(default)]
     via: RawVia,
-    fix: Vec<String>,
+    fix: Vec<StepEntry>,
     #[serde(default)]
-    glass: Vec<String>,
+    glass: Vec<StepEntry>,
     #[serde(default)]
     verify: Vec<String>,
     #[serde(default)]
@@ -79,7 +83,11 @@ struct Entry {
     #[serde(default)]
     source: String,
     #[serde(default)]
-    confirm: ConfirmTable,
+    confirm: ConditionTable,
+    #[serde(default)]
+    when: ConditionTable,
+    #[serde(default)]
+    unless: ConditionTable,
     #[serde(default)]
     r#match: Vec<Match>,
     #[serde(default)]
@@ -104,11 +112,12 @@ struct Match {
     #[serde(default)]
     exit: Vec<i32>,
     confidence: Option<Spanned<f64>>,
-    confirm: Option<ConfirmTable>,
+    confirm: Option<ConditionTable>,
+    #[serde(default)]
+    when: ConditionTable,
+    #[serde(default)]
+    unless: ConditionTable,
 }
-
-/// For each fact, the regex that its value must match.
-type ConfirmTable = BTreeMap<String, Spanned<String>>;
 
 /// A regex, or a list of regexes of which one must match, ignoring case.
 #[derive(Deserialize)]
@@ -212,6 +221,19 @@ fn parse(
         out.push(ParsedRunbook { runbook, edits });
     }
     Ok(out)
+}
+
+fn premise_clauses<'a>(
+    when: &'a ConditionTable,
+    unless: &'a ConditionTable,
+) -> impl Iterator<Item = Clause<'a>> {
+    let when = when
+        .iter()
+        .map(|(fact, text)| Clause::When(fact, text.get_ref()));
+    let unless = unless
+        .iter()
+        .map(|(fact, text)| Clause::Unless(fact, text.get_ref()));
+    when.chain(unless)
 }
 
 /// Validates a regex.
@@ -326,36 +348,73 @@ impl Reader<'_> {
         Ok(LazyRegex::new(regex.get_ref().combined()))
     }
 
-    fn confirmation(&self, conditions: &ConfirmTable) -> Result<Confirmation, RunbookError> {
-        for (fact, text) in conditions {
+    fn conditions(&self, table: &ConditionTable) -> Result<Vec<Condition>, RunbookError> {
+        let condition = |(fact, text): (&String, &Spanned<String>)| {
             let offset = text.span().start;
-            if !fact.contains('.') && !confirm::FACT_NAMES.contains(&fact.as_str()) {
-                let known = confirm::FACT_NAMES.join(", ");
-                let message = format!(
-                    "`confirm`: unknown fact `{fact}`: expected a dotted path or one of {known}"
-                );
+            if !confirm::is_fact(fact) && !is_placeholder(fact) {
+                let message = format!("`{fact}`: expected the name of a fact or a placeholder");
                 return Err(self.error_at(offset, message));
             }
             if !self.is_bundled {
                 check(text.get_ref()).map_err(|err| self.invalid_regex(offset, fact, &err))?;
             }
-        }
-        let plain = conditions
-            .iter()
-            .map(|(fact, text)| (fact.clone(), text.get_ref().clone()));
-        Ok(Confirmation::new(plain))
+            Ok(Condition::new(fact, text.get_ref()))
+        };
+        table.iter().map(condition).collect()
     }
 
-    /// Builds a pattern. `confidence` and `confirm` are the runbook's defaults.
+    /// Reads a `confirm` table, which cannot name a placeholder.
+    fn confirming(&self, table: &ConditionTable) -> Result<Vec<Condition>, RunbookError> {
+        if let Some((fact, text)) = table.iter().find(|(fact, _)| !confirm::is_fact(fact)) {
+            let known = confirm::FACT_NAMES.join(", ");
+            let message = format!(
+                "`confirm`: unknown fact `{fact}`: expected a dotted path or one of {known}"
+            );
+            return Err(self.error_at(text.span().start, message));
+        }
+        self.conditions(table)
+    }
+
+    fn premise(
+        &self,
+        when: &ConditionTable,
+        unless: &ConditionTable,
+    ) -> Result<Premise, RunbookError> {
+        Ok(Premise {
+            when: self.conditions(when)?,
+            unless: self.conditions(unless)?,
+        })
+    }
+
+    fn steps(&self, steps: &[StepEntry]) -> Result<Vec<String>, RunbookError> {
+        let step = |StepEntry(step): &StepEntry| {
+            self.premise(&step.when, &step.unless)?;
+            let clauses = premise_clauses(&step.when, &step.unless)
+                .chain(step.loses.as_deref().map(Clause::Loses))
+                .chain(step.exposes.as_deref().map(Clause::Exposes));
+            Ok(with_clauses(&step.text, clauses))
+        };
+        steps.iter().map(step).collect()
+    }
+
+    /// Builds a pattern. `confidence` and `confirm` are the runbook's defaults, and `shared` is its
+    /// premise.
     fn pattern(
         &mut self,
         entry: Match,
         confidence: f64,
-        confirm: &ConfirmTable,
+        confirm: &ConditionTable,
+        shared: &Premise,
     ) -> Result<Pattern, RunbookError> {
         let not = entry.not.as_ref();
         let mut on = self.topics(&entry.on)?;
-        on.confirm = self.confirmation(entry.confirm.as_ref().unwrap_or(confirm))?;
+        let mut premise = self.premise(&entry.when, &entry.unless)?;
+        premise.when.extend_from_slice(&shared.when);
+        premise.unless.extend_from_slice(&shared.unless);
+        on.confirm = Confirmation {
+            premise,
+            conditions: self.confirming(entry.confirm.as_ref().unwrap_or(confirm))?,
+        };
         Ok(Pattern {
             on,
             text: self.regex(&entry.text, "text")?,
@@ -378,15 +437,17 @@ impl Reader<'_> {
             return Err(self.error_at(offset, "`title`: expected a line of text".into()));
         }
         let confidence = self.confidence(entry.confidence.as_ref(), 0.9)?;
+        let premise = self.premise(&entry.when, &entry.unless)?;
         let patterns = entry.r#match.into_iter();
-        let patterns = patterns.map(|pattern| self.pattern(pattern, confidence, &entry.confirm));
+        let patterns =
+            patterns.map(|pattern| self.pattern(pattern, confidence, &entry.confirm, &premise));
         let patterns = patterns.collect::<Result<_, _>>()?;
         let id = entry.id.into_inner();
         Ok(Runbook {
             cause: entry.cause.unwrap_or_else(|| id.clone()).into(),
             id: id.into(),
             title: entry.title.into_inner(),
-            why: entry.why,
+            why: with_clauses(&entry.why, premise_clauses(&entry.when, &entry.unless)),
             applies: entry.applies.into_iter().map(Into::into).collect(),
             confidence,
             object: entry.object,
@@ -397,8 +458,8 @@ impl Reader<'_> {
                 RawVia::Ansible => Via::Ansible,
                 RawVia::BreakGlass => Via::BreakGlass,
             },
-            fix: entry.fix,
-            glass: entry.glass,
+            fix: self.steps(&entry.fix)?,
+            glass: self.steps(&entry.glass)?,
             verify: entry.verify,
             patterns,
             seen: entry.seen,

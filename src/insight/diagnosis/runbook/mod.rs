@@ -6,10 +6,13 @@ pub(crate) mod edit;
 pub(crate) mod lazy_regex;
 pub(crate) mod load;
 pub(crate) mod prefilter;
+pub(crate) mod premise;
+pub(crate) mod statement;
+mod step_entry;
 pub(crate) mod template;
 pub(crate) mod topics;
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, sync::OnceLock};
 
 use crate::{
     domain::Text,
@@ -19,9 +22,13 @@ use confirm::Confirmation;
 use edit::DeclaredEdit;
 use load::ParsedRunbook;
 use prefilter::Prefilter;
+use statement::Statements;
 use template::Facts;
 
 /// A runbook: the patterns that identify a cause, and the steps to fix it.
+///
+/// The premise and the risks of a step follow its text on indented lines, and so does the premise of
+/// the cause in `why`.
 #[derive(Clone, Debug, Default)]
 pub struct Runbook {
     /// Unique id. A later runbook with the same id replaces this one.
@@ -84,6 +91,8 @@ pub const LOG_TOPICS: [&str; 4] = ["log:app", "log:driver", "log:importer", "log
 pub struct Runbooks {
     all: Vec<Runbook>,
     by_id: BTreeMap<Text, usize>,
+    /// The statements of each runbook, parsed on first use.
+    statements: Vec<OnceLock<Box<Statements>>>,
     /// Runbook index and pattern index of each regex in the prefilter.
     indices: Vec<(usize, usize)>,
     /// Whether each pattern applies to log lines.
@@ -120,6 +129,7 @@ impl Runbooks {
                 out.all.push(runbook);
             }
         }
+        out.statements.resize_with(out.all.len(), OnceLock::new);
         let mut texts = Vec::new();
         for (index, runbook) in out.all.iter().enumerate() {
             for (nth, pattern) in runbook.patterns.iter().enumerate() {
@@ -149,6 +159,13 @@ impl Runbooks {
     /// Returns the edits that the runbook with this id declares.
     pub(crate) fn edits(&self, id: &str) -> &[DeclaredEdit] {
         self.edits.get(id).map_or(&[], Vec::as_slice)
+    }
+
+    /// Returns the explanation and the steps of the runbook with this id.
+    pub(crate) fn statements(&self, id: &str) -> Option<&Statements> {
+        let index = *self.by_id.get(id)?;
+        let parse = || Box::new(Statements::of(&self.all[index]));
+        Some(self.statements[index].get_or_init(parse).as_ref())
     }
 
     /// Does the work that the first match would otherwise begin with.

@@ -9,21 +9,31 @@ pub type Facts = BTreeMap<String, String>;
 /// is unknown. An unknown fact without a fallback becomes `<name>`.
 #[must_use]
 pub fn fill(template: &str, facts: &Facts) -> String {
-    substitute(template, facts, |_, _, value| value.into()).0
+    substitute(template, facts, |_, _, value| value.into(), |_, _| true).0
 }
 
 /// Like [`fill`], but returns `None` if a fact is unknown.
 pub(crate) fn fill_known(template: &str, facts: &Facts) -> Option<String> {
-    let (line, known) = substitute(template, facts, |_, _, value| value.into());
+    let (line, known) = substitute(template, facts, |_, _, value| value.into(), |_, _| true);
     known.then_some(line)
 }
 
+/// Whether a word can be the name of a placeholder.
+pub(super) fn is_placeholder(name: &str) -> bool {
+    !name.is_empty()
+        && name
+            .bytes()
+            .all(|byte| byte.is_ascii_lowercase() || byte == b'_')
+}
+
 /// Returns the filled line, and whether all its facts are known. `insert` formats a fact, given the
-/// template before its placeholder, its name and its value.
+/// template before its placeholder, its name and its value. `accepts` decides whether a fallback may
+/// follow that part of the template.
 pub(super) fn substitute(
     template: &str,
     facts: &Facts,
     insert: impl Fn(&str, &str, &str) -> String,
+    accepts: impl Fn(&str, &str) -> bool,
 ) -> (String, bool) {
     let mut out = String::with_capacity(template.len() + 16);
     let mut rest = template;
@@ -40,20 +50,12 @@ pub(super) fn substitute(
             Some((name, fallback)) => (name, Some(fallback)),
             None => (inner, None),
         };
-        let is_name = !name.is_empty()
-            && name
-                .bytes()
-                .all(|byte| byte.is_ascii_lowercase() || byte == b'_');
         let fact = facts.get(name).map(String::as_str);
         let fact = fact.filter(|fact| fallback.is_none() || !fact.is_empty());
-        match (fact.or(fallback), is_name) {
-            (Some(value), true) if fact.is_some() => {
-                out.push_str(&insert(
-                    &template[..template.len() - after.len()],
-                    name,
-                    value,
-                ));
-            }
+        let preceding = &template[..template.len() - after.len()];
+        let fallback = fallback.filter(|text| accepts(preceding, text));
+        match (fact.or(fallback), is_placeholder(name)) {
+            (Some(value), true) if fact.is_some() => out.push_str(&insert(preceding, name, value)),
             (Some(fallback), true) => out.push_str(fallback),
             (None, true) => {
                 known = false;

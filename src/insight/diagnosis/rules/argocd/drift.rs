@@ -78,10 +78,9 @@ pub(crate) fn examine(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bo
         ("resource", &resource),
         ("count", &times),
     ];
-    facts.push(match &*conflict.field {
-        "" => ("unknown_field", ""),
-        known => ("field", known),
-    });
+    if !conflict.field.is_empty() {
+        facts.push(("field", &*conflict.field));
+    }
     if let Some(scaled) = &conflict.scaled {
         facts.extend([
             ("scaled_kind", &*scaled.kind),

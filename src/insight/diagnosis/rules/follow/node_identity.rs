@@ -43,7 +43,7 @@ pub(super) fn examine(cx: &mut Context<'_>, found: &Finding) {
         {
             has_other_name(&mut finding, stranger);
         }
-        cx.findings.add(finding);
+        cx.add(finding);
     }
 }
 
@@ -77,10 +77,8 @@ fn awaits_approval(finding: &mut Finding, node: &Node, pending: &[PendingRequest
     finding.facts.extend([
         ("count".into(), counted(names.len(), "signing request")),
         ("requests".into(), shell_words(&names)),
+        ("verified".into(), is_verified.to_string()),
     ]);
-    if !is_verified {
-        finding.facts.insert("unverified".into(), String::new());
-    }
     true
 }
 

@@ -71,7 +71,7 @@ pub(super) fn examine(cx: &mut Context<'_>) {
         facts.insert("sibling".into(), writer.key.name.to_string());
         facts.insert("logged".into(), line::message(&said.text));
         let evidence = vec![said.evidence()];
-        cx.findings.add(Finding {
+        cx.add(Finding {
             evidence,
             facts,
             ..cx.finding(&best.runbook, &best.object, confidence::GUESS)

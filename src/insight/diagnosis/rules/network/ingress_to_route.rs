@@ -257,7 +257,7 @@ fn report(
         ("reasons", &*reasons),
         ("secrets", &*names),
     ];
-    facts.extend(steps.into_iter().map(|step| (step, "")));
+    facts.extend(steps.into_iter().map(|step| (step, "true")));
     cx.fail(format!("Ingress {} has no Route", object.key), &paths);
     let cause = causes::INGRESS_NO_ROUTE;
     cx.confirm(values, cause, object, level, evidence, &facts);

@@ -41,11 +41,9 @@ pub(crate) fn operator_groups(cx: &mut Context<'_>, object: &Custom) -> bool {
     let (count, listed) = (counted(names.len(), "OperatorGroup"), names.join(", "));
     let text = format!("{namespace} has {count}");
     cx.check(&text, names.len() == 1, &listed);
-    let step = match names.len() {
-        0 => ("none", ""),
-        1 => return false,
-        _ => ("groups", &*listed),
-    };
+    if names.len() == 1 {
+        return false;
+    }
     let reference = object.reference();
     let evidence = vec![
         field(&reference, "(compared with its namespace)", text),
@@ -53,7 +51,7 @@ pub(crate) fn operator_groups(cx: &mut Context<'_>, object: &Custom) -> bool {
     ];
     let (cause, facts) = (
         causes::SUBSCRIPTION_OPERATORGROUP_COUNT,
-        [("count", &*count), step],
+        [("count", &*count), ("groups", &*listed)],
     );
     cx.report(cause, &reference, confidence::STRONG, evidence, &facts);
     true

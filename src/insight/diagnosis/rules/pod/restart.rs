@@ -109,7 +109,7 @@ pub(crate) fn examine(cx: &mut Context<'_>) {
         finding
             .facts
             .extend(facts.map(|(name, value)| (name.into(), value)));
-        cx.findings.add(finding.confirmed_by(outdated.values));
+        cx.add(finding.confirmed_by(outdated.values));
     }
 }
 

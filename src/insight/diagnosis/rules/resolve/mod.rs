@@ -182,6 +182,6 @@ fn conclude(
     finding.facts.extend(lead.facts);
     finding.corrections = lead.corrections;
     let is_likely = finding.confidence >= confidence::LIKELY;
-    cx.findings.add(finding.confirmed_by(values));
+    cx.add(finding.confirmed_by(values));
     is_likely
 }

@@ -131,12 +131,15 @@ fn resource_facts(
         }
     };
     let mut facts = vec![("request", format_amount(wanted))];
-    facts.push(match outlook::exceeded_maximum(inventory, pod, resource) {
-        Some(largest) if largest.is_zero() => ("absent", resource.to_owned()),
-        Some(largest) if is_bytes => ("largest", format_amount(in_mebibytes(largest))),
-        Some(largest) => ("largest", format_amount(largest)),
-        None => ("may_fit", String::new()),
-    });
+    if let Some(largest) = outlook::exceeded_maximum(inventory, pod, resource) {
+        facts.push(if largest.is_zero() {
+            ("absent", resource.to_owned())
+        } else if is_bytes {
+            ("largest", format_amount(in_mebibytes(largest)))
+        } else {
+            ("largest", format_amount(largest))
+        });
+    }
     let launcher = memory::of_launcher(inventory, pod).filter(|_| resource == "memory");
     let overhead = launcher.as_ref().map_or(Quantity::ZERO, |own| own.overhead);
     if let Some(launcher) = launcher {

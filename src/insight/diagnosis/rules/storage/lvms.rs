@@ -73,7 +73,7 @@ pub(crate) fn volume_fact(cx: &Context<'_>, finding: &Finding) -> Option<(&'stat
     // The finding may stand for those of several nodes, so this must hold for all of them.
     let no_volumes = inventory.freshness(Kind::Volume).is_complete()
         && volumes_on(inventory, &affected).next().is_none();
-    no_volumes.then(|| ("no_volumes", String::new()))
+    no_volumes.then(|| ("no_volumes", true.to_string()))
 }
 
 /// The node that a finding is about, if it names one.

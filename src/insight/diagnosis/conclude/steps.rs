@@ -1,0 +1,69 @@
+//! Chooses the steps of a runbook that apply to a finding, and warns of their risks.
+
+use crate::insight::diagnosis::{
+    Facts, confidence,
+    engine::{context::Context, findings::Finding},
+    runbook::{
+        command::{comment_start, fill_command, fill_step},
+        statement::Statement,
+        template::fill_known,
+    },
+};
+
+/// The step before a risky one that would be the first for an unconfirmed cause.
+const CHECK_FIRST: &str =
+    "Check the evidence before you take the next step: the objects do not confirm this cause";
+
+/// Returns the steps of the preferred fix, filled in with `facts`.
+pub(super) fn sentences(
+    cx: &Context<'_>,
+    finding: &Finding,
+    steps: &[Statement],
+    facts: &Facts,
+) -> Vec<String> {
+    let is_confirmed = finding.confirmed && finding.confidence >= confidence::CONFIRMED;
+    let mut out = Vec::new();
+    for step in steps {
+        match render(cx, finding, step, facts, fill_step) {
+            Some((text, Some(risk))) => {
+                if out.is_empty() && !is_confirmed {
+                    out.push(CHECK_FIRST.into());
+                }
+                let text = text.trim_end_matches('.');
+                out.push(format!("{text}. Warning: this {risk}"));
+            }
+            Some((text, None)) => out.push(text),
+            None => {}
+        }
+    }
+    out
+}
+
+/// Returns the break-glass commands, each with its risks in a comment.
+pub(super) fn commands(cx: &Context<'_>, finding: &Finding, steps: &[Statement]) -> Vec<String> {
+    let command = |step| {
+        let (command, risk) = render(cx, finding, step, &finding.facts, fill_command)?;
+        let separator = comment_start(&command).map_or("   #", |_| ";");
+        Some(match risk {
+            Some(risk) => format!("{command}{separator} warning: {risk}"),
+            None => command,
+        })
+    };
+    steps.iter().filter_map(command).collect()
+}
+
+/// Fills in a step and its risks, if its premise is known to hold and all their facts are known.
+fn render(
+    cx: &Context<'_>,
+    finding: &Finding,
+    step: &Statement,
+    facts: &Facts,
+    fill: fn(&str, &Facts) -> Option<String>,
+) -> Option<(String, Option<String>)> {
+    if !cx.check_premise(&step.premise, finding)?.is_known {
+        return None;
+    }
+    // A line break would end the comment of a command.
+    let risk = fill_known(&step.risks.join(", and "), facts)?.replace(['\n', '\r'], " ");
+    Some((fill(&step.text, facts)?, (!risk.is_empty()).then_some(risk)))
+}
