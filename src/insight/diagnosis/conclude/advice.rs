@@ -10,7 +10,7 @@ use crate::{
     domain::{Conditions, Custom, Object, ObjectRef, Pod, secret_patterns::is_secret_name},
     insight::{
         diagnosis::{
-            Cause, Evidence, causes,
+            Cause, Evidence, cause_groups, causes,
             engine::{context::Context, findings::Finding, signal::field},
             lookup::{intended, signing_requests},
             rules::{openshift::olm, storage::lvms},
@@ -129,6 +129,12 @@ fn facts_for(cx: &Context<'_>, finding: &Finding) -> Option<Vec<Fact>> {
                 "store",
                 format!("{} {}", store.kind, store.key.name),
             )])
+        }
+        _ if cause_groups::NOT_MIGRATABLE.contains(&&*finding.cause) => {
+            let vmi = inventory.vmis.get(&finding.object.key)?;
+            let node = inventory.nodes.find("", &vmi.node)?;
+            node.unschedulable
+                .then(|| vec![("cordoned", node.meta.name().to_string())])
         }
         _ if lvms::is_lvm(finding) => Some(vec![lvms::volume_fact(cx, finding)?]),
         _ => None,

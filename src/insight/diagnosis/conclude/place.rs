@@ -141,7 +141,8 @@ pub(super) fn to_template(cx: &Context<'_>, cause: &mut Cause) {
     let sources = std::iter::successors(first, |(at, _)| template_of(cx, at, &cause.id));
     let fix = &mut cause.fix;
     if let Some((source, field)) = sources.take(MAX_GENERATIONS).last() {
-        if let Some(step) = fix.steps.first_mut().filter(|step| !step.contains(&field)) {
+        let is_named = fix.steps.iter().any(|step| step.contains(&field));
+        if let Some(step) = fix.steps.first_mut().filter(|_| !is_named) {
             let (source, generated) = (name(&source), name(&cause.object));
             *step = format!("In {field} of {source}, which generates {generated}: {step}");
             fix.summary.clone_from(step);

@@ -90,13 +90,6 @@ fn facts(sccs: &Sccs<'_>, pod: &Value, refusal: SccRefusal<'_>) -> Facts {
     if let Some(remedy) = &advice.removal {
         add("refused", &remedy.fields());
         add("granted_scc", remedy.scc.name);
-        // A field with a default is a poor reason to give a pod the whole node.
-        let avoids_privileged = advice
-            .grant
-            .as_ref()
-            .is_some_and(|grant| grant.scc.name == "privileged")
-            && remedy.refused.iter().all(Privilege::has_default);
-        add("prefers_removal", &avoids_privileged.to_string());
         if remedy
             .refused
             .iter()

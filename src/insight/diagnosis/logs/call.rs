@@ -95,7 +95,7 @@ static UNRESOLVED: LazyLock<LazyRegex> = LazyLock::new(|| {
 });
 /// Matches resolution errors about things other than hosts, such as modules or placeholders.
 static NO_HOST: LazyLock<LazyRegex> = LazyLock::new(|| {
-    LazyRegex::built_in(r"(?i)resolve[^\n]{0,20} (placeholder|module|dependenc|propert|symbol|type|reference|plugin|import|variable|class|view|bean|method|path|package|conflict|expression|template|parameter)|look ?up (the |effective |local )*(user|group) id".into())
+    LazyRegex::built_in(r"(?i)resolve[^\n]{0,20} (placeholder|module|dependenc|propert|symbol|type|reference|plugin|import|variable|class|view|bean|method|path|package|conflict|expression|template|parameter)|look ?up (the |effective |local )*(user|group) id|(resolve|look ?up) (the |an? )?(symlink|link|device|disk|file|directory|volume|mount)s?[ :]|(resolve|look ?up) [^\n]*(no such file or directory|no such device|not a directory|levels of symbolic links)".into())
 });
 static UNRESOLVED_NAME: LazyLock<LazyRegex> = LazyLock::new(|| {
     LazyRegex::built_in(r#"(?i)(?:(?:ENOTFOUND|EAI_AGAIN) |lookup |can.t find |host name "|resolve (?:host:? |address )?["']?|bad address '?|unknown ?host(?:Exception)?:? |upstream "|address of ["']?|host ["'])([a-z0-9][\w.-]*)|([a-z0-9][a-z0-9.-]*)(?::\d+)?["']?[:,.]? (?:Name or service not known|Temporary failure in name resolution|Name does not resolve|no such host)"#.into())

@@ -102,9 +102,11 @@ fn propose(input: &FixInput<'_>, diagnosis: &Conclusion, cause: &Cause) -> Resul
         return declared::propose(input, &review, cause, declared);
     }
     match &*cause.runbook {
-        causes::OOM_KILLED | causes::CHILD_OOM_KILLED | causes::SANDBOX_OOM_KILLED => {
-            memory::raise_limit(input, cause)
-        }
+        causes::OOM_KILLED
+        | causes::HEAP_EXHAUSTED
+        | causes::OUT_OF_MEMORY_REPORTED
+        | causes::CHILD_OOM_KILLED
+        | causes::SANDBOX_OOM_KILLED => memory::raise_limit(input, cause),
         causes::ROLLING_UPDATE_HOLDS_VOLUME => strategy::recreate(input, cause),
         causes::SCC_FORBIDDEN => scc::admit(input, cause),
         causes::CPU_THROTTLED => cpu::raise_limit(input, cause),

@@ -38,8 +38,12 @@ pub(crate) enum Peak {
 
 /// Returns what to ask Prometheus before the fix for a cause is proposed.
 pub(crate) fn peak_query(inventory: &Inventory, cause: &Cause) -> Option<PeakQuery> {
-    let (pod, container) =
-        container_of(inventory, cause).filter(|_| cause.runbook == causes::OOM_KILLED)?;
+    let (pod, container) = container_of(inventory, cause).filter(|_| {
+        matches!(
+            &*cause.runbook,
+            causes::OOM_KILLED | causes::HEAP_EXHAUSTED | causes::OUT_OF_MEMORY_REPORTED
+        )
+    })?;
     Some(PeakQuery {
         namespace: pod.meta.namespace().clone(),
         pods: pod_names(&declared_object(inventory, &cause.object), pod.meta.name()),

@@ -27,7 +27,7 @@ fn holds(kind: &str) -> Value {
 }
 
 /// The VM `mail`, which runs on `n1` in the pod `launcher`.
-fn running() -> Cluster {
+pub fn running() -> Cluster {
     let spec = json!({"domain": {"memory": {"guest": "40Gi"}}});
     let conditions = ["Ready", "LiveMigratable", "AgentConnected"].map(holds);
     let vm = json!({

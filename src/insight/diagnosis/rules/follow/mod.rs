@@ -4,6 +4,7 @@ mod absence;
 mod node_identity;
 mod siblings;
 mod sync;
+mod sync_wave;
 mod upstream;
 mod webhook;
 
@@ -43,6 +44,7 @@ pub(crate) fn subject(cx: &mut Context<'_>, object: &Object) {
             finding(cx, found, object.meta().namespace());
         }
     }
+    sync_wave::examine(cx);
     cluster::examine(cx);
     controller_logs::match_mentions(cx);
     fallback::subject(cx, object);

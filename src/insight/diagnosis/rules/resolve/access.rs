@@ -1,6 +1,9 @@
 //! Resolves a path that cannot be used, by what is mounted there and who the container runs as.
 
-use super::failure::{Failure, Lead};
+use super::{
+    data_path,
+    failure::{Failure, Lead},
+};
 use crate::{
     domain::{Kind, VolumeSource},
     insight::diagnosis::{
@@ -47,8 +50,16 @@ pub(super) fn resolve(cx: &Context<'_>, failure: &Failure<'_>) -> Option<Lead> {
         failure.error.errno,
         Some(Errno::Denied | Errno::NotPermitted)
     );
+    let is_unwritable = is_matched || failure.error.errno == Some(Errno::ReadOnly);
+    let in_image = path.filter(|_| is_unwritable && mounted.is_none());
+    if let Some(lead) = in_image.and_then(|path| data_path::beside_pvc(failure, path)) {
+        return Some(lead);
+    }
     let lead = match (failure.error.errno, path.zip(mounted)) {
         (Some(Errno::ReadOnly), _) if path.is_some() => read_only(failure, mounted)?,
+        (Some(Errno::ReadOnly), _) => {
+            turned_read_only(&only_storage(failure)?, confidence::LIKELY)?
+        }
         (Some(Errno::NoSpace), _) => full(failure, path?, mounted)?,
         (_, Some((path, mounted))) if is_refused || is_matched => denied(failure, path, &mounted),
         _ if is_matched => denied_elsewhere(failure, path, is_refused),
@@ -86,7 +97,7 @@ fn read_only(failure: &Failure<'_>, mounted: Option<Mounted<'_>>) -> Option<Lead
     } else if mounted.is_read_only() {
         causes::READ_ONLY_MOUNT
     } else {
-        return None;
+        return turned_read_only(&mounted, confidence::STRONG);
     };
     let checked = format!("{} is mounted read-only", mounted.describe());
     Some(
@@ -94,6 +105,21 @@ fn read_only(failure: &Failure<'_>, mounted: Option<Mounted<'_>>) -> Option<Lead
             .on(&mounted)
             .checked(checked),
     )
+}
+
+/// Reports a volume that refuses writes although the pod does not ask for that. A hostPath may lie in
+/// a part of the node that is always read-only.
+fn turned_read_only(mounted: &Mounted<'_>, level: f64) -> Option<Lead> {
+    let is_host = matches!(mounted.source, VolumeSource::HostPath(..));
+    let lead = Lead::new(causes::VOLUME_TURNED_READ_ONLY, level).deciding(DENIED);
+    (mounted.is_storage() && !is_host && !mounted.is_read_only()).then(|| lead.on(mounted))
+}
+
+/// Returns the volume that an error without a path is about, if the root filesystem is writable.
+fn only_storage<'a>(failure: &Failure<'a>) -> Option<Mounted<'a>> {
+    let mut storage = mounts::all(failure.pod, failure.container).filter(Mounted::is_storage);
+    let only = storage.next().filter(|_| storage.next().is_none());
+    only.filter(|_| failure.container.security.read_only_root != Some(true))
 }
 
 fn full(failure: &Failure<'_>, path: &str, mounted: Option<Mounted<'_>>) -> Option<Lead> {

@@ -8,6 +8,7 @@ mod access;
 pub(crate) mod call;
 mod capabilities;
 mod configuration;
+mod data_path;
 mod failure;
 pub(crate) mod limits;
 pub(crate) mod listener;
