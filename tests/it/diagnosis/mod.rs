@@ -5,4 +5,5 @@ pub mod faults;
 mod golden;
 mod incidents;
 mod real_controllers;
+mod safe_runbooks;
 mod signals;
