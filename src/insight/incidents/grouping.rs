@@ -153,7 +153,10 @@ impl<'a> IncidentBuilder<'a> {
                     .causes
                     .iter()
                     .map(|cause| cause.object.clone())
-                    .filter(|other| other != root)
+                    // The resources of an Application may each fail for a reason of their own.
+                    .filter(|other| {
+                        other != root && (object.kind != "Application" || root == object)
+                    })
                     .collect(),
             });
         let incident = &mut group.incident;
