@@ -64,13 +64,17 @@ fn a_database_gets_local_storage_a_query_as_its_probe_and_no_ingress() {
 fn a_media_application_of_the_profile_gets_sidecars_and_prefers_fast_nodes() {
     let (home, text) = seed_lab("sonarr --image registry.example/sonarr:4");
     let pod = pod_spec(&home, "sonarr");
-    assert_eq!(pod["containers"][1]["name"], "rclone-zurg");
-    assert_eq!(
-        pod["containers"][1]["env"][1]["value"],
-        "/mnt/media/__all__"
+    let sidecar = &pod["initContainers"][0];
+    assert_eq!(sidecar["name"], "rclone-zurg");
+    assert_eq!(sidecar["restartPolicy"], "Always");
+    assert!(
+        sidecar["lifecycle"]["preStop"]
+            .to_string()
+            .contains("umount -l")
     );
+    assert_eq!(sidecar["env"][1]["value"], "/mnt/media/__all__");
     assert_eq!(
-        pod["containers"][2]["env"][1]["value"],
+        pod["initContainers"][1]["env"][1]["value"],
         "/mnt/media/torrents"
     );
     let preferred =

@@ -67,7 +67,7 @@ fn a_media_application_follows_its_neighbours() {
         assert!(!home.checkout().join(base(absent)).exists(), "{absent}");
     }
     let pod = &home.object(&base("deployment"))["spec"]["template"]["spec"];
-    assert_eq!(pod["containers"][1]["env"][1]["value"], "/srv/cloud");
+    assert_eq!(pod["initContainers"][0]["env"][1]["value"], "/srv/cloud");
     assert_eq!(
         pod["volumes"][2]["persistentVolumeClaim"]["claimName"],
         "films"
