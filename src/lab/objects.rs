@@ -112,7 +112,7 @@ fn pod_spec(load: &WorkloadRow) -> Value {
         volumes.push(json!({"name": "data", "persistentVolumeClaim": {"claimName": claim}}));
     }
     if load.has_mounts() {
-        mounts.push(json!({"name": "media", "mountPath": "/mnt/media"}));
+        mounts.push(json!({"name": "media", "mountPath": "/mnt/media", "mountPropagation": "HostToContainer"}));
         volumes.push(json!({"name": "media", "emptyDir": {}}));
         mounts.push(json!({"name": "library", "mountPath": "/mnt/media/local", "readOnly": true}));
         volumes.push(json!({"name": "library", "persistentVolumeClaim": {"claimName": "media-library", "readOnly": true}}));

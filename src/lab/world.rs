@@ -370,6 +370,20 @@ impl World {
         });
     }
 
+    /// Adds a line to a container's log, with the time that [`timed_line`] reads.
+    pub(super) fn append_log(
+        &self,
+        namespace: &str,
+        pod: &str,
+        container: &str,
+        at: jiff::Timestamp,
+        line: &str,
+    ) {
+        let key = (namespace.into(), pod.into(), container.into(), false);
+        let line = format!("{at}\t{line}\n");
+        self.with(|state| state.logs.entry(key).or_default().push_str(&line));
+    }
+
     /// Returns a container's log.
     #[must_use]
     pub(super) fn log(
@@ -386,6 +400,15 @@ impl World {
                 .cloned()
         })
     }
+}
+
+/// Returns the time at which a stored line was written, and its text. A time before a tab is the
+/// runtime's, and no part of the text.
+pub(super) fn timed_line(line: &str) -> (Option<jiff::Timestamp>, &str) {
+    let first = line.split([' ', '\t']).next().unwrap_or_default();
+    let at = first.parse::<jiff::Timestamp>().ok();
+    let text = line[first.len()..].strip_prefix('\t');
+    (at, at.and(text).unwrap_or(line))
 }
 
 impl State {

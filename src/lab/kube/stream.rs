@@ -22,7 +22,7 @@ use super::{
 };
 use crate::lab::{
     state::Lab,
-    world::{ObjectEvent, ObjectKey, WatchEventType, object_key},
+    world::{ObjectEvent, ObjectKey, WatchEventType, object_key, timed_line},
 };
 
 /// Interval between bookmarks.
@@ -418,7 +418,7 @@ impl LogSource {
         mut at: Timestamp,
     ) -> bool {
         for line in lines {
-            let written_at = line.split(' ').next().and_then(|word| word.parse().ok());
+            let (written_at, line) = timed_line(line);
             at = written_at.unwrap_or(at);
             if Some(at) < self.since {
                 continue;

@@ -2,6 +2,7 @@
 //! cluster runs for weeks without problems, and then the faults begin.
 
 mod configuration;
+mod democratic_csi;
 pub(super) mod faults;
 mod platform;
 mod policy_fixtures;
@@ -78,7 +79,7 @@ fn build_healthy(world: &World, long_ago: Timestamp, baseline: Baseline) {
     for load in workloads::workloads().iter().filter(|load| !load.is_late()) {
         put(world, workload(load), long_ago);
     }
-    configure_csi_drivers(world);
+    democratic_csi::configure(world);
     add_vms(world, long_ago, baseline);
     let mut database = service("keycloak", "keycloak-db", 5432);
     // the port of every container in the lab
@@ -151,36 +152,6 @@ fn add_late_objects(world: &World, onset: Timestamp) {
     for load in workloads::workloads().iter().filter(|load| load.is_late()) {
         put(world, workload(load), onset);
     }
-}
-
-/// Gives the CSI driver containers the names and arguments of real ones.
-fn configure_csi_drivers(world: &World) {
-    for (name, driver) in [
-        ("truenas-nfs", "org.democratic-csi.truenas-nfs"),
-        ("truenas-iscsi", "org.democratic-csi.truenas-iscsi"),
-    ] {
-        world.edit("Deployment", "democratic-csi", &format!("{name}-democratic-csi-controller"), |object| {
-            let container = &mut object["spec"]["template"]["spec"]["containers"][0];
-            container["name"] = json!("csi-driver");
-            container["args"] = json!([format!("--csi-name={driver}"), "--driver-config-file=/config/driver-config-file.yaml", "--server-socket=/csi-data/csi.sock"]);
-            let image = "registry.k8s.io/sig-storage/csi-provisioner:v5.3.0";
-            if let Some(list) = object["spec"]["template"]["spec"]["containers"].as_array_mut() {
-                list.push(json!({"name": "external-provisioner", "image": image, "args": ["--csi-address=/csi-data/csi.sock"], "resources": {}}));
-            }
-        });
-    }
-    world.edit(
-        "DaemonSet",
-        "democratic-csi",
-        "truenas-nfs-democratic-csi-node",
-        |object| {
-            object["spec"]["template"]["spec"]["containers"][0]["name"] = json!("csi-driver");
-            object["spec"]["template"]["spec"]["containers"][0]["args"] = json!([
-                "--csi-name=org.democratic-csi.truenas-nfs",
-                "--csi-mode=node"
-            ]);
-        },
-    );
 }
 
 fn add_vms(world: &World, at: Timestamp, baseline: Baseline) {

@@ -1,12 +1,13 @@
 //! The choice of what is wrong when a lab starts.
 
 /// The faults that the demo starts with. Each has a fix that can be committed and pushed.
-const DEMO_FAULTS: [&str; 5] = [
+const DEMO_FAULTS: [&str; 6] = [
     "oom",
     "prometheus-disk-full",
     "db-refused",
     "node-selector",
     "home-denied",
+    "csi-api-mismatch",
 ];
 
 /// The state of the lab apart from its faults.

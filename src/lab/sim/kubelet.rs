@@ -5,8 +5,9 @@ use std::collections::BTreeSet;
 use jiff::{Span, Timestamp};
 use serde_json::{Value, json};
 
+use super::democratic_csi;
 use crate::lab::{
-    objects::{event, stamp, text},
+    objects::{event, list, stamp, text},
     scenario::faults::{Crash, crash_of},
     world::World,
 };
@@ -145,6 +146,10 @@ fn run(world: &World, pod: &Value, at: Timestamp) {
         let last = pod["status"]["containerStatuses"][0]["lastState"].clone();
         let statuses: Vec<Value> = pod["spec"]["containers"].as_array().into_iter().flatten().map(|container| json!({"name": container["name"], "image": container["image"], "imageID": container["image"], "ready": true, "started": true, "restartCount": restarts, "state": {"running": {"startedAt": time}}, "lastState": if last.is_null() { json!({}) } else { last.clone() }})).collect();
         pod["status"] = json!({"phase": "Running", "qosClass": "Burstable", "podIP": address, "podIPs": [{"ip": address}], "hostIP": host, "startTime": time, "conditions": conditions(true, &time), "containerStatuses": statuses});
+        let sidecars: Vec<Value> = native_sidecars(pod).map(|container| running(container, &time)).collect();
+        if !sidecars.is_empty() {
+            pod["status"]["initContainerStatuses"] = json!(sidecars);
+        }
     });
     let (container, image) = first_container(pod);
     event(
@@ -163,23 +168,40 @@ fn run(world: &World, pod: &Value, at: Timestamp) {
         &format!("Started container {container}"),
         at,
     );
-    for spec in pod["spec"]["containers"].as_array().into_iter().flatten() {
+    if democratic_csi::runs_in(pod) {
+        return democratic_csi::start(world, pod, at);
+    }
+    for spec in list(pod, "/spec/containers")
+        .iter()
+        .chain(native_sidecars(pod))
+    {
         let container = text(spec, "/name");
         let log = format!("{time} {container} starting\n{time} {container} is ready to serve\n");
         world.set_log(namespace, name, container, false, &log);
     }
 }
 
-/// Returns a pod's container statuses when the first container fails and the others run.
-fn statuses_with_failure(pod: &Value, failing: Value, since: &str) -> Value {
-    let others = pod["spec"]["containers"]
-        .as_array()
-        .into_iter()
-        .flatten()
-        .skip(1);
-    let mut statuses = vec![failing];
-    statuses.extend(others.map(|container| json!({"name": container["name"], "image": container["image"], "imageID": container["image"], "ready": true, "started": true, "restartCount": 0, "state": {"running": {"startedAt": since}}, "lastState": {}})));
-    json!(statuses)
+fn native_sidecars(pod: &Value) -> impl Iterator<Item = &Value> {
+    let all = list(pod, "/spec/initContainers").iter();
+    all.filter(|container| container["restartPolicy"] == "Always")
+}
+
+fn running(container: &Value, since: &str) -> Value {
+    json!({"name": container["name"], "image": container["image"], "imageID": container["image"], "ready": true, "started": true, "restartCount": 0, "state": {"running": {"startedAt": since}}, "lastState": {}})
+}
+
+/// Whether a pod's fault affects a container: the first one, and all CSI sidecars.
+fn is_affected(pod: &Value, container: &Value) -> bool {
+    container["name"] == first_container(pod).0 || democratic_csi::is_sidecar(container)
+}
+
+/// Returns a pod's container statuses. `failing` gives that of an affected one from its name and image.
+fn statuses_with_failure(pod: &Value, failing: impl Fn(&str, &str) -> Value, since: &str) -> Value {
+    let status = |container: &Value| match is_affected(pod, container) {
+        true => failing(text(container, "/name"), text(container, "/image")),
+        false => running(container, since),
+    };
+    list(pod, "/spec/containers").iter().map(status).collect()
 }
 
 fn fail(world: &World, pod: &Value, crash: &Crash, at: Timestamp) {
@@ -199,7 +221,7 @@ fn exit(world: &World, pod: &Value, (code, reason, log): (i64, &str, &str), at: 
         text(pod, "/metadata/namespace"),
         text(pod, "/metadata/name"),
     );
-    let (container, image) = first_container(pod);
+    let (container, _) = first_container(pod);
     let status = &pod["status"]["containerStatuses"][0];
     let restarts = status["restartCount"].as_i64().unwrap_or(0);
     let pause = BACK_OFF[0]
@@ -222,10 +244,12 @@ fn exit(world: &World, pod: &Value, (code, reason, log): (i64, &str, &str), at: 
         "" => ended.as_str(),
         since => since,
     };
-    let message = format!(
-        "back-off 5m0s restarting failed container={container} pod={name}_{namespace}({uid})"
-    );
-    let failing = json!({"name": container, "image": image, "imageID": image, "ready": false, "started": false, "restartCount": restarts + 1, "state": {"waiting": {"reason": "CrashLoopBackOff", "message": message}}, "lastState": {"terminated": {"exitCode": code, "reason": reason, "startedAt": began, "finishedAt": ended}}});
+    let failing = |container: &str, image: &str| {
+        let message = format!(
+            "back-off 5m0s restarting failed container={container} pod={name}_{namespace}({uid})"
+        );
+        json!({"name": container, "image": image, "imageID": image, "ready": false, "started": false, "restartCount": restarts + 1, "state": {"waiting": {"reason": "CrashLoopBackOff", "message": message}}, "lastState": {"terminated": {"exitCode": code, "reason": reason, "startedAt": began, "finishedAt": ended}}})
+    };
     // Keep the time at which the pod first became unready.
     let unready = if is_ready(pod) || pod["status"]["conditions"].is_null() {
         conditions(false, &ended)
@@ -235,8 +259,18 @@ fn exit(world: &World, pod: &Value, (code, reason, log): (i64, &str, &str), at: 
     world.edit("Pod", namespace, name, |stored| {
         stored["status"] = json!({"phase": "Running", "qosClass": "Burstable", "podIP": address(name), "podIPs": [{"ip": address(name)}], "startTime": since, "conditions": unready, "containerStatuses": statuses_with_failure(pod, failing, since)});
     });
-    world.set_log(namespace, name, container, true, log);
-    world.set_log(namespace, name, container, false, log);
+    let log = log.replace("{klog}", &democratic_csi::klog_header(at));
+    for failed in list(pod, "/spec/containers")
+        .iter()
+        .filter(|own| is_affected(pod, own))
+    {
+        for previous in [true, false] {
+            world.set_log(namespace, name, text(failed, "/name"), previous, &log);
+        }
+    }
+    if democratic_csi::runs_in(pod) {
+        democratic_csi::fail_probe(world, pod, at);
+    }
     event(
         world,
         pod,
@@ -256,14 +290,14 @@ fn wait(
     (reason, message, event_message): (&str, &str, &str),
     at: Timestamp,
 ) {
-    let (container, image) = first_container(pod);
+    let (_, image) = first_container(pod);
     if text(pod, "/status/containerStatuses/0/state/waiting/reason") == reason {
         return;
     }
     let time = stamp(at);
     let message = message.replace("{image}", image);
     let tag = image.rsplit_once(':').map_or("latest", |(_, tag)| tag);
-    let failing = json!({"name": container, "image": image, "imageID": "", "ready": false, "started": false, "restartCount": 0, "state": {"waiting": {"reason": reason, "message": message}}, "lastState": {}});
+    let failing = |container: &str, image: &str| json!({"name": container, "image": image, "imageID": "", "ready": false, "started": false, "restartCount": 0, "state": {"waiting": {"reason": reason, "message": message}}, "lastState": {}});
     let (namespace, name) = (
         text(pod, "/metadata/namespace"),
         text(pod, "/metadata/name"),

@@ -3,7 +3,10 @@
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-use super::snapshots;
+use super::{
+    democratic_csi::{self, DEADLINE},
+    snapshots,
+};
 use crate::lab::{
     objects::{event, mebi, put, text},
     world::World,
@@ -88,6 +91,7 @@ pub(crate) fn pin(world: &World, pod: &Value, node: &str) {
 
 /// Records that the driver started provisioning but could not reach its backend.
 fn record_failure(world: &World, claim: &Value, at: Timestamp) {
+    democratic_csi::time_out(world, claim, at);
     let (namespace, name) = (
         text(claim, "/metadata/namespace"),
         text(claim, "/metadata/name"),
@@ -106,7 +110,7 @@ fn record_failure(world: &World, claim: &Value, at: Timestamp) {
         true,
         "ProvisioningFailed",
         &format!(
-            "failed to provision volume with StorageClass \"{}\": rpc error: code = DeadlineExceeded desc = context deadline exceeded",
+            "failed to provision volume with StorageClass \"{}\": {DEADLINE}",
             text(claim, "/spec/storageClassName")
         ),
         at,
@@ -221,6 +225,7 @@ fn bind(world: &World, claim: &Value, class: &Value, at: Timestamp) {
     if let Some(protocol) = driver.strip_prefix("org.democratic-csi.truenas-") {
         backend["volumeAttributes"]["provisioner_driver"] =
             json!(format!("freenas-api-{protocol}"));
+        democratic_csi::create_volume(world, claim, at);
     }
     put(
         world,

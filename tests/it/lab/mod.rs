@@ -2,6 +2,7 @@
 
 mod argocd;
 mod argocd_transcripts;
+mod democratic_csi;
 mod kube;
 mod kubevirt;
 mod monitoring;

@@ -9,7 +9,8 @@ use crate::{
 };
 
 /// A word from the title of each incident, and its cause.
-const INCIDENTS: [(&str, &str); 5] = [
+const INCIDENTS: [(&str, &str); 6] = [
+    ("truenas-iscsi", "provisioner-api-version"),
     ("prometheus-data", "disk-full"),
     ("nautobot-worker", "oom-killed"),
     ("keycloak-db", "dependency-refused"),
@@ -33,7 +34,7 @@ fn each_incident_of_the_demo_is_diagnosed_fixed_and_resolved() {
     let mut screen = Screen::open(&["--demo"], state.path());
     screen.wait("blocks ");
     screen.send(":incidents\r");
-    screen.wait("incidents · 5 broken");
+    screen.wait("incidents · 6 broken");
     screen.break_glass("a tour");
     for (word, cause) in INCIDENTS {
         screen.row("incidents", word);

@@ -7,7 +7,7 @@ use crate::support::pty::Screen;
 fn open() -> (Screen, TempDir) {
     let state = tempfile::tempdir().unwrap();
     let mut screen = Screen::open(&["--demo"], state.path());
-    screen.wait("5 broken");
+    screen.wait("6 broken");
     (screen, state)
 }
 
@@ -20,12 +20,12 @@ fn a_namespace_counts_the_incidents_of_the_others() {
     screen.resize(24, 80);
     for (keys, title) in [("", "Incidents"), ("2", "incidents")] {
         screen.send(keys);
-        screen.wait(&format!("{title} · 0 here · 5 elsewhere"));
-        screen.wait("✖ 5 elsewhere");
-        screen.wait("✖ 5 incidents in other namespaces");
+        screen.wait(&format!("{title} · 0 here · 6 elsewhere"));
+        screen.wait("✖ 6 elsewhere");
+        screen.wait("✖ 6 incidents in other namespaces");
     }
     screen.send(":ns media\r");
-    screen.wait("1 here · 4 elsewhere");
+    screen.wait("1 here · 5 elsewhere");
     screen.send(":ns all\r");
     screen.wait_absent("elsewhere");
 }
@@ -48,7 +48,7 @@ fn a_stopped_guest_is_listed_and_healthy_applications_are_counted() {
     let (mut screen, _state) = open();
     for (height, width) in [(35, 120), (50, 200)] {
         screen.resize(height, width);
-        for expected in ["rhel9-test", "20 healthy", "? keys"] {
+        for expected in ["rhel9-test", "19 healthy", "? keys"] {
             screen.wait(expected);
         }
         let text = screen.text();

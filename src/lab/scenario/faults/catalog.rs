@@ -9,7 +9,7 @@ pub enum Crash {
         code: i64,
         /// `Error`, `OOMKilled`, …
         reason: &'static str,
-        /// The end of the container's log.
+        /// The end of the container's log. `{klog}` stands for the time and the process ID.
         log: &'static str,
     },
     /// The container does not start.
@@ -69,7 +69,7 @@ pub const FAULTS: &[Fault] = &[
         exit(
             1,
             "Error",
-            "{\"level\":\"info\",\"message\":\"initializing csi driver: freenas-api-iscsi\"}\n{\"level\":\"error\",\"message\":\"driver is only availalbe with TrueNAS SCALE\"}\n",
+            "I{klog} common.go:143] Probing CSI driver for readiness\nI{klog} connection.go:242] GRPC call: /csi.v1.Identity/Probe\nE{klog} main.go:221] CSI driver probe failed: rpc error: code = FailedPrecondition desc = driver is only availalbe with TrueNAS SCALE\n",
         ),
     ),
     fault(

@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::catalog::{FAULTS, Fault};
 use crate::lab::{
     argocd::controller,
-    objects::{mebi, text},
+    objects::{list, mebi, text},
     world::World,
 };
 
@@ -58,6 +58,9 @@ fn is_cured(world: &World, fault: &Fault, object: &Value) -> bool {
             env.any(|entry| entry["name"] == "HOME" && !matches!(text(entry, "/value"), "" | "/"))
         }
         "image-rate-limit" => !text(container, "/image").starts_with("docker.io/"),
+        "csi-api-mismatch" => list(object, "/spec/template/spec/containers")
+            .iter()
+            .any(|container| text(container, "/image").contains("democratic-csi:next")),
         "prometheus-disk-full" => {
             let pvc = related("PersistentVolumeClaim", "prometheus-data");
             mebi(text(&pvc, "/status/capacity/storage")) > PROMETHEUS_DATA

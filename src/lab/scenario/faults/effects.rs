@@ -4,15 +4,11 @@ use jiff::Timestamp;
 use serde_json::json;
 
 use super::catalog::Fault;
-use crate::lab::{
-    objects::{event, stamp},
-    world::World,
-};
+use crate::lab::{objects::event, world::World};
 
 /// Applies or reverts the side effects of a fault.
 pub(super) fn apply(world: &World, name: &str, on: bool, at: Timestamp) {
     match name {
-        "csi-unreachable" => unreachable(world, on, at),
         "lvm-leftover" => leftover(world, on, at),
         "node-selector" => selector(world, on),
         "vm-not-migratable" => migratable(world, on, at),
@@ -39,30 +35,6 @@ pub(super) fn restart(world: &World, fault: &Fault) {
             );
         }
     }
-}
-
-fn unreachable(world: &World, on: bool, at: Timestamp) {
-    let controller = world.all("Pod").into_iter().find(|pod| {
-        pod["metadata"]["name"]
-            .as_str()
-            .is_some_and(|name| name.starts_with("truenas-nfs-democratic-csi-controller"))
-    });
-    let Some(pod) = controller else { return };
-    let name = pod["metadata"]["name"].as_str().unwrap_or_default();
-    let time = stamp(at);
-    let log = if on {
-        format!(
-            "{{\"level\":\"info\",\"message\":\"new request - driver: FreeNASApiDriver method: CreateVolume\",\"timestamp\":\"{time}\"}}\n{{\"level\":\"error\",\"message\":\"handler error - driver: FreeNASApiDriver method: CreateVolume error: AxiosError: connect ETIMEDOUT 172.16.160.100:443\",\"timestamp\":\"{time}\"}}\n"
-        )
-    } else {
-        format!(
-            "{{\"level\":\"info\",\"message\":\"new response - driver: FreeNASApiDriver method: Probe\",\"timestamp\":\"{time}\"}}\n"
-        )
-    };
-    let container = pod["spec"]["containers"][0]["name"]
-        .as_str()
-        .unwrap_or_default();
-    world.set_log("democratic-csi", name, container, false, &log);
 }
 
 fn leftover(world: &World, on: bool, at: Timestamp) {
