@@ -12,6 +12,7 @@ pub(crate) mod draft;
 mod drift;
 pub(crate) mod evidence;
 pub(crate) mod fix;
+mod fuse;
 pub(crate) mod graph;
 pub mod incidents;
 pub(crate) mod keeping;

@@ -87,6 +87,8 @@ extra_fields! {
         pub supplemental_groups: List<i64>,
         /// The `nodeName` of a workload's pod template.
         pub template_node: Option<Text>,
+        /// The containers with a preStop hook, each with its command, which only an exec hook has.
+        pub pre_stop: List<(Text, List<Text>)>,
     }
 
     /// The fields of an affinity term or a spread constraint.

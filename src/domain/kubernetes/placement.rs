@@ -55,6 +55,16 @@ impl PodSpec {
         self.extra().is_none_or(|extra| !extra.never_preempts)
     }
 
+    /// The command of a container's preStop hook. It is empty for a hook that runs none.
+    pub(crate) fn pre_stop(&self, container: &str) -> Option<&[Text]> {
+        let hook = self
+            .extra()?
+            .pre_stop
+            .iter()
+            .find(|(name, _)| *name == container);
+        hook.map(|(_, command)| &command[..])
+    }
+
     /// The `supplementalGroups` of its security context.
     pub(crate) fn supplemental_groups(&self) -> &[i64] {
         self.extra().map_or(&[], |extra| &extra.supplemental_groups)

@@ -4,17 +4,17 @@ use serde_json::{Value, json};
 
 use super::{
     FixInput, NoFix,
-    no_fix::{only, undecided},
+    no_fix::undecided,
     target::{Target, append, remove, set},
     template::TemplateContainer,
 };
-use crate::domain::{
-    edit::{FieldEdit, FieldPath, Proposal},
-    json::{items, text},
+use crate::{
+    domain::{
+        edit::{FieldEdit, FieldPath, Proposal},
+        json::text,
+    },
+    insight::fuse::{FuseMount, RECEIVES, SENDS},
 };
-
-const SIDECAR: &str = "Bidirectional";
-const CONSUMER: &str = "HostToContainer";
 
 /// Mounts the parent directory in every container that mounts only directories below it. All
 /// containers change together, so that they keep seeing the same paths.
@@ -78,48 +78,39 @@ pub(super) fn parent(input: &FixInput<'_>, target: &Target) -> Result<Proposal, 
     target.propose(summary, reason, edits)
 }
 
-/// Sets the propagation of the volume that a privileged sidecar shares with other containers.
-pub(super) fn propagation(target: &Target) -> Result<Proposal, NoFix> {
-    let containers: Vec<_> = target.containers().collect();
-    let is_mounted = |volume: &str, privileged: bool| {
-        containers.iter().any(|container| {
-            container.is_privileged() == privileged
-                && container.mounts().iter().any(|m| m["name"] == volume)
-        })
-    };
-    let volumes = items(target.at(&target.pod_field(&["volumes"])));
-    let names = volumes.iter().map(|volume| text(&volume["name"]));
-    let shared = names.filter(|name| {
-        is_empty_dir(target, name) && is_mounted(name, true) && is_mounted(name, false)
-    });
-    let Some(volume) = only(shared) else {
-        return undecided(format!(
-            "no single emptyDir of {} is shared by a privileged sidecar and another container: decide which volume carries the FUSE mounts",
-            target.name()
-        ));
-    };
+/// Sets the propagation of the volumes that hold these FUSE mounts, on both sides.
+pub(super) fn propagation(
+    target: &Target,
+    fuse_mounts: &[FuseMount<'_>],
+) -> Result<Proposal, NoFix> {
     let mut edits = Vec::new();
-    for container in &containers {
-        let mounts = container.mounts().iter();
-        edits.extend(mounts.filter(|mount| mount["name"] == volume).map(|mount| {
-            let path = path_of(container, mount).keys(&["mountPropagation"]);
-            set(path, propagation_of(container))
-        }));
+    for container in target.containers() {
+        for mount in container.mounts() {
+            let on_volume = || {
+                fuse_mounts.iter().filter(|fuse| {
+                    fuse.holder
+                        .is_some_and(|holder| holder.volume == text(&mount["name"]))
+                })
+            };
+            let path = path_of(&container, mount).keys(&["mountPropagation"]);
+            if on_volume().any(|fuse| fuse.container.name == container.name) {
+                if !container.is_privileged() {
+                    return undecided(format!(
+                        "a {SENDS} mount needs a privileged container: decide whether {} may be one",
+                        container.name
+                    ));
+                }
+                edits.push(set(path, SENDS));
+            } else if on_volume().next().is_some() && mount["mountPropagation"] != SENDS {
+                edits.push(set(path, RECEIVES));
+            }
+        }
     }
-    let summary = format!(
-        "Propagate the mounts on volume {volume} of {}",
-        target.name()
-    );
+    let summary = format!("Propagate the FUSE mounts of {}", target.name());
     let reason = format!(
-        "A mount made by a sidecar reaches the other containers only with {SIDECAR} on the sidecar and {CONSUMER} on the others."
+        "A mount made by a sidecar reaches the other containers only with {SENDS} on the sidecar and {RECEIVES} on the others."
     );
-    match target.propose(summary, reason, edits) {
-        Err(NoFix::AlreadyApplied(_)) => undecided(format!(
-            "the mounts of {} are propagated correctly, so the FUSE process has probably ended: read the log of its sidecar",
-            target.name()
-        )),
-        result => result,
-    }
+    target.propose(summary, reason, edits)
 }
 
 /// Replaces the mounts below the parent directory with one mount of it.
@@ -147,8 +138,8 @@ fn path_of(container: &TemplateContainer<'_>, mount: &Value) -> FieldPath {
 /// The API server accepts `Bidirectional` only for a privileged container.
 fn propagation_of(container: &TemplateContainer<'_>) -> &'static str {
     match container.is_privileged() {
-        true => SIDECAR,
-        false => CONSUMER,
+        true => SENDS,
+        false => RECEIVES,
     }
 }
 

@@ -1,7 +1,10 @@
 //! Detects sidecars that mount remote storage for the other containers of their pod.
 
 use super::context::PolicyContext;
-use crate::domain::{Container, Mount, PodSpec, VolumeSource};
+use crate::{
+    domain::{Container, Mount, PodSpec},
+    insight::fuse::{SENDS, is_empty_dir},
+};
 
 /// Whether a container is a privileged mount sidecar: either the profile names it, or it propagates
 /// mounts into an emptyDir that another container of the pod also mounts.
@@ -9,7 +12,7 @@ pub(super) fn is_fuse(cx: &PolicyContext<'_>, spec: &PodSpec, container: &Contai
     container.security.privileged == Some(true)
         && (is_listed_sidecar(cx, container)
             || container.mounts.iter().any(|mount| {
-                &*mount.propagation == "Bidirectional"
+                mount.propagation == SENDS
                     && is_empty_dir(spec, mount)
                     && is_shared_mount(spec, container, mount)
             }))
@@ -22,14 +25,6 @@ pub(super) fn is_listed_sidecar(cx: &PolicyContext<'_>, container: &Container) -
         .sidecars
         .iter()
         .any(|name| **name == *container.name)
-}
-
-fn is_empty_dir(spec: &PodSpec, mount: &Mount) -> bool {
-    let volume = spec
-        .volumes
-        .iter()
-        .find(|volume| volume.name == mount.volume);
-    volume.is_some_and(|volume| matches!(volume.source, VolumeSource::EmptyDir { .. }))
 }
 
 fn is_shared_mount(spec: &PodSpec, container: &Container, mount: &Mount) -> bool {

@@ -6,9 +6,12 @@ use super::{
     Site, Syntax,
     neighbours::{Usual, containers, pod_spec},
 };
-use crate::domain::{
-    CompactSort, Declared,
-    json::{items, text},
+use crate::{
+    domain::{
+        CompactSort, Declared,
+        json::{items, text},
+    },
+    insight::fuse::MountCommand,
 };
 
 /// The directory in which an rclone sidecar mounts a remote.
@@ -66,37 +69,25 @@ fn remotes_of(pod: &Value) -> Option<Remotes<'_>> {
     parent.map(|parent| Remotes { parent, mounts })
 }
 
-/// Reads `rclone mount REMOTE:FOLDER DIRECTORY` from a container's command, which may be a script.
+/// Returns what a container mounts, if a template can repeat it.
 fn remote_mount(container: &Value) -> Option<RemoteMount> {
     let words = items(&container["command"]).iter();
     let words: Vec<&str> = words.chain(items(&container["args"])).map(text).collect();
-    let mut line = words.join(" ");
-    for variable in items(&container["env"]) {
-        let (name, value) = (text(&variable["name"]), text(&variable["value"]));
-        for form in [
-            format!("$({name})"),
-            format!("${{{name}}}"),
-            format!("${name}"),
-        ] {
-            line = line.replace(&form, value);
-        }
-    }
-    let line = line.replace(['"', '\''], "");
-    let words = line.split_whitespace().skip_while(|word| *word != "mount");
-    let mut words = words.filter(|word| !word.starts_with('-'));
-    let (remote, folder) = words.find_map(|word| {
-        let parts = word.split_once(':');
-        parts.filter(|(remote, _)| Syntax::Label.accepts(remote))
-    })?;
-    let directory = words.find(|word| word.starts_with('/'))?;
-    let directory = directory.trim_end_matches(['/', ';']);
-    let is_known = Syntax::AbsolutePath.accepts(directory)
-        && !directory.contains('$')
+    let variables = items(&container["env"]).iter();
+    let variables = variables.map(|variable| (text(&variable["name"]), text(&variable["value"])));
+    let MountCommand {
+        remote,
+        folder,
+        directory,
+        ..
+    } = MountCommand::parse(&words, variables.collect())?;
+    let is_known = Syntax::Label.accepts(&remote)
+        && Syntax::AbsolutePath.accepts(&directory)
         && !folder.contains('$');
-    is_known.then(|| RemoteMount {
-        remote: remote.to_owned(),
-        folder: folder.to_owned(),
-        directory: directory.to_owned(),
+    is_known.then_some(RemoteMount {
+        remote,
+        folder,
+        directory,
     })
 }
 

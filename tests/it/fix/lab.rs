@@ -150,6 +150,22 @@ fn each_pushed_fix_closes_its_own_incident() {
 }
 
 #[test]
+fn the_drivers_new_tag_binds_the_pending_pvc() {
+    const PVC: &str = "pvc/nautobot/nautobot-media";
+    let Some(lab) = Lab::start("csi-api-mismatch") else {
+        return;
+    };
+    lab.wait_for_incidents(|all| {
+        all.contains("provisioner-api-version-mismatch") && all.contains("nautobot-media")
+    });
+    let run = lab.succeed(PROGRAM, &["fix", PVC, "--commit"]);
+    assert!(run.stdout.contains("democratic-csi:next"), "{run:?}");
+    lab.succeed("git", &["push"]);
+    lab.wait_for_incidents(|all| all == "[]");
+    lab.succeed(PROGRAM, &["diagnose", PVC]);
+}
+
+#[test]
 fn the_fault_follows_the_manifest() {
     let Some(lab) = Lab::start("oom") else {
         return;

@@ -52,7 +52,9 @@ pub(crate) enum Stage {
 pub(crate) fn stage(cx: &Context<'_>, pod: &Pod) -> Stage {
     if let Some(since) = pod.meta.deleting.time() {
         let grace = pod.spec.grace_seconds.unwrap_or(30);
-        return if cx.is_older_than(since, grace + GRACE_SECONDS) {
+        return if cx.is_older_than(since, grace + GRACE_SECONDS)
+            || stopping::is_late_with_mounts(cx, pod)
+        {
             Stage::Stuck
         } else {
             Stage::Healthy

@@ -2,7 +2,10 @@
 
 use crate::{
     domain::{Conditions, Object, Pod},
-    insight::diagnosis::{engine::context::Context, lookup::workloads},
+    insight::{
+        diagnosis::{engine::context::Context, lookup::workloads},
+        fuse,
+    },
 };
 
 /// Seconds that the kubelet may take to remove a pod after its grace period.
@@ -23,6 +26,13 @@ pub(crate) fn is_on_time(cx: &Context<'_>, pod: &Pod) -> bool {
         .deleting
         .time()
         .is_some_and(|end| cx.is_newer_than(end, CLEANUP_SECONDS))
+}
+
+/// Whether a deleted pod that made mounts in its volumes has ended, and should be gone by now.
+pub(crate) fn is_late_with_mounts(cx: &Context<'_>, pod: &Pod) -> bool {
+    pod.is_finished()
+        && fuse::lasting(&pod.spec).any(|own| fuse::sent_mounts(&pod.spec, own).next().is_some())
+        && !is_on_time(cx, pod)
 }
 
 /// Whether a pending pod waits for the place of a pod of its workload that is stopping on time.

@@ -37,22 +37,17 @@ const IN_SECRET: [&str; 12] = [
     causes::VELERO_CREDENTIALS,
 ];
 /// Runbooks whose fix is made on a node, although they do not use Ansible.
-const ON_NODE: [&str; 4] = [
+const ON_NODE: [&str; 5] = [
     causes::CONTAINER_RUNTIME_UNAVAILABLE,
     causes::LVM_THIN_POOL_LEFTOVER,
     causes::MACHINE_CONFIG_DRIFT,
+    causes::MOUNT_PROPAGATION,
     causes::TOO_MANY_PODS,
 ];
 const SECRET_SOURCE: &str = "(set it in the secret store, or seal it again with kubeseal)";
 
 /// Explains why a cause has no edit.
 pub(super) fn explain(input: &FixInput<'_>, cause: &Cause) -> NoFix {
-    if is_private_host_mount(cause) {
-        return NoFix::NotInGit {
-            place: node(input.inventory, cause),
-            step: "make the directory a shared mount with mount --make-rshared, or use an emptyDir in place of the hostPath".into(),
-        };
-    }
     let step = cause.fix.summary.clone();
     match place(input, cause) {
         Some(place) => NoFix::NotInGit { place, step },
@@ -61,12 +56,6 @@ pub(super) fn explain(input: &FixInput<'_>, cause: &Cause) -> NoFix {
             step,
         },
     }
-}
-
-/// Whether the container runtime refuses to propagate mounts through a directory of the node.
-pub(super) fn is_private_host_mount(cause: &Cause) -> bool {
-    let mut quotes = cause.evidence.iter().map(|evidence| &evidence.quote);
-    cause.id == causes::MOUNT_PROPAGATION && quotes.any(|quote| quote.contains("is not a shared"))
 }
 
 fn place(input: &FixInput<'_>, cause: &Cause) -> Option<String> {

@@ -2,8 +2,10 @@
 
 mod cpu;
 mod declared;
+mod driver_tag;
 mod elsewhere;
 mod failing;
+mod fuse;
 mod home;
 mod image;
 mod limits;
@@ -127,13 +129,15 @@ fn propose(input: &FixInput<'_>, diagnosis: &Conclusion, cause: &Cause) -> Resul
         | causes::NO_DEFAULT_STORAGECLASS
         | causes::ACCESS_MODE_UNSUPPORTED => storage::class(input, cause),
         causes::CRD_ANNOTATION_TOO_LONG => sync_options::server_side_apply(input, diagnosis, cause),
-        causes::MOUNT_PROPAGATION if elsewhere::is_private_host_mount(cause) => {
-            Err(elsewhere::explain(input, cause))
-        }
-        causes::MOUNT_PROPAGATION => {
-            let target = Target::of(input, &cause.object)?;
-            match mounts::parent(input, &target) {
-                Err(NoFix::AlreadyApplied(_)) => mounts::propagation(&target),
+        causes::PROVISIONER_API_VERSION_MISMATCH => driver_tag::propose(input, cause),
+        causes::FUSE_MOUNT_LEFT_BEHIND => fuse::detach_at_start(input, cause),
+        causes::DEAD_MOUNT_BLOCKS_DELETION => fuse::detach_on_stop(input, cause),
+        causes::FUSE_MOUNT_POINT_MISSING => fuse::create_mount_point(input, cause),
+        causes::FUSE_ALLOW_OTHER_MISSING => fuse::allow_other(input, cause),
+        causes::FUSE_MOUNT_NOT_PROPAGATED => fuse::propagate(input, cause),
+        causes::FUSE_MOUNT_NOT_SHARED => {
+            match mounts::parent(input, &Target::of(input, &cause.object)?) {
+                Err(NoFix::AlreadyApplied(_)) => Err(elsewhere::explain(input, cause)),
                 result => result,
             }
         }

@@ -98,6 +98,7 @@ fn summary(finding: &Finding, label: &str, edits: &[FieldEdit]) -> String {
         "node-selector-hard" => "Prefer nodes instead of requiring them for",
         "media-app-on-slow-blade" => "Prefer the nodes with fast links for",
         "media-mount-propagation" => "Propagate the FUSE mounts of",
+        "media-mount-not-detached" => "Detach the FUSE mount before stopping",
         "probe-tcp-on-database" => "Query the database in the probes of",
         "image-latest-tag" => "Pin the image of",
         "image-pull-secret-per-pod" => "Remove the pull secrets of",

@@ -5,12 +5,15 @@ use serde_json::json;
 
 use crate::{
     domain::{Container, Key, Labels, Mount, NodeTerm, PodSpec, Text, VolumeSource},
-    insight::policy::{
-        Finding, Severity,
-        context::PolicyContext,
-        mount_sidecars::is_listed_sidecar,
-        node_affinity::{PREFERRED, one_of, preferences},
-        workload::{ContainerKind, PolicyWorkload},
+    insight::{
+        fuse::{self, FuseMount, RECEIVES, SENDS},
+        policy::{
+            Finding, Severity,
+            context::PolicyContext,
+            mount_sidecars::is_listed_sidecar,
+            node_affinity::{PREFERRED, one_of, preferences},
+            workload::{ContainerKind, PolicyWorkload},
+        },
     },
 };
 
@@ -33,10 +36,11 @@ pub(super) fn find(cx: &PolicyContext<'_>) -> Vec<Finding> {
             || workload
                 .spec
                 .all_containers()
-                .any(|container| is_listed_sidecar(cx, container))
+                .any(|container| is_mount_sidecar(cx, workload.spec, container))
         {
             for (container_kind, container) in workload.containers() {
                 found.extend(below_parent(cx, workload, container_kind, container));
+                found.extend(not_detached(cx, workload, container_kind, container));
                 found.extend(no_propagation(cx, workload, container_kind, container));
             }
         }
@@ -237,20 +241,22 @@ fn no_propagation(
             .iter()
             .filter(|mount| shared.contains(&&mount.volume))
     };
-    let is_sidecar = is_listed_sidecar(cx, container);
-    let (severity, wanted) = if is_sidecar {
-        if mounts().any(|mount| &*mount.propagation == "Bidirectional") {
+    let is_sidecar = is_mount_sidecar(cx, workload.spec, container);
+    let wanted = if is_sidecar {
+        if mounts().any(|mount| mount.propagation == SENDS) {
             return None;
         }
-        (Severity::High, "Bidirectional")
+        SENDS
     } else {
-        if mounts().all(|mount| !mount.propagation.is_empty()) {
+        // A plain init container ends before a regular sidecar mounts, and starts after a native one.
+        let is_lasting = fuse::lasting(workload.spec).any(|own| own.name == container.name);
+        if !is_lasting || mounts().all(|mount| !mount.propagation.is_empty()) {
             return None;
         }
-        (Severity::Low, "HostToContainer")
+        RECEIVES
     };
     let finding = cx
-        .workload_finding("media-mount-propagation", severity, workload)
+        .workload_finding("media-mount-propagation", Severity::High, workload)
         .in_container(container);
     let mut lacking: Vec<&Mount> = mounts().collect();
     lacking.retain(|mount| is_sidecar || mount.propagation.is_empty());
@@ -276,6 +282,47 @@ fn no_propagation(
     )
 }
 
+/// Reports a container that stops together with its readers, and cannot unmount while they have a
+/// file open. A native sidecar stops after them.
+fn not_detached(
+    cx: &PolicyContext<'_>,
+    workload: &PolicyWorkload<'_>,
+    container_kind: ContainerKind,
+    container: &Container,
+) -> Option<Finding> {
+    let mount = FuseMount::of(workload.spec, container)?;
+    if container.is_sidecar() || !mount.is_propagated() || mount.detaches_on_stop(workload.spec) {
+        return None;
+    }
+    let at = workload.container_path(container_kind, container, "lifecycle.preStop");
+    let finding = cx
+        .workload_finding("media-mount-not-detached", Severity::Medium, workload)
+        .in_container(container)
+        .with_evidence(at, "no lazy unmount, and not a native sidecar");
+    Some(
+        match (mount.directory(), workload.spec.pre_stop(&container.name)) {
+            (Some(directory), None) => {
+                let change = json!({"lifecycle": {"preStop": fuse::detach_hook(directory)}});
+                finding.with_patch(workload.patch_container(container_kind, container, change))
+            }
+            _ => finding,
+        },
+    )
+}
+
+/// Whether the profile names a container, or it mounts into a volume of a container that mounts nothing.
+fn is_mount_sidecar(cx: &PolicyContext<'_>, spec: &PodSpec, container: &Container) -> bool {
+    let is_read = |holder: &Mount| {
+        let apps = fuse::lasting(spec).filter(|other| FuseMount::of(spec, other).is_none());
+        apps.flat_map(|app| &app.mounts)
+            .any(|mount| mount.volume == holder.volume)
+    };
+    is_listed_sidecar(cx, container)
+        || FuseMount::of(spec, container)
+            .and_then(|mount| mount.holder)
+            .is_some_and(is_read)
+}
+
 /// Returns the volumes through which mount sidecars expose their mounts: those shared with another
 /// container, except configuration volumes.
 fn shared_volumes<'a>(cx: &PolicyContext<'_>, spec: &'a PodSpec) -> Vec<&'a Text> {
@@ -290,16 +337,18 @@ fn shared_volumes<'a>(cx: &PolicyContext<'_>, spec: &'a PodSpec) -> Vec<&'a Text
             Some(VolumeSource::Secret(_) | VolumeSource::ConfigMap(_) | VolumeSource::Projected(_))
         )
     };
-    let sidecars = || {
-        spec.all_containers()
-            .filter(|container| is_listed_sidecar(cx, container))
-    };
     let others = || {
         spec.all_containers()
-            .filter(|container| !is_listed_sidecar(cx, container))
+            .filter(|container| !is_mount_sidecar(cx, spec, container))
     };
-    sidecars()
-        .flat_map(|container| &container.mounts)
+    let sidecars = spec
+        .all_containers()
+        .filter(|container| is_mount_sidecar(cx, spec, container));
+    sidecars
+        .flat_map(|container| {
+            let holder = FuseMount::of(spec, container).and_then(|mount| mount.holder);
+            holder.map_or(&container.mounts[..], std::slice::from_ref)
+        })
         .map(|mount| &mount.volume)
         .filter(|volume| {
             !is_config(volume)

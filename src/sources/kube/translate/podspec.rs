@@ -132,6 +132,19 @@ impl Translator {
         }
     }
 
+    pub(super) fn pre_stop_hooks(&mut self, spec: &wire::PodSpec) -> List<(Text, List<Text>)> {
+        let containers = spec.init_containers.iter().chain(&spec.containers);
+        let hooks = containers.filter_map(|container| {
+            let hook = container.lifecycle.as_ref()?.pre_stop.as_ref()?;
+            let command = hook
+                .exec
+                .as_ref()
+                .map_or_else(List::new, |exec| self.texts(&exec.command));
+            Some((self.text(&container.name), command))
+        });
+        hooks.collect_list()
+    }
+
     fn env(&mut self, wire: &wire::EnvVar) -> EnvVar {
         let from = wire.value_from.as_ref();
         let value = if let Some(key) = from.and_then(|from| from.secret_key_ref.as_ref()) {

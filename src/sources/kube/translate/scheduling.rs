@@ -24,6 +24,7 @@ impl Translator {
             // For a pod, `nodeName` was already removed from the spec, so this only applies to
             // templates.
             template_node: self.strings.some(&spec.node_name),
+            pre_stop: self.pre_stop_hooks(spec),
         };
         let extras = self.extras(fields);
         self.pairs_with(&spec.node_selector, extras)

@@ -243,6 +243,8 @@ messages! {
     struct Lifecycle {
         #[prost(message, optional, tag = "1")]
         "postStart" => post_start: Option<LifecycleHandler>,
+        #[prost(message, optional, tag = "2")]
+        "preStop" => pre_stop: Option<LifecycleHandler>,
     }
 
     struct LifecycleHandler {

@@ -3,6 +3,7 @@
 mod calls;
 pub mod cluster;
 mod comparisons;
+pub mod fuse;
 mod logs;
 mod look_alikes;
 mod network;

@@ -4,6 +4,7 @@ pub(crate) mod config_refs;
 pub(crate) mod container_logs;
 pub(crate) mod containers;
 pub(crate) mod errors;
+pub(crate) mod fuse;
 pub(crate) mod probes;
 pub(crate) mod recurring_errors;
 pub(crate) mod restart;
@@ -135,6 +136,7 @@ fn starting(cx: &mut Context<'_>, pod: &Pod) {
 
 fn running(cx: &mut Context<'_>, pod: &Pod) {
     node::under(cx, pod);
+    let before = cx.findings.mark();
     for status in pod.all_statuses() {
         let succeeded = matches!(&status.state, ContainerState::Terminated(end) if end.exit_code == 0)
             && !is_main(pod, &status.name);
@@ -143,6 +145,7 @@ fn running(cx: &mut Context<'_>, pod: &Pod) {
             containers::examine(cx, pod, status);
         }
     }
+    fuse::examine(cx, pod, before);
     config_refs::examine(cx, pod);
     if !cx.findings.iter().any(|finding| {
         finding.confirmed
@@ -172,6 +175,7 @@ fn stuck(cx: &mut Context<'_>, pod: &Pod) {
     let object = pod.reference();
     node::under(cx, pod);
     cx.read_events("Pod", &pod.meta, |event| event.warning);
+    fuse::teardown::examine(cx, pod);
     if !pod.meta.finalizers.is_empty() {
         let finalizers = pod.meta.finalizers.join(", ");
         cx.report(
@@ -244,7 +248,10 @@ fn missing_claim<T>(cx: &mut Context<'_>, pod: &Pod, key: &Key, claim: &Lookup<T
 
 /// Checks for problems that a ready pod can still have. Returns whether it is failing.
 pub(crate) fn while_ready(cx: &mut Context<'_>, pod: &Pod) -> bool {
+    let before = cx.findings.mark();
     pod.is_ready()
         && pod.meta.deleting.is_none()
-        && unlogged::declared(cx, pod) | recurring_errors::examine(cx, pod)
+        && unlogged::declared(cx, pod)
+            | recurring_errors::examine(cx, pod)
+            | fuse::examine(cx, pod, before)
 }
