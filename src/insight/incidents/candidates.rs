@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::{
-    domain::{Kind, ObjectRef, Pod, Text, WorkloadKind},
+    domain::{Backend, Kind, ObjectRef, Pod, Text, WorkloadKind},
     insight::node_update,
     inventory::Inventory,
 };
@@ -67,12 +67,15 @@ pub(super) fn subjects(inventory: &Inventory, namespace: &str) -> BTreeSet<Objec
     let claims = inventory.claims.in_namespace(namespace);
     let growing = claims.filter(|pvc| !pvc.capacity.is_zero() && pvc.requested > pvc.capacity);
     all.extend(growing.map(|pvc| pvc.reference()));
-    let volumes = inventory.volumes.in_namespace(namespace);
-    all.extend(
-        volumes
-            .filter(|volume| volume.phase == "Failed")
-            .map(|volume| volume.reference()),
-    );
+    let mut handles = BTreeSet::new();
+    for volume in inventory.volumes.in_namespace(namespace) {
+        let shares_handle =
+            matches!(&volume.backend, Backend::Csi { handle, .. } if !handles.insert(handle));
+        let awaits_deletion = volume.phase == "Released" && volume.reclaim == "Delete";
+        if volume.phase == "Failed" || awaits_deletion || shares_handle {
+            all.insert(volume.reference());
+        }
+    }
     // A pool reports the nodes whose update has failed.
     let has_pools = inventory
         .custom("MachineConfigPool")

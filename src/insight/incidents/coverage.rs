@@ -69,10 +69,16 @@ impl Scan {
     /// Findings that are not incidents, each with its subject: the causes of diagnoses without a fault.
     pub(crate) fn notes(&self) -> Vec<(&ObjectRef, &Cause)> {
         let mut seen = BTreeSet::new();
+        // A pod that is too new to count as failing may already wait for the cause of an incident.
+        let is_listed = |cause: &Cause| {
+            self.incidents
+                .iter()
+                .any(|incident| incident.root == cause.object && incident.cause == cause.id)
+        };
         let diagnoses = self
             .diagnoses
             .iter()
-            .filter(|(_, diagnosis)| !diagnosis.fault);
+            .filter(|(_, diagnosis)| !diagnosis.fault && !diagnosis.first().is_some_and(is_listed));
         diagnoses
             .flat_map(|(subject, diagnosis)| {
                 diagnosis.causes.iter().map(move |cause| (subject, cause))

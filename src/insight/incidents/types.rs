@@ -106,7 +106,11 @@ pub(crate) fn is_known_cause(id: &str) -> bool {
 pub(crate) fn says_why(id: &str, level: f64) -> bool {
     const MATCHED: f64 = 0.85;
     match id {
-        causes::SYNC_FAILED | causes::OCCASIONAL_ERROR | causes::PAST_ERROR_BURST => false,
+        causes::SYNC_FAILED
+        | causes::VOLUME_DELETE_FAILED
+        | causes::RESIZE_NOT_STARTED
+        | causes::OCCASIONAL_ERROR
+        | causes::PAST_ERROR_BURST => false,
         // These fallbacks share their ids with runbooks, which are more confident.
         causes::RESOURCE_HEALTH_DEGRADED | causes::CLUSTER_OPERATOR_DEGRADED => level >= MATCHED,
         causes::PROVISIONER_ERROR_DATASET | causes::MOUNT_FAILED | causes::MOUNT_FAILED_NFS => {

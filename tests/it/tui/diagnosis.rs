@@ -286,5 +286,8 @@ fn readable_objects_are_diagnosed_when_pods_are_forbidden() {
     let mut app = screen::app_on(cluster, screen::theme("dark"));
     press(&mut app, ":pvc<enter>/overseerr-config<enter>d");
     let shown = drawn(&mut app, 120, 40);
-    assert!(shown.contains("its storage backend"), "{shown}");
+    assert!(
+        shown.contains("does not finish creating the volume"),
+        "{shown}"
+    );
 }

@@ -1,7 +1,7 @@
 //! Masks the secrets in a finished diagnosis, whichever rule quoted them.
 
 use crate::{
-    insight::diagnosis::{Cause, Diagnosis, Evidence, Origin},
+    insight::diagnosis::{Cause, Diagnosis, Evidence, Origin, logs::echo::error_end},
     mask::Masked,
 };
 
@@ -22,6 +22,17 @@ fn mask_cause(cause: &mut Cause) {
         .chain(&mut cause.fix.verify);
     texts.for_each(mask_message);
     cause.evidence.iter_mut().for_each(mask_evidence);
+    cause.evidence.iter_mut().for_each(abridge);
+}
+
+/// Cuts a quote after its error. It must be masked first, because a cut secret is not recognized.
+fn abridge(evidence: &mut Evidence) {
+    let end = evidence
+        .telling
+        .and_then(|(_, to)| error_end(&evidence.quote, to));
+    if let Some(end) = end {
+        evidence.quote.replace_range(end.., " …");
+    }
 }
 
 fn mask_message(text: &mut String) {

@@ -15,7 +15,9 @@ use crate::{
 };
 
 /// Causes that lie in the spec with which a PVC was created. A PVC is expanded or deleted in place.
-const IN_CLAIM_SPEC: [&str; 7] = [
+const IN_CLAIM_SPEC: [&str; 9] = [
+    causes::VOLUME_SIZE_NOT_ALLOWED,
+    causes::VOLUME_MODE_UNSUPPORTED,
     causes::STORAGECLASS_MISSING,
     causes::NO_DEFAULT_STORAGECLASS,
     causes::ACCESS_MODE_UNSUPPORTED,
@@ -46,15 +48,35 @@ pub(super) fn at_source(cx: &Context<'_>, mut finding: Finding) -> Finding {
         }
         (
             causes::PROVISIONER_AUTH
+            | causes::CSI_BACKEND_TLS
+            | causes::CSI_DRIVER_CONFIG_INVALID
             | causes::PROVISIONER_UNREACHABLE_BACKEND
             | causes::PROVISIONER_API_VERSION_MISMATCH,
             _,
-        ) => provisioner(cx, &finding.object),
+        )
+        | (_, causes::PARENT_DATASET_MISSING | causes::CSI_SHARE_REFUSED) => {
+            provisioner(cx, &finding.object)
+        }
         (causes::DISK_FULL, _) => only_pvc(cx.inventory(), &finding.object),
         _ => None,
     };
     finding.object = source.unwrap_or(finding.object);
+    let configuration = driver_configuration(cx, &finding.object);
     finding
+        .facts
+        .extend(configuration.map(|name| ("driver_config".into(), name)));
+    finding
+}
+
+/// Names the configuration of the CSI driver that an object is a part of, or that provisions it.
+fn driver_configuration(cx: &Context<'_>, object: &ObjectRef) -> Option<String> {
+    let driver = provisioner(cx, object);
+    let spec = match cx.inventory().object(driver.as_ref().unwrap_or(object))? {
+        Object::Pod(pod) => pod.spec.clone(),
+        Object::Workload(workload) => workload.template.clone(),
+        _ => return None,
+    };
+    csi_drivers::configuration(&spec).filter(|_| csi_drivers::is_driver(&spec))
 }
 
 fn webhook_configuration(inventory: &Inventory, finding: &Finding) -> Option<ObjectRef> {
@@ -73,11 +95,15 @@ fn webhook_configuration(inventory: &Inventory, finding: &Finding) -> Option<Obj
     found.map(|configuration| configuration.reference())
 }
 
-/// Returns the workload that provisions a PVC, or else its StorageClass.
+/// Returns the workload that provisions a PV or a PVC, or else the StorageClass of the PVC.
 fn provisioner(cx: &Context<'_>, object: &ObjectRef) -> Option<ObjectRef> {
     let inventory = cx.inventory();
-    let claim = inventory.claims.get(&object.key);
-    let claim = claim.filter(|_| object.kind == Kind::Claim.as_str())?;
+    if object.kind == Kind::Volume.as_str() {
+        let driver = csi_drivers::driver_of(inventory.volumes.get(&object.key)?)?;
+        return Some(csi_drivers::provisioners(cx, driver).first()?.reference());
+    }
+    let claim =
+        (object.kind == Kind::Claim.as_str()).then(|| inventory.claims.get(&object.key))??;
     let class = inventory.classes.find("", claim.class_name()?)?;
     let controllers = csi_drivers::provisioners(cx, &class.provisioner);
     Some(

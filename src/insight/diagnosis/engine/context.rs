@@ -3,9 +3,7 @@
 use std::{cell::RefCell, collections::BTreeSet, sync::Arc};
 
 use crate::{
-    domain::{
-        Claim, ContainerStatus, Event, HasMeta, Kind, LogKey, Meta, ObjectRef, Pod, Text, Time,
-    },
+    domain::{Claim, Event, HasMeta, Kind, LogKey, Meta, ObjectRef},
     insight::diagnosis::{
         Check, CheckResult, DiagnosisInput, Evidence, Facts, causes, confidence,
         engine::{
@@ -16,6 +14,7 @@ use crate::{
             placeholders,
             signal::Signal,
         },
+        logs::echo::without_echoes,
         runbook::{confirm::Agreement, template::fill},
     },
     inventory::Inventory,
@@ -24,9 +23,6 @@ use crate::{
 /// Maximum depth of a chain of objects. No real chain is longer: pod, PVC, provisioner, its pod,
 /// its Secret.
 const MAX_DEPTH: usize = 6;
-/// An event that is this many seconds older than a newer one with the same reason is superseded.
-/// This exceeds the longest backoff between retries.
-const SUPERSEDED_AFTER_SECONDS: i64 = 1200;
 
 /// The diagnosis of one subject.
 pub(crate) struct Context<'a> {
@@ -107,16 +103,9 @@ impl<'a> Context<'a> {
     /// Matches a signal against the runbooks and keeps the matches that the objects do not
     /// contradict. Returns the number of resulting findings.
     pub(crate) fn match_runbooks(&mut self, signal: &Signal) -> usize {
-        let runbooks = self.case.runbooks;
-        let full_text = format!("{}{}", signal.text, signal.rest);
-        let mut proposals: Vec<_> = runbooks
-            .proposals(&signal.topic, &signal.text, signal.exit)
-            .collect();
-        if proposals.is_empty() && !signal.rest.is_empty() {
-            proposals.extend(runbooks.proposals(&signal.topic, &full_text, signal.exit));
-        }
+        let full_text = without_echoes(&signal.text) + &*signal.rest;
         let mut count = 0;
-        for (hit, conditions) in proposals {
+        for (hit, conditions) in signal.proposals(self.case.runbooks) {
             let runbook = hit.runbook;
             if !runbook.applies.is_empty() && !runbook.applies.contains(&signal.object.kind) {
                 continue;
@@ -130,7 +119,7 @@ impl<'a> Context<'a> {
             facts.extend(object_facts);
             facts.extend(signal.facts.clone());
             facts.extend(hit.facts.clone());
-            if let Some(address) = placeholders::address(&signal.text) {
+            if let Some(address) = placeholders::address(&full_text) {
                 facts
                     .entry("address".into())
                     .or_insert_with(|| address.to_string());
@@ -254,6 +243,13 @@ impl<'a> Context<'a> {
         let remark = Remark::Supported(evidence.to_vec());
         self.findings
             .remark(Mark::START, |found| found.cause == cause, remark);
+    }
+
+    /// Quotes a signal for the causes that were found and whose patterns it matches.
+    pub(crate) fn support_matches(&mut self, signal: &Signal) {
+        for (hit, _) in signal.proposals(self.case.runbooks) {
+            self.support(&hit.runbook.cause, &[signal.evidence_of(&hit)]);
+        }
     }
 
     /// Remarks that evidence speaks for everything that was found after a mark.
@@ -423,90 +419,6 @@ impl<'a> Context<'a> {
             .time()
             .is_some_and(|since| !self.is_newer_than(since, seconds))
     }
-
-    /// Matches the selected events about an object against the runbooks, newest first. Skips an
-    /// event that is much older than a matched event with the same reason.
-    pub(crate) fn read_events(
-        &mut self,
-        kind: &str,
-        meta: &Meta,
-        is_selected: impl Fn(&Event) -> bool,
-    ) -> usize {
-        let mut hits = 0;
-        let mut matched: Vec<(Text, Option<Time>)> = Vec::new();
-        let events = self.inventory().events_about(kind, meta);
-        for event in events.iter().copied().rev() {
-            let superseded = matched.iter().any(|(reason, newer)| {
-                *reason == event.reason
-                    && newer.zip(event.last).is_some_and(|(newer, last)| {
-                        newer.duration_since(last).as_secs() > SUPERSEDED_AFTER_SECONDS
-                    })
-            });
-            if superseded || self.is_past(event, &events) || !is_selected(event) {
-                continue;
-            }
-            let hit = self.match_runbooks(&Signal::event(event));
-            if hit > 0 {
-                matched.push((event.reason.clone(), event.last));
-            }
-            hits += hit;
-        }
-        hits
-    }
-
-    /// Whether a failure event no longer holds: a later one among `events` reports success, or its
-    /// pod has got past that step. The success event may have expired, or not have been collected.
-    pub(crate) fn is_past(&self, event: &Event, events: &[&Arc<Event>]) -> bool {
-        let pod = || {
-            let pods = &self.inventory().pods;
-            pods.get(&event.about).filter(|_| event.about_kind == "Pod")
-        };
-        let has_run = |pod: &Pod| {
-            let mut ends = pod
-                .statuses
-                .iter()
-                .filter_map(ContainerStatus::last_termination);
-            pod.is_finished() && ends.any(|end| end.started.is_some())
-        };
-        is_resolved(event, events)
-            || match &*event.reason {
-                "FailedScheduling" => pod().is_some_and(|pod| pod.node.is_some()),
-                "FailedMount" | "FailedAttachVolume" | "FailedCreatePodSandBox" => {
-                    pod().is_some_and(|pod| has_run(pod))
-                }
-                _ => false,
-            }
-    }
-}
-
-/// Pairs of a failure reason and the success reason that resolves it.
-const RESOLVED_BY: [(&str, &str); 6] = [
-    ("FailedAttachVolume", "SuccessfulAttachVolume"),
-    ("ProvisioningFailed", "ProvisioningSucceeded"),
-    ("VolumeResizeFailed", "VolumeResizeSuccessful"),
-    ("FileSystemResizeFailed", "FileSystemResizeSuccessful"),
-    ("FailedScheduling", "Scheduled"),
-    ("FailedCreatePodSandBox", "Started"),
-];
-
-/// Whether a later success event resolved a failure event. If the failure names a volume, the
-/// success must name it too.
-pub(crate) fn is_resolved(event: &Event, events: &[&Arc<Event>]) -> bool {
-    let Some((_, success)) = RESOLVED_BY
-        .iter()
-        .find(|(failure, _)| *event.reason == **failure)
-    else {
-        return false;
-    };
-    let volume = event
-        .message
-        .split_once("volume \"")
-        .and_then(|(_, rest)| rest.split('"').next());
-    events.iter().any(|later| {
-        *later.reason == **success
-            && later.last.zip(event.last).is_some_and(|(a, b)| a >= b)
-            && volume.is_none_or(|volume| later.message.contains(volume))
-    })
 }
 
 /// Fills the placeholders of a `Kind/namespace/name` template. Returns `None` if one is unknown.

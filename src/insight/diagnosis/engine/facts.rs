@@ -10,10 +10,9 @@ use crate::{
     insight::diagnosis::{
         Facts,
         engine::{context::Context, findings::Finding, signal::Signal},
-        logs::error_text::ErrorText,
-        lookup::{log_tail, mounts},
+        logs::{compact, error_text::ErrorText},
         runbook::confirm::is_fact,
-        spec::ports,
+        spec::{mounts, ports},
     },
     inventory::Inventory,
 };
@@ -104,7 +103,7 @@ impl<'a> FactSource<'a> {
     }
 
     fn nearby(&self) -> Option<String> {
-        let lines: Vec<&str> = log_tail::tail(self.cx.case.logs.at(self.log?)?.ok()?).collect();
+        let lines: Vec<&str> = compact::tail(self.cx.case.logs.at(self.log?)?.ok()?).collect();
         let own = self.message.lines().next()?.trim();
         let at = lines.iter().rposition(|line| line.contains(own))?;
         let end = lines.len().min(at + NEARBY_LINES + 1);

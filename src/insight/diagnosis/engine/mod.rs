@@ -5,6 +5,7 @@ mod checks;
 pub(crate) mod comparison;
 pub(crate) mod context;
 pub(crate) mod correction;
+pub(crate) mod events;
 pub(crate) mod facts;
 pub(crate) mod findings;
 pub(crate) mod inputs;

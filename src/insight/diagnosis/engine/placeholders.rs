@@ -122,7 +122,14 @@ fn add_claim_facts(case: &DiagnosisInput<'_>, claim: &Claim, facts: &mut Facts) 
     }
     if let Some(class) = claim.class_name().filter(|class| !class.is_empty()) {
         facts.insert("class".into(), class.to_string());
+        let is_shared = case
+            .profile
+            .storage
+            .get(&**class)
+            .is_some_and(|own| own.shared);
+        facts.insert("on_shared_class".into(), is_shared.to_string());
     }
+    facts.insert("access_modes".into(), claim.short_modes());
     let classes: Vec<&str> = inventory
         .classes
         .iter()

@@ -2,7 +2,11 @@
 
 use crate::{
     domain::{Event, LogKey, ObjectRef, Pod},
-    insight::diagnosis::{Evidence, Facts, Hit, Origin, logs::digest::Entry},
+    insight::diagnosis::{
+        Evidence, Facts, Hit, Origin, Runbooks,
+        logs::{digest::Entry, echo},
+        runbook::confirm::Confirmation,
+    },
 };
 
 /// A piece of text that may indicate a cause.
@@ -117,6 +121,26 @@ impl Signal {
         self
     }
 
+    /// Returns the patterns that match its error, with their conditions.
+    pub(crate) fn proposals<'r>(&self, runbooks: &'r Runbooks) -> Vec<(Hit<'r>, &'r Confirmation)> {
+        for text in echo::readings(&self.text, &self.rest) {
+            let mut found: Vec<_> = runbooks.proposals(&self.topic, &text, self.exit).collect();
+            if found.is_empty() {
+                continue;
+            }
+            // A decoded message has other positions than the record that is quoted.
+            if text.len() < self.text.len() {
+                for (hit, _) in &mut found {
+                    let phrase = &text[hit.telling.0..hit.telling.1];
+                    let start = self.text.find(phrase);
+                    hit.telling = start.map_or((0, 0), |start| (start, start + phrase.len()));
+                }
+            }
+            return found;
+        }
+        Vec::new()
+    }
+
     /// Converts to evidence without a highlighted phrase.
     pub(crate) fn evidence(&self) -> Evidence {
         Evidence {
@@ -132,9 +156,11 @@ impl Signal {
 
     /// Converts to evidence that highlights the phrase a runbook matched.
     pub(crate) fn evidence_of(&self, hit: &Hit<'_>) -> Evidence {
+        let evidence = self.evidence();
         Evidence {
-            telling: Some(hit.telling),
-            ..self.evidence()
+            telling: Some(hit.telling)
+                .filter(|(from, to)| evidence.quote.get(*from..*to).is_some()),
+            ..evidence
         }
     }
 }

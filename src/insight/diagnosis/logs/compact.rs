@@ -11,13 +11,19 @@ use super::{
 use crate::domain::Time;
 
 /// Number of lines at the end of a log that rules search as text.
-pub(crate) const SEARCHED_LINES: usize = 300;
+const SEARCHED_LINES: usize = 300;
 /// This many of them are kept even if they repeat, because they show the present state.
 const NEWEST_LINES: usize = 16;
 /// More copies of a line make no cause more likely.
 const MAX_COPIES: usize = 4;
 /// No rule distinguishes counts of an error above this.
 const MANY: usize = 10;
+
+/// Returns the last non-empty lines of a log, at any level.
+pub(crate) fn tail(text: &str) -> impl Iterator<Item = &str> {
+    let lines = last_lines(text, SEARCHED_LINES).lines();
+    lines.map(str::trim_end).filter(|line| !line.is_empty())
+}
 
 /// Returns the searched lines, without those that later ones repeat at other times or counts.
 pub(crate) fn without_repeats(text: &str) -> String {
@@ -74,6 +80,12 @@ pub(crate) fn meaning(digest: &Digest, read_at: Option<Time>, has_failed: bool) 
     FxBuildHasher.hash_one((
         unordered(telling.map(line)),
         unordered(repeated),
+        unordered(
+            digest
+                .volume_errors
+                .iter()
+                .map(|error| (&error.volume, shape_hash(&error.text))),
+        ),
         [&digest.fatal, &digest.retry].map(|entry| entry.as_ref().map(line)),
         unordered(digest.listening.iter().map(|(port, _)| port)),
         unordered(digest.announcements.iter().map(|text| shape_hash(text))),

@@ -5,12 +5,13 @@ use std::{cmp::Reverse, hash::Hasher, ops::Range};
 use rustc_hash::{FxHashMap, FxHasher};
 
 use crate::{
-    domain::Moment,
+    domain::{Moment, Time},
     insight::diagnosis::{
         Runbooks,
         logs::{
             clock::Stamp,
-            fatal, formats,
+            csi::{self, VolumeError},
+            echo, fatal, formats,
             line::{self, Role},
             lines::{self, Line, Log, Shape},
             record,
@@ -72,6 +73,8 @@ pub(crate) struct Entry {
     pub is_wrapper: bool,
     /// How much a match counts: less if a runbook also knows that deeper cause.
     pub weight: f64,
+    /// When it last occurred, for an error among [`Digest::entries`].
+    pub time: Option<Time>,
 }
 
 /// An error that a log repeats.
@@ -90,6 +93,8 @@ pub(crate) struct Digest {
     pub entries: Vec<Entry>,
     /// The failures of the program's own work that occur several times, the most common first.
     pub repeated: Vec<Repeated>,
+    /// The errors of a CSI driver about single volumes, oldest first.
+    pub volume_errors: Vec<VolumeError>,
     /// The error that ended the program, if any.
     pub fatal: Option<Entry>,
     /// The last INFO line about a failed connection. It is not evidence, but it may name a
@@ -135,6 +140,7 @@ impl Digest {
             .chain(&mut self.retry)
             .flat_map(|entry| [&mut entry.text, &mut entry.rest])
             .chain(self.listening.iter_mut().map(|(_, line)| line))
+            .chain(self.volume_errors.iter_mut().map(|error| &mut error.text))
             .chain(&mut self.announcements)
             .chain(&mut self.usage)
             .chain(&mut self.tail)
@@ -171,6 +177,7 @@ impl Digest {
             began: repeated.first().and_then(|_| times.next()),
             entries,
             repeated,
+            volume_errors: csi::volume_errors(&log),
             fatal: reader.fatal(),
             retry: reader.retry(),
             listening,
@@ -237,7 +244,12 @@ impl Reader<'_> {
                 }
                 let entry = self.with_continuation(shape.last);
                 (entry.is_error || entry.matches || entry.distance < LAST_WORDS).then(|| {
-                    entries.push(Entry { count: 0, ..entry });
+                    let time = entry.is_error.then(|| self.log.exact_time(shape.last));
+                    entries.push(Entry {
+                        count: 0,
+                        time: time.flatten(),
+                        ..entry
+                    });
                     entries.len() - 1
                 })
             });
@@ -279,7 +291,8 @@ impl Reader<'_> {
         let lines = self.log.lines.iter().enumerate().rev();
         let last = lines.filter(|(_, line)| line.role != Role::Frame);
         let (at, _) = last.take(LAST_WORDS).find(|(_, line)| {
-            line.role == Role::Info && KEYWORDS.iter().any(|word| line.text.contains(word))
+            let text = echo::without_echoes(line.text);
+            line.role == Role::Info && KEYWORDS.iter().any(|word| text.contains(word))
         })?;
         Some(self.entry(at..at + 1))
     }
@@ -303,9 +316,9 @@ impl Reader<'_> {
         let line = &self.log.lines[range.start];
         let below = self.log.lines[range.start + 1..range.end].iter();
         let rest: String = below.flat_map(|line| ["\n", line.text]).collect();
+        let matches = echo::readings(line.text, &rest).any(|text| self.runbooks.matches_log(&text));
         Entry {
-            matches: self.runbooks.matches_log(&format!("{}{rest}", line.text))
-                || !rest.is_empty() && self.runbooks.matches_log(line.text),
+            matches,
             is_error: self.is_error(line),
             text: line.text.to_owned(),
             rest,
@@ -314,13 +327,16 @@ impl Reader<'_> {
             count: 1,
             is_wrapper: false,
             weight: 1.0,
+            time: None,
         }
     }
 
     fn is_error(&self, line: &Line<'_>) -> bool {
         match self.log.shapes[line.shape].status {
             Some(status) => status >= 500,
-            None => line.role > Role::Plain || line::has_error_word(line.text),
+            None => {
+                line.role > Role::Plain || line::has_error_word(&echo::without_echoes(line.text))
+            }
         }
     }
 }

@@ -4,7 +4,7 @@ use std::{cell::OnceCell, sync::LazyLock};
 
 use super::phrases::Phrases;
 use crate::insight::diagnosis::{
-    logs::line,
+    logs::{echo::without_echoes, line},
     spec::endpoints::{self, Endpoint},
 };
 
@@ -56,7 +56,7 @@ const METHODS: [&str; 6] = ["GET ", "HEAD ", "POST ", "PUT ", "PATCH ", "DELETE 
 /// The text of an error.
 #[derive(Debug)]
 pub(crate) struct ErrorText {
-    /// The whole text, without the escaping of a structured log.
+    /// The whole text, without the escaping of a structured log and the values that it echoes.
     pub text: String,
     /// The text without its time, level and other fields.
     message: String,
@@ -67,10 +67,11 @@ pub(crate) struct ErrorText {
 
 impl ErrorText {
     pub(crate) fn new(first_line: &str, rest: &str) -> Self {
-        let text = format!("{first_line}{rest}").replace("\\\"", "\"");
+        let text = format!("{}{rest}", without_echoes(first_line)).replace("\\\"", "\"");
         let lower = text.to_ascii_lowercase();
         Self {
-            message: format!("{}{rest}", line::message(first_line)).replace("\\\"", "\""),
+            message: format!("{}{rest}", without_echoes(&line::message(first_line)))
+                .replace("\\\"", "\""),
             errno: ERRNOS.first_in(&lower),
             text,
             lower,

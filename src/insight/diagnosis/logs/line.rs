@@ -5,7 +5,7 @@ use std::sync::LazyLock;
 use serde_json::Value;
 
 use super::phrases::Phrases;
-use crate::insight::diagnosis::logs::{access, formats, wording::Wording};
+use crate::insight::diagnosis::logs::{access, echo, formats, nested, wording::Wording};
 
 /// The level of a plain-text line must start within this many bytes.
 const HEADER_BYTES: usize = 72;
@@ -191,7 +191,8 @@ fn is_exception(text: &str) -> bool {
 /// Returns the level that a line states.
 pub(crate) fn level(text: &str) -> Option<Role> {
     if text.starts_with('{') {
-        return json_level(text);
+        let inner = nested::record(text).and_then(|record| level(&record.line()));
+        return json_level(text).max(inner);
     }
     if let [letter, a, b, c, d, b' ', ..] = text.as_bytes()
         && [a, b, c, d].iter().all(|digit| digit.is_ascii_digit())
@@ -329,6 +330,9 @@ fn named_level(word: &str) -> Option<Role> {
 /// Returns the message of a line, without its timestamp, level and other fields.
 pub(crate) fn message(line: &str) -> String {
     let text = line.trim();
+    if let Some(record) = nested::record(text) {
+        return record.message;
+    }
     let fields = match serde_json::from_str::<Value>(text) {
         Ok(Value::Object(object)) => message_with_error(|key| {
             let value = object.get(key)?;
@@ -383,7 +387,8 @@ fn logfmt_value(text: &str, key: &str) -> Option<String> {
 }
 
 fn carries_error(text: &str) -> bool {
-    text.contains("Exception: ") || text.contains(" ERROR ")
+    let has_mark = |text: &str| text.contains("Exception: ") || text.contains(" ERROR ");
+    has_mark(text) && has_mark(&echo::without_echoes(text))
 }
 #[cfg(test)]
 mod tests {

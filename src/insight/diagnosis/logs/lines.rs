@@ -6,7 +6,7 @@ use std::{borrow::Cow, hash::Hasher};
 use rustc_hash::{FxHashMap, FxHasher};
 
 use crate::{
-    domain::Moment,
+    domain::{Moment, Time},
     insight::diagnosis::logs::{
         clock::Stamp,
         line::{self, Role},
@@ -106,6 +106,11 @@ impl<'a> Log<'a> {
             log.length += usize::from(shape.role != Role::Frame);
         }
         log
+    }
+
+    /// Returns the time of a line, if it can be compared with the cluster's.
+    pub(super) fn exact_time(&self, at: usize) -> Option<Time> {
+        Some(self.time(at).filter(|stamp| stamp.has_zone)?.time)
     }
 
     /// Returns the time of a line: the kubelet's, or else the program's own.

@@ -1,14 +1,17 @@
 //! Finds log lines about an object in other pods: its controller, or a program that depends on it.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, LazyLock},
+};
 
 use crate::{
-    domain::{CompactSort, Custom, LogKey, Object, ObjectRef, Pod, Text},
+    domain::{CompactSort, Custom, LogKey, Object, ObjectRef, Pod, Text, Time},
     insight::diagnosis::{
-        Evidence, confidence,
+        Evidence, LazyRegex, confidence,
         engine::{context::Context, signal::Signal},
-        logs::digest::Entry,
-        lookup::{log_tail, words},
+        logs::{compact, digest::Entry},
+        lookup::words,
     },
 };
 
@@ -34,12 +37,62 @@ const MAX_CONTAINERS: usize = 6;
 const SUFFICIENT_CONFIDENCE: f64 = confidence::SUPPORTED;
 /// Weight of another program's log line, slightly below that of the object's own status.
 const INDIRECT_WEIGHT: f64 = 0.9;
+/// A controller repeats within this many seconds what keeps failing.
+const RETRY_SECONDS: i64 = 300;
 
-/// Returns the last lines of the fetched logs of a pod, at any level.
+/// Matches the ways in which controllers say what a record is about.
+static SUBJECT: LazyLock<LazyRegex> = LazyLock::new(|| {
+    LazyRegex::built_in(
+        r#"pvc-[0-9a-f]|(?i:claim|pvc|key|request|object|pod|certificate|volume)["\\=: ]+[a-z0-9-]+/[a-z0-9]|[ "](?:resource_)?name["\\]*[=:] ?["\\]+[a-z]"#.into(),
+    )
+});
+
+/// Whether a controller's record is about an object that it manages, and not about itself.
+pub(crate) fn names_an_object(record: &str) -> bool {
+    SUBJECT.is_match(record)
+}
+
+/// Whether an error had ended before an object was `created`.
+pub(crate) fn is_outdated(entry: &Entry, created: Option<Time>) -> bool {
+    let times = created.zip(entry.time);
+    times.is_some_and(|(created, last)| created.duration_since(last).as_secs() > RETRY_SECONDS)
+}
+
+fn creation_time(cx: &Context<'_>, object: &ObjectRef) -> Option<Time> {
+    cx.inventory().object(object)?.meta().created.time()
+}
+
+/// Returns the errors in the fetched logs of a pod.
+pub(crate) fn errors(cx: &Context<'_>, pod: &Pod, topic: &str) -> Vec<Signal> {
+    let mut errors = Vec::new();
+    for (key, _) in cx.case.logs.texts_of_pod(&pod.meta.key) {
+        let digest = cx.digest(key).unwrap_or_default();
+        errors.extend(
+            digest
+                .errors()
+                .map(|entry| Signal::entry(topic, key, entry, None)),
+        );
+    }
+    errors
+}
+
+/// Returns a controller's last error about an object, or else its last one about itself.
+fn last_error(cx: &Context<'_>, key: &LogKey, object: &ObjectRef) -> Option<Entry> {
+    let digest = cx.digest(key)?;
+    let created = creation_time(cx, object);
+    let current = || digest.errors().filter(|entry| !is_outdated(entry, created));
+    let named = current().rfind(|entry| line_mentions(key, &entry.text, object));
+    named
+        .or_else(|| current().rfind(|entry| !names_an_object(&entry.text)))
+        .cloned()
+}
+
+/// Returns the last lines of the fetched logs of a pod, at any level. They are for quoting: only
+/// [`errors`] can give a cause.
 pub(crate) fn lines(cx: &Context<'_>, pod: &Pod, topic: &str) -> Vec<Signal> {
     let object = pod.reference();
     let logs = cx.case.logs.texts_of_pod(&pod.meta.key);
-    let lines = logs.flat_map(|(key, text)| log_tail::tail(text).map(move |line| (key, line)));
+    let lines = logs.flat_map(|(key, text)| compact::tail(text).map(move |line| (key, line)));
     lines
         .map(|(key, line)| Signal::line(&object, topic, key, line, None))
         .collect()
@@ -107,6 +160,8 @@ pub(crate) fn match_mentions(cx: &mut Context<'_>) {
             let lines = mentions.lines().filter(|(key, entry)| {
                 !cx.has_seen(&ObjectRef::new("Pod", &key.namespace, &key.pod))
                     && matches_namespace(key, &entry.text, object)
+                    && names_kind(&entry.text, object)
+                    && !is_outdated(entry, creation_time(cx, object))
             });
             let last: BTreeMap<&LogKey, &Entry> = lines.take(MAX_CONTAINERS * 8).collect();
             for (key, entry) in last {
@@ -134,14 +189,7 @@ pub(crate) fn match_controller_errors(cx: &mut Context<'_>, object: &ObjectRef, 
     for (pod, container) in matching.take(MAX_CONTAINERS) {
         cx.request_log(pod, &container.name);
         let key = LogKey::of(&pod.meta.key, &container.name, false);
-        let Some(digest) = cx.digest(&key) else {
-            continue;
-        };
-        // A controller that fails entirely does not name the objects that it manages.
-        let named = digest
-            .errors()
-            .rfind(|entry| line_mentions(&key, &entry.text, object));
-        if let Some(entry) = named.or_else(|| digest.errors().next_back()) {
+        if let Some(entry) = last_error(cx, &key, object) {
             cx.match_runbooks(&Signal::line(object, "event:Said", &key, &entry.text, None));
         }
     }
@@ -193,7 +241,7 @@ pub(crate) fn forbidden(cx: &Context<'_>, namespace: &str, kind: &str) -> Option
 
 fn last_line(cx: &Context<'_>, predicate: impl Fn(&LogKey, &str) -> bool) -> Option<Evidence> {
     cx.case.logs.iter().find_map(|(key, text)| {
-        let line = log_tail::tail(text)
+        let line = compact::tail(text)
             .filter(|line| predicate(key, line))
             .last()?;
         let pod = ObjectRef::new("Pod", &key.namespace, &key.pod);
@@ -206,9 +254,8 @@ pub(crate) fn match_operator_errors(cx: &mut Context<'_>, object: &Custom) {
     let kind = object.kind.to_lowercase();
     let logs = cx.case.logs.iter();
     for (key, _) in logs.filter(|(key, _)| key.pod.replace('-', "").contains(&kind)) {
-        let digest = cx.digest(key).unwrap_or_default();
-        if let Some(entry) = digest.errors().next_back() {
-            cx.match_runbooks(&Signal::entry("log:app", key, entry, None));
+        if let Some(entry) = last_error(cx, key, &object.reference()) {
+            cx.match_runbooks(&Signal::entry("log:app", key, &entry, None));
         }
     }
 }
@@ -221,9 +268,7 @@ fn apply_mention(cx: &mut Context<'_>, signal: &Signal, cause_known: bool) {
         });
         return;
     }
-    for hit in cx.case.runbooks.hits(&signal.topic, &signal.text, None) {
-        cx.support(&hit.runbook.cause, &[signal.evidence_of(&hit)]);
-    }
+    cx.support_matches(signal);
 }
 
 /// Returns the names that identify an object unambiguously in logs. Shared kinds have none: a
@@ -252,13 +297,24 @@ fn names(cx: &Context<'_>, object: &ObjectRef) -> Vec<String> {
     names
 }
 
+/// Whether a line can mean a PVC by its name, which is often a common word such as `data`.
+fn names_kind(line: &str, object: &ObjectRef) -> bool {
+    let has_kind = |line: String| {
+        ["pvc", "claim", "volume"]
+            .iter()
+            .any(|kind| line.contains(kind))
+    };
+    object.kind != "PersistentVolumeClaim" || has_kind(line.to_lowercase())
+}
+
 fn line_mentions(key: &LogKey, line: &str, object: &ObjectRef) -> bool {
     words::contains_word(line, &object.key.name) && matches_namespace(key, line, object)
 }
 
 /// Whether a line comes from an object's namespace or mentions that namespace.
 fn matches_namespace(key: &LogKey, line: &str, object: &ObjectRef) -> bool {
-    key.namespace == object.key.namespace || line.contains(&*object.key.namespace)
+    let namespace = &object.key.namespace;
+    namespace.is_empty() || key.namespace == *namespace || words::contains_word(line, namespace)
 }
 
 /// Quotes the lines of a log that support a cause which was already found.
@@ -267,14 +323,12 @@ pub(crate) fn quote(cx: &mut Context<'_>, topic: &str, key: &LogKey) {
     let mut quoted: BTreeMap<&Text, usize> = BTreeMap::new();
     let runbooks = cx.case.runbooks;
     for entry in digest.entries.iter().rev().filter(|entry| entry.matches) {
-        for hit in runbooks.log_hits(topic, &entry.text, None) {
+        let signal = Signal::entry(topic, key, entry, None);
+        for (hit, _) in signal.proposals(runbooks) {
             let count = quoted.entry(&hit.runbook.cause).or_default();
             *count += 1;
             if *count <= MAX_LINES {
-                cx.support(
-                    &hit.runbook.cause,
-                    &[Signal::entry(topic, key, entry, None).evidence_of(&hit)],
-                );
+                cx.support(&hit.runbook.cause, &[signal.evidence_of(&hit)]);
             }
         }
     }

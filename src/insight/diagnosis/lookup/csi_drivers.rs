@@ -5,11 +5,14 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use crate::{
     domain::{
-        CompactSort, EnvValue, Key, Pod, PodSpec, Text, VolumeSource, Workload, WorkloadKind,
+        Backend, CompactSort, EnvValue, Key, Pod, PodSpec, Text, Volume, VolumeSource, Workload,
+        WorkloadKind,
     },
     insight::diagnosis::{
-        engine::context::Context,
-        lookup::{words::contains_word, workloads::pods_of},
+        Evidence,
+        engine::{context::Context, signal::field},
+        logs::error_text::has_word,
+        lookup::{mounts, words::contains_word, workloads::pods_of},
     },
 };
 
@@ -32,6 +35,8 @@ pub(crate) fn is_driver(spec: &PodSpec) -> bool {
     provisions(spec)
         || spec.containers.iter().any(|container| {
             container.name.split('-').any(|segment| segment == "csi")
+// The node plugin of LVMS
+|| container.name == "vg-manager"
                 || container.name.contains("driver-registrar")
                 || container.image.contains("node-driver-registrar")
                 || container
@@ -58,18 +63,85 @@ pub(crate) fn mentions(spec: &PodSpec, driver: &str) -> bool {
         let configures = container.env.iter().any(|variable| match &variable.value {
             // Compare the whole name: `local/nfs` does not serve `nfs`.
             EnvValue::Literal(text) if &*variable.name == PROVISIONER_NAME => **text == *driver,
-            EnvValue::Literal(text) => text.contains(driver),
+            EnvValue::Literal(text) => has_word(text, driver),
             _ => false,
         });
         configures
-            || args.into_iter().any(|text| text.contains(driver))
+            || args.into_iter().any(|text| has_word(text, driver))
             || container
                 .mounts
                 .iter()
-                .any(|mount| mount.path.contains(driver))
+                .any(|mount| has_word(&mount.path, driver))
     });
     in_containers
-        || spec.volumes.iter().any(|volume| matches!(&volume.source, VolumeSource::HostPath(path, _) if path.contains(driver)))
+        || spec.volumes.iter().any(|volume| matches!(&volume.source, VolumeSource::HostPath(path, _) if has_word(path, driver)))
+}
+
+/// Returns the CSI driver of a PV.
+pub(crate) fn driver_of(volume: &Volume) -> Option<&str> {
+    match &volume.backend {
+        Backend::Csi { driver, .. } => Some(driver),
+        _ => None,
+    }
+}
+
+/// Returns the name that a driver's arguments give it.
+pub(crate) fn declared_name(spec: &PodSpec) -> Option<&str> {
+    let mut words = spec
+        .containers
+        .iter()
+        .flat_map(|container| container.command.iter().chain(&container.args));
+    words.find_map(|word| {
+        let (flag, name) = word.split_once('=')?;
+        let is_name = matches!(flag, "--csi-name" | "--drivername" | "--driver-name");
+        (is_name && !name.contains('$')).then_some(name)
+    })
+}
+
+/// Names the Secret or ConfigMap with the configuration file that a driver's arguments refer to.
+pub(crate) fn configuration(spec: &PodSpec) -> Option<String> {
+    spec.containers.iter().find_map(|container| {
+        let mut flags = container
+            .args
+            .iter()
+            .filter_map(|word| word.split_once('='));
+        let (_, file) =
+            flags.find(|(flag, _)| flag.contains("config") && !flag.contains("kube"))?;
+        let mount = container
+            .mounts
+            .iter()
+            .find(|mount| mounts::is_under(file, &mount.path))?;
+        let volume = spec
+            .volumes
+            .iter()
+            .find(|volume| volume.name == mount.volume)?;
+        let (kind, source) = mounts::references(&volume.source).into_iter().next()?;
+        Some(format!("{} {}", kind.as_str(), source.name))
+    })
+}
+
+/// Returns the names of a workload's containers as evidence.
+pub(crate) fn containers(workload: &Workload) -> Evidence {
+    let all = workload.template.containers.iter();
+    let names: Vec<&str> = all.map(|container| &*container.name).collect();
+    field(
+        &workload.reference(),
+        "spec.template.spec.containers[].name",
+        names.join(", "),
+    )
+}
+
+/// Whether a workload is known to be a part of another driver.
+pub(crate) fn serves_another(cx: &Context<'_>, workload: &Workload, driver: &str) -> bool {
+    belongs_to_other_driver(cx, &workload.meta.key, &workload.template, driver)
+}
+
+/// Whether a pod spec is a driver's node plugin, given that a DaemonSet runs it.
+pub(crate) fn is_node_plugin(cx: &Context<'_>, key: &Key, spec: &PodSpec, driver: &str) -> bool {
+    let stem = stem(driver);
+    (is_driver(spec) || contains_word(&key.name, "csi"))
+        && (mentions(spec, driver) || key.name.contains(stem) || key.namespace.contains(stem))
+        && !belongs_to_other_driver(cx, key, spec, driver)
 }
 
 /// The distinctive part of a driver name: `topolvm` of `topolvm.io`, `truenas-nfs` of
@@ -140,7 +212,7 @@ fn search_provisioners(cx: &Context<'_>, driver: &str) -> Vec<Arc<Workload>> {
             (_, true, false, false) if key.name.contains("controller") => 2,
             _ => return None,
         };
-        (mentioned || !belongs_to_other_driver(cx, &workload.meta.key, &workload.template, driver))
+        (is_lvms(&workload.template, driver) || !serves_another(cx, workload, driver))
             .then(|| (score, workload.clone()))
     })
     .collect();
@@ -159,6 +231,12 @@ fn search_provisioners(cx: &Context<'_>, driver: &str) -> Vec<Arc<Workload>> {
 /// Whether a workload or pod belongs to another registered driver. One vendor's drivers have
 /// similar names, so only the differing parts count.
 fn belongs_to_other_driver(cx: &Context<'_>, key: &Key, spec: &PodSpec, driver: &str) -> bool {
+    if let Some(name) = declared_name(spec) {
+        return name != driver;
+    }
+    if mentions(spec, driver) {
+        return false;
+    }
     let is_named_after = |this: &str, other_driver: &str| {
         let words = this.split(['.', '/']).map(strip_affixes);
         let mut own =
@@ -196,7 +274,9 @@ pub(crate) fn node_plugin_pods(cx: &Context<'_>, driver: &str, message: &str) ->
             || contains_word(&key.name, stem)
             || contains_word(&key.namespace, stem)
     });
-    let pods = of_driver.flat_map(|set| pods_of(cx, set));
+    let pods = of_driver
+        .filter(|set| !serves_another(cx, set, driver))
+        .flat_map(|set| pods_of(cx, set));
     pods.filter(|pod| {
         pod.node
             .as_deref()
@@ -219,9 +299,7 @@ pub(crate) fn related_pods(
     let pods = &cx.inventory().pods;
     // One vendor's drivers share a namespace, but fail independently.
     let is_own = |pod: &&Arc<Pod>| {
-        !is_driver(&pod.spec)
-            || mentions(&pod.spec, driver)
-            || !belongs_to_other_driver(cx, &pod.meta.key, &pod.spec, driver)
+        !is_driver(&pod.spec) || !belongs_to_other_driver(cx, &pod.meta.key, &pod.spec, driver)
     };
     let namespaces: BTreeSet<&Text> = provisioners
         .iter()

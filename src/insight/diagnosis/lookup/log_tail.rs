@@ -8,8 +8,9 @@ use crate::{
         DiagnosisInput, Evidence, Memo,
         engine::{context::Context, signal::Signal},
         logs::{
-            compact::{self, SEARCHED_LINES},
-            digest::{self, Digest, Entry},
+            compact, csi,
+            digest::{Digest, Entry},
+            line::Role,
         },
         lookup::csi_drivers,
     },
@@ -49,6 +50,13 @@ pub(crate) fn failure_log(
     both.into_iter().next()
 }
 
+/// Whether a record is about the program itself. A CSI driver also logs the error with which it answers
+/// a request, and that counts only for the volume.
+pub(crate) fn is_own(pod: &Pod, entry: &Entry) -> bool {
+    entry.role == Role::Fatal
+        || !(csi::is_about_volume(&entry.text) && csi_drivers::is_driver(&pod.spec))
+}
+
 /// Returns the field that has a container's last termination.
 pub(crate) fn termination_path(status: &ContainerStatus) -> String {
     let state = match status.state {
@@ -86,7 +94,12 @@ pub(crate) fn last_errors(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus)
     };
     let is_fatal = |entry: &Entry| digest.fatal.iter().any(|fatal| fatal.text == entry.text);
     let others = digest.errors().rev().filter(|entry| !is_fatal(entry));
-    let errors = digest.fatal.iter().chain(others).take(MAX_ERRORS);
+    let errors = digest
+        .fatal
+        .iter()
+        .chain(others)
+        .filter(|entry| is_own(pod, entry))
+        .take(MAX_ERRORS);
     errors
         .map(|entry| Signal::entry("log:app", &key, entry, None))
         .collect()
@@ -105,12 +118,6 @@ pub(crate) fn last_lines(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) 
         lines.extend(last.map(|entry| Signal::entry("log:app", &key, entry, None)));
     }
     lines
-}
-
-/// Returns the last non-empty lines of a log, at any level.
-pub(crate) fn tail(text: &str) -> impl Iterator<Item = &str> {
-    let lines = digest::last_lines(text, SEARCHED_LINES).lines();
-    lines.map(str::trim_end).filter(|line| !line.is_empty())
 }
 
 /// Returns the signal topic of a container's log. The same messages mean different things in
@@ -163,9 +170,6 @@ pub(crate) fn compacted(
     let digest = memo.digest(case, key).unwrap_or_default();
     let part = if has_failed {
         crate::text::end(text, KEPT_BYTES).into()
-    } else if pod.is_some_and(|pod| csi_drivers::is_driver(&pod.spec)) {
-        // A driver's errors are counted.
-        digest::last_lines(text, SEARCHED_LINES).into()
     } else {
         compact::without_repeats(text).into()
     };

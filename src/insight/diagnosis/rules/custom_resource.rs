@@ -23,6 +23,7 @@ use crate::{
                 warnings,
             },
         },
+        incidents::says_why,
         status::{self, Problem, Status},
     },
 };
@@ -95,9 +96,12 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Arc<Custom>) -> bool {
         quote_status(cx, object, &problems);
     }
     if explained {
-        // Its own status only repeats that one of its dependencies is failing.
+        // Its own status only repeats that one of its dependencies is failing, unless it gives a
+        // reason and they do not.
+        let has_deeper = cx.has_root_cause_since(own, confidence::WEAK);
         let repeats = |found: &Finding| {
             found.object == reference
+                && (has_deeper || !says_why(&found.cause, found.confidence))
                 && (!found.confirmed || found.confidence < confidence::CONFIRMED)
         };
         cx.findings.remark(before, repeats, Remark::Symptom);

@@ -10,8 +10,8 @@ use crate::{
                 facts,
                 signal::{Signal, field},
             },
+            logs::{csi, retry::Indirect},
             lookup::{conditions, summary},
-            rules::storage::provisioner,
         },
         status::{self, Status},
     },
@@ -97,8 +97,6 @@ pub(crate) fn claim(cx: &mut Context<'_>, claim: &Claim) {
         _ => (causes::UNEXPLAINED, confidence::WEAK),
     };
     report_event(cx, id, &reference, confidence, event);
-    let evidence = provisioner::last_errors(cx, claim);
-    cx.support(causes::PROVISIONER_ERROR_DATASET, &evidence);
 }
 
 /// Reports the message with which a controller's request to create a pod was rejected.
@@ -120,7 +118,10 @@ fn report_event(
     confidence: f64,
     event: &Event,
 ) {
-    let message = event.message.to_string();
+    let message = match id {
+        causes::UNEXPLAINED => event.message.to_string(),
+        _ => csi::driver_message(&event.message),
+    };
     let facts = [
         ("message", message.as_str()),
         ("reason", &*event.reason),
@@ -155,5 +156,10 @@ fn last_warning<'a>(
                 .zip(event.last)
                 .is_none_or(|(newest, last)| newest.duration_since(last).as_secs() <= RECENT)
         })
-        .max_by_key(|event| event.message.len())
+        .max_by_key(|event| {
+            (
+                Indirect::from_error(&event.message) != Some(Indirect::NoAnswer),
+                event.message.len(),
+            )
+        })
 }

@@ -8,7 +8,8 @@ use crate::{
     insight::diagnosis::{
         causes, confidence,
         engine::{
-            context::{Context, is_resolved},
+            context::Context,
+            events::is_resolved,
             signal::{Signal, field},
         },
     },

@@ -5,11 +5,7 @@ use crate::{
     domain::{Event, LogKey, Meta, ObjectRef, counted},
     insight::diagnosis::{
         causes, confidence,
-        engine::{
-            context::{Context, is_resolved},
-            findings::Finding,
-            signal::Signal,
-        },
+        engine::{context::Context, events::is_resolved, findings::Finding, signal::Signal},
         logs::{
             digest::{Digest, Entry, Repeated},
             line::Role,

@@ -27,7 +27,7 @@ pub(crate) mod warnings;
 pub(crate) mod workload;
 
 use crate::{
-    domain::{Meta, Object, ObjectRef, Volume},
+    domain::{Meta, Object, ObjectRef},
     insight::diagnosis::{
         Evidence, causes, confidence,
         engine::{comparison::Comparison, context::Context, signal::field},
@@ -36,7 +36,7 @@ use crate::{
 };
 use kubevirt::{data_volume, migration, vm};
 use network::{routes, service};
-use storage::{predecessor, pvc, restore, storage_class};
+use storage::{predecessor, pv, pvc, restore, storage_class};
 
 /// Seconds that an object of any kind may take to be deleted.
 const DELETION_GRACE: i64 = 300;
@@ -76,7 +76,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Object) -> bool {
             routes::ingress(cx, ingress)
                 || warnings::examine(cx, &object.reference(), &ingress.meta, false)
         }
-        Object::Volume(pv) => volume(cx, pv),
+        Object::Volume(volume) => pv::examine(cx, volume),
         Object::Custom(custom) => {
             restore::examine(cx, custom).unwrap_or_else(|| custom_resource::examine(cx, custom))
         }
@@ -164,30 +164,4 @@ pub(crate) fn examine_subject(cx: &mut Context<'_>, object: &Object) -> bool {
         pod::throttling::note(cx, object);
     }
     fault
-}
-
-/// Reports a PV whose volume could not be reclaimed.
-fn volume(cx: &mut Context<'_>, volume: &Volume) -> bool {
-    let object = volume.reference();
-    let failed = volume.phase == "Failed";
-    cx.check(
-        format!("PV {} is {}", volume.meta.name(), volume.phase),
-        !failed,
-        if failed {
-            &*volume.message
-        } else {
-            &*volume.phase
-        },
-    );
-    if failed {
-        let evidence = vec![field(&object, "status.message", &*volume.message)];
-        cx.report(
-            causes::RESOURCE_HEALTH_DEGRADED,
-            &object,
-            confidence::LIKELY,
-            evidence,
-            &[("message", &volume.message)],
-        );
-    }
-    failed || warnings::examine(cx, &object, &volume.meta, false)
 }

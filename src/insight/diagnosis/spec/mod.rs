@@ -2,4 +2,5 @@
 
 pub(crate) mod addresses;
 pub(crate) mod endpoints;
+pub(crate) mod mounts;
 pub(crate) mod ports;

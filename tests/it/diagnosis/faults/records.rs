@@ -79,3 +79,30 @@ fn a_lookup_that_times_out_finds_no_service_missing() {
     let found = cluster.diagnose("Deployment", "web");
     assert_eq!(found.causes[0].runbook, "dns-lookup-unanswered");
 }
+
+#[test]
+fn a_wrapped_record_has_its_own_severity() {
+    let cluster = |key: &str, severity: &str| {
+        let inner = json!({"error_severity": severity, "message": "could not locate a valid checkpoint record"});
+        let line = json!({"level": "info", "msg": "record", key: inner});
+        Cluster::healthy()
+            .crashing("web")
+            .log("web", &line.to_string())
+    };
+    cluster("record", "PANIC").assert_one_incident("db-data-corrupt", "Deployment/web");
+    cluster("record", "DEBUG").assert_one_incident("app-error-unknown", "Deployment/web");
+    cluster("alert", "PANIC").assert_one_incident("app-error-unknown", "Deployment/web");
+}
+
+#[test]
+fn what_an_error_record_echoes_is_not_its_error() {
+    let cluster = |key: &str| {
+        let line =
+            json!({"level": "error", "msg": "odd state", key: "database disk image is malformed"});
+        Cluster::healthy()
+            .crashing("web")
+            .log("web", &line.to_string())
+    };
+    cluster("error").assert_one_incident("db-data-corrupt", "Deployment/web");
+    cluster("query").assert_one_incident("app-error-unknown", "Deployment/web");
+}

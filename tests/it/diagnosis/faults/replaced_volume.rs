@@ -100,7 +100,7 @@ fn a_terminating_pvc_leads_with_the_rebind_only_if_its_volume_is_kept() {
         assert_eq!(cause.id, "pvc-protection-in-use");
         assert!(cause.fix.summary.contains(first), "{cause:#?}");
         assert_eq!(
-            cause.fix.steps.concat().contains("lost"),
+            cause.fix.steps.concat().contains("can lose all data"),
             policy == "Delete"
         );
     }

@@ -229,7 +229,7 @@ fn launchers(cx: &mut Context<'_>, vmi: &Arc<Vmi>) {
             unschedulable(cx, vmi, launcher);
         } else if stage != Stage::Unscheduled {
             rules::resource(cx, &reference);
-            for line in controller_logs::lines(cx, launcher, "log:app") {
+            for line in controller_logs::errors(cx, launcher, "log:app") {
                 cx.match_runbooks(&line);
             }
         }

@@ -65,7 +65,7 @@ pub(crate) fn read(
         let entries = fatal
             .into_iter()
             .chain(digest.entries.iter().filter(is_other));
-        for entry in entries.filter(|entry| entry.matches) {
+        for entry in entries.filter(|entry| entry.matches && log_tail::is_own(pod, entry)) {
             let signal = Signal::entry(topic, &key, entry, exit);
             let mut signal = containers::with_container_facts(signal, pod, status);
             signal.weight *= weight(entry, fatal);

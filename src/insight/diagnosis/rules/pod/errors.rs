@@ -43,7 +43,10 @@ pub(crate) fn of(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> Vec<S
             let is_last_words = exit.is_some_and(|code| code != 0) && entry.distance < 4;
             (entry.is_error || is_last_words) && (exit.is_none() || !is_fatal(entry))
         });
-        let entries = fatal.chain(others).take(MAX_ERRORS);
+        let entries = fatal
+            .chain(others)
+            .filter(|entry| log_tail::is_own(pod, entry))
+            .take(MAX_ERRORS);
         all.extend(entries.map(|entry| Signal::entry("log:app", &key, entry, exit)));
     }
     let commands = probes.iter().filter(|failure| {

@@ -27,7 +27,7 @@ use crate::{
             fallback, node,
             resolve::{self, call::unlogged},
             scheduling,
-            storage::{attach, pvc, restore},
+            storage::{attach, mount, pvc, restore},
         },
     },
 };
@@ -186,6 +186,7 @@ fn stuck(cx: &mut Context<'_>, pod: &Pod) {
             &[("finalizer", &finalizers)],
         );
     }
+    mount::unmount(cx, pod);
 }
 
 /// Examines the PVCs of a pod that are missing, not bound or being deleted.

@@ -14,7 +14,10 @@ use crate::{
             recurrence::Onset,
             wording::{Sense, Wording},
         },
-        lookup::repeated_errors::{self, RunningLog},
+        lookup::{
+            csi_drivers, log_tail,
+            repeated_errors::{self, RunningLog},
+        },
         rules::{
             pod::containers,
             resolve::{self, call},
@@ -80,7 +83,11 @@ fn is_callers_fault(cx: &mut Context<'_>, server: &Pod, error: &Repeated) -> boo
 }
 
 fn container(cx: &mut Context<'_>, pod: &Pod, log: &RunningLog<'_>) -> bool {
-    let all = log.digest.repeated.iter();
+    let all = log
+        .digest
+        .repeated
+        .iter()
+        .filter(|error| log_tail::is_own(pod, &error.entry));
     let (ongoing, stopped): (Vec<_>, Vec<_>) = all.partition(|error| log.is_ongoing(cx, error));
     let (mut frequent, rare): (Vec<_>, Vec<_>) = ongoing
         .into_iter()
@@ -123,8 +130,9 @@ fn frequent_errors(
     let others = errors.iter().filter(|error| !std::ptr::eq(**error, worst));
     let mut errors: Vec<&Repeated> = [&worst].into_iter().chain(others).copied().collect();
     let signals: Vec<Signal> = errors.iter().map(|error| signal(pod, log, error)).collect();
-    // Platform operators log errors all the time, so there it takes a clear cause.
-    let is_platform = is_platform_namespace(pod.meta.namespace());
+    // Platform operators and CSI drivers log errors all the time, so there it takes a clear cause.
+    let is_platform =
+        is_platform_namespace(pod.meta.namespace()) || csi_drivers::is_driver(&pod.spec);
     let mut is_explained = if is_platform {
         match_runbooks(cx, &signals);
         let is_unclear = |found: &Finding| match found.confirmed {
@@ -132,6 +140,7 @@ fn frequent_errors(
             false => found.confidence <= confidence::SUPPORTED,
         };
         cx.findings.remark(before, is_unclear, Remark::Superseded);
+        resolve::denial(cx, &signals);
         signals
             .iter()
             .any(|signal| call::follow_if_down(cx, pod, signal))
@@ -208,7 +217,8 @@ fn quote(
 }
 
 fn signal(pod: &Pod, log: &RunningLog<'_>, error: &Repeated) -> Signal {
-    let signal = Signal::entry("log:app", &log.key, &error.entry, None);
+    let topic = log_tail::log_topic(pod, &log.key.container);
+    let signal = Signal::entry(topic, &log.key, &error.entry, None);
     containers::with_container_facts(signal, pod, log.status)
 }
 

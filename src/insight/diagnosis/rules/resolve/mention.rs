@@ -12,7 +12,9 @@ use crate::insight::diagnosis::{
 
 /// Adds to a cause that rests on a log line what that line refers to.
 pub(crate) fn add(cx: &Context<'_>, finding: &mut Finding) {
-    let is_placed = finding.facts.contains_key("setting") || finding.facts.contains_key("mount");
+    let is_placed = ["setting", "mount", "driver_config"]
+        .iter()
+        .any(|name| finding.facts.contains_key(*name));
     let mut lines = finding.evidence.iter();
     let found = lines.find_map(|line| Some((line, line.log.as_ref()?)));
     let Some((line, key)) = found.filter(|_| !finding.symptom && !is_placed) else {

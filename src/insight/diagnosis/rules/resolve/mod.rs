@@ -88,6 +88,21 @@ pub(crate) fn errors(cx: &mut Context<'_>, pod: &Pod, container: &str, errors: &
     }
 }
 
+/// Resolves the last of these log records that was matched as a denied request to the API server.
+pub(crate) fn denial(cx: &mut Context<'_>, records: &[Signal]) {
+    let is_denial = |record: &&Signal| {
+        cx.findings
+            .iter()
+            .any(|found| found.cause == causes::RBAC_FORBIDDEN && quotes(found, record))
+    };
+    if let Some(record) = records.iter().rfind(is_denial)
+        && let Some(log) = &record.log
+        && let Some(pod) = cx.inventory().pods.find(&log.namespace, &log.pod)
+    {
+        errors(cx, pod, &log.container, std::slice::from_ref(record));
+    }
+}
+
 /// Checks a container that exits without an error that could be resolved. Returns whether it found a
 /// cause.
 pub(crate) fn exit(

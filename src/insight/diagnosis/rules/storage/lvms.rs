@@ -9,6 +9,7 @@ use crate::{
     insight::diagnosis::{
         cause_groups,
         engine::{context::Context, findings::Finding},
+        logs::csi,
         lookup::{conditions, controller_logs},
     },
     inventory::Inventory,
@@ -23,7 +24,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, driver: &str) {
     for name in ["vg-manager", "lvms-"] {
         for manager in cx.memo.pods_named(cx.inventory(), name).iter() {
             let node = manager.node.as_deref().unwrap_or_default();
-            for line in controller_logs::lines(cx, manager, "log:driver") {
+            let errors = controller_logs::errors(cx, manager, "log:driver").into_iter();
+            for line in errors.filter(|line| !csi::is_about_volume(&line.text)) {
                 cx.match_runbooks(&line.with("node", node));
             }
         }

@@ -3,27 +3,20 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use crate::{
-    domain::{Claim, CompactSort, EnvValue, Kind, LogKey, Pod, StorageClass, Workload, counted},
+    domain::{Claim, CompactSort, EnvValue, Kind, Pod, StorageClass, Workload, counted},
     insight::diagnosis::{
         Evidence, causes, confidence,
-        engine::{
-            comparison::Comparison,
-            context::Context,
-            placeholders,
-            signal::{Signal, field},
-        },
+        engine::{comparison::Comparison, context::Context, findings::Mark, signal::field},
+        logs::{csi::Operation, retry::Indirect},
         lookup::{
-            controller_logs,
             csi_drivers::{
-                PROVISIONER_NAME, mentions, node_plugin_pods, provisioners, related_pods,
+                PROVISIONER_NAME, is_driver, mentions, node_plugin_pods, provisioners, related_pods,
             },
             pod_stage::{self, Stage},
-            workloads::{counts, pods_of},
         },
         rules::{
-            self,
-            storage::{backend, lvms, node_plugin},
-            workload,
+            self, fallback,
+            storage::{backend, controller, driver_log::Request, lvms, node_plugin, request},
         },
     },
 };
@@ -33,12 +26,15 @@ const EXPLICIT: f64 = confidence::LIKELY;
 /// Seconds within which a provisioner that runs responds to a new PVC.
 const RESPONSE_GRACE: i64 = 300;
 
-/// Examines the provisioner that should create the PVC's volume.
-pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, class: &StorageClass) {
+/// Examines the provisioner that should create the PVC's volume. The PVC's own events have given the
+/// findings since `before`.
+pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, class: &StorageClass, before: Mark) {
     let object = claim.reference();
     let driver = class.provisioner.to_string();
     let waiting = cx.last_event(&object, &claim.meta, "ExternalProvisioning");
-    let failure = cx.last_event(&object, &claim.meta, "ProvisioningFailed");
+    let failure = cx.leading_error(&object.kind, &claim.meta, |event| {
+        event.reason == "ProvisioningFailed"
+    });
     let failed = failure.is_some();
     let controllers = provisioners(cx, &driver);
     let registered = cx.inventory().csi_drivers.find("", &driver).is_some();
@@ -56,8 +52,21 @@ pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, class: &StorageClass)
         );
     }
 
-    for controller in &controllers {
-        health(cx, controller, &driver, failed, &evidence);
+    if let Some(failure) = failure {
+        request::examine(cx, claim, class, failure);
+    }
+    let of_controller = cx.findings.mark();
+    let mut is_running = controllers.is_empty();
+    for workload in &controllers {
+        is_running |= controller::examine(cx, workload, &driver, Operation::Create, &evidence);
+    }
+    // Whatever it answered earlier, a controller that is down makes no further attempt.
+    if !is_running {
+        cx.explain(
+            |found| found.object == object,
+            of_controller,
+            confidence::POSSIBLE,
+        );
     }
     let serves = |controller: &Arc<Workload>| mentions(&controller.template, &driver);
     // A provisioner with a similar name may run, but not mention this driver.
@@ -67,11 +76,11 @@ pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, class: &StorageClass)
         no_provisioner(cx, claim, class, registered, evidence);
     }
     let wanted = cx.wanted.len();
-    for controller in &controllers {
-        for pod in pods_of(cx, controller) {
-            read_log(cx, &pod, claim);
-        }
-    }
+    let own_error = failure.map(|event| &*event.message);
+    let creation = Request::create(claim);
+    let pods = controller::pods(cx, &controllers);
+    let errors = creation.errors(cx, &pods);
+    errors.weigh(cx, own_error, before);
     if cx.wanted.len() > wanted && !cx.has_root_cause(EXPLICIT) {
         cx.unknown(
             "the provisioner's logs were not checked",
@@ -80,14 +89,16 @@ pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, class: &StorageClass)
     }
     if let Some(failure) = failure.filter(|_| !cx.has_root_cause(confidence::POSSIBLE)) {
         // If the controller only relays an error from a node, that node's plugin has the details.
-        for plugin in node_plugin_pods(cx, &driver, &failure.quote) {
-            read_log(cx, &plugin, claim);
-        }
+        let plugins = node_plugin_pods(cx, &driver, &failure.message);
+        creation.errors(cx, &plugins).weigh(cx, None, before);
     }
     node_plugin::for_pending(cx, claim, &driver);
     if !cx.has_root_cause(EXPLICIT) {
         // The driver's error is generic: its helper pods may have the reason.
-        helper_pods(cx, claim, &driver, &controllers, failed);
+        let healthy = helper_pods(cx, claim, &driver, &controllers, own_error);
+        if failed {
+            creation.errors(cx, &healthy).weigh(cx, own_error, before);
+        }
     }
     lvms::examine(cx, &driver);
     backend::probes(cx, class);
@@ -101,6 +112,12 @@ pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, class: &StorageClass)
     {
         let (cause, facts) = (causes::PROVISIONER_NOT_RUNNING, [("driver", &*driver)]);
         cx.report(cause, &object, confidence::WEAK, vec![waiting], &facts);
+    }
+    if !cx.findings.has_since(before)
+        || failed && !cx.has_root_cause_since(before, confidence::POSSIBLE)
+    {
+        fallback::claim(cx, claim);
+        cx.support(causes::PROVISIONER_ERROR_DATASET, &errors.quotes());
     }
 }
 
@@ -167,15 +184,15 @@ fn no_provisioner(
     }
 }
 
-/// Examines a driver's helper pods that are unhealthy or were created for this PVC. If provisioning
-/// failed, also reads the logs of the healthy ones.
+/// Examines a driver's helper pods that are unhealthy or were created for this PVC. Returns the
+/// healthy ones.
 fn helper_pods(
     cx: &mut Context<'_>,
     claim: &Claim,
     driver: &str,
     controllers: &[Arc<Workload>],
-    failed: bool,
-) {
+    own_error: Option<&str>,
+) -> Vec<Arc<Pod>> {
     let is_for_claim = |pod: &&Arc<Pod>| {
         !claim.meta.uid.is_empty() && pod.meta.key.name.contains(&*claim.meta.uid)
     };
@@ -188,21 +205,25 @@ fn helper_pods(
         .iter()
         .flat_map(|namespace| pods.in_namespace(namespace).filter(is_for_claim));
     let created: Vec<_> = created.cloned().collect();
+    let has_answered = own_error.is_some_and(|error| Indirect::from_error(error).is_none());
+    let mut healthy = Vec::new();
     for helper in created
         .into_iter()
         .chain(related_pods(cx, driver, controllers))
     {
-        if is_for_claim(&&helper)
-            || !matches!(
-                pod_stage::stage(cx, &helper),
-                Stage::Healthy | Stage::WithinGrace
-            )
-        {
+        let is_healthy = matches!(
+            pod_stage::stage(cx, &helper),
+            Stage::Healthy | Stage::WithinGrace
+        );
+        // The driver's restarts do not explain an error with which it has answered.
+        let is_suspect = !(is_healthy || has_answered && is_driver(&helper.spec));
+        if is_for_claim(&&helper) || is_suspect {
             rules::resource(cx, &helper.reference());
-        } else if failed {
-            read_log(cx, &helper, claim);
+        } else if is_healthy {
+            healthy.push(helper);
         }
     }
+    healthy
 }
 
 /// The registered drivers whose names are closest to an unregistered one.
@@ -242,119 +263,4 @@ fn provisioner_names(cx: &Context<'_>) -> Vec<Evidence> {
         Some(field(&object, path, &**name))
     });
     named.collect()
-}
-
-/// Checks that a provisioner workload runs, and examines its pods if it does not.
-pub(crate) fn health(
-    cx: &mut Context<'_>,
-    controller: &Arc<Workload>,
-    driver: &str,
-    failed: bool,
-    prior_evidence: &[Evidence],
-) {
-    let object = controller.reference();
-    let name = controller.meta.key.name.to_string();
-    let running = controller.ready > 0;
-    cx.expect(
-        running,
-        format!("provisioner {} is running", controller.meta.key),
-        format!("provisioner {} has no ready pod", controller.meta.key),
-        controller.ready_words(),
-    );
-    if running {
-        return;
-    }
-
-    let before = cx.findings.mark();
-    for replica in pods_of(cx, controller) {
-        rules::resource(cx, &replica.reference());
-    }
-    if !cx.findings.has_since(before) {
-        workload::creation(cx, controller);
-    }
-    // A provisioner that has reported a failure was running then.
-    let level = if failed {
-        confidence::SUPPORTED
-    } else {
-        confidence::CERTAIN
-    };
-    let facts = [
-        ("driver", driver),
-        ("provisioner", &name),
-        ("maker", &placeholders::target(&object)),
-    ];
-    let values = Comparison::exceeds(&counts(controller), 1, controller.ready);
-    let cause = causes::PROVISIONER_NOT_RUNNING;
-    cx.confirm(
-        values,
-        cause,
-        &object,
-        level,
-        prior_evidence.to_vec(),
-        &facts,
-    );
-    cx.explain(|found| found.cause == cause, before, confidence::POSSIBLE);
-}
-
-/// Matches the log of a ready driver pod, which often has more detail than the event.
-fn read_log(cx: &mut Context<'_>, pod: &Pod, claim: &Claim) {
-    if !pod.is_ready() {
-        return;
-    }
-    for container in &pod.spec.containers {
-        let key = LogKey::of(&pod.meta.key, &container.name, false);
-        match cx.case.logs.at(&key) {
-            Some(Ok(_)) => {}
-            Some(Err(err)) => cx.unknown(
-                format!("the log of {} was not checked", container.name),
-                err,
-            ),
-            None => cx.wanted.push(key),
-        }
-    }
-    let lines = controller_logs::lines(cx, pod, "log:driver").into_iter();
-    let errors = lines
-        .filter(|line| concerns(&line.text, claim))
-        .map(|line| cx.match_runbooks(&line.with("claim", &*claim.meta.key.name)))
-        .filter(|hits| *hits > 0)
-        .count();
-    if errors > 0 {
-        let title = format!("{} in the CSI driver's log", counted(errors, "error"));
-        cx.fail(title, format!("pod {}", pod.meta.name()));
-    }
-}
-
-/// The last errors about a PVC's volume in the fetched logs of its driver's pods.
-pub(crate) fn last_errors(cx: &Context<'_>, claim: &Claim) -> Vec<Evidence> {
-    let classes = &cx.inventory().classes;
-    let class = claim.class_name().and_then(|name| classes.find("", name));
-    let Some(class) = class.filter(|_| !claim.meta.uid.is_empty()) else {
-        return Vec::new();
-    };
-    let controllers = provisioners(cx, &class.provisioner);
-    let pods = controllers
-        .iter()
-        .flat_map(|controller| pods_of(cx, controller));
-    let is_error = |line: &Signal| {
-        let line = line.text.to_lowercase();
-        concerns(&line, claim) && (line.contains("error") || line.contains("fail"))
-    };
-    let last_two = |pod: Arc<Pod>| {
-        let lines = controller_logs::lines(cx, &pod, "log:driver").into_iter();
-        lines.rev().filter(is_error).take(2)
-    };
-    let pods = pods.chain(related_pods(cx, &class.provisioner, &controllers));
-    pods.flat_map(last_two)
-        .take(3)
-        .map(|line| line.evidence())
-        .collect()
-}
-
-/// Whether a driver's log line can be evidence for this PVC: it names this volume or none.
-fn concerns(line: &str, claim: &Claim) -> bool {
-    let other =
-        line.contains("pvc-") && !claim.meta.uid.is_empty() && !line.contains(&*claim.meta.uid);
-    let named = line.contains(&*claim.meta.key.name)
-        || (!claim.meta.uid.is_empty() && line.contains(&*claim.meta.uid));
-    named || !other
 }

@@ -11,10 +11,10 @@ use crate::{
         },
         lookup::pod_stage::{self, Stage},
         rules::{
-            self, fallback,
+            self,
             kubevirt::data_volume,
             storage::{
-                class_capacity, data_source, filling, first_consumer, provisioner, resize,
+                class_capacity, data_source, filling, first_consumer, mount, provisioner, resize,
                 static_binding,
             },
         },
@@ -104,10 +104,7 @@ fn unbound(cx: &mut Context<'_>, claim: &Claim) -> bool {
             return fault;
         }
     }
-    provisioner::examine(cx, claim, &class);
-    if !cx.findings.has_since(before) {
-        fallback::claim(cx, claim);
-    }
+    provisioner::examine(cx, claim, &class, before);
     !is_new(cx, claim) || cx.findings.has_since(before)
 }
 
@@ -292,7 +289,13 @@ fn bound(cx: &mut Context<'_>, claim: &Claim) -> bool {
     {
         data_volume::importers(cx, &claim.meta.key);
     }
-    // A pod's failure is not a fault of the PVC.
+    // Of a pod's failures, only one to attach or mount this volume is a fault of the PVC.
+    let mut users = cx.inventory().pods_of_claim(&claim.meta.key);
+    if let Some(pod) = users.find(|pod| {
+        pod_stage::stage(cx, pod) == Stage::Starting && mount::failure(cx, pod, claim).is_some()
+    }) {
+        rules::resource(cx, &pod.reference());
+    }
     let (mounted, detail) = mounts(cx, claim);
     cx.expect(
         mounted,

@@ -3,11 +3,20 @@
 use std::sync::Arc;
 
 use crate::{
-    domain::{Claim, Condition, ConditionStatus, Conditions, Container, Event, ObjectRef, bytes},
+    domain::{Claim, Condition, ConditionStatus, Conditions, Event, ObjectRef, Workload, bytes},
     insight::diagnosis::{
         Evidence, causes, confidence,
-        engine::{comparison::Comparison, context::Context, signal::field},
-        lookup::{conditions, controller_logs, workloads::counts},
+        engine::{
+            comparison::Comparison,
+            context::Context,
+            signal::{Signal, field},
+        },
+        logs::csi::{self, Operation},
+        lookup::{conditions, csi_drivers, workloads::counts},
+        rules::{
+            self,
+            storage::{controller, driver_log::Request, pv_spec},
+        },
     },
 };
 
@@ -70,28 +79,92 @@ pub(crate) fn resize(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef) {
         "the PVC is smaller than requested",
         format!("{wanted} requested, capacity is {has}"),
     );
-    if expansion_failed(cx, claim, object, &size) {
-        return;
-    }
-    let external = cx.last_event(object, &claim.meta, "ExternalExpanding");
     let before = cx.findings.mark();
-    controller_logs::match_controller_errors(cx, object, "resizer");
-    if cx.findings.has_since(before) {
-        cx.support(causes::RESIZE_FAILED, &[size]);
+    let is_failure = |event: &Event| event.warning && event.reason.contains("Resize");
+    cx.read_events(&object.kind, &claim.meta, is_failure);
+    let failure = cx.leading_error(&object.kind, &claim.meta, is_failure);
+    let volume = cx.inventory().volumes.find("", &claim.volume);
+    let driver = volume.and_then(|volume| csi_drivers::driver_of(volume));
+    let driver = driver
+        .or(claim.provisioner().map(|name| &**name))
+        .unwrap_or_default();
+    let resizers = controller::serving(cx, driver, Operation::Resize);
+    let pods = controller::pods(cx, &resizers);
+    let request = volume.map(|volume| Request::on(Operation::Resize, volume, object.clone()));
+    let errors = request
+        .map(|request| request.errors(cx, &pods))
+        .unwrap_or_default();
+    errors.weigh(cx, failure.map(|event| &*event.message), before);
+    let own = failure.map(|event| Signal::event(event).evidence());
+    if let Some((volume, failure)) = volume.zip(own.as_ref()) {
+        pv_spec::other_path(cx, volume, object, failure);
+    }
+    let mut evidence: Vec<Evidence> = own.into_iter().chain(errors.quotes()).collect();
+    if let Some(error) = evidence
+        .first()
+        .map(|error| csi::driver_message(&error.quote))
+    {
+        evidence.push(size);
+        cx.report(
+            causes::RESIZE_FAILED,
+            object,
+            confidence::STRONG,
+            evidence,
+            &[("error", &error)],
+        );
+        cx.demote_if_deeper(causes::RESIZE_FAILED, before);
+    } else if !cx.findings.has_since(before) {
+        unanswered(cx, claim, driver, &resizers, size);
+    }
+}
+
+/// Reports an expansion to which no error has come back.
+fn unanswered(
+    cx: &mut Context<'_>,
+    claim: &Claim,
+    driver: &str,
+    resizers: &[Arc<Workload>],
+    size: Evidence,
+) {
+    let object = claim.reference();
+    let has_started = claim.conditions.as_slice().condition("Resizing").is_some()
+        || !claim.resize_status.is_empty();
+    let is_running = resizers
+        .iter()
+        .any(|resizer| controller::is_running(cx, resizer, Operation::Resize));
+    if has_started && (is_running || resizers.is_empty()) {
         return;
     }
-    let started = conditions.condition("Resizing").is_some() || !claim.resize_status.is_empty();
-    if !started {
-        let values = Comparison::against(external.as_ref(), &size);
-        let level = if values.is_some() {
-            confidence::CONFIRMED
-        } else {
-            confidence::POSSIBLE
-        };
-        let evidence = [vec![size], Vec::from_iter(external), stopped_resizers(cx)].concat();
-        let cause = causes::RESIZER_NOT_RUNNING;
-        cx.confirm(values, cause, object, level, evidence, &[]);
+    let external = cx.last_event(&object, &claim.meta, "ExternalExpanding");
+    let values = Comparison::against(external.as_ref(), &size);
+    let mut evidence: Vec<Evidence> = [size].into_iter().chain(external).collect();
+    evidence.extend(resizers.iter().map(|resizer| counts(resizer)));
+    if is_running {
+        return cx.report(
+            causes::RESIZE_NOT_STARTED,
+            &object,
+            confidence::POSSIBLE,
+            evidence,
+            &[],
+        );
     }
+    let before = cx.findings.mark();
+    for pod in controller::pods(cx, resizers) {
+        rules::resource(cx, &pod.reference());
+        evidence.extend(controller::crash(cx, &pod).map(|(line, _)| line.evidence()));
+    }
+    let provisioners = csi_drivers::provisioners(cx, driver);
+    let workload = resizers.first().or(provisioners.first());
+    evidence.extend(workload.map(|workload| csi_drivers::containers(workload)));
+    let facts = Vec::from_iter(workload.map(|workload| ("provisioner", &**workload.meta.name())));
+    let level = if values.is_some() {
+        confidence::CONFIRMED
+    } else {
+        confidence::POSSIBLE
+    };
+    let cause = causes::RESIZER_NOT_RUNNING;
+    cx.confirm(values, cause, &object, level, evidence, &facts);
+    cx.demote_if_deeper(cause, before);
 }
 
 /// Whether the expansion was requested moments ago and has not failed.
@@ -105,20 +178,6 @@ fn has_just_started(cx: &Context<'_>, claim: &Claim) -> bool {
         && !events
             .iter()
             .any(|event| event.reason.contains("ResizeFailed"))
-}
-
-/// Replica counts of the resizer Deployments that have no ready pod.
-fn stopped_resizers(cx: &Context<'_>) -> Vec<Evidence> {
-    let deployments = cx.inventory().deployments.iter();
-    let resizes = |container: &Arc<Container>| {
-        container.name.contains("resizer") || container.image.contains("resizer")
-    };
-    let stopped = deployments
-        .filter(|deployment| {
-            deployment.ready == 0 && deployment.template.containers.iter().any(resizes)
-        })
-        .map(|deployment| counts(deployment));
-    stopped.collect()
 }
 
 /// The volume has expanded, and the file system resize waits for a pod to start.
@@ -137,31 +196,4 @@ fn file_system_pending(
         Comparison::against(evidence.first(), size),
     );
     cx.confirm(values, cause, object, confidence::CERTAIN, evidence, &[]);
-}
-
-/// Reports a failed expansion from the PVC's events. Returns whether there is one.
-fn expansion_failed(
-    cx: &mut Context<'_>,
-    claim: &Claim,
-    object: &ObjectRef,
-    size: &Evidence,
-) -> bool {
-    let is_failure = |event: &Event| event.warning && event.reason.contains("Resize");
-    if cx.read_events(&object.kind, &claim.meta, is_failure) > 0 {
-        return true;
-    }
-    let failures = cx.quote_events(object, &claim.meta, is_failure);
-    let Some(values) = Comparison::against(failures.first(), size) else {
-        return false;
-    };
-    let cause = causes::RESIZE_FAILED;
-    cx.confirm(
-        Some(values),
-        cause,
-        object,
-        confidence::CONFIRMED,
-        Vec::new(),
-        &[],
-    );
-    true
 }

@@ -7,8 +7,9 @@ use crate::{
     insight::diagnosis::{
         Check, CheckResult,
         engine::context::Context,
+        logs::csi::Operation,
         lookup::csi_drivers,
-        rules::{self, storage::provisioner},
+        rules::{self, storage::controller},
     },
 };
 
@@ -70,7 +71,7 @@ fn provisioner_is_down(cx: &mut Context<'_>, class: &StorageClass) -> bool {
     }
     let before = cx.checks.len();
     for controller in csi_drivers::provisioners(cx, &driver) {
-        provisioner::health(cx, &controller, &driver, false, &[]);
+        controller::examine(cx, &controller, &driver, Operation::Create, &[]);
     }
     let failed = |check: &Check| check.result == CheckResult::Fail;
     cx.checks[before..].iter().any(failed)
