@@ -38,4 +38,5 @@ pub(crate) mod vm_fate;
 
 pub use crate::compat::insight::root::*;
 pub use level::Level;
+pub(crate) use storage_path::stuck_path;
 pub use storage_path::{Stage, StageStatus, storage_path};

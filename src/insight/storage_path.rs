@@ -1,10 +1,10 @@
-//! The stages that a PVC passes from its StorageClass to a running pod, in the order the cluster
+//! The stages that a PVC passes from its StorageClass to its release, in the order the cluster
 //! performs them, and the stage a PVC has reached.
 
 use super::diagnosis::Diagnosis;
 use crate::insight::diagnosis::causes;
 use crate::{
-    domain::{Claim, Key, Pod},
+    domain::{Claim, Key, Kind, ObjectRef, Pod},
     inventory::Inventory,
 };
 
@@ -32,15 +32,17 @@ pub struct Stage {
     pub answer: String,
 }
 
-/// The stages in order. [`stage_of`] returns an index into this list.
-const QUESTIONS: [&str; 7] = [
-    "class exists?",
-    "pod needed first?",
-    "provisioner runs?",
-    "volume created?",
-    "volume bound?",
-    "attached?",
-    "mounted?",
+/// The name and the question of each stage, in order. [`stage_of`] returns an index into this list.
+const STAGES: [(&str, &str); 9] = [
+    ("class", "class exists?"),
+    ("pod", "pod needed first?"),
+    ("controller", "provisioner runs?"),
+    ("create", "volume created?"),
+    ("bind", "volume bound?"),
+    ("attach", "attached?"),
+    ("mount", "mounted?"),
+    ("resize", "resized?"),
+    ("release", "released?"),
 ];
 const CLASS: usize = 0;
 const CONSUMER: usize = 1;
@@ -49,35 +51,32 @@ const BACK_END: usize = 3;
 const BOUND: usize = 4;
 const ATTACHED: usize = 5;
 const MOUNTED: usize = 6;
+const RESIZED: usize = 7;
+const RELEASED: usize = 8;
 
-/// Returns the stage at which a cause blocks a PVC.
+/// Returns the stage at which a cause blocks a PVC, if it is always the same one.
 fn stage_of(cause: &str) -> Option<usize> {
     let at = match cause {
-        causes::STORAGECLASS_MISSING | causes::NO_DEFAULT_STORAGECLASS => CLASS,
+        causes::STORAGECLASS_MISSING
+        | causes::NO_DEFAULT_STORAGECLASS
+        | causes::PROVISIONER_NAME_MISMATCH
+        | causes::STORAGECLASS_PARAMETER_INVALID => CLASS,
         causes::WAIT_FOR_FIRST_CONSUMER
         | causes::WAIT_FOR_FIRST_CONSUMER_CONSUMER_UNSCHEDULABLE
         | causes::WFFC_NODENAME_BYPASS => CONSUMER,
-        causes::PROVISIONER_NOT_RUNNING
-        | causes::PROVISIONER_NAME_MISMATCH
-        | causes::PROVISIONER_SECRET_MISSING => PROVISIONER,
+        causes::PROVISIONER_NOT_RUNNING | causes::PROVISIONER_SECRET_MISSING => PROVISIONER,
         causes::NO_MATCHING_STATIC_PV | causes::STATIC_PV_ALREADY_CLAIMED | causes::PV_LOST => {
             BOUND
         }
         causes::VOLUME_IN_USE_MULTI_ATTACH
         | causes::RWOP_IN_USE
         | causes::MAX_VOLUME_COUNT
-        | causes::CSI_NODE_PLUGIN_NOT_RUNNING
+        | causes::CSI_ATTACHER_MISSING
         | causes::PV_NODE_AFFINITY_CONFLICT => ATTACHED,
-        causes::MOUNT_FAILED_NFS
-        | causes::FILESYSTEM_CORRUPT
-        | causes::RESIZE_PENDING
-        | causes::RESIZE_FAILED
-        | causes::RESIZER_NOT_RUNNING => MOUNTED,
+        causes::MOUNT_FAILED_NFS | causes::FILESYSTEM_CORRUPT => MOUNTED,
+        causes::RESIZE_PENDING | causes::RESIZE_FAILED | causes::RESIZER_NOT_RUNNING => RESIZED,
         causes::PROVISIONER_ERROR_DATASET
         | causes::ORPHANED_BACKEND_VOLUME
-        | causes::PROVISIONER_UNREACHABLE_BACKEND
-        | causes::PROVISIONER_AUTH
-        | causes::PROVISIONER_API_VERSION_MISMATCH
         | causes::NAMESPACE_QUOTA_EXCEEDED
         | causes::BACKEND_OUT_OF_SPACE
         | causes::LVM_THIN_POOL_LEFTOVER
@@ -91,15 +90,17 @@ fn stage_of(cause: &str) -> Option<usize> {
     Some(at)
 }
 
-/// Returns the stages of a PVC, marking the one at which its diagnosis finds it blocked.
+/// Returns the stages of a PVC, marking the one at which its diagnosis finds it blocked. Those after
+/// the mount are listed only while the PVC is at them.
 #[must_use]
 pub fn storage_path(inventory: &Inventory, claim: &Claim, diagnosis: &Diagnosis) -> Vec<Stage> {
     let path = ClaimPath::new(inventory, claim);
     let current = path.current_stage(diagnosis);
-    QUESTIONS
+    STAGES
         .into_iter()
         .enumerate()
-        .map(|(at, question)| Stage {
+        .filter(|(at, _)| *at <= MOUNTED || current == Some(*at))
+        .map(|(at, (_, question))| Stage {
             question,
             stand: match current {
                 Some(here) if at == here && diagnosis.fault => StageStatus::Stuck,
@@ -117,6 +118,65 @@ pub fn storage_path(inventory: &Inventory, claim: &Claim, diagnosis: &Diagnosis)
             },
         })
         .collect()
+}
+
+impl StageStatus {
+    pub(crate) const fn symbol(self) -> &'static str {
+        match self {
+            Self::Passed => "●",
+            Self::Stuck => "✖",
+            Self::Waits => "◌",
+            Self::Ahead => "○",
+        }
+    }
+}
+
+/// Returns the named stages of the PVC that a diagnosis finds stuck: its subject, or one for which its
+/// subject waits. Empty if there is none.
+pub(crate) fn stuck_path(
+    inventory: &Inventory,
+    diagnosis: &Diagnosis,
+) -> Vec<(&'static str, StageStatus)> {
+    let Some(claim) = stuck_claim(inventory, diagnosis) else {
+        return Vec::new();
+    };
+    let stages = storage_path(inventory, claim, diagnosis);
+    if stages.iter().all(|stage| stage.stand != StageStatus::Stuck) {
+        return Vec::new();
+    }
+    let named = stages.iter().filter_map(|stage| {
+        let at = STAGES
+            .iter()
+            .position(|(_, question)| *question == stage.question)?;
+        (at != CONSUMER || stage.stand == StageStatus::Stuck).then_some((STAGES[at].0, stage.stand))
+    });
+    named.collect()
+}
+
+fn stuck_claim<'a>(inventory: &'a Inventory, diagnosis: &Diagnosis) -> Option<&'a Claim> {
+    let claim = |object: &ObjectRef| {
+        let claim = inventory
+            .claims
+            .get(&object.key)
+            .filter(|_| object.kind == Kind::Claim.as_str());
+        claim.map(|claim| &**claim)
+    };
+    let mut evidence = diagnosis.first()?.evidence.iter();
+    claim(&diagnosis.subject).or_else(|| {
+        evidence.find_map(|item| {
+            let Some(pod) = inventory
+                .pods
+                .get(&item.object.key)
+                .filter(|_| item.object.kind == "Pod")
+            else {
+                return claim(&item.object).filter(|claim| claim.phase != "Bound");
+            };
+            let mut claims = pod.claims().filter_map(|key| inventory.claims.get(&key));
+            let named =
+                claims.find(|claim| item.quote.contains(&format!("volume \"{}\"", claim.volume)));
+            named.map(|claim| &**claim)
+        })
+    })
 }
 
 /// A PVC with its pods and the relevant properties of its StorageClass.
@@ -155,9 +215,12 @@ impl<'a> ClaimPath<'a> {
             .first()
             .and_then(|cause| stage_of(&cause.id));
         if &*self.claim.phase == "Bound" {
+            if self.claim.meta.deleting.is_some() {
+                return Some(RELEASED);
+            }
             // the stages before binding cannot block a bound PVC
             let diagnosed = diagnosed.filter(|at| *at > BOUND || (*at == BOUND && diagnosis.fault));
-            return diagnosed.or_else(|| self.after_binding());
+            return diagnosed.or_else(|| self.after_binding(diagnosis));
         }
         if &*self.claim.phase == "Lost" {
             return Some(BOUND);
@@ -170,18 +233,46 @@ impl<'a> ClaimPath<'a> {
             match (self.waits_for_consumer && no_node_selected, self.is_static) {
                 (true, _) => CONSUMER,
                 (false, true) => BOUND,
+                (false, false) if self.is_requested() && !Self::controller_fails(diagnosis) => {
+                    BACK_END
+                }
                 (false, false) => PROVISIONER,
             },
         )
     }
 
-    fn after_binding(&self) -> Option<usize> {
-        if self.users.is_empty() || (self.must_attach() && self.attached_to().is_empty()) {
-            Some(ATTACHED)
-        } else if self.users.iter().all(|pod| &*pod.phase == "Pending") {
-            Some(MOUNTED)
-        } else {
+    /// Whether the provisioner has asked the driver for the volume.
+    fn is_requested(&self) -> bool {
+        let events = self
+            .inventory
+            .events_about(Kind::Claim.as_str(), &self.claim.meta);
+        events
+            .iter()
+            .any(|event| event.reason.starts_with("Provisioning"))
+    }
+
+    fn controller_fails(diagnosis: &Diagnosis) -> bool {
+        diagnosis
+            .causes
+            .iter()
+            .any(|cause| cause.id == causes::PROVISIONER_NOT_RUNNING)
+    }
+
+    fn after_binding(&self, diagnosis: &Diagnosis) -> Option<usize> {
+        let is_awaited = self.users.iter().any(|pod| &*pod.phase == "Pending");
+        let is_growing =
+            !self.claim.capacity.is_zero() && self.claim.requested > self.claim.capacity;
+        if is_growing && !is_awaited {
+            Some(RESIZED)
+        } else if self.users.is_empty() {
+            // The fault of a PVC that no pod uses, such as being full, is not that it is unattached.
+            (!diagnosis.fault).then_some(ATTACHED)
+        } else if !is_awaited {
             None
+        } else if self.must_attach() && self.attached_to().is_empty() {
+            Some(ATTACHED)
+        } else {
+            Some(MOUNTED)
         }
     }
 
@@ -231,6 +322,7 @@ impl<'a> ClaimPath<'a> {
                 [] => "not yet".into(),
                 ref nodes => format!("to {}", nodes.join(", ")),
             },
+            RESIZED | RELEASED => "not yet".into(),
             _ => match self.users.first() {
                 Some(pod) if &*pod.phase == "Pending" => {
                     format!("{} is waiting", pod.meta.key.name)

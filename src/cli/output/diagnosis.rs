@@ -1,7 +1,10 @@
 //! A diagnosis as plain text.
 
 use crate::{
-    insight::diagnosis::{CheckResult, Diagnosis},
+    insight::{
+        diagnosis::{CheckResult, Diagnosis},
+        stuck_path,
+    },
     inventory::Inventory,
 };
 
@@ -33,6 +36,13 @@ pub(crate) fn text(diagnosis: &Diagnosis, inventory: &Inventory, fix_hint: Optio
     );
     if let Some(verdict) = diagnosis.verdict(inventory) {
         out.push_str(&format!("{verdict}\n"));
+    }
+    let stages = stuck_path(inventory, diagnosis).into_iter();
+    let stages: Vec<String> = stages
+        .map(|(name, status)| format!("{name} {}", status.symbol()))
+        .collect();
+    if !stages.is_empty() {
+        out.push_str(&format!("{}\n", stages.join(" ─ ")));
     }
     for (index, cause) in diagnosis.causes.iter().enumerate() {
         out.push_str(&format!(

@@ -1,13 +1,16 @@
 //! The diagnosis screen's checks, and the provisioning steps of a PVC.
 
-use ratatui::text::{Line, Span};
+use ratatui::{
+    style::Style,
+    text::{Line, Span},
+};
 
 use crate::{
     domain::{CompactSort, counted},
     insight::{
         StageStatus,
         diagnosis::{CheckResult, Diagnosis},
-        storage_path,
+        storage_path, stuck_path,
     },
     text::{clean, fit, width as cells, wrap, wrap_within},
     tui::{app::App, keymap::action::Act},
@@ -88,6 +91,32 @@ pub(super) fn checks(
     lines
 }
 
+fn stage_style(app: &App, status: StageStatus) -> Style {
+    match status {
+        StageStatus::Passed => app.theme.good(),
+        StageStatus::Stuck => app.theme.broken(),
+        StageStatus::Waits => app.theme.accent(),
+        StageStatus::Ahead => app.theme.dim(),
+    }
+}
+
+/// Renders in one line where a stuck volume has stopped.
+pub(super) fn stuck_volume(app: &App, diagnosis: &Diagnosis) -> Option<Line<'static>> {
+    let mut spans = Vec::new();
+    for (name, status) in stuck_path(&app.inventory, diagnosis) {
+        let style = stage_style(app, status);
+        let label = if status == StageStatus::Stuck {
+            style
+        } else {
+            app.theme.dim()
+        };
+        let gap = if spans.is_empty() { " " } else { "  " };
+        spans.push(Span::styled(format!("{gap}{name} "), label));
+        spans.push(Span::styled(status.symbol(), style));
+    }
+    (!spans.is_empty()).then(|| Line::from(spans))
+}
+
 /// Renders the provisioning steps of a PVC and marks the one it has reached.
 pub(crate) fn provisioning_steps(
     app: &App,
@@ -105,11 +134,13 @@ pub(crate) fn provisioning_steps(
     };
     let mut lines = Vec::new();
     for stage in storage_path(&app.inventory, claim, diagnosis) {
-        let (mark, style, status) = match stage.stand {
-            StageStatus::Passed => ("●", theme.good(), clean(&stage.answer).into_owned()),
-            StageStatus::Stuck => ("✖", theme.broken(), "no ◀ stuck here".into()),
-            StageStatus::Waits => ("◌", theme.accent(), "◀ waiting here".into()),
-            StageStatus::Ahead => ("○", theme.dim(), String::new()),
+        let mark = stage.stand.symbol();
+        let style = stage_style(app, stage.stand);
+        let status = match stage.stand {
+            StageStatus::Passed => clean(&stage.answer).into_owned(),
+            StageStatus::Stuck => "no ◀ stuck here".into(),
+            StageStatus::Waits => "◀ waiting here".into(),
+            StageStatus::Ahead => String::new(),
         };
         let question_style = if stage.stand == StageStatus::Ahead {
             theme.dim()

@@ -11,7 +11,7 @@ use ratatui::{
 use super::{
     affected::blocked_lines,
     cause,
-    checks::Disclosure,
+    checks::{Disclosure, stuck_volume},
     healthy::{draw_healthy, unknown},
     parts::{check_sections, display_name, draw_pane},
     state::Guide,
@@ -68,11 +68,12 @@ fn draw_faulty(
     (guide, diagnosis): (&Guide, &Diagnosis),
     offset: &mut usize,
 ) -> usize {
-    let [head, area] = Layout::vertical([Constraint::Length(1), Constraint::Min(5)]).areas(area);
-    frame.render_widget(
-        headline(app, guide, diagnosis, usize::from(head.width)),
-        head,
-    );
+    let stages = stuck_volume(app, diagnosis);
+    let height = Constraint::Length(1 + u16::from(stages.is_some()));
+    let [head, area] = Layout::vertical([height, Constraint::Min(5)]).areas(area);
+    let mut lines = vec![headline(app, guide, diagnosis, usize::from(head.width))];
+    lines.extend(stages);
+    frame.render_widget(Paragraph::new(lines), head);
     let area = match diagnosis.causes.len() {
         0 | 1 => area,
         _ => draw_causes(frame, area, app, guide, diagnosis),
