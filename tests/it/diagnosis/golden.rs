@@ -2,6 +2,7 @@
 //! states either the cause that must rank first and the phrases that must be quoted for it, or that
 //! nothing is broken.
 
+use super::noise::Noise;
 use crate::support::runbooks;
 use redbutton::{
     config::profile,
@@ -181,6 +182,25 @@ fn the_expected_cause_ranks_first_and_healthy_objects_are_not_faults() {
         failures.len(),
         failures.join("\n")
     );
+}
+
+#[test]
+fn noise_leaves_the_first_cause_as_it_is() {
+    let mut failures = Vec::new();
+    for (round, mut case) in (0..).zip(cases().chain(cases())) {
+        let mut noise = Noise::new(round);
+        let objects = case["objects"].as_array_mut().unwrap();
+        objects.extend(noise.old_events(objects));
+        for (path, log) in case["logs"].as_object_mut().unwrap() {
+            *log = noise.add_to_log(path, log.as_str().unwrap()).into();
+        }
+        let found = handle(&case, runbooks::runbooks(), Visibility::All).unwrap();
+        if found.first().map(|cause| &*cause.id) != case["cause"].as_str() {
+            let title = found.first().map(|cause| &cause.title);
+            failures.push(format!("{}: {title:?}", case["name"]));
+        }
+    }
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 
 #[test]

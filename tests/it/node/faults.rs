@@ -3,6 +3,7 @@
 use serde_json::Value;
 
 use super::{eventually, with_node};
+use crate::diagnosis::healthy_logs::assert_no_cause;
 
 /// A manifest in `tests/fixtures/node`, and the first cause that its diagnosis must have.
 pub(super) struct Fault {
@@ -105,5 +106,21 @@ fn a_healthy_look_alike_stays_silent() {
         }
         let all = namespace.diagnose(&[]);
         assert_eq!(all["incidents"], serde_json::json!([]), "{all:#}");
+    });
+}
+
+#[test]
+fn healthy_programs_log_no_cause() {
+    with_node(|node| {
+        let namespace = node.deploy("programs").ready();
+        for program in ["nginx", "redis", "postgres", "mosquitto", "python"] {
+            let log = eventually(|| {
+                let log = namespace.kubectl(&["logs", "deploy/programs", "-c", program]);
+                (!log.is_empty())
+                    .then_some(log)
+                    .ok_or(format!("{program} has logged nothing"))
+            });
+            assert_no_cause(program, &log);
+        }
     });
 }

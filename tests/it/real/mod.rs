@@ -12,6 +12,7 @@ mod describe;
 mod details;
 mod fix_dry_run;
 mod generated;
+mod healthy_logs;
 mod keep;
 mod monitoring;
 mod namespaces;

@@ -13,7 +13,7 @@ use redbutton::{
 };
 use serde_json::{Value, json};
 
-use crate::support::runbooks::runbooks;
+use crate::{diagnosis::noise::Noise, support::runbooks::runbooks};
 
 fn now() -> Time {
     Cluster::NOW.parse().unwrap()
@@ -270,8 +270,18 @@ impl Cluster {
         self.with_case(|case| diagnose(case, &ObjectRef::new(kind, "shop", name)).unwrap())
     }
 
-    /// Asserts that there is exactly one incident, with this cause and this root (`Kind/name`).
-    /// Returns its cause.
+    fn with_noise(&self) -> Self {
+        let mut noisy = self.clone();
+        let mut noise = Noise::new(json!([self.objects, self.logs]).to_string().len() as u64);
+        noisy.objects.extend(noise.old_events(&self.objects));
+        for (path, log) in &mut noisy.logs {
+            *log = noise.add_to_log(path, log);
+        }
+        noisy
+    }
+
+    /// Asserts that there is exactly one incident, with this cause and this root (`Kind/name`), and
+    /// that the cause stays first amid [`Noise`]. Returns its cause.
     #[track_caller]
     pub fn assert_one_incident(&self, cause: &str, root: &str) -> Cause {
         let scan = self.scan();
@@ -286,6 +296,12 @@ impl Cluster {
             [(cause, root.to_owned())],
             "{:#?}",
             scan.incidents
+        );
+        let noisy = self.with_noise().scan().incidents;
+        assert_eq!(
+            noisy.first().map(|incident| &*incident.cause),
+            Some(cause),
+            "with noise: {noisy:#?}"
         );
         let first = scan.diagnoses[&scan.incidents[0].subject].causes[0].clone();
         for text in [&first.title, &first.why]

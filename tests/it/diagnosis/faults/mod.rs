@@ -21,5 +21,6 @@ mod restart;
 mod restores;
 mod sources;
 mod status;
+pub mod storage;
 mod time;
 mod vms;

@@ -4,7 +4,7 @@ mod alerts;
 mod history;
 mod routes;
 mod series;
-mod servers;
+pub mod servers;
 mod silences;
 
 use serde_json::{Value, json};
