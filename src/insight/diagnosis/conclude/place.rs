@@ -48,6 +48,7 @@ pub(super) fn at_source(cx: &Context<'_>, mut finding: Finding) -> Finding {
         }
         (
             causes::PROVISIONER_AUTH
+            | causes::CSI_BACKEND_API_MISSING
             | causes::CSI_BACKEND_TLS
             | causes::CSI_DRIVER_CONFIG_INVALID
             | causes::PROVISIONER_UNREACHABLE_BACKEND

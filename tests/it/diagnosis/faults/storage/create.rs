@@ -34,6 +34,12 @@ fn the_error_gives_the_cause_and_the_request_does_not() {
             AT_CONTROLLER,
         ),
         ("401: Unauthorized", "provisioner-auth", AT_CONTROLLER),
+        ("404: Not Found", "csi-backend-api-missing", AT_CONTROLLER),
+        (
+            "502 Bad Gateway",
+            "provisioner-unreachable-backend",
+            AT_CONTROLLER,
+        ),
         (
             "Error: certificate has expired",
             "csi-backend-tls",
