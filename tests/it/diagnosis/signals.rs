@@ -64,6 +64,7 @@ fn ordinary_log_lines_match_no_runbook() {
         "level=info msg=\"compacted block\" duration=1.2s",
         "Starting gunicorn 23.0.0",
         "connected to database",
+        "The encoding has been set to SQL_ASCII.",
         "backup finished: 3 snapshots kept",
         "time=2026-01-01 level=INFO msg=\"leader election lost, retrying\"",
         "loaded configuration from /etc/app/config.yaml",
