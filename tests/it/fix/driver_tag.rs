@@ -14,7 +14,7 @@ fn only_another_tag_of_this_driver_becomes_next() {
     const NEXT: &str = "registry.example:5000/democratic-csi:next";
     let failing = |image: &str| {
         Cluster::healthy()
-            .container("api", json!({"image": image}))
+            .container("api", json!({"image": image, "args": ["--csi-name=nas"]}))
             .crashing("api")
             .log("api", "ERROR driver is only availalbe with TrueNAS SCALE\n")
     };
