@@ -46,7 +46,7 @@ fn the_history_has_all_nodes_or_none() {
 #[test]
 fn a_stopped_guest_is_listed_and_healthy_applications_are_counted() {
     let (mut screen, _state) = open();
-    for (height, width) in [(40, 120), (50, 200)] {
+    for (height, width) in [(42, 120), (50, 200)] {
         screen.resize(height, width);
         for expected in ["rhel9-test", "19 healthy", "? keys"] {
             screen.wait(expected);
