@@ -1,6 +1,77 @@
 //! Locations of the configuration and state files.
 
-use std::path::{Path, PathBuf};
+use std::{
+    env,
+    ffi::OsString,
+    path::{Path, PathBuf},
+};
+
+use directories::{BaseDirs, ProjectDirs};
+
+const PROGRAM: &str = "redbutton";
+
+/// One of the program's directories. It is in the same place on every system.
+struct Directory {
+    /// The XDG variable that names its parent.
+    variable: &'static str,
+    /// Its parent without that variable, relative to the home directory.
+    default: &'static str,
+    /// Its place up to version 0.4.0, which on macOS was under `~/Library`.
+    former: fn(&ProjectDirs) -> &Path,
+    /// The entries that show that the former place is in use. On macOS, the configuration and the
+    /// state shared one.
+    entries: &'static [&'static str],
+}
+
+const CONFIG: Directory = Directory {
+    variable: "XDG_CONFIG_HOME",
+    default: ".config",
+    former: ProjectDirs::config_dir,
+    entries: &["config.toml", "approved.txt", "runbooks", "themes"],
+};
+
+const STATE: Directory = Directory {
+    variable: "XDG_STATE_HOME",
+    default: ".local/state",
+    former: |dirs| dirs.state_dir().unwrap_or(dirs.data_local_dir()),
+    entries: &[
+        "journal.jsonl",
+        "keep-volumes",
+        "views.jsonl",
+        "assistant-consent",
+        "consoles",
+        "redbutton.log",
+    ],
+};
+
+const CACHE: Directory = Directory {
+    variable: "XDG_CACHE_HOME",
+    default: ".cache",
+    former: ProjectDirs::cache_dir,
+    entries: &["charts"],
+};
+
+impl Directory {
+    /// Returns `None` if the user has no home directory.
+    fn find(&self) -> Option<PathBuf> {
+        let base = BaseDirs::new()?;
+        let project = ProjectDirs::from("", "", PROGRAM)?;
+        let former = (self.former)(&project);
+        Some(self.choose(base.home_dir(), env::var_os(self.variable), former))
+    }
+
+    /// A former place that is in use always wins, so that a journal never continues in a second file.
+    fn choose(&self, home: &Path, variable: Option<OsString>, former: &Path) -> PathBuf {
+        if self.entries.iter().any(|name| former.join(name).exists()) {
+            return former.to_owned();
+        }
+        variable
+            .map(PathBuf::from)
+            .filter(|parent| parent.is_absolute())
+            .unwrap_or_else(|| home.join(self.default))
+            .join(PROGRAM)
+    }
+}
 
 /// The program's directories, following the XDG specification.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -16,19 +87,11 @@ impl Paths {
     /// directory.
     #[must_use]
     pub fn of_user() -> Self {
-        directories::ProjectDirs::from("", "", "redbutton").map_or_else(
-            || Self {
-                config: ".redbutton".into(),
-                state: ".redbutton".into(),
-            },
-            |dirs| Self {
-                config: dirs.config_dir().into(),
-                state: dirs
-                    .state_dir()
-                    .unwrap_or_else(|| dirs.data_local_dir())
-                    .into(),
-            },
-        )
+        let fallback = || PathBuf::from(".redbutton");
+        Self {
+            config: CONFIG.find().unwrap_or_else(fallback),
+            state: STATE.find().unwrap_or_else(fallback),
+        }
     }
 
     /// The configuration file.
@@ -58,15 +121,65 @@ impl Paths {
 
 /// Returns the directory for pulled Helm charts, if the user has a home directory.
 pub(crate) fn chart_cache() -> Option<PathBuf> {
-    let dirs = directories::ProjectDirs::from("", "", "redbutton")?;
-    Some(dirs.cache_dir().join("charts"))
+    Some(CACHE.find()?.join("charts"))
 }
 
 /// Expands a leading `~/` to the home directory.
 #[must_use]
 pub fn expand(path: &Path) -> PathBuf {
-    match (path.strip_prefix("~"), directories::BaseDirs::new()) {
+    match (path.strip_prefix("~"), BaseDirs::new()) {
         (Ok(rest), Some(dirs)) => dirs.home_dir().join(rest),
         _ => path.into(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    const LIBRARY: &str = "Library/Application Support/redbutton";
+
+    #[test]
+    fn a_new_user_of_macos_gets_the_xdg_directories() {
+        let home = tempfile::tempdir().unwrap();
+        let home = home.path();
+        let library = home.join(LIBRARY);
+        fs::create_dir_all(&library).unwrap();
+        for (directory, variable, expected) in [
+            (CONFIG, None, ".config/redbutton"),
+            (STATE, None, ".local/state/redbutton"),
+            (CACHE, None, ".cache/redbutton"),
+            (CONFIG, Some(""), ".config/redbutton"),
+            (CONFIG, Some("relative"), ".config/redbutton"),
+            (STATE, Some("/elsewhere"), "/elsewhere/redbutton"),
+        ] {
+            let chosen = directory.choose(home, variable.map(OsString::from), &library);
+            assert_eq!(chosen, home.join(expected), "{variable:?}");
+        }
+    }
+
+    #[test]
+    fn files_in_the_library_of_macos_stay_in_use() {
+        for (name, used, other) in [
+            ("config.toml", CONFIG, STATE),
+            ("approved.txt", CONFIG, STATE),
+            ("journal.jsonl", STATE, CONFIG),
+            ("keep-volumes", STATE, CONFIG),
+            ("charts", CACHE, STATE),
+        ] {
+            let home = tempfile::tempdir().unwrap();
+            let home = home.path();
+            let library = home.join(LIBRARY);
+            for folder in [&library, &home.join(used.default).join(PROGRAM)] {
+                fs::create_dir_all(folder).unwrap();
+                fs::write(folder.join(name), "").unwrap();
+            }
+            for variable in [None, Some("/elsewhere".into())] {
+                assert_eq!(used.choose(home, variable, &library), library, "{name}");
+            }
+            assert_ne!(other.choose(home, None, &library), library, "{name}");
+        }
     }
 }
