@@ -51,7 +51,7 @@ const HEAL_AFTER: i64 = 180;
 const PAUSE: Duration = Duration::from_millis(500);
 
 /// Options for starting a lab.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Options {
     /// The port to listen on. 0 selects a free port.
     pub port: u16,
@@ -67,12 +67,55 @@ pub struct Options {
     pub pve: PveSetup,
 }
 
+/// A lab's cluster before it is served. Building it replays the controllers, but a clone is cheap
+/// and independent, so many labs can start from one.
+///
+/// Its times are those of the moment when it was built: the objects of a later clone are older.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Scenario {
+    world: World,
+    options: Options,
+    baseline: Baseline,
+}
+
+impl Scenario {
+    /// Builds the cluster that the options describe.
+    ///
+    /// # Errors
+    /// Fails if a fault name is unknown.
+    pub fn build(options: &Options) -> io::Result<Self> {
+        Self::with_baseline(options, Baseline::Neglected)
+    }
+
+    fn with_baseline(options: &Options, baseline: Baseline) -> io::Result<Self> {
+        let world = World::default();
+        world
+            .git
+            .heal_after(options.heal_after.map_or(HEAL_AFTER, i64::from));
+        populate(&world, options, baseline)?;
+        Ok(Self {
+            world,
+            options: options.clone(),
+            baseline,
+        })
+    }
+
+    /// Starts a lab on loopback.
+    ///
+    /// # Errors
+    /// Fails if the port cannot be bound.
+    pub async fn start(self) -> io::Result<Running> {
+        serve(self, None).await
+    }
+}
+
 /// Starts a lab on loopback.
 ///
 /// # Errors
 /// Fails if the port cannot be bound or a fault name is unknown.
 pub async fn start(options: &Options) -> io::Result<Running> {
-    start_with(options, Baseline::Neglected, None).await
+    Scenario::build(options)?.start().await
 }
 
 /// Starts a lab whose applications follow a Git repository that is created in `repository`. If that
@@ -82,10 +125,19 @@ pub(crate) async fn start_with(
     baseline: Baseline,
     repository: Option<&Path>,
 ) -> io::Result<Running> {
+    serve(Scenario::with_baseline(options, baseline)?, repository).await
+}
+
+async fn serve(scenario: Scenario, repository: Option<&Path>) -> io::Result<Running> {
+    let Scenario {
+        world,
+        options,
+        baseline,
+    } = scenario;
     let listener = tokio::net::TcpListener::bind((Ipv4Addr::LOCALHOST, options.port)).await?;
     let address = listener.local_addr()?;
     let lab = Arc::new(Lab {
-        world: World::default(),
+        world,
         watches: kube::OpenWatches::default(),
         secret: format!("{:016x}", fastrand::u64(..)),
         outage: Mutex::default(),
@@ -97,10 +149,6 @@ pub(crate) async fn start_with(
         silences: Mutex::new(monitoring::Silences::new(jiff::Timestamp::now())),
         stop: watch::Sender::new(false),
     });
-    lab.world
-        .git
-        .heal_after(options.heal_after.map_or(HEAL_AFTER, i64::from));
-    build(&lab.world, options, baseline)?;
     let (mut repository, remote) = match repository.map(|dir| Repository::create(&lab.world, dir)) {
         Some(Ok(created)) => {
             let remote = created.remote.clone();
@@ -181,7 +229,7 @@ async fn start_extra_server(
     Ok((address, fingerprint))
 }
 
-fn build(world: &World, options: &Options, baseline: Baseline) -> io::Result<()> {
+fn populate(world: &World, options: &Options, baseline: Baseline) -> io::Result<()> {
     match &options.scale {
         Some(scale) => scale::build(world, scale, options.seed),
         None => {

@@ -8,7 +8,7 @@ mod stored_object;
 
 use std::{
     collections::{BTreeMap, BTreeSet, VecDeque},
-    sync::Mutex,
+    sync::{Arc, Mutex},
 };
 
 use jiff::Timestamp;
@@ -60,10 +60,10 @@ pub(super) struct ObjectEvent {
     /// Group of the kind.
     pub group: &'static str,
     /// The object after the change, or before it for a deletion.
-    pub object: Value,
+    pub object: Arc<Value>,
 }
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 struct State {
     objects: BTreeMap<(&'static str, &'static str), BTreeMap<ObjectKey, StoredObject>>,
     /// The number of UID ranges that namespaces were given.
@@ -116,6 +116,19 @@ impl Default for World {
             version_tx: watch::Sender::new(1000),
             git: Git::default(),
             began: Timestamp::now(),
+        }
+    }
+}
+
+/// A clone shares the objects, which are replaced and never changed in place. It has no subscribers.
+impl Clone for World {
+    fn clone(&self) -> Self {
+        let state = self.with(|state| state.clone());
+        Self {
+            version_tx: watch::Sender::new(state.version),
+            state: Mutex::new(state),
+            git: self.git.clone(),
+            began: self.began,
         }
     }
 }
@@ -427,11 +440,12 @@ impl State {
             let pods = self.by_node.entry(node.to_owned()).or_default();
             pods.insert(key.clone());
         }
+        let shared = Arc::new(object.clone());
         self.objects
             .entry((kind.group, kind.plural))
             .or_default()
-            .insert(key, StoredObject::new(&object, self.packs));
-        self.record_change(kind, object.clone(), event_type);
+            .insert(key, StoredObject::new(&shared, self.packs));
+        self.record_change(kind, shared, event_type);
         object
     }
 
@@ -447,14 +461,14 @@ impl State {
         }
         self.version += 1;
         object["metadata"]["resourceVersion"] = json!(self.version.to_string());
-        self.record_change(kind, object.clone(), WatchEventType::Deleted);
+        self.record_change(kind, Arc::new(object.clone()), WatchEventType::Deleted);
         Some(object)
     }
 
     fn record_change(
         &mut self,
         kind: &'static ServedKind,
-        object: Value,
+        object: Arc<Value>,
         event_type: WatchEventType,
     ) {
         if kind.group == "apps" || matches!(kind.kind, "Pod" | "Node") {

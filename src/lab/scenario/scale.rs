@@ -153,15 +153,15 @@ pub(crate) async fn keep_busy(lab: &Lab, scale: &Scale) {
 /// Removes the pods that were marked for deletion since a version. Returns the current version.
 fn reap(lab: &Lab, kind: &ServedKind, since: u64) -> u64 {
     let now = lab.world.version();
-    let pods: Vec<Value> = match lab.world.since(kind, since) {
+    let is_terminating = |pod: &Value| pod["metadata"]["deletionTimestamp"].is_string();
+    let pods = match lab.world.since(kind, since) {
         Some(changes) => changes.into_iter().map(|change| change.object).collect(),
         // The history no longer reaches back that far.
-        None => lab.world.list(kind),
+        None => lab.world.shared(kind.kind, is_terminating),
     };
-    let is_terminating = |pod: &&Value| pod["metadata"]["deletionTimestamp"].is_string();
     for (namespace, name) in pods
         .iter()
-        .filter(is_terminating)
+        .filter(|pod| is_terminating(pod))
         .map(|pod| object_key(kind, pod))
     {
         lab.world.remove(kind, &namespace, &name);

@@ -48,7 +48,7 @@ pub(crate) struct Commit {
     pub items: Arc<Vec<Item>>,
 }
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct State {
     /// Commits by application, newest last.
     pub commits: BTreeMap<ObjectKey, Vec<Commit>>,
@@ -75,6 +75,12 @@ pub(crate) struct State {
 /// The Git history and the controller's state.
 #[derive(Debug, Default)]
 pub(crate) struct Git(Mutex<State>);
+
+impl Clone for Git {
+    fn clone(&self) -> Self {
+        Self(Mutex::new(self.with(|state| state.clone())))
+    }
+}
 
 impl Git {
     pub(crate) fn with<T>(&self, work: impl FnOnce(&mut State) -> T) -> T {

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 /// A stored object, either parsed or as text. Text takes a tenth of the memory but is parsed on
 /// every read.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) enum StoredObject {
     /// Parsed JSON.
     Parsed(Arc<Value>),
@@ -15,11 +15,11 @@ pub(crate) enum StoredObject {
 }
 
 impl StoredObject {
-    pub(super) fn new(object: &Value, packed: bool) -> Self {
+    pub(super) fn new(object: &Arc<Value>, packed: bool) -> Self {
         if packed {
             Self::Packed(object.to_string().into())
         } else {
-            Self::Parsed(Arc::new(object.clone()))
+            Self::Parsed(Arc::clone(object))
         }
     }
 
@@ -53,7 +53,8 @@ mod tests {
 
     #[test]
     fn packed_object_round_trips() {
-        let object = json!({"kind": "Pod", "spec": {"b": 1, "a": [null, 0.5, "\u{1f}ü"]}});
+        let object =
+            Arc::new(json!({"kind": "Pod", "spec": {"b": 1, "a": [null, 0.5, "\u{1f}ü"]}}));
         let packed = StoredObject::new(&object, true);
         assert!(matches!(packed, StoredObject::Packed(_)));
         assert_eq!(packed.value().to_string(), object.to_string());
