@@ -1,11 +1,11 @@
 //! The compatibility promises of `docs/compatibility.md`: files of format version 1 open whole, and
 //! the subcommands, flags and JSON fields of every release still exist. The tests that need a lab
-//! are in `terminal::compat`.
+//! are in `tests/slow/terminal/compat.rs`.
 
 use std::{
     fs,
     panic::{RefUnwindSafe, UnwindSafe},
-    path::{Path, PathBuf},
+    path::Path,
     process::{Command, Output, Stdio},
 };
 
@@ -18,8 +18,7 @@ use redbutton::{
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-/// Oldest first.
-const RELEASES: [&str; 4] = ["5129dda", "79b49c70", "9ca12480", "d292bc2b"];
+use crate::common::releases::{RELEASES, file_of, fixture};
 
 /// Each file that a release stored. Its path in the home directory is the same.
 const STORED: [&str; 7] = [
@@ -48,23 +47,6 @@ dir = "~/journal"
 approved = "~/approved.txt"
 progress = "~/PROGRESS.md"
 "#;
-
-fn fixture(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR"))
-        .join("tests/fixtures/compat")
-        .join(name)
-}
-
-/// Returns a file of a release. One that did not change is in the folder of an earlier release.
-pub fn file_of(release: &str, name: &str) -> PathBuf {
-    RELEASES
-        .into_iter()
-        .rev()
-        .skip_while(|folder| *folder != release)
-        .map(|folder| fixture(folder).join(name))
-        .find(|path| path.exists())
-        .unwrap_or_else(|| panic!("{release} has no {name}"))
-}
 
 /// A temporary home directory with copies of the stored files.
 struct Home(TempDir);

@@ -1,30 +1,23 @@
-//! The integration tests, in one binary because each binary takes long to link.
+//! The integration tests of the first tier, in one binary because each binary takes long to link.
+//! They run in this process, or run the program on files. Only `smoke` starts a lab or a terminal.
 //!
 //! Select a suite by its module: `cargo test --test it tui::`.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a test fails by panicking
 
+#[path = "../common/mod.rs"]
+mod common;
+
 mod actions;
-mod api;
-mod ask;
 mod compat;
 mod diagnosis;
 mod docs;
-mod fix;
 mod help;
 mod insight;
-mod lab;
-mod mcp;
-mod new;
-mod node;
-mod pack;
-mod reads;
-mod real;
+mod smoke;
 mod sources;
-mod support;
-mod terminal;
 mod tui;
 mod typed;
 
-/// The labs run in this process, and spend much of their time allocating.
+/// The program's own allocator.
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;

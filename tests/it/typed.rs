@@ -9,7 +9,7 @@ use std::{
 use serde_json::json;
 use tempfile::TempDir;
 
-use crate::support::system::search_path;
+use crate::common::system::search_path;
 
 const CONFIG: &str = ".config/redbutton/config.toml";
 
@@ -269,4 +269,11 @@ fn a_mistyped_flag_of_run_is_not_taken_for_the_command() {
         explained.contains("oc get pods -o wide --watch"),
         "{explained}"
     );
+}
+
+#[test]
+fn an_invalid_colour_is_located() {
+    let home = Home::new();
+    home.write(CONFIG, "[[context]]\nname = 'a'\ncolour = 'rde'\n");
+    home.expect("config check", 78, ":3:10: field `colour`: invalid colour");
 }

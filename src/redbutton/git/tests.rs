@@ -1,4 +1,4 @@
-//! Changes to a real checkout with a bare remote. `tests/it/fix` covers `--write` and `--commit`.
+//! Changes to a real checkout with a bare remote. `tests/slow/fix` covers `--write` and `--commit`.
 
 use std::{collections::BTreeMap, fs, path::PathBuf};
 

@@ -9,7 +9,7 @@ use redbutton::{
     redbutton::command::{Verdict, judge_line, judge_words, lex},
 };
 
-use crate::support::system::search_path;
+use crate::common::system::search_path;
 
 fn registry() -> Registry {
     Registry::bundled("seed-lab")

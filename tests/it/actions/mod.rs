@@ -1,7 +1,5 @@
-//! The Red Button: classifying commands, planning changes and carrying them out.
+//! The Red Button: classifying commands and planning changes.
 
-mod argocd;
 mod classifier;
 mod impact;
-mod kube;
-mod proxmox;
+mod profile_rules;

@@ -13,10 +13,7 @@ use redbutton::{
 };
 use serde_json::{Value, json};
 
-use crate::{
-    diagnosis::faults::cluster::Cluster,
-    support::{dump as lab, runbooks},
-};
+use crate::common::{cluster::Cluster, dump as lab, runbooks};
 
 fn objects(incident: &Incident) -> impl Iterator<Item = &ObjectRef> {
     incident.held_up().chain([&incident.root])

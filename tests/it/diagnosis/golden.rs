@@ -2,8 +2,7 @@
 //! states either the cause that must rank first and the phrases that must be quoted for it, or that
 //! nothing is broken.
 
-use super::noise::Noise;
-use crate::support::runbooks;
+use crate::common::{cluster::noise::Noise, runbooks};
 use redbutton::{
     config::profile,
     domain::{ObjectRef, Subject, Time},

@@ -1,7 +1,7 @@
 //! Incidents in the lab's dump: every fault of the standard scenario has an incident with the right
 //! root, and healthy objects have none.
 
-use crate::support::{dump, runbooks};
+use crate::common::{dump, runbooks};
 use dump::{dump, now};
 use redbutton::{
     config::profile,

@@ -3,7 +3,7 @@
 use redbutton::insight::diagnosis::LOG_TOPICS;
 use regex::Regex;
 
-use crate::support::runbooks::runbooks;
+use crate::common::runbooks::runbooks;
 
 /// Wordings of a step that can lose data or widens permissions.
 const RISKY: [&str; 6] = [

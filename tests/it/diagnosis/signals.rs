@@ -123,6 +123,7 @@ fn config_check_names_the_line_of_a_broken_runbook() {
         let output = std::process::Command::new(env!("CARGO_BIN_EXE_redbutton"))
             .args(["config", "check"])
             .env("XDG_CONFIG_HOME", home.path())
+            .env("HOME", home.path())
             .output()
             .unwrap();
         let stderr = String::from_utf8_lossy(&output.stderr);

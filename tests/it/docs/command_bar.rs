@@ -7,7 +7,7 @@ use redbutton::{
 };
 
 use super::page::{Page, has_placeholder};
-use crate::support::screen::{frame, press, theme};
+use crate::common::screen::{frame, press, theme};
 
 /// Kinds in the manual that only the discovery of a cluster makes known.
 const DISCOVERED: [&str; 2] = ["crd", "installplans"];

@@ -3,7 +3,7 @@
 use std::{fs, process::Command};
 
 use super::page::Page;
-use crate::fix::repository::Run;
+use crate::common::run::Run;
 
 pub fn check(page: &Page) -> Vec<(usize, String)> {
     let errors = page.blocks.iter().filter_map(|block| {

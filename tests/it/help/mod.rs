@@ -5,7 +5,7 @@ mod pages;
 
 use std::{fs, process::Command};
 
-use crate::fix::repository::Run;
+use crate::common::run::Run;
 
 /// Runs the program with this configuration, and with no kubeconfig.
 fn run_with(config: &str, line: &str) -> Run {

@@ -1,6 +1,5 @@
-//! Capacity, evidence, policy and timeline analyses.
+//! Capacity, policy and timeline analyses.
 
 mod capacity;
-mod evidence;
 mod policy;
 mod timeline;

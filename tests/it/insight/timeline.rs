@@ -1,7 +1,7 @@
 //! The changes that a timeline includes for each subject, tested on a dump of the lab with its
 //! faults active.
 
-use crate::support::dump;
+use crate::common::dump;
 use std::process::Command;
 
 use dump::{dump, now};
@@ -99,6 +99,7 @@ fn timeline_works_without_events_and_reports_that_they_are_missing() {
         .args(["timeline", "--dump"])
         .arg(folder.path())
         .env("XDG_CONFIG_HOME", folder.path())
+        .env("HOME", folder.path())
         .env("XDG_STATE_HOME", folder.path())
         .output()
         .unwrap();

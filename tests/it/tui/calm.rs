@@ -12,10 +12,9 @@ use redbutton::{
 };
 use serde_json::json;
 
-use crate::support::{
+use crate::common::{
     dump::{dump, now},
-    lines::text,
-    pty::flat,
+    lines::{flat, text},
     render::drawn,
     screen::{app, app_on, frame, press, scan_of, theme},
 };

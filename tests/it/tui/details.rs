@@ -3,9 +3,9 @@
 use redbutton::{sources::dump, tui::App};
 use serde_json::{Value, json};
 
-use crate::support::{
+use crate::common::{
     dump::now,
-    pty::flat,
+    lines::flat,
     render::drawn,
     screen::{app_on, press, theme},
 };

@@ -1,7 +1,9 @@
 //! Key handling in the diagnosis screen: copying commands, opening logs and reporting deleted objects.
 
-use crate::support::dump::{dump, now};
-use crate::support::{render, runbooks, screen};
+use crate::common::{
+    dump::{dump, now},
+    render, runbooks, screen,
+};
 use std::time::Duration;
 
 use crossterm::event::KeyCode;

@@ -2,8 +2,8 @@
 
 use redbutton::tui::Keymap;
 
-use crate::support::{
-    pty::flat,
+use crate::common::{
+    lines::flat,
     render::drawn,
     screen::{app, press},
 };

@@ -4,7 +4,7 @@ use crossterm::event::KeyCode;
 use ratatui::buffer::Cell;
 use redbutton::tui::App;
 
-use crate::support::screen::{app, frame, key, press};
+use crate::common::screen::{app, frame, key, press};
 
 const REASON: &str = "that key does nothing here";
 

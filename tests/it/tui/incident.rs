@@ -2,7 +2,7 @@
 
 use redbutton::tui::App;
 
-use crate::support::{
+use crate::common::{
     render::drawn,
     screen::{app, press},
 };

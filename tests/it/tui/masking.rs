@@ -3,7 +3,7 @@
 use ratatui::{buffer::Cell, style::Modifier};
 use redbutton::tui::{App, Msg, update};
 
-use crate::support::screen::{app, frame, press};
+use crate::common::screen::{app, frame, press};
 
 const WIDTH: u16 = 160;
 

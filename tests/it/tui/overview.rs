@@ -8,7 +8,7 @@ use redbutton::{
     tui::{App, Effect, Keymap, Msg, StartMode, update},
 };
 
-use crate::support::{
+use crate::common::{
     dump::{dump, now},
     render::drawn,
     screen::{app, key, press, theme},
@@ -150,4 +150,45 @@ fn large_pod_counts_keep_their_distance() {
     );
     let shown = drawn(&mut app, 120, 35);
     assert!(shown.contains("%  100"), "{shown}");
+}
+
+/// Presses keys, and asserts that the frame of this size then has each of the texts.
+#[track_caller]
+fn assert_keys_show(app: &mut App, keys: &str, (width, height): (u16, u16), texts: &[&str]) {
+    press(app, keys);
+    let shown = drawn(app, width, height);
+    for text in texts {
+        assert!(
+            shown.contains(text),
+            "no `{text}` after `{keys}` in\n{shown}"
+        );
+    }
+}
+
+#[test]
+fn a_namespace_counts_the_incidents_of_the_others() {
+    let app = &mut app(true);
+    let empty = [
+        "No virtual machines in namespace default.",
+        "checked in namespace default.",
+    ];
+    assert_keys_show(app, ":pods -n default<enter>0", (200, 50), &empty);
+    for (keys, title) in [("", "Incidents"), ("2", "incidents")] {
+        let title = format!("{title} · 0 here · 13 elsewhere");
+        let texts = [
+            &title,
+            "✖ 13 elsewhere",
+            "✖ 13 incidents in other namespaces",
+        ];
+        assert_keys_show(app, keys, (80, 24), &texts);
+    }
+    assert_keys_show(
+        app,
+        ":ns keycloak<enter>",
+        (80, 24),
+        &["1 here · 12 elsewhere"],
+    );
+    press(app, ":ns all<enter>");
+    let shown = drawn(app, 80, 24);
+    assert!(!shown.contains("elsewhere"), "{shown}");
 }

@@ -1,8 +1,10 @@
 //! Renders every pane at three sizes, with and without colours, and checks that content never
 //! overflows a frame.
 
-use crate::support::dump::{dump, now};
-use crate::support::{lines, render, screen};
+use crate::common::{
+    dump::{dump, now},
+    lines, render, screen,
+};
 use lines::text;
 use proptest::prelude::*;
 use redbutton::{

@@ -2,7 +2,7 @@
 
 use redbutton::tui::{Msg, update};
 
-use crate::support::{
+use crate::common::{
     render::drawn,
     screen::{app, press},
 };

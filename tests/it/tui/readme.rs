@@ -1,7 +1,7 @@
 //! Checks that the README screenshots match the frames that the program renders. `UPDATE_SCREENS=1`
 //! regenerates them.
 
-use crate::support::{
+use crate::common::{
     picture::{saved, svg},
     screen::{app, frame, press},
 };

@@ -5,8 +5,10 @@ use serde_json::{Value, json};
 
 use crate::{
     actions::impact::explain::{NOW, Objects},
-    support::render::drawn,
-    support::screen::{app_on, press, theme},
+    common::{
+        render::drawn,
+        screen::{app_on, press, theme},
+    },
 };
 
 const PVC_UID: &str = "e86a4751-7508-5574-88bd-526cc3dbdf2b";

@@ -10,8 +10,10 @@ use serde_json::{Value, json};
 
 use crate::{
     actions::impact::explain::Objects,
-    support::render::drawn,
-    support::screen::{app_on, press, theme},
+    common::{
+        render::drawn,
+        screen::{app_on, press, theme},
+    },
 };
 
 const PVC: &str = "PersistentVolumeClaim";

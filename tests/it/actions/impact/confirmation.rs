@@ -18,7 +18,7 @@ use super::{
     explain::Objects,
     reach::{application, snapshot, volume},
 };
-use crate::support::{
+use crate::common::{
     dump::now,
     render::drawn,
     screen::{self, key, press},

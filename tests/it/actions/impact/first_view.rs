@@ -16,7 +16,7 @@ use super::{
     object,
     reach::snapshot,
 };
-use crate::support::{dialog, dump::now, render::drawn, screen};
+use crate::common::{dialog, dump::now, render::drawn, screen};
 
 const DELETE_POD: &str = "oc delete pod pg-0 -n db";
 const RESTART: &str = "oc rollout restart sts/pg -n db";

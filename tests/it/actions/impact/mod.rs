@@ -1,7 +1,6 @@
 //! Tests the losses that are reported for a change before it is confirmed.
 
-use crate::support::dump::now;
-use crate::support::{render, screen};
+use crate::common::{dump::now, render, screen};
 mod argocd;
 mod backups;
 mod cascade;

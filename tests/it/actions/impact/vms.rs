@@ -237,6 +237,7 @@ fn the_loss_of_a_node_places_a_vm_that_restarts_and_not_one_that_stays_off() {
         .arg(folder.path())
         .args(["capacity", "--lose", "n1", "-o", "json"])
         .env("XDG_CONFIG_HOME", "/nowhere")
+        .env("HOME", "/nowhere")
         .output()
         .unwrap();
     let loss: Value = serde_json::from_slice(&output.stdout).unwrap();

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::diagnosis::faults::cluster::{Cluster, ago};
+use crate::common::cluster::{Cluster, ago};
 
 /// Makes `web` log a line again and again, while it stays ready.
 fn web_logs(line: &str) -> Cluster {

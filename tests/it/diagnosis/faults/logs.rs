@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::diagnosis::faults::cluster::{Cluster, ago};
+use crate::common::cluster::{Cluster, ago};
 
 fn crash(log: &str) -> Cluster {
     Cluster::healthy().crashing("web").log("web", log)

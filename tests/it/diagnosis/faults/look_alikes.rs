@@ -4,10 +4,10 @@ use redbutton::insight::diagnosis::Cause;
 use serde_json::json;
 
 use super::{
-    cluster::{Cluster, ago},
     resolve::{crash, mount},
     vms,
 };
+use crate::common::cluster::{Cluster, ago};
 
 fn causes(cluster: &Cluster) -> Vec<Cause> {
     cluster.diagnose("Pod", "web-1-a").causes

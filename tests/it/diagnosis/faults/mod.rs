@@ -1,9 +1,8 @@
 //! Scans of small synthetic clusters: one fault at a time, and healthy clusters that look similar.
 
 mod calls;
-pub mod cluster;
 mod comparisons;
-pub mod fuse;
+mod fuse;
 mod logs;
 mod look_alikes;
 mod network;
@@ -21,6 +20,6 @@ mod restart;
 mod restores;
 mod sources;
 mod status;
-pub mod storage;
+mod storage;
 mod time;
 mod vms;

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::diagnosis::faults::cluster::Cluster;
+use crate::common::cluster::Cluster;
 
 fn api_ports(ports: Value) -> Cluster {
     Cluster::healthy().patch("Service", "api", json!({"spec": {"ports": ports}}))

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::cluster::{Cluster, ago};
+use crate::common::cluster::{Cluster, ago};
 
 fn condition(kind: &str, message: &str) -> Value {
     json!([{"type": kind, "status": "True", "reason": "DeadlineExceeded", "message": message, "lastTransitionTime": ago(3000)}])

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::cluster::{Cluster, ago, owned_by};
+use crate::common::cluster::{Cluster, ago, owned_by};
 
 fn condition(kind: &str, status: &str, reason: &str, seconds: i64) -> Value {
     json!({"type": kind, "status": status, "reason": reason, "message": format!("about {kind}"), "lastTransitionTime": ago(seconds)})

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::cluster::{Cluster, ago, owned_by};
+use crate::common::cluster::{Cluster, ago, owned_by};
 
 const HOUR: i64 = 3600;
 

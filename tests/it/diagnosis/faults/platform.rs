@@ -3,7 +3,7 @@
 use redbutton::insight::diagnosis::CheckResult;
 use serde_json::{Value, json};
 
-use super::cluster::{Cluster, ago, owned_by};
+use crate::common::cluster::{Cluster, ago, owned_by};
 
 fn not_ready(spec: Value, message: &str) -> Value {
     let condition = json!({"type": "Ready", "status": "False", "message": message, "lastTransitionTime": ago(3000)});

@@ -6,7 +6,8 @@ use redbutton::{
 };
 use serde_json::json;
 
-use super::{cluster::Cluster, resolve::crash};
+use super::resolve::crash;
+use crate::common::cluster::Cluster;
 
 const ERROR: &str = "FATAL index jammed\n";
 

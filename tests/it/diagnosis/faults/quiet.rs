@@ -3,7 +3,7 @@
 use redbutton::sources::dump;
 use serde_json::json;
 
-use super::cluster::{Cluster, ago, owned_by};
+use crate::common::cluster::{Cluster, ago, owned_by};
 
 #[test]
 fn the_newest_copy_of_an_object_counts_in_any_order() {

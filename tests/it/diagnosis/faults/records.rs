@@ -2,7 +2,7 @@
 
 use serde_json::json;
 
-use super::cluster::{Cluster, ago};
+use crate::common::cluster::{Cluster, ago};
 
 #[test]
 fn the_innermost_cause_of_a_record_is_its_error() {

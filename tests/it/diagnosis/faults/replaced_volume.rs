@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::diagnosis::faults::cluster::{Cluster, ago};
+use crate::common::cluster::{Cluster, ago};
 
 const PV: &str = "PersistentVolume";
 const PVC: &str = "PersistentVolumeClaim";

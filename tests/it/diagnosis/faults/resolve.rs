@@ -3,7 +3,7 @@
 use redbutton::insight::diagnosis::Cause;
 use serde_json::{Value, json};
 
-use crate::diagnosis::faults::cluster::Cluster;
+use crate::common::cluster::Cluster;
 
 pub fn crash(log: &str) -> Cluster {
     Cluster::healthy().crashing("web").log("web", log)

@@ -2,9 +2,9 @@
 
 use serde_json::{Value, json};
 
-use crate::diagnosis::faults::{
-    cluster::{Cluster, ago},
-    resolve::{configured, env},
+use crate::{
+    common::cluster::{Cluster, ago},
+    diagnosis::faults::resolve::{configured, env},
 };
 
 /// The containers of the healthy cluster started 3000 seconds ago.

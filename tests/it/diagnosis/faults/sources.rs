@@ -2,9 +2,9 @@
 
 use serde_json::json;
 
-use crate::diagnosis::faults::{
-    cluster::{Cluster, ago},
-    resolve::{configured, crash, mount},
+use crate::{
+    common::cluster::{Cluster, ago},
+    diagnosis::faults::resolve::{configured, crash, mount},
 };
 
 #[test]

@@ -3,7 +3,7 @@
 use redbutton::insight::diagnosis::CheckResult;
 use serde_json::{Value, json};
 
-use crate::diagnosis::faults::cluster::{Cluster, ago};
+use crate::common::cluster::{Cluster, ago};
 
 fn condition(kind: &str, status: &str, reason: &str, seconds: i64) -> Value {
     json!({"type": kind, "status": status, "reason": reason, "message": "the widget is jammed", "lastTransitionTime": ago(seconds)})

@@ -3,7 +3,7 @@
 
 use serde_json::{Value, json};
 
-use crate::diagnosis::faults::cluster::{Cluster, ago};
+use crate::common::cluster::{Cluster, ago};
 
 fn new_pod(cluster: Cluster) -> Cluster {
     cluster.patch(

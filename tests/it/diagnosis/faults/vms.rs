@@ -7,8 +7,8 @@ use redbutton::{
 };
 use serde_json::{Value, json};
 
-use super::cluster::{Cluster, ago, owned_by};
-use crate::support::{
+use crate::common::{
+    cluster::{Cluster, ago, owned_by},
     render::drawn,
     screen::{app_on, press, theme},
 };

@@ -10,6 +10,7 @@ fn run(arguments: &[&str]) -> Output {
         .args(arguments)
         .args(["--profile", "seed-lab", "--dump", dump])
         .env("XDG_CONFIG_HOME", "/nowhere")
+        .env("HOME", "/nowhere")
         .output()
         .unwrap()
 }

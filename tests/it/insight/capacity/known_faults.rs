@@ -10,9 +10,11 @@ use redbutton::{
 use serde_json::json;
 
 use crate::{
+    common::{
+        render::drawn,
+        screen::{app_on, theme},
+    },
     insight::capacity::placement::{assert_impact, capacity, capacity_json, impact},
-    support::render::drawn,
-    support::screen::{app_on, theme},
 };
 
 fn input(name: &str) -> PathBuf {

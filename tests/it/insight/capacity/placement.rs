@@ -11,15 +11,11 @@ use redbutton::{
 use serde_json::{Value, json};
 
 use crate::{
-    insight::capacity::assert_reason,
-    insight::capacity::cluster,
-    insight::capacity::dump_of,
-    insight::capacity::node,
-    insight::capacity::placement_counts,
-    insight::capacity::pod,
-    insight::capacity::simulate,
-    support::render::drawn,
-    support::screen::{app_on, theme},
+    common::{
+        render::drawn,
+        screen::{app_on, theme},
+    },
+    insight::capacity::{assert_reason, cluster, dump_of, node, placement_counts, pod, simulate},
 };
 
 const HOST: &str = "kubernetes.io/hostname";
@@ -33,6 +29,7 @@ pub fn capacity(folder: &Path, arguments: &[&str]) -> (i32, String) {
         .arg("capacity")
         .args(arguments)
         .env("XDG_CONFIG_HOME", "/nowhere")
+        .env("HOME", "/nowhere")
         .output()
         .unwrap();
     (

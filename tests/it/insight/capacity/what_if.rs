@@ -1,8 +1,8 @@
 //! Tests the what-if overlay.
 
-use crate::{
-    support::render::drawn,
-    support::screen::{app, press},
+use crate::common::{
+    render::drawn,
+    screen::{app, press},
 };
 use redbutton::tui::{App, Msg, update};
 

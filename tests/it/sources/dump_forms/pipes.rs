@@ -3,7 +3,6 @@
 use std::process::{Command, Stdio};
 
 use super::*;
-use crate::support::pty::{Screen, program};
 
 /// Returns what a command prints for this input, and asserts that it leaves no temporary file.
 fn piped(arguments: &[&str], input: &[u8]) -> String {
@@ -51,19 +50,6 @@ fn piped_manifests_can_be_read_twice() {
         printed.contains("web-0") && printed.contains("standard input:"),
         "{printed}"
     );
-}
-
-#[test]
-fn the_console_gets_keys_after_a_piped_dump() {
-    let state = folder(&[("pod", pod_yaml("web-0").as_bytes())]);
-    let mut command = program(&[], state.path(), None);
-    let shell = ["sh", "-c", "cat \"$HOME/pod\" | \"$0\" --dump -"];
-    command.get_argv_mut().splice(..0, shell.map(Into::into));
-    let mut screen = Screen::spawn(command);
-    screen.wait("read-only");
-    screen.send(":pods\r");
-    screen.wait("RESTARTS");
-    screen.wait("web-0");
 }
 
 #[test]

@@ -7,7 +7,7 @@ use std::{fs, path::Path, process::Command};
 
 use serde_json::{Value, json};
 
-use crate::fix::repository::Run;
+use crate::common::run::Run;
 
 /// A dump in a temporary directory.
 struct Files(tempfile::TempDir);

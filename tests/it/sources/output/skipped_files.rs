@@ -4,7 +4,7 @@ use redbutton::sources::dump::read;
 use serde_json::Value;
 
 use super::{Files, crashing_pod, running_pod};
-use crate::support::{
+use crate::common::{
     render::drawn,
     screen::{app_on, theme},
 };

@@ -346,7 +346,7 @@ fn long_confirmation_text_is_fully_visible() {
     let raised = [("workload.restart".to_owned(), "catastrophe".to_owned())];
     let mut app = armed(Rules::new(&raised.into(), 30).unwrap());
     let name = "a-deployment-with-a-name-that-is-as-long-as-names-of-charts-are";
-    let homer = crate::support::dump::dump().inventory.deployments;
+    let homer = crate::common::dump::dump().inventory.deployments;
     let homer = homer
         .iter()
         .find(|deployment| &**deployment.meta.name() == "homer");

@@ -1,8 +1,7 @@
 //! The confirmation dialog: its layout at three sizes and with long content, and the keys that
 //! confirm it.
 
-use crate::support::dump::now;
-use crate::support::{render, screen};
+use crate::common::{dump::now, render, screen};
 mod input;
 mod opening;
 
@@ -172,7 +171,7 @@ fn dialog_names_autoscalers_of_the_workload() {
         put(&mut app, kind, ("homer", "scaler"), json!({"spec": spec}));
         open_dialog(&mut app, HOMER, down, DryRun::Passed);
         control(&mut app, 'o');
-        crate::support::dialog::text(&drawn(&mut app, 200, 50))
+        crate::common::dialog::text(&drawn(&mut app, 200, 50))
     };
     let hpa = json!({"scaleTargetRef": target, "minReplicas": 2, "maxReplicas": 6});
     let keda = json!({"scaleTargetRef": {"name": "homer"}, "maxReplicaCount": 9});

@@ -1,6 +1,5 @@
 //! What a confirmation says first, and the screen behind it.
 
-use crate::support::dialog;
 use ratatui::style::{Color, Modifier};
 use redbutton::{
     redbutton::{DryRun, Glass, Rules},
@@ -11,7 +10,7 @@ use super::{
     HOMER, NODE, PVC, SIZES, app_with_closed_glass, armed, drawn, open_dialog, press, screen,
     type_command,
 };
-use crate::support::pty::flat;
+use crate::common::{dialog, lines::flat};
 
 /// Returns the sections between the title and the question, each with its heading and its text.
 fn sections(app: &mut App, width: u16, height: u16) -> Vec<(String, String)> {

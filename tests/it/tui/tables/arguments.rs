@@ -7,7 +7,7 @@ use redbutton::{
 use serde_json::json;
 
 use super::{KeyCode, assert_shows, contexts::context_switch, shown};
-use crate::support::screen::{app, app_on, key, press, theme};
+use crate::common::screen::{app, app_on, key, press, theme};
 
 #[test]
 fn a_namespace_is_given_as_in_oc() {

@@ -1,7 +1,6 @@
 //! Tables: filtering, sorting, namespace selection, the details panel and the command bar.
 
-use crate::support::dump::now;
-use crate::support::{render, screen};
+use crate::common::{dump::now, render, screen};
 mod arguments;
 mod contexts;
 mod pods;

@@ -7,7 +7,7 @@ fn deleted_rows_are_unmarked() {
     let mut app = app(false);
     press(&mut app, ":pods<enter>/nautobot-nsplx<enter>mm");
     assert_shows(&mut app, &["2 marked"]);
-    let pods = crate::support::dump::dump().inventory.pods;
+    let pods = crate::common::dump::dump().inventory.pods;
     let deleted = pods
         .iter()
         .filter(|pod| pod.meta.name().starts_with("nautobot-nsplx"));
@@ -96,7 +96,7 @@ fn wrapping_resets_horizontal_scrolling() {
 #[test]
 fn application_being_deleted_is_shown_as_terminating() {
     let mut app = app(false);
-    let apps = crate::support::dump::dump().inventory.apps;
+    let apps = crate::common::dump::dump().inventory.apps;
     let homer = apps
         .iter()
         .find(|application| &**application.meta.name() == "homer");

@@ -1,0 +1,5 @@
+//! The Red Button: carrying out changes in the lab.
+
+mod argocd;
+mod kube;
+mod proxmox;

@@ -1,0 +1,102 @@
+//! `fix` gives a StorageClass the reclaim policy Retain.
+
+use serde_json::{Value, json};
+
+use super::repository::Repository;
+use crate::{
+    common::{run::Run, skip::is_installed},
+    support::charts::METADATA,
+};
+
+const OPTIONS: &str = "argocd.argoproj.io/sync-options";
+const TEMPLATE: &str = "{{- range .Values.storageClasses }}
+---
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+provisioner: csi.example
+reclaimPolicy: {{ .reclaimPolicy | default \"Delete\" }}
+metadata:
+  name: {{ .name }}
+  ANNOTATIONS
+{{- end }}
+";
+
+fn class(mut metadata: Value) -> Value {
+    metadata["name"] = "fast".into();
+    json!({"apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": metadata, "provisioner": "csi.example"})
+}
+
+/// Fixes the class, and returns the first of the files as it is then.
+fn fixed(files: &[(&str, &str)], mut live: Value) -> Option<(Value, Run)> {
+    let repo = Repository::with_files(files)?;
+    live["reclaimPolicy"] = "Delete".into();
+    repo.dump(&[&repo.application("storage", "storage", &[&live]), &live]);
+    let run = repo.fix(&["sc/fast", "--write"]);
+    Some((serde_saphyr::from_str(&repo.read(files[0].0)).unwrap(), run))
+}
+
+#[test]
+fn a_manifest_gets_the_policy_and_keeps_its_other_sync_options() {
+    let class = class(json!({"annotations": {OPTIONS: "Prune=false, Replace=false"}}));
+    let text = serde_saphyr::to_string(&class).unwrap();
+    let Some((file, run)) = fixed(&[("storage/class.yaml", &text)], class) else {
+        return;
+    };
+    assert_eq!(file["reclaimPolicy"], "Retain", "{run:?}");
+    assert_eq!(
+        file["metadata"]["annotations"][OPTIONS],
+        "Prune=false,Replace=true,Force=true"
+    );
+}
+
+#[test]
+fn helm_values_get_the_policy_and_the_sync_options_if_the_chart_takes_them() {
+    if !is_installed("helm") {
+        return;
+    }
+    for annotations in ["annotations: {{ .annotations | toJson }}", ""] {
+        let files = [
+            (
+                "storage/values.yaml",
+                "storageClasses:\n  - name: slow\n  - name: fast\n",
+            ),
+            ("storage/Chart.yaml", METADATA),
+            (
+                "storage/templates/all.yaml",
+                &TEMPLATE.replace("ANNOTATIONS", annotations),
+            ),
+        ];
+        let Some((values, run)) = fixed(&files, class(json!({}))) else {
+            return;
+        };
+        let mut fast = json!({"name": "fast", "reclaimPolicy": "Retain"});
+        if !annotations.is_empty() {
+            fast["annotations"] = json!({OPTIONS: "Replace=true,Force=true"});
+        }
+        assert_eq!(
+            values["storageClasses"],
+            json!([{"name": "slow"}, fast]),
+            "{run:?}"
+        );
+        assert_eq!(
+            run.stderr.contains("delete storageclass fast"),
+            annotations.is_empty(),
+            "{run:?}"
+        );
+    }
+}
+
+#[test]
+fn the_class_of_an_operator_is_not_patched() {
+    let class = class(json!({"labels": {"owned-by.topolvm.io/name": "disks"}}));
+    let text = serde_saphyr::to_string(&class).unwrap();
+    let Some((file, run)) = fixed(&[("storage/class.yaml", &text)], class.clone()) else {
+        return;
+    };
+    assert_eq!(file, class);
+    assert!(
+        run.stderr
+            .contains("an operator owns it (LVMCluster disks)"),
+        "{run:?}"
+    );
+}

@@ -1,0 +1,259 @@
+//! Data comes back under a real Argo CD that prunes and self-heals, for a user who only pushes.
+
+use std::fs;
+
+use serde_json::{Value, json};
+
+use super::add_volume;
+use crate::{
+    common::skip::skip,
+    fix::repository::Repository,
+    node::{
+        eventually,
+        volumes::{
+            stage::{FILE, Stage, Written, workload},
+            user::User,
+        },
+        with_whole_node,
+    },
+    real::{argocd::server::ArgoCd, cluster::assets},
+};
+
+/// A repository whose Application `root` deploys the StorageClass and the other Applications.
+struct GitOps<'a> {
+    stage: &'a Stage<'a>,
+    repo: Repository,
+    url: String,
+}
+
+impl<'a> GitOps<'a> {
+    fn new(stage: &'a Stage<'a>) -> Self {
+        let class = format!(
+            "apiVersion: storage.k8s.io/v1\nkind: StorageClass\nmetadata:\n  name: {}\nprovisioner: kubernetes.io/host-path\n",
+            stage.name
+        );
+        let repo = Repository::with_files(&[("root/class.yaml", &class)]).unwrap();
+        let url = format!(
+            "file://{}",
+            repo.git(&["remote", "get-url", "origin"]).trim()
+        );
+        repo.git(&["remote", "set-url", "origin", &url]);
+        let gitops = Self { stage, repo, url };
+        stage.apply("argocd", &[gitops.application("root")]);
+        gitops.until_synced("root");
+        gitops
+    }
+
+    fn application(&self, name: &str) -> Value {
+        json!({
+            "apiVersion": "argoproj.io/v1alpha1", "kind": "Application",
+            "metadata": {"name": name, "namespace": "argocd", "finalizers": ["resources-finalizer.argocd.argoproj.io"]},
+            "spec": {
+                "project": "default",
+                "source": {"repoURL": self.url, "targetRevision": "main", "path": name},
+                "destination": {"server": "https://kubernetes.default.svc", "namespace": name},
+                "syncPolicy": {"automated": {"prune": true, "selfHeal": true}},
+            },
+        })
+    }
+
+    fn write(&self, file: &str, object: &Value) {
+        self.repo
+            .write(file, &serde_saphyr::to_string(object).unwrap());
+    }
+
+    /// Writes an app with a namespace of its name, the PVC `data` and the Deployment `db`.
+    fn write_app(&self, name: &str) {
+        let namespace =
+            json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}});
+        self.write(&format!("root/{name}.yaml"), &self.application(name));
+        self.write(&format!("{name}/namespace.yaml"), &namespace);
+        self.write(&format!("{name}/pvc.yaml"), &self.stage.pvc("data"));
+        self.write(
+            &format!("{name}/db.yaml"),
+            &workload("Deployment", Some("data")),
+        );
+    }
+
+    /// Pushes all files with plain Git, and tells Argo CD as a webhook would.
+    fn push(&self) {
+        self.repo.commit_all("Change the apps");
+        self.repo.git(&["push"]);
+        self.stage.run("kubectl annotate -n argocd applications --all --overwrite argocd.argoproj.io/refresh=normal");
+    }
+
+    fn until_synced(&self, app: &str) {
+        let head = self.repo.git(&["rev-parse", "HEAD"]);
+        eventually(|| {
+            let status = self.stage.get("argocd", &format!("application/{app}"))["status"].take();
+            let is_synced = status["sync"]["status"] == "Synced"
+                && status["sync"]["revision"] == head.trim()
+                && status["health"]["status"] == "Healthy"
+                && status["operationState"]["phase"] != "Running";
+            is_synced.then_some(()).ok_or(format!("{app}: {status}"))
+        });
+    }
+
+    /// The checksum that the app's pod reads once Argo CD has nothing left to do; empty without the file.
+    fn checksum(&self, app: &str) -> String {
+        self.until_synced(app);
+        let read = format!("sha256sum /data/{FILE} | cut -c-64");
+        eventually(|| {
+            let output = self.stage.node.run(
+                "kubectl",
+                &["exec", "-n", app, "deploy/db", "--", "sh", "-c", &read],
+            );
+            let checksum = String::from_utf8_lossy(&output.stdout).trim().to_owned();
+            output
+                .status
+                .success()
+                .then_some(checksum)
+                .ok_or(format!("{output:?}"))
+        })
+    }
+
+    #[track_caller]
+    fn assert_refused(&self, arguments: &[&str], parts: &[&str]) {
+        let (code, output) = User(self.stage).attempt(arguments);
+        assert!(
+            code != 0 && parts.iter().all(|part| output.contains(part)),
+            "{output}"
+        );
+    }
+}
+
+fn patch_the_class(git: &GitOps<'_>) {
+    let (class, checkout) = (format!("sc/{}", git.stage.name), git.repo.checkout());
+    User(git.stage).shell(&[
+        "fix",
+        &class,
+        "--write",
+        "--repo",
+        checkout.to_str().unwrap(),
+    ]);
+    git.push();
+    git.until_synced("root");
+    assert_eq!(git.stage.get("default", &class)["reclaimPolicy"], "Retain");
+}
+
+fn add_and_remove_a_pvc(git: &GitOps<'_>) -> Written {
+    git.write_app("shop");
+    git.push();
+    let written = git.stage.fill("shop", "data");
+    assert_eq!(git.checksum("shop"), written.checksum);
+    git.repo.git(&["rm", "shop/pvc.yaml", "shop/db.yaml"]);
+    git.push();
+    git.stage
+        .in_phase("shop", &format!("pv/{}", written.pv), "Released");
+    git.write_app("shop");
+    git.push();
+    assert_eq!(git.checksum("shop"), "");
+    User(git.stage).shell(&["volumes", "rebind", "shop/data"]);
+    assert_eq!(git.checksum("shop"), written.checksum);
+    written
+}
+
+fn rebind_again(git: &GitOps<'_>, written: &Written) {
+    let rebind = ["volumes", "rebind", "shop/data"];
+    git.assert_refused(&rebind, &["already has its data", "displaced by a rebind"]);
+    assert_eq!(git.checksum("shop"), written.checksum);
+
+    git.repo.git(&["rm", "shop/pvc.yaml"]);
+    git.push();
+    git.stage.run(
+        "kubectl wait -n shop pvc/data --for=jsonpath={.metadata.deletionTimestamp} --timeout=3m",
+    );
+    User(git.stage).shell(&rebind);
+    assert_eq!(git.checksum("shop"), written.checksum);
+    git.write_app("shop");
+    git.push();
+    assert_eq!(git.checksum("shop"), written.checksum);
+}
+
+fn rename_the_app(git: &GitOps<'_>, written: &Written) {
+    git.repo.git(&["rm", "-r", "root/shop.yaml", "shop"]);
+    git.write_app("store");
+    git.push();
+    git.stage
+        .in_phase("store", &format!("pv/{}", written.pv), "Released");
+    assert_eq!(git.checksum("store"), "");
+    git.assert_refused(
+        &["volumes", "rebind", "store/data"],
+        &["--to store/data", &written.pv],
+    );
+    User(git.stage).shell(&["volumes", "rebind", &written.pv, "--to", "store/data"]);
+    assert_eq!(git.checksum("store"), written.checksum);
+}
+
+/// Deploys an app that counts its starts on its volume. It also has files in an emptyDir, and a retained
+/// volume that Velero does not copy.
+fn write_counting_app(git: &GitOps<'_>) {
+    git.write_app("books");
+    let mut pvc = git.stage.pvc("data");
+    pvc["spec"]["storageClassName"] = "by-hand".into();
+    git.write("books/pvc.yaml", &pvc);
+    git.write("books/library.yaml", &git.stage.pvc("library"));
+    let mut deployment = workload("Deployment", None);
+    let pod = &mut deployment["spec"]["template"]["spec"];
+    let claim = |name: &str| json!({"name": name, "persistentVolumeClaim": {"claimName": name}});
+    pod["volumes"] = json!([claim("data"), claim("library"), {"name": "cache", "emptyDir": {}}]);
+    let mounts = ["data", "library", "cache"]
+        .map(|name| json!({"name": name, "mountPath": format!("/{name}")}));
+    pod["containers"][0]["volumeMounts"] = json!(mounts);
+    let count = "echo start | tee -a /data/starts /cache/starts";
+    pod["initContainers"] = json!([{"name": "count", "image": "localhost/busybox:1", "command": ["sh", "-c", count], "volumeMounts": mounts}]);
+    git.write("books/db.yaml", &deployment);
+}
+
+fn restore_a_damaged_volume(git: &GitOps<'_>, written: &Written) {
+    let stage = git.stage;
+    let original = add_volume(stage.node, "original");
+    fs::copy(&written.file, original.join(FILE)).unwrap();
+    write_counting_app(git);
+    git.push();
+    assert_eq!(git.checksum("books"), written.checksum);
+    stage.run("velero backup create books --include-namespaces books --default-volumes-to-fs-backup --wait");
+    fs::write(original.join(FILE), "damaged").unwrap();
+
+    let restored = add_volume(stage.node, "restored");
+    User(stage).shell(&["volumes", "restore", "books/data"]);
+    assert_eq!(git.checksum("books"), written.checksum);
+    // once before the backup and once after the swap, but not while the copy was made
+    assert_eq!(
+        fs::read_to_string(restored.join("starts")).unwrap(),
+        "start\nstart\n"
+    );
+    assert_eq!(fs::read_to_string(original.join(FILE)).unwrap(), "damaged");
+    assert_eq!(
+        stage.pv("original")["spec"]["persistentVolumeReclaimPolicy"],
+        "Retain"
+    );
+    assert_ne!(
+        stage.get("default", "ns/books-restoring")["status"]["phase"],
+        "Active"
+    );
+    let library = stage.in_phase("books", "pvc/library", "Bound");
+    let library = stage.pv(library["spec"]["volumeName"].as_str().unwrap());
+    assert_eq!(library["spec"]["persistentVolumeReclaimPolicy"], "Retain");
+}
+
+#[test]
+fn the_same_bytes_come_back_after_a_prune_a_second_rebind_a_rename_and_damage() {
+    with_whole_node(|node| {
+        if std::env::var_os("REDBUTTON_NODE_BUCKET").is_none() {
+            return skip("there is no real Velero; .ci/node/velero/run starts one");
+        }
+        let Some(assets) = assets(&["argocd", "redis-server"]) else {
+            return;
+        };
+        let (stage, runtime) = (Stage::new(node), tokio::runtime::Runtime::new().unwrap());
+        let _argocd = runtime.block_on(ArgoCd::start_for(assets, &node.kubeconfig));
+        let git = &GitOps::new(&stage);
+        patch_the_class(git);
+        let written = &add_and_remove_a_pvc(git);
+        rebind_again(git, written);
+        rename_the_app(git, written);
+        restore_a_damaged_volume(git, written);
+        stage.run("kubectl delete -n argocd application/root --timeout=3m");
+    });
+}

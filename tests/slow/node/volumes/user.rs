@@ -1,0 +1,87 @@
+//! A user who starts a change in the real program and confirms whatever it asks.
+
+use serde_json::Value;
+
+use super::stage::Stage;
+use crate::{
+    common::{
+        lines::flat,
+        pty::{Screen, is_answerable, program},
+    },
+    node::eventually,
+};
+
+const CHANGED: &str = "changed since it was shown";
+
+#[derive(Clone, Copy)]
+pub struct User<'a>(pub &'a Stage<'a>);
+
+impl User<'_> {
+    /// Starts the program in a terminal that is high enough for a whole dialog.
+    pub fn start(self, arguments: &[&str]) -> Screen {
+        let node = self.0.node;
+        let mut screen =
+            Screen::spawn(program(arguments, node.home.path(), Some(&node.kubeconfig)));
+        screen.resize(60, 200);
+        screen
+    }
+
+    /// Runs a subcommand and answers its question, if it has one. Returns its exit code and output.
+    pub fn attempt(self, arguments: &[&str]) -> (u32, String) {
+        self.start(arguments).answer_and_end()
+    }
+
+    /// Like [`Self::attempt`], for a subcommand that must succeed.
+    #[track_caller]
+    pub fn shell(self, arguments: &[&str]) -> String {
+        let (code, output) = self.attempt(arguments);
+        assert_eq!(code, 0, "{arguments:?}: {output}");
+        output
+    }
+
+    /// Opens a console on one row, starts a change with `keys`, and stays until it has ended. Tries again
+    /// if a controller has changed the target meanwhile.
+    pub fn console(self, namespace: &str, table: &str, row: &str, keys: impl Fn(&mut Screen)) {
+        eventually(|| {
+            let mut screen = self.start(&["overview", "-n", namespace]);
+            screen.wait("nodes ready");
+            screen.break_glass("a test");
+            screen.row(table, row);
+            let before = self.outcomes().len();
+            keys(&mut screen);
+            let end = eventually(|| match self.outcomes().get(before) {
+                Some(outcome) => Ok(outcome["result"].to_string()),
+                None => answer(&mut screen),
+            });
+            let is_outdated = end.contains(CHANGED) || end.contains("the object has been modified");
+            if is_outdated { Err(end) } else { Ok(()) }
+        });
+    }
+
+    /// The outcomes of the user's changes, without those of the keeping that precedes them.
+    fn outcomes(self) -> Vec<Value> {
+        let mut outcomes = self.0.node.journal("outcome");
+        outcomes.retain(|outcome| outcome["command"] != "redbutton volumes keep");
+        outcomes
+    }
+}
+
+/// Confirms the dialog, if one is open. Returns the screen, as an error unless the change is outdated.
+fn answer(screen: &mut Screen) -> Result<String, String> {
+    let text = screen.latest();
+    if flat(&text).contains(CHANGED) {
+        return Ok(flat(&text));
+    }
+    if text.contains("▶ under its old name") {
+        // A rebind lists its one way if it was started before all objects were read.
+        screen.send("\r");
+        screen.wait_absent("▶ under its old name");
+    } else if is_answerable(&text) {
+        screen.make_ready();
+        screen.send("y");
+        screen.wait_until("the end of the dialog", |text| {
+            !text.contains("Proceed?") || flat(text).contains(CHANGED)
+        });
+    }
+    Err(text)
+}

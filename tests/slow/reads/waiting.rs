@@ -1,0 +1,41 @@
+//! What a terminal shows while a source has not answered.
+
+use tokio::runtime::Runtime;
+
+use super::{
+    HealthyLab,
+    proxy::{Fault, Proxied, Source},
+};
+use crate::common::pty::Screen;
+
+pub(super) fn open(proxied: &Proxied, arguments: &[&str]) -> Screen {
+    let config = proxied.home().join("config.toml");
+    let options = ["--config", config.to_str().unwrap()];
+    Screen::open(&[&options[..], arguments].concat(), proxied.home())
+}
+
+#[test]
+fn a_subcommand_says_what_it_waits_for_and_erases_that() {
+    let (runtime, lab) = (Runtime::new().unwrap(), HealthyLab::start());
+    let proxied = Proxied::new(&runtime, &lab, Fault::Delay, &[Source::Argo]);
+    let mut screen = open(&proxied, &["volumes"]);
+    screen.wait_for_bytes(b"Waiting for Argo CD gitops");
+    assert_eq!(screen.end().0, 0);
+    let text = screen.text();
+    assert!(
+        text.starts_with("PVC ") && !text.contains("Waiting"),
+        "{text}"
+    );
+}
+
+#[test]
+fn the_console_gives_no_all_clear_while_a_source_fails() {
+    let (runtime, lab) = (Runtime::new().unwrap(), HealthyLab::start());
+    let proxied = Proxied::new(&runtime, &lab, Fault::Status(503), &[Source::Proxmox]);
+    let mut screen = open(&proxied, &[]);
+    screen.wait("? Not checked in full: Proxmox VE wow-prox1");
+    screen.wait("✖ ? broken");
+    screen.send("q");
+    let (_, raw) = screen.end();
+    assert!(!raw.contains("No incidents"), "{raw}");
+}

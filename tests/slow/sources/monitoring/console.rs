@@ -1,0 +1,65 @@
+//! The console on a terminal, while the servers fail and the context changes.
+
+use std::sync::{
+    Arc,
+    atomic::{AtomicBool, Ordering},
+};
+
+use super::{Home, OFF, url};
+use crate::{
+    common::pty::Screen,
+    support::{
+        mock_server::{MockServer, Response},
+        monitoring::one_alert,
+    },
+};
+
+fn open(home: &Home) -> Screen {
+    let options = ["--request-timeout", "20"];
+    Screen::with_kubeconfig(&options, home.path(), Some(&home.path().join("kubeconfig")))
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn alerts_leave_and_return_with_their_context() {
+    let (home, server) = (Home::new(), MockServer::start(one_alert).await);
+    home.configure(OFF, &(url(&server.url()) + "contexts = ['admin']"));
+    let mut screen = open(&home);
+    screen.wait("DiskFailing");
+    screen.send(":ctx viewer\r");
+    screen.wait_until("the other context, scanned", |text| {
+        // the footer is drawn last, so without this notice nothing of the previous frame is left
+        let is_switched =
+            text.contains("redbutton viewer") && !text.contains("switching to context");
+        is_switched && text.contains("Ingress forgejo")
+    });
+    assert!(!screen.text().contains("DiskFailing"), "{}", screen.text());
+    screen.send(":ctx admin\r");
+    screen.wait("DiskFailing");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_server_that_fails_is_shown_as_stale_until_it_recovers() {
+    let (home, is_down) = (Home::new(), Arc::new(AtomicBool::new(false)));
+    let fails = is_down.clone();
+    let server = MockServer::start(move |request| match fails.load(Ordering::SeqCst) {
+        true => Response::Status(503, String::new()),
+        false => one_alert(request),
+    });
+    let (server, hanging) = (server.await, MockServer::start(|_| Response::Hang).await);
+    home.configure(&url(&hanging.url()), &url(&server.url()));
+    let mut screen = open(&home);
+    for expected in [
+        "alerts ●",
+        "DiskFailing",
+        "prom ✖",
+        "Prometheus unreachable: timed out",
+    ] {
+        screen.wait(expected);
+    }
+    is_down.store(true, Ordering::SeqCst);
+    for expected in ["alerts ?", "Alertmanager (data from", "DiskFailing"] {
+        screen.wait(expected);
+    }
+    is_down.store(false, Ordering::SeqCst);
+    screen.wait("alerts ●");
+}
