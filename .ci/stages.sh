@@ -33,6 +33,10 @@ timed() {
     time { (set -e && "stage_$1") </dev/null &>"$LOGS/$1.log"; }
 }
 
+has_passed() {
+    grep -q "^$1 passed " "$RESULTS"
+}
+
 all_passed() {
     # A stage that was killed has a log, but no result.
     local logs=("$LOGS"/*.log)
@@ -43,9 +47,11 @@ print_results() {
     local name result started took user system
     local row='%-8s %-8s %6s %6s %6s\n'
     while read -r name _; do
-        sed -En 's/^test ([^ ]+) .* <([0-9.]+)s>$/\2 \1/p' "$LOGS/$name.log" | sort -rn |
-            awk -v name="$name" 'NR == 1 { print "\nThe slowest tests of " name ":" }
-                NR <= 10 { printf "%5.0f s  %s\n", $1, $2 }'
+        if [ "$name" = test ]; then
+            test_times test | awk '$1 > 10' | print_times "Tests of the first tier that took over ten seconds:"
+        else
+            test_times "$name" | awk 'NR <= 10' | print_times "The slowest tests of $name:"
+        fi
     done <"$RESULTS"
     print_failures
     printf "\n$row" stage result start time CPU
@@ -53,6 +59,15 @@ print_results() {
         printf "$row" "$name" "$result" "$(clock "$started")" "$(clock "$took")" "$(clock $((user + system)))"
     done
     printf "$row" total "" "" "$(clock "$SECONDS")" ""
+}
+
+# Prints the seconds and the name of each test of a stage, slowest first.
+test_times() {
+    sed -En 's/^test ([^ ]+) .* <([0-9.]+)s>$/\2 \1/p' "$LOGS/$1.log" | sort -rn
+}
+
+print_times() {
+    awk -v title="$1" 'NR == 1 { print "\n" title } { printf "%5.0f s  %s\n", $1, $2 }'
 }
 
 # Repeats the start of each panic in a failed stage, because a CI server may keep only the end of the output.

@@ -1,48 +1,54 @@
 # The programs that the tests use. Source it from bash, in the project's root.
 
-# Installs those that are missing under target, and sets the variables that lead the tests to them.
+. .ci/cache.sh
+
+# Installs those that are missing into the cache, and sets the variables that lead the tests to them.
 use_tools() {
+    local prefix
     if [ -z "${KUBEBUILDER_ASSETS:-}" ] && command -v micromamba >/dev/null; then
-        conda_packages servers etcd kubernetes-server=1.34 kubernetes-client=1.34 argocd-cli=3.4 redis-server kustomize kubernetes-helm
-        export KUBEBUILDER_ASSETS="$PWD/target/servers/bin"
+        install_once servers from_conda etcd kubernetes-server=1.34 kubernetes-client=1.34 argocd-cli=3.4 redis-server kustomize kubernetes-helm
+        export KUBEBUILDER_ASSETS="$prefix/bin"
     fi
     # Not on PATH, because the console would prefer it in the tests of kubectl.
     if [ -z "${REDBUTTON_OC:-}" ] && command -v micromamba >/dev/null; then
-        conda_packages oc openshift-cli=4.20
-        export REDBUTTON_OC="$PWD/target/oc/bin/oc"
+        install_once oc from_conda openshift-cli=4.20
+        export REDBUTTON_OC="$prefix/bin/oc"
     fi
     [ -z "${KUBEBUILDER_ASSETS:-}" ] || export PATH="$PATH:$KUBEBUILDER_ASSETS" REDBUTTON_REQUIRE_SERVERS=1
     if [ -n "${KUBEBUILDER_ASSETS:-}" ] && ! type prometheus prometheus-alertmanager promtool >/dev/null 2>&1; then
-        [ -d target/debian ] || .ci/debian-servers target/debian
-        export PATH="$PWD/target/debian/usr/bin:$PATH"
+        prefix=$(cache_entry prometheus <.ci/debian-servers)
+        fill "$prefix" .ci/debian-servers "$prefix"
+        export PATH="$prefix/usr/bin:$PATH"
     fi
     if [ -z "${REDBUTTON_MCP_PYTHON:-}" ]; then
-        python_package mcp-client 'mcp==2.4.*'
-        export REDBUTTON_MCP_PYTHON="$PWD/target/mcp-client/bin/python"
+        install_once mcp-client from_pip "$(python_path)" 'mcp==2.4.*'
+        export REDBUTTON_MCP_PYTHON="$prefix/bin/python"
     fi
     if ! command -v ansible-playbook >/dev/null; then
-        python_package ansible 'ansible-core==2.19.*'
-        export PATH="$PATH:$PWD/target/ansible/bin"
+        install_once ansible from_pip "$(python_path)" 'ansible-core==2.19.*'
+        export PATH="$PATH:$prefix/bin"
     fi
 }
 
-# Installs packages from conda-forge into a folder under target.
-conda_packages() {
-    local folder="$PWD/target/$1"
-    shift
-    if [ "$(cat "$folder/.packages" 2>/dev/null)" != "$*" ]; then
-        rm -rf "$folder"
-        micromamba create --quiet --yes --prefix "$folder" --channel conda-forge "$@"
-        echo "$*" >"$folder/.packages"
-    fi
+# Usage: install_once NAME INSTALLER ARGUMENT...
+# Sets the caller's `prefix` to the folder that the installer has filled with these arguments.
+install_once() {
+    prefix=$(echo "$*" | cache_entry "$1")
+    fill "$prefix" "$2" "$prefix" "${@:3}"
 }
 
-# Installs a Python package into a virtual environment of its own under target.
-python_package() {
-    local folder="$PWD/target/$1" package=$2
-    if [ "$(cat "$folder/.packages" 2>/dev/null)" != "$package" ]; then
-        python3 -m venv --clear "$folder"
-        "$folder/bin/pip" install --quiet "$package"
-        echo "$package" >"$folder/.packages"
-    fi
+# Usage: from_conda FOLDER PACKAGE...
+from_conda() {
+    micromamba create --quiet --yes --prefix "$1" --channel conda-forge "${@:2}"
+}
+
+# Usage: from_pip FOLDER PYTHON PACKAGE
+from_pip() {
+    "$2" -m venv "$1"
+    "$1/bin/python" -m pip install --quiet "$3"
+}
+
+# A virtual environment works only with the interpreter that created it.
+python_path() {
+    python3 -c 'import os, sys; print(os.path.realpath(sys.executable))'
 }
