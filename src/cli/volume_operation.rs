@@ -5,7 +5,7 @@ use crate::{
     domain::{Kind, ObjectRef},
     insight::{
         Level,
-        keeping::{class::describe_classes, describe_choice},
+        volumes::keeping::{class::describe_classes, describe_choice},
     },
     inventory::{Inventory, KeepChoice},
     redbutton::{

@@ -8,16 +8,13 @@ mod types;
 use std::collections::BTreeSet;
 
 use self::types::symptom;
-use super::{
-    Level, capacity, drift, node_update,
-    released_volumes::{released_volumes, successor},
-    superseded,
-};
+use super::{Level, capacity, drift, node_update, superseded};
 use crate::{
     domain::{
         App, Claim, CompactSort, ConditionStatus, Conditions, ContainerState, Health, Kind,
         ObjectRef, Pod, Profile, SyncStatus, Time, Vm, counted,
     },
+    insight::volumes::released::{released_volumes, successor},
     inventory::Inventory,
 };
 

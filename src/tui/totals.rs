@@ -10,12 +10,10 @@ use super::{channel::Event, node_names::NodeNames, queue::EventSender};
 use crate::{
     domain::{Profile, Text, Time},
     insight::{
-        Level,
-        backup::CachedGaps,
-        capacity,
-        keeping::describe_choice,
+        Level, capacity,
         symptoms::{Symptom, symptoms},
         trends::{self, FillForecast},
+        volumes::{backup::CachedGaps, keeping::describe_choice},
     },
     inventory::Inventory,
 };

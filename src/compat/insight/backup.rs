@@ -1,8 +1,8 @@
-//! The released API of `insight::backup` that the program does not use.
+//! The released API of `insight::volumes::backup` that the program does not use.
 
 use crate::{
     domain::{Claim, Custom, Kind, Text, Time},
-    insight::backup::{BackupStatus, Backups, Filters, ended, expired, phase},
+    insight::volumes::backup::{BackupStatus, Backups, Filters, ended, expired, phase},
     inventory::Inventory,
 };
 

@@ -3,7 +3,6 @@
 use crate::{
     domain::{Key, Pod, Profile, Text, Time},
     insight::{
-        backup::Gaps,
         capacity::{
             Loss, NodeCapacity, Placement, WorkloadRequest, for_each_node,
             forecast::{Order, Scenario, successor},
@@ -11,6 +10,7 @@ use crate::{
             scheduler::{Scoring, Simulation, Snapshot},
         },
         vm_fate::on_eviction,
+        volumes::backup::Gaps,
     },
     inventory::Inventory,
 };

@@ -11,9 +11,9 @@ use super::{
 use crate::{
     domain::{CompactSort, ContainerState, Event, Kind, LogKey, Object, ObjectRef, Pod},
     insight::{
-        backup::describe_status,
         diagnosis::{Diagnosis, DiagnosisInput, trail},
         revisions::diff::changed_since,
+        volumes::backup::describe_status,
     },
     inventory::Inventory,
 };

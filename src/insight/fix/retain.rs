@@ -12,7 +12,7 @@ use crate::{
         edit::{FieldPath, Proposal},
         json::text,
     },
-    insight::keeping::{
+    insight::volumes::keeping::{
         RETAIN,
         class::{operator_of, remedy},
     },

@@ -1,5 +1,5 @@
 //! Keeps the data of volumes: sets the reclaim policy Retain, and journals what is needed to create a
-//! PV again. `insight::keeping` decides which volumes are kept.
+//! PV again. `insight::volumes::keeping` decides which volumes are kept.
 
 pub(crate) mod choice;
 mod manifest;
@@ -16,16 +16,17 @@ use super::{
 };
 use crate::{
     domain::{Key, Kind, Object, ObjectRef, Volume, counted},
-    insight::{
+    insight::volumes::{
         keeping::{
             BoundVolumes, KEPT_FROM, LeftAlone, PROVISIONED_BY, RETAIN, bound_pvc, is_bound,
             is_kept, note::UseNote, why_left_alone,
         },
-        released_volumes::DISPLACED,
+        released::DISPLACED,
     },
     inventory::{Exclusions, Inventory, Keeping, ObjectChange, Update},
     sources::kube::read_list,
 };
+
 pub(in crate::redbutton) use manifest::forget;
 pub(crate) use manifest::{SavedVolume, saved_volumes};
 pub(in crate::redbutton) use pvc_record::KEPT_PVC;

@@ -5,7 +5,7 @@ use serde_json::{Map, Value, json};
 
 use crate::{
     domain::json::text_at,
-    insight::keeping::{
+    insight::volumes::keeping::{
         note::{KEPT_USE, UseNote, ranges_from},
         temporary_use,
     },

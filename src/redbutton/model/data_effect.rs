@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use crate::{
     domain::{Key, Text},
-    insight::backup::{BackupStatus, Coverage},
+    insight::volumes::backup::{BackupStatus, Coverage},
     redbutton::{DataAtRisk, ImpactLevel, ImpactLine, OperationPlan},
 };
 

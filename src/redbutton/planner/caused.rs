@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::impact::{self, context::ImpactContext, ownership::Deletion};
 use crate::{
     domain::{Key, ObjectRef, Profile, Time, Vmi},
-    insight::{backup::Backups, graph::Graph},
+    insight::{graph::Graph, volumes::backup::Backups},
     inventory::Inventory,
     redbutton::{
         DataChanged, ImpactLine, OperationPlan,

@@ -20,7 +20,7 @@ use std::collections::BTreeSet;
 
 use crate::{
     domain::{AppResource, Custom, Key, Kind, Object, ObjectRef, Profile, Time},
-    insight::{backup::Backups, graph::Graph},
+    insight::{graph::Graph, volumes::backup::Backups},
     inventory::{Inventory, Supplement},
     redbutton::{
         GuestOptions, ImpactLevel, OperationPlan, Refusal, Target,

@@ -7,10 +7,12 @@ use super::{
 use crate::{
     domain::{Backend, Claim, Quantity, StorageClass, Store, Volume, VolumeUsage, short_modes},
     insight::{
-        backup::{BackupStatus, Backups, Coverage},
         capacity::Level,
-        released_volumes::{describe_release, former_pvc},
         trends::{FillForecast, class_forecasts},
+        volumes::{
+            backup::{BackupStatus, Backups, Coverage},
+            released::{describe_release, former_pvc},
+        },
     },
     inventory::Inventory,
     text::bytes,

@@ -14,9 +14,9 @@ use crate::{
     domain::{Claim, CompactSort, Kind, ObjectRef, Store, Time, Volume, VolumeUsage, counted},
     insight::{
         capacity::{ClassUse, Level},
-        keeping::former_temporary_use,
-        released_volumes::{
-            describe_release, former_pvc, is_displaced, is_reserved, released_volumes,
+        volumes::{
+            keeping::former_temporary_use,
+            released::{describe_release, former_pvc, is_displaced, is_reserved, released_volumes},
         },
     },
     redbutton::operation::rebind::deleted_volumes,

@@ -15,7 +15,7 @@ use crate::{
     insight::{
         diagnosis::Runbooks,
         fix::{Assignment, ValueError},
-        keeping::class::deletes_volumes,
+        volumes::keeping::class::deletes_volumes,
     },
     redbutton::{
         Outcome,
@@ -29,8 +29,7 @@ use crate::{
         runbooks,
         snapshot::{Snapshot, gather_for_diagnosis},
     },
-    sources::config_data::SecretAccess,
-    sources::proxmox::HostReads,
+    sources::{config_data::SecretAccess, proxmox::HostReads},
 };
 use print::Report;
 use problem::ProblemError;

@@ -8,10 +8,10 @@ use crate::{
     cli::output::report::collect::Report,
     domain::{Freshness, Health, Key, Kind, PoolKey, Profile, Store, SyncStatus, Time},
     insight::{
-        backup::Gaps,
         capacity,
         incidents::{Incident, Severity},
         trends,
+        volumes::backup::Gaps,
     },
     inventory::Inventory,
 };

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use crate::{
     cli::output::reads,
-    insight::backup::BackupStatus,
+    insight::volumes::backup::BackupStatus,
     inventory::Inventory,
     redbutton::{
         ImpactLevel, ImpactLine, Refusal,

@@ -8,9 +8,9 @@ use crate::{
         volume_operation::{plan_ways, read},
     },
     domain::{Kind, ObjectRef},
-    insight::{
+    insight::volumes::{
         keeping::former_temporary_use,
-        released_volumes::{former_pvc, released_volumes},
+        released::{former_pvc, released_volumes},
     },
     inventory::Inventory,
     redbutton::operation::Operation,

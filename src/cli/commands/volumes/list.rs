@@ -12,8 +12,10 @@ use crate::{
     domain::{CompactSort, Time, Volume},
     insight::{
         Level,
-        keeping::{bound_pvc, describe_choice, former_temporary_use, is_kept, why_left_alone},
-        released_volumes::{describe_release, is_reserved},
+        volumes::{
+            keeping::{bound_pvc, describe_choice, former_temporary_use, is_kept, why_left_alone},
+            released::{describe_release, is_reserved},
+        },
     },
     inventory::{Inventory, KeepChoice},
     runtime::{context::Ctx, exit::Exit, print::say},

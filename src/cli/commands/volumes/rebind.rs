@@ -11,9 +11,9 @@ use crate::{
         volume_operation::{inputs, read, refuse, saved},
     },
     domain::{Key, Kind, ObjectRef, Volume},
-    insight::{
+    insight::volumes::{
         keeping::former_temporary_use,
-        released_volumes::{REBOUND, describe_release, former_pvc, is_displaced, released_volumes},
+        released::{REBOUND, describe_release, former_pvc, is_displaced, released_volumes},
     },
     redbutton::{
         keep::SavedVolume,

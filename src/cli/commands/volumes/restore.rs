@@ -9,7 +9,7 @@ use crate::{
         volume_operation::{check_answered, inputs, read, saved},
     },
     domain::{Key, Kind, ObjectRef, Text, is_dns_label},
-    insight::backup::{self, copies::CONTENT},
+    insight::volumes::backup::{self, copies::CONTENT},
     inventory::Inventory,
     redbutton::operation::restore::{self, Placement, RestoreOptions},
     runtime::{context::Ctx, exit::Exit, print::complain},

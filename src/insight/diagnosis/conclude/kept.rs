@@ -7,8 +7,10 @@ use crate::{
             causes,
             engine::{context::Context, findings::Finding, signal::field},
         },
-        keeping::is_kept,
-        released_volumes::{describe_release, is_displaced},
+        volumes::{
+            keeping::is_kept,
+            released::{describe_release, is_displaced},
+        },
     },
 };
 

@@ -12,8 +12,8 @@ use crate::{
             logs::{digest::Digest, mentions::Mentions},
         },
         graph::{Indexes, group},
-        released_volumes::{former_pvc, released_volumes},
         status::{self, Status},
+        volumes::released::{former_pvc, released_volumes},
     },
     inventory::{Cached, Inventory},
 };

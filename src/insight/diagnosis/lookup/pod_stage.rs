@@ -7,12 +7,12 @@ use crate::{
         Claim, ConditionStatus, Conditions, ContainerState, ContainerStatus, Kind, Pod, Time,
     },
     insight::{
-        backup::restores::{self, TransferState},
         diagnosis::{
             engine::context::Context,
             lookup::{probe_failures, stopping},
         },
         node_update, superseded,
+        volumes::backup::restores::{self, TransferState},
     },
 };
 

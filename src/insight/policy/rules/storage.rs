@@ -8,11 +8,6 @@ use serde_json::json;
 use crate::{
     domain::{Backend, Claim, Kind, Text, Volume, VolumeUsage, bytes},
     insight::{
-        backup::{BackupStatus, Backups},
-        keeping::{
-            BoundVolumes, KEPT_FROM,
-            class::{deleting_classes, remedy},
-        },
         policy::{
             Finding, Severity,
             context::PolicyContext,
@@ -21,7 +16,14 @@ use crate::{
             pvc_users::{is_used, mounts_claim, used_by_databases},
             wildcard::glob_matches,
         },
-        released_volumes::describe_release,
+        volumes::{
+            backup::{BackupStatus, Backups},
+            keeping::{
+                BoundVolumes, KEPT_FROM,
+                class::{deleting_classes, remedy},
+            },
+            released::describe_release,
+        },
     },
     inventory::KeepChoice,
 };

@@ -7,7 +7,7 @@ use crate::{
         ApiKind, Freshness, Kind, Meta, ObjectRef, Owner, Selector, Text, WorkloadKind, distinct,
         group_of,
     },
-    insight::backup::{VM_SNAPSHOT, VM_SNAPSHOT_CONTENT},
+    insight::volumes::backup::{VM_SNAPSHOT, VM_SNAPSHOT_CONTENT},
     inventory::Inventory,
     redbutton::planner::impact::ownership::{CRD, EVERY_NAME},
 };

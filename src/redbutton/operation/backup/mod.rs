@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use super::{Operation, proxmox};
 use crate::{
     domain::{Kind, ObjectRef, Profile, Text, Time},
-    insight::backup::{BackupStatus, Backups},
+    insight::volumes::backup::{BackupStatus, Backups},
     inventory::Inventory,
     redbutton::{DataAtRisk, OperationPlan, command::Assessment, model::data_effect::DeletedPvc},
 };

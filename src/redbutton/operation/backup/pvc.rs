@@ -4,9 +4,9 @@ use serde_json::{Value, json};
 
 use crate::{
     domain::{Claim, Kind, ObjectRef, join_truncated},
-    insight::{
+    insight::volumes::{
         backup::{NoWay, Outlive, file_backup, outlives_volume, snapshot_class},
-        released_volumes::vm_of,
+        released::vm_of,
     },
     redbutton::{
         DataAtRisk, ImpactLevel, ImpactLine, Refusal, Target, Tier,

@@ -7,10 +7,10 @@ use serde_json::{Value, json};
 
 use crate::{
     domain::{Backend, Kind, Object, ObjectRef, Volume},
-    insight::{
+    insight::volumes::{
         backup::BackupStatus,
         keeping::{PROVISIONED_BY, former_backup, former_temporary_use, is_kept, managing_app},
-        released_volumes::describe_release,
+        released::describe_release,
     },
     redbutton::{
         DataAtRisk, DryRun, ImpactLevel, ImpactLine, Refusal, Target, Tier,

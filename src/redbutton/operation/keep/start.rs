@@ -7,7 +7,7 @@ use futures::future::BoxFuture;
 use super::{MAX_NAMES, choice_file, cluster_target};
 use crate::{
     domain::{Claim, Kind, ObjectRef, Quantity, Volume, counted, join_truncated},
-    insight::keeping::{
+    insight::volumes::keeping::{
         BoundVolumes, LeftAlone,
         class::{deleting_classes, describe_classes},
     },

@@ -8,7 +8,7 @@ use serde_json::json;
 use super::{MAX_NAMES, choice_file, cluster_target};
 use crate::{
     domain::{Claim, Key, ObjectRef, Text, Volume, counted, join_truncated},
-    insight::{
+    insight::volumes::{
         backup::{BackupStatus, Backups},
         keeping::{KEPT_FROM, RETAIN, bound_pvc, is_kept, note::KEPT_USE},
     },

@@ -10,9 +10,9 @@ use super::{
 };
 use crate::{
     domain::{Kind, Pod, VolumeSource},
-    insight::{
+    insight::volumes::{
         keeping::managing_app,
-        released_volumes::{describe_release, former_pvc, is_displaced, released_volumes, vm_of},
+        released::{describe_release, former_pvc, is_displaced, released_volumes, vm_of},
     },
     inventory::Inventory,
     redbutton::{

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::{Rebind, destination::POPULATED_FOR};
 use crate::{
     domain::{Key, Volume},
-    insight::released_volumes::REBOUND,
+    insight::volumes::released::REBOUND,
     redbutton::{
         keep::{
             SavedVolume,

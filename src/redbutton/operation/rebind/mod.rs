@@ -25,10 +25,10 @@ use super::{
 };
 use crate::{
     domain::{Backend, Claim, Key, Kind, Lookup, ObjectRef, Volume},
-    insight::{
+    insight::volumes::{
         backup::restores::RESTORE_LABEL,
         keeping::bound_pvc,
-        released_volumes::{RESTORED_FROM, former_pvc, vm_of},
+        released::{RESTORED_FROM, former_pvc, vm_of},
     },
     inventory::Inventory,
     redbutton::{
@@ -38,6 +38,7 @@ use crate::{
     },
 };
 use destination::Occupant;
+
 pub(super) use destination::{Destination, reserved_for};
 pub(super) use namespace::{NAMESPACES, NamespacePlan, NamespaceState};
 pub(crate) use obstacle::Obstacle;

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::deleted_volumes;
 use crate::{
     domain::{Key, Kind, Lookup, Text, Volume},
-    insight::keeping::note::{Ranges, UID_RANGE, UseNote, ranges_of},
+    insight::volumes::keeping::note::{Ranges, UID_RANGE, UseNote, ranges_of},
     redbutton::{ImpactLevel, ImpactLine, operation::Inputs},
 };
 

@@ -6,9 +6,11 @@ use super::destination::{Destination, Occupant};
 use crate::{
     domain::{Claim, Kind, Meta, Volume, edit::FieldPath},
     insight::{
-        keeping::{is_kept, managing_app},
-        released_volumes::vm_of,
         vm_fate::RunStrategy,
+        volumes::{
+            keeping::{is_kept, managing_app},
+            released::vm_of,
+        },
     },
     inventory::Inventory,
     redbutton::{GitField, GitWay, describe_sources},

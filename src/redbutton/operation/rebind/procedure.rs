@@ -19,9 +19,9 @@ use crate::{
         Key, Kind,
         json::{name, text_at},
     },
-    insight::{
+    insight::volumes::{
         keeping::is_kept,
-        released_volumes::{DISPLACED, REBOUND},
+        released::{DISPLACED, REBOUND},
     },
     redbutton::{
         DryRun, Tier,

@@ -13,7 +13,7 @@ use crate::{
         Kind,
         json::{items, name, text_at},
     },
-    insight::backup::restores::RESTORE_LABEL,
+    insight::volumes::backup::restores::RESTORE_LABEL,
     redbutton::{
         exec::{
             kube::session::{RequestError, Session},

@@ -15,12 +15,12 @@ use super::{
 };
 use crate::{
     domain::{Custom, Key, Kind, Lookup, Object, ObjectRef, Text},
-    insight::{
+    insight::volumes::{
         backup::{
             copies::{self, Copies},
             describe_copy,
         },
-        released_volumes::{describe_release, former_pvc, is_displaced, released_volumes},
+        released::{describe_release, former_pvc, is_displaced, released_volumes},
     },
     inventory::Inventory,
     redbutton::{

@@ -22,8 +22,8 @@ use crate::{
         CompactSort, Custom, Key, Kind, Lookup, Object, ObjectRef, Time, Vm, ago, json::texts,
     },
     insight::{
-        backup::{VM_SNAPSHOT, VM_SNAPSHOT_CONTENT},
         vm_fate::{RunStrategy, has_pending_start},
+        volumes::backup::{VM_SNAPSHOT, VM_SNAPSHOT_CONTENT},
     },
     inventory::Inventory,
     redbutton::{

@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     domain::{Conditions, Disk, DiskSource, Key, Kind, Lookup, ObjectRef, Vm, json::texts},
-    insight::backup::{NoWay, Outlive, VM_SNAPSHOT, snapshot_class},
+    insight::volumes::backup::{NoWay, Outlive, VM_SNAPSHOT, snapshot_class},
     inventory::Inventory,
     redbutton::{
         DataAtRisk, DryRun, ImpactLevel, ImpactLine, Tier,

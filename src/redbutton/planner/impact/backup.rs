@@ -3,7 +3,7 @@
 use super::{context::ImpactContext, copy};
 use crate::{
     domain::{Claim, ago},
-    insight::backup::{BackupStatus, Coverage, phase},
+    insight::volumes::backup::{BackupStatus, Coverage, phase},
     redbutton::{
         DataAtRisk, ImpactLevel, ImpactLine, OperationPlan,
         model::{data_effect::DeletedPvc, plan::Certainty},

@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, sync::Arc};
 use super::ownership::{Cause, Deletion};
 use crate::{
     domain::{Claim, CompactSort, Freshness, Key, Kind, Labels, Meta, Profile, Service},
-    insight::{backup::Backups, graph::Graph},
+    insight::{graph::Graph, volumes::backup::Backups},
     inventory::Inventory,
     redbutton::{ImpactLevel, ImpactLine, OperationPlan},
 };

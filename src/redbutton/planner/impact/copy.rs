@@ -3,7 +3,7 @@
 use super::{backup::prefix, context::ImpactContext};
 use crate::{
     domain::Claim,
-    insight::backup::{BackupStatus, Coverage},
+    insight::volumes::backup::{BackupStatus, Coverage},
     redbutton::{ImpactLevel, OperationPlan},
 };
 

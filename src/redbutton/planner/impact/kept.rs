@@ -10,10 +10,10 @@ use super::{
 };
 use crate::{
     domain::{Claim, Volume, Workload, counted},
-    insight::{
+    insight::volumes::{
         backup::{BackupStatus, Coverage},
         keeping::{bound_pvc, is_kept, temporary_use, why_left_alone},
-        released_volumes::describe_use,
+        released::describe_use,
     },
     inventory::Inventory,
     redbutton::{

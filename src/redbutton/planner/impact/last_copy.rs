@@ -3,7 +3,7 @@
 use super::context::ImpactContext;
 use crate::{
     domain::{Kind, counted},
-    insight::backup::BackupStatus,
+    insight::volumes::backup::BackupStatus,
     redbutton::{DataAtRisk, ImpactLevel, OperationPlan},
 };
 

@@ -13,7 +13,7 @@ use crate::{
         ApiKind, App, Claim, Key, Kind, Meta, Object, ObjectRef, Owner, Text, WorkloadKind,
         group_of,
     },
-    insight::backup::vm_snapshot_owner,
+    insight::volumes::backup::vm_snapshot_owner,
     inventory::Inventory,
 };
 

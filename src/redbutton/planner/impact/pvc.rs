@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     domain::{Claim, Kind, PodSpec, Quantity, Volume, VolumeSource, WorkloadKind, counted},
-    insight::{capacity, released_volumes::describe_release},
+    insight::{capacity, volumes::released::describe_release},
     redbutton::{
         DataAtRisk, ImpactLevel, ImpactLine, OperationPlan, Tier,
         operation::{Operation, StorageOperation, kubernetes::storage::size},

@@ -18,9 +18,11 @@ use crate::{
         Profile, Time, WorkloadKind, counted,
     },
     insight::{
-        backup::{self, BackupStatus, Backups},
         graph::Graph,
-        keeping::temporary_use,
+        volumes::{
+            backup::{self, BackupStatus, Backups},
+            keeping::temporary_use,
+        },
     },
     inventory::Inventory,
     redbutton::{

@@ -5,7 +5,7 @@ use std::{path::PathBuf, sync::Arc};
 use crate::{
     cli::{commands::mcp::answer::ToolError, namespace, output::reads, subject},
     domain::{ObjectRef, Subject},
-    insight::{backup, diagnosis::Runbooks},
+    insight::{diagnosis::Runbooks, volumes::backup},
     runtime::{
         context::Ctx,
         runbooks::LazyRunbooks,

@@ -11,7 +11,7 @@ use crate::{
         ApiKind, CompactSort, Conditions, Kind, Lookup, Object, ObjectRef, Text, counted,
         is_proxmox_kind,
     },
-    insight::{backup::Backups, status},
+    insight::{status, volumes::backup::Backups},
     inventory::{DetailKey, Inventory},
     runtime::{evidence, fetcher::Batch, snapshot::Snapshot},
     sources::kube::KubeReader,

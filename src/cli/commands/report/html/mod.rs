@@ -15,9 +15,9 @@ use crate::{
     domain::{CompactSort, Key, counted},
     insight::{
         Level,
-        backup::Gaps,
         capacity::{NodeCapacity, Share},
         incidents::Severity,
+        volumes::backup::Gaps,
     },
     text::bytes,
 };

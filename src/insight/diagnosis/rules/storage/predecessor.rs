@@ -8,7 +8,7 @@ use crate::{
             engine::{context::Context, signal::field},
             lookup::workloads,
         },
-        released_volumes::{describe_release, former_pvc, successor},
+        volumes::released::{describe_release, former_pvc, successor},
     },
 };
 

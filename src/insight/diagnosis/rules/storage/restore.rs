@@ -5,10 +5,6 @@ use std::sync::Arc;
 use crate::{
     domain::{ContainerState, Custom, Key, Kind, Lookup, Meta, ObjectRef, Pod},
     insight::{
-        backup::{
-            began, phase,
-            restores::{self, POD_VOLUME_RESTORE, RESTORE_LABEL, TransferState},
-        },
         diagnosis::{
             Evidence, causes, confidence,
             engine::{
@@ -20,6 +16,10 @@ use crate::{
             rules,
         },
         status::{self, Status},
+        volumes::backup::{
+            began, phase,
+            restores::{self, POD_VOLUME_RESTORE, RESTORE_LABEL, TransferState},
+        },
     },
 };
 
@@ -285,7 +285,7 @@ pub(crate) fn waiting_pod(cx: &mut Context<'_>, pod: &Pod) {
 fn left_out_of_backup(cx: &mut Context<'_>, pod: &Pod) {
     const PATH: &str = "spec.labelSelector";
     let name = pod.meta.labels.get("velero.io/backup-name");
-    let mut backups = crate::insight::backup::all(cx.inventory());
+    let mut backups = crate::insight::volumes::backup::all(cx.inventory());
     let backup = backups.find(|backup| Some(backup.meta.name()) == name);
     let Some((backup, selector)) = backup.and_then(|it| Some((it, it.at(PATH)?))) else {
         return;

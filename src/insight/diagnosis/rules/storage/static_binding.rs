@@ -2,11 +2,13 @@
 
 use crate::{
     domain::{Claim, CompactSort, Kind, ObjectRef, StorageClass, Volume},
-    insight::diagnosis::{
-        Evidence, causes, confidence,
-        engine::{comparison::Comparison, context::Context, signal::field},
+    insight::{
+        diagnosis::{
+            Evidence, causes, confidence,
+            engine::{comparison::Comparison, context::Context, signal::field},
+        },
+        volumes::released::{describe_release, former_pvc},
     },
-    insight::released_volumes::{describe_release, former_pvc},
 };
 
 /// Whether a StorageClass has no dynamic provisioner.

@@ -17,7 +17,7 @@ use crate::{
         Custom, Key, Kind, Quantity, Text,
         json::{name, text_at},
     },
-    insight::{backup::copies::CONTENT, released_volumes::RESTORED_FROM},
+    insight::volumes::{backup::copies::CONTENT, released::RESTORED_FROM},
     redbutton::{
         DataAtRisk, ImpactLevel, ImpactLine,
         operation::{

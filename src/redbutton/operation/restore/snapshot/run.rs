@@ -6,7 +6,7 @@ use serde_json::Value;
 use super::{SnapshotRestore, VERSION};
 use crate::{
     domain::json::{name, text_at},
-    insight::backup::copies::CONTENT,
+    insight::volumes::backup::copies::CONTENT,
     redbutton::{
         DryRun, Tier,
         exec::{

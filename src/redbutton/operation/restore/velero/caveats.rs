@@ -3,7 +3,7 @@
 use super::{MAX_NAMES, Part};
 use crate::{
     domain::{Claim, Kind, Text, VolumeSource, join_truncated},
-    insight::{
+    insight::volumes::{
         backup::{THROUGH_VM_POD, copies::has_unrecorded_snapshots, expired, phase, restores},
         keeping::class::NO_PROVISIONER,
     },

@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 use super::{Placement, Request, follow::ShownCopy, in_place::SELECTED_NODE, unused_name};
 use crate::{
     domain::{Key, Text, WorkloadKind, join_truncated, json::name},
-    insight::backup::{
+    insight::volumes::backup::{
         THROUGH_VM_POD,
         copies::{CopiedVolume, has_unrecorded_snapshots},
         names_namespace,

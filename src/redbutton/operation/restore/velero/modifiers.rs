@@ -6,7 +6,7 @@ use serde_json::{Map, Value, json};
 
 use crate::{
     domain::Text,
-    insight::backup::copies::CopiedVolume,
+    insight::volumes::backup::copies::CopiedVolume,
     redbutton::keep::pvc_record::{PRUNING_LABELS, TRACKING_ID},
 };
 

@@ -14,7 +14,7 @@ use crate::{
         Key, Text, bytes, counted,
         json::{name, text_at},
     },
-    insight::backup::restores::{RESTORE_LABEL, TransferState},
+    insight::volumes::backup::restores::{RESTORE_LABEL, TransferState},
     redbutton::{
         DryRun, Tier,
         exec::{

@@ -6,17 +6,18 @@ mod temporary;
 
 use std::fmt;
 
-use super::{
-    Level,
-    backup::{BackupStatus, Backups, Coverage},
-    policy::wildcard::glob_matches,
-};
 use crate::{
     domain::{
         Claim, CompactSort, Key, Kind, Meta, Object, Profile, Time, Volume, counted, join_truncated,
     },
+    insight::{
+        Level,
+        policy::wildcard::glob_matches,
+        volumes::backup::{BackupStatus, Backups, Coverage},
+    },
     inventory::{Exclusions, Inventory, KeepChoice, Supplement},
 };
+
 pub(crate) use temporary::{former_temporary_use, temporary_use};
 
 pub(crate) const RETAIN: &str = "Retain";

@@ -11,7 +11,7 @@ use crate::{
 };
 
 static KNOWN: LazyLock<Known> = LazyLock::new(|| {
-    toml::from_str(include_str!("../../../assets/snapshot-drivers.toml")).unwrap_or_default()
+    toml::from_str(include_str!("../../../../assets/snapshot-drivers.toml")).unwrap_or_default()
 });
 
 #[derive(Default, Deserialize)]

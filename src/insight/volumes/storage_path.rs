@@ -1,10 +1,9 @@
 //! The stages that a PVC passes from its StorageClass to its release, in the order the cluster
 //! performs them, and the stage a PVC has reached.
 
-use super::diagnosis::Diagnosis;
-use crate::insight::diagnosis::causes;
 use crate::{
     domain::{Claim, Key, Kind, ObjectRef, Pod},
+    insight::diagnosis::{Diagnosis, causes},
     inventory::Inventory,
 };
 

@@ -2,12 +2,12 @@
 
 use std::{cmp::Reverse, sync::Arc};
 
-use super::{
-    backup::restores::RESTORE_LABEL,
-    keeping::{LeftAlone, is_kept, note::UseNote, why_left_alone},
-};
 use crate::{
     domain::{Claim, CompactSort, Key, Time, Vm, Volume, ago, counted},
+    insight::volumes::{
+        backup::restores::RESTORE_LABEL,
+        keeping::{LeftAlone, is_kept, note::UseNote, why_left_alone},
+    },
     inventory::Inventory,
 };
 
