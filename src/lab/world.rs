@@ -205,6 +205,12 @@ impl World {
             return Err(WriteError::NotFound);
         };
         let is_namespace = object["kind"] == "Namespace";
+        if kind.group == "apps"
+            && object["spec"].is_object()
+            && object["metadata"]["generation"].is_null()
+        {
+            object["metadata"]["generation"] = json!(1);
+        }
         self.with(|state| {
             state.created_count += 1;
             let serial = state.created_count;

@@ -8,7 +8,7 @@ use super::{
     snapshots,
 };
 use crate::lab::{
-    objects::{event, mebi, put, text},
+    objects::{event, items, mebi, put, text},
     world::World,
 };
 
@@ -205,7 +205,9 @@ fn release(world: &World, namespace: &str, name: &str) {
         return;
     }
     world.edit(CLAIM, namespace, name, |claim| {
-        claim["metadata"]["finalizers"] = json!([])
+        let mut others = items(&claim["metadata"]["finalizers"]).to_vec();
+        others.retain(|it| it != "kubernetes.io/pvc-protection");
+        claim["metadata"]["finalizers"] = json!(others);
     });
 }
 

@@ -15,6 +15,7 @@ use crate::lab::{
 };
 
 const LAST_RESTORE: &str = "restore.kubevirt.io/lastRestoreUID";
+pub(super) const STATE: &str = "persistent-state-for";
 const NOT_OFF: &str = "Restore target VMI must be powered off before restore operation";
 
 /// The reason why a restore is not complete.
@@ -86,10 +87,25 @@ fn run(world: &World, restore: &Value, at: Timestamp) -> Result<(Value, Value), 
                 garbage_collector::remove(world, CLAIM, namespace, &pvc, at);
                 are_bound = false;
             }
+            Some(found)
+                if disk.starts_with(STATE) && found["metadata"]["labels"][STATE] != name =>
+            {
+                return Err(Delay::Error(
+                    "no PVC has the label of the VM's persistent state".into(),
+                ));
+            }
             Some(found) => are_bound &= found["status"]["phase"] == "Bound",
             None => {
                 let mut new = new_pvc(backup, &pvc, target.as_ref());
                 new["metadata"]["annotations"] = json!({LAST_RESTORE: uid});
+                // Under a new name, the state takes its label over from the old PVC. In place, that is gone.
+                if disk.starts_with(STATE) && restore["spec"]["volumeRestorePolicy"] != "InPlace" {
+                    new["metadata"]["labels"] = json!({STATE: name});
+                }
+                let mut overrides = items(&restore["spec"]["volumeRestoreOverrides"]).iter();
+                if let Some(own) = overrides.find(|it| it["volumeName"] == disk) {
+                    new["metadata"]["labels"] = own["labels"].clone();
+                }
                 put(world, new, at);
                 are_bound = false;
             }

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::{
     CLAIM, CONTENT, SNAPSHOT, VM, VMI, age, claim_of, has_ended, holds, is_deleted, key, owned_by,
-    progress_conditions, release, set_condition, set_status, update,
+    progress_conditions, release, restore::STATE, set_condition, set_status, update,
 };
 use crate::lab::{
     objects::{items, put, stamp, text},
@@ -70,7 +70,15 @@ fn begin(world: &World, snapshot: &Value, at: Timestamp) {
     };
     let (mut backups, mut copies) = (Vec::new(), Vec::new());
     let (mut included, mut excluded) = (Vec::new(), Vec::new());
-    for volume in items(&vm["spec"]["template"]["spec"]["volumes"]) {
+    // the TPM and EFI state is in a PVC that only its label ties to the VM
+    let state = world
+        .matching(CLAIM, |pvc| {
+            key(pvc).0 == namespace && pvc["metadata"]["labels"][STATE] == key(&vm).1
+        })
+        .pop();
+    let state = state.map(|pvc| json!({"name": format!("{STATE}-{}", key(&vm).1), "persistentVolumeClaim": {"claimName": key(&pvc).1}}));
+    let volumes = items(&vm["spec"]["template"]["spec"]["volumes"]);
+    for volume in volumes.iter().chain(&state) {
         let disk = text(volume, "/name");
         let Some((pvc, class)) = source_of(world, namespace, volume) else {
             excluded.push(disk);
