@@ -9,7 +9,7 @@
 #   get on nodes/proxy          how full each PVC is. It opens the kubelet API, which is more than
 #                               read access. Without it, set no-kubelet-stats under [kube].
 #   patch on persistentvolumes  keeping volumes. It can also have a Released PV's data deleted.
-#   get on secrets              --read-secrets, and the keys in a Secret's details
+#   get on secrets              --read-secrets, the keys in a Secret's details, and whether a new pod's Secrets exist
 #   list on secrets             the policy checks of Secrets. It lets the account read every Secret.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole

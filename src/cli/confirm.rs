@@ -9,12 +9,14 @@ use crate::{
     domain::{Time, redacted},
     redbutton::{
         Authorized, Change, Confirmation, DryRun, GateError, OperationPlan, Origin, Outcome,
-        Section, Stop, Summary, Tier, Topic,
+        PlanInputs, Rules, Section, Stop, Summary, Tier, Topic, WorkKind,
     },
     runtime::{
         context::Ctx,
         exit::Exit,
         print::{complain, say},
+        replan::{self, ReplanError},
+        snapshot::Snapshot,
         terminal::{at_terminal, user},
         writer::{WriteConnection, executor},
     },
@@ -43,6 +45,18 @@ pub(super) enum ConfirmError {
     TooFast(i64),
     #[error(transparent)]
     Gate(GateError),
+    #[error(transparent)]
+    Replan(#[from] ReplanError),
+}
+
+impl ConfirmError {
+    pub(super) const fn exit(&self) -> Exit {
+        match self {
+            Self::Replan(ReplanError::Read(_)) => Exit::Unreadable,
+            Self::Replan(_) | Self::NoTerminal(..) => Exit::Critical,
+            Self::Prompt(_) | Self::Cancelled | Self::TooFast(_) | Self::Gate(_) => Exit::Warnings,
+        }
+    }
 }
 
 /// Prints the first view of a change.
@@ -100,7 +114,52 @@ pub(super) fn ask<W>(
     reason: &str,
     is_flagged: bool,
 ) -> Result<Authorized<W>, ConfirmError> {
-    let (needs, shown) = (change.needs().clone(), Time::now());
+    let shown = answer(&change, is_flagged)?;
+    authorize(change, reason, shown)
+}
+
+/// The end of [`ask_and_plan_again`].
+pub(super) enum Reviewed<W> {
+    Confirmed(Box<Authorized<W>>),
+    /// The second plan does more, and needs a confirmation of its own.
+    Superseded(W),
+}
+
+/// Like [`ask`], for a change that was planned from a snapshot.
+pub(super) async fn ask_and_plan_again<W: WorkKind>(
+    ctx: &Ctx,
+    snapshot: Option<&Snapshot>,
+    rules: &Rules,
+    mut change: Change<W>,
+    reason: &str,
+    is_flagged: bool,
+) -> Result<Reviewed<W>, ConfirmError> {
+    let shown = answer(
+        &change,
+        is_flagged && change.summary().differences.is_empty(),
+    )?;
+    // without a question, the snapshot has only just been read
+    if let Some(snapshot) = snapshot.filter(|_| change.needs().confirmation) {
+        let inputs = PlanInputs {
+            inventory: snapshot.inventory.clone(),
+            profile: ctx.profile.clone(),
+            rules: rules.clone(),
+            now: ctx.now(),
+        };
+        let current =
+            replan::plan_again(ctx, snapshot.reader(), inputs, &change.work().to_work()).await?;
+        if let Some(current) = change.superseded_by(current) {
+            return Ok(Reviewed::Superseded(current));
+        }
+    }
+    Ok(Reviewed::Confirmed(
+        authorize(change, reason, shown)?.into(),
+    ))
+}
+
+/// Gets the user's answer, and returns the time at which it was asked for.
+fn answer<W>(change: &Change<W>, is_flagged: bool) -> Result<Time, ConfirmError> {
+    let (needs, shown) = (change.needs(), Time::now());
     let has_text = !needs.typed.is_empty();
     if needs.confirmation && (has_text || !is_flagged) {
         if !at_terminal() {
@@ -110,18 +169,36 @@ pub(super) fn ask<W>(
                 kind,
             ));
         }
-        prompt(&change)?;
+        prompt(change)?;
     }
     let answer = Confirmation {
-        origin: Origin::Subcommand(reason),
+        origin: Origin::Subcommand(""),
         typed: &needs.typed,
         shown,
         now: Time::now(),
     };
-    change.confirm(answer).map_err(|refused| match refused.1 {
-        GateError::CoolDown(_) => ConfirmError::TooFast(needs.cool_down),
-        other => ConfirmError::Gate(other),
-    })
+    match change.objection(answer) {
+        Some(GateError::CoolDown(_)) => Err(ConfirmError::TooFast(needs.cool_down)),
+        Some(other) => Err(ConfirmError::Gate(other)),
+        None => Ok(shown),
+    }
+}
+
+fn authorize<W>(
+    change: Change<W>,
+    reason: &str,
+    shown: Time,
+) -> Result<Authorized<W>, ConfirmError> {
+    let typed = &change.needs().typed.clone();
+    let answer = Confirmation {
+        origin: Origin::Subcommand(reason),
+        typed,
+        shown,
+        now: Time::now(),
+    };
+    change
+        .confirm(answer)
+        .map_err(|refused| ConfirmError::Gate(refused.1))
 }
 
 fn prompt<W>(change: &Change<W>) -> Result<(), ConfirmError> {
@@ -153,7 +230,12 @@ fn prompt<W>(change: &Change<W>) -> Result<(), ConfirmError> {
 }
 
 /// Takes an operation from its dry run to its outcome, and prints both.
-pub(super) async fn make_operation(ctx: &Ctx, mut plan: OperationPlan, yes: bool) -> Exit {
+pub(super) async fn make_operation(
+    ctx: &Ctx,
+    snapshot: &Snapshot,
+    mut plan: OperationPlan,
+    yes: bool,
+) -> Exit {
     let not_done = |reason: &dyn std::fmt::Display, exit| {
         complain!(
             "redbutton: nothing was done: {}",
@@ -164,23 +246,33 @@ pub(super) async fn make_operation(ctx: &Ctx, mut plan: OperationPlan, yes: bool
     if let Some(reason) = ctx.read_only(&plan.context) {
         return not_done(&format!("read-only: {reason}"), Exit::Critical);
     }
-    let connection = match WriteConnection::of(ctx, &plan, None, Stop::default()).await {
+    let rules = match ctx.rules() {
+        Ok(rules) => rules,
+        Err(exit) => return exit,
+    };
+    let stop = Stop::default();
+    let connection = match WriteConnection::of(ctx, &plan, None, stop.clone()).await {
         Ok(connection) => connection,
         Err(err) => return not_done(&err, Exit::Unreadable),
     };
     let writer = connection.writer();
-    let dry_run = writer.preflight(&mut plan).await;
-    let change = plan.into_change(dry_run);
-    print(change.summary());
-    match &change.summary().dry_run {
-        DryRun::Refused(_) => return not_done(&"its dry run was refused", Exit::Critical),
-        DryRun::Unknown(_) => return not_done(&"its dry run got no response", Exit::Unreadable),
-        DryRun::Passed | DryRun::Partly(_) | DryRun::None => {}
-    }
-    let authorized = match ask(change, "", yes) {
-        Ok(authorized) => authorized,
-        Err(err @ ConfirmError::NoTerminal(..)) => return not_done(&err, Exit::Critical),
-        Err(err) => return not_done(&err, Exit::Warnings),
+    let authorized = loop {
+        replan::warn_of_concurrent(ctx, &mut plan);
+        let dry_run = writer.preflight(&mut plan).await;
+        let change = plan.into_change(dry_run);
+        print(change.summary());
+        match &change.summary().dry_run {
+            DryRun::Refused(_) => return not_done(&"its dry run was refused", Exit::Critical),
+            DryRun::Unknown(_) => {
+                return not_done(&"its dry run got no response", Exit::Unreadable);
+            }
+            DryRun::Passed | DryRun::Partly(_) | DryRun::None => {}
+        }
+        match ask_and_plan_again(ctx, Some(snapshot), &rules, change, "", yes).await {
+            Ok(Reviewed::Confirmed(authorized)) => break *authorized,
+            Ok(Reviewed::Superseded(current)) => plan = current,
+            Err(err) => return not_done(&err, err.exit()),
+        }
     };
     let last = std::sync::Mutex::new(String::new());
     let on_progress = |message: String| {
@@ -192,7 +284,18 @@ pub(super) async fn make_operation(ctx: &Ctx, mut plan: OperationPlan, yes: bool
         }
     };
     let executor = executor(ctx, &user());
-    match writer.execute(authorized, &executor, &on_progress).await {
+    // after ctrl-c it ends its present request, and reports and journals how far it got
+    let interrupts = stop_on_interrupt(stop);
+    let execution = writer.execute(authorized, &executor, &on_progress);
+    let outcome = tokio::select! {
+        biased;
+        () = interrupts => {
+            complain!("redbutton: interrupted twice, so the outcome is unknown: see `redbutton volumes`");
+            return Exit::Unreadable;
+        }
+        outcome = execution => outcome,
+    };
+    match outcome {
         Ok(outcome) => {
             say!("{}", clean(&outcome.describe()));
             match outcome {
@@ -203,5 +306,15 @@ pub(super) async fn make_operation(ctx: &Ctx, mut plan: OperationPlan, yes: bool
             }
         }
         Err(err) => not_done(&err, Exit::Unreadable),
+    }
+}
+
+/// Stops a change at the first ctrl-c, and returns at the second.
+async fn stop_on_interrupt(stop: Stop) {
+    for _ in 0..2 {
+        if tokio::signal::ctrl_c().await.is_err() {
+            return std::future::pending().await;
+        }
+        stop.ask();
     }
 }

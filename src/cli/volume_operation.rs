@@ -109,7 +109,7 @@ pub(super) async fn make(
     let snapshot = read(ctx).await?;
     let objects = [object(&snapshot.inventory)];
     let plan = plan_ways(ctx, &snapshot, operation, &objects)?.remove(0);
-    Ok(make_operation(ctx, plan, yes).await)
+    Ok(make_operation(ctx, &snapshot, plan, yes).await)
 }
 
 /// Says whether volumes outlive their PVCs. Not keeping them is a choice, and so only a note.

@@ -147,11 +147,9 @@ impl FixWorker {
                 let plan = gate.plan(change, &fix, &cluster).await?;
                 return Ok(FixResult::Planned(Box::new(plan)));
             }
-            FixJob::Execute(confirmed, who, inventory, now) => {
-                let (fixer, change) = (self.fixer()?, confirmed.work().change());
-                let cluster = fixer.cluster(change, &inventory, now).await;
+            FixJob::Execute(confirmed, who) => {
                 let executor = executor(&self.ctx, &who);
-                let outcome = git::execute(*confirmed, &cluster, &executor).await;
+                let outcome = git::execute(*confirmed, &executor).await;
                 return Ok(FixResult::Executed(outcome.map_err(|err| err.describe())));
             }
         };

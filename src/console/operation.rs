@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use super::keeping::ShownChoice;
 use crate::{
-    redbutton::{Authorized, DryRun, OperationPlan, Outcome, Stop, Writer},
+    redbutton::{Authorized, DryRun, OperationPlan, Outcome, PlanInputs, Stop, Work, Writer},
     runtime::{
         context::Ctx,
-        journal,
+        replan,
         writer::{WriteConnection, WriterError, executor},
     },
-    sources::monitoring::Connector,
+    sources::{kube::KubeReader, monitoring::Connector},
     tui::{Event, EventSender},
 };
 
@@ -18,6 +18,7 @@ use crate::{
 pub(super) struct OperationWorker {
     pub id: u64,
     pub ctx: Ctx,
+    pub reader: Option<KubeReader>,
     pub alertmanager: Option<Arc<Connector>>,
     pub keeping: ShownChoice,
     pub ui: EventSender,
@@ -25,7 +26,8 @@ pub(super) struct OperationWorker {
 
 impl OperationWorker {
     /// Checks a plan, and adds the other changes in progress on the same objects.
-    pub(super) async fn dry_run(self, mut plan: Box<OperationPlan>) {
+    pub(super) async fn dry_run(self, mut plan: Box<OperationPlan>, inputs: Box<PlanInputs>) {
+        replan::before_dialog(&self.ctx, self.reader.clone(), *inputs, &mut plan).await;
         let dry_run = match self.connect(&plan, Stop::default()).await {
             Ok(connection) => connection.writer().preflight(&mut plan).await,
             Err(err) => DryRun::Unknown(err.to_string()),
@@ -33,15 +35,16 @@ impl OperationWorker {
         if plan.is_for_alertmanager() && matches!(dry_run, DryRun::Refused(_)) {
             self.refresh_alerts();
         }
-        if !plan.operation.is_guided() {
-            match journal::of(&self.ctx).under_way() {
-                Ok(in_flight) => plan.warn_of_concurrent(&in_flight),
-                // the user sees this error before any change, because the intent cannot be written either
-                Err(err) => tracing::warn!(%err, "the journal cannot be read"),
-            }
-        }
+
         let ended = Event::DryRunEnded(self.id, plan, dry_run);
         self.ui.send(ended).await.ok();
+    }
+
+    /// Replies with the second plan of a change.
+    pub(super) async fn plan_again(self, shown: Work, inputs: Box<PlanInputs>) {
+        let current = replan::plan_again(&self.ctx, self.reader, *inputs, &shown).await;
+        let reply = Event::PlannedAgain(self.id, current.map_err(|err| err.to_string()));
+        self.ui.send(reply).await.ok();
     }
 
     async fn connect(

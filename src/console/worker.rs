@@ -191,8 +191,12 @@ impl Worker {
                     task.abort();
                 }
             }
-            Job::DryRun(id, plan) => {
-                let work = self.operation_worker(id).dry_run(plan);
+            Job::PlanAgain(id, shown, inputs) => {
+                let work = self.operation_worker(id).plan_again(shown, inputs);
+                self.session.read(work);
+            }
+            Job::DryRun(id, plan, inputs) => {
+                let work = self.operation_worker(id).dry_run(plan, inputs);
                 self.session.read(work);
             }
             Job::Execute { id, confirmed, who } => {
@@ -340,6 +344,7 @@ impl Worker {
     fn operation_worker(&self, id: u64) -> OperationWorker {
         OperationWorker {
             id,
+            reader: self.session.reader(),
             alertmanager: self.session.alertmanager.clone(),
             keeping: self.session.keeping.clone(),
             ctx: self.ctx.clone(),

@@ -8,7 +8,10 @@ mod types;
 use std::collections::BTreeSet;
 
 use self::types::symptom;
-use super::{Level, capacity, drift, node_update, superseded};
+use super::{
+    Level, capacity, drift, node_update, superseded,
+    volumes::{released::is_reserved, terminating::is_at_risk},
+};
 use crate::{
     domain::{
         App, Claim, CompactSort, ConditionStatus, Conditions, ContainerState, Health, Kind,
@@ -205,10 +208,15 @@ fn last_warning(inventory: &Inventory, kind: &str, meta: &crate::domain::Meta) -
 fn claim_symptom(inventory: &Inventory, claim: &Claim, now: Time) -> Option<Symptom> {
     let key = &claim.meta.key;
     if let Some(since) = claim.meta.deleting.time() {
+        let level = if is_at_risk(inventory, claim) {
+            Level::Critical
+        } else {
+            Level::Warning
+        };
         return Some(Symptom {
             why: deletion_blocker(inventory, claim),
             since: Some(since),
-            ..symptom(Level::Warning, claim.reference(), "Terminating")
+            ..symptom(level, claim.reference(), "Terminating")
         });
     }
     match &*claim.phase {
@@ -327,6 +335,17 @@ fn vm_symptom(vm: &Vm, now: Time) -> Option<Symptom> {
 fn replaced_volumes(inventory: &Inventory, found: &mut Vec<Symptom>) {
     let mut seen = BTreeSet::new();
     for volume in released_volumes(inventory) {
+        if is_reserved(volume) {
+            found.push(Symptom {
+                since: volume.phase_since,
+                ..symptom(
+                    Level::Warning,
+                    volume.reference(),
+                    "in an unfinished rebind",
+                )
+            });
+            continue;
+        }
         let pvc = successor(inventory, volume);
         if let Some(pvc) = pvc.filter(|pvc| seen.insert(&pvc.meta.key)) {
             found.push(Symptom {

@@ -44,7 +44,7 @@ pub(crate) use server_table::{
 };
 pub use sources::{Identity, SourceId, SourceState, SourceStatus};
 pub use store::Inventory;
-pub(crate) use supplement::Supplement;
+pub(crate) use supplement::{Basis, Supplement};
 pub use table::Table;
 pub use update::{ObjectChange, Update};
 pub(crate) use usage::NODE_RETENTION;

@@ -78,6 +78,8 @@ pub struct Inventory {
     /// The reasons that sources have marked as time-outs.
     pub(super) timeouts: Arc<std::collections::BTreeSet<Text>>,
     pub(super) details: super::Details,
+    /// The server's answers on whether single objects exist. They outrank the tables.
+    pub(super) checked: Arc<BTreeMap<ObjectRef, Lookup<()>>>,
     pub(super) pve_details: Arc<BTreeMap<Text, Arc<PveDetails>>>,
     pub(super) keeping: Arc<super::Keeping>,
     pub(super) monitoring: super::Monitoring,

@@ -1,7 +1,9 @@
-//! Objects that were read for one change, because the inventory does not watch their kinds.
+//! Objects that are read for one change, and go into a copy of the inventory.
 
-use super::Inventory;
-use crate::domain::{Kind, Object, ObjectRef};
+use std::{collections::BTreeSet, sync::Arc};
+
+use super::{Inventory, ObjectChange, Update};
+use crate::domain::{Kind, Lookup, Object, ObjectRef, Text};
 
 /// Objects that are added to a copy of the inventory while a change is planned.
 #[derive(Clone, Debug, Default)]
@@ -20,6 +22,48 @@ impl Inventory {
             && (Kind::parse(&object.kind).is_none() || self.object(object).is_none())
     }
 
+    /// Records the server's answer on whether an object exists.
+    pub(crate) fn set_checked(&mut self, object: ObjectRef, answer: Lookup<()>) {
+        Arc::make_mut(&mut self.checked).insert(object, answer);
+    }
+
+    pub(crate) fn was_checked(&self, object: &ObjectRef) -> bool {
+        self.checked.contains_key(object)
+    }
+
+    /// Replaces the objects of a kind, in one namespace unless it is empty.
+    pub(crate) fn replace_all(&mut self, kind: &str, namespace: &str, objects: Vec<Object>) {
+        if let Some(kind) = Kind::parse(kind) {
+            let keys = objects.iter().map(|it| it.meta().key.clone()).collect();
+            let namespace = (!namespace.is_empty()).then(|| namespace.into());
+            self.apply(Update::Listed {
+                kind,
+                namespace,
+                keys,
+            });
+        } else {
+            let known = self.objects_of_kind(kind);
+            for object in known
+                .iter()
+                .filter(|it| namespace.is_empty() || it.key.namespace == namespace)
+            {
+                self.forget(object);
+            }
+        }
+        for object in objects {
+            self.put(object);
+        }
+    }
+
+    /// Removes an object of any kind.
+    pub(crate) fn forget(&mut self, object: &ObjectRef) {
+        let key = object.key.clone();
+        self.apply(Update::Changes(vec![match Kind::parse(&object.kind) {
+            Some(kind) => ObjectChange::Gone(kind, key),
+            None => ObjectChange::GoneCustom(object.kind.clone(), key),
+        }]));
+    }
+
     /// Returns a copy that also has the objects of a supplement.
     pub(crate) fn with_supplement(&self, supplement: &Supplement) -> Self {
         let mut inventory = self.clone();
@@ -27,5 +71,21 @@ impl Inventory {
             inventory.put(object.clone());
         }
         inventory
+    }
+}
+
+/// What a plan rests on, and is read from the server before it is sent.
+#[derive(Debug, Default)]
+pub(crate) struct Basis {
+    /// Kinds, each with a namespace. An empty one stands for the whole cluster.
+    pub lists: BTreeSet<(Text, Text)>,
+    pub objects: BTreeSet<ObjectRef>,
+    /// The objects of which only their existence counts.
+    pub required: BTreeSet<ObjectRef>,
+}
+
+impl Basis {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.lists.is_empty() && self.objects.is_empty() && self.required.is_empty()
     }
 }

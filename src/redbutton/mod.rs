@@ -35,7 +35,7 @@ pub use gate::glass::{Glass, GlassError, ReadOnly};
 pub use gate::tier_overrides::Rules;
 pub(crate) use gate::tier_overrides::{NamedAction, named_actions};
 pub(crate) use gate::{
-    change::{Change, Work},
+    change::{Change, Work, WorkKind},
     confirm::{Authorized, AuthorizedWork, Confirmation, Origin},
     outlook::{Section, Statement, Topic},
     summary::{Route, Summary},
@@ -49,7 +49,6 @@ pub use model::outcome::Outcome;
 pub use model::target::Target;
 pub use model::tier::Tier;
 pub(crate) use model::{
-    data_effect::DataChanged,
     drift::InGit,
     git_way::{GitField, GitLookup, GitWay},
     plan::{OperationPlan, TargetDetails},
@@ -59,4 +58,5 @@ pub(crate) use operation::proxmox::plan::{GuestOptions, plan as plan_guests};
 pub(crate) use planner::{
     impact::{gitops::describe_sources, ownership::CRD},
     plan_change, plan_operation,
+    replan::{NotPlanned, PlanInputs},
 };

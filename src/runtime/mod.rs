@@ -26,6 +26,7 @@ pub(crate) mod output;
 pub(crate) mod policy;
 mod policy_inputs;
 pub(crate) mod print;
+pub(crate) mod replan;
 pub(crate) mod requests;
 pub(crate) mod runbooks;
 pub(crate) mod snapshot;

@@ -41,7 +41,7 @@ use crate::{
         incidents::SharedScan,
         timeline::{TimedChange, timeline},
     },
-    inventory::{Inventory, Supplement},
+    inventory::Inventory,
     journal::{Record, Registry},
     mask::RowScanner,
     redbutton::{Glass, OperationPlan, ReadOnly, Rules, keep::SavedVolume, reveal::Revealed},
@@ -146,8 +146,6 @@ pub struct App {
     /// Rows that fit on the screen, for paging; set by the view's layout of the last frame.
     pub(super) page: usize,
     pub(super) interactive: Interactive,
-    /// The unwatched objects of the latest plan, which is made again when it is confirmed.
-    pub(super) planned_with: Supplement,
     /// The port-forwards, oldest first. They outlive a context switch.
     pub(super) forwards: Vec<Forward>,
     /// The changes that other programs have requested.
@@ -246,7 +244,6 @@ impl App {
             side_panel: true,
             page: 20,
             interactive: Interactive::default(),
-            planned_with: Supplement::default(),
             forwards: Vec::new(),
             requests: Requests::default(),
             row_scanner: RowScanner::default(),

@@ -25,7 +25,8 @@ use crate::{
     inventory::{Inventory, Keeping, MonitoringUpdate, Supplement, Update},
     journal::{Record, Registry},
     redbutton::{
-        Authorized, DryRun, GitLookup, GitWay, Glass, OperationPlan, Outcome, Settled,
+        Authorized, DryRun, GitLookup, GitWay, Glass, OperationPlan, Outcome, PlanInputs, Settled,
+        Work,
         command::{Assessment, ClearedCommand, Judgement},
         keep::SavedVolume,
         requests::Arrival,
@@ -78,7 +79,9 @@ pub(crate) enum Job {
         of: Option<Time>,
     },
     /// Run the dry run of a plan. Its result is delivered under this ID.
-    DryRun(u64, Box<OperationPlan>),
+    DryRun(u64, Box<OperationPlan>, Box<PlanInputs>),
+    /// Plan the change of the dialog with this ID again, from what the server has now.
+    PlanAgain(u64, Work, Box<PlanInputs>),
     /// Execute a confirmed plan.
     Execute {
         /// The ID under which progress and outcome are delivered.
@@ -204,7 +207,10 @@ impl Job {
             Self::Resources(request) => Event::Resources(request.refuse(reason)),
             Self::Supplement(id, ..) => Event::Supplement(id, Err(reason.into())),
             Self::Edit(id, _) => Event::Edit(id, EditReply::Failed(reason.into())),
-            Self::DryRun(id, plan) => Event::DryRunEnded(id, plan, DryRun::Refused(reason.into())),
+            Self::PlanAgain(id, ..) => Event::PlannedAgain(id, Err(reason.into())),
+            Self::DryRun(id, plan, _) => {
+                Event::DryRunEnded(id, plan, DryRun::Refused(reason.into()))
+            }
             Self::Reveal(id, _) => Event::Reveal(id, RevealReply::Failed(reason.into())),
             Self::Log(request) => Event::LogRefused(request.id, LogFailure::new(reason)),
             Self::Interactive(_) => Event::Interactive(InteractiveReply::NotRun(reason.into())),
@@ -277,6 +283,8 @@ pub(crate) enum Event {
     GitWays(u64, Vec<GitLookup>),
     /// The assessment of a typed push; `None` if the request was refused.
     PushPlanned(u64, Option<Assessment>),
+    /// The second plan of a change, or the reason why it must not be sent.
+    PlannedAgain(u64, Result<Work, String>),
     Evidence(Result<Box<EvidenceBundle>, String>),
     /// The capacity report, and the time it took.
     Capacity(Result<Arc<CapacityReport>, String>, Duration),
@@ -374,6 +382,7 @@ impl Event {
             | Self::Assistant(..)
             | Self::GitWays(..)
             | Self::PushPlanned(..)
+            | Self::PlannedAgain(..)
             | Self::Evidence(_)
             | Self::Capacity(..)
             | Self::UrlNotOpened(..)

@@ -2,6 +2,7 @@
 
 use super::{
     app::{App, Screen},
+    diagnosis::rescue::Rescue,
     overview,
 };
 use crate::domain::ObjectRef;
@@ -25,11 +26,10 @@ pub(crate) fn current(app: &App) -> Option<ObjectRef> {
         Some(Screen::Text(view)) => Some(view.about.clone()),
         Some(Screen::Assistant(id)) => app.questions.get(id).map(|question| question.object()),
         Some(Screen::Fix(id)) => app.fixes.get(id).map(|fix| fix.object()),
-        Some(Screen::Guide(guide)) => Some(
-            guide
-                .current()
-                .map_or_else(|| guide.subject.clone(), |cause| cause.object.clone()),
-        ),
+        Some(Screen::Guide(guide)) => Some(guide.current().map_or_else(
+            || guide.subject.clone(),
+            |cause| Rescue::of(app, cause).map_or_else(|| cause.object.clone(), |it| it.pv),
+        )),
     }
 }
 

@@ -10,6 +10,7 @@ use super::{
     chrome::{command_bar, help, picker, state::InputKind},
     detail::line::DetailLine,
     diagnosis::{
+        rescue::Rescue,
         scan::{self, apply_scan, diagnose, scan_if_due},
         scan_state::ScanState,
     },
@@ -135,6 +136,7 @@ pub(super) fn on_event(app: &mut App, event: Event) {
         Event::Assistant(id, reply) => assistant::update::on_reply(app, id, reply),
         Event::Fix(reply) => fix::update::on_reply(app, reply),
         Event::GitWays(id, found) => confirm::on_git_ways(app, id, found),
+        Event::PlannedAgain(id, current) => modal::confirm::replan::on_planned(app, id, current),
         Event::PushPlanned(id, found) => command::on_push_planned(app, id, found),
         Event::Evidence(result) => super::diagnosis::copy::on_reply(app, result),
         Event::Capacity(result, took) => capacity::refresh::on_report(app, &result, took),
@@ -318,7 +320,10 @@ fn perform(app: &mut App, act: Act) {
         Act::Describe => navigation::describe(app),
         Act::Pods => navigation::open_pods(app),
         Act::Diagnose => diagnose(app),
-        Act::Fix => fix::update::open(app),
+        Act::Fix => match Rescue::selected(app) {
+            Some(rescue) => rescue.begin(app),
+            None => fix::update::open(app),
+        },
         Act::FixValue
         | Act::FixEdit
         | Act::FixFetch

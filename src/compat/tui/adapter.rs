@@ -8,10 +8,10 @@ use super::{
     protocol::{Effect, Msg},
 };
 use crate::{
-    redbutton::OperationPlan,
+    redbutton::{OperationPlan, PlanInputs, Work},
     tui::{
-        App, Closed, EventSender, Job, JobReceiver, RunOptions, Stamped, TerminalError, apply,
-        masked_view, queues, run_linked,
+        App, Closed, Event, EventSender, Job, JobReceiver, RunOptions, Stamped, TerminalError,
+        apply, masked_view, queues, run_linked,
     },
 };
 
@@ -20,6 +20,12 @@ pub fn update(app: &mut App, msg: Msg) -> Vec<Effect> {
     let earlier = app.outbox.len();
     let event = event_of(msg, || app.awaited_plan());
     apply(app, event);
+    let is_replan = |job: &Job| matches!(job, Job::PlanAgain(..));
+    if let Some(at) = app.outbox.iter().position(is_replan)
+        && let Job::PlanAgain(id, shown, inputs) = app.outbox.remove(at)
+    {
+        apply(app, planned_again(id, &shown, &inputs));
+    }
     let mut effects = Vec::new();
     for job in app.outbox.split_off(earlier) {
         match effect_of(job) {
@@ -66,7 +72,7 @@ async fn connect(
         let sent = tokio::select! {
             biased;
             Some(job) = jobs.recv() => {
-                if let Job::DryRun(id, plan) = &job.item {
+                if let Job::DryRun(id, plan, _) = &job.item {
                     awaited = Some((*id, OperationPlan::clone(plan)));
                 }
                 serve(job, &effects, &ui).await
@@ -101,6 +107,7 @@ async fn serve(
             job.run(ui.of(generation)).await;
             None
         }
+        Job::PlanAgain(id, shown, inputs) => Some(planned_again(id, &shown, &inputs)),
         other => match effect_of(other) {
             Ok(effect) => {
                 effects.send(effect).ok();
@@ -113,6 +120,11 @@ async fn serve(
         Some(event) => ui.of(generation).send(event).await,
         None => Ok(()),
     }
+}
+
+/// No effect asks a caller to read, so the second plan is made from the updates that it has sent.
+fn planned_again(id: u64, shown: &Work, inputs: &PlanInputs) -> Event {
+    Event::PlannedAgain(id, shown.plan_again(inputs).map_err(|err| err.to_string()))
 }
 
 #[cfg(test)]

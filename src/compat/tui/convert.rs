@@ -125,9 +125,9 @@ pub(super) fn effect_of(job: Job) -> Result<Effect, Box<Job>> {
             follow,
             timestamps: true,
         },
-        Job::DryRun(id, plan) => match Plan::try_of((*plan).clone()) {
+        Job::DryRun(id, plan, inputs) => match Plan::try_of((*plan).clone()) {
             Some(released) => Effect::Preflight(Box::new(released)),
-            None => return Err(Box::new(Job::DryRun(id, plan))),
+            None => return Err(Box::new(Job::DryRun(id, plan, inputs))),
         },
         Job::Execute { id, confirmed, who } => match Confirmed::try_of(confirmed) {
             Ok(confirmed) => Effect::Execute {

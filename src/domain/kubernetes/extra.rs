@@ -113,6 +113,8 @@ extra_fields! {
         pub deletes_pvcs: bool,
         /// A StatefulSet's `spec.ordinals.start`.
         pub first_ordinal: i32,
+/// A Deployment's `maxUnavailable` as a number of pods.
+pub max_unavailable: i32,
     }
 
     Job => struct JobExtras {

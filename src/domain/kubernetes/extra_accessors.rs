@@ -5,7 +5,7 @@ use crate::domain::{
     Ingress, IngressExtras, Job, JobExtras, Meta, Migration, MigrationAbort, MigrationExtras,
     NetworkPolicy, NetworkPolicyExtras, Peer, Pod, PodExtras, PolicyPort, Quantity, Revision,
     RevisionExtras, Service, ServiceExtras, StartFailure, Text, Time, Vm, VmExtras, VmSize, Vmi,
-    VmiExtras, Volume, VolumeExtras, Workload, WorkloadExtras,
+    VmiExtras, Volume, VolumeExtras, Workload, WorkloadExtras, WorkloadKind,
 };
 
 impl Meta {
@@ -190,6 +190,18 @@ impl Workload {
     pub(crate) fn deletes_pvcs(&self) -> bool {
         let extra = self.meta.extra::<WorkloadExtras>();
         extra.is_some_and(|extra| extra.deletes_pvcs)
+    }
+
+    /// The number of pods that a rollout stops before any new one is ready.
+    pub(crate) fn stopped_first(&self) -> i32 {
+        match self.kind {
+            _ if self.strategy == "Recreate" => self.desired,
+            WorkloadKind::Deployment => self
+                .meta
+                .extra::<WorkloadExtras>()
+                .map_or(0, |extra| extra.max_unavailable),
+            _ => 1,
+        }
     }
 
     /// The ordinals of a StatefulSet's pods at a number of replicas.

@@ -1,6 +1,6 @@
 //! Gives a StorageClass the reclaim policy Retain.
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::{
     NoFix,
@@ -14,7 +14,7 @@ use crate::{
     },
     insight::volumes::keeping::{
         RETAIN,
-        class::{operator_of, remedy},
+        class::{deletes_volumes, is_of_lvms, operator_of, remedy},
     },
     inventory::Inventory,
     text::shell_word,
@@ -31,6 +31,9 @@ pub(crate) fn for_class(
 ) -> Result<Proposal, NoFix> {
     let name = &object.key.name;
     let class = inventory.classes.get(&object.key);
+    if class.is_some_and(|class| is_of_lvms(class) && deletes_volumes(class)) {
+        return copy_of(inventory, manifest, object);
+    }
     if let Some(class) = class.filter(|class| operator_of(class).is_some()) {
         let remedy = remedy(class);
         return Err(NoFix::Undecided(format!(
@@ -54,6 +57,48 @@ pub(crate) fn for_class(
     let mut proposal = target.propose(summary, reason.into(), edits)?;
     proposal.notes.extend([REPLACED, SCOPE].map(String::from));
     Ok(proposal)
+}
+
+/// Adds a class like one of LVM Storage, beside the LVMCluster or another class that is in Git.
+fn copy_of(
+    inventory: &Inventory,
+    manifest: &dyn Fn(&ObjectRef) -> Option<Value>,
+    class: &ObjectRef,
+) -> Result<Proposal, NoFix> {
+    let original = &class.key.name;
+    let name = format!("{original}-retain");
+    if inventory.classes.find("", &name).is_some() {
+        return Err(NoFix::Undecided(format!(
+            "StorageClass {name} exists: name it in new PVCs"
+        )));
+    }
+    let mut copy = manifest(class).ok_or_else(|| NoFix::Unreadable(class.clone()))?;
+    // with the operator's labels, the operator would delete it
+    copy["metadata"] = json!({"name": name});
+    copy["reclaimPolicy"] = RETAIN.into();
+    let is_in_git = |object: &ObjectRef| {
+        inventory
+            .object(object)
+            .is_some_and(|it| !inventory.apps_managing(it.kind(), it.meta()).is_empty())
+    };
+    let mut neighbours = ["LVMCluster", "StorageClass"]
+        .into_iter()
+        .flat_map(|kind| inventory.objects_of_kind(kind));
+    Ok(Proposal {
+        object: neighbours.find(is_in_git).unwrap_or_else(|| class.clone()),
+        summary: format!("Add StorageClass {name}, which keeps its volumes"),
+        reason: format!(
+            "LVM Storage cannot change the reclaim policy of {original}, and with Delete a push that removes a PVC deletes its data."
+        ),
+        edits: Vec::new(),
+        new_manifest: Some(copy),
+        notes: vec![
+            format!(
+                "New PVCs must name {name} as their storageClassName. Do not change it in an existing PVC: that field is immutable."
+            ),
+            SCOPE.into(),
+        ],
+    })
 }
 
 impl Proposal {

@@ -23,7 +23,7 @@ use crate::{
 pub(crate) use names::SEARCHED_BYTES;
 pub(crate) use namespace::NamespaceIndex;
 pub(crate) use neighbours::OWNER;
-pub(crate) use pod_spec::{Need, config_of, need, spec_of};
+pub(crate) use pod_spec::{Need, config_of, need, required_by, spec_of};
 
 /// How a source relates to a target. A target need not exist.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

@@ -103,3 +103,18 @@ pub(crate) fn config_of(namespace: &str, spec: &PodSpec) -> Vec<DetailKey> {
         });
     distinct(config).collect()
 }
+
+/// Returns the objects without which a pod cannot start, apart from those that Kubernetes provides.
+pub(crate) fn required_by(namespace: &str, spec: &PodSpec) -> Vec<ObjectRef> {
+    let required = uses(spec)
+        .into_iter()
+        .filter_map(|(_, kind, name, need)| match (kind, name) {
+            _ if need != Need::Required || name.is_empty() => None,
+            ("ServiceAccount", "default") => None,
+            (CONFIG_MAP, _) if PLATFORM_CONFIG_MAPS.contains(&name) => None,
+            ("PriorityClass", _) if name.starts_with("system-") => None,
+            ("PriorityClass" | "RuntimeClass", _) => Some(ObjectRef::new(kind, "", name)),
+            _ => Some(ObjectRef::new(kind, namespace, name)),
+        });
+    distinct(required).collect()
+}

@@ -23,17 +23,15 @@ mod rules;
 mod score;
 mod storage_classes;
 mod suppress;
-pub(super) mod wildcard;
+pub(crate) mod wildcard;
 mod workload;
 
 use std::collections::BTreeMap;
 
-use crate::domain::secret_patterns;
-
 use serde::Serialize;
 
 use crate::{
-    domain::{CompactSort, Profile, Text, Time},
+    domain::{CompactSort, Profile, Text, Time, secret_patterns},
     inventory::Inventory,
 };
 

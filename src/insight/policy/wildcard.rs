@@ -1,7 +1,7 @@
 //! Matches the name patterns of profiles and suppressions.
 
 /// Whether `text` matches `pattern`, in which `*` matches any text.
-pub(in crate::insight) fn glob_matches(pattern: &str, text: &str) -> bool {
+pub(crate) fn glob_matches(pattern: &str, text: &str) -> bool {
     match pattern.split_once('*') {
         None => pattern == text,
         Some((head, tail)) => text.strip_prefix(head).is_some_and(|rest| {

@@ -242,3 +242,14 @@ pub(crate) fn on_eviction<'a>(inventory: &'a Inventory, pod: &'a Pod) -> Option<
         _ => None,
     }
 }
+
+/// Whether the node selector or the node affinity of a running VM excludes every other node.
+pub(crate) fn is_pinned(inventory: &Inventory, vmi: &Vmi) -> bool {
+    let mut others = inventory
+        .nodes
+        .iter()
+        .filter(|node| *node.meta.name() != vmi.node)
+        .peekable();
+    let pod = inventory.launchers(vmi).find(|pod| !pod.is_finished());
+    others.peek().is_some() && pod.is_some_and(|pod| others.all(|node| !pod.spec.selects(node)))
+}

@@ -4,3 +4,4 @@ pub mod backup;
 pub(crate) mod keeping;
 pub(crate) mod released;
 pub(super) mod storage_path;
+pub(crate) mod terminating;

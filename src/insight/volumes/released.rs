@@ -47,11 +47,11 @@ pub(crate) fn describe_use(volume: &Volume) -> String {
         (3600, "hour"),
         (60, "minute"),
     ];
-    let noted = UseNote::of(volume).and_then(|note| note.since.parse::<Time>().ok());
+
     let released = volume
         .phase_since
         .filter(|_| !is_reserved(volume) && volume.phase != "Bound");
-    match (noted.or(volume.meta.created.time()), released) {
+    match (first_use(volume), released) {
         (Some(from), Some(until)) => {
             let seconds = until.duration_since(from).as_secs().max(0);
             let unit = UNITS.into_iter().find(|(length, _)| seconds >= 2 * length);
@@ -95,20 +95,40 @@ pub(crate) fn released_volumes(inventory: &Inventory) -> Vec<&Arc<Volume>> {
     released
 }
 
-/// Returns the PVC that has the name of the volume's former PVC, and gives a pod or a VM another volume
-/// although nobody chose that.
+/// Like [`replacement`], if a pod or a VM uses that PVC.
 pub(crate) fn successor<'a>(inventory: &'a Inventory, volume: &Volume) -> Option<&'a Arc<Claim>> {
+    replacement(inventory, volume).filter(|pvc| {
+        let mut users = inventory.pods_of_claim(&pvc.meta.key);
+        users.any(|pod| pod.node.is_some() && !pod.is_finished())
+            || vm_of(inventory, &pvc.meta.key).is_some()
+    })
+}
+
+/// Returns the PVC that has the name of the volume's former PVC, and has another volume although
+/// nobody chose that.
+pub(crate) fn replacement<'a>(inventory: &'a Inventory, volume: &Volume) -> Option<&'a Arc<Claim>> {
     let pvc = inventory.claims.get(former_pvc(volume)?)?;
     let present = inventory.volumes.find("", &pvc.volume)?;
     let is_new = pvc.phase == "Bound" && present.meta.key != volume.meta.key;
     let is_restored = pvc.meta.annotations.has(RESTORED_FROM) || pvc.meta.labels.has(RESTORE_LABEL);
     let was_chosen = is_restored || is_displaced(volume) || present.meta.annotations.has(REBOUND);
-    let mut pods = inventory.pods_of_claim(&pvc.meta.key);
-    let is_used = pods.any(|pod| pod.node.is_some() && !pod.is_finished())
-        || vm_of(inventory, &pvc.meta.key).is_some();
+
     let is_scratch = matches!(
         why_left_alone(volume, pvc, &inventory.keeping().exclusions),
         Some(LeftAlone::Temporary(_) | LeftAlone::Excluded(_))
     );
-    (is_new && is_used && !was_chosen && !is_scratch).then_some(pvc)
+    (is_new && !was_chosen && !is_scratch).then_some(pvc)
+}
+
+/// Returns the kept volumes that could give a PVC its data back, the most recent loss first.
+pub(crate) fn predecessors<'a>(inventory: &'a Inventory, pvc: &Key) -> Vec<&'a Arc<Volume>> {
+    let mut all = released_volumes(inventory);
+    all.retain(|pv| former_pvc(pv) == Some(pvc) && !is_displaced(pv));
+    all
+}
+
+/// When a volume was first created. Its PV is younger if it was created again from the journal.
+pub(super) fn first_use(volume: &Volume) -> Option<Time> {
+    let noted = UseNote::of(volume).and_then(|note| note.since.parse().ok());
+    noted.or(volume.meta.created.time())
 }

@@ -84,6 +84,9 @@ impl Inventory {
 
     /// Whether an object of any kind exists.
     pub(crate) fn exists(&self, object: &ObjectRef) -> Lookup<()> {
+        if let Some(answer) = self.checked.get(object) {
+            return answer.clone();
+        }
         let namespace = &object.key.namespace;
         match Kind::parse(&object.kind) {
             _ if self.object(object).is_some() => Lookup::Found(()),

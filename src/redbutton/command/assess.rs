@@ -1,8 +1,8 @@
-//! Decides what a typed command needs before it runs, and checks a change again when it is confirmed.
+//! Decides what a typed command needs before it runs.
 //! The console, `redbutton run` and user commands all ask here.
 
 use super::{
-    Judgement, Needs, TypedCommand, judge_line,
+    Judgement, Needs, TypedCommand,
     normalize::Context,
     to_plan::{
         extent::reached_by,
@@ -13,16 +13,12 @@ use super::{
 use crate::{
     domain::{CompactSort, Kind, Profile, Time},
     inventory::Inventory,
-    journal::Registry,
     redbutton::{
         DataAtRisk, DryRun, ImpactLevel, ImpactLine, OperationPlan, Refusal, Rules, Tier,
         git::{ClusterState, TypedPush},
-        model::data_effect::{DataChanged, DataEffect},
+        model::data_effect::DataEffect,
         operation::Operation,
-        planner::{
-            impact::reach::{has_exposed_volume, plan_reach},
-            replan::replan,
-        },
+        planner::impact::reach::{has_exposed_volume, plan_reach},
     },
 };
 
@@ -130,7 +126,14 @@ impl Assessment {
         }
     }
 
-    pub(super) fn effect(&self) -> &OperationPlan {
+    pub(in crate::redbutton) fn effect_mut(&mut self) -> &mut OperationPlan {
+        match self {
+            Self::Planned(plan) => plan,
+            Self::Unplanned(reach) => &mut reach.effect,
+        }
+    }
+
+    pub(in crate::redbutton) fn effect(&self) -> &OperationPlan {
         match self {
             Self::Planned(plan) => plan,
             Self::Unplanned(reach) => &reach.effect,
@@ -179,11 +182,13 @@ impl Assessment {
     }
 
     /// Gives the commands of a line their configured tiers and cool-down.
-    pub(crate) fn with_rules_for_parts(mut self, rules: &Rules) -> Self {
-        if let Self::Unplanned(reach) = &mut self {
-            for part in &mut reach.parts {
-                part.apply_rules(rules);
-            }
+    pub(crate) fn with_rules(mut self, rules: &Rules) -> Self {
+        match &mut self {
+            Self::Planned(plan) => plan.apply_rules(rules),
+            Self::Unplanned(reach) => reach
+                .parts
+                .iter_mut()
+                .for_each(|part| part.apply_rules(rules)),
         }
         self
     }
@@ -192,13 +197,6 @@ impl Assessment {
     /// delete more than Argo CD's last comparison shows.
     pub(crate) fn depends_on_preflight(&self, judgement: &Judgement) -> bool {
         judgement.tier > Tier::Nudge && self.plan().is_some_and(|plan| plan.operation.deploys())
-    }
-
-    /// Compares the volumes that were shown, and their backups, with those of a later assessment.
-    pub(crate) fn compare(&self, current: &Self) -> Result<(), DataChanged> {
-        self.data().compare(&current.data())?;
-        self.push()
-            .map_or(Ok(()), |shown| shown.still_deletes_nothing(current.push()))
     }
 }
 
@@ -267,32 +265,4 @@ fn add_unknown(effect: &mut OperationPlan, unknown: &[Unknown], inventory: &Inve
 
 fn typed_push(judgement: &Judgement) -> Option<TypedPush> {
     TypedPush::parse(&judgement.line).filter(|_| !judgement.shell)
-}
-
-/// Plans any change again, right before it is sent, and compares the volumes that it deletes and their
-/// backups with those that were shown.
-pub(crate) fn check_plan_again(
-    shown: &OperationPlan,
-    inventory: &Inventory,
-    profile: &Profile,
-    now: Time,
-) -> Result<(), DataChanged> {
-    if shown.operation.is_guided() {
-        return shown.check_caused_deletions(inventory, profile, now);
-    }
-    // A typed command selects its objects again. A deployment keeps the manifests that its preflight read.
-    let has_manifests = shown.operation.deploys() && !shown.apps.shown.is_empty();
-    let current = match shown.commands.first() {
-        // the inventory would ask for the override again
-        _ if shown.is_cleared_by_preflight() => return Ok(()),
-        Some(line) if shown.runs_as_typed && !has_manifests => {
-            let judgement = judge_line(line, &Registry::default());
-            Assessment::of(&judgement, inventory, profile, now).data()
-        }
-        // a guest has no PVCs, and its executor compares its configuration
-        _ if shown.targets.iter().any(|target| target.object.is_guest()) => return Ok(()),
-        _ => replan(shown, inventory, profile, now)
-            .map_or_else(DataEffect::default, |plan| DataEffect::of(&plan)),
-    };
-    DataEffect::of(shown).compare(&current)
 }

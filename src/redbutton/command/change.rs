@@ -7,10 +7,9 @@ use crate::{
     redbutton::{
         Change, DryRun, ImpactLevel, ImpactLine, OperationPlan, Route, Tier,
         command::{TerminalUse, terminal_use},
-        gate::needs::Needs,
-        gate::summary::Summary,
+        gate::{needs::Needs, summary::Summary},
         git::{TypedPush, only_changes_checkout},
-        model::stakes::Stakes,
+        model::{prediction::Prediction, stakes::Stakes},
     },
 };
 
@@ -49,11 +48,16 @@ impl TypedCommand {
             Some(plan) => Summary::of_plan(plan, dry_run),
             None => self.without_plan(),
         };
+        let mut results = self.assessment.effect().predictions().iter();
+        let stays_down = results.any(|it| matches!(it.result, Prediction::StaysDown(_)));
         let summary = Summary {
             context: context.into(),
             namespace: namespace.map(str::to_owned),
             is_read_only: runs_freely(judgement),
-            is_approved: !is_asked(judgement) && !has_failed,
+            is_approved: !is_asked(judgement)
+                && !has_failed
+                && !stays_down
+                && effect.differences.is_empty(),
             is_uncertain: self.assessment.is_uncertain(is_asked(judgement)),
             is_typed: true,
             word: match self.typed_for_parts(|needs| needs.typed) {
@@ -95,16 +99,35 @@ impl TypedCommand {
             None => (Route::Command, judgement.tier),
         };
         let parts = || assessment.parts().iter();
-        let tier = parts().map(|part| part.tier).fold(tier, Tier::max);
+        let predicted = effect.predictions().iter().map(|it| it.result.tier());
+        let of_data = volumes.needs_override().then_some(Tier::Destroy);
+        let tier = parts()
+            .map(|part| part.tier)
+            .chain(predicted)
+            .chain(of_data)
+            .fold(tier, Tier::max);
+        let emptied = effect
+            .predictions()
+            .iter()
+            .filter(|it| it.result == Prediction::LosesFiles)
+            .count();
         let title = match volumes.pvcs().count() {
             0 if assessment.push().is_some() => "Push to Git".into(),
             0 if route == Route::Checkout => "Change the checkout".into(),
             0 if volumes.needs_override() => "Run a command that can delete data".into(),
             0 if terminal_use(&judgement.line) == Some(TerminalUse::Shell) => "Open a shell".into(),
             0 => "Run a command as typed".into(),
+            pvcs if assessment.push().is_some() => {
+                format!("Push to Git, which can delete {}", counted(pvcs, "PVC"))
+            }
+            pvcs if pvcs == emptied => format!("Remove files of {}", counted(pvcs, "PVC")),
             pvcs => format!("Run a command that can delete {}", counted(pvcs, "PVC")),
         };
         let mut impact = verdict_lines(judgement);
+        // no approval covers this
+        if judgement.verdict == Verdict::Allowed && (volumes.reaches_data() || effect.has_loss()) {
+            impact.clear();
+        }
         impact.extend(effect.impact.iter().cloned());
         let unknown = match assessment.refusal() {
             Some(refusal) => Some(refusal.to_string()),
@@ -116,6 +139,8 @@ impl TypedCommand {
             title,
             commands: vec![judgement.line.clone()],
             targets: effect.targets.clone(),
+            undo: assessment.push().and_then(OperationPlan::undo),
+            differences: effect.differences.clone(),
             impact,
             volumes,
             stakes: match assessment.push() {

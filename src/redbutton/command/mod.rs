@@ -26,7 +26,7 @@ mod words;
 
 pub(crate) use super::gate::needs::Needs;
 pub use crate::compat::redbutton::command::{Cleared, as_plan, clear, objection, typed_for};
-pub(crate) use assess::{Assessment, check_plan_again};
+pub(crate) use assess::Assessment;
 pub(crate) use catalog::is_kubectl;
 pub(crate) use catalog::terminal::TerminalUse;
 pub(crate) use change::TypedCommand;
@@ -44,6 +44,7 @@ pub(crate) use profile_rules::{BrokenRule, broken_rules};
 pub(crate) use terminal::{
     forced_terminal_use, guard_shell, judge_inspection, judge_shell, terminal_use,
 };
+pub(super) use to_plan::is_drain;
 
 pub(crate) use to_plan::{edited_object, plan_command};
 pub use verdict::{Judgement, Part, Verdict};

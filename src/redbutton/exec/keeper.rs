@@ -44,6 +44,7 @@ pub(crate) enum NotKept {
 pub(super) fn precedes(change: &Summary) -> bool {
     let others = [
         Operation::KEEP_VOLUMES,
+        Operation::RETAIN_VOLUME,
         Operation::UNKEEP_VOLUMES,
         Operation::SILENCE,
     ];

@@ -216,3 +216,21 @@ fn is_evictable(pod: &Value) -> bool {
     let stays = owners.any(|owner| owner["kind"] == "DaemonSet" || owner["kind"] == "Node");
     !has_ended(pod) && !is_static && !stays
 }
+
+/// Ends the interrupted changes of the same objects, once a later run has finished the job.
+pub(super) fn close_earlier(journal: &Journal, finished: &Record) -> std::io::Result<()> {
+    let is_same = |it: &Record| {
+        it.context == finished.context
+            && (it.objects == finished.objects || it.command == finished.command)
+    };
+    for intent in journal.verify()?.open.into_iter().filter(is_same) {
+        journal.append(&Record {
+            context: intent.context,
+            command: intent.command,
+            result: "stopped: it was interrupted, and a later rebind has brought the volume back"
+                .into(),
+            ..Record::new(EntryKind::Outcome, &intent.id, &Time::now().to_string())
+        })?;
+    }
+    Ok(())
+}

@@ -15,6 +15,7 @@ use crate::{
         SilenceWriter, Stop,
         model::outcome::{ProgressFn, WaitResult},
         operation::{
+            Operation,
             spec::Batch,
             step::{Call, PlannedCall},
         },
@@ -145,7 +146,14 @@ impl<'a> Writer<'a> {
             intent: &running.intent().clone(),
         };
         let change = execution.run(authorized.work(), on_progress);
-        Ok(running.complete(change).await)
+        let outcome = running.complete(change).await;
+        if authorized.work().operation == Operation::REBIND_VOLUME
+            && matches!(outcome, Outcome::Done(_))
+            && let Err(err) = super::recover::close_earlier(execution.journal, execution.intent)
+        {
+            tracing::warn!(%err, "an interrupted rebind stays open in the journal");
+        }
+        Ok(outcome)
     }
 
     const fn stop(self) -> &'a Stop {

@@ -2,7 +2,7 @@
 
 use super::{needs::Needs, summary::Summary};
 use crate::redbutton::{
-    DataChanged, DryRun, ImpactLine, OperationPlan,
+    DryRun, ImpactLevel, ImpactLine, OperationPlan,
     command::TypedCommand,
     git::GitPlan,
     model::git_way::{self, GitLookup},
@@ -60,10 +60,14 @@ impl<W> Change<W> {
         matches!(self.summary.dry_run, DryRun::Refused(_))
     }
 
-    /// Refuses it, because its volumes are no longer those shown. The difference becomes its impact.
-    pub(crate) fn outdate(&mut self, changed: &DataChanged) {
-        self.summary.impact = changed.lines();
-        self.summary.dry_run = DryRun::Refused(changed.to_string());
+    /// Refuses it after its confirmation. The reason becomes its impact.
+    pub(crate) fn outdate(&mut self, reason: &str) {
+        self.summary.impact = vec![ImpactLine::new(
+            ImpactLevel::Loss,
+            format!("nothing was sent: {reason}"),
+        )];
+        self.summary.dry_run = DryRun::Refused(reason.into());
+        self.summary.differences.clear();
         self.summary.checks.clear();
     }
 
@@ -84,6 +88,79 @@ impl<W> Change<W> {
             needs: self.needs,
             work: kind(Box::new(self.work)),
         }
+    }
+}
+
+/// [`Work`], or one of its variants.
+pub(crate) trait WorkKind: Clone {
+    fn to_work(&self) -> Work;
+
+    /// Becomes other work of its own kind.
+    fn set(&mut self, work: Work);
+}
+
+impl WorkKind for Work {
+    fn to_work(&self) -> Work {
+        self.clone()
+    }
+
+    fn set(&mut self, work: Work) {
+        *self = work;
+    }
+}
+
+impl WorkKind for OperationPlan {
+    fn to_work(&self) -> Work {
+        Work::Operation(self.clone().into())
+    }
+
+    fn set(&mut self, work: Work) {
+        if let Work::Operation(work) = work {
+            *self = *work;
+        }
+    }
+}
+
+impl WorkKind for TypedCommand {
+    fn to_work(&self) -> Work {
+        Work::Command(self.clone().into())
+    }
+
+    fn set(&mut self, work: Work) {
+        if let Work::Command(work) = work {
+            *self = *work;
+        }
+    }
+}
+
+impl WorkKind for GitPlan {
+    fn to_work(&self) -> Work {
+        Work::Git(self.clone().into())
+    }
+
+    fn set(&mut self, work: Work) {
+        if let Work::Git(work) = work {
+            *self = *work;
+        }
+    }
+}
+
+impl<W: WorkKind> Change<W> {
+    /// Compares it with its second plan. Returns that plan if it does more, to be confirmed instead.
+    pub(crate) fn superseded_by(&mut self, mut current: Work) -> Option<W> {
+        let mut shown = self.work.to_work();
+        let differences = shown.growth(&current);
+        if !differences.is_empty() {
+            current.effect_mut()?.differences = differences;
+            let mut next = self.work.clone();
+            next.set(current);
+            return Some(next);
+        }
+        if let (Work::Operation(shown), Work::Operation(current)) = (&mut shown, &current) {
+            shown.renew(current);
+        }
+        self.work.set(shown);
+        None
     }
 }
 

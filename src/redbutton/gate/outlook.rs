@@ -27,7 +27,7 @@ pub(crate) struct Section {
 }
 
 /// A paragraph of a section. Its level decides its symbol.
-#[derive(Debug)]
+#[derive(Debug, PartialEq, Eq)]
 pub(crate) struct Statement {
     pub level: Option<ImpactLevel>,
     pub text: String,
@@ -35,6 +35,7 @@ pub(crate) struct Statement {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Topic {
+    Changed,
     Objects,
     Impact,
     Fields,
@@ -51,6 +52,7 @@ pub(crate) enum Topic {
 impl Topic {
     pub(crate) const fn heading(self) -> &'static str {
         match self {
+            Self::Changed => "Changed",
             Self::Objects => "Objects",
             Self::Impact => "Impact",
             Self::Fields => "Fields",
@@ -154,7 +156,10 @@ fn statements(impact: &[ImpactLine]) -> Vec<Statement> {
         } else {
             line.weight
         };
-        statements.push(Statement::new(level, &text));
+        let statement = Statement::new(level, &text);
+        if !statements.contains(&statement) {
+            statements.push(statement);
+        }
     }
     statements
 }
@@ -176,6 +181,7 @@ impl Summary {
         // a typed command is what is confirmed; any other is only the equivalent of the change
         let typed = self.commands.iter().filter(|_| self.is_typed);
         vec![
+            Topic::Changed.with(self.changed()),
             // shown as a space, a line break would hide that a second command follows
             Topic::Command.verbatim(typed.map(|line| line.replace('\n', "↵"))),
             Topic::DryRun.with(refusal),
@@ -187,6 +193,15 @@ impl Summary {
             Topic::Command.verbatim(self.equivalent_command()),
             Topic::Scope.verbatim([self.place()]),
         ]
+    }
+
+    /// Says why the change is asked about a second time. The impact has the rest.
+    fn changed(&self) -> Option<Statement> {
+        let text = format!(
+            "nothing was sent, because it changed since it was shown: {}",
+            self.differences.first()?
+        );
+        Some(Statement::new(ImpactLevel::Caution, &text))
     }
 
     /// Says what is lost, unless the impact does. It says "nothing" only if every effect is known.

@@ -35,6 +35,8 @@ pub(crate) struct Summary {
     /// The objects of a batch, or the pods of a drain.
     pub affected: Vec<AffectedObject>,
     pub impact: Vec<ImpactLine>,
+    /// How it differs from the change that was confirmed just before, and not sent.
+    pub differences: Vec<String>,
     /// The fields that change, as far as the dry run has read them.
     pub fields: Vec<String>,
     pub volumes: DataEffect,
@@ -121,6 +123,7 @@ impl Summary {
             recorded_objects: Vec::new(),
             affected: Vec::new(),
             impact: Vec::new(),
+            differences: Vec::new(),
             fields: Vec::new(),
             volumes: DataEffect::default(),
             stakes: Stakes::UNKNOWN,
@@ -170,10 +173,8 @@ impl Summary {
                 loss: plan.loss,
                 ..plan.operation.spec().stakes
             },
-            undo: plan
-                .undo
-                .clone()
-                .filter(|_| plan.targets.len() == 1 || plan.operation.is_guided()),
+            undo: plan.undo(),
+            differences: plan.differences.clone(),
             is_routine: plan.is_routine(),
             checks: dry_run.describe_for(plan.operation),
             dry_run,

@@ -4,7 +4,7 @@ use std::{io, path::PathBuf};
 
 use crate::{
     gitops::{GitError, SourceError},
-    redbutton::{DataChanged, NotStarted, ReadOnly},
+    redbutton::{NotStarted, ReadOnly},
 };
 
 /// The reason why a fix is not written, committed or pushed.
@@ -45,8 +45,6 @@ pub(crate) enum GitChangeError {
     NothingToPush(String),
     #[error("{0} has moved since the commits were listed")]
     RemoteMoved(String),
-    #[error("nothing was pushed, because {0}")]
-    Outdated(#[from] DataChanged),
     #[error("{}: {source}", path.display())]
     File { path: PathBuf, source: io::Error },
     #[error("{0}; the files were restored")]

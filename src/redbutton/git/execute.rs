@@ -2,13 +2,11 @@
 
 use tokio::task::spawn_blocking;
 
-use super::{
-    ClusterState, GitChangeError, GitPlan, PreparedFix, checkout, plan::GitStep, push::Push, syncs,
-};
+use super::{GitChangeError, GitPlan, PreparedFix, checkout, plan::GitStep, push::Push};
 use crate::{
     domain::{redacted, short_revision},
     gitops::{GitError, Patch},
-    redbutton::{Authorized, Executor, NotStarted, Outcome, model::data_effect::DataEffect},
+    redbutton::{Authorized, Executor, NotStarted, Outcome},
 };
 
 /// The result of a change to a checkout.
@@ -19,20 +17,19 @@ pub(crate) struct GitOutcome {
     pub commit: Option<String>,
 }
 
-/// Journals the intent, makes the change, and journals its outcome. A push is planned again for
-/// `cluster`, and is not sent if it would delete other data than was shown.
+/// Journals the intent, makes the change, and journals its outcome.
 ///
 /// # Errors
 /// It was not started, so nothing was changed.
 pub(crate) async fn execute(
     authorized: Authorized<GitPlan>,
-    cluster: &ClusterState,
+
     executor: &Executor,
 ) -> Result<GitOutcome, NotStarted> {
-    let (authorization, GitPlan { step, fix }) = authorized.into_parts();
+    let (authorization, GitPlan { step, fix, .. }) = authorized.into_parts();
     let mut commit = None;
     let change = async {
-        match run(step, fix, cluster).await {
+        match run(step, fix).await {
             Ok(result) => {
                 commit = result.commit;
                 result.outcome
@@ -44,18 +41,9 @@ pub(crate) async fn execute(
     Ok(GitOutcome { outcome, commit })
 }
 
-async fn run(
-    step: GitStep,
-    fix: PreparedFix,
-    cluster: &ClusterState,
-) -> Result<GitOutcome, GitChangeError> {
+async fn run(step: GitStep, fix: PreparedFix) -> Result<GitOutcome, GitChangeError> {
     let commit = match step {
-        GitStep::Push(push, shown) => {
-            let current = syncs::of_fix(&push, &fix, cluster).await?;
-            DataEffect::of(&shown).compare(&DataEffect::of(&current))?;
-            shown.still_deletes_nothing(Some(&current))?;
-            return send(*push).await;
-        }
+        GitStep::Push(push, _) => return send(*push).await,
         GitStep::Write => return spawn_blocking(move || write(&fix.patch)).await?,
         GitStep::Commit => {
             let message = fix.commit_message();

@@ -6,7 +6,7 @@ use super::{
 use crate::{
     domain::redacted,
     redbutton::{
-        Change, ImpactLine, ReadOnly, Route, Rules, Tier, gate::summary::Summary,
+        Change, ImpactLine, OperationPlan, ReadOnly, Route, Rules, Tier, gate::summary::Summary,
         model::data_effect::DataEffect,
     },
 };
@@ -25,11 +25,39 @@ pub(crate) struct GitGate {
 pub(crate) struct GitPlan {
     pub(super) step: GitStep,
     pub(super) fix: PreparedFix,
+    gate: GitGate,
 }
 
 impl GitPlan {
     pub(crate) const fn change(&self) -> GitChange {
         self.step.change()
+    }
+
+    pub(in crate::redbutton) fn syncs(&self) -> Option<&OperationPlan> {
+        self.step.syncs()
+    }
+
+    pub(in crate::redbutton) fn syncs_mut(&mut self) -> Option<&mut OperationPlan> {
+        match &mut self.step {
+            GitStep::Push(_, syncs) => Some(syncs),
+            GitStep::Write | GitStep::Commit => None,
+        }
+    }
+
+    /// Plans the syncs of the same commits for another state of the cluster.
+    pub(crate) async fn plan_again(
+        mut self,
+        cluster: &ClusterState,
+    ) -> Result<Self, GitChangeError> {
+        if let GitStep::Push(push, syncs) = &mut self.step {
+            **syncs = syncs::of_fix(push, &self.fix, cluster).await?;
+        }
+        Ok(self)
+    }
+
+    /// Describes it for the gate.
+    pub(crate) fn into_change(self) -> Change<Self> {
+        Change::new(self.gate.describe(&self.step, &self.fix), self)
     }
 }
 
@@ -57,8 +85,12 @@ impl GitGate {
                 GitStep::Push(push.into(), syncs.into())
             }
         };
-        let (summary, fix) = (self.describe(&step, fix), fix.clone());
-        Ok(Change::new(summary, GitPlan { step, fix }))
+        Ok(GitPlan {
+            step,
+            fix: fix.clone(),
+            gate: self.clone(),
+        }
+        .into_change())
     }
 
     /// It records no objects, because none of the cluster is changed, and so none can tell the outcome
@@ -92,6 +124,8 @@ impl GitGate {
             impact,
             volumes: syncs.map(DataEffect::of).unwrap_or_default(),
             stakes: change.stakes(),
+            differences: syncs.map(|it| it.differences.clone()).unwrap_or_default(),
+            undo: syncs.and_then(OperationPlan::undo),
             checks: passed.join("; "),
             purpose: redacted(&fix.proposal.summary),
             word: word.unwrap_or_default(),

@@ -131,7 +131,7 @@ impl Fixture {
         let glass = open_glass();
         let confirmed = plan.clone().confirm(answer(&glass, &plan.needs().typed, 9));
         let executor = Executor::new(self.journal(), "me");
-        execute(confirmed.unwrap(), &ClusterState::unread(), &executor)
+        execute(confirmed.unwrap(), &executor)
             .await
             .unwrap()
             .outcome

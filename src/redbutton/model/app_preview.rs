@@ -1,12 +1,14 @@
 //! Details of an Argo CD action that the Application's status does not show.
 
-use crate::domain::{App, AppResource, Text};
+use crate::domain::{App, AppResource, ObjectRef, Text};
 
 /// The data that a plan for one application depends on, besides its status.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(in crate::redbutton) struct Preview {
     pub typed: TypedFlags,
     pub manifests: Manifests,
+    /// For the sync that a push causes: what its commits do to workloads and PVCs.
+    pub pushed: Option<Vec<(ObjectRef, PushedChange)>>,
     /// Hash of the Application's whole spec, once the preflight has read it.
     pub spec: Option<u64>,
     /// The flags that the preflight appended to the command to pin its revision.
@@ -15,6 +17,18 @@ pub(in crate::redbutton) struct Preview {
     pub latest: Option<Box<(App, Manifests)>>,
     /// The number of times the plan was rebuilt from a newer state.
     pub revised: u8,
+}
+
+/// The effect of a pushed manifest on its object.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::redbutton) enum PushedChange {
+    Rollout,
+    Replicas(i32),
+    /// It already differs from Git, or the change is not understood.
+    MayStopPods,
+    Expansion,
+    /// Its manifest does not name a PVC that it mounts now.
+    Unmounts,
 }
 
 /// Flags of a typed command that its `Operation` cannot express.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::{
     domain::{Key, Text},
     insight::volumes::backup::{BackupStatus, Coverage},
-    redbutton::{DataAtRisk, ImpactLevel, ImpactLine, OperationPlan},
+    redbutton::{DataAtRisk, OperationPlan},
 };
 
 /// A PVC that a change deletes, and whether its data is in a backup.
@@ -36,21 +36,31 @@ impl DeletedPvc {
         format!("{} ({})", backup.status.as_str(), backup.reason)
     }
 
-    /// Describes how it differs from what was shown. The wording of a backup's age does not count.
-    fn difference_from(&self, shown: &Self) -> Option<String> {
+    /// Describes how it is worse than what was shown.
+    fn growth_from(&self, shown: &Self) -> Option<String> {
         let pvc = &self.pvc;
-        let (backup, shown_backup) = (&self.backup, &shown.backup);
+        let proven_at = |it: &Self| {
+            (it.backup.status == BackupStatus::Proven)
+                .then(|| it.backup.source.as_ref().map(|(at, _)| *at))
+        };
+        let is_gone =
+            self.backup.status == BackupStatus::None && shown.backup.status != BackupStatus::None;
         if self.uid != shown.uid {
             Some(format!("PVC {pvc} was replaced by a new one"))
-        } else if (backup.status, &backup.source) != (shown_backup.status, &shown_backup.source) {
+        } else if self.data > shown.data {
             Some(format!(
-                "the backup of PVC {pvc} was {}, and is now {}",
-                shown.describe_backup(),
-                self.describe_backup()
+                "the PV of PVC {pvc} or its reclaim policy has changed"
             ))
         } else {
-            (self.data != shown.data)
-                .then(|| format!("the PV of PVC {pvc} or its reclaim policy has changed"))
+            (self.data == DataAtRisk::Lost && (is_gone || proven_at(self) < proven_at(shown))).then(
+                || {
+                    format!(
+                        "the backup of PVC {pvc} was {}, and is now {}",
+                        shown.describe_backup(),
+                        self.describe_backup()
+                    )
+                },
+            )
         }
     }
 }
@@ -108,53 +118,24 @@ impl DataEffect {
         self.needs_override() || !self.pvcs.is_empty()
     }
 
-    /// Compares the effect that was shown with the current one.
-    pub(in crate::redbutton) fn compare(&self, current: &Self) -> Result<(), DataChanged> {
-        let changed = current
-            .pvcs()
-            .filter_map(|now| match self.pvcs.get(&now.pvc) {
-                Some(shown) => now.difference_from(shown),
-                None => Some(format!(
-                    "PVC {} was not shown, and is now affected; its backup: {}",
-                    now.pvc,
-                    now.describe_backup()
-                )),
-            });
-        let spared = self
-            .pvcs
-            .keys()
-            .filter(|key| !current.pvcs.contains_key(*key));
-        let spared = spared.map(|key| format!("PVC {key} is gone, or no longer affected"));
-        let mut differences: Vec<String> = changed.chain(spared).collect();
+    /// Describes what the current effect loses beyond this one, which was shown.
+    pub(in crate::redbutton) fn growth(&self, current: &Self) -> Vec<String> {
+        let difference = |now: &DeletedPvc| match self.all_pvcs().find(|shown| shown.pvc == now.pvc)
+        {
+            Some(shown) => now.growth_from(shown),
+            None => Some(format!(
+                "PVC {} was not shown, and is now affected",
+                now.pvc
+            )),
+        };
+        let mut differences: Vec<String> = current.all_pvcs().filter_map(difference).collect();
         if differences.is_empty() && current.unsaved > self.unsaved {
             differences.push("it now reaches data without a proven backup".into());
         }
-        if differences.is_empty() {
-            Ok(())
-        } else {
-            Err(DataChanged(differences))
+        if differences.is_empty() && current.keeping.is_relied_on && !self.keeping.is_relied_on {
+            differences.push("a volume must now be kept first".into());
         }
-    }
-}
-
-/// The ways in which the volumes of a change differ from those that were shown.
-#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("it changed since it was shown: {}", .0.join("; "))]
-pub(crate) struct DataChanged(Vec<String>);
-
-impl DataChanged {
-    pub(in crate::redbutton) fn new(difference: &str) -> Self {
-        Self(vec![difference.into()])
-    }
-
-    /// The lines that replace the outdated impact in a dialog.
-    pub(crate) fn lines(&self) -> Vec<ImpactLine> {
-        let summary = "nothing was sent: it changed since it was shown";
-        let differences = self.0.iter().map(String::as_str);
-        let texts = std::iter::once(summary).chain(differences);
-        texts
-            .map(|text| ImpactLine::new(ImpactLevel::Loss, text))
-            .collect()
+        differences
     }
 }
 
@@ -190,7 +171,10 @@ mod tests {
     #[test]
     fn a_pvc_that_was_not_shown_fails_the_second_plan() {
         let [shown, current] = [&["a"][..], &["a", "b"]].map(|it| DataEffect::of(&deleting(it)));
-        assert_eq!(shown.compare(&shown), Ok(()));
-        assert!(shown.compare(&current).is_err());
+        assert!(shown.growth(&shown).is_empty() && current.growth(&shown).is_empty());
+        assert_eq!(
+            shown.growth(&current),
+            ["PVC db/b was not shown, and is now affected"]
+        );
     }
 }

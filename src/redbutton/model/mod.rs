@@ -12,6 +12,7 @@ pub(super) mod git_way;
 pub(super) mod impact_line;
 pub(super) mod outcome;
 pub(super) mod plan;
+pub(super) mod prediction;
 pub(super) mod refusal;
 pub(super) mod stakes;
 pub(super) mod sync_options;

@@ -1,19 +1,23 @@
 //! The plan of a change: its action, targets and impact.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use super::{
     api_resource::ApiResource,
     batch::{self, ObjectImpact},
     data_effect::{DeletedPvc, KeepingUse},
     git_way::{GitField, GitWay},
+    prediction::{Predicted, Prediction},
     stakes::Loss,
 };
 use crate::{
-    domain::{CompactSort, ObjectRef},
+    domain::{CompactSort, Key, Kind, Object, ObjectRef},
+    inventory::Supplement,
     redbutton::{
         AffectedObject, AppPart, ImpactLevel, ImpactLine, Rules, Target, Tier,
-        operation::{Operation, proxmox::terms::GuestTerms, spec::Batch, step::Step},
+        operation::{
+            Operation, guided::GuidedRequest, proxmox::terms::GuestTerms, spec::Batch, step::Step,
+        },
     },
 };
 
@@ -52,6 +56,14 @@ pub(crate) struct OperationPlan {
     pub(in crate::redbutton) loss: Loss,
     /// The way back for its last target, where that is more exact than its operation's.
     pub(in crate::redbutton) undo: Option<String>,
+    /// What becomes of each object.
+    predictions: Vec<Predicted>,
+    /// The pods that it stops.
+    pub(in crate::redbutton) stopped: BTreeSet<Key>,
+    /// What it was planned from.
+    pub(in crate::redbutton) premises: Premises,
+    /// How it differs from a plan that was confirmed, and not sent.
+    pub differences: Vec<String>,
     /// The objects of a batch, or the pods of a drain.
     pub affected: Vec<AffectedObject>,
     /// The fields that change, as far as the preflight has read them.
@@ -87,6 +99,22 @@ pub(crate) struct TargetDetails {
     pub guests: Vec<GuestTerms>,
 }
 
+/// What a plan needs in order to be made again, and to be compared with the result.
+#[derive(Clone, Debug, Default)]
+pub(in crate::redbutton) struct Premises {
+    /// Its targets as they were.
+    pub objects: Vec<Object>,
+    /// The objects that were read for it alone.
+    pub supplement: Supplement,
+    /// The objects without which a new pod cannot start.
+    pub required: BTreeSet<ObjectRef>,
+    /// The kinds that it says were not read.
+    pub unread: BTreeSet<Kind>,
+    pub guided: Option<GuidedRequest>,
+    /// Whether it is a command that selects its objects in all namespaces.
+    pub has_all_namespaces: bool,
+}
+
 /// How well it is known that a change deletes a PVC, best first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::redbutton) enum Certainty {
@@ -116,6 +144,10 @@ impl OperationPlan {
             impact: Vec::new(),
             loss: operation.spec().stakes.loss,
             undo: None,
+            predictions: Vec::new(),
+            stopped: BTreeSet::new(),
+            premises: Premises::default(),
+            differences: Vec::new(),
             affected: Vec::new(),
             fields: Vec::new(),
             unsaved: DataAtRisk::Nothing,
@@ -146,6 +178,45 @@ impl OperationPlan {
         self
     }
 
+    /// Records the result for an object, with the tier that follows from it. Returns its line.
+    pub(in crate::redbutton) fn record(&mut self, predicted: Predicted) -> ImpactLine {
+        self.raise_tier(predicted.result.tier());
+        let line = predicted.line();
+        self.predictions.push(predicted);
+        line
+    }
+
+    /// Records the result for an object, and adds its line.
+    pub(in crate::redbutton) fn predict(&mut self, object: ObjectRef, result: Prediction) {
+        let line = self.record(Predicted { object, result });
+        self.impact.push(line);
+    }
+
+    pub(crate) fn predictions(&self) -> &[Predicted] {
+        &self.predictions
+    }
+
+    /// The way back, where that is more exact than its operation's. The worst result decides.
+    pub(in crate::redbutton) fn undo(&self) -> Option<String> {
+        let results = || self.predictions.iter().map(|it| &it.result);
+        // no way back may be followed that would shrink a PVC
+        let worst = results()
+            .find(|it| **it == Prediction::Grows)
+            .or(results().max());
+        // a drain is undone by uncordoning, and the pods of a VM have no prediction
+        let is_complete = self.evicted.is_empty()
+            && !(self.tier >= Tier::Destroy
+                && self.has_loss()
+                && worst.is_some_and(Prediction::expects_new_pod));
+        let predicted = worst
+            .filter(|_| is_complete)
+            .and_then(|it| it.undo(self.targets.len() == 1));
+        let is_for_all = self.targets.len() == 1 || self.operation.is_guided();
+        predicted
+            .map(Into::into)
+            .or_else(|| self.undo.clone().filter(|_| is_for_all))
+    }
+
     /// Records a PVC that it deletes, or may delete.
     pub(in crate::redbutton) fn add_volume(&mut self, volume: DeletedPvc) {
         self.volumes.push(volume);
@@ -172,13 +243,15 @@ impl OperationPlan {
         self.unsaved > DataAtRisk::Nothing || !self.volumes.is_empty()
     }
 
-    /// Adds the impact lines and the volumes of a change that this one causes.
+    /// Adds the impact lines, the results and the volumes of a change that this one causes.
     pub(in crate::redbutton) fn include(&mut self, caused: Self) {
-        self.include_volumes(&caused);
         self.impact.extend(caused.impact);
-    }
-
-    pub(in crate::redbutton) fn include_volumes(&mut self, caused: &Self) {
+        self.predictions.extend_from_slice(&caused.predictions);
+        self.stopped.extend(caused.stopped.iter().cloned());
+        self.premises
+            .required
+            .extend(caused.premises.required.iter().cloned());
+        self.premises.unread.extend(&caused.premises.unread);
         self.volumes.extend_from_slice(&caused.volumes);
         self.spared.extend_from_slice(&caused.spared);
         self.keeping.is_relied_on |= caused.keeping.is_relied_on;
@@ -222,10 +295,7 @@ impl OperationPlan {
     /// Adds the impact on each object. Lines that several objects share are merged.
     pub(in crate::redbutton) fn add_object_impacts(&mut self, impacts: Vec<ObjectImpact>) {
         self.impact.extend(batch::merge(&impacts));
-        if impacts.len() > 1 && !self.runs_concurrently() {
-            let text = "they are done one at a time: the first failure stops the rest";
-            self.add_impact(ImpactLevel::Plain, text);
-        }
+
         if impacts.len() > 1 && self.affected.is_empty() {
             let uid = |target: &Target| match target.uid.split('-').next() {
                 Some(start) if !target.uid.starts_with('/') => format!("uid {start}…"),
@@ -301,7 +371,7 @@ impl OperationPlan {
         matches!(self.operation, Operation::Pod(_)) && !self.has_loss()
     }
 
-    fn has_loss(&self) -> bool {
+    pub(in crate::redbutton) fn has_loss(&self) -> bool {
         self.impact
             .iter()
             .any(|line| line.weight == ImpactLevel::Loss)

@@ -18,6 +18,7 @@ impl Operation {
     pub(crate) const RESTORE: Self = Self::Guided(&restore::DEFINITION);
     pub(crate) const SILENCE: Self = Self::Guided(&silence::DEFINITION);
     pub(crate) const KEEP_VOLUMES: Self = Self::Guided(&keep::start::DEFINITION);
+    pub(crate) const RETAIN_VOLUME: Self = Self::Guided(&keep::one::DEFINITION);
     pub(crate) const UNKEEP_VOLUMES: Self = Self::Guided(&keep::stop::DEFINITION);
     pub(crate) const FREE_VOLUME: Self = Self::Guided(&keep::free::DEFINITION);
     pub(crate) const REBIND_VOLUME: Self = Self::Guided(&rebind::DEFINITION);
@@ -72,6 +73,7 @@ impl Operation {
         Self::SILENCE,
         Self::REBIND_VOLUME,
         Self::FREE_VOLUME,
+        Self::RETAIN_VOLUME,
         Self::KEEP_VOLUMES,
         Self::UNKEEP_VOLUMES,
         Self::Guided(&vm::cancel_migration::DEFINITION),

@@ -1,14 +1,19 @@
 //! Plans the operations that offer the user their ways.
 
+use std::{fmt, panic::RefUnwindSafe, sync::Arc};
+
 use super::{
     Inputs, Operation, Rollback,
     spec::Spec,
     step::{Call, Step, Ways},
 };
 use crate::{
-    domain::{ObjectRef, Profile, Time, join_truncated},
+    domain::{Object, ObjectRef, Time, join_truncated},
     inventory::Inventory,
-    redbutton::{DataAtRisk, DataChanged, ImpactLevel, ImpactLine, OperationPlan, Rules, Tier},
+    redbutton::{
+        DataAtRisk, ImpactLevel, ImpactLine, NotPlanned, OperationPlan, PlanInputs, Rules, Tier,
+        keep::SavedVolume,
+    },
 };
 
 /// The ways to perform an operation on some objects.
@@ -32,6 +37,56 @@ pub(crate) struct Guided {
     pub(super) ways: fn(&Inputs<'_>, &ObjectRef) -> Ways,
 }
 
+/// Plans an operation for one object, with the user's options.
+pub(super) type WaysFn = Arc<dyn Fn(&Inputs<'_>, &ObjectRef) -> Ways + Send + Sync + RefUnwindSafe>;
+
+/// What a guided operation was asked for, so that it can be planned again.
+#[derive(Clone)]
+pub(in crate::redbutton) struct GuidedRequest {
+    ways: WaysFn,
+    objects: Vec<ObjectRef>,
+    saved_volumes: Vec<SavedVolume>,
+    /// The names of new objects have this time in them.
+    now: Time,
+}
+
+impl fmt::Debug for GuidedRequest {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("GuidedRequest").field(&self.objects).finish()
+    }
+}
+
+impl GuidedRequest {
+    /// Plans the way that was chosen.
+    pub(in crate::redbutton) fn plan_again(
+        &self,
+        shown: &OperationPlan,
+        current: &PlanInputs,
+    ) -> Result<OperationPlan, NotPlanned> {
+        let inputs = Inputs {
+            saved_volumes: &self.saved_volumes,
+            ..Inputs::new(&current.inventory, &current.profile, self.now)
+        };
+        let Offers { plans, obstacles } =
+            shown
+                .operation
+                .offers_by(&self.ways, &inputs, &self.objects, &current.rules);
+        let plan = plans.into_iter().find(|plan| plan.way == shown.way);
+        let is_gone = |it: &&Object| current.inventory.object(&it.reference()).is_none();
+        if let Some(gone) = shown
+            .premises
+            .objects
+            .iter()
+            .find(is_gone)
+            .filter(|_| plan.is_none())
+        {
+            return Err(NotPlanned::Gone(gone.reference().short()));
+        }
+        let obstacle = obstacles.into_iter().next();
+        plan.ok_or_else(|| NotPlanned::Impossible(obstacle.unwrap_or_else(|| shown.way.clone())))
+    }
+}
+
 impl PartialEq for Guided {
     fn eq(&self, other: &Self) -> bool {
         self.spec.name == other.spec.name
@@ -51,25 +106,21 @@ impl Operation {
         let Self::Guided(guided) = self else {
             return Offers::default();
         };
-        self.offers_by(
-            |object| (guided.ways)(inputs, object),
-            inputs,
-            objects,
-            rules,
-        )
+        let ways: WaysFn = Arc::new(guided.ways);
+        self.offers_by(&ways, inputs, objects, rules)
     }
 
     /// Like [`Self::offers`], with ways that also depend on the user's options.
     pub(super) fn offers_by(
         self,
-        ways: impl Fn(&ObjectRef) -> Ways,
+        ways: &WaysFn,
         inputs: &Inputs<'_>,
         objects: &[ObjectRef],
         rules: &Rules,
     ) -> Offers {
         let mut offers = Offers::default();
         for object in objects {
-            for way in ways(object) {
+            for way in ways(inputs, object) {
                 match way {
                     Ok(step) => offers.add(self, step, inputs, rules),
                     Err(reason) if objects.len() == 1 => offers.obstacles.push(reason),
@@ -80,7 +131,21 @@ impl Operation {
                 }
             }
         }
+        // these only add protection, and their executors read what they need
+        let adds_only = [
+            Self::BACK_UP_PVC,
+            Self::KEEP_VOLUMES,
+            Self::RETAIN_VOLUME,
+            Self::SILENCE,
+        ]
+        .contains(&self);
         for plan in &mut offers.plans {
+            plan.premises.guided = (!adds_only).then(|| GuidedRequest {
+                ways: ways.clone(),
+                objects: objects.to_vec(),
+                saved_volumes: inputs.saved_volumes.to_vec(),
+                now: inputs.now,
+            });
             plan.note_left_out(objects);
         }
         offers
@@ -91,7 +156,7 @@ impl Offers {
     /// Adds a step to the plan of its way.
     fn add(&mut self, operation: Operation, step: Step, inputs: &Inputs<'_>, rules: &Rules) {
         if let Some(plan) = self.plans.iter_mut().find(|plan| plan.way == step.way) {
-            return plan.add(step);
+            return plan.add(step, inputs);
         }
         self.plans
             .push(OperationPlan::of(operation, step, inputs, rules));
@@ -99,21 +164,27 @@ impl Offers {
 }
 
 impl OperationPlan {
-    pub(super) fn of(operation: Operation, step: Step, inputs: &Inputs<'_>, rules: &Rules) -> Self {
+    fn of(operation: Operation, step: Step, inputs: &Inputs<'_>, rules: &Rules) -> Self {
         let mut plan = Self::new(operation, inputs.inventory.identity.context.to_string());
         plan.way.clone_from(&step.way);
         plan.apply_rules(rules);
-        plan.add(step);
+        plan.add(step, inputs);
         plan
     }
 
-    fn add(&mut self, step: Step) {
+    fn add(&mut self, step: Step, inputs: &Inputs<'_>) {
+        self.premises
+            .objects
+            .extend(inputs.inventory.object(&step.target.object));
         self.targets.push(step.target.clone());
         if let Call::Kubernetes(procedure) = &step.call
             && let Some(tier) = procedure.tier()
         {
             self.raise_tier(tier);
-            self.undo = self.operation.spec().stakes.undo_if_raised.map(Into::into);
+            self.undo = procedure
+                .undo()
+                .or(self.operation.spec().stakes.undo_if_raised)
+                .map(Into::into);
         }
         self.add_impact_of(&step);
         if self.commands.contains(&step.command) {
@@ -123,9 +194,13 @@ impl OperationPlan {
         if step.at_risk == DataAtRisk::Lost {
             self.raise_tier(Tier::Catastrophe);
         }
-        if let Some(deletion) = step.call.deletion() {
-            self.require_override(deletion.plan.unsaved);
-            self.include_volumes(&deletion.plan);
+        if let Call::Kubernetes(procedure) = &step.call
+            && let Some(mut caused) = procedure.caused(inputs)
+        {
+            self.require_override(caused.unsaved);
+            self.raise_tier(caused.tier);
+            caused.impact.retain(|line| !self.impact.contains(line));
+            self.include(caused);
         }
         self.commands.push(step.command.clone());
         self.steps.push(step);
@@ -151,19 +226,6 @@ impl OperationPlan {
             let line = ImpactLine::new(ImpactLevel::Caution, text);
             self.impact.insert(0, line);
         }
-    }
-
-    /// Compares the PVCs that it deletes, and their backups, with those in a later inventory.
-    pub(in crate::redbutton) fn check_caused_deletions(
-        &self,
-        inventory: &Inventory,
-        profile: &Profile,
-        now: Time,
-    ) -> Result<(), DataChanged> {
-        self.steps
-            .iter()
-            .filter_map(|step| step.call.deletion())
-            .try_for_each(|deletion| deletion.check_again(inventory, profile, now))
     }
 
     /// The operation and its objects in a few words.

@@ -6,7 +6,7 @@ pub(super) mod argocd;
 pub(crate) mod backup;
 mod catalog;
 pub(super) mod definition;
-mod guided;
+pub(super) mod guided;
 pub(crate) mod keep;
 pub(super) mod kubernetes;
 pub(crate) mod proxmox;

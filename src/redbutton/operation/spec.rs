@@ -36,7 +36,7 @@ pub(in crate::redbutton) enum Drift {
 }
 
 impl Drift {
-    pub(super) const DELETED: Self = Self::Missing("it again");
+    pub(in crate::redbutton) const DELETED: Self = Self::Missing("it again");
 }
 
 /// How an operation is performed on several targets.

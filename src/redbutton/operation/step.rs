@@ -20,7 +20,6 @@ use crate::{
         },
         keep::SavedVolume,
         model::outcome::WaitResult,
-        planner::caused::CausedDeletion,
     },
     text::shell_word,
 };
@@ -41,7 +40,22 @@ pub(crate) struct Inputs<'a> {
     pub saved_volumes: &'a [SavedVolume],
 }
 
-impl Inputs<'_> {
+impl<'a> Inputs<'a> {
+    pub(in crate::redbutton) const fn new(
+        inventory: &'a Inventory,
+        profile: &'a Profile,
+        now: Time,
+    ) -> Self {
+        Self {
+            inventory,
+            profile,
+            now,
+            missing_backups: None,
+            silence: None,
+            saved_volumes: &[],
+        }
+    }
+
     /// The program in equivalent commands.
     pub(super) fn tool(&self) -> &'static str {
         let on_openshift = !self.inventory.identity.openshift.is_empty();
@@ -84,13 +98,6 @@ impl Call {
     pub(in crate::redbutton) fn rollback(&self) -> Option<&Rollback> {
         match self {
             Self::Kubernetes(procedure) => procedure.rollback(),
-            _ => None,
-        }
-    }
-
-    pub(super) fn deletion(&self) -> Option<&CausedDeletion> {
-        match self {
-            Self::Kubernetes(procedure) => procedure.deletion(),
             _ => None,
         }
     }
@@ -148,8 +155,13 @@ pub(in crate::redbutton) trait Procedure:
         None
     }
 
-    /// What a controller deletes because of it, if that can include PVCs.
-    fn deletion(&self) -> Option<&CausedDeletion> {
+    /// The way back from this run, where that is not its operation's.
+    fn undo(&self) -> Option<&'static str> {
+        None
+    }
+
+    /// Plans the pods that stop and the objects that are deleted because of it, if there are any.
+    fn caused(&self, _: &Inputs<'_>) -> Option<OperationPlan> {
         None
     }
 

@@ -1,104 +1,116 @@
 //! The impact of what a controller does because of an operation.
 
-use std::collections::BTreeSet;
+use std::{cell::OnceCell, collections::BTreeSet};
 
-use super::impact::{self, context::ImpactContext, ownership::Deletion};
+use super::impact::{
+    self,
+    context::ImpactContext,
+    ownership::Deletion,
+    stopping::{self, Template},
+};
 use crate::{
-    domain::{Key, ObjectRef, Profile, Time, Vmi},
+    domain::{Key, Kind, ObjectRef, Pod, PodSpec, Profile, Time, Vmi, Workload},
     insight::{graph::Graph, volumes::backup::Backups},
-    inventory::Inventory,
+    inventory::{Inventory, ObjectChange, Update},
     redbutton::{
-        DataChanged, ImpactLine, OperationPlan,
-        model::data_effect::DataEffect,
-        operation::{Operation, VmOperation},
+        OperationPlan, Tier,
+        operation::{Inputs, Operation},
     },
 };
 
-/// Objects that KubeVirt deletes once it has restored a snapshot, and what that does to volumes.
-#[derive(Debug)]
-pub(in crate::redbutton) struct CausedDeletion {
-    objects: Vec<ObjectRef>,
-    vm_snapshot: Key,
-    pub plan: OperationPlan,
+/// Plans what KubeVirt deletes once it has restored a snapshot.
+pub(in crate::redbutton) fn deletion(
+    inputs: &Inputs<'_>,
+    objects: &[ObjectRef],
+    vm_snapshot: &Key,
+) -> OperationPlan {
+    let backups = backups(inputs).after_restoring(vm_snapshot);
+    plan(inputs, &backups, |plan, cx| {
+        impact::of_caused_deletion(plan, cx, objects)
+    })
 }
 
-impl CausedDeletion {
-    pub(in crate::redbutton) fn of(
-        inventory: &Inventory,
-        profile: &Profile,
-        objects: Vec<ObjectRef>,
-        vm_snapshot: &Key,
-        now: Time,
-    ) -> Self {
-        let operation = Operation::DELETE;
-        let backups =
-            Backups::new(inventory, profile.backup_max_age_days, now).after_restoring(vm_snapshot);
-        let plan = plan(inventory, profile, operation, &backups, |plan, cx| {
-            impact::of_caused_deletion(plan, cx, &objects);
-        });
-        Self {
-            objects,
-            vm_snapshot: vm_snapshot.clone(),
-            plan,
-        }
-    }
-
-    /// Compares its volumes and their backups with those in a later inventory.
-    pub(in crate::redbutton) fn check_again(
-        &self,
-        inventory: &Inventory,
-        profile: &Profile,
-        now: Time,
-    ) -> Result<(), DataChanged> {
-        let current = Self::of(
-            inventory,
-            profile,
-            self.objects.clone(),
-            &self.vm_snapshot,
-            now,
-        );
-        DataEffect::of(&self.plan).compare(&DataEffect::of(&current.plan))
-    }
+/// Plans the clients and the disks that are affected when a guest is powered off.
+pub(in crate::redbutton) fn power_off(inputs: &Inputs<'_>, vmi: &Vmi) -> OperationPlan {
+    plan(inputs, &backups(inputs), |plan, cx| {
+        impact::of_power_off(plan, cx, vmi)
+    })
 }
 
-/// Describes the clients and the disks that are affected when a guest is powered off.
-pub(in crate::redbutton) fn power_off(
+/// Plans the rollout of a pod template.
+pub(in crate::redbutton) fn rollout(
+    inputs: &Inputs<'_>,
+    workload: &Workload,
+    template: &PodSpec,
+) -> OperationPlan {
+    plan(inputs, &backups(inputs), |plan, cx| {
+        stopping::of_rollout(plan, cx, workload, Template::Known(template));
+    })
+}
+
+/// Plans the other PVCs that go when the pods of these are stopped.
+pub(in crate::redbutton) fn replacement(inputs: &Inputs<'_>, pvcs: &[&Key]) -> OperationPlan {
+    let pods = pvcs
+        .iter()
+        .flat_map(|pvc| inputs.inventory.pods_of_claim(pvc));
+    let pods: Vec<&Pod> = pods.map(|pod| &**pod).collect();
+    let mut others = inputs.inventory.clone();
+    others.apply(Update::Changes(
+        pvcs.iter()
+            .map(|pvc| ObjectChange::Gone(Kind::Claim, Key::clone(pvc)))
+            .collect(),
+    ));
+    let inputs = &Inputs {
+        inventory: &others,
+        ..*inputs
+    };
+    plan(inputs, &backups(inputs), |plan, cx| {
+        stopping::of_volumes(plan, cx, &pods)
+    })
+}
+
+/// Returns a plan with the Terminating PVCs that its parts delete only together.
+pub(super) fn of_stopped(
     inventory: &Inventory,
     profile: &Profile,
-    vmi: &Vmi,
+    joined: &OperationPlan,
     now: Time,
-) -> Vec<ImpactLine> {
-    let backups = Backups::new(inventory, profile.backup_max_age_days, now);
-    let planned = plan(
-        inventory,
-        profile,
-        Operation::Vm(VmOperation::Stop),
-        &backups,
-        |plan, cx| {
-            impact::of_power_off(plan, cx, vmi);
-        },
-    );
-    planned.impact
+) -> OperationPlan {
+    let inputs = &Inputs::new(inventory, profile, now);
+    plan(inputs, &backups(inputs), |plan, cx| {
+        plan.clone_from(joined);
+        stopping::of_terminating(plan, cx);
+    })
 }
 
-/// Builds a plan without targets.
+fn backups<'a>(inputs: &Inputs<'a>) -> Backups<'a> {
+    Backups::new(
+        inputs.inventory,
+        inputs.profile.backup_max_age_days,
+        inputs.now,
+    )
+}
+
+/// Builds a plan without targets, whose tier is only what its impact needs.
 fn plan(
-    inventory: &Inventory,
-    profile: &Profile,
-    operation: Operation,
+    inputs: &Inputs<'_>,
     backups: &Backups<'_>,
     add_impact: impl FnOnce(&mut OperationPlan, &ImpactContext<'_>),
 ) -> OperationPlan {
-    let mut out = OperationPlan::new(operation, String::new());
+    let inventory = inputs.inventory;
+    let mut out = OperationPlan::new(Operation::DELETE, String::new());
+    out.tier = Tier::Observe;
     let cx = ImpactContext {
         inventory,
         graph: &Graph::new(inventory),
-        profile,
+        profile: inputs.profile,
         targets: &BTreeSet::new(),
         backups,
         deletion: &Deletion::of(inventory, &[]),
         dependent_pvcs: &[],
+        replacements: &OnceCell::new(),
     };
     add_impact(&mut out, &cx);
-    out.finish(String::new())
+    out.sort();
+    out
 }

@@ -4,6 +4,7 @@ use crate::{
     journal::Record,
     redbutton::{
         ImpactLevel, OperationPlan, Target,
+        command::is_drain,
         operation::{NodeOperation, Operation},
     },
 };
@@ -22,15 +23,15 @@ impl OperationPlan {
             let (name, command) = (&target.title, &other.command);
             let since = other.moment();
             let text = if self.operation == Operation::Node(NodeOperation::Uncordon)
-                && command.contains(" drain ")
+                && is_drain(command)
             {
                 format!("a drain of {name} has been in progress since {since}: this stops it")
             } else {
                 format!("another change has been in progress on {name} since {since}: {command}")
             };
             self.add_impact(ImpactLevel::Caution, text);
+            self.sort();
         }
-        self.sort();
     }
 }
 

@@ -16,7 +16,7 @@ mod revise;
 #[cfg(test)]
 mod tests;
 
-use std::collections::BTreeSet;
+use std::{cell::OnceCell, collections::BTreeSet};
 
 use crate::{
     domain::{AppResource, Custom, Key, Kind, Object, ObjectRef, Profile, Time},
@@ -71,12 +71,24 @@ pub(crate) fn plan_change(
     if let Some(target) = plan.targets.iter().find(|target| !target.is_identified()) {
         return Err(Refusal::Unidentified(target.object.clone()));
     }
-    addressing::add_resources(&mut plan, inventory)?;
+    finish_action(&mut plan, inventory, supplement)?;
+    Ok(plan)
+}
+
+/// Adds what a plan needs whose requests the executor sends.
+fn finish_action(
+    plan: &mut OperationPlan,
+    inventory: &Inventory,
+    supplement: &Supplement,
+) -> Result<(), Refusal> {
+    addressing::add_resources(plan, inventory)?;
+    note_order(plan);
+    plan.premises.supplement = supplement.clone();
     for unread in &supplement.unread {
         plan.add_impact(ImpactLevel::Unknown, format!("not checked: {unread}"));
     }
     plan.sort();
-    Ok(plan)
+    Ok(())
 }
 
 /// Makes the plan of a typed command. The command runs as typed, so its targets need no UID, and an
@@ -156,6 +168,7 @@ fn build(
     }
     let mut out = OperationPlan::new(operation, inventory.identity.context.to_string());
     out.apps.resources = resources.to_vec();
+    out.premises.objects = found.to_vec();
     let taken: BTreeSet<&Key> = found.iter().map(|object| &object.meta().key).collect();
     let deleted = found
         .iter()
@@ -170,6 +183,7 @@ fn build(
         backups: &Backups::new(inventory, profile.backup_max_age_days, now),
         dependent_pvcs: &deletion.pvcs().collect::<Vec<_>>(),
         deletion: &deletion,
+        replacements: &OnceCell::new(),
     };
     let on_openshift = !inventory.identity.openshift.is_empty();
     let mut impacts = Vec::with_capacity(found.len());
@@ -264,5 +278,13 @@ fn scope(targets: &[Target]) -> String {
                 count => format!("{} objects in {count} namespaces", many.len()),
             }
         }
+    }
+}
+
+/// Says how the executor goes through a batch. A typed command has its tool's own order.
+pub(in crate::redbutton) fn note_order(plan: &mut OperationPlan) {
+    if plan.targets.len() > 1 && !plan.runs_concurrently() {
+        let text = "they are done one at a time: the first failure stops the rest";
+        plan.add_impact(ImpactLevel::Plain, text);
     }
 }

@@ -5,23 +5,24 @@ use std::{collections::BTreeSet, sync::Arc};
 use serde_json::Value;
 
 use super::{
-    build,
+    build, caused,
     impact::{
-        NOTHING_TO_PRUNE, kept,
+        kept,
         reach::{Extent, plan_reach},
     },
 };
 use crate::{
     domain::{
         App, AppResource, AppVia, Freshness, Health, Key, Kind, Object, ObjectRef, Profile,
-        SyncStatus, Time, json::text,
+        Quantity, SyncStatus, Text, Time,
+        json::{items, text},
     },
     gitops::ManifestDiff,
     inventory::Inventory,
     redbutton::{
-        DataAtRisk, DataChanged, ImpactLevel, OperationPlan, SyncOptions, Target, Tier,
+        DataAtRisk, ImpactLevel, OperationPlan, SyncOptions, Target, Tier,
         exec::argocd::manifests::Rendered,
-        model::app_preview::{FORCE, Preview},
+        model::app_preview::{FORCE, Preview, PushedChange},
         operation::{AppOperation, Operation},
     },
 };
@@ -84,6 +85,7 @@ impl<'a> PushPlanner<'a> {
         let forced = app.sync_options.iter().any(|option| **option == *FORCE);
         let preview = Preview {
             manifests: Rendered::from_objects(after).hazards(forced),
+            pushed: Some(pushed_changes(self.inventory, app, before, after)),
             ..Preview::default()
         };
         let compared = App {
@@ -204,17 +206,23 @@ impl<'a> PushPlanner<'a> {
             Ok(sync) => sync,
             Err(refusal) => return self.add_unchecked(reference, &refusal.to_string()),
         };
-        sync.impact.retain(|line| line.text != NOTHING_TO_PRUNE);
+
         // the tier of a manual sync with prune does not depend on what is pruned
-        let mut lines = sync.impact.iter();
-        if sync.deletes_data() || lines.any(|line| line.weight == ImpactLevel::Loss) {
+        if sync.deletes_data() || sync.has_loss() {
             self.plan.raise_tier(sync.tier.max(Tier::Destroy));
-            self.add_target(reference, sync.unsaved);
+            self.add_target(reference.clone(), sync.unsaved);
         }
         for line in &mut sync.impact {
             line.prepend(&format!("{name}: "));
         }
         self.plan.include(sync);
+        // the pods that hold one PVC may belong to several Applications
+        let shared = caused::of_stopped(inventory, profile, &self.plan, self.now);
+        if shared.deleted_pvcs().count() > self.plan.deleted_pvcs().count() {
+            let unsaved = shared.unsaved;
+            self.plan = shared;
+            self.add_target(reference, unsaved);
+        }
     }
 
     /// Adds data that may be deleted, and that cannot be listed.
@@ -260,17 +268,6 @@ impl OperationPlan {
     pub(in crate::redbutton) fn deletes_nothing(&self) -> bool {
         self.tier < Tier::Destroy
             && self.operation == Operation::App(AppOperation::Sync(SyncOptions::APPLY))
-    }
-
-    /// Compares the syncs that were shown with the current ones, which are `None` if they are not known.
-    pub(in crate::redbutton) fn still_deletes_nothing(
-        &self,
-        current: Option<&Self>,
-    ) -> Result<(), DataChanged> {
-        if self.deletes_nothing() && !current.is_some_and(Self::deletes_nothing) {
-            return Err(DataChanged::new("the push may now delete something"));
-        }
-        Ok(())
     }
 }
 
@@ -335,4 +332,63 @@ fn compared_with(app: &App, before: &[Value], after: &[Value]) -> Vec<AppResourc
     let defined = after.iter().map(|manifest| resource_of(app, manifest));
     resources.extend(defined.filter(|new| !app.resources.iter().any(|old| is_same(old, new))));
     resources
+}
+
+/// Returns what the new manifests do to the pods and the PVCs of an Application.
+fn pushed_changes(
+    inventory: &Inventory,
+    app: &App,
+    before: &[Value],
+    after: &[Value],
+) -> Vec<(ObjectRef, PushedChange)> {
+    let mut all = Vec::new();
+    for manifest in after {
+        let resource = resource_of(app, manifest);
+        let Some(live) = inventory.object(&resource.reference()) else {
+            continue;
+        };
+        let old = manifest_of(app, &resource, before).map_or(&Value::Null, |old| &old["spec"]);
+        let new = &manifest["spec"];
+        let differs = |field: &str| old[field] != new[field];
+        let mut add = |change| all.push((live.reference(), change));
+        let mut listed = app.resources.iter().filter(|it| is_same(it, &resource));
+        let mut may_stop = !listed.any(|it| it.sync == SyncStatus::Synced);
+        match &live {
+            Object::Claim(pvc) => {
+                let size = text(&new["resources"]["requests"]["storage"]).parse::<Quantity>();
+                if size.is_ok_and(|size| size > pvc.requested) {
+                    add(PushedChange::Expansion);
+                }
+            }
+            Object::Workload(workload) => {
+                if differs("template") {
+                    add(PushedChange::Rollout);
+                }
+                match new["replicas"].as_i64().map(i32::try_from) {
+                    Some(Ok(replicas)) if differs("replicas") => {
+                        add(PushedChange::Replicas(replicas))
+                    }
+                    _ => may_stop |= differs("replicas"),
+                }
+                // these can set a waiting rollout going
+                may_stop |= ["strategy", "updateStrategy", "paused", "ordinals"]
+                    .into_iter()
+                    .any(differs);
+                let volumes = items(&new["template"]["spec"]["volumes"]);
+                let is_mounted = |pvc: &Text| {
+                    volumes
+                        .iter()
+                        .any(|it| it["persistentVolumeClaim"]["claimName"] == **pvc)
+                };
+                if !workload.template.claims().all(is_mounted) {
+                    add(PushedChange::Unmounts);
+                }
+            }
+            _ => may_stop |= old != new,
+        }
+        if may_stop {
+            add(PushedChange::MayStopPods);
+        }
+    }
+    all
 }

@@ -57,13 +57,21 @@ impl OperationPlan {
         let resources = &self.apps.resources;
         let mut plan = plan_apps(inventory, profile, self.operation, apps, resources, now).ok()?;
         if self.runs_as_typed {
-            plan.runs_as_typed = true;
-            plan.commands.clone_from(&self.commands);
-            plan.raise_tier(self.tier);
-            let about_command = self.impact.iter().filter(|line| line.is_whole);
-            plan.impact.extend(about_command.cloned());
-            plan.sort();
+            plan.take_command_of(self);
+        } else {
+            super::note_order(&mut plan);
         }
+        plan.differences.clone_from(&self.differences);
         Some(plan)
+    }
+
+    /// Makes it the plan of the typed command that an earlier plan had.
+    pub(super) fn take_command_of(&mut self, earlier: &Self) {
+        self.runs_as_typed = true;
+        self.commands.clone_from(&earlier.commands);
+        self.raise_tier(earlier.tier);
+        let about_command = earlier.impact.iter().filter(|line| line.is_whole);
+        self.impact.extend(about_command.cloned());
+        self.sort();
     }
 }

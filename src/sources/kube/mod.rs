@@ -4,6 +4,7 @@ mod client;
 mod decode;
 mod driver;
 mod evidence;
+mod fresh;
 mod metrics;
 mod object_list;
 mod other_kinds;
@@ -33,6 +34,7 @@ pub(crate) use decode::manifest::{Manifest, ManifestReader, SplitList, each_mani
 pub use decode::read_list;
 pub(crate) use decode::single::{decode_migration, decode_pv, decode_pvc, decode_vm, decode_vmi};
 pub(crate) use driver::ListSource;
+pub(crate) use fresh::FreshReadError;
 pub(crate) use metrics::kubelet_summary::summary_update;
 pub(crate) use metrics::{MetricsListError, usage_updates};
 pub(crate) use other_kinds::FetchError;

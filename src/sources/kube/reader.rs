@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::{
     client::{
-        discovery::Served,
+        discovery::{Served, discover},
         error_chain::error_chain,
         health::Health,
         http::{Getter, JSON, ReadError},
@@ -269,6 +269,21 @@ impl KubeReader {
         files.boxed()
     }
 
+    /// Returns the path of a kind, or `None` if the server says that it has none.
+    pub(super) async fn list_path(
+        &self,
+        kind: Kind,
+        namespace: Option<&str>,
+    ) -> Result<Option<String>, ReadError> {
+        let served = self.served.read().await;
+        if served.prefix(Kind::Pod).is_some() {
+            return Ok(served.path(kind, namespace));
+        }
+        drop(served);
+        // discovery has not succeeded yet, and its error says why
+        Ok(discover(&self.getter).await?.path(kind, namespace))
+    }
+
     /// Returns the discovered kind with this name, unless it is in [`Kind::ALL`].
     async fn other_kind(&self, name: &str) -> Option<ApiKind> {
         let served = self.served.read().await;
@@ -312,8 +327,9 @@ impl KubeReader {
         let path = match Kind::parse(&reference.kind) {
             Some(kind) => {
                 let namespace = (!namespace.is_empty()).then_some(namespace);
-                let path = self.served.read().await.path(kind, namespace);
-                path.ok_or(ReaderError::NotServed(kind))?
+                self.list_path(kind, namespace)
+                    .await?
+                    .ok_or(ReaderError::NotServed(kind))?
             }
             None => self
                 .other_kind(&reference.kind)

@@ -8,7 +8,7 @@ use crate::{
         alerts,
         app::{App, Screen},
         assistant,
-        diagnosis::{affected, state::Guide},
+        diagnosis::{affected, rescue::Rescue, state::Guide},
         fix, forwards,
         interactive::{self, state::Purpose},
         keymap::action::Act,
@@ -78,6 +78,13 @@ pub(crate) fn hints(app: &App) -> Vec<Hint> {
                 Act::Change => current(app).is_some_and(|object| can_change(app, &object)),
                 Act::Logs => guide.log_evidence().is_some() || logs::selection_has_log(app),
                 _ => true,
+            })
+            .map(|hint| match hint {
+                (Act::Fix, label) => (
+                    Act::Fix,
+                    Rescue::selected(app).map_or(label, |it| it.label()),
+                ),
+                other => other,
             })
             .collect(),
         Some(Screen::Capacity(screen)) => all

@@ -4,11 +4,12 @@ use ratatui::{style::Modifier, text::Line};
 
 use super::{
     evidence::{deciding, fix, paragraph, quoted, suspect_lines},
+    rescue::Rescue,
     state::Guide,
 };
 use crate::{
     insight::diagnosis::{Cause, Diagnosis},
-    tui::{app::App, widgets::rule},
+    tui::{app::App, keymap::action::Act, widgets::rule},
 };
 
 /// The pane's title when the cause is not named in it.
@@ -79,7 +80,11 @@ impl CausePane<'_> {
             suspect.map_or_else(Vec::new, |it| suspect_lines(theme, it, room, quote_lines));
         let file = guide.file.as_ref();
         let has_file = file.is_some_and(|file| file.has_found(cause));
-        let (steps, verify) = fix(theme, cause, has_file, guide.copied, width);
+        let (mut steps, verify) = fix(theme, cause, has_file, guide.copied, width);
+        if let Some((rescue, heading)) = Rescue::of(self.app, cause).zip(steps.first_mut()) {
+            let key = self.app.keys.key(Act::Fix);
+            *heading = rule(theme, &format!("Press {key} to {}", rescue.label()), width);
+        }
         let down_to_fix = |count: usize| {
             let evidence = [quotes[..count].concat(), suspect.clone()].concat();
             let evidence = self.section("Evidence", evidence);

@@ -180,7 +180,8 @@ fn commands(cause: &Cause) -> Vec<String> {
         .steps
         .iter()
         .filter_map(|step| step.strip_prefix("Break-glass: "))
-        .map(|line| line.split("   #").next().unwrap_or(line).to_owned());
+        // with the comment, which has the warning
+        .map(str::to_owned);
     manual.chain(cause.fix.verify.iter().cloned()).collect()
 }
 
@@ -194,7 +195,7 @@ mod tests {
         let fix = Fix {
             steps: vec![
                 "Change it in Git".into(),
-                "Break-glass: oc delete pod b -n a   # it comes back".into(),
+                "Break-glass: oc delete pod b -n a   # warning: it can lose data".into(),
             ],
             verify: vec!["oc get pod b -n a".into()],
             ..Fix::default()
@@ -245,9 +246,9 @@ mod tests {
         assert_eq!(
             copied,
             [
-                "oc delete pod b -n a",
+                "oc delete pod b -n a   # warning: it can lose data",
                 "oc get pod b -n a",
-                "oc delete pod b -n a"
+                "oc delete pod b -n a   # warning: it can lose data"
             ]
         );
     }

@@ -96,7 +96,7 @@ pub(crate) enum FixJob {
     Edit(Box<PreparedFix>),
     Plan(GitGate, GitChange, Box<PreparedFix>, Box<Inventory>, Time),
     /// Make a confirmed change in the name of a user.
-    Execute(Box<Authorized<GitPlan>>, String, Box<Inventory>, Time),
+    Execute(Box<Authorized<GitPlan>>, String),
 }
 
 /// The result of the job of the fix with this ID.

@@ -133,8 +133,8 @@ pub(crate) fn execute(app: &mut App, id: u64, confirmed: Authorized<GitPlan>) {
     let Some(who) = requests::claim_fix(app, id) else {
         return;
     };
-    let (identity, inventory) = (&app.inventory.identity, Box::new(app.inventory.clone()));
-    let job = FixJob::Execute(Box::new(confirmed), who, inventory, app.now);
+    let identity = &app.inventory.identity;
+    let job = FixJob::Execute(Box::new(confirmed), who);
     if let Some(fix) = app.fixes.get_mut(&id) {
         fix.reason = app.glass.reason_for(&identity.context, app.now).into();
     }

@@ -6,7 +6,7 @@ use crate::{
         CompactSort, Condition, ConditionStatus, Conditions, DataVolume, DiskSource, Key,
         Migration, MigrationState, ObjectRef, Quantity, Vm, VmSize, VmSpec, Vmi, counted,
     },
-    insight::capacity::Level,
+    insight::{capacity::Level, vm_fate::is_pinned},
     text::{self, bytes},
     tui::{
         detail::{builder::Lines, line::DetailLine},
@@ -96,8 +96,15 @@ pub(super) static VMS: TableSpec<Vm> = TableSpec {
         })
         .reported(),
         ColumnSpec::<Vm>::new("MIGRATES", |source, vm| {
-            let word = condition_label(running(source, vm), "LiveMigratable", "yes", "no");
-            Cell::text(word).level(if word == "no" {
+            let vmi = running(source, vm);
+            let is_pinned = vmi.is_some_and(|vmi| is_pinned(source.inventory, vmi));
+            let word = condition_label(
+                vmi,
+                "LiveMigratable",
+                if is_pinned { "pinned" } else { "yes" },
+                "no",
+            );
+            Cell::text(word).level(if is_pinned || word == "no" {
                 Level::Warning
             } else {
                 Level::Ok

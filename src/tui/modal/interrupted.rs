@@ -7,6 +7,7 @@ use ratatui::text::{Line, Span};
 
 use super::state::{InterruptedChanges, Modal};
 use crate::{
+    insight::volumes::released::{former_pvc, is_reserved},
     journal::Record,
     redbutton::Settled,
     text::{clean, fit, wrap},
@@ -104,12 +105,31 @@ fn change_lines(
             theme.dim(),
         ),
     ];
+    let rebind = unfinished_rebind(app, intent);
     let status = match settled {
         Some(settled) => settled.words.as_str(),
         None if list.checking => "◌ checking",
-        None => return lines,
+        None => match &rebind {
+            Some(state) => state,
+            None => return lines,
+        },
     };
     let wrapped = wrap(&clean(status), room).into_iter();
     lines.extend(wrapped.map(|line| Line::styled(format!("   {line}"), theme.accent())));
     lines
+}
+
+/// Says how to go on, if the change has left a volume reserved for a PVC.
+fn unfinished_rebind(app: &App, intent: &Record) -> Option<String> {
+    let mut reserved = app.inventory.volumes.iter().filter(|pv| is_reserved(pv));
+    let pv = reserved.find(|pv| {
+        intent
+            .objects
+            .iter()
+            .any(|it| it.ends_with(pv.meta.uid.as_str()))
+    })?;
+    let pvc = former_pvc(pv)?;
+    Some(format!(
+        "The rebind of PVC {pvc} has not finished, and its data is safe. Go on from its incident, or with `redbutton volumes rebind {pvc}`."
+    ))
 }

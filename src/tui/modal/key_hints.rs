@@ -63,7 +63,7 @@ fn hints<'a>(app: &'a App, modal: &Modal) -> Vec<Key<'a>> {
         ],
         Modal::Operation(dialog) => return owned(&operation::view::hints(dialog)),
         Modal::Edit(dialog) => return edit::view::hints(app, dialog),
-        Modal::Waiting(_) | Modal::PlanningPush(..) | Modal::Reading(_) => {
+        Modal::Waiting(_) | Modal::PlanningPush(..) | Modal::Replanning(_) | Modal::Reading(_) => {
             &[("esc", "cancel: nothing was changed")]
         }
         // its keys are on its border

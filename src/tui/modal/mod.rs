@@ -69,7 +69,10 @@ pub(super) fn key(app: &mut App, key: KeyEvent) {
         Modal::Sync(form) => argocd_forms::sync_key(app, key, form),
         Modal::Rollback(list) => argocd_forms::rollback_key(app, key, list),
         Modal::Waiting(wait) if key.code == KeyCode::Esc => operation::cancel(app, wait.detour),
-        waiting @ (Modal::Waiting(_) | Modal::PlanningPush(..) | Modal::Reading(_)) => {
+        waiting @ (Modal::Waiting(_)
+        | Modal::PlanningPush(..)
+        | Modal::Replanning(_)
+        | Modal::Reading(_)) => {
             if key.code == KeyCode::Esc {
                 app.notify("cancelled: nothing was changed");
             } else {

@@ -38,13 +38,14 @@ pub(crate) fn request_action(app: &mut App, request: ActionRequest) {
         }
     };
 
-    app.planned_with = request.supplement;
     start_dry_run(app, plan, None);
 }
 
 /// Starts the dry run of a plan.
 pub(super) fn start_dry_run(app: &mut App, plan: OperationPlan, detour: Option<Detour>) {
     let id = app.next_id();
-    app.outbox.push(Job::DryRun(id, Box::new(plan.clone())));
+    let inputs = super::confirm::replan::inputs(app, plan.supplement());
+    app.outbox
+        .push(Job::DryRun(id, Box::new(plan.clone()), inputs));
     app.modal = Some(Modal::Waiting(Box::new(DryRunWait { id, plan, detour })));
 }

@@ -44,6 +44,8 @@ pub(crate) enum Modal {
     Waiting(Box<DryRunWait>),
     /// The plan of a typed push is awaited, under this ID.
     PlanningPush(u64, Box<Judgement>),
+    /// A change that is sent if its second plan agrees.
+    Replanning(Box<ConfirmDialog>),
     /// The confirmation of any change.
     Confirm(Box<ConfirmDialog>),
     /// A guided operation, before or after its confirmation.

@@ -57,6 +57,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, modal: &mut Mod
         }
         Modal::Operation(dialog) => operation::view::lines(app, dialog, room, height),
         Modal::Edit(dialog) => edit::view::lines(app, dialog, room),
+        Modal::Replanning(_) => waiting(app, confirm::replan::READING, room),
         Modal::PlanningPush(..) => waiting(app, ASKING_GIT, room),
         Modal::Confirm(dialog) => return confirm::view::draw(frame, area, app, dialog),
         Modal::Value(dialog) => (

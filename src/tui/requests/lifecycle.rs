@@ -178,6 +178,7 @@ const fn leads_to_change(modal: &Modal) -> bool {
             | Modal::Waiting(_)
             | Modal::Confirm(_)
             | Modal::PlanningPush(..)
+            | Modal::Replanning(_)
             | Modal::Operation(_)
     )
 }

@@ -2,7 +2,7 @@
 //! something or the configuration raises its tier. Then a text must be typed.
 
 use crate::{
-    cli::confirm::{self, ConfirmError},
+    cli::confirm::{self, ConfirmError, Reviewed},
     redbutton::{
         NotStarted,
         git::{ClusterState, GitChange, GitChangeError, GitGate, GitOutcome, PreparedFix, execute},
@@ -29,25 +29,26 @@ pub(super) async fn make(
     change: GitChange,
     fix: &PreparedFix,
 ) -> Result<GitOutcome, NotMade> {
-    let planned = gate
-        .plan(change, fix, &cluster(ctx, fixer, change).await)
-        .await?;
-    if change == GitChange::Push || !planned.needs().typed.is_empty() {
-        confirm::print(planned.summary());
+    let snapshot = match change {
+        GitChange::Push => gather(ctx).await.ok(),
+        GitChange::Write | GitChange::Commit => None,
+    };
+    let cluster = match &snapshot {
+        Some(read) => fixer.cluster(change, &read.inventory, read.now).await,
+        None => ClusterState::unread(),
+    };
+    let mut planned = gate.plan(change, fix, &cluster).await?;
+    loop {
+        if change == GitChange::Push || !planned.needs().typed.is_empty() {
+            confirm::print(planned.summary());
+        }
+        match confirm::ask_and_plan_again(ctx, snapshot.as_ref(), &gate.rules, planned, "", true)
+            .await?
+        {
+            Reviewed::Confirmed(authorized) => {
+                return Ok(execute(*authorized, &executor(ctx, &user())).await?);
+            }
+            Reviewed::Superseded(current) => planned = current.into_change(),
+        }
     }
-    let authorized = confirm::ask(planned, "", true)?;
-    let cluster = cluster(ctx, fixer, change).await;
-    Ok(execute(authorized, &cluster, &executor(ctx, &user())).await?)
-}
-
-/// Reads the cluster as it is now, if the change can reach it.
-async fn cluster(ctx: &Ctx, fixer: &Fixer, change: GitChange) -> ClusterState {
-    if change == GitChange::Push
-        && let Ok(snapshot) = gather(ctx).await
-    {
-        return fixer
-            .cluster(change, &snapshot.inventory, snapshot.now)
-            .await;
-    }
-    ClusterState::unread()
 }

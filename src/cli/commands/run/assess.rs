@@ -3,17 +3,19 @@
 use crate::{
     inventory::{Inventory, NO_CLUSTER},
     redbutton::{
-        Change, DataChanged, DryRun, ImpactLevel, ImpactLine, OperationPlan, Refusal, Rules, Stop,
-        command::{Assessment, Judgement, TypedCommand, check_plan_again},
+        Change, DryRun, ImpactLevel, ImpactLine, OperationPlan, Refusal, Rules, Stop,
+        command::{Assessment, Judgement, TypedCommand},
     },
     runtime::{
         context::Ctx,
         fix::assess_command,
         git_way,
         print::complain,
-        snapshot::gather,
+        replan,
+        snapshot::{Snapshot, gather},
         writer::{DryRunError, WriteConnection},
     },
+    sources::kube::FreshReadError,
 };
 
 /// The reason why a command must not run.
@@ -23,6 +25,8 @@ pub(super) enum AssessError {
     Refused(#[from] Refusal),
     #[error(transparent)]
     DryRun(#[from] DryRunError),
+    #[error(transparent)]
+    Unread(#[from] FreshReadError),
 }
 
 /// Computes the impact. The cluster is read only for a command that has a plan or can reach data.
@@ -33,14 +37,17 @@ pub(super) async fn assess(
     ctx: &Ctx,
     rules: &Rules,
     judgement: &Judgement,
-) -> Result<Change<TypedCommand>, AssessError> {
+) -> Result<(Change<TypedCommand>, Option<Snapshot>), AssessError> {
     let reads_cluster = Assessment::reads_cluster(judgement);
-    let snapshot = if reads_cluster {
+    let mut snapshot = if reads_cluster {
         complain!("redbutton: reading the cluster to assess the impact …");
         gather(ctx).await.ok()
     } else {
         None
     };
+    if let Some(snapshot) = &mut snapshot {
+        complete(ctx, snapshot, judgement).await?;
+    }
     let nothing = Inventory::new();
     let inventory = snapshot.as_ref().map_or(&nothing, |read| &read.inventory);
     let reader = snapshot.as_ref().and_then(|read| read.reader());
@@ -61,7 +68,7 @@ pub(super) async fn assess(
             Assessment::Planned(Box::new(plan.with_rules(rules)))
         }
         (Assessment::Planned(_), _) => Assessment::unknown(),
-        (unplanned, _) => unplanned.with_rules_for_parts(rules),
+        (unplanned, _) => unplanned.with_rules(rules),
     };
     let mut change = change_of(ctx, judgement, assessment);
     change.complete_git_ways(git_ways);
@@ -72,7 +79,7 @@ pub(super) async fn assess(
     for note in unread_notes(inventory) {
         change.add_note(note);
     }
-    Ok(change)
+    Ok((change, snapshot))
 }
 
 /// Returns a line of the dialog for everything that could not be read.
@@ -126,20 +133,19 @@ async fn refreshed(
     }
 }
 
-/// Checks after a confirmation that the command still deletes the volumes that were shown.
-///
-/// # Errors
-/// The difference.
-pub(super) async fn check_again(ctx: &Ctx, command: &TypedCommand) -> Result<(), DataChanged> {
-    let (judgement, shown) = (&command.judgement, &command.assessment);
-    if !Assessment::reads_cluster(judgement) {
-        return Ok(());
-    }
-    let read = gather(ctx).await.ok();
-    let reader = read.as_ref().and_then(|read| read.reader());
-    let inventory = read.map_or_else(Inventory::new, |read| read.inventory);
-    match shown.plan() {
-        Some(plan) => check_plan_again(plan, &inventory, &ctx.profile, ctx.now()),
-        None => shown.compare(&assess_command(ctx, reader, &inventory, judgement, ctx.now()).await),
-    }
+/// Completes a snapshot with what a command rests on: the objects that new pods need, and the lists
+/// that the cluster has not answered.
+pub(super) async fn complete(
+    ctx: &Ctx,
+    snapshot: &mut Snapshot,
+    judgement: &Judgement,
+) -> Result<(), FreshReadError> {
+    let inventory = &snapshot.inventory;
+    let assessment = Assessment::of(judgement, inventory, &ctx.profile, snapshot.now);
+    let mut basis = assessment.basis(judgement, inventory);
+    basis.lists.retain(|(kind, _)| !inventory.is_listed(kind));
+    basis.objects.clear();
+    replan::refresh(ctx, snapshot.reader(), &mut snapshot.inventory, basis)
+        .await
+        .map(drop)
 }

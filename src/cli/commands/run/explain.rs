@@ -76,7 +76,15 @@ impl Impact {
             return (Self::of(judgement, &assessment, true), Exit::Healthy);
         }
         let has_plan = plan_command(judgement, &empty, &ctx.profile, ctx.now()).is_some();
-        let read = gather(ctx).await;
+        let mut read = gather(ctx).await;
+        let mut failure = None;
+        if let Ok(snapshot) = &mut read
+            && snapshot.inventory.read_record().is_complete()
+        {
+            failure = super::assess::complete(ctx, snapshot, judgement)
+                .await
+                .err();
+        }
         let reader = read.as_ref().ok().and_then(|read| read.reader());
         let (mut inventory, now, exit) = match read {
             Ok(snapshot) => {
@@ -93,6 +101,9 @@ impl Impact {
         let is_read = exit == Exit::Healthy;
         let mut impact = Self::of(judgement, &assessment, is_read);
         impact.lines.extend(super::assess::unread_notes(&inventory));
+        impact
+            .lines
+            .extend(failure.map(|err| ImpactLine::new(ImpactLevel::Unknown, err.to_string())));
         impact.not_read = reads::unanswered_json(&inventory);
         let counts = has_plan || !impact.not_read.is_empty();
         (impact, if counts { exit } else { Exit::Healthy })

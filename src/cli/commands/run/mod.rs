@@ -6,10 +6,10 @@ mod explain;
 use clap::{Args, ValueEnum};
 
 use crate::{
-    cli::confirm,
+    cli::confirm::{self, Reviewed},
     journal::Registry,
     redbutton::{
-        Tier,
+        Rules, Tier,
         command::{
             Assessment, BrokenRule, ClearedCommand, Judgement, Verdict, broken_rules, guard_shell,
             is_asked, judge_line, judge_words, terminal_use,
@@ -31,7 +31,8 @@ use crate::{
 use explain::{Impact, print_json, print_text};
 
 /// Why an approved command is confirmed all the same.
-const REACHES_DATA: &str = "it can delete the data of a volume, which no approval covers";
+const REACHES_DATA: &str =
+    "it can delete the data of a volume or leave a workload down, which no approval covers";
 
 /// Options of `run`.
 #[derive(Debug, Args)]
@@ -131,28 +132,45 @@ async fn authorize(
     let is_routine = !is_asked(judgement)
         && judgement.tier <= Tier::Nudge
         && !Assessment::may_reach_data(judgement);
-    let mut change = if is_routine {
-        assess::change_of(ctx, judgement, Assessment::unknown())
+    let rules = if is_routine {
+        Rules::default()
     } else {
-        let assessed = assess::assess(ctx, &ctx.rules()?, judgement).await;
-        assessed.map_err(|err| not_run(&err, Exit::Critical))?
+        ctx.rules()?
     };
-    for line in broken.iter().flat_map(BrokenRule::lines) {
-        change.add_note(line);
-    }
-    let needs = change.needs().clone();
-    if needs.confirmation {
-        check_can_ask(judgement, REACHES_DATA).inspect_err(|_| name_rules())?;
-        confirm::print(change.summary());
+    let (mut change, snapshot) = if is_routine {
+        (
+            assess::change_of(ctx, judgement, Assessment::unknown()),
+            None,
+        )
     } else {
-        name_rules();
-    }
-    let authorized = confirm::ask(change, reason, false);
-    let authorized = authorized.map_err(|err| not_run(&err, Exit::Warnings))?;
-    if needs.confirmation {
-        let checked = assess::check_again(ctx, authorized.work()).await;
-        checked.map_err(|err| not_run(&err, Exit::Critical))?;
-    }
+        assess::assess(ctx, &rules, judgement)
+            .await
+            .map_err(|err| match err {
+                assess::AssessError::Unread(_) => not_run(&err, Exit::Unreadable),
+                _ => not_run(&err, Exit::Critical),
+            })?
+    };
+    let (authorized, needs) = loop {
+        for line in broken.iter().flat_map(BrokenRule::lines) {
+            change.add_note(line);
+        }
+        let needs = change.needs().clone();
+        if needs.confirmation {
+            check_can_ask(judgement, REACHES_DATA).inspect_err(|_| name_rules())?;
+            confirm::print(change.summary());
+        } else {
+            name_rules();
+        }
+        let reviewed =
+            confirm::ask_and_plan_again(ctx, snapshot.as_ref(), &rules, change, reason, false)
+                .await;
+        match reviewed.map_err(|err| not_run(&err, err.exit()))? {
+            Reviewed::Confirmed(authorized) => break (*authorized, needs),
+            Reviewed::Superseded(current) => {
+                change = assess::change_of(ctx, judgement, current.assessment)
+            }
+        }
+    };
     match args.learn.as_ref().filter(|_| needs.confirmation) {
         Some(pattern) if !needs.can_be_approved => {
             complain!("redbutton: not approved: {pattern} ({REACHES_DATA})");

@@ -43,7 +43,7 @@ pub(super) async fn run(args: &FreeArgs, ctx: &Ctx) -> Result<Exit, Exit> {
         return Ok(snapshot.exit(Exit::Healthy));
     }
     let plan = plan_ways(ctx, &snapshot, Operation::FREE_VOLUME, &pvs)?.remove(0);
-    Ok(make_operation(ctx, plan, false).await)
+    Ok(make_operation(ctx, &snapshot, plan, false).await)
 }
 
 fn temporary(inventory: &Inventory, namespace: Option<&str>) -> Vec<ObjectRef> {

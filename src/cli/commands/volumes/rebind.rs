@@ -29,32 +29,38 @@ const MAX_OTHERS: usize = 5;
 /// Options of `volumes rebind`.
 #[derive(Debug, Args)]
 pub(super) struct RebindArgs {
-    /// The PV, or NAMESPACE/NAME of its former PVC
-    #[arg(value_name = "PV|NS/PVC")]
-    volume: String,
-    /// Put the volume behind this PVC, as after an app was renamed
+    /// The PV, or NAMESPACE/NAME of its former PVC. Several come back together
+    #[arg(value_name = "PV|NS/PVC", required = true)]
+    volumes: Vec<String>,
+    /// Put the volume behind this PVC, as after an app was renamed; once for each volume
     #[arg(long, value_name = "NAMESPACE/PVC", value_parser = parse_key)]
-    to: Option<Key>,
+    to: Vec<Key>,
     /// Do not ask, unless a PVC has to be replaced
     #[arg(long)]
     yes: bool,
 }
 
 pub(super) async fn run(args: &RebindArgs, ctx: &Ctx) -> Result<Exit, Exit> {
+    if !args.to.is_empty() && args.to.len() != args.volumes.len() {
+        complain!("redbutton: expected one --to for each volume, in the same order");
+        return Err(Exit::Usage);
+    }
     let snapshot = read(ctx).await?;
     let saved = saved(ctx, &snapshot)?;
-    let pv = match args.volume.split_once('/') {
-        Some((namespace, name)) => only_volume_of(
-            &snapshot,
-            &saved,
-            &Key::new(namespace, name),
-            args.to.as_ref(),
-        )?,
-        None => ObjectRef::new(Kind::Volume.as_str(), "", &args.volume),
-    };
+    let mut wanted = Vec::new();
+    for (index, volume) in args.volumes.iter().enumerate() {
+        let to = args.to.get(index);
+        let pv = match volume.split_once('/') {
+            Some((namespace, name)) => {
+                only_volume_of(&snapshot, &saved, &Key::new(namespace, name), to)?
+            }
+            None => ObjectRef::new(Kind::Volume.as_str(), "", volume),
+        };
+        wanted.push((pv, to.cloned()));
+    }
     let inputs = inputs(ctx, &snapshot, &saved);
-    let reason = match rebind::plan(&inputs, &pv, args.to.as_ref(), &ctx.rules()?) {
-        Ok(plan) => return Ok(make_operation(ctx, plan, args.yes).await),
+    let reason = match rebind::plan(&inputs, wanted, &ctx.rules()?) {
+        Ok(plan) => return Ok(make_operation(ctx, &snapshot, plan, args.yes).await),
         Err(Obstacle::Plain(reason)) => reason,
         Err(Obstacle::InGit(way)) => {
             let found = git_way::look_up(ctx, snapshot.reader(), &snapshot.inventory, &[way]).await;

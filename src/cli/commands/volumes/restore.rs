@@ -21,7 +21,7 @@ use crate::{
 #[command(group = ArgGroup::new("subject").required(true).multiple(true))]
 #[command(group = ArgGroup::new("copy"))]
 pub(super) struct RestoreArgs {
-    /// The PVC, lost or not. Unless a copy is named, its newest one is used
+    /// The PVC, lost or not. Unless a copy is named, the newest of its data is used
     #[arg(value_name = "NAMESPACE/PVC", value_parser = parse_key, group = "subject")]
     pvc: Option<Key>,
     /// Restore from this VolumeSnapshot
@@ -111,5 +111,5 @@ pub(super) async fn run(args: &RestoreArgs, ctx: &Ctx) -> Result<Exit, Exit> {
         complain!("redbutton: the Backup has several namespaces: choose one with -n");
         return Err(Exit::Usage);
     }
-    Ok(make_operation(ctx, offers.plans.remove(0), args.yes).await)
+    Ok(make_operation(ctx, &snapshot, offers.plans.remove(0), args.yes).await)
 }

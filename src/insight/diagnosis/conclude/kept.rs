@@ -1,4 +1,4 @@
-//! Gives a finding about a missing or Terminating PVC the text for a volume that is kept.
+//! Gives a finding about a missing or Terminating PVC the text that fits the state of its volume.
 
 use crate::{
     domain::Key,
@@ -9,7 +9,8 @@ use crate::{
         },
         volumes::{
             keeping::is_kept,
-            released::{describe_release, is_displaced},
+            released::{describe_release, is_displaced, is_reserved},
+            terminating::is_at_risk,
         },
     },
 };
@@ -21,23 +22,31 @@ pub(super) fn look_up(cx: &Context<'_>, finding: &mut Finding) {
     let own = (&*finding.object.key.namespace, name.as_str());
     let (namespace, name) = name.split_once('/').unwrap_or(own);
     let (inventory, key) = (cx.inventory(), Key::new(namespace, name));
-    let (runbook, pv) = match &*finding.cause {
-        causes::PVC_MISSING => {
-            let released = cx.memo.released_volumes(inventory);
-            let mut former = released.get(&key).into_iter().flatten();
-            let pv = former.find(|pv| !is_displaced(pv));
-            (causes::PVC_MISSING_VOLUME_KEPT, pv.cloned())
-        }
-        causes::PVC_PROTECTION_IN_USE => {
-            let pvc = inventory.claims.get(&key);
-            let pv = pvc.and_then(|pvc| inventory.volumes.find("", &pvc.volume));
-            (causes::PVC_TERMINATING_VOLUME_KEPT, pv.cloned())
-        }
-        _ => return,
-    };
-    let Some(pv) = pv.filter(|pv| is_kept(pv)) else {
+    if ![causes::PVC_MISSING, causes::PVC_PROTECTION_IN_USE].contains(&&*finding.cause) {
         return;
+    }
+    let released = cx.memo.released_volumes(inventory);
+    let former = || released.get(&key).into_iter().flatten();
+    let pvc = inventory.claims.get(&key);
+    let present = pvc.and_then(|pvc| inventory.volumes.find("", &pvc.volume));
+    let (runbook, pv) = if let Some(pv) = former().find(|pv| is_reserved(pv)) {
+        finding.cause = causes::REBIND_UNFINISHED.into();
+        finding.object = pv.reference();
+        (causes::REBIND_UNFINISHED, Some(pv))
+    } else if &*finding.cause == causes::PVC_MISSING {
+        (
+            causes::PVC_MISSING_VOLUME_KEPT,
+            former().find(|pv| !is_displaced(pv)),
+        )
+    } else if pvc.is_some_and(|pvc| is_at_risk(inventory, pvc)) {
+        (causes::PVC_TERMINATING_DATA_AT_RISK, present)
+    } else {
+        (
+            causes::PVC_TERMINATING_VOLUME_KEPT,
+            present.filter(|pv| is_kept(pv)),
+        )
     };
+    let Some(pv) = pv else { return };
     finding.runbook = runbook.into();
     finding.quote([
         field(&pv.reference(), "spec.claimRef", key.to_string()),
@@ -50,6 +59,6 @@ pub(super) fn look_up(cx: &Context<'_>, finding: &mut Finding) {
     finding.facts.extend([
         ("pvc".into(), key.to_string()),
         ("former".into(), pv.meta.name().to_string()),
-        ("history".into(), describe_release(&pv, None)),
+        ("history".into(), describe_release(pv, None)),
     ]);
 }

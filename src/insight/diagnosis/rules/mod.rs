@@ -160,6 +160,8 @@ pub(crate) fn examine_subject(cx: &mut Context<'_>, object: &Object) -> bool {
             _ => false,
         }
         || predecessor::examine(cx, object);
+    // whatever else is wrong, a restart must not be the first thing that is tried
+    let fault = storage::terminating::examine_user(cx, object) || fault;
     if !fault {
         pod::throttling::note(cx, object);
     }

@@ -10,6 +10,7 @@ mod gaps;
 mod history;
 mod last_copy;
 mod method;
+pub(crate) mod origin;
 mod parsed;
 mod records;
 pub(crate) mod restores;

@@ -50,12 +50,16 @@ pub(crate) fn operator_of(class: &StorageClass) -> Option<String> {
 
 /// Says how the new volumes of a class come to be kept.
 pub(crate) fn remedy(class: &StorageClass) -> String {
+    let subject = format!("sc/{}", class.meta.name());
     match operator_of(class) {
+        _ if is_of_lvms(class) => format!(
+            "LVM Storage cannot change that, so `redbutton fix {}` adds a copy of the class with Retain to Git. New PVCs must name the copy",
+            shell_word(&subject)
+        ),
         Some(operator) => format!(
             "an operator owns it ({operator}): set Retain in the operator's settings, or add a copy of the class with Retain to Git"
         ),
         None => {
-            let subject = format!("sc/{}", class.meta.name());
             format!(
                 "`redbutton fix {}` sets Retain in Git",
                 shell_word(&subject)
@@ -70,4 +74,11 @@ pub(crate) fn describe_classes(inventory: &Inventory) -> impl Iterator<Item = St
         let (name, remedy) = (class.meta.name(), remedy(class));
         format!("StorageClass {name} gives new volumes the policy Delete; {remedy}")
     })
+}
+
+/// Whether LVM Storage creates a class. Its policy cannot change while its device class exists.
+pub(crate) fn is_of_lvms(class: &StorageClass) -> bool {
+    class.provisioner == "topolvm.io"
+        && (class.meta.labels.has("owned-by.topolvm.io/name")
+            || class.meta.name().starts_with("lvms-") && operator_of(class).is_some())
 }

@@ -8,7 +8,7 @@ mod git;
 mod kubernetes;
 mod manifest;
 mod overrides;
-mod remote_exec;
+pub(super) mod remote_exec;
 mod scripts;
 mod secret_output;
 mod shells;
@@ -102,6 +102,10 @@ pub(super) struct Classifier<'r> {
     values: Values,
     /// `None` unless they are asked for.
     changing: Option<Vec<ChangingCommand>>,
+    /// The words of each command that it has come to, including wrappers.
+    visited: Vec<Vec<Word>>,
+    /// Whether the catalog lacks the tool or the verb of the last command.
+    is_last_unknown: bool,
 }
 
 impl<'r> Classifier<'r> {
@@ -112,6 +116,8 @@ impl<'r> Classifier<'r> {
             depth: 0,
             values: Values::default(),
             changing: None,
+            visited: Vec::new(),
+            is_last_unknown: false,
         }
     }
 
@@ -132,11 +138,6 @@ impl<'r> Classifier<'r> {
             .iter()
             .map(|part| part.verdict)
             .max()
-    }
-
-    /// Returns the most recently added part.
-    pub(super) fn last(&self) -> Option<&Part> {
-        self.parts.last()
     }
 
     /// Classifies a nested shell line.
@@ -240,6 +241,8 @@ impl<'r> Classifier<'r> {
             return;
         }
         let name = base_name(&first.text);
+        self.visited.push(words.to_vec());
+        self.is_last_unknown = false;
         env_prefix::check_array_index(self, name, words);
         let input = simple.input.as_deref();
         self.parts
@@ -248,6 +251,7 @@ impl<'r> Classifier<'r> {
             stdin::classify_wrapped_input(self, words, simple);
             return;
         }
+        self.is_last_unknown = tool::is_unknown(name, words);
         let mut found = tool::classify(name, words, self.registry);
         if let Some(input) = &simple.input
             && let Some(interpreted) = stdin::interpreted(name, words, input)
@@ -309,4 +313,24 @@ impl<'r> Classifier<'r> {
 fn is_dynamic_program(first: &Word) -> bool {
     let braces = first.text.starts_with('{') && first.text.contains(',');
     braces || (first.dynamic && !matches!(first.text.as_str(), "[" | "[["))
+}
+
+/// Returns the words of a command and of all that it runs, such as the commands of `sh -c`.
+pub(super) fn simple_commands(words: &[Word], input: Option<String>) -> Vec<Vec<Word>> {
+    let registry = Registry::default();
+    let mut classifier = Classifier::new(&registry);
+    classifier.classify_command(&Simple {
+        words: words.to_vec(),
+        input,
+        ..Simple::default()
+    });
+    classifier.visited
+}
+
+/// Whether the catalog lacks the tool or the verb of a command.
+pub(super) fn is_unknown(words: &[Word]) -> bool {
+    let registry = Registry::default();
+    let mut classifier = Classifier::new(&registry);
+    classifier.classify_words(words);
+    classifier.is_last_unknown
 }

@@ -167,7 +167,11 @@ fn must_gather(before: &[Word]) -> Option<(&str, &[Word])> {
 }
 
 /// The command after `--`, or after the flags and the pod's name.
-fn exec_command(name: &str, verb: &str, rest: &[Word]) -> Vec<Word> {
+pub(in crate::redbutton::command) fn exec_command(
+    name: &str,
+    verb: &str,
+    rest: &[Word],
+) -> Vec<Word> {
     let values = &catalog().remote_exec.exec;
     if verb == "unshare" || name == "toolbox" {
         return after_flags(values, rest).to_vec();

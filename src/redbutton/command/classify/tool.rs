@@ -141,3 +141,10 @@ fn apply_approvals(found: Part, name: &str, words: &[Word], registry: &Registry)
         found
     }
 }
+
+/// Whether neither a rule nor the catalog knows a command's tool, or its verb.
+pub(super) fn is_unknown(name: &str, words: &[Word]) -> bool {
+    let arguments = &words[1..];
+    dispatch::classify(name, arguments, &joined(words)).is_none()
+        && find_tool(name).is_none_or(|tool| Call::parse(tool, name, arguments).has_unknown_verb())
+}

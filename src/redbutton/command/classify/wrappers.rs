@@ -104,9 +104,7 @@ fn wrapped(
     if wrapper.line {
         classifier.classify_text(&joined(rest));
     }
-    let unknown = |reason: &str| reason.ends_with("is not known");
-    if wrapper.unsure && rest.len() > 1 && classifier.last().is_some_and(|last| unknown(&last.why))
-    {
+    if wrapper.unsure && rest.len() > 1 && classifier.is_last_unknown {
         classifier.classify_words(&rest[1..]);
     }
 }

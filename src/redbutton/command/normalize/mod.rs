@@ -11,6 +11,7 @@ use std::path::PathBuf;
 use super::{
     Judgement, Part, Verdict, Word,
     catalog::{cluster_tool, find_tool, invocation::Call},
+    classify::{is_unknown, remote_exec::exec_command},
     lex,
     words::{base_name, joined, texts},
 };
@@ -157,7 +158,7 @@ pub(super) fn commands(judgement: &Judgement, context: Context<'_>) -> Vec<Comma
         let wrapped = command.wrapped_client(part);
         commands.push(Command {
             is_here: command.is_here && state.keeps_context,
-            is_script: statement.is_script() || part.why.contains("is not known"),
+            is_script: statement.is_script() || is_unknown(&statement.words),
             stdin: line::stdin(&statements, index),
             directories: state.directories,
             ..command
@@ -171,6 +172,38 @@ pub(super) fn commands(judgement: &Judgement, context: Context<'_>) -> Vec<Comma
         }
     }
     commands
+}
+
+/// Returns the commands of a line that run something in a pod, each with the words that it runs.
+pub(super) fn execs(judgement: &Judgement, context: Context<'_>) -> Vec<(Command, Vec<Word>)> {
+    let worst = judgement.parts.iter().max_by_key(|part| part.tier);
+    let Some(worst) = worst.filter(|part| part.tier > Tier::Observe) else {
+        return Vec::new();
+    };
+    let mut parts: Vec<&Part> = judgement.parts.iter().collect();
+    let statements = statements(judgement);
+    let own_parts: Vec<_> = statements
+        .iter()
+        .map(|it| take_part(&mut parts, it))
+        .collect();
+    let exec = |(index, statement): (usize, &Statement)| {
+        let words = &statement.words;
+        let verb = texts(words).position(|it| matches!(it, "exec" | "rsh"))?;
+        let inner = exec_command("kubectl", "exec", &words[verb + 1..]);
+        let mut command = Command::new(
+            &words[..words.len() - inner.len()],
+            worst,
+            context,
+            statement.has_shell,
+        )?;
+        let is_exec = command.is_kubectl()
+            && matches!(command.call()?.words.first(), Some(&("exec" | "rsh")));
+        let state = line::state_before(&statements, &own_parts, index);
+        command.is_here &= state.keeps_context;
+        command.stdin = line::stdin(&statements, index);
+        is_exec.then_some((command, inner))
+    };
+    statements.iter().enumerate().filter_map(exec).collect()
 }
 
 /// Removes the parts that belong to a statement, and returns the most severe.

@@ -264,8 +264,20 @@ impl ObjectEdit {
         let name = Some(object.key.name.to_string()).filter(|name| name != EVERY_NAME);
         let is_unreserved =
             object.kind == Kind::Volume.as_str() && fields.may_drop_claim_ref(self.replaces);
+        let runs_pods = matches!(
+            Kind::parse(&object.kind),
+            Some(
+                Kind::Deployment
+                    | Kind::StatefulSet
+                    | Kind::DaemonSet
+                    | Kind::ReplicaSet
+                    | Kind::Job
+                    | Kind::Vm
+            )
+        );
         let extents = of_kind
             .into_iter()
+            .chain((runs_pods && fields.may_change("spec")).then(|| Extent::Pods(object.clone())))
             .chain(is_unreserved.then_some(Extent::ClaimRef))
             .chain(self.may_be_collected().then(dependents));
         extents

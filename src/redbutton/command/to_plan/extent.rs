@@ -69,7 +69,9 @@ impl Reached {
 
     /// Whether nothing so far can have changed the objects that hold data.
     pub(super) fn is_empty(&self) -> bool {
-        self.actions.is_empty() && self.here.is_empty() && !self.widens_deletions
+        self.actions.is_empty()
+            && self.here.iter().all(|(extent, _)| extent.only_stops_pods())
+            && !self.widens_deletions
     }
 }
 
@@ -102,12 +104,17 @@ pub(in crate::redbutton::command) fn reached_by(
             &line,
         );
         if !command.is_here {
-            line.anywhere |= !own.here.is_empty();
+            line.anywhere |= own.here.iter().any(|(extent, _)| !extent.only_stops_pods());
             for unknown in &mut own.unknown {
                 unknown.is_here = false;
             }
             own.here.clear();
-        } else if !command.is_literal && own.here.iter().any(|(extent, _)| !extent.is_deletion()) {
+        } else if !command.is_literal
+            && own
+                .here
+                .iter()
+                .any(|(extent, _)| !extent.is_deletion() && !extent.only_stops_pods())
+        {
             own.add(Extent::Anything);
         }
         line.actions.append(&mut own.actions);
@@ -116,6 +123,7 @@ pub(in crate::redbutton::command) fn reached_by(
         line.relabels |= own.relabels;
         line.widens_deletions |= own.widens_deletions;
     }
+    super::exec::add_removed_files(&mut line, judgement, inventory, context);
     line
 }
 

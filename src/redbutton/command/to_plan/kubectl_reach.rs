@@ -50,7 +50,12 @@ pub(super) fn of(
             of_changes(&mut own, command, call, inventory, earlier);
         }
         ["annotate" | "label", arguments @ ..] => of_metadata(&mut own, arguments, inventory),
-        ["set", "env" | "image" | "resources", arguments @ ..]
+        [
+            "set",
+            "env" | "image" | "resources" | "probe" | "volume" | "volumes",
+            arguments @ ..,
+        ]
+        | ["set", "sa" | "serviceaccount", arguments @ .., _]
         | ["rollout", "undo", arguments @ ..]
             if is_known =>
         {
@@ -61,6 +66,15 @@ pub(super) fn of(
             let workloads = scope(call).objects(&resources.collect::<Vec<_>>(), inventory);
             let rollouts = workloads.into_iter().flatten().map(Extent::Rollout);
             own.here.extend(rollouts.map(|extent| (extent, Vec::new())));
+        }
+        ["rollout", "resume", arguments @ ..] if is_known => {
+            for workload in scope(call)
+                .objects(arguments, inventory)
+                .into_iter()
+                .flatten()
+            {
+                own.add(Extent::Pods(workload));
+            }
         }
         // a plugin
         _ if deletes_data(command, call) => own.add(any_object()),

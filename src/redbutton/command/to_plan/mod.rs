@@ -2,6 +2,7 @@
 
 mod argocd;
 mod changes;
+mod exec;
 pub(super) mod extent;
 mod kubectl;
 mod kubectl_args;
@@ -13,14 +14,16 @@ mod resources;
 pub(super) mod unplanned;
 
 use super::{
-    Judgement,
-    normalize::{Context, single},
+    Judgement, judge_line,
+    normalize::{Context, commands, single},
 };
 use crate::{
     domain::{ObjectRef, Profile, Time},
     inventory::Inventory,
+    journal::Registry,
     redbutton::{ImpactLevel, ImpactLine, OperationPlan, Refusal, Tier},
 };
+
 pub(super) use kubectl::plan_remaining;
 pub(super) use kubectl_reach::of_refused;
 
@@ -48,14 +51,17 @@ pub(crate) fn plan_command(
     Some(planned.map(|mut plan| {
         plan.commands = vec![judgement.line.clone()];
         plan.runs_as_typed = true;
+        let command = single(judgement, Context::of(inventory));
+        let call = command.as_ref().and_then(|it| it.call());
+        plan.premises.has_all_namespaces =
+            call.is_some_and(|call| extent::scope(&call).all_namespaces);
         // the catalog cannot know that a pod comes back by itself
         let is_replaced = plan.operation.deletes_target() && plan.is_routine();
         if !is_replaced || judgement.tier > Tier::Destroy {
             plan.raise_tier(judgement.tier);
         }
         if !plan.operation.deploys() {
-            let warning =
-                "the command runs as typed: its objects are not checked again right before it runs";
+            let warning = "the command runs as typed, so its requests have no preconditions";
             plan.impact
                 .push(ImpactLine::new(ImpactLevel::Caution, warning).in_details());
         }
@@ -69,4 +75,14 @@ pub(crate) fn edited_object(judgement: &Judgement, inventory: &Inventory) -> Opt
     let words = single(judgement, Context::of(inventory))?.words();
     let command = kubectl_args::KubectlCommand::parse(&words)?;
     command.edited(inventory)?.into_iter().next()
+}
+
+/// Whether a command line drains a node.
+pub(in crate::redbutton) fn is_drain(line: &str) -> bool {
+    let all = commands(&judge_line(line, &Registry::default()), Context::Any);
+    let mut calls = all
+        .iter()
+        .filter(|it| it.is_kubectl())
+        .filter_map(|it| it.call());
+    calls.any(|call| matches!(call.words[..], ["drain", ..] | ["adm", "drain", ..]))
 }

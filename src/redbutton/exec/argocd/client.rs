@@ -56,6 +56,16 @@ impl AppClient for ApiApp<'_> {
         self.sender.send(&self.place.refresh("normal")).await
     }
 
+    async fn commit(&self, revision: &str) -> Option<Response> {
+        // the version of a chart is no commit
+        let id = Some(revision).filter(|it| it.bytes().all(|byte| byte.is_ascii_hexdigit()))?;
+        Some(
+            self.sender
+                .send(&self.place.subresource(&format!("/revisions/{id}/metadata")))
+                .await,
+        )
+    }
+
     async fn manifests(&self, at: Option<&Revisions>) -> Option<Response> {
         let mut call = self.place.subresource("/manifests");
         match at {

@@ -49,6 +49,11 @@ impl Rendered {
         self.names().difference(&newer.names()).cloned().collect()
     }
 
+    /// Kind and name of each manifest that `other` lacks, or has in another form.
+    pub(crate) fn changed_since(&self, other: &Self) -> Vec<String> {
+        Vec::from_iter(Self(&self.0 - &other.0).names())
+    }
+
     /// The manifests that can delete something. `forced` says that the whole sync uses force.
     pub(crate) fn hazards(&self, forced: bool) -> Manifests {
         let mut hazards = Vec::new();

@@ -2,6 +2,7 @@
 //! checked right before each request. An operation is followed to its end.
 
 mod client;
+mod commits;
 pub(in crate::redbutton) mod manifests;
 pub(super) mod operation;
 pub(super) mod request;

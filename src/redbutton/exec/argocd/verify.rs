@@ -45,6 +45,9 @@ pub(in crate::redbutton::exec) trait AppClient: AppReader {
     /// Returns the manifests at these revisions, or at the newest ones. `None` without the API.
     fn manifests(&self, at: Option<&Revisions>) -> impl Future<Output = Option<Response>> + Send;
 
+    /// Returns the author and the message of a commit. `None` without the API.
+    fn commit(&self, revision: &str) -> impl Future<Output = Option<Response>> + Send;
+
     /// Runs the checks that only this client can make before the dialog opens. Returns lines for
     /// the dialog.
     fn check_access(
@@ -139,11 +142,12 @@ async fn check_before_dialog(
     plan: &OperationPlan,
     nth: usize,
 ) -> Result<(Verified, Vec<ImpactLine>), Objection> {
-    let permitted = client.check_access(plan, nth).await?;
-    Ok((
-        check(client, plan, nth, CheckStage::Opening).await?,
-        permitted,
-    ))
+    let mut lines = client.check_access(plan, nth).await?;
+    let verified = check(client, plan, nth, CheckStage::Opening).await?;
+    if !preview(plan, nth).typed.other_manifests {
+        lines.extend(super::commits::describe(client, plan.operation, &verified.object).await);
+    }
+    Ok((verified, lines))
 }
 
 /// Checks one application right before the request for it is sent.

@@ -80,6 +80,10 @@ impl AppClient for KubeApp<'_> {
         })
     }
 
+    async fn commit(&self, _: &str) -> Option<Response> {
+        None
+    }
+
     async fn manifests(&self, _: Option<&Revisions>) -> Option<Response> {
         None
     }

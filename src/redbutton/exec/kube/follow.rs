@@ -209,7 +209,8 @@ impl KubeWriter {
         let state = status::state(&target.object.kind, found);
         // only the VMI knows the node
         if &*target.object.kind == Kind::Vm.as_str()
-            && state == "is Running"
+            && found["status"]["printableStatus"] == "Running"
+            && found["metadata"]["deletionTimestamp"].is_null()
             && let Response::Ok(found) = self.read(&vmi_of(&target.object)).await
         {
             return status::vmi_state(&found);

@@ -37,7 +37,7 @@ pub(in crate::redbutton) async fn controller_of(
 pub(in crate::redbutton) async fn wait_for_replacement(
     writer: &KubeWriter,
     controller: &ObjectRef,
-) -> String {
+) -> Result<String, String> {
     let read = || async {
         let Response::Ok(found) = writer.read(controller).await else {
             return Progress::Done(String::new());
@@ -57,5 +57,5 @@ pub(in crate::redbutton) async fn wait_for_replacement(
         ))
     };
     let replaced = writer.wait(TIMEOUT).until(read).await;
-    replaced.unwrap_or_else(|unfinished| unfinished.state)
+    replaced.map_err(|unfinished| unfinished.state)
 }

@@ -12,12 +12,12 @@ use super::{
     session::Session,
 };
 use crate::redbutton::{
-    DryRun, KubeWriter, Target,
+    DryRun, KubeWriter, OperationPlan, Target,
     exec::{response::Response, wait::Progress},
     model::outcome::{WaitResult, not_sent, with_state},
     operation::{
         Rollback,
-        step::{Body, KubeWrite, Procedure, STEP_TIMEOUT},
+        step::{Body, Inputs, KubeWrite, Procedure, STEP_TIMEOUT},
     },
 };
 
@@ -28,6 +28,10 @@ impl KubeWrite {
 }
 
 impl Procedure for KubeWrite {
+    fn caused(&self, inputs: &Inputs<'_>) -> Option<OperationPlan> {
+        self.rollback()?.rollout(inputs)
+    }
+
     fn rollback(&self) -> Option<&Rollback> {
         match &self.body {
             Body::Rollback(rollback) => Some(rollback),

@@ -75,7 +75,12 @@ impl PodOperation {
 
     fn request(self, pod: &Target) -> KubeCall {
         match self {
-            Self::Delete => request::delete(pod),
+            // a crashing pod gets a new resourceVersion all the time
+            Self::Delete => {
+                let mut call = request::delete(pod);
+                call.body["preconditions"] = json!({"uid": pod.uid});
+                call
+            }
             Self::Evict => request::evict(pod),
         }
     }
@@ -133,7 +138,10 @@ impl KubeOperation for PodOperation {
                 }
             };
             Ok(match (controller, guest) {
-                (Some(controller), _) => state + &wait_for_replacement(client, &controller).await,
+                (Some(controller), _) => match wait_for_replacement(client, &controller).await {
+                    Ok(replaced) => state + &replaced,
+                    Err(unready) => return Err(WaitResult::Blocked(state + &unready)),
+                },
                 (None, Some(guest)) => format!("{state}: {}", guest.outcome(client).await),
                 (None, None) => state,
             })

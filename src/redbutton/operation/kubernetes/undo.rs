@@ -14,7 +14,8 @@ use crate::{
     },
     inventory::Inventory,
     redbutton::{
-        DataAtRisk, ImpactLevel, ImpactLine, Refusal, Target, Tier, describe_sources,
+        DataAtRisk, ImpactLevel, ImpactLine, OperationPlan, Refusal, Target, Tier,
+        describe_sources,
         exec::{
             kube::{readiness::rolled_out, status},
             wait::Progress,
@@ -28,7 +29,7 @@ use crate::{
             spec::{Drift, Spec},
             step::{Body, Call, Inputs, KubeWrite, Step, Ways},
         },
-        planner::impact::{gitops, kept},
+        planner::{caused, impact::gitops},
     },
     text::shell_word,
 };
@@ -72,6 +73,18 @@ pub(crate) struct ManagingApp {
 }
 
 impl Rollback {
+    /// Plans the rollout that it starts.
+    pub(in crate::redbutton) fn rollout(&self, inputs: &Inputs<'_>) -> Option<OperationPlan> {
+        let Object::Workload(workload) = inputs.inventory.object(&self.undo.workload)? else {
+            return None;
+        };
+        let history = revisions(inputs.inventory, &self.undo.workload);
+        let revision = history
+            .iter()
+            .find(|it| it.meta.key == self.source.object.key)?;
+        Some(caused::rollout(inputs, &workload, revision.template))
+    }
+
     /// The name of the Application whose self-heal reverts it.
     pub(crate) fn self_heal_app(&self) -> Option<&str> {
         let app = self.app.as_ref().filter(|app| app.self_heals)?;
@@ -225,7 +238,7 @@ fn impact(
         let text = "a StatefulSet may wait for a pod that is not ready: delete that pod afterwards";
         lines.push(ImpactLine::new(Caution, text));
     }
-    lines.extend(kept::of_rollout(inventory, workload));
+
     let text = "ConfigMaps, Secrets and the data on volumes are not rolled back";
     lines.push(ImpactLine::new(Plain, text));
     lines

@@ -149,7 +149,7 @@ impl KubeOperation for WorkloadOperation {
             return;
         };
         match *self {
-            Self::Restart => impact::workload::of_restart(plan, workload),
+            Self::Restart => impact::workload::of_restart(plan, cx, workload),
             Self::Scale(replicas) => impact::workload::of_scale(plan, cx, workload, replicas),
         }
         impact::workload::of_disruption(plan, cx, workload);

@@ -14,6 +14,7 @@ use crate::{
         OperationPlan, Refusal, Target,
         model::batch::ObjectImpact,
         operation::{GuestOperation, Operation},
+        planner::note_order,
     },
 };
 
@@ -106,6 +107,7 @@ pub(crate) fn plan(
         });
     }
     plan.add_object_impacts(impacts);
+    note_order(&mut plan);
     for target in &shutting_down {
         plan.overrule_shutdown(target);
     }

@@ -214,10 +214,4 @@ impl OperationPlan {
         self.rollback_of(target)
             .is_some_and(|facts| facts.verdict.wants_backup)
     }
-
-    /// Whether the preflight found that a rollback needs no override, although the inventory says so.
-    pub(in crate::redbutton) fn is_cleared_by_preflight(&self) -> bool {
-        self.unsaved == DataAtRisk::Nothing
-            && self.rollbacks().any(|facts| facts.is_assumed_unsaved)
-    }
 }

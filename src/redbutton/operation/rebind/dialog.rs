@@ -26,25 +26,36 @@ use crate::{
     text::{shell_word, shell_words},
 };
 
-pub(super) fn impact(inputs: &Inputs<'_>, rebind: &Rebind) -> Vec<ImpactLine> {
+pub(super) fn impact(inputs: &Inputs<'_>, rebind: &Rebind, is_alone: bool) -> Vec<ImpactLine> {
     let (to, volume, pv) = (&rebind.to, &rebind.volume, rebind.pv());
     let (inventory, key, now) = (inputs.inventory, &to.pvc, Some(inputs.now));
-    let mut lines = Vec::new();
+    let headline = |name: &str| {
+        let source = format!(
+            "{name} ({}, {})",
+            volume.capacity.bytes(),
+            describe_release(volume, now)
+        );
+        match &volume.claim {
+            Some((former, _)) if former != key => {
+                format!("PVC {key} gets the data of PVC {former} from {source}")
+            }
+            _ if is_displaced(volume) => format!("PVC {key} swaps back to {source}"),
+            _ => format!("PVC {key} gets its data back from {source}"),
+        }
+    };
+    let level = if rebind.is_to_former_pvc() && is_displaced(volume) {
+        Caution
+    } else {
+        Plain
+    };
+    // the title names the first PV
+    let brief = headline(if is_alone {
+        "this volume"
+    } else {
+        "its volume"
+    });
+    let mut lines = vec![ImpactLine::new(level, headline(&format!("PV {pv}"))).with_brief(brief)];
     let mut add = |level, text: String| lines.push(ImpactLine::new(level, text));
-
-    let source = format!(
-        "PV {pv} ({}, {})",
-        volume.capacity.bytes(),
-        describe_release(volume, now)
-    );
-    match &volume.claim {
-        Some((former, _)) if former != key => add(
-            Plain,
-            format!("PVC {key} gets the data of PVC {former} from {source}"),
-        ),
-        _ if is_displaced(volume) => add(Caution, format!("PVC {key} swaps back to {source}")),
-        _ => add(Plain, format!("PVC {key} gets its data back from {source}")),
-    }
     if rebind.saved.is_some() {
         add(
             Caution,
@@ -94,9 +105,10 @@ pub(super) fn impact(inputs: &Inputs<'_>, rebind: &Rebind) -> Vec<ImpactLine> {
         }
     }
     lines.splice(1..1, to.impact(inventory, pv));
-    // the title names the PV
-    let brief = lines[0].text.replace(&format!("PV {pv}"), "this volume");
-    lines[0].first_view.brief = Some(brief);
+    lines.push(ImpactLine::detail(format!(
+        "by hand: {}",
+        by_hand(inputs, rebind)
+    )));
     lines
 }
 
@@ -188,7 +200,19 @@ fn restart(pod: &Pod) -> String {
     }
 }
 
-pub(super) fn command(inputs: &Inputs<'_>, rebind: &Rebind) -> String {
+/// The command that makes these rebinds, or goes on with them.
+pub(super) fn command(all: &[Rebind]) -> String {
+    let volumes = all.iter().map(|it| it.pv().to_owned());
+    let pvcs = all
+        .iter()
+        .flat_map(|it| ["--to".into(), it.to.pvc.to_string()]);
+    format!(
+        "redbutton volumes rebind {}",
+        shell_words(&Vec::from_iter(volumes.chain(pvcs)))
+    )
+}
+
+fn by_hand(inputs: &Inputs<'_>, rebind: &Rebind) -> String {
     let (tool, to, key) = (inputs.tool(), &rebind.to, &rebind.to.pvc);
     let patch = |object: &str, patch: Value| {
         format!(

@@ -4,6 +4,7 @@
 //! A PV whose `claimRef` has a name but no UID is reserved: the next PVC of that name binds to it,
 //! whoever creates it. So the PV is reserved first, and a race with a controller does no harm.
 
+mod companions;
 mod destination;
 mod dialog;
 mod manifest;
@@ -19,7 +20,7 @@ use serde_json::Value;
 
 use super::{
     Operation,
-    guided::Guided,
+    guided::{Guided, WaysFn},
     spec::{Drift, Spec},
     step::{Call, Inputs, Step, Ways},
 };
@@ -28,7 +29,7 @@ use crate::{
     insight::volumes::{
         backup::restores::RESTORE_LABEL,
         keeping::bound_pvc,
-        released::{RESTORED_FROM, former_pvc, vm_of},
+        released::{REBOUND, RESTORED_FROM, former_pvc, vm_of},
     },
     inventory::Inventory,
     redbutton::{
@@ -74,6 +75,10 @@ struct Rebind {
     to: Destination,
 }
 
+/// Rebinds that are made together.
+#[derive(Debug)]
+struct Rebinds(Vec<Rebind>);
+
 impl Rebind {
     fn pv(&self) -> &str {
         self.volume.meta.name()
@@ -88,25 +93,70 @@ impl Rebind {
 }
 
 fn ways(inputs: &Inputs<'_>, object: &ObjectRef) -> Ways {
-    vec![step(inputs, object, None).map_err(String::from)]
+    vec![step(inputs, &[(object.clone(), None)]).map_err(String::from)]
 }
 
-/// Plans the rebind of a PV to a PVC, by default to its former one.
+/// Plans the rebind of PVs, each to a PVC or by default to its former one.
 pub(crate) fn plan(
     inputs: &Inputs<'_>,
-    pv: &ObjectRef,
-    to: Option<&Key>,
+    wanted: Vec<(ObjectRef, Option<Key>)>,
     rules: &Rules,
 ) -> Result<OperationPlan, Obstacle> {
-    Ok(OperationPlan::of(
-        Operation::REBIND_VOLUME,
-        step(inputs, pv, to)?,
-        inputs,
-        rules,
-    ))
+    let first = [step(inputs, &wanted)?.target.object];
+    let ways: WaysFn = Arc::new(move |inputs, _| vec![step(inputs, &wanted).map_err(String::from)]);
+    let mut offers = Operation::REBIND_VOLUME.offers_by(&ways, inputs, &first, rules);
+    offers
+        .plans
+        .pop()
+        .ok_or_else(|| offers.obstacles.concat().into())
 }
 
-fn step(inputs: &Inputs<'_>, object: &ObjectRef, to: Option<&Key>) -> Result<Step, Obstacle> {
+/// Plans them together with the other volumes that their pods have lost.
+fn step(inputs: &Inputs<'_>, wanted: &[(ObjectRef, Option<Key>)]) -> Result<Step, Obstacle> {
+    let mut all: Vec<Rebind> = Vec::new();
+    for (pv, to) in wanted {
+        // an interrupted run may have finished some of several
+        if wanted.len() > 1 && is_rebound(inputs.inventory, pv) {
+            continue;
+        }
+        let next = rebind(inputs, pv, to.as_ref())?;
+        if all
+            .iter()
+            .any(|it| it.pv() == next.pv() || it.to.pvc == next.to.pvc)
+        {
+            return Err(format!("PV {} or PVC {} is named twice", next.pv(), next.to.pvc).into());
+        }
+        all.push(next);
+    }
+    let warnings = companions::add(inputs, &mut all)?;
+    let first = all
+        .first()
+        .ok_or_else(|| "all of these volumes are already back".to_owned())?;
+    let meta = &first.volume.meta;
+    let impact = all
+        .iter()
+        .flat_map(|it| dialog::impact(inputs, it, all.len() == 1));
+    Ok(Step {
+        way: match first.is_to_former_pvc() {
+            true => "under its old name".into(),
+            false => format!("as PVC {}", first.to.pvc),
+        },
+        target: Target {
+            called: first.to.pvc.name.to_string(),
+            ..Target::new(
+                first.volume.reference(),
+                &*meta.uid,
+                &*meta.resource_version,
+            )
+        },
+        command: dialog::command(&all),
+        impact: impact.chain(warnings).collect(),
+        at_risk: DataAtRisk::Nothing,
+        call: Call::Kubernetes(Arc::new(Rebinds(all))),
+    })
+}
+
+fn rebind(inputs: &Inputs<'_>, object: &ObjectRef, to: Option<&Key>) -> Result<Rebind, Obstacle> {
     let inventory = inputs.inventory;
     let (volume, saved) = find_volume(inputs, object)?;
     let bound = bound_pvc(inventory, &volume).and_then(|pvc| inventory.claims.get(&pvc.meta.key));
@@ -122,26 +172,11 @@ fn step(inputs: &Inputs<'_>, object: &ObjectRef, to: Option<&Key>) -> Result<Ste
         obstacle::check_pods(inventory, holder)?;
     }
     let to = Destination::plan(inputs, to, Some(&volume))?;
-    let rebind = Rebind {
+    Ok(Rebind {
         volume,
         saved,
         holder,
         to,
-    };
-    let meta = &rebind.volume.meta;
-    Ok(Step {
-        way: match rebind.is_to_former_pvc() {
-            true => "under its old name".into(),
-            false => format!("as PVC {}", rebind.to.pvc),
-        },
-        target: Target {
-            called: rebind.to.pvc.name.to_string(),
-            ..Target::new(object.clone(), &*meta.uid, &*meta.resource_version)
-        },
-        command: dialog::command(inputs, &rebind),
-        impact: dialog::impact(inputs, &rebind),
-        at_risk: DataAtRisk::Nothing,
-        call: Call::Kubernetes(Arc::new(rebind)),
     })
 }
 
@@ -227,4 +262,13 @@ fn why_not_released(volume: &Volume) -> String {
         ),
         phase => format!("it is {phase}, and already reserved for PVC {key}"),
     }
+}
+
+fn is_rebound(inventory: &Inventory, pv: &ObjectRef) -> bool {
+    inventory.volumes.get(&pv.key).is_some_and(|pv| {
+        bound_pvc(inventory, pv).is_some_and(|pvc| {
+            pvc.meta.deleting.is_none()
+                && pv.meta.annotations.is(REBOUND, &pvc.meta.key.to_string())
+        })
+    })
 }

@@ -1,14 +1,14 @@
 //! The requests of a rebind. Each leaves a state from which a new rebind can go on.
 
-use std::{slice, time::Duration};
+use std::time::Duration;
 
 use futures::future::BoxFuture;
 use serde_json::{Value, json};
 
 use super::{
-    Rebind,
+    Rebind, Rebinds,
     destination::{Destination, Occupant},
-    manifest,
+    dialog, manifest,
     namespace::{NAMESPACES, NamespaceState},
     obstacle::Mismatch,
     removal::{DELETION_TIMEOUT, remove, uid},
@@ -24,7 +24,7 @@ use crate::{
         released::{DISPLACED, REBOUND},
     },
     redbutton::{
-        DryRun, Tier,
+        DryRun, OperationPlan, Tier,
         exec::{
             kube::session::{RequestError, Session},
             wait::Progress,
@@ -33,8 +33,9 @@ use crate::{
         model::outcome::{WaitResult, with_sentence},
         operation::{
             requests::{bound_pv, core, is_deleted, path},
-            step::Procedure,
+            step::{Inputs, Procedure},
         },
+        planner::caused,
     },
     sources::kube::{decode_pv, decode_pvc},
 };
@@ -70,20 +71,45 @@ fn or_done(code: u16, result: Result<Value, RequestError>) -> Result<(), Request
     }
 }
 
-impl Procedure for Rebind {
+impl Procedure for Rebinds {
     fn tier(&self) -> Option<Tier> {
-        (self.to.replaces_pvc() || self.holder.is_some()).then_some(Tier::Destroy)
+        let mut all = self.0.iter();
+        all.any(|it| it.to.replaces_pvc() || it.holder.is_some())
+            .then_some(Tier::Destroy)
+    }
+
+    fn undo(&self) -> Option<&'static str> {
+        let displaces = |it: &Rebind| {
+            it.to
+                .replaced
+                .as_ref()
+                .is_some_and(|old| !["", it.pv()].contains(&old.pvc.volume.as_str()))
+        };
+        (!self.0.iter().any(displaces)).then_some(super::DEFINITION.spec.stakes.undo)
+    }
+
+    fn caused(&self, inputs: &Inputs<'_>) -> Option<OperationPlan> {
+        let occupants = self
+            .0
+            .iter()
+            .flat_map(|it| it.holder.iter().chain(&it.to.replaced));
+        Some(caused::replacement(
+            inputs,
+            &Vec::from_iter(occupants.map(|it| &it.pvc.meta.key)),
+        ))
     }
 
     fn check<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<(), DryRun>> {
         Box::pin(async move {
-            let (live, trail) = (self.read_first(session).await?, &mut Trail::default());
-            live.prepare(session, trail).await?;
-            live.reserve(session, trail).await?;
-            let occupants = Vec::from_iter(self.holder.iter().chain(live.replaced));
-            remove(session, &occupants, trail).await?;
-            if live.namespace == NamespaceState::Exists && live.pvc.is_none() {
-                live.create_pvc(session).await?;
+            for rebind in &self.0 {
+                let (live, trail) = (rebind.read_first(session).await?, &mut Trail::default());
+                live.prepare(session, trail).await?;
+                live.reserve(session, trail).await?;
+                let occupants = Vec::from_iter(rebind.holder.iter().chain(live.replaced));
+                remove(session, &occupants, trail).await?;
+                if live.namespace == NamespaceState::Exists && live.pvc.is_none() {
+                    live.create_pvc(session).await?;
+                }
             }
             Ok(())
         })
@@ -92,14 +118,20 @@ impl Procedure for Rebind {
     fn run<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<String, WaitResult>> {
         Box::pin(async move {
             let mut trail = Trail::default();
-            match execute(session, slice::from_ref(self), &mut trail).await {
+            match execute(session, &self.0, &mut trail).await {
                 Ok(state) => Ok(state),
                 Err(WaitResult::Failed(reason) | WaitResult::Unknown(reason))
                     if trail.has_sent_nothing() =>
                 {
                     Err(WaitResult::not_sent(reason))
                 }
-                Err(result) => Err(trail.explain(result, &self.state(session).await)),
+                Err(result) => {
+                    let mut states = Vec::new();
+                    for rebind in &self.0 {
+                        states.push(rebind.state(session).await);
+                    }
+                    Err(trail.explain(result, &states.join("; "), &dialog::command(&self.0)))
+                }
             }
         })
     }
@@ -143,12 +175,10 @@ pub(in crate::redbutton::operation) async fn swap_in(
     execute(session, &rebinds, &mut trail)
         .await
         .map_err(|result| {
-            let command =
-                |it: &Rebind| format!("`redbutton volumes rebind {} --to {}`", it.pv(), it.to.pvc);
-            let commands: Vec<String> = rebinds.iter().map(command).collect();
             trail.explain(
                 result,
-                &format!("the copy waits for {}", commands.join(" and ")),
+                "the copy waits for its rebind",
+                &dialog::command(&rebinds),
             )
         })
 }
@@ -188,7 +218,7 @@ async fn execute(
         rebind.wait_until_free(session).await?;
         let live = rebind.read(session).await?;
         live.prepare(session, trail).await?;
-        if !rebind.to.has_data_volume {
+        if !rebind.to.has_data_volume && !live.binds_at_once() {
             live.reserve(session, trail).await?;
             // Until the PV controller has seen the reservation, it would provision for a new PVC.
             rebind
@@ -201,12 +231,20 @@ async fn execute(
     remove(session, &replaced, trail).await?;
     let mut states = Vec::new();
     for live in &all {
+        if live.binds_at_once() {
+            live.reserve(session, trail).await?;
+        }
         states.push(live.bind(session, trail).await?);
     }
     Ok(states.join(". "))
 }
 
 impl Live<'_> {
+    /// Whether a PVC waits for the reservation. Its pod could then start, so the others must be gone.
+    const fn binds_at_once(&self) -> bool {
+        self.pvc.is_some() && self.replaced.is_none() && !self.rebind.to.has_data_volume
+    }
+
     /// Creates the namespace, keeps the present volume, and tells CDI to create no PVC.
     async fn prepare(&self, session: &Session<'_>, trail: &mut Trail) -> Result<(), Halt> {
         let (to, key) = (&self.rebind.to, &self.rebind.to.pvc);

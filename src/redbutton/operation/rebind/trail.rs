@@ -67,7 +67,7 @@ impl Trail {
     }
 
     /// Adds what is left behind to a result that is no success.
-    pub(super) fn explain(&self, mut result: WaitResult, now: &str) -> WaitResult {
+    pub(super) fn explain(&self, mut result: WaitResult, now: &str, command: &str) -> WaitResult {
         let doubt = match result {
             WaitResult::Unknown(_) => "Not known: whether",
             _ => "Not reached:",
@@ -82,7 +82,10 @@ impl Trail {
         for sentence in doing.chain(done) {
             *message = with_sentence(message, &sentence);
         }
-        *message = with_sentence(&with_state(message, now), RUN_AGAIN);
+        *message = with_sentence(
+            &with_state(message, now),
+            &format!("{RUN_AGAIN}: `{command}`"),
+        );
         result
     }
 }

@@ -2,8 +2,9 @@
 
 use super::Request;
 use crate::{
-    domain::{Conditions, Key, Node, Text},
-    redbutton::{ImpactLine, operation::rebind::Destination},
+    domain::{Conditions, Key, Kind, Node, Text},
+    insight::volumes::terminating::mounted_with,
+    redbutton::{ImpactLevel, ImpactLine, operation::rebind::Destination},
     text::shell_word,
 };
 
@@ -30,6 +31,20 @@ impl Request<'_> {
         let destination = Destination::plan(self.inputs, pvc, None)?;
         impact.extend(destination.impact(self.inventory(), ""));
         impact.extend(self.kept_volume_lines(pvc));
+        // a snapshot has one volume
+        if self.copy.kind != Kind::Backup.as_str() {
+            let others = mounted_with(self.inventory(), pvc).into_iter();
+            impact.extend(others.map(|other| {
+                ImpactLine::new(
+                    ImpactLevel::Caution,
+                    format!("its pods also mount PVC {other}, which is not restored"),
+                )
+                .listed(
+                    "its pods also mount these PVCs, which are not restored",
+                    other.name,
+                )
+            }));
+        }
         Ok(destination)
     }
 

@@ -6,21 +6,25 @@ mod in_place;
 mod snapshot;
 mod velero;
 
+use std::sync::Arc;
+
 use super::{
     Offers, Operation,
-    guided::Guided,
+    guided::{Guided, WaysFn},
     rebind::reserved_for,
     spec::{Drift, Spec},
     step::{Inputs, Step, Ways},
 };
 use crate::{
-    domain::{Custom, Key, Kind, Lookup, Object, ObjectRef, Text},
+    domain::{CompactSort, Custom, Key, Kind, Lookup, Object, ObjectRef, Text},
     insight::volumes::{
         backup::{
             copies::{self, Copies},
             describe_copy,
+            origin::{CopiedFrom, VolumeHistory},
         },
-        released::{describe_release, former_pvc, is_displaced, released_volumes},
+        keeping::is_bound,
+        released::{describe_release, describe_use, former_pvc, is_displaced, released_volumes},
     },
     inventory::Inventory,
     redbutton::{
@@ -92,15 +96,16 @@ fn ways(inputs: &Inputs<'_>, object: &ObjectRef) -> Ways {
     ways_with(inputs, object, &RestoreOptions::default())
 }
 
-/// Plans the ways that agree with the user's options, for the newest copy first.
+/// Plans the ways that agree with the user's options, for the best copy first.
 pub(crate) fn offers(
     inputs: &Inputs<'_>,
     object: &ObjectRef,
     options: &RestoreOptions,
     rules: &Rules,
 ) -> Offers {
-    let ways = |object: &ObjectRef| ways_with(inputs, object, options);
-    Operation::RESTORE.offers_by(ways, inputs, std::slice::from_ref(object), rules)
+    let options = options.clone();
+    let ways: WaysFn = Arc::new(move |inputs, object| ways_with(inputs, object, &options));
+    Operation::RESTORE.offers_by(&ways, inputs, std::slice::from_ref(object), rules)
 }
 
 fn ways_with(inputs: &Inputs<'_>, object: &ObjectRef, options: &RestoreOptions) -> Ways {
@@ -124,7 +129,12 @@ fn ways_with(inputs: &Inputs<'_>, object: &ObjectRef, options: &RestoreOptions) 
         };
     }
     let all = match &options.copy {
-        None => copies.of_pvc(&object.key),
+        None => {
+            let history = VolumeHistory::of(inventory, &object.key, inputs.now);
+            let mut all = copies.of_pvc(&object.key);
+            all.compact_sort_by_key(|copy| history.rank(&history.source_of(&copies, copy)));
+            all
+        }
         Some(copy) => match inventory
             .custom(&copy.kind)
             .and_then(|all| all.get(&copy.key))
@@ -141,7 +151,7 @@ fn ways_with(inputs: &Inputs<'_>, object: &ObjectRef, options: &RestoreOptions) 
     }
     let older = all.len().saturating_sub(MAX_COPIES);
     let older = (older > 0).then(|| {
-        format!("{older} older copies are not listed: start the restore from one of them")
+        format!("{older} other copies are not listed: start the restore from one of them")
     });
     let newest = all.into_iter().take(MAX_COPIES);
     let ways = newest.flat_map(|copy| request(copy, Some(object.key.clone())).ways());
@@ -151,11 +161,14 @@ fn ways_with(inputs: &Inputs<'_>, object: &ObjectRef, options: &RestoreOptions) 
 impl Request<'_> {
     fn ways(&self) -> Ways {
         let title = self.title();
-        let ways = match self.copies.defect(self.copy) {
+        let mut ways = match self.copies.defect(self.copy) {
             Some(defect) => return vec![Err(format!("{title} {defect}"))],
             None if self.copy.kind == Kind::Backup.as_str() => velero::ways(self),
             None => snapshot::ways(self),
         };
+        for step in ways.iter_mut().flatten() {
+            step.impact.extend(self.source_line());
+        }
         if self.target.object.kind != Kind::Claim.as_str() {
             return ways;
         }
@@ -190,6 +203,41 @@ impl Request<'_> {
         let (pvc, now) = (self.pvc.as_ref(), self.inputs.now);
         let text = describe_copy(self.inventory(), self.copy, pvc, now);
         ImpactLine::new(ImpactLevel::Caution, format!("{} was {text}", self.title()))
+    }
+
+    /// Says of which volume the copy is, if the PVC has had several.
+    fn source_line(&self) -> Option<ImpactLine> {
+        let (pvc, now) = (self.pvc.as_ref()?, self.inputs.now);
+        let history = VolumeHistory::of(self.inventory(), pvc, now);
+        let is_of_deleted =
+            |copy: &&Custom| matches!(history.source_of(self.copies, copy), CopiedFrom::Deleted);
+        let source = history.source_of(self.copies, self.copy);
+        let text = match source {
+            CopiedFrom::Unknown => return None,
+            CopiedFrom::Deleted => {
+                format!("it is a copy of another volume of PVC {pvc}, which no longer exists")
+            }
+            CopiedFrom::Volume(pv) if !is_bound(pv) || history.rank(&source) > 0 => format!(
+                "it is a copy of PV {} ({})",
+                pv.meta.name(),
+                describe_release(pv, Some(now))
+            ),
+            CopiedFrom::Volume(pv) => {
+                let earlier = self
+                    .copies
+                    .of_pvc(pvc)
+                    .into_iter()
+                    .filter(|it| copies::taken(it) < pv.meta.created.time())
+                    .find(is_of_deleted)?;
+                format!(
+                    "it is a copy of the present volume ({}). For the data from before that, choose {} {}",
+                    describe_use(pv),
+                    earlier.kind,
+                    earlier.meta.name()
+                )
+            }
+        };
+        Some(ImpactLine::new(ImpactLevel::Caution, text))
     }
 
     /// Whether a PVC exists.

@@ -12,10 +12,10 @@ use super::{
     selected_vm, vmi_at,
 };
 use crate::{
-    domain::{Kind, ObjectRef, Text, Vm, Vmi},
+    domain::{Kind, ObjectRef, Text, Vm},
     insight::vm_fate::{RunStrategy, VmRequest, strategy_after},
     redbutton::{
-        DataAtRisk, DryRun, ImpactLevel, ImpactLine, Tier,
+        DataAtRisk, DryRun, ImpactLevel, ImpactLine, OperationPlan, Tier,
         exec::{
             kube::{
                 session::{RequestError, Session},
@@ -77,16 +77,16 @@ fn step(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Step, String> {
             shell_word(&key.name),
             shell_word(&key.namespace)
         ),
-        impact: impact(inputs, vm, vmi),
+        impact: impact(inputs, vm),
         at_risk: DataAtRisk::Nothing,
         call: Call::Kubernetes(Arc::new(stop)),
     })
 }
 
-fn impact(inputs: &Inputs<'_>, vm: &Vm, vmi: &Vmi) -> Vec<ImpactLine> {
+fn impact(inputs: &Inputs<'_>, vm: &Vm) -> Vec<ImpactLine> {
     let text = "the VM is powered off without a shutdown: what it has not written to disk is lost, and its file systems may need repair";
     let mut lines = vec![ImpactLine::new(ImpactLevel::Loss, text)];
-    lines.extend(power_off(inputs.inventory, inputs.profile, vmi, inputs.now));
+
     let Some(after) = strategy_after(vm, VmRequest::Stop) else {
         let text = "it stays off until it is started";
         lines.push(ImpactLine::new(ImpactLevel::Plain, text));
@@ -167,6 +167,11 @@ impl ForceStop {
 }
 
 impl Procedure for ForceStop {
+    fn caused(&self, inputs: &Inputs<'_>) -> Option<OperationPlan> {
+        let vmi = inputs.inventory.vmis.get(&self.vmi.target.object.key)?;
+        Some(power_off(inputs, vmi))
+    }
+
     fn check<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<(), DryRun>> {
         Box::pin(async move {
             self.check_preconditions(session).await?;

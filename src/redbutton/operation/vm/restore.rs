@@ -27,14 +27,14 @@ use crate::{
     },
     inventory::Inventory,
     redbutton::{
-        ImpactLevel, ImpactLine, Target, Tier,
+        ImpactLevel, ImpactLine, OperationPlan, Target, Tier,
         model::stakes::Stakes,
         operation::{
             guided::Guided,
             spec::{Drift, Spec},
             step::{Call, Inputs, Step, Ways},
         },
-        planner::{caused::CausedDeletion, impact::gitops::reaction},
+        planner::{caused, impact::gitops::reaction},
     },
 };
 
@@ -175,15 +175,9 @@ fn step(
     }
     let contents = Contents::of(inventory, snapshot, vm)?;
     let deleted = vm.map_or_else(Vec::new, |vm| contents.deleted_from(inventory, vm));
-    let deletion = CausedDeletion::of(
-        inventory,
-        inputs.profile,
-        deleted,
-        &snapshot.meta.key,
-        inputs.now,
-    );
+    let deletion = caused::deletion(inputs, &deleted, &snapshot.meta.key);
     let mut impact = contents.lines(inputs, key, vm.is_some());
-    impact.extend(deletion.plan.impact.iter().cloned());
+    impact.extend(deletion.impact.iter().cloned());
     if let Some(vm) = vm {
         impact.extend(of_present_disks(inventory, vm, &contents, &deletion));
     }
@@ -192,6 +186,11 @@ fn step(
     let mut spec = json!({"target": reference(key), "virtualMachineSnapshotName": name, "targetReadinessPolicy": "FailImmediate"});
     if matches!(contents.names, DiskNames::Old(_)) {
         spec["volumeRestorePolicy"] = "InPlace".into();
+        // KubeVirt creates this PVC again without the label by which it then looks for it
+        if let Some(state) = contents.state_volume {
+            spec["volumeRestoreOverrides"] =
+                json!([{"volumeName": state, "labels": {STATE: key.name}}]);
+        }
     }
     let (version, namespace) = (&snapshot.api_version, &key.namespace);
     let stem = Key::new(namespace, &format!("restore-{name}"));
@@ -220,7 +219,7 @@ fn step(
         target,
         command: commands.join(" && "),
         impact,
-        at_risk: restore.deletion.plan.unsaved,
+        at_risk: restore.deletion.unsaved,
         call: Call::Kubernetes(Arc::new(restore)),
     })
 }
@@ -235,6 +234,8 @@ struct Contents<'a> {
     /// The spec of the VM, if it was read.
     spec: Option<&'a Value>,
     names: DiskNames,
+    /// The name of the volume with the TPM and EFI state.
+    state_volume: Option<&'a str>,
 }
 
 impl<'a> Contents<'a> {
@@ -243,8 +244,13 @@ impl<'a> Contents<'a> {
         let name = snapshot.text("status.virtualMachineSnapshotContentName");
         let contents = inventory.custom(VM_SNAPSHOT_CONTENT).zip(name);
         let content = contents.and_then(|(all, name)| all.find(snapshot.meta.namespace(), name));
+        let backups = content
+            .into_iter()
+            .flat_map(|it| it.list("spec.volumeBackups"));
+        let mut saved = backups.filter_map(|it| it["volumeName"].as_str());
         Ok(Self {
             snapshot,
+            state_volume: saved.find(|name| name.starts_with(STATE)),
             names: DiskNames::choose(inventory, vm, content.map(|it| &**it))?,
             included: texts(&volumes["includedVolumes"]),
             excluded: texts(&volumes["excludedVolumes"]),
@@ -365,7 +371,7 @@ fn of_present_disks(
     inventory: &Inventory,
     vm: &Vm,
     contents: &Contents<'_>,
-    deletion: &CausedDeletion,
+    deletion: &OperationPlan,
 ) -> Vec<ImpactLine> {
     let mut lines = Vec::new();
     let is_known = contents.spec.is_some() || contents.excluded.is_empty();
@@ -388,7 +394,7 @@ fn of_present_disks(
         if contents.names.are_those_of(vm) {
             return lines;
         }
-        let old = match deletion.plan.deleted_pvcs().next() {
+        let old = match deletion.deleted_pvcs().next() {
             Some(_) => "its DataVolumes are recreated, WITHOUT their data",
             None => "it uses its old disks again",
         };

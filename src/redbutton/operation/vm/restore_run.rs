@@ -14,15 +14,14 @@ use crate::{
         json::{items, name, text, texts},
     },
     redbutton::{
-        DryRun, Tier,
+        DryRun, OperationPlan,
         exec::{
             kube::session::{RequestError, Session},
             wait::Progress,
         },
         keep::displace,
         model::outcome::{WaitResult, not_sent, with_sentence},
-        operation::step::Procedure,
-        planner::caused::CausedDeletion,
+        operation::step::{Inputs, Procedure},
     },
     sources::kube::decode_vm,
 };
@@ -35,7 +34,7 @@ pub(super) struct Restore {
     /// The VM as it was shown, unless it was gone.
     pub vm: Option<Vm>,
     pub new: NewObject,
-    pub deletion: CausedDeletion,
+    pub deletion: OperationPlan,
     pub names: DiskNames,
 }
 
@@ -115,6 +114,14 @@ impl Restore {
                     "But PVC {key} is gone, or was not made from the snapshot"
                 ));
             }
+            if text(&disk["volumeName"]).starts_with(STATE)
+                && pvc["metadata"]["labels"][STATE] != *self.key.name
+            {
+                return failed(format!(
+                    "But PVC {key} lacks the label {STATE}={}. Add it before the VM starts, or it gets an empty TPM and EFI state",
+                    self.key.name
+                ));
+            }
             if pvc["status"]["phase"] != "Bound" {
                 unbound.push(key.name.to_string());
             }
@@ -177,12 +184,8 @@ fn progress(restore: &Value) -> Progress {
 }
 
 impl Procedure for Restore {
-    fn tier(&self) -> Option<Tier> {
-        Some(self.deletion.plan.tier)
-    }
-
-    fn deletion(&self) -> Option<&CausedDeletion> {
-        Some(&self.deletion)
+    fn caused(&self, _: &Inputs<'_>) -> Option<OperationPlan> {
+        Some(self.deletion.clone())
     }
 
     /// The dry run also shows whether the feature gate is on, and whether another restore is open.

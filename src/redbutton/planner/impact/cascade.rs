@@ -9,7 +9,7 @@ use super::{
     kept, last_copy,
     ownership::{CRD, Cause, Deletion, root_of},
     pvc::{self, of_data},
-    references, vm,
+    references, stopping, vm,
 };
 use crate::{
     domain::{
@@ -19,7 +19,7 @@ use crate::{
     inventory::Inventory,
     redbutton::{
         DataAtRisk, ImpactLevel, ImpactLine, OperationPlan, Tier,
-        model::stakes::Loss,
+        model::{prediction::Prediction, stakes::Loss},
         operation::{Operation, StorageOperation},
     },
 };
@@ -122,6 +122,7 @@ pub(super) fn of_target(plan: &mut OperationPlan, cx: &ImpactContext<'_>, target
     for (pvc, cause) in pvcs {
         of_pvc(plan, cx, pvc, cause);
     }
+    stopping::of_dependents(plan, cx);
     for (app, _) in cx
         .deletion
         .remote_apps()
@@ -145,6 +146,7 @@ pub(super) fn of_deleted(plan: &mut OperationPlan, cx: &ImpactContext<'_>, objec
     for (pvc, cause) in deletion.pvcs() {
         of_pvc(plan, cx, pvc, &cause);
     }
+    stopping::of_dependents(plan, cx);
     for (app, _) in deletion.remote_apps() {
         of_remote_app(plan, app);
     }
@@ -264,8 +266,10 @@ fn of_pvc(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pvc: &Claim, cause: 
 
 fn of_namespace(plan: &mut OperationPlan, cx: &ImpactContext<'_>, namespace: &str) {
     let inventory = cx.inventory;
-    plan.raise_tier(Tier::Catastrophe);
-    plan.add_impact(ImpactLevel::Loss, "everything in the namespace is deleted");
+    plan.predict(
+        ObjectRef::new(Kind::Namespace.as_str(), "", namespace),
+        Prediction::LosesContents,
+    );
     let kinds = [
         WorkloadKind::Deployment,
         WorkloadKind::StatefulSet,

@@ -1,11 +1,11 @@
 //! The inputs of an impact analysis, and lookups in them.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::{cell::OnceCell, collections::BTreeSet, sync::Arc};
 
 use super::ownership::{Cause, Deletion};
 use crate::{
     domain::{Claim, CompactSort, Freshness, Key, Kind, Labels, Meta, Profile, Service},
-    insight::{graph::Graph, volumes::backup::Backups},
+    insight::{capacity::Forecast, graph::Graph, volumes::backup::Backups},
     inventory::Inventory,
     redbutton::{ImpactLevel, ImpactLine, OperationPlan},
 };
@@ -23,6 +23,8 @@ pub(in crate::redbutton) struct ImpactContext<'a> {
     pub(in crate::redbutton::planner) deletion: &'a Deletion<'a>,
     /// The PVCs that are deleted with the plan's targets.
     pub(in crate::redbutton::planner) dependent_pvcs: &'a [(&'a Claim, Cause)],
+    /// Where the replacements of the pods among its targets are scheduled.
+    pub(in crate::redbutton::planner) replacements: &'a OnceCell<Forecast>,
 }
 
 impl ImpactContext<'_> {
@@ -52,6 +54,7 @@ impl ImpactContext<'_> {
                 Freshness::NotInstalled => return false,
                 _ => "could not be read",
             };
+            plan.premises.unread.insert(kind);
             plan.impact.push(
                 ImpactLine::new(ImpactLevel::Unknown, format!("{label} {problem}"))
                     .listed(&format!("these {problem}"), label),

@@ -1,9 +1,9 @@
 //! The impact of deleting a CRD, or a storage operator's record of a volume.
 
-use super::{backup::of_backup, context::ImpactContext, format::names};
+use super::{backup::of_backup, context::ImpactContext, format::names, ownership::CRD};
 use crate::{
     domain::{ObjectRef, counted},
-    redbutton::{DataAtRisk, ImpactLevel, OperationPlan, Tier},
+    redbutton::{DataAtRisk, ImpactLevel, OperationPlan, Tier, model::prediction::Prediction},
 };
 
 /// Adds the objects that are deleted with the CRD of this name.
@@ -18,22 +18,27 @@ pub(super) fn of_crd(plan: &mut OperationPlan, cx: &ImpactContext<'_>, crd: &str
         .iter()
         .map(|object| object.key.to_string())
         .collect();
-    let text = match kind.filter(|kind| cx.inventory.is_listed(kind)) {
-        Some(kind) if objects.is_empty() => {
-            format!("the kind {kind} is removed; it has no objects")
-        }
-        Some(kind) => format!(
-            "the kind {kind} is removed with {} in all namespaces: {}",
-            counted(objects.len(), "object"),
-            names(&keys)
+    let listed = kind.filter(|kind| cx.inventory.is_listed(kind));
+    if listed.is_none() || !objects.is_empty() {
+        plan.predict(ObjectRef::new(CRD, "", crd), Prediction::LosesContents);
+    }
+    match listed {
+        Some(kind) if objects.is_empty() => plan.add_impact(
+            ImpactLevel::Loss,
+            format!("the kind {kind} is removed; it has no objects"),
         ),
-        None => {
-            let text = "not checked: which objects the kind has";
-            plan.add_impact(ImpactLevel::Unknown, text);
-            format!("all {crd} are deleted, in all namespaces")
+        Some(kind) => {
+            let count = counted(objects.len(), "object");
+            plan.add_impact(
+                ImpactLevel::Loss,
+                format!("the kind {kind} is removed with {count}: {}", names(&keys)),
+            );
         }
-    };
-    plan.add_impact(ImpactLevel::Loss, text);
+        None => plan.add_impact(
+            ImpactLevel::Unknown,
+            "not checked: which objects the kind has",
+        ),
+    }
     for object in &objects {
         of_backing_volume(plan, cx, object);
     }

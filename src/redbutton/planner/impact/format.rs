@@ -1,13 +1,6 @@
 //! Formats names and amounts for impact lines.
 
-use crate::domain::{Kind, Meta, Pod, Quantity, join_truncated};
-
-/// The controller that recreates a pod.
-pub(super) fn controller_name(pod: &Pod) -> Option<String> {
-    pod.meta
-        .controller()
-        .map(|owner| format!("{} {}", owner.kind, owner.name))
-}
+use crate::domain::{Kind, Meta, Quantity, join_truncated};
 
 /// An object's short kind and name.
 pub(super) fn kind_and_name(kind: Kind, meta: &Meta) -> String {

@@ -8,7 +8,10 @@ use crate::{
     insight::vm_fate::{VmRequest, strategy_after},
     redbutton::{
         GitField, GitWay, ImpactLevel, ImpactLine, OperationPlan,
-        model::drift::{FieldDrift, InGit, managed_by},
+        model::{
+            drift::{FieldDrift, InGit, managed_by},
+            prediction::{Predicted, Prediction},
+        },
         operation::{
             AppOperation, JobOperation, NodeOperation, Operation, VmOperation, WorkloadOperation,
             spec::Drift,
@@ -50,7 +53,10 @@ pub(super) fn of_git(plan: &mut OperationPlan, cx: &ImpactContext<'_>, kind: &st
             .push(managed_by(app.meta.name(), ImpactLevel::Caution, reaction));
     }
     let is_drift = !keeps_run_strategy(plan.operation, cx, kind, meta);
-    let drift = if is_drift {
+    let is_unbound = |it: &Predicted| it.object == object && it.result == Prediction::Unbound;
+    let drift = if plan.predictions().iter().any(is_unbound) {
+        Drift::DELETED
+    } else if is_drift {
         plan.operation.spec().drift
     } else {
         Drift::None

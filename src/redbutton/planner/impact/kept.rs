@@ -9,7 +9,7 @@ use super::{
     format::names,
 };
 use crate::{
-    domain::{Claim, Volume, Workload, counted},
+    domain::{Claim, Volume, counted},
     insight::volumes::{
         backup::{BackupStatus, Coverage},
         keeping::{bound_pvc, is_kept, temporary_use, why_left_alone},
@@ -250,30 +250,4 @@ pub(in crate::redbutton) fn of_unlisted(
         plan.keeping.would_help |= inventory.can_start_keeping();
         cascade::of_unread(plan, reason);
     }
-}
-
-/// Names the ephemeral volumes that are deleted when a rollout replaces the pods of a workload.
-pub(in crate::redbutton) fn of_rollout(
-    inventory: &Inventory,
-    workload: &Workload,
-) -> Vec<ImpactLine> {
-    let (itself, namespace) = (workload.reference(), workload.meta.namespace());
-    let describe = |pvc: &Arc<Claim>| {
-        let purpose = temporary_use(pvc)?;
-        let pod = inventory
-            .pods
-            .find(namespace, &pvc.meta.owners.first()?.name)?;
-        let is_replaced = inventory.top_owner(&pod.meta).as_ref() == Some(&itself);
-        is_replaced.then(|| {
-            temporary_line(
-                inventory,
-                pvc,
-                &format!("PVC {}: ", pvc.meta.key),
-                &purpose,
-                Certainty::Known,
-            )
-        })
-    };
-    let pvcs = inventory.claims.in_namespace(namespace);
-    pvcs.filter_map(describe).collect()
 }

@@ -8,6 +8,7 @@ pub(in crate::redbutton) mod context;
 mod copy;
 mod definition;
 mod endpoints;
+pub(in crate::redbutton) mod files;
 mod format;
 pub(in crate::redbutton) mod gitops;
 pub(in crate::redbutton) mod kept;
@@ -21,7 +22,7 @@ pub(in crate::redbutton) mod pvc;
 pub(in crate::redbutton) mod reach;
 mod references;
 pub(in crate::redbutton) mod release;
-mod terminating_pvc;
+pub(in crate::redbutton) mod stopping;
 pub(in crate::redbutton) mod vm;
 pub(in crate::redbutton) mod workload;
 
@@ -34,9 +35,6 @@ use crate::{
     },
 };
 use context::ImpactContext;
-
-/// The line of a sync with prune that is known to prune nothing.
-pub(super) const NOTHING_TO_PRUNE: &str = "there is nothing to prune";
 
 /// Adds what follows from an operation's own impact on one target: for its dependents, for Argo CD,
 /// and for the controllers behind its finalizers.
@@ -66,6 +64,7 @@ pub(super) fn of_caused_deletion(
 pub(super) fn of_power_off(plan: &mut OperationPlan, cx: &ImpactContext<'_>, vmi: &Vmi) {
     vm::of_outage(plan, cx, vmi);
     vm::of_disks(plan, &vmi.spec);
+    stopping::of_guest(plan, cx, vmi);
 }
 
 /// Whether an action deletes an object together with its dependents. Applications have their own impact.

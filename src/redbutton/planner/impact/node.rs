@@ -4,10 +4,8 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use super::{
     context::{ImpactContext, budgets},
-    format::{controller_name, cores},
-    placement,
-    pod::{ephemeral_pvcs, loses_empty_dir},
-    terminating_pvc, vm,
+    format::cores,
+    placement, stopping, vm,
 };
 use crate::{
     domain::{CompactSort, Kind, Object, Pod, Quantity, Text, counted},
@@ -19,6 +17,7 @@ use crate::{
         ImpactLevel, ImpactLine, OperationPlan, Target,
         model::{
             batch::{self, ObjectImpact},
+            prediction::{Blocker, Predicted, Prediction},
             target::target,
         },
         operation::NodeOperation,
@@ -131,7 +130,12 @@ pub(in crate::redbutton) fn of_drain(
     let fact = ImpactLine::new(ImpactLevel::Caution, text).in_details();
     plan.impact
         .push(fact.with_plural("take no new pod until they are uncordoned"));
-    terminating_pvc::of_node(plan, cx, name);
+    // a drain also deletes the pods that have finished
+    let all = cx
+        .inventory
+        .pods_on(name)
+        .filter(|pod| !pod.stays_with_node());
+    stopping::of_volumes(plan, cx, &all.map(|pod| &**pod).collect::<Vec<_>>());
     let forecast = Forecast::of_drain(cx.inventory, cx.targets.iter().map(|key| &*key.name));
     let vms = vm::on_node(plan, cx, name, &forecast);
     let vm_of = |pod: &Pod| {
@@ -149,7 +153,7 @@ pub(in crate::redbutton) fn of_drain(
             name: pod.meta.key.to_string(),
             facts: match vm {
                 Some(nth) => vec![vms[nth].line.clone()],
-                None => pod_impact(pod, &forecast),
+                None => pod_impact(plan, cx, pod, &forecast),
             },
         };
         let texts: Vec<&str> = impact.facts.iter().map(|fact| &*fact.text).collect();
@@ -205,56 +209,46 @@ fn is_tight(pod: &Pod, forecast: &Forecast) -> bool {
 }
 
 /// Returns the impact lines of one evicted pod.
-fn pod_impact(pod: &Pod, forecast: &Forecast) -> Vec<ImpactLine> {
-    let (weight, text, plural) = match (controller_name(pod), forecast.placement(&pod.meta.key)) {
-        (None, _) => (
-            ImpactLevel::Loss,
-            "has no controller and will not be recreated".into(),
-            "pods have no controller and will not be recreated",
-        ),
-        _ if capacity::is_hotplug_pod(pod) => (
-            ImpactLevel::Plain,
-            "follows its VM, whose hot-plugged disks it attaches".into(),
+fn pod_impact(
+    plan: &mut OperationPlan,
+    cx: &ImpactContext<'_>,
+    pod: &Pod,
+    forecast: &Forecast,
+) -> Vec<ImpactLine> {
+    let plain =
+        |text: &str, plural: &str| ImpactLine::new(ImpactLevel::Plain, text).with_plural(plural);
+    if capacity::is_hotplug_pod(pod) {
+        return vec![plain(
+            "follows its VM, whose hot-plugged disks it attaches",
             "follow their VMs, whose hot-plugged disks they attach",
-        ),
-        (_, Some(PodPlacement::Nowhere(reason))) => (
-            ImpactLevel::Loss,
-            format!("cannot be scheduled: {reason}"),
-            "pods cannot be scheduled, and stay down",
-        ),
-        (_, Some(PodPlacement::Tight(reason))) => (
-            ImpactLevel::Caution,
-            format!("tight: {reason}"),
-            "pods may stay Pending, because room is tight",
-        ),
-        (_, Some(PodPlacement::On(node))) => (
-            ImpactLevel::Plain,
-            format!("fits on {node}"),
-            "fit on another node",
-        ),
-        (_, None) => (
-            ImpactLevel::Plain,
-            "is already terminating".into(),
-            "are already terminating",
-        ),
-    };
-    let brief = match forecast.placement(&pod.meta.key) {
-        Some(PodPlacement::Nowhere(reason)) if pod.meta.controller().is_some() => {
-            format!("the pod fits on no other node, and stays down ({reason})")
-        }
-        _ => format!("the pod {text}"),
-    };
-    let line = ImpactLine::new(weight, text).with_plural(plural);
-    let mut facts = vec![match is_tight(pod, forecast) {
-        true => line.in_details(),
-        false => line.with_brief(brief),
-    }];
-    if loses_empty_dir(pod) {
-        let fact = ImpactLine::new(ImpactLevel::Caution, "loses its emptyDir");
-        facts.push(fact.with_plural("pods lose their emptyDir files"));
+        )];
     }
-    facts.extend(ephemeral_pvcs(pod));
-    facts
+    let mut lines = Vec::new();
+    for predicted in stopping::of_pod(plan, cx, pod, forecast) {
+        let line = plan.record(predicted.clone());
+        lines.push(
+            match (predicted.result, forecast.placement(&pod.meta.key)) {
+                (Prediction::Replaced, Some(PodPlacement::On(node))) => {
+                    plain(&format!("fits on {node}"), "fit on another node")
+                }
+                (Prediction::Replaced, _) => {
+                    plain("is already terminating", "are already terminating")
+                }
+                (Prediction::MayStayPending(_), _) => line.in_details(),
+                // another controller may replace it, but not without a node
+                (Prediction::NotReplaced(_), Some(PodPlacement::Nowhere(reason)))
+                    if pod.meta.controller().is_some() =>
+                {
+                    plan.record(Predicted {
+                        object: predicted.object,
+                        result: Prediction::StaysDown(Blocker::Unschedulable(reason.into())),
+                    })
+                }
+                _ => line,
+            },
+        );
+    }
+    lines
 }
 
 /// PDBs that delay or block the evictions.

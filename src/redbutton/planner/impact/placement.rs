@@ -3,7 +3,7 @@
 use super::context::ImpactContext;
 use crate::{
     domain::{Kind, Pod, Workload, counted},
-    insight::capacity::{Forecast, NOT_MODELLED, Verdict},
+    insight::capacity::{Forecast, NOT_MODELLED},
     redbutton::{ImpactLevel, ImpactLine, OperationPlan},
 };
 
@@ -57,50 +57,21 @@ fn knows_nodes(cx: &ImpactContext<'_>) -> bool {
     !cx.inventory.nodes.is_empty() && cx.inventory.freshness(Kind::Pod).has_rows()
 }
 
-/// Warns if the replacements of evicted or deleted pods may not be scheduled. Runs once, for the
-/// first pod of a batch, and covers the whole batch.
-pub(super) fn of_replacements(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pod: &Pod) {
-    if cx.targets.first() != Some(&&pod.meta.key) || !knows_nodes(cx) {
-        return;
-    }
-    let pods = cx
-        .targets
-        .iter()
-        .filter_map(|key| cx.inventory.pods.get(key));
-    let pods = pods.map(|pod| &**pod).filter(|pod| {
+/// Schedules the replacements of pods that stop.
+pub(super) fn of_replacements<'a>(
+    cx: &ImpactContext<'a>,
+    pods: impl Iterator<Item = &'a Pod>,
+) -> Forecast {
+    let is_rescheduled = |pod: &&Pod| {
         pod.node.is_some()
             && !pod.is_finished()
             && !pod.stays_with_node()
             && !pod.meta.carries_machine()
-    });
-    let forecast = Forecast::of_replacements(cx.inventory, pods);
-    let subject = |count: usize, first: &str| match (cx.targets.len(), count) {
-        (1, _) => "its replacement".to_owned(),
-        (_, 1) => format!("the replacement of {first}"),
-        _ => format!("the replacements of {first} and {} more", count - 1),
     };
-    let stranded = forecast.loss.stranded.iter();
-    let stranded: Vec<_> = stranded
-        .filter(|stranded| cx.targets.contains(&stranded.pod))
-        .collect();
-    if let Some(first) = stranded.first() {
-        let subject = subject(stranded.len(), &first.pod.name);
-        add(
-            plan,
-            ImpactLevel::Loss,
-            format!("{subject} cannot be scheduled: {}", first.why),
-        );
-    } else if let Some((first, reason)) = forecast.tight.first() {
-        let subject = subject(forecast.tight.len(), &first.name);
-        add(
-            plan,
-            ImpactLevel::Caution,
-            format!("the nodes are tight: {subject} may stay Pending: {reason}"),
-        );
-    }
-    if forecast.verdict() > Verdict::Unknown {
-        of_forecast(plan, &forecast);
-    }
+    Forecast::of_replacements(
+        cx.inventory,
+        pods.filter(|pod| knows_nodes(cx) && is_rescheduled(pod)),
+    )
 }
 
 /// Adds whether the new replicas of a workload can be scheduled.

@@ -7,10 +7,18 @@ use super::{
     kept,
 };
 use crate::{
-    domain::{Claim, Kind, PodSpec, Quantity, Volume, VolumeSource, WorkloadKind, counted},
-    insight::{capacity, volumes::released::describe_release},
+    domain::{Claim, Key, Kind, Lookup, Quantity, Volume, WorkloadKind, counted},
+    insight::{
+        capacity,
+        volumes::{
+            keeping::{PROVISIONED_BY, class::NO_PROVISIONER},
+            released::describe_release,
+            terminating::mounted_by,
+        },
+    },
     redbutton::{
         DataAtRisk, ImpactLevel, ImpactLine, OperationPlan, Tier,
+        model::prediction::Prediction,
         operation::{Operation, StorageOperation, kubernetes::storage::size},
     },
 };
@@ -21,8 +29,14 @@ pub(in crate::redbutton) fn of_claim(
     cx: &ImpactContext<'_>,
     claim: &Claim,
 ) {
+    let stays_unbound = stays_unbound(plan, cx, claim);
+    if stays_unbound {
+        plan.predict(Kind::Claim.at(&claim.meta.key), Prediction::Unbound);
+    }
     users(plan, cx, claim);
-    recreators(plan, cx, claim);
+    if !stays_unbound {
+        recreators(plan, cx, claim);
+    }
     of_data(plan, cx, claim);
 }
 
@@ -140,40 +154,39 @@ fn users(plan: &mut OperationPlan, cx: &ImpactContext<'_>, claim: &Claim) {
 
 /// Adds the workloads and VMs that have no pod now but need the PVC when they run again.
 fn stopped_users(plan: &mut OperationPlan, cx: &ImpactContext<'_>, claim: &Claim) {
-    let (inventory, namespace) = (cx.inventory, claim.meta.namespace());
-    let name = &claim.meta.key.name;
-    let mounts = |template: &PodSpec| {
-        let mut volumes = template.volumes.iter();
-        volumes.any(
-            |item| matches!(&item.source, VolumeSource::Claim { name: claim, .. } if claim == name),
-        )
-    };
-    let kinds = [WorkloadKind::Deployment, WorkloadKind::StatefulSet];
-    let workloads = kinds
-        .iter()
-        .flat_map(|kind| inventory.workloads(*kind).in_namespace(namespace))
-        .filter(|item| mounts(&item.template))
-        .map(|item| item.reference());
-    let jobs = inventory.cron_jobs.in_namespace(namespace);
-    let jobs = jobs
-        .filter(|job| mounts(&job.template))
-        .map(|job| Kind::CronJob.at(&job.meta.key));
-    let vms = inventory.vms.in_namespace(namespace);
-    let vms = vms
-        .filter(|vm| {
-            vm.spec
-                .disks
-                .iter()
-                .any(|disk| disk.source.claim() == Some(name))
-        })
-        .map(|vm| Kind::Vm.at(&vm.meta.key));
-    for item in workloads.chain(jobs).chain(vms) {
+    for item in mounted_by(cx.inventory, &claim.meta.key) {
         let text = format!(
             "{} {} needs it when it runs again",
             item.kind, item.key.name
         );
         plan.add_impact(ImpactLevel::Caution, text);
     }
+}
+
+/// Whether a PVC leaves a Released volume, and would get no other if it were created again.
+fn stays_unbound(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pvc: &Claim) -> bool {
+    let inventory = cx.inventory;
+    let Some(pv) = inventory.volumes.find("", &pvc.volume) else {
+        return false;
+    };
+    let provisions = match inventory.look_up(
+        Kind::StorageClass,
+        &inventory.classes,
+        &Key::new("", &pv.class),
+    ) {
+        Lookup::Found(class) => class.provisioner != NO_PROVISIONER,
+        Lookup::Absent => false,
+        Lookup::NotRead(_) => !pv.class.is_empty(),
+    };
+    let is_spare = |other: &Volume| {
+        other.claim.is_none() && other.class == pv.class && other.capacity >= pvc.requested
+    };
+    let marks = &pvc.meta.annotations;
+    let names_static_pv = !pv.meta.annotations.has(PROVISIONED_BY)
+        && marks.has("pv.kubernetes.io/bind-completed")
+        && !marks.has("pv.kubernetes.io/bound-by-controller");
+    let has_other = provisions || inventory.volumes.iter().any(|other| is_spare(other));
+    (names_static_pv || !has_other) && kept::will_be_kept(plan, inventory, pv)
 }
 
 /// Adds the controllers that recreate the PVC empty.

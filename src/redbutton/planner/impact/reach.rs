@@ -1,16 +1,18 @@
 //! The data within reach of a command whose effect cannot be computed. The backup rule applies to
 //! all of it.
 
-use std::collections::BTreeSet;
+use std::{cell::OnceCell, collections::BTreeSet};
 
 use super::{
     argocd,
     cascade::{self, are_pvcs_read},
     context::ImpactContext,
+    files::RemovedFiles,
     format::names,
     kept,
     ownership::Deletion,
     release::{Release, ReleaseChange},
+    stopping::{self, Template},
 };
 use crate::{
     domain::{
@@ -60,6 +62,10 @@ pub(in crate::redbutton) enum Extent {
     },
     /// The pods of a workload, which a rollout replaces.
     Rollout(ObjectRef),
+    /// The pods of an object, which a change of its spec may stop.
+    Pods(ObjectRef),
+    /// Files in a container.
+    Files(RemovedFiles),
     /// An object and whatever depends on it.
     Dependents(ObjectRef),
     /// Any field of any object.
@@ -75,6 +81,11 @@ pub(in crate::redbutton) enum Extent {
 impl Extent {
     pub(in crate::redbutton) const fn is_deletion(&self) -> bool {
         matches!(self, Self::Deleted(_) | Self::Backups)
+    }
+
+    /// Whether it reaches no data except through a PVC that is already Terminating.
+    pub(in crate::redbutton) const fn only_stops_pods(&self) -> bool {
+        matches!(self, Self::Pods(_))
     }
 }
 
@@ -97,6 +108,7 @@ pub(in crate::redbutton) fn plan_reach(
         backups: &Backups::new(inventory, profile.backup_max_age_days, now),
         deletion: &Deletion::of(inventory, &[]),
         dependent_pvcs: &[],
+        replacements: &OnceCell::new(),
     };
     let has_several = parts.len() + extents.len() > 1;
     let mut deleted = Vec::new();
@@ -117,6 +129,7 @@ pub(in crate::redbutton) fn plan_reach(
     if has_several && !deleted.is_empty() {
         of_joint_deletion(&mut out, cx, &deleted);
     }
+    stopping::of_terminating(&mut out, cx);
     kept::name_spared(&mut out);
     out.sort();
     out
@@ -189,10 +202,13 @@ fn of_extent(
         }
         Extent::Rollout(workload) => {
             if let Some(Object::Workload(workload)) = cx.inventory.object(workload) {
-                plan.impact
-                    .extend(kept::of_rollout(cx.inventory, &workload));
+                let certainty = std::mem::replace(&mut plan.certainty, Certainty::Known);
+                stopping::of_rollout(plan, cx, &workload, Template::Changed);
+                plan.certainty = certainty;
             }
         }
+        Extent::Pods(owner) => stopping::of_unknown_change(plan, cx, owner),
+        Extent::Files(files) => files.add_impact(plan, cx),
         Extent::AppImages => of_images(plan, cx, arguments),
         Extent::DeletedAppSets => {
             let mut sets = cx.inventory.apps.iter().filter_map(|app| app_set_of(app));
@@ -282,6 +298,9 @@ fn of_release(
     change: ReleaseChange,
 ) {
     let objects = release.deleted_by(change);
+    for object in &release.deleted_by(ReleaseChange::Uninstall) {
+        stopping::of_unknown_change(plan, cx, object);
+    }
     let deletion = Deletion::of(cx.inventory, &objects);
     let cx = &ImpactContext {
         deletion: &deletion,
@@ -303,6 +322,15 @@ fn of_images(plan: &mut OperationPlan, cx: &ImpactContext<'_>, arguments: &[Stri
     let mut named = apps
         .filter(|app| is_named(app.meta.name(), arguments))
         .peekable();
+    let local = cx
+        .inventory
+        .apps
+        .iter()
+        .filter(|app| is_named(app.meta.name(), arguments))
+        .filter(|app| app.auto_sync.is_some() && app.deploys_beside_itself());
+    for resource in local.flat_map(|app| &app.resources) {
+        stopping::of_unknown_change(plan, cx, &resource.reference());
+    }
     if named.peek().is_none() || named.any(|app| argocd::sync_may_delete(cx, app)) {
         of_apps(plan, cx, false, arguments);
     }

@@ -6,7 +6,7 @@ use super::{
     endpoints::lost_endpoints,
     format::{cores, kind_and_name, names, singular_or_plural},
     pvc::of_data,
-    terminating_pvc,
+    stopping::{self, Template},
 };
 use crate::{
     domain::{Conditions, CronJob, Freshness, Job, Kind, Workload, counted},
@@ -14,13 +14,12 @@ use crate::{
     redbutton::{ImpactLevel, ImpactLine, OperationPlan, model::stakes::Loss},
 };
 
-/// Adds what any change to the pods of a workload means for its PVCs, autoscalers and PDBs.
+/// Adds what any change to the pods of a workload means for its autoscalers and PDBs.
 pub(in crate::redbutton) fn of_disruption(
     plan: &mut OperationPlan,
     cx: &ImpactContext<'_>,
     workload: &Workload,
 ) {
-    terminating_pvc::of_workload(plan, cx, workload);
     autoscaler::of_autoscalers(plan, cx, workload);
     cx.require_kind(plan, Kind::DisruptionBudget, "PDBs");
     for budget in budgets(cx, workload.meta.namespace(), &workload.template_labels) {
@@ -36,7 +35,14 @@ pub(in crate::redbutton) fn of_disruption(
     }
 }
 
-pub(in crate::redbutton) fn of_restart(plan: &mut OperationPlan, workload: &Workload) {
+pub(in crate::redbutton) fn of_restart(
+    plan: &mut OperationPlan,
+    cx: &ImpactContext<'_>,
+    workload: &Workload,
+) {
+    if !stopping::of_rollout(plan, cx, workload, Template::Known(&workload.template)) {
+        return;
+    }
     let strategy = &*workload.strategy;
     let (weight, text, common) = match strategy {
         "OnDelete" => {
@@ -113,6 +119,7 @@ pub(in crate::redbutton) fn of_scale(
     }
     plan.undo = Some(format!("scale it back to {}", workload.desired));
     if more < 0 {
+        stopping::of_scale_down(plan, cx, workload, replicas);
         plan.loss = Loss::Of("a pod that is removed loses its memory and temporary files");
     }
     if more > 0 {
@@ -149,6 +156,9 @@ fn of_claims(plan: &mut OperationPlan, cx: &ImpactContext<'_>, set: &Workload, r
 
 /// Adds the requests of the additional pods, and whether they fit.
 fn of_added_pods(plan: &mut OperationPlan, cx: &ImpactContext<'_>, workload: &Workload, more: i32) {
+    if let Some(blocker) = stopping::blocker(plan, cx, workload, &workload.template) {
+        return plan.add_impact(ImpactLevel::Caution, format!("a new pod {blocker}"));
+    }
     let (cpu, memory) = (
         workload.template.request("cpu").times(i64::from(more)),
         workload.template.request("memory").times(i64::from(more)),

@@ -170,7 +170,7 @@ impl Getter {
     }
 
     /// Switches to a client with new credentials.
-    pub(super) fn renew(&self, login: Login) {
+    pub(in crate::sources::kube) fn renew(&self, login: Login) {
         self.login.send_replace(Some(Ok(login)));
     }
 

@@ -10,7 +10,7 @@ use tower::BoxError;
 
 use super::{
     http::{Getter, ReadError},
-    kubeconfig::{self, ConnectError, Context, KubeSettings},
+    kubeconfig::{self, ConnectError, Context, KubeSettings, Login},
     logins::{Logins, Occasion, has_expired},
 };
 
@@ -39,6 +39,18 @@ pub(in crate::sources::kube) enum AuthState {
     Rejected,
 }
 
+/// Builds a client with the present credentials.
+pub(in crate::sources::kube) async fn log_in(
+    context: &Context,
+    logins: &Logins,
+) -> Result<Login, ConnectError> {
+    let login = context.log_in(logins, Occasion::Request).await;
+    login.map_err(|err| ConnectError::Client {
+        context: context.name.clone(),
+        why: err.to_string(),
+    })
+}
+
 /// Builds a client for changes. It logs in again if its credentials expire during a long one.
 pub(crate) async fn connect(
     settings: &KubeSettings,
@@ -50,11 +62,7 @@ pub(crate) async fn connect(
         auth = context.auth_method(),
         "connecting to write"
     );
-    let login = context.log_in(logins, Occasion::Request).await;
-    let login = login.map_err(|err| ConnectError::Client {
-        context: context.name.clone(),
-        why: err.to_string(),
-    })?;
+    let login = log_in(&context, logins).await?;
     if login.expires.is_none() {
         return Ok(login.client);
     }

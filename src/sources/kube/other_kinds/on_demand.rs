@@ -10,7 +10,7 @@ use super::{
     slim::slim,
 };
 use crate::{
-    domain::{ApiKind, Custom, Kind, Lookup, Object, ObjectRef},
+    domain::{ApiKind, Custom, Denial, Kind, Lookup, Object, ObjectRef},
     mask::masked_content,
     sources::kube::{
         KubeReader,
@@ -35,7 +35,31 @@ impl From<ReadError> for FetchError {
     }
 }
 
+impl FetchError {
+    /// The permission that is missing, if that is the reason.
+    pub(in crate::sources::kube) const fn denial(&self) -> Option<&Denial> {
+        match &self.0 {
+            ListError::Read(ReadError::Forbidden(denial, _)) => Some(denial),
+            _ => None,
+        }
+    }
+}
+
 impl KubeReader {
+    /// Lists a kind as its watch does, in one namespace unless it is empty.
+    pub(in crate::sources::kube) async fn list_custom(
+        &self,
+        kind: &ApiKind,
+        namespace: &str,
+    ) -> Result<Vec<Object>, FetchError> {
+        let list =
+            requests::list_within(&self.getter, kind, namespace, "", Limit::of(kind)).await?;
+        list.objects
+            .iter()
+            .map(|text| decoded(kind, text.as_bytes()))
+            .collect()
+    }
+
     /// Returns all objects of a kind as JSON strings, masked and slimmed like watched objects.
     pub(crate) async fn list_other(&self, kind: &ApiKind) -> Result<Vec<String>, FetchError> {
         Ok(requests::list(&self.getter, kind, "").await?.objects)

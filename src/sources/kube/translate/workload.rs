@@ -30,7 +30,11 @@ impl Translator {
         let spec = wire.spec.unwrap_or_default();
         let status = wire.status.unwrap_or_default();
         let (template, template_labels, template_annotations) = self.pod_template(spec.template);
-        let meta = self.managed_meta(wire.metadata, WorkloadExtras::default());
+        let extras = WorkloadExtras {
+            max_unavailable: max_unavailable(spec.strategy.as_ref(), spec.replicas.unwrap_or(1)),
+            ..WorkloadExtras::default()
+        };
+        let meta = self.managed_meta(wire.metadata, extras);
         Workload {
             kind: WorkloadKind::Deployment,
             desired: spec.replicas.unwrap_or(1),
@@ -227,4 +231,21 @@ impl Translator {
             expected: status.expected_pods,
         }
     }
+}
+
+/// The controller rounds a percentage down, but stops one pod if it may not add any.
+fn max_unavailable(strategy: Option<&wire::DeploymentStrategy>, replicas: i32) -> i32 {
+    let rolling = strategy.and_then(|it| it.rolling_update.as_ref());
+    let unavailable = rolling.and_then(|it| it.max_unavailable.as_ref());
+    let unavailable = unavailable.map_or_else(|| "25%".into(), |it| it.as_text());
+    let pods = match unavailable.strip_suffix('%') {
+        Some(percent) => replicas.saturating_mul(percent.parse().unwrap_or(100)) / 100,
+        None => unavailable.parse().unwrap_or(replicas),
+    };
+    let surge = rolling.and_then(|it| it.max_surge.as_ref());
+    pods.max(
+        surge
+            .is_some_and(|it| matches!(&*it.as_text(), "0" | "0%"))
+            .into(),
+    )
 }

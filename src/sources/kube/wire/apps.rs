@@ -28,6 +28,15 @@ messages! {
     struct DeploymentStrategy {
         #[prost(string, tag = "1")]
         "type" => kind: String,
+        #[prost(message, optional, tag = "2")]
+        "rollingUpdate" => rolling_update: Option<RollingUpdateDeployment>,
+    }
+
+    struct RollingUpdateDeployment {
+        #[prost(message, optional, tag = "1")]
+        "maxUnavailable" => max_unavailable: Option<IntOrString>,
+        #[prost(message, optional, tag = "2")]
+        "maxSurge" => max_surge: Option<IntOrString>,
     }
 
     struct DeploymentStatus {

@@ -3,18 +3,18 @@
 
 use std::sync::Arc;
 
-use super::{ConfirmDialog, DialogState, Opener};
+use super::{ConfirmDialog, Opener};
 use crate::{
     domain::ObjectRef,
     inventory::Inventory,
     journal::Registry,
     mask::Masked,
     redbutton::{
-        Change, Confirmation, DataChanged, DryRun, ImpactLevel, ImpactLine, OperationPlan, Origin,
-        Refusal, Work,
+        Change, Confirmation, DryRun, ImpactLevel, ImpactLine, OperationPlan, Origin, Refusal,
+        Work,
         command::{
             Assessment, BrokenRule, ClearedCommand, Judgement, TerminalUse, TypedCommand,
-            check_plan_again, judge_line, judge_words, learnable, runs_freely,
+            judge_line, judge_words, learnable, runs_freely,
         },
     },
     tui::{
@@ -31,6 +31,8 @@ use crate::{
         requests,
     },
 };
+
+const NEEDS_CONFIRMATION: &str = "not run: a requested command needs a confirmation";
 
 /// Pseudo kind that identifies a pane with command output.
 const OUTPUT_KIND: &str = "Command";
@@ -158,13 +160,13 @@ fn assess(app: &App, judgement: &Judgement) -> Assessment {
         &app.profile,
         app.now,
     )
-    .with_rules_for_parts(&app.rules)
+    .with_rules(&app.rules)
 }
 
 /// Runs a command that needs no confirmation.
 fn run_without_confirmation(app: &mut App, change: Change<TypedCommand>) {
     if app.requests.is_open() {
-        app.notify("not run: a requested command needs a confirmation");
+        app.notify(NEEDS_CONFIRMATION);
         return;
     }
     match change.confirm(Confirmation::at_once(Origin::Console(&app.glass), app.now)) {
@@ -192,7 +194,7 @@ pub(crate) fn ask(app: &mut App, line: &str) {
 }
 
 /// Starts the dry run if the command has one.
-fn on_assessed(app: &mut App, judgement: Judgement, assessment: Assessment) {
+pub(super) fn on_assessed(app: &mut App, judgement: Judgement, assessment: Assessment) {
     if let Some(refusal @ Refusal::Elsewhere(..)) = assessment.refusal() {
         notify_with_rules(app, Some(format!("not run: {refusal}")), &judgement.line);
         return;
@@ -208,8 +210,7 @@ fn on_assessed(app: &mut App, judgement: Judgement, assessment: Assessment) {
             if !change.runs_unasked(&app.glass, app.now)
                 || assessment.depends_on_preflight(judgement) =>
         {
-            let plan = plan.clone().with_rules(&app.rules);
-            start_dry_run(app, plan, None);
+            start_dry_run(app, plan.clone(), None);
         }
         _ => review(app, change),
     }
@@ -229,7 +230,11 @@ pub(super) fn on_preflighted(app: &mut App, plan: OperationPlan, dry_run: DryRun
 fn review(app: &mut App, change: Change<TypedCommand>) {
     if change.runs_unasked(&app.glass, app.now) {
         notify_with_rules(app, None, &change.work().judgement.line);
-        return run_without_confirmation(app, change);
+        if app.requests.is_open() {
+            return app.notify(NEEDS_CONFIRMATION);
+        }
+        let unseen = ConfirmDialog::new(app, change.any(Work::Command), Opener::User);
+        return super::replan::request(app, unseen);
     }
     let (command, needs) = (change.work().clone(), change.needs().clone());
     let mut dialog = ConfirmDialog::new(app, change.any(Work::Command), Opener::User);
@@ -254,41 +259,24 @@ fn review(app: &mut App, change: Change<TypedCommand>) {
 }
 
 /// Requests the plan of a typed push. Returns the ID of the request.
-pub(super) fn plan_push(app: &mut App, judgement: &Judgement) -> u64 {
+fn plan_push(app: &mut App, judgement: &Judgement) -> u64 {
     let (id, inventory) = (app.next_id(), Box::new(app.inventory.clone()));
     let request = Job::PlanPush(id, inventory, Box::new(judgement.clone()));
     app.outbox.push(request);
     id
 }
 
-/// Continues with the first or the second plan of a typed push. Without one, it has its whole reach.
+/// Continues with the plan of a typed push. Without one, it has its whole reach.
 pub(crate) fn on_push_planned(app: &mut App, id: u64, found: Option<Assessment>) {
     match app.modal.take() {
         Some(Modal::PlanningPush(awaited, judgement)) if awaited == id => {
             let assessment = found.unwrap_or_else(|| assess(app, &judgement));
             on_assessed(app, *judgement, assessment);
         }
-        Some(Modal::Confirm(dialog))
-            if (dialog.id, dialog.state) == (id, DialogState::Replanning) =>
-        {
-            let Work::Command(command) = dialog.change.work() else {
-                return;
-            };
-            let current = found.unwrap_or_else(|| assess(app, &command.judgement));
-            let checked = command.assessment.compare(&current);
-            super::confirm(app, dialog, checked);
-        }
+
         other => {
             app.modal = other;
         }
-    }
-}
-
-/// Compares the volumes that a command was shown to reach with those that it reaches now.
-pub(super) fn check_again(app: &App, command: &TypedCommand) -> Result<(), DataChanged> {
-    match command.assessment.plan() {
-        Some(plan) => check_plan_again(plan, &inventory_for_commands(app), &app.profile, app.now),
-        None => command.assessment.compare(&assess(app, &command.judgement)),
     }
 }
 

@@ -4,6 +4,7 @@ pub(crate) mod command;
 pub(crate) mod dialog;
 pub(super) mod input;
 mod prompt;
+pub(crate) mod replan;
 pub(super) mod view;
 
 use std::time::Duration;
@@ -18,8 +19,8 @@ use super::{
 use crate::{
     domain::Time,
     redbutton::{
-        AuthorizedWork, Change, Confirmation, DataChanged, DryRun, GateError, GitLookup,
-        OperationPlan, Origin, Work, command::check_plan_again,
+        AuthorizedWork, Change, Confirmation, DryRun, GateError, GitLookup, OperationPlan, Origin,
+        Work,
     },
     tui::{
         app::App,
@@ -61,9 +62,7 @@ pub(crate) enum Opener {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum DialogState {
     Asking,
-    /// It was confirmed, and runs if its second plan agrees.
-    Replanning,
-    /// Its volumes changed before it was confirmed.
+    /// It was confirmed, and could not be planned again.
     Outdated,
 }
 
@@ -243,7 +242,7 @@ pub(super) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<ConfirmDialog>) 
     let needs_typed_text = dialog.needs_typed_text();
     match dialog.answer.press(key, needs_typed_text) {
         KeyOutcome::Enter if dialog.change.is_refused() => return cancel(app, *dialog),
-        KeyOutcome::Confirm => return check_again(app, dialog),
+        KeyOutcome::Confirm => return submit(app, dialog),
         KeyOutcome::Enter | KeyOutcome::Pending => {}
     }
     if let Some((_, is_chosen)) = &mut dialog.approval
@@ -261,7 +260,7 @@ fn reason_key(app: &mut App, key: KeyEvent, mut dialog: Box<ConfirmDialog>) {
     if break_glass::breaks(app, &mut dialog.reason, key) {
         dialog.follow_glass(app);
         if dialog.change.runs_unasked(&app.glass, app.now) && !app.requests.is_open() {
-            return check_again(app, dialog);
+            return submit(app, dialog);
         }
     }
     app.modal = Some(Modal::Confirm(dialog));
@@ -277,27 +276,12 @@ fn cancel(app: &mut App, dialog: ConfirmDialog) {
     }
 }
 
-/// Plans a confirmed change again. The executor of Git compares its own targets.
-fn check_again(app: &mut App, mut dialog: Box<ConfirmDialog>) {
+/// Goes on if the answer confirms the change.
+fn submit(app: &mut App, dialog: Box<ConfirmDialog>) {
     if dialog.objection(app).is_some() || dialog.scroll.unread() > 0 {
         return refuse(app, dialog);
     }
-    let checked = match dialog.change.work() {
-        Work::Operation(plan) => {
-            let inventory = app.inventory.with_supplement(&app.planned_with);
-            check_plan_again(plan, &inventory, &app.profile, app.now)
-        }
-        Work::Command(command) if command.assessment.push().is_some() => {
-            dialog.id = command::plan_push(app, &command.judgement);
-            dialog.state = DialogState::Replanning;
-            app.modal = Some(Modal::Confirm(dialog));
-            return;
-        }
-        Work::Command(command) => command::check_again(app, command),
-
-        Work::Git(_) => Ok(()),
-    };
-    confirm(app, dialog, checked);
+    replan::request(app, dialog);
 }
 
 fn refuse(app: &mut App, mut dialog: Box<ConfirmDialog>) {
@@ -305,15 +289,8 @@ fn refuse(app: &mut App, mut dialog: Box<ConfirmDialog>) {
     app.modal = Some(Modal::Confirm(dialog));
 }
 
-/// Starts the change if its second plan agrees, and else shows the difference.
-fn confirm(app: &mut App, mut dialog: Box<ConfirmDialog>, checked: Result<(), DataChanged>) {
-    if let Err(changed) = checked {
-        dialog.change.outdate(&changed);
-        (dialog.scroll, dialog.shows_details) = (Scroll::default(), false);
-        (dialog.state, dialog.answer) = (DialogState::Outdated, ConfirmInput::default());
-        app.modal = Some(Modal::Confirm(dialog));
-        return;
-    }
+/// Starts a change whose second plan agrees.
+fn confirm(app: &mut App, mut dialog: Box<ConfirmDialog>) {
     let answer = confirmation(app, &dialog.answer, dialog.shown);
     let authorized = match dialog.change.confirm(answer) {
         Ok(authorized) => authorized,

@@ -5,7 +5,7 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::{ConfirmDialog, DialogState, Opener, command::ASKING_GIT};
+use super::{ConfirmDialog, DialogState, Opener};
 use crate::{
     domain::counted,
     redbutton::GateError,
@@ -126,7 +126,7 @@ fn status(app: &App, dialog: &ConfirmDialog, unread: usize) -> (String, Style) {
             "press esc and start again to see the current impact".into(),
             theme.warning(),
         ),
-        DialogState::Replanning => (format!("◌ {ASKING_GIT} …"), theme.dim()),
+
         DialogState::Asking if !answer.debounce.accepts_keys() => (
             "wait a moment: keys typed ahead are ignored".into(),
             theme.dim(),

@@ -12,7 +12,6 @@ use crossterm::event::{KeyCode, KeyEvent};
 use super::{UNBOUND_KEY, start::start_dry_run, state::Modal};
 use crate::{
     domain::ObjectRef,
-    inventory::Supplement,
     redbutton::{
         Authorized, OperationPlan, Tier,
         operation::{Inputs, Offers, Operation},
@@ -38,7 +37,7 @@ fn offer(app: &mut App, operation: Operation, objects: &[ObjectRef], detour: Opt
     if let Some(reason) = app.glass.seal() {
         return app.notify(reason.to_string());
     }
-    app.planned_with = Supplement::default();
+
     let mut choice = Choice {
         operation,
         objects: objects.to_vec(),

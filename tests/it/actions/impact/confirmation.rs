@@ -95,7 +95,10 @@ fn delete_snapshot(app: &mut App) {
 
 fn assert_shows(app: &mut App, text: &str) {
     let shown = drawn(app, 160, 50);
-    assert!(shown.contains(text), "{shown}");
+    assert!(
+        crate::common::dialog::text(&shown).contains(text),
+        "{shown}"
+    );
 }
 
 #[test]
@@ -108,7 +111,7 @@ fn nothing_is_sent_if_the_backup_is_deleted_during_the_dialog() {
     delete_first_pvc(&mut app);
     delete_snapshot(&mut app);
     assert!(!confirm(&mut app, "data 1"));
-    assert_shows(&mut app, "The backup of PVC db/data was proven");
+    assert_shows(&mut app, "the backup of PVC db/data was proven");
     assert!(!confirm(&mut app, "data 1"));
 }
 

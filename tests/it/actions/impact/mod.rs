@@ -14,6 +14,7 @@ mod first_view;
 mod openshift;
 mod pushes;
 mod reach;
+mod stopping;
 mod vms;
 
 use std::time::Duration;

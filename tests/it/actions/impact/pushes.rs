@@ -8,6 +8,7 @@ use super::{
     changes::generated,
     explain::Objects,
     reach::{application, volume},
+    stopping::{assert_says, template, terminating, with_web},
 };
 
 const PVC: &str =
@@ -158,4 +159,45 @@ fn a_push_that_removes_a_directory_makes_an_application_set_drop_its_application
     assert_reaches(&repository.explain(&generated(), ""), true);
     repository.remove("apps/db");
     assert_reaches(&repository.explain(&objects, ""), true);
+}
+
+#[test]
+fn a_push_is_judged_by_the_pods_that_it_stops() {
+    let repository = Repository::new();
+    let mut web = json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web", "namespace": "db"}, "spec": {"template": template()}});
+    let commit = |web: &Value| {
+        repository.write("apps/db/web.json", &web.to_string());
+        repository.commit();
+    };
+    commit(&web);
+    repository.git(&["push", "-q"]);
+    let resources = json!([{"kind": "PersistentVolumeClaim", "namespace": "db", "name": "data", "status": "Synced"},
+        {"group": "apps", "kind": "Deployment", "namespace": "db", "name": "web", "status": "Synced"}]);
+    let objects = || {
+        with_web(repository.followed_as(&repository.url()))
+            .patch("Application", json!({"status": {"resources": resources}}))
+    };
+
+    web["metadata"]["labels"] = json!({"team": "shop"});
+    commit(&web);
+    assert_reaches(&repository.explain(&terminating(objects()), ""), false);
+
+    web["spec"]["template"]["spec"]["containers"][0]["image"] = "app:2".into();
+    commit(&web);
+    assert_reaches(&repository.explain(&objects(), ""), false);
+    let explained = repository.explain(&terminating(objects()), "");
+    assert_reaches(&explained, true);
+    assert_says(
+        &explained,
+        "restoring its manifest does not cancel",
+        "at risk",
+    );
+
+    repository.git(&["reset", "-q", "--hard", "origin/main"]);
+    repository.remove("apps/db/pvc.yaml");
+    assert_says(
+        &repository.explain(&objects(), ""),
+        "Deployment web still mounts PVC data",
+        "differ",
+    );
 }

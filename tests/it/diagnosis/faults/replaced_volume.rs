@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use crate::common::cluster::{Cluster, ago};
+use redbutton::insight::incidents::Severity;
 
 const PV: &str = "PersistentVolume";
 const PVC: &str = "PersistentVolumeClaim";
@@ -86,7 +87,7 @@ fn a_terminating_pvc_leads_with_the_rebind_only_if_its_volume_is_kept() {
     let deleted = json!({"metadata": {"deletionTimestamp": ago(900), "finalizers": ["kubernetes.io/pvc-protection"]}});
     for (policy, first) in [
         ("Retain", "volumes rebind shop/data"),
-        ("Delete", "Back up the data"),
+        ("Delete", "volumes keep shop/data"),
     ] {
         let cluster = replaced()
             .without(PV, "old")
@@ -125,4 +126,67 @@ fn a_missing_pvc_with_a_kept_volume_leads_with_the_rebind() {
         cause.fix.summary.contains("volumes rebind shop/data"),
         "{cause:#?}"
     );
+}
+
+fn just_deleted() -> Cluster {
+    let deleted =
+        json!({"deletionTimestamp": ago(1), "finalizers": ["kubernetes.io/pvc-protection"]});
+    replaced().patch(PVC, "data", json!({"metadata": deleted}))
+}
+
+fn at_risk() -> Cluster {
+    just_deleted().without(PV, "old").patch(
+        PV,
+        "new",
+        json!({"spec": {"persistentVolumeReclaimPolicy": "Delete"}}),
+    )
+}
+
+#[test]
+fn a_pruned_pvc_in_use_is_one_critical_incident_at_once() {
+    let pvc = |status: &str| json!([{"kind": PVC, "namespace": "shop", "name": "data", "status": status, "requiresPruning": true}]);
+    let sync = json!({"phase": "Succeeded", "operation": {"sync": {"autoHealAttemptsCount": 5}}, "syncResult": {"revision": "1234567", "resources": pvc("Pruned")}});
+    let app = json!({"spec": {"destination": {"server": "https://kubernetes.default.svc", "namespace": "shop"}},
+        "status": {"sync": {"status": "OutOfSync"}, "health": {"status": "Progressing"}, "resources": pvc("OutOfSync"), "operationState": sync}});
+    let cluster = at_risk().add("argoproj.io/v1alpha1", "Application", "birch", app);
+    let incidents = cluster.scan().incidents;
+    assert!(
+        matches!(&incidents[..], [it] if it.severity == Severity::Critical),
+        "{incidents:#?}"
+    );
+    for (kind, name) in [(PVC, "data"), ("Pod", "api-1-a"), ("Application", "birch")] {
+        let cause = cluster.diagnose(kind, name).causes.remove(0);
+        assert!(
+            cause.title.contains("was pruned by Argo CD app birch"),
+            "{cause:#?}"
+        );
+        assert!(
+            cause.fix.summary.contains("volumes keep shop/data"),
+            "{cause:#?}"
+        );
+    }
+}
+
+#[test]
+fn a_pvc_that_goes_with_its_pod_is_no_fault() {
+    let cluster = at_risk().patch(
+        "Pod",
+        "api-1-a",
+        json!({"metadata": {"deletionTimestamp": ago(1)}}),
+    );
+    assert!(!cluster.diagnose(PVC, "data").fault);
+}
+
+#[test]
+fn an_interrupted_rebind_is_one_incident_that_names_the_volume_with_the_data() {
+    for cluster in [replaced(), just_deleted()] {
+        let cluster = cluster.patch(PV, "old", volume("", "Available", 5)).patch(
+            PV,
+            "old",
+            annotated("redbutton.io/rebound", "shop/data"),
+        );
+        let cause = cluster.assert_one_incident("rebind-unfinished", "PersistentVolume/old");
+        assert!(cause.fix.summary.contains("volumes rebind old"));
+        assert_eq!(cluster.diagnose(PVC, "data").causes[0].id, cause.id);
+    }
 }

@@ -457,7 +457,7 @@ fn the_evict_dialog_warns_if_the_replacement_gets_no_node() {
     assert_impact(
         &lines,
         ImpactLevel::Loss,
-        "its replacement cannot be scheduled: not enough memory",
+        "A new pod cannot be scheduled: not enough memory",
     );
     let alone = nodes_and(1, [plain("p", "n1", "6Gi")]);
     assert!(

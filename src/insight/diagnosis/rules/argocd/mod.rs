@@ -13,14 +13,17 @@ use crate::{
         App, AppResource, CompactSort, Condition, Health, Key, Kind, ObjectRef, Operation, Phase,
         SyncStatus, Time, join_truncated,
     },
-    insight::diagnosis::{
-        causes, confidence,
-        engine::{
-            context::{Context, span},
-            signal::{Signal, field},
+    insight::{
+        diagnosis::{
+            causes, confidence,
+            engine::{
+                context::{Context, span},
+                signal::{Signal, field},
+            },
+            lookup::{conditions, controller_logs},
+            rules::{self, workload},
         },
-        lookup::{conditions, controller_logs},
-        rules::{self, workload},
+        volumes::terminating::is_still_wanted,
     },
     inventory::Inventory,
 };
@@ -50,8 +53,10 @@ pub(crate) fn examine(cx: &mut Context<'_>, app: &Arc<App>) -> bool {
         match_condition(cx, app, condition);
     }
     failing |= deletion(cx, app, &object);
+    let awaits_pvc = terminating_pvcs(cx, app);
     failing |= sync::examine(cx, app, &object);
-    failing |= drift::examine(cx, app, &object);
+    // self-heal prunes such a PVC again and again, although nobody else writes to it
+    failing |= awaits_pvc || drift::examine(cx, app, &object);
     // Until the comparison succeeds, the reported health says nothing about the resources.
     let compared = app.error().is_none() || app.sync != SyncStatus::Unknown;
     let (broken, outdated) = if compared {
@@ -348,4 +353,20 @@ fn check_stalled(cx: &mut Context<'_>, app: &App, object: &ObjectRef) -> bool {
         &[("since", &since), ("resources", &differing)],
     );
     true
+}
+
+/// Examines the PVCs that were deleted while in use. Returns whether there is one.
+fn terminating_pvcs(cx: &mut Context<'_>, app: &App) -> bool {
+    let (inventory, mut is_any) = (cx.inventory(), false);
+    for resource in app
+        .resources
+        .iter()
+        .filter(|it| it.kind == Kind::Claim.as_str() && app.deploys_beside_itself())
+    {
+        let pvc = inventory.claims.find(&resource.namespace, &resource.name);
+        if pvc.is_some_and(|pvc| is_still_wanted(inventory, pvc)) {
+            is_any |= rules::resource(cx, &resource.reference());
+        }
+    }
+    is_any
 }

@@ -27,3 +27,4 @@ pub(crate) mod resize;
 pub(crate) mod restore;
 pub(crate) mod static_binding;
 pub(crate) mod storage_class;
+pub(crate) mod terminating;

@@ -1,14 +1,10 @@
 //! PVC rules, from a missing StorageClass to a volume that cannot be provisioned.
 
 use crate::{
-    domain::{Claim, Event, Key, Kind, Lookup, ObjectRef, StorageClass, Store, counted},
+    domain::{Claim, Event, Key, Kind, Lookup, ObjectRef, StorageClass, Store},
     insight::diagnosis::{
         causes, confidence,
-        engine::{
-            comparison::Comparison,
-            context::Context,
-            signal::{field, uses},
-        },
+        engine::{comparison::Comparison, context::Context, signal::field},
         lookup::pod_stage::{self, Stage},
         rules::{
             self,
@@ -19,11 +15,7 @@ use crate::{
             },
         },
     },
-    text::shell_words,
 };
-
-/// Seconds that a deleted PVC may wait for its pods to terminate.
-const DELETION_GRACE: i64 = 90;
 
 /// Title of the check that is skipped when no provisioner is involved.
 const PROVISIONER: &str = "the provisioner was not checked";
@@ -31,17 +23,7 @@ const PROVISIONER: &str = "the provisioner was not checked";
 /// Examines a PVC. Returns whether it has a fault.
 pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim) -> bool {
     if let Some(since) = claim.meta.deleting.time() {
-        let fresh = cx.is_newer_than(since, DELETION_GRACE);
-        cx.expect(
-            fresh,
-            "the PVC's deletion has just started",
-            "the PVC is stuck terminating",
-            format!("deleted at {since}"),
-        );
-        if !fresh {
-            terminating(cx, claim);
-        }
-        return !fresh;
+        return super::terminating::examine(cx, claim, since);
     }
     match &*claim.phase {
         "Bound" => bound(cx, claim),
@@ -219,43 +201,6 @@ fn no_such_class(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef, name: 
     let values = Comparison::absent(field(object, "spec.storageClassName", name), &class);
     let (cause, facts) = (causes::STORAGECLASS_MISSING, [("class", name)]);
     cx.confirm(values, cause, object, confidence::CERTAIN, evidence, &facts);
-}
-
-fn terminating(cx: &mut Context<'_>, claim: &Claim) {
-    let object = claim.reference();
-    // Finished pods also block the deletion until they are deleted.
-    let users: Vec<_> = cx
-        .inventory()
-        .pods_of_claim(&claim.meta.key)
-        .filter(|pod| pod.node.is_some())
-        .cloned()
-        .collect();
-    cx.expect(
-        users.is_empty(),
-        "no pod uses the PVC",
-        "the PVC is still in use",
-        counted(users.len(), "pod"),
-    );
-    let names: Vec<String> = users
-        .iter()
-        .map(|pod| pod.meta.key.name.to_string())
-        .collect();
-    let Some(first) = users.first() else {
-        let evidence = data_source::unfinished_snapshots(cx, claim);
-        return rules::report_finalizers(cx, &object, &claim.meta, confidence::SUPPORTED, evidence);
-    };
-    let values = rules::held_by_finalizers(&object, &claim.meta);
-    let held = values.iter().flat_map(Comparison::evidence).cloned();
-    let evidence = held
-        .chain(users.iter().map(|pod| uses(pod, claim.meta.name())))
-        .collect();
-    let facts = [
-        ("pods", &*names.join(", ")),
-        ("each", &shell_words(&names)),
-        ("claim", claim.meta.name()),
-    ];
-    let (cause, user) = (causes::PVC_PROTECTION_IN_USE, first.reference());
-    cx.confirm(values, cause, &user, confidence::CERTAIN, evidence, &facts);
 }
 
 /// Examines a bound PVC: expansion, a missing PV, free space and mounts.

@@ -8,7 +8,7 @@ use crate::{
     domain::json::{name, text_at},
     insight::volumes::backup::copies::CONTENT,
     redbutton::{
-        DryRun, Tier,
+        DryRun, OperationPlan, Tier,
         exec::{
             kube::session::{RequestError, Session},
             wait::Progress,
@@ -22,8 +22,9 @@ use crate::{
                 follow::{self, pvc_path, refuse},
                 in_place::swap_command,
             },
-            step::{Procedure, STEP_TIMEOUT},
+            step::{Inputs, Procedure, STEP_TIMEOUT},
         },
+        planner::caused,
     },
 };
 
@@ -131,6 +132,10 @@ impl SnapshotRestore {
 }
 
 impl Procedure for SnapshotRestore {
+    fn caused(&self, inputs: &Inputs<'_>) -> Option<OperationPlan> {
+        Some(caused::replacement(inputs, &[&self.swap.as_ref()?.pvc]))
+    }
+
     fn tier(&self) -> Option<Tier> {
         self.swap.as_ref()?.replaces_pvc().then_some(Tier::Destroy)
     }

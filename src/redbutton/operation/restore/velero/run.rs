@@ -16,7 +16,7 @@ use crate::{
     },
     insight::volumes::backup::restores::{RESTORE_LABEL, TransferState},
     redbutton::{
-        DryRun, Tier,
+        DryRun, OperationPlan, Tier,
         exec::{
             kube::session::{RequestError, Session},
             wait::Progress,
@@ -32,8 +32,9 @@ use crate::{
                 },
                 in_place::swap_command,
             },
-            step::{Procedure, STEP_TIMEOUT},
+            step::{Inputs, Procedure, STEP_TIMEOUT},
         },
+        planner::caused,
     },
 };
 
@@ -344,6 +345,11 @@ impl VeleroRestore {
 }
 
 impl Procedure for VeleroRestore {
+    fn caused(&self, inputs: &Inputs<'_>) -> Option<OperationPlan> {
+        let pvcs: Vec<&Key> = self.swaps.iter().map(|(_, to)| &to.pvc).collect();
+        Some(caused::replacement(inputs, &pvcs))
+    }
+
     fn tier(&self) -> Option<Tier> {
         let mut swaps = self.swaps.iter();
         swaps

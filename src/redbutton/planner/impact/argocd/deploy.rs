@@ -6,12 +6,20 @@ use std::{ops::Range, sync::Arc};
 use super::deletion::{self, has_option};
 use crate::{
     domain::{App, AppResource, AppVia, Kind, Object, ObjectRef, SyncStatus, Workload},
+    insight::volumes::terminating::mounted_by,
     redbutton::{
         ImpactLevel, OperationPlan, Tier,
-        model::app_preview::{FORCE, HazardKind, Manifests, Preview, REPLACE},
+        model::{
+            app_preview::{FORCE, HazardKind, Manifests, Preview, PushedChange, REPLACE},
+            prediction::Prediction,
+        },
         planner::{
             argocd::names,
-            impact::{cascade, context::ImpactContext},
+            impact::{
+                cascade,
+                context::ImpactContext,
+                stopping::{self, Template},
+            },
         },
     },
 };
@@ -131,6 +139,81 @@ impl<'a> Deploy<'a> {
         }
     }
 
+    /// What a push does to an object.
+    fn pushed(&self, object: &ObjectRef) -> impl Iterator<Item = PushedChange> {
+        let all = self.preview.pushed.iter().flatten();
+        all.filter(move |(changed, _)| changed == object)
+            .map(|(_, change)| *change)
+    }
+
+    /// Adds the resources that are pruned, and the workloads that are left without their PVCs.
+    pub(super) fn add_pruned(&self, plan: &mut OperationPlan, cx: &ImpactContext<'_>) {
+        let pruned: Vec<ObjectRef> = self.to_prune(cx).map(AppResource::reference).collect();
+        for object in &pruned {
+            plan.predict(object.clone(), Prediction::Pruned);
+            if object.kind != Kind::Claim.as_str() || !self.app.deploys_beside_itself() {
+                continue;
+            }
+            for user in mounted_by(cx.inventory, &object.key) {
+                if pruned.contains(&user)
+                    || self.pushed(&user).any(|it| it == PushedChange::Unmounts)
+                {
+                    continue;
+                }
+                let (name, pvc) = (&user.key.name, &object.key.name);
+                let text = if user.kind == Kind::Vm.as_str()
+                    && cx.inventory.vmis.get(&user.key).is_some()
+                {
+                    format!("PVC {pvc} is a disk of the running VM {name}")
+                } else {
+                    format!("{} {name} still mounts PVC {pvc}", user.kind)
+                };
+                plan.add_impact(ImpactLevel::Caution, text);
+            }
+        }
+    }
+
+    /// Adds what applying a resource does to its pods, or to it if it is a PVC.
+    fn add_applied(
+        &self,
+        plan: &mut OperationPlan,
+        cx: &ImpactContext<'_>,
+        resource: &AppResource,
+    ) {
+        let Some(object) = deletion::live(cx, self.app, resource) else {
+            return;
+        };
+        if matches!(&object, Object::Claim(pvc) if pvc.meta.deleting.is_some()) {
+            let text = format!(
+                "PVC {} is Terminating: restoring its manifest does not cancel the deletion",
+                resource.name
+            );
+            plan.add_impact(ImpactLevel::Caution, text);
+        }
+        let reference = object.reference();
+        let is_unknown = self.preview.pushed.is_none() && self.may_change(resource);
+        for change in self
+            .pushed(&reference)
+            .chain(is_unknown.then_some(PushedChange::MayStopPods))
+        {
+            match (&object, change) {
+                (Object::Claim(_), PushedChange::Expansion) => {
+                    plan.predict(reference.clone(), Prediction::Grows)
+                }
+                (Object::Workload(workload), PushedChange::Rollout) => {
+                    stopping::of_rollout(plan, cx, workload, Template::Changed);
+                }
+                (Object::Workload(workload), PushedChange::Replicas(left))
+                    if left < workload.desired =>
+                {
+                    stopping::of_scale_down(plan, cx, workload, left)
+                }
+                (_, PushedChange::MayStopPods) => stopping::of_unknown_change(plan, cx, &reference),
+                _ => {}
+            }
+        }
+    }
+
     /// Adds the data that is deleted, or may be, and applies the backup rule to it.
     pub(super) fn add_deletions(&self, plan: &mut OperationPlan, cx: &ImpactContext<'_>) {
         let app = self.app;
@@ -146,6 +229,7 @@ impl<'a> Deploy<'a> {
         }
         let (mut recreated, mut forced, mut others) = (Vec::new(), Vec::new(), Vec::new());
         for resource in self.applied() {
+            self.add_applied(plan, cx, resource);
             let is_applied = self.may_change(resource) || !self.applies_only_differing();
             match self.options(cx, resource) {
                 (_, true) if is_never_replaced(resource) => {}

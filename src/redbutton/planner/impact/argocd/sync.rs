@@ -5,14 +5,16 @@ use super::{
     deploy::{Deploy, differs},
 };
 use crate::{
-    domain::{App, AppResource, SyncStatus},
+    domain::{App, AppResource, SyncStatus, counted},
     redbutton::{
-        ImpactLevel, OperationPlan, SyncOptions, Tier,
-        model::app_preview::{FORCE, Preview, REPLACE},
-        model::stakes::Loss,
+        ImpactLevel, ImpactLine, OperationPlan, SyncOptions, Tier,
+        model::{
+            app_preview::{FORCE, Preview, REPLACE},
+            stakes::Loss,
+        },
         planner::{
             argocd::{is_selected, names},
-            impact::{NOTHING_TO_PRUNE, context::ImpactContext},
+            impact::context::ImpactContext,
         },
     },
 };
@@ -34,7 +36,13 @@ pub(in crate::redbutton) fn of(
     deploy.replace |= options.replace;
     deploy.runs_hooks = is_whole;
     if deploy.is_compared {
-        plan.add_impact(ImpactLevel::Plain, describe_applied(&deploy));
+        let line = ImpactLine::new(ImpactLevel::Plain, describe_applied(&deploy));
+        let prunes = deploy.to_prune(cx).next().is_some();
+        match deploy.applied().count() {
+            _ if !prunes || deploy.applied().any(differs) => plan.impact.push(line),
+            0 => {}
+            rest => plan.add_detail(format!("unchanged: {}", counted(rest, "other resource"))),
+        }
         of_pruning(plan, cx, &deploy, options.dry_run);
     }
     let hooks = || app.resources.iter().filter(|resource| resource.hook);
@@ -135,13 +143,15 @@ fn of_pruning(
     let prunes_itself = deploy.app.auto_sync.is_some_and(|auto| auto.prune);
     plan.prunes_nothing |= deploy.prune && count == 0;
     let (weight, text) = match (deploy.prune, count) {
-        (true, 0) => (ImpactLevel::Plain, NOTHING_TO_PRUNE.to_owned()),
-        (false, 0) => return,
+        (true, 0) if deploy.preview.pushed.is_none() => {
+            (ImpactLevel::Plain, "there is nothing to prune".to_owned())
+        }
+        (_, 0) => return,
         (true, _) if is_dry_run => (
             ImpactLevel::Caution,
             format!("{count} would be deleted, {extra}"),
         ),
-        (true, _) => (ImpactLevel::Loss, format!("{count} {is} deleted, {extra}")),
+        (true, _) => return deploy.add_pruned(plan, cx),
         (false, _) if prunes_itself => (
             ImpactLevel::Caution,
             format!("auto-sync prunes what is {extra}"),

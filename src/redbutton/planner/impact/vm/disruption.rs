@@ -66,6 +66,9 @@ fn of_disruption(
     disruption: Disruption,
 ) {
     let fate = fate(cx.inventory, vmi, disruption);
+    if matches!(fate, Fate::Migrates) && !placement::of_evacuation(plan, cx, vmi) {
+        return;
+    }
     let weight = match fate {
         Fate::Migrates | Fate::Blocks(_) | Fate::WaitsForController => ImpactLevel::Caution,
         Fate::ShutsDown(_) | Fate::Unknown { .. } => ImpactLevel::Loss,
@@ -82,7 +85,6 @@ fn of_disruption(
     };
     plan.undo = undo.map(Into::into);
     match fate {
-        Fate::Migrates => placement::of_evacuation(plan, cx, vmi),
         Fate::ShutsDown(after) => {
             if VmState::of_vmi(vmi, None).has_guest() {
                 guest::of_shutdown(plan, cx, vmi);
@@ -92,6 +94,6 @@ fn of_disruption(
                 guest::of_boot(plan, cx, vm);
             }
         }
-        Fate::Blocks(_) | Fate::WaitsForController | Fate::Unknown { .. } => {}
+        Fate::Migrates | Fate::Blocks(_) | Fate::WaitsForController | Fate::Unknown { .. } => {}
     }
 }

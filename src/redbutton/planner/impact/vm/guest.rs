@@ -8,6 +8,7 @@ use crate::{
         planner::impact::{
             context::{ImpactContext, services},
             format::singular_or_plural,
+            stopping,
         },
     },
 };
@@ -22,6 +23,7 @@ pub(super) fn of_shutdown(plan: &mut OperationPlan, cx: &ImpactContext<'_>, vmi:
         );
     }
     of_disks(plan, &vmi.spec);
+    stopping::of_guest(plan, cx, vmi);
 }
 
 /// Adds the disks whose data is lost with the VMI.

@@ -1,13 +1,14 @@
 //! Impact lines about the node that a VM migrates to.
 
 use crate::{
-    domain::{Pod, Vmi},
+    domain::{Kind, Pod, Vmi},
     insight::{
         capacity::{Forecast, PodPlacement},
-        vm_fate::{Fate, failed_migrations, on_eviction},
+        vm_fate::{Fate, failed_migrations, is_pinned, on_eviction},
     },
     redbutton::{
         ImpactLevel, OperationPlan,
+        model::prediction::Prediction,
         planner::impact::{context::ImpactContext, placement},
     },
 };
@@ -25,24 +26,31 @@ pub(super) fn failures(cx: &ImpactContext<'_>, vmi: &Vmi) -> Option<String> {
 }
 
 /// Adds the likely target node of a VM, given that the plan's other VMs migrate too.
-pub(super) fn of_migration(plan: &mut OperationPlan, cx: &ImpactContext<'_>, vmi: &Vmi) {
+/// Returns whether there may be one.
+pub(super) fn of_migration(plan: &mut OperationPlan, cx: &ImpactContext<'_>, vmi: &Vmi) -> bool {
     let vmis = cx.targets.iter();
     let vmis = vmis.filter_map(|key| cx.inventory.vmis.get(key));
     let launchers = vmis.filter_map(|vmi| launcher(cx, vmi)).collect();
-    of_target(plan, cx, vmi, launchers);
+    of_target(plan, cx, vmi, launchers)
 }
 
 /// Adds the likely target node of the VM in an evicted pod, given the plan's other evictions.
-pub(super) fn of_evacuation(plan: &mut OperationPlan, cx: &ImpactContext<'_>, vmi: &Vmi) {
+/// Returns whether there may be one.
+pub(super) fn of_evacuation(plan: &mut OperationPlan, cx: &ImpactContext<'_>, vmi: &Vmi) -> bool {
     let pods = cx.targets.iter();
     let pods = pods.filter_map(|key| cx.inventory.pods.get(key));
     let launchers = pods
         .map(|pod| &**pod)
         .filter(|pod| matches!(on_eviction(cx.inventory, pod), Some((_, Fate::Migrates))));
-    of_target(plan, cx, vmi, launchers.collect());
+    of_target(plan, cx, vmi, launchers.collect())
 }
 
-fn of_target(plan: &mut OperationPlan, cx: &ImpactContext<'_>, vmi: &Vmi, launchers: Vec<&Pod>) {
+fn of_target(
+    plan: &mut OperationPlan,
+    cx: &ImpactContext<'_>,
+    vmi: &Vmi,
+    launchers: Vec<&Pod>,
+) -> bool {
     if let Some(failures) = failures(cx, vmi) {
         plan.add_impact(ImpactLevel::Caution, format!("so far, {failures}"));
     }
@@ -51,11 +59,12 @@ fn of_target(plan: &mut OperationPlan, cx: &ImpactContext<'_>, vmi: &Vmi, launch
         let text = format!(
             "whether it fits on another node: it runs on {node}, but its pod or the nodes are not known"
         );
-        return plan.add_impact(ImpactLevel::Unknown, text);
+        plan.add_impact(ImpactLevel::Unknown, text);
+        return true;
     };
     let forecast = Forecast::of_migrations(cx.inventory, launchers);
     let Some(found) = forecast.placement(&pod.meta.key) else {
-        return;
+        return true;
     };
     let (weight, text) = match found {
         PodPlacement::On(target) => (ImpactLevel::Plain, format!("and fits on {target}")),
@@ -63,14 +72,19 @@ fn of_target(plan: &mut OperationPlan, cx: &ImpactContext<'_>, vmi: &Vmi, launch
             ImpactLevel::Caution,
             format!("and the other nodes are tight: {reason}"),
         ),
-        PodPlacement::Nowhere(reason) => (
-            ImpactLevel::Caution,
-            format!("and cannot be scheduled on any other node now: {reason}"),
-        ),
+        PodPlacement::Nowhere(reason) => {
+            let reason = if is_pinned(cx.inventory, vmi) {
+                format!("the VM is pinned to {node}")
+            } else {
+                format!("it cannot be scheduled on any other node now: {reason}")
+            };
+            plan.predict(Kind::Vm.at(&vmi.meta.key), Prediction::NotMigrated(reason));
+            placement::of_forecast(plan, &forecast);
+            return false;
+        }
     };
     plan.add_impact(weight, format!("it runs on {node}, {text}"));
     placement::of_forecast(plan, &forecast);
-    if !matches!(found, PodPlacement::Nowhere(_)) {
-        placement::of_limits(plan);
-    }
+    placement::of_limits(plan);
+    true
 }

@@ -20,15 +20,18 @@ pub(in crate::redbutton) fn of_request(
     let (vm, vmi) = (cx.inventory.vms.get(key), cx.inventory.vmis.get(key));
     let boots = matches!(request, VmRequest::Start | VmRequest::Restart);
     let may_fit = !boots || vm.is_none_or(|vm| guest::of_boot(plan, cx, vm));
-    plan.impact
-        .push(effect(request, state.has_guest(), may_fit));
+    if request != VmRequest::Migrate || vmi.is_none_or(|vmi| placement::of_migration(plan, cx, vmi))
+    {
+        plan.impact
+            .push(effect(request, state.has_guest(), may_fit));
+    }
     if let Some(vm) = vm {
         of_run_strategy(plan, vm, request);
     }
     let shuts_down = state.has_guest() && matches!(request, VmRequest::Stop | VmRequest::Restart);
     match (request, vmi) {
         (VmRequest::Pause, Some(vmi)) => guest::of_outage(plan, cx, vmi),
-        (VmRequest::Migrate, Some(vmi)) => placement::of_migration(plan, cx, vmi),
+
         (_, Some(vmi)) if shuts_down => guest::of_shutdown(plan, cx, vmi),
         (_, None) if shuts_down => {
             if let Some(vm) = vm {

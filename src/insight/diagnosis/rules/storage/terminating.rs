@@ -1,0 +1,144 @@
+//! The rule for a Terminating PVC: what holds it, what deleted it, and whether its data goes.
+
+use std::sync::Arc;
+
+use super::{data_source, predecessor};
+use crate::{
+    domain::{App, Claim, Key, Kind, Object, ObjectRef, Pod, Time, counted, short_revision},
+    insight::{
+        diagnosis::{
+            Evidence, causes, confidence,
+            engine::{
+                comparison::Comparison,
+                context::Context,
+                signal::{field, uses},
+            },
+            rules,
+        },
+        volumes::terminating::{holders, is_at_risk, is_still_wanted},
+    },
+    inventory::Inventory,
+    text::shell_words,
+};
+
+/// Seconds that a PVC which nothing wants any more may wait for its pods to terminate.
+const DELETION_GRACE: i64 = 90;
+
+/// Examines a PVC that was deleted at a time. Returns whether that is a fault.
+pub(super) fn examine(cx: &mut Context<'_>, pvc: &Claim, since: Time) -> bool {
+    if predecessor::unfinished_rebind(cx, &pvc.meta.key) {
+        return true;
+    }
+    let is_normal =
+        !is_still_wanted(cx.inventory(), pvc) && cx.is_newer_than(since, DELETION_GRACE);
+    cx.expect(
+        is_normal,
+        "the PVC's deletion has just started",
+        "the PVC is Terminating",
+        format!("deleted at {since}"),
+    );
+    if !is_normal {
+        report(cx, pvc);
+    }
+    !is_normal
+}
+
+/// Examines the PVCs whose data goes when a pod or a workload restarts. Returns whether there is one.
+pub(crate) fn examine_user(cx: &mut Context<'_>, user: &Object) -> bool {
+    let inventory = cx.inventory();
+    let pvcs: Vec<Key> = match user {
+        Object::Pod(_) | Object::Vm(_) => predecessor::pvcs_of(cx, user),
+        Object::Workload(it)
+            if it.template.claims().next().is_some() || !it.claim_templates.is_empty() =>
+        {
+            predecessor::pvcs_of(cx, user)
+        }
+        _ => return false,
+    };
+    let mut pvcs = pvcs.iter().filter_map(|key| inventory.claims.get(key));
+    let pvc = pvcs.find(|pvc| is_at_risk(inventory, pvc));
+    pvc.is_some_and(|pvc| rules::resource(cx, &pvc.reference()))
+}
+
+fn report(cx: &mut Context<'_>, pvc: &Claim) {
+    let (inventory, object) = (cx.inventory(), pvc.reference());
+    let users: Vec<&Pod> = holders(inventory, pvc).collect();
+    cx.expect(
+        users.is_empty(),
+        "no pod uses the PVC",
+        "the PVC is still in use",
+        counted(users.len(), "pod"),
+    );
+    let Some(first) = users.first() else {
+        let evidence = data_source::unfinished_snapshots(cx, pvc);
+        return rules::report_finalizers(cx, &object, &pvc.meta, confidence::SUPPORTED, evidence);
+    };
+    let names: Vec<String> = users
+        .iter()
+        .map(|pod| pod.meta.name().to_string())
+        .collect();
+    let (deleter, record) = deleter(inventory, pvc).unzip();
+    let values = rules::held_by_finalizers(&object, &pvc.meta);
+    let held = values.iter().flat_map(Comparison::evidence).cloned();
+    let evidence = record
+        .into_iter()
+        .chain(held)
+        .chain(users.iter().map(|pod| uses(pod, pvc.meta.name())))
+        .collect();
+    let facts = [
+        ("pods", &*names.join(", ")),
+        ("each", &shell_words(&names)),
+        ("claim", pvc.meta.name()),
+        ("deleter", &deleter.unwrap_or_default()),
+    ];
+    cx.confirm(
+        values,
+        causes::PVC_PROTECTION_IN_USE,
+        &first.reference(),
+        confidence::CERTAIN,
+        evidence,
+        &facts,
+    );
+}
+
+/// Says what deleted a PVC, worded to follow its name, if an object records that.
+fn deleter(inventory: &Inventory, pvc: &Claim) -> Option<(String, Evidence)> {
+    let (meta, object) = (&pvc.meta, pvc.reference());
+    let pruned = |app: &&Arc<App>| {
+        let sync = app.operation.as_ref().filter(|it| !it.dry_run)?;
+        let mut results = sync.results.iter().filter(|it| it.status == "Pruned");
+        results.find(|it| ObjectRef::new(&it.kind, &it.namespace, &it.name) == object)?;
+        let quote = format!(
+            "PVC {} Pruned, revision {}",
+            meta.name(),
+            short_revision(&sync.revision)
+        );
+        Some((
+            format!("was pruned by Argo CD app {}", app.meta.name()),
+            field(&app.reference(), "status.operationState.syncResult", quote),
+        ))
+    };
+    let apps = inventory.apps_managing(Kind::Claim.as_str(), meta);
+    apps.iter().find_map(pruned).or_else(|| {
+        let namespace = ObjectRef::new(Kind::Namespace.as_str(), "", meta.namespace());
+        let owners = meta
+            .owners
+            .iter()
+            .map(|it| inventory.owner_reference(it, meta.namespace()));
+        let mut containers = owners
+            .chain(apps.iter().map(|app| app.reference()))
+            .chain([namespace]);
+        containers.find_map(|it| {
+            let since = inventory
+                .object(&it)?
+                .meta()
+                .deleting
+                .time()
+                .filter(|at| Some(*at) <= meta.deleting.time())?;
+            Some((
+                format!("was deleted with {} {}", it.kind, it.key.name),
+                field(&it, "metadata.deletionTimestamp", since.to_string()),
+            ))
+        })
+    })
+}

@@ -1,0 +1,105 @@
+//! PVCs that were deleted while in use. Their data lasts until their last pod stops.
+
+use std::collections::BTreeSet;
+
+use super::keeping::{is_kept, temporary_use};
+use crate::{
+    domain::{Claim, Key, Kind, Meta, Object, ObjectRef, Pod, PodSpec, Text, WorkloadKind},
+    insight::graph::spec_of,
+    inventory::Inventory,
+};
+
+/// The pods that keep a PVC from being deleted. Finished pods count, and unscheduled ones do not.
+pub(crate) fn holders<'a>(
+    inventory: &'a Inventory,
+    pvc: &'a Claim,
+) -> impl Iterator<Item = &'a Pod> {
+    let pods = inventory.pods_of_claim(&pvc.meta.key).map(|pod| &**pod);
+    pods.filter(|pod| pod.node.is_some())
+}
+
+/// The workloads, CronJobs and VMs whose templates name a PVC.
+pub(crate) fn mounted_by(inventory: &Inventory, pvc: &Key) -> Vec<ObjectRef> {
+    let mounts = |meta: &Meta, spec: &PodSpec| {
+        meta.deleting.is_none() && spec.claims().any(|name| *name == pvc.name)
+    };
+    let kinds = [
+        WorkloadKind::Deployment,
+        WorkloadKind::StatefulSet,
+        WorkloadKind::DaemonSet,
+    ];
+    let workloads = kinds
+        .into_iter()
+        .flat_map(|kind| inventory.workloads(kind).in_namespace(&pvc.namespace));
+    let workloads = workloads
+        .filter(|it| mounts(&it.meta, &it.template))
+        .map(|it| it.reference());
+    let jobs = inventory.cron_jobs.in_namespace(&pvc.namespace);
+    let jobs = jobs
+        .filter(|it| mounts(&it.meta, &it.template))
+        .map(|it| Kind::CronJob.at(&it.meta.key));
+    let vms = inventory
+        .vms
+        .in_namespace(&pvc.namespace)
+        .filter(|vm| vm.meta.deleting.is_none());
+    let vms = vms.filter(|vm| {
+        vm.spec
+            .disks
+            .iter()
+            .any(|disk| disk.source.claim() == Some(&pvc.name))
+    });
+    workloads
+        .chain(jobs)
+        .chain(vms.map(|vm| Kind::Vm.at(&vm.meta.key)))
+        .collect()
+}
+
+/// The other PVCs of the pods, workloads and VMs that use a PVC.
+pub(crate) fn mounted_with(inventory: &Inventory, pvc: &Key) -> BTreeSet<Key> {
+    let pods = inventory.pods_of_claim(pvc);
+    let mut all: BTreeSet<Key> = pods.flat_map(|pod| pod.claims()).collect();
+    let key = |name: &Text| Key::new(&pvc.namespace, name);
+    for user in mounted_by(inventory, pvc)
+        .iter()
+        .filter_map(|it| inventory.object(it))
+    {
+        match &user {
+            Object::Vm(vm) => all.extend(
+                vm.spec
+                    .disks
+                    .iter()
+                    .filter_map(|disk| disk.source.claim())
+                    .map(key),
+            ),
+            other => all.extend(
+                spec_of(other)
+                    .into_iter()
+                    .flat_map(PodSpec::claims)
+                    .map(key),
+            ),
+        }
+    }
+    all.remove(pvc);
+    all
+}
+
+/// Whether a PVC is Terminating, although a running pod or a workload still wants its data.
+pub(crate) fn is_still_wanted(inventory: &Inventory, pvc: &Claim) -> bool {
+    let wants = |pod: &Pod| {
+        !pod.is_finished() && pod.meta.deleting.is_none()
+            || !mounted_by(inventory, &pvc.meta.key).is_empty()
+    };
+    pvc.meta.deleting.is_some()
+        && !pvc.volume.is_empty()
+        && temporary_use(pvc).is_none()
+        && holders(inventory, pvc).any(wants)
+}
+
+/// Like [`is_still_wanted`], and its volume is not known to be kept.
+pub(crate) fn is_at_risk(inventory: &Inventory, pvc: &Claim) -> bool {
+    is_still_wanted(inventory, pvc)
+        && !inventory
+            .volumes
+            .find("", &pvc.volume)
+            .is_some_and(|pv| is_kept(pv))
+}

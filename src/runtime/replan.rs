@@ -1,0 +1,110 @@
+//! Plans a change again from the server, for the console and for the subcommands.
+
+use super::{
+    context::Ctx,
+    fix::{Fixer, assess_push},
+    journal,
+    snapshot::kube_settings,
+};
+use crate::{
+    config::ConfigError,
+    inventory::{Basis, Inventory},
+    redbutton::{
+        NotPlanned, OperationPlan, PlanInputs, Work,
+        git::{GitChange, GitChangeError},
+    },
+    sources::kube::{FreshReadError, KubeReader, KubeSettings},
+};
+
+/// The reason why a confirmed change must not be sent.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum ReplanError {
+    #[error(transparent)]
+    Read(#[from] FreshReadError),
+    #[error(transparent)]
+    Plan(#[from] NotPlanned),
+    #[error(transparent)]
+    Config(#[from] ConfigError),
+    #[error(transparent)]
+    Git(#[from] GitChangeError),
+}
+
+/// Reads a basis into an inventory, and returns the reader that did. Without a cluster there is none.
+pub(crate) async fn refresh(
+    ctx: &Ctx,
+    reader: Option<KubeReader>,
+    inventory: &mut Inventory,
+    basis: Basis,
+) -> Result<Option<KubeReader>, FreshReadError> {
+    let Some(reader) = reader.as_ref().filter(|_| !basis.is_empty()) else {
+        return Ok(reader);
+    };
+    // the kubeconfig's current context may have changed
+    let settings = KubeSettings {
+        context: Some(reader.context().into()),
+        ..kube_settings(ctx)
+    };
+    let reader = reader.reconnected(&settings, ctx.logins()).await?;
+    *inventory = reader.refreshed(inventory, basis).await?;
+    Ok(Some(reader))
+}
+
+/// Returns the second plan of a change.
+pub(crate) async fn plan_again(
+    ctx: &Ctx,
+    reader: Option<KubeReader>,
+    mut inputs: PlanInputs,
+    shown: &Work,
+) -> Result<Work, ReplanError> {
+    let basis = shown.basis(&inputs.inventory);
+    let reader = refresh(ctx, reader, &mut inputs.inventory, basis).await?;
+    let (inventory, now) = (&inputs.inventory, inputs.now);
+    let mut current = shown.plan_again(&inputs)?;
+    match &mut current {
+        Work::Git(plan) if shown.is_push() => {
+            let cluster = Fixer::new(ctx, reader, None)?
+                .cluster(GitChange::Push, inventory, now)
+                .await;
+            **plan = plan.clone().plan_again(&cluster).await?;
+        }
+        Work::Command(command) if shown.is_push() => {
+            if let Some(syncs) = assess_push(ctx, reader, inventory, &command.judgement, now).await
+            {
+                command.assessment = syncs;
+            }
+        }
+        _ => {}
+    }
+    Ok(current)
+}
+
+/// Prepares a plan for its dialog. One that stops pods is made again from the server, which alone
+/// knows whether new pods have their ConfigMaps and Secrets. A failure shows after the confirmation.
+pub(crate) async fn before_dialog(
+    ctx: &Ctx,
+    reader: Option<KubeReader>,
+    mut inputs: PlanInputs,
+    plan: &mut OperationPlan,
+) {
+    let basis = plan.basis(&inputs.inventory);
+    if plan.may_stop_pods()
+        && !plan.operation.deploys()
+        && plan.differences.is_empty()
+        && refresh(ctx, reader, &mut inputs.inventory, basis)
+            .await
+            .is_ok()
+        && let Ok(current) = plan.plan_again(&inputs)
+    {
+        *plan = current;
+    }
+    warn_of_concurrent(ctx, plan);
+}
+
+/// Adds the other changes in progress on the same objects.
+pub(crate) fn warn_of_concurrent(ctx: &Ctx, plan: &mut OperationPlan) {
+    match journal::of(ctx).under_way() {
+        Ok(in_flight) => plan.warn_of_concurrent(&in_flight),
+        // the user sees this error before any change, because the intent cannot be written either
+        Err(err) => tracing::warn!(%err, "the journal cannot be read"),
+    }
+}
