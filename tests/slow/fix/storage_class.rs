@@ -100,3 +100,33 @@ fn the_class_of_an_operator_is_not_patched() {
         "{run:?}"
     );
 }
+
+#[test]
+fn a_class_of_lvm_storage_gets_a_copy_beside_its_lvm_cluster() {
+    let lvm = json!({"apiVersion": "lvm.topolvm.io/v1alpha1", "kind": "LVMCluster", "metadata": {"name": "local", "namespace": "storage"}});
+    let Some(repo) =
+        Repository::with_files(&[("storage/lvm.yaml", &serde_saphyr::to_string(&lvm).unwrap())])
+    else {
+        return;
+    };
+    let mut live = class(json!({"labels": {"owned-by.topolvm.io/name": "local"}}));
+    live["provisioner"] = "topolvm.io".into();
+    live["parameters"] = json!({"topolvm.io/device-class": "fast"});
+    repo.dump(&[
+        &repo.application("storage", "storage", &[&lvm]),
+        &lvm,
+        &live,
+    ]);
+    let run = repo.fix(&["sc/fast", "--write"]);
+    assert!(
+        format!("{run:?}").contains("New PVCs must name fast-retain"),
+        "{run:?}"
+    );
+    let file = repo.git(&["ls-files", "--others"]);
+    live["metadata"] = json!({"name": "fast-retain"});
+    live["reclaimPolicy"] = "Retain".into();
+    assert_eq!(
+        serde_saphyr::from_str::<Value>(&repo.read(file.trim())).unwrap(),
+        live
+    );
+}

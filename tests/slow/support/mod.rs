@@ -15,6 +15,7 @@ pub mod monitoring;
 pub mod olm;
 pub mod proxmox;
 pub mod question;
+pub mod relay;
 pub mod requests;
 pub mod secret_sources;
 pub mod shared_lab;

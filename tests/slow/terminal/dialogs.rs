@@ -42,6 +42,9 @@ const IN_DEMO: &[(&str, &str, &str, &str)] = &[
     ("claim.backup", "pvc", "grafana-data", "back up now"),
     ("claim.restore", "pvc", "plex-config", "restore"),
     ("volume.keep", "pvc", "plex-config", "keep all volumes"),
+    ("volume.retain", "pvc", "plex-config", "keep this volume"),
+    ("claim.delete", "pvc", "media-library", "delete the PVC"),
+    ("machine.migrate", "vms", "build-runner", "migrate"),
     ("volume.delete", "pv", "plex-config", "delete the PV"),
     ("object.delete", "deploy", "homer", "delete"),
     ("object.delete", "namespaces", "media", "delete"),
@@ -270,6 +273,34 @@ fn dialogs_of_prepared_objects() {
         assert_snapshot(screen, action, name);
         screen.close("ctrl-o details");
     }
+}
+
+#[test]
+fn the_undo_line_follows_the_result() {
+    if !is_installed("git") || !is_installed("kubectl") {
+        return;
+    }
+    let state = tempfile::tempdir().unwrap();
+    let mut screen = demo(&state);
+    screen.resize(70, 160);
+    screen.send(":po /cloudflared\r");
+    screen.wait(" · 2 of ");
+    screen.send("\u{1}\u{4}");
+    screen.wait_in_dialog("Nothing needs undoing");
+    screen.close("ctrl-o details");
+
+    screen.send(":kubectl delete crd applications.argoproj.io\r");
+    screen.wait_in_dialog("does not bring its objects back");
+    screen.close("ctrl-o details");
+
+    screen.row("incidents", "prometheus-data");
+    screen.send("f");
+    screen.wait("c commits");
+    screen.send("c");
+    screen.proceed();
+    screen.wait("p pushes");
+    screen.send("p");
+    screen.wait_in_dialog("There is none, because a PVC cannot shrink. Do not revert");
 }
 
 #[test]

@@ -188,3 +188,26 @@ fn each_change_without_a_note_is_offered_with_its_own_reason() {
         assert_eq!(text.matches(entry).count(), 1, "{entry}\n{text}");
     }
 }
+
+#[test]
+fn an_expired_login_is_named_when_an_interrupted_change_is_checked() {
+    let session = Session::open("");
+    let intent = Record {
+        context: "admin".into(),
+        objects: vec!["pod/media/web uid 1".into()],
+        ..Record::new(EntryKind::Intent, "1", "2026-01-01T00:00:00Z")
+    };
+    Journal::in_folder(&session.file_path("journal"))
+        .append(&intent)
+        .unwrap();
+    let kubeconfig = session.world.folder.path().join("kubeconfig");
+    let expired = std::fs::read_to_string(&kubeconfig)
+        .unwrap()
+        .replace("token: ", "token: expired-");
+    std::fs::write(kubeconfig, expired).unwrap();
+    let mut next = session.another();
+    next.resize(40, 200);
+    next.wait("never recorded");
+    next.send("r");
+    next.wait("pod/media/web could not be read: cred");
+}

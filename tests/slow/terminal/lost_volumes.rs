@@ -78,10 +78,15 @@ impl Session {
     }
 
     fn snapshot(&self, pvc: &str, class: &str) {
-        let (namespace, name) = pvc.split_once('/').unwrap();
+        self.snapshot_as(pvc.split_once('/').unwrap().1, pvc, class);
+    }
+
+    fn snapshot_as(&self, name: &str, pvc: &str, class: &str) {
+        let (namespace, pvc) = pvc.split_once('/').unwrap();
         let all =
             format!("/apis/snapshot.storage.k8s.io/v1/namespaces/{namespace}/volumesnapshots");
-        let spec = json!({"volumeSnapshotClassName": class, "source": {"persistentVolumeClaimName": name}});
+        let spec =
+            json!({"volumeSnapshotClassName": class, "source": {"persistentVolumeClaimName": pvc}});
         self.create(&all, json!({"metadata": {"name": name}, "spec": spec}));
         self.until("the snapshot", &format!("{all}/{name}"), |it| {
             it.unwrap()["status"]["readyToUse"] == true
@@ -100,7 +105,7 @@ fn a_new_volume_is_a_warning_until_it_is_kept_and_temporary_ones_are_freed_toget
     let clone = session.add_pvc("vms/cloned-root", "lasting", cron.clone());
     let named = [
         "`redbutton fix sc/truenas-nfs`",
-        "an operator owns it (LVM Storage)",
+        "`redbutton fix sc/lvms-vg1` adds a copy",
         "fedora-00000000000a (it is a boot image",
     ];
     let dialog = session.expect("volumes keep", true, &named);
@@ -295,4 +300,99 @@ fn a_zfs_snapshot_is_neither_offered_nor_counted_and_goes_with_its_volume() {
     session.until("the PV is gone", &format!("{PVS}/{pv}"), |pv| pv.is_none());
     let mut restore = session.command(&["volumes", "restore", "homer/orders", "--yes"]);
     restore.wait("stays Pending");
+}
+
+/// Deletes a PVC with a kept volume and creates it again. Returns its earlier PV and its new one.
+fn recreated(session: &Session, pvc: &str) -> (String, String) {
+    let earlier = session.add_pvc(pvc, "truenas-nfs", json!({}));
+    session.snapshot(pvc, "truenas-nfs");
+    session.expect(&format!("volumes keep {pvc}"), true, &["is kept"]);
+    session.remove(&path(pvc));
+    session.until_released(&earlier);
+    (earlier, session.add_pvc(pvc, "truenas-nfs", json!({})))
+}
+
+#[test]
+fn all_pvcs_of_a_workload_come_back_and_a_restore_skips_the_copy_of_the_stand_in() {
+    let session = Session::with_working_nas();
+    let [data, wal] = ["media/data", "media/wal"].map(|pvc| recreated(&session, pvc));
+    let volumes =
+        ["data", "wal"].map(|it| json!({"name": it, "persistentVolumeClaim": {"claimName": it}}));
+    let template = json!({"metadata": {"labels": {"app": "db"}}, "spec": {"containers": [{"name": "db", "image": "db:1"}], "volumes": volumes}});
+    let spec =
+        json!({"replicas": 0, "selector": {"matchLabels": {"app": "db"}}, "template": template});
+    session.create(
+        "/apis/apps/v1/namespaces/media/deployments",
+        json!({"metadata": {"name": "db"}, "spec": spec}),
+    );
+    session.snapshot_as("of-empty", "media/data", "truenas-nfs");
+
+    session.expect(
+        "volumes rebind media/data",
+        true,
+        &["PVC media/wal gets its data back"],
+    );
+    assert_eq!(session.volume_of("media/data", &data.1), data.0);
+    assert_eq!(session.volume_of("media/wal", &wal.1), wal.0);
+
+    session.expect(
+        "volumes restore media/data --beside",
+        true,
+        &["VolumeSnapshot data was"],
+    );
+    let source = format!("a copy of PV {} (in use for", data.1);
+    session.expect(
+        "volumes restore --snapshot media/of-empty --beside",
+        true,
+        &[&source],
+    );
+}
+
+#[test]
+fn an_interrupted_rebind_says_how_to_go_on_and_is_closed_by_the_next() {
+    let session = Session::with_working_nas();
+    let (earlier, _) = recreated(&session, "media/data");
+    let hold = |finalizers| {
+        session.patch(
+            &path("media/data"),
+            &json!({"metadata": {"finalizers": finalizers}}),
+        )
+    };
+    hold(json!(["lab/keeps"]));
+    let start = || {
+        let mut shell = session.command(&["volumes", "rebind", "media/data"]);
+        shell.resize(150, 900);
+        shell.wait("Type data to run it");
+        shell.send("data\r");
+        shell.wait("is Terminating");
+        shell
+    };
+    let mut shell = start();
+    shell.send("\u{3}");
+    let (code, output) = shell.end();
+    assert!(
+        code == 1 && output.contains(&format!("run again: `redbutton volumes rebind {earlier}")),
+        "{output}"
+    );
+    assert!(session.journal().contains("stopped: "));
+
+    let mut killed = start();
+    let mut second = start();
+    assert!(
+        second
+            .text()
+            .contains("Another change has been in progress")
+    );
+    second.send("\u{3}");
+    second.end();
+    killed.child.kill().unwrap();
+    killed.end();
+    session
+        .another()
+        .wait("The rebind of PVC media/data has not finished");
+
+    hold(Value::Null);
+    session.until("it is gone", &path("media/data"), |it| it.is_none());
+    session.expect("volumes rebind media/data", true, &["is Bound"]);
+    assert!(session.journal().contains("a later rebind has brought"));
 }

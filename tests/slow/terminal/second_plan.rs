@@ -1,11 +1,15 @@
-//! Typed commands are assessed again between their confirmation and their start.
+//! A change is planned again from the server, between its confirmation and its start.
 
 use std::{path::Path, process::Command};
 
 use serde_json::json;
 
 use super::Session;
-use crate::common::{lines::flat, pty::ESC, world::World};
+use crate::common::{
+    lines::flat,
+    pty::{DELETE, ESC},
+    world::World,
+};
 
 #[test]
 fn run_starts_nothing_if_a_pvc_appears_during_the_prompt() {
@@ -28,10 +32,8 @@ fn run_starts_nothing_if_a_pvc_appears_during_the_prompt() {
     shell.send("yes\r");
     let difference = "PVC media/later was not shown";
     shell.wait_until(difference, |text| flat(text).contains(difference));
-    assert_eq!(shell.end().0, 2);
+    shell.wait("Type delete without a backup to run it");
     assert!(!marker.exists());
-
-    let mut shell = prompt("delete without a backup");
     shell.send("delete without a backup\r");
     assert_eq!(shell.end().0, 0);
     assert!(marker.exists());
@@ -70,7 +72,7 @@ fn the_console_asks_git_again_before_a_planned_push() {
     git(root, "remote rename notes other");
     screen.make_ready();
     screen.send("y");
-    screen.wait("Nothing was sent: it changed since it was shown");
+    screen.wait("Nothing was sent, because it changed since it was shown");
     screen.wait_absent("press y to confirm");
 
     git(root, "remote rename other notes");
@@ -81,4 +83,100 @@ fn the_console_asks_git_again_before_a_planned_push() {
     screen.proceed();
     screen.wait("[exit status");
     assert!(git(root, "ls-remote notes").contains("refs/heads/main"));
+}
+
+const PODS: &str = "/api/v1/namespaces/media/pods";
+const DEPLOYMENTS: &str = "/apis/apps/v1/namespaces/media/deployments";
+
+/// Deploys `radio`, which needs the ConfigMap of its name. Returns the path of its pod.
+fn with_radio(session: &mut Session) -> String {
+    session.create(
+        "/api/v1/namespaces/media/configmaps",
+        json!({"metadata": {"name": "radio"}}),
+    );
+    let container =
+        json!({"name": "app", "image": "app:1", "envFrom": [{"configMapRef": {"name": "radio"}}]});
+    let template =
+        json!({"metadata": {"labels": {"app": "radio"}}, "spec": {"containers": [container]}});
+    let spec =
+        json!({"replicas": 1, "selector": {"matchLabels": {"app": "radio"}}, "template": template});
+    session.create(
+        DEPLOYMENTS,
+        json!({"metadata": {"name": "radio"}, "spec": spec}),
+    );
+    session.until("its pod", &format!("{DEPLOYMENTS}/radio"), |it| {
+        it.unwrap()["status"]["readyReplicas"] == 1
+    });
+    let pod = session
+        .list(PODS)
+        .into_iter()
+        .find(|it| it["metadata"]["labels"]["app"] == "radio")
+        .unwrap();
+    format!("{PODS}/{}", pod["metadata"]["name"].as_str().unwrap())
+}
+
+fn open_deletion(session: &mut Session) {
+    session.screen.row("pods", "radio-");
+    session.screen.send(DELETE);
+    session.screen.wait("Nothing needs undoing");
+    session.screen.make_ready();
+}
+
+#[test]
+fn a_pod_whose_replacement_is_blocked_meanwhile_gets_a_new_dialog() {
+    let mut session = Session::open("");
+    let pod = with_radio(&mut session);
+    open_deletion(&mut session);
+    session.delete("/api/v1/namespaces/media/configmaps/radio");
+    session.screen.send("y");
+    for expected in [
+        "Nothing was sent",
+        "ConfigMap radio does not exist",
+        "Reason?",
+    ] {
+        session.screen.wait_in_dialog(expected);
+    }
+    assert!(!session.screen.text().contains("Nothing needs undoing"));
+    assert!(session.get(&pod).unwrap()["metadata"]["deletionTimestamp"].is_null());
+}
+
+#[test]
+fn a_change_of_status_stops_nothing() {
+    let mut session = Session::open("");
+    let pod = with_radio(&mut session);
+    open_deletion(&mut session);
+    session.patch(
+        &format!("{pod}/status"),
+        &json!({"status": {"message": "restarted"}}),
+    );
+    session.screen.send("y");
+    session.screen.wait_tray("A new pod is running");
+
+    session.screen.row("deploy", "radio");
+    session.screen.choose("restart the rollout");
+    session.screen.make_ready();
+    session.patch(
+        &format!("{DEPLOYMENTS}/radio/status"),
+        &json!({"status": {"collisionCount": 1}}),
+    );
+    session.screen.send("y");
+    session.screen.wait_tray("was restarted");
+}
+
+#[test]
+fn nothing_is_sent_or_run_if_the_cluster_cannot_be_read_again() {
+    let mut session = Session::impatient();
+    with_radio(&mut session);
+    open_deletion(&mut session);
+    session.outage("POST", "/hang?seconds=600");
+    session.screen.send("y");
+    session
+        .screen
+        .wait_in_dialog("Nothing was sent: the list of");
+
+    session.script("oc", "true");
+    let mut shell = session.command(&["run", "--", "oc rollout restart deploy/radio -n media"]);
+    let (code, output) = shell.end();
+    assert!(code == 3 && output.contains("not run"), "{output}");
+    assert!(!session.file_path("journal/journal.jsonl").exists());
 }

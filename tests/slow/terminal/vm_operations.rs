@@ -239,7 +239,14 @@ fn under_self_heal_a_restore_keeps_the_names_of_the_disks_or_is_refused() {
     patch["metadata"] = json!({"annotations": {"argocd.argoproj.io/tracking-id": "linux-servers:kubevirt.io/VirtualMachine:vms/ledger"}});
     let path = format!("{VMS}/ledger");
     session.patch(&path, &patch);
-    let disks = ["vms/ledger-root", "vms/archive"].map(|pvc| (pvc, session.volume_of(pvc, "")));
+    let state = json!({"name": "persistent-state-for-ledger-k2x9p", "labels": {"persistent-state-for": "ledger"}});
+    session.create(PVCS, json!({"metadata": state, "spec": storage()}));
+    let disks = [
+        "vms/ledger-root",
+        "vms/archive",
+        "vms/persistent-state-for-ledger-k2x9p",
+    ]
+    .map(|pvc| (pvc, session.volume_of(pvc, "")));
     session.create(SNAPSHOTS, snapshot("before", "ledger"));
     let spec = session.get(&path).unwrap()["spec"].take();
     session.create(KUBEVIRTS, json!({"metadata": {"name": "kubevirt"}}));
@@ -262,7 +269,11 @@ fn under_self_heal_a_restore_keeps_the_names_of_the_disks_or_is_refused() {
     let (dialog, outcome) = confirm(&mut session);
     assert_has(
         &dialog,
-        &["InPlace", "the present PVC vms/archive is deleted"],
+        &[
+            "InPlace",
+            "volumeRestoreOverrides",
+            "the present PVC vms/archive is deleted",
+        ],
     );
     assert_has(
         &outcome,

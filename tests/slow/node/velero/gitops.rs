@@ -122,6 +122,59 @@ impl<'a> GitOps<'a> {
     }
 }
 
+/// A push drops both PVCs of a running pod. The user only takes the first step of the incident, twice.
+fn rescue_mounted_pvcs(git: &GitOps<'_>) {
+    let stage = git.stage;
+    git.write_app("notes");
+    git.write("notes/wal.yaml", &stage.pvc("wal"));
+    let mut deployment = workload("Deployment", None);
+    let pod = &mut deployment["spec"]["template"]["spec"];
+    let names = ["data", "wal"];
+    pod["volumes"] =
+        json!(names.map(|it| json!({"name": it, "persistentVolumeClaim": {"claimName": it}})));
+    pod["containers"][0]["volumeMounts"] =
+        json!(names.map(|it| json!({"name": it, "mountPath": format!("/{it}")})));
+    git.write("notes/db.yaml", &deployment);
+    git.push();
+    let [data, wal] = names.map(|pvc| stage.fill("notes", pvc));
+    assert_eq!(git.checksum("notes"), data.checksum);
+    assert_eq!(
+        stage.pv(&data.pv)["spec"]["persistentVolumeReclaimPolicy"],
+        "Delete"
+    );
+
+    git.repo.git(&["rm", "notes/pvc.yaml", "notes/wal.yaml"]);
+    git.push();
+    let mut screen = User(stage).start(&["overview", "-n", "notes"]);
+    screen.wait("was pruned by Argo CD app notes");
+
+    screen.send("d");
+    screen.wait("Press f to keep the volume");
+    screen.wait("does not cancel the deletion");
+
+    screen.send("f");
+    screen.proceed();
+    screen.wait_tray("is kept");
+    screen.wait("Press f to bring the PVC back");
+    screen.break_glass("a test");
+    screen.send("f");
+    screen.wait_in_dialog("PVC notes/wal gets its data back");
+    screen.proceed();
+    screen.wait_tray("is Bound to PV");
+
+    let assert_whole = || {
+        assert_eq!(git.checksum("notes"), data.checksum);
+        let read = stage.run(&format!(
+            "kubectl exec -n notes deploy/db -- sha256sum /wal/{FILE}"
+        ));
+        assert!(read.contains(&wal.checksum), "{read}");
+    };
+    assert_whole();
+    git.repo.git(&["revert", "--no-commit", "HEAD"]);
+    git.push();
+    assert_whole();
+}
+
 fn patch_the_class(git: &GitOps<'_>) {
     let (class, checkout) = (format!("sc/{}", git.stage.name), git.repo.checkout());
     User(git.stage).shell(&[
@@ -249,6 +302,7 @@ fn the_same_bytes_come_back_after_a_prune_a_second_rebind_a_rename_and_damage() 
         let (stage, runtime) = (Stage::new(node), tokio::runtime::Runtime::new().unwrap());
         let _argocd = runtime.block_on(ArgoCd::start_for(assets, &node.kubeconfig));
         let git = &GitOps::new(&stage);
+        rescue_mounted_pvcs(git);
         patch_the_class(git);
         let written = &add_and_remove_a_pvc(git);
         rebind_again(git, written);

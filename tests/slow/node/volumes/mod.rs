@@ -1,6 +1,7 @@
 //! Real files in volumes that are really deleted with their PVCs, unless they are kept.
 
 mod observer;
+mod predictions;
 mod rebind;
 mod sequence;
 pub mod stage;

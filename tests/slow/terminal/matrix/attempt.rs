@@ -7,6 +7,7 @@ use serde_json::Value;
 use super::{Action, Subject};
 use crate::{
     common::{
+        dialog,
         lines::flat,
         pty::{ESC, REFUSED, TIMEOUT, is_answerable},
     },
@@ -14,7 +15,7 @@ use crate::{
     terminal::session::Session,
 };
 
-const STOPPED: &str = "Nothing was sent: it changed since it was shown";
+pub const NOT_SENT: &str = "Nothing was sent";
 
 pub struct Attempt {
     pub session: Session,
@@ -93,20 +94,22 @@ impl Attempt {
         self.wait_for_outcome()
     }
 
-    /// Confirms after a target was removed or replaced. Returns `None` if a PVC went with it and the
-    /// console saw that in time, so that nothing was sent.
-    pub fn outcome_unless_stopped(&mut self) -> Option<String> {
+    /// Confirms the dialog. Returns the outcome, or the dialog with which the second plan stopped it.
+    pub fn outcome_or_refusal(&mut self) -> String {
+        let journal = self.session.file_path("journal/journal.jsonl");
+        let has_started =
+            || std::fs::read_to_string(&journal).is_ok_and(|it| it.contains("\"intent\""));
         let screen = &mut self.session.screen;
-        screen.proceed();
-        screen.wait_until("an outcome or a stop", |text| {
-            text.contains(STOPPED) || has_outcome(text)
+        screen.make_ready();
+        screen.send("y");
+        screen.wait_until("the start or a refusal", |text| {
+            has_started() || text.contains(NOT_SENT) && text.contains("ctrl-o details")
         });
-        if !screen.text().contains(STOPPED) {
-            return Some(self.wait_for_outcome());
+        if has_started() {
+            self.wait_for_outcome()
+        } else {
+            dialog::text(&screen.text())
         }
-        screen.wait("is gone, or no longer affected");
-        assert!(!self.session.journal().contains("\"intent\""));
-        None
     }
 
     pub fn wait_for_outcome(&mut self) -> String {

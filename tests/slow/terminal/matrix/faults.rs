@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::{
     Action,
-    attempt::{Attempt, assert_contains_any},
+    attempt::{Attempt, NOT_SENT, assert_contains_any},
 };
 use crate::{
     common::{pty::is_answerable, world::World},
@@ -18,10 +18,12 @@ const NOT_FOUND: [&str; 2] = ["not found", "does not exist"];
 
 fn assert_fails(mut attempt: Attempt, reasons: &[&str]) {
     let before = attempt.state();
-    if let Some(outcome) = attempt.outcome_unless_stopped() {
-        assert!(outcome.starts_with("failed: "), "{outcome}");
-        assert_contains_any(&outcome, reasons);
-    }
+    let outcome = attempt.outcome_or_refusal();
+    assert!(
+        outcome.starts_with("failed: ") || outcome.contains(NOT_SENT),
+        "{outcome}"
+    );
+    assert_contains_any(&outcome, reasons);
     assert_eq!(attempt.state(), before);
 }
 
@@ -79,10 +81,11 @@ pub fn hung(action: Action) {
     attempt.open_dialog();
     let before = attempt.state();
     attempt.outage("POST", "/hang");
-    let outcome = attempt.outcome();
+    let outcome = attempt.outcome_or_refusal();
     assert_contains_any(&outcome, &["no response", "the request timed out"]);
     // If the read before the write hangs, the write is never sent.
-    let never_sent = outcome.starts_with("failed: ") && outcome.contains("nothing was done");
+    let never_sent = outcome.contains(NOT_SENT)
+        || outcome.starts_with("failed: ") && outcome.contains("nothing was done");
     assert!(never_sent || outcome.starts_with("unknown: "), "{outcome}");
     attempt.outage("DELETE", "");
     assert_eq!(attempt.state(), before);
@@ -190,9 +193,10 @@ pub fn half_a_batch(action: Action) {
         return second_eviction_is_blocked(attempt, &before);
     }
     action.subject.remove(&attempt.session, second);
-    let Some(outcome) = attempt.outcome_unless_stopped() else {
+    let outcome = attempt.outcome_or_refusal();
+    if outcome.contains(NOT_SENT) {
         return assert_eq!(attempt.state(), before);
-    };
+    }
     let parts = outcome.split_once(" · already done");
     let (failed, done) = parts.or(outcome.split_once(" · done")).expect(&outcome);
     // A restore names the PVC that it made.

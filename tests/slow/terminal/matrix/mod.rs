@@ -52,7 +52,7 @@ impl Action {
                 | ExternalSecret
                 | Certificate
         ) || self.is_refresh()
-            || self.entry == "evict the pod"
+            || self.subject == Subject::Pod
     }
 
     /// Whether the action cannot be batched: a size or a past deployment is specific to one object.
@@ -129,7 +129,7 @@ matrix! {
     guest_drop_snapshot: Guest, "delete";
 }
 
-/// Actions on all volumes, which have no single target that could change or be one of a batch.
+/// Actions on all volumes, or on the volume behind a target, so that a change of the target does not matter.
 macro_rules! matrix_of_cluster {
     ($($name:ident: $subject:ident, $entry:literal;)*) => {$(
         mod $name {
@@ -142,5 +142,6 @@ macro_rules! matrix_of_cluster {
 
 matrix_of_cluster! {
     keep_volumes: BoundVolume, "keep all volumes";
+    retain_volume: BoundVolume, "keep this volume";
     unkeep_volumes: KeptVolume, "stop keeping volumes";
 }

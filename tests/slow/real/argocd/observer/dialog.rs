@@ -5,7 +5,7 @@ use crate::common::{dialog, lines::flat};
 
 #[derive(Debug)]
 pub struct Dialog {
-    text: String,
+    pub text: String,
 }
 
 impl Dialog {

@@ -5,6 +5,7 @@ mod dialog;
 mod gate;
 mod sequence;
 mod stage;
+mod terminating;
 mod user;
 mod watch;
 
@@ -58,6 +59,7 @@ async fn no_pvc_is_deleted_without_a_backup_or_the_override() {
     let late = observer.deleted_pvcs().await;
     assert!(late.is_empty(), "seed {seed}: {late:?} deleted afterwards");
     assert_all_kinds_ran(&steps, &deletions, &refusals);
+    terminating::stop_their_pods(&stage, &observer, &mut rng).await;
 }
 
 /// What allowed the program to delete a PVC.

@@ -41,7 +41,7 @@ impl Change {
     }
 }
 
-/// What someone else does while the dialog is open.
+/// What someone else does while the dialog is open, and the program's watches have silently stopped.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Interference {
     SnapshotDeleted,

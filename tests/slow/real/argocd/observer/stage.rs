@@ -17,6 +17,7 @@ use crate::{
         },
         cluster::{assets, until},
     },
+    support::relay::Relay,
 };
 
 /// The shortest cool-down that the configuration accepts.
@@ -53,13 +54,15 @@ fn pvc_manifest(name: &str, volume: &str) -> Value {
 pub struct Stage {
     pub argo: ArgoCd,
     pub home: tempfile::TempDir,
+    /// The program reaches the API server through this.
+    pub relay: Relay,
     /// Whether the program uses Argo CD's API, or only Kubernetes.
     pub with_argocd_api: bool,
 }
 
 impl Stage {
-    /// Starts the servers, or reports the test as skipped. The user has approved `argocd app set` and
-    /// `sync`.
+    /// Starts the servers, or reports the test as skipped. The user has approved `argocd app set`,
+    /// `sync` and restarts.
     pub async fn start(with_argocd_api: bool) -> Option<Self> {
         let assets = assets(&TOOLS)?;
         let argo = ArgoCd::start().await?;
@@ -86,18 +89,28 @@ impl Stage {
             cluster.request("GET", &list, json, &Value::Null).await
         })
         .await;
-        let ready = json!({"conditions": [{"type": "Ready", "status": "True"}]});
+        let ready = json!({"conditions": [{"type": "Ready", "status": "True"}], "allocatable": {"cpu": "8", "memory": "8Gi", "pods": "100"}});
         let node = json!({"metadata": {"name": "node"}, "status": ready});
         cluster.create("/api/v1/nodes", node).await;
+        argo.patch("/api/v1/nodes/node", json!({"spec": {"taints": null}}))
+            .await;
 
         let home = home(&argo, with_argocd_api);
         for tool in TOOLS {
             symlink(assets.join(tool), home.path().join("bin").join(tool)).unwrap();
         }
         let approved = home.path().join("redbutton/approved.txt");
-        std::fs::write(approved, "argocd app set *\nargocd app sync *\n").unwrap();
+        std::fs::write(
+            approved,
+            "argocd app set *\nargocd app sync *\nkubectl rollout restart *\n",
+        )
+        .unwrap();
+        let folder = cluster.folder.path();
+        let relay =
+            Relay::for_kubeconfig(&folder.join("kubeconfig"), &folder.join("relayed")).await;
         let stage = Self {
             argo,
+            relay,
             home,
             with_argocd_api,
         };
@@ -117,7 +130,7 @@ impl Stage {
     /// Starts the program in a terminal that is high enough for a whole dialog.
     pub fn program(&self, arguments: &[&str]) -> Screen {
         let home = self.home.path();
-        let kubeconfig = self.argo.cluster.folder.path().join("kubeconfig");
+        let kubeconfig = self.argo.cluster.folder.path().join("relayed");
         let mut command = program(arguments, home, Some(&kubeconfig));
         // With a shared journal, it would first ask about what an earlier console left unfinished.
         let state = tempfile::tempdir_in(home).unwrap().keep();
@@ -209,7 +222,7 @@ impl<'a> Tenant<'a> {
         Self::deployed_with(stage, name, &[]).await
     }
 
-    async fn deployed_with(stage: &'a Stage, name: &str, more_files: &[(&str, &str)]) -> Self {
+    pub async fn deployed_with(stage: &'a Stage, name: &str, more_files: &[(&str, &str)]) -> Self {
         let pvc = stage.provision(name, DATA).await.to_string();
         let keep = config_map("keep", "1").to_string();
         let files = [(PVC_FILE, pvc.as_str()), ("app/keep.json", keep.as_str())];

@@ -33,10 +33,8 @@ pub async fn attempt(stage: &Stage, tenant: &Tenant<'_>, step: &Step) -> Attempt
     let mut dialog = None;
     if shows_before_deletion(&mut screen, question, tenant, step).await {
         if let Some(interference) = step.interference {
+            stage.relay.silence();
             tenant.interfere(interference).await;
-            if prompt == Prompt::Console {
-                wait_for_watches(stage, &mut screen).await;
-            }
         }
         dialog = Some(confirm(&mut screen, prompt).await);
     }
