@@ -34,6 +34,15 @@ pub fn text(screen: &str) -> String {
 }
 
 impl Screen {
+    /// Confirms, waits until the second plan has stopped the change for this reason, and cancels.
+    pub fn proceed_until_stopped(&mut self, reason: &str) {
+        self.make_ready();
+        self.send("y");
+        self.wait_in_dialog("Nothing was sent");
+        self.wait_in_dialog(reason);
+        self.close("Nothing was sent");
+    }
+
     /// Reads until the dialog has a text, which may span rows and start a sentence.
     pub fn wait_in_dialog(&mut self, expected: &str) {
         self.wait_until(expected, |screen| {

@@ -388,13 +388,19 @@ impl Screen {
 
     /// Confirms the dialog: types the required text, and answers once keys are accepted.
     pub fn proceed(&mut self) {
+        let is_stopped = |text: &str| text.contains("Nothing was sent");
+        let was_stopped = is_stopped(&self.text());
         if self.type_required_text() {
             self.wait("press enter to confirm");
             self.send("\r");
         } else {
             self.send("y");
         }
-        self.wait_absent("Proceed?");
+        // Keys are ignored while the change is planned again.
+        self.wait_until("the end of the second plan", |text| {
+            !text.contains("Proceed?") && !text.contains("reading the cluster again")
+                || is_stopped(text) && !was_stopped
+        });
     }
 
     /// Waits until the dialog accepts keys, and pages through what must be read. Returns every page.

@@ -205,7 +205,7 @@ fn a_storage_operators_volume_and_its_crd_need_a_backup() {
     }
     assert_says(
         &deletion(&inventory, &crd),
-        "1 object in all namespaces: longhorn/pv-1",
+        "is removed with 1 object: longhorn/pv-1",
     );
 }
 

@@ -81,7 +81,7 @@ async fn a_config_map_is_deleted_only_as_shown_and_with_permission() {
         .await
         .unwrap();
     cluster.create(MAPS, map).await;
-    confirm(&mut screen, "UID in the precondition");
+    block_in_place(|| screen.proceed_until_stopped("a new object with the same name"));
 
     review(&mut screen, "cm", "settings", &lines);
     let edit = json!({"data": {"new": "value"}});
@@ -89,7 +89,7 @@ async fn a_config_map_is_deleted_only_as_shown_and_with_permission() {
         .request("PATCH", &path, "application/merge-patch+json", &edit)
         .await
         .unwrap();
-    confirm(&mut screen, "ResourceVersion in the precondition");
+    block_in_place(|| screen.proceed_until_stopped("cm/media/settings was edited"));
     assert!(exists(&cluster, &path).await);
 
     review(&mut screen, "cm", "settings", &lines);
@@ -130,7 +130,7 @@ async fn a_custom_resource_and_its_crd_are_deleted_in_their_own_group() {
 
     let (mut screen, _state) = console(&cluster, "admin");
     let lines = [
-        "1 object in all namespaces: media/primary",
+        "is removed with 1 object: media/primary",
         "PVC media/data is deleted with",
         "lose the data of",
     ];

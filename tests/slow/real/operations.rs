@@ -217,7 +217,7 @@ async fn an_install_plan_is_approved_only_as_shown() {
     review(&mut screen, row, entry, &["installs CSV helper.v0.3.0"]);
     let other = json!({"spec": {"clusterServiceVersionNames": ["lvms-operator.v2.0.0"]}});
     patch(&cluster, &path, other).await;
-    confirm(&mut screen, "it changed since it was shown");
+    block_in_place(|| screen.proceed_until_stopped("changed since it was shown"));
     assert_eq!(get(&cluster, &path).await["spec"]["approved"], false);
 
     review(

@@ -46,10 +46,9 @@ fn conflict_lost_response_and_deleted_target_are_reported() {
     session.screen.break_glass("something is in the way");
     open_restart_dialog(&mut session);
     session.patch(HOMER, &json!({"metadata": {"labels": {"touched": "yes"}}}));
-    session.screen.proceed();
     session
         .screen
-        .wait_tray("failed: deploy/homer/homer: Operation cannot be fulfilled");
+        .proceed_until_stopped("deploy/homer/homer was edited");
     assert!(!restarted(&session));
 
     // The dialog still works after a resize.
@@ -66,8 +65,9 @@ fn conflict_lost_response_and_deleted_target_are_reported() {
 
     open_restart_dialog(&mut session);
     session.delete(HOMER);
-    session.screen.proceed();
-    session.screen.wait_tray("not found (404)");
+    session
+        .screen
+        .proceed_until_stopped("does not exist any more");
     session.screen.send("q");
     assert_eq!(session.verify_journal().0, 0);
 }
@@ -137,11 +137,9 @@ fn batch_restart_completes_the_others_when_one_fails() {
     }
     session.screen.read_dialog();
     let second = "/apis/apps/v1/namespaces/media/deployments/radarr";
-    session.patch(second, &json!({"metadata": {"labels": {"touched": "yes"}}}));
+    session.delete(second);
     session.screen.proceed();
-    session
-        .screen
-        .wait_tray("failed: deploy/media/radarr: Operation cannot be fulfilled");
+    session.screen.wait_tray("failed: deploy/media/radarr: ");
     session.screen.send("q");
     let journal = session.journal();
     for expected in [

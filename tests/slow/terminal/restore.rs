@@ -154,8 +154,6 @@ fn a_pvc_that_appears_during_the_dialog_is_not_written_to() {
         json!({"storageClassName": "lvms-vg1", "resources": {"requests": {"storage": "1Gi"}}});
     let pvc = json!({"metadata": {"name": "uptime-kuma-data"}, "spec": spec});
     session.create(&format!("{KUMA}/persistentvolumeclaims"), pvc);
-    session.screen.proceed();
-    session.screen.wait_tray("nothing was done");
-    assert!(session.journal().contains("could write over its files"));
+    session.screen.proceed_until_stopped("no longer possible");
     assert!(restores(&session).is_empty());
 }

@@ -177,7 +177,7 @@ async fn resources_removed_from_git_are_deleted_only_with_prune() {
     fixture::assert_impact(
         &plan,
         ImpactLevel::Loss,
-        "1 is deleted, no longer in Git: Deployment nautobot-worker",
+        "deletes Deployment nautobot-worker, which is no longer in Git",
     );
     let (plan, dry_run) = bench.writer.preflight(plan).await;
     assert_eq!(dry_run, DryRun::Passed);

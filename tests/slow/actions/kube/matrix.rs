@@ -19,7 +19,7 @@ fn is_standalone(case: &&ActionCase) -> bool {
 fn checks_only_uid(action: Action) -> bool {
     matches!(
         action,
-        Action::Cordon | Action::Uncordon | Action::Drain | Action::Evict
+        Action::Cordon | Action::Uncordon | Action::Drain | Action::Evict | Action::DeletePod
     )
 }
 

@@ -108,7 +108,7 @@ async fn a_commit_before_the_dialog_is_shown(user: &mut User<'_>) {
     let app = TestApp::create(user.argo, "before").await;
     let commit = app.push_removal(PVC_FILE);
     let dialog = user.open(PRUNE, &app).await;
-    dialog.assert_shows("no longer in Git: PersistentVolumeClaim data");
+    dialog.assert_shows("PVC data, which is no longer in Git");
     dialog.assert_shows(&format!("pinned to revision {}", &commit[..7]));
     assert!(dialog.needs_override(), "{dialog:#?}");
     assert!(app.has_pvc().await);
@@ -120,7 +120,7 @@ async fn a_commit_during_the_dialog_is_not_applied(user: &mut User<'_>, app: &Te
     app.push_setting("2");
     app.push_removal("storage/keep.json");
     let dialog = user.open(PRUNE, app).await;
-    dialog.assert_shows("no longer in Git: ConfigMap keep");
+    dialog.assert_shows("ConfigMap keep, which is no longer in Git");
     assert!(!dialog.needs_override(), "{dialog:#?}");
     app.push_setting("3");
     app.push_removal(PVC_FILE);
@@ -152,13 +152,13 @@ async fn auto_sync_and_prune_delete_only_what_was_listed(user: &mut User<'_>, ap
     app.push_removal("config/old.json");
     app.refresh().await;
     let dialog = user.open(PRUNE, app).await;
-    dialog.assert_shows("no longer in Git: ConfigMap old");
+    dialog.assert_shows("ConfigMap old, which is no longer in Git");
     assert_done(&user.confirm(dialog).await, "1 pruned");
 
     app.push_removal("storage/keep.json");
     app.refresh().await;
     let dialog = user.open(PRUNE, app).await;
-    dialog.assert_shows("no longer in Git: ConfigMap keep");
+    dialog.assert_shows("ConfigMap keep, which is no longer in Git");
     app.push_removal(PVC_FILE);
     let outcome = user.confirm(dialog).await;
     if user.api.is_some() {

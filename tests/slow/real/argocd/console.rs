@@ -77,7 +77,7 @@ async fn the_console_syncs_what_it_showed(
         screen.break_glass("a test");
         app.push_removal(PVC_FILE);
         open_prune_dialog(&mut screen, app);
-        screen.wait("PersistentVolumeClaim data");
+        screen.wait("PVC data");
         screen.wait(&format!("lose the data of {}", app.name));
         screen.send(ESC);
         screen.wait("cancelled");

@@ -154,8 +154,8 @@ async fn an_app_that_gains_a_pvc_is_not_deleted(stage: &Stage) {
     wait_for_watches(stage, &mut screen).await;
     confirm(&mut screen, Prompt::Console).await;
     block_in_place(|| {
-        screen.wait_tray(REFUSAL);
-        screen.wait_tray("PVC growing/late was not shown");
+        screen.wait_in_dialog(REFUSAL);
+        screen.wait_in_dialog("PVC growing/late was not shown");
     });
     assert!(app.object().await["metadata"]["deletionTimestamp"].is_null());
 }
