@@ -29,7 +29,10 @@ impl Action {
 
     fn needs_glass(self) -> bool {
         let is_routine = self.entry.starts_with("restart")
-            || matches!(self.entry, "sync …" | "snapshot the VM" | "take a snapshot");
+            || matches!(
+                self.entry,
+                "sync …" | "snapshot the VM" | "take a snapshot" | "keep this volume"
+            );
         !is_routine && !self.is_refresh()
     }
 
