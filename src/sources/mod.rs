@@ -10,6 +10,7 @@ pub mod kube;
 pub(crate) mod monitoring;
 pub mod probe;
 pub mod proxmox;
+mod resume;
 mod state_log;
 pub(crate) mod timeout;
 pub(crate) mod tls;

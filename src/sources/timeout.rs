@@ -8,6 +8,8 @@ use crate::inventory::Update;
 
 /// The time to resolve a name, connect and shake hands. kubectl allows 30 s and 10 s more for TLS.
 pub(crate) const CONNECT_TIMEOUT: Duration = Duration::from_secs(40);
+/// Interval of TCP keepalive probes. They keep a NAT entry alive, and end a connection without a peer.
+pub(super) const KEEPALIVE: Duration = Duration::from_secs(15);
 /// The API server's own limit.
 const DEFAULT: Duration = Duration::from_secs(60);
 /// Stands for no limit, and can still be multiplied and added to an instant.

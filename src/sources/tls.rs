@@ -90,6 +90,8 @@ struct Verifier {
     webpki: Option<Arc<WebPkiServerVerifier>>,
     pinned: Option<String>,
     untrusted: CertificateRejection,
+    /// Certificates that the server may present as its own, whoever has signed them.
+    own: Vec<CertificateDer<'static>>,
 }
 
 impl ServerCertVerifier for Verifier {
@@ -104,6 +106,9 @@ impl ServerCertVerifier for Verifier {
         let fingerprint = fingerprint_of(end_entity);
         let result = match (&self.pinned, &self.webpki) {
             (Some(pinned), _) if *pinned == fingerprint => Ok(ServerCertVerified::assertion()),
+            (None, _) if self.own.contains(end_entity) => {
+                verify_name_and_time(end_entity, name, now)
+            }
             (Some(_), _) | (None, None) => Err(Error::General(
                 "the certificate does not match the pinned fingerprint".into(),
             )),
@@ -157,6 +162,25 @@ impl ServerCertVerifier for Verifier {
     }
 }
 
+fn verify_name_and_time(
+    certificate: &CertificateDer<'_>,
+    name: &ServerName<'_>,
+    now: UnixTime,
+) -> Result<ServerCertVerified, Error> {
+    rustls::client::verify_server_name(&certificate.try_into()?, name)?;
+    let (_, parsed) =
+        x509_parser::parse_x509_certificate(certificate).or(Err(CertificateError::BadEncoding))?;
+    match now.as_secs().cast_signed() {
+        now if now < parsed.validity().not_before.timestamp() => {
+            Err(CertificateError::NotValidYet.into())
+        }
+        now if now > parsed.validity().not_after.timestamp() => {
+            Err(CertificateError::Expired.into())
+        }
+        _ => Ok(ServerCertVerified::assertion()),
+    }
+}
+
 /// Builds a client configuration, and a handle that reports the fingerprint of a rejected
 /// certificate.
 ///
@@ -167,8 +191,8 @@ pub(crate) fn client_config(
     fingerprint: Option<&str>,
 ) -> Result<(ClientConfig, CertificateRejection), TlsError> {
     match fingerprint.map(normalize_fingerprint).transpose()? {
-        Some(pinned) => trusting(Some(pinned), RootCertStore::empty()),
-        None => trusting(None, roots(ca_file)?),
+        Some(pinned) => trusting(Some(pinned), RootCertStore::empty(), Vec::new()),
+        None => trusting(None, roots(ca_file)?, Vec::new()),
     }
 }
 
@@ -179,7 +203,7 @@ pub(super) fn client_config_adding(
 ) -> Result<(ClientConfig, CertificateRejection), TlsError> {
     let mut roots = system_roots();
     roots.add_parsable_certificates(authorities);
-    trusting(None, roots)
+    trusting(None, roots, Vec::new())
 }
 
 /// Like [`client_config`], trusting only `authorities`.
@@ -187,8 +211,8 @@ pub(super) fn client_config_only(
     authorities: Vec<CertificateDer<'static>>,
 ) -> Result<(ClientConfig, CertificateRejection), TlsError> {
     let mut roots = RootCertStore::empty();
-    roots.add_parsable_certificates(authorities);
-    trusting(None, roots)
+    roots.add_parsable_certificates(authorities.clone());
+    trusting(None, roots, authorities)
 }
 
 /// Returns the innermost cause of a failed request, which unlike the error itself has no URL.
@@ -202,6 +226,7 @@ pub(super) fn root_cause(err: &reqwest::Error) -> String {
 fn trusting(
     pinned: Option<String>,
     roots: RootCertStore,
+    own: Vec<CertificateDer<'static>>,
 ) -> Result<(ClientConfig, CertificateRejection), TlsError> {
     let provider = Arc::new(aws_lc_rs::default_provider());
     let webpki = if roots.is_empty() {
@@ -220,6 +245,7 @@ fn trusting(
         provider: provider.clone(),
         webpki,
         pinned,
+        own,
         untrusted: untrusted.clone(),
     };
     let config = ClientConfig::builder_with_provider(provider)
@@ -278,6 +304,20 @@ fn system_roots() -> RootCertStore {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_certificate_that_is_trusted_itself_must_still_be_valid() {
+        let made = rcgen::generate_simple_self_signed(["api.test".to_owned()]).unwrap();
+        let is_valid = |name: &str, years: u64| {
+            let now =
+                UnixTime::since_unix_epoch(std::time::Duration::from_secs(years * 365 * 86_400));
+            verify_name_and_time(made.cert.der(), &name.try_into().unwrap(), now).is_ok()
+        };
+        assert!(is_valid("api.test", 50));
+        assert!(
+            !is_valid("other.test", 50) && !is_valid("api.test", 0) && !is_valid("api.test", 5000)
+        );
+    }
 
     #[test]
     fn fingerprints_are_read_in_any_form() {

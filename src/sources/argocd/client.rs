@@ -16,7 +16,8 @@ use super::{
 use crate::{
     domain::redacted,
     sources::{
-        timeout::{CONNECT_TIMEOUT, RequestTimeout},
+        resume::RESUMED,
+        timeout::{CONNECT_TIMEOUT, KEEPALIVE, RequestTimeout},
         tls::{self, CertificateRejection, TlsError},
     },
 };
@@ -45,6 +46,9 @@ pub(crate) enum ArgoError {
     /// The response did not arrive in time.
     #[error("timed out")]
     TimedOut,
+    /// The computer has slept, so the stream may be dead.
+    #[error("{RESUMED}")]
+    Resumed,
     /// The server is not the Argo CD API.
     #[error("the server returned a web page, not an Argo CD API response")]
     NotArgoCd,
@@ -159,8 +163,10 @@ fn plain_text_error(status: u16, body: &[u8]) -> String {
 }
 
 /// An Argo CD API client.
+#[derive(Clone)]
 pub(super) struct Client {
     http: reqwest::Client,
+    tls: rustls::ClientConfig,
     name: String,
     url: String,
     base: String,
@@ -174,15 +180,9 @@ impl Client {
     pub(super) fn new(settings: &ArgoSettings) -> Result<Self, ArgoError> {
         let (config, untrusted) =
             tls::client_config(settings.ca_file.as_deref(), settings.fingerprint.as_deref())?;
-        let http = reqwest::Client::builder()
-            .tls_backend_preconfigured(config)
-            .http1_only()
-            .connect_timeout(CONNECT_TIMEOUT)
-            .tcp_keepalive(Duration::from_secs(15))
-            .build()
-            .map_err(ArgoError::Client)?;
         Ok(Self {
-            http,
+            http: http_client(&config)?,
+            tls: config,
             name: settings.name.clone(),
             url: settings.url.clone(),
             base: format!("{}/api", settings.url.trim_end_matches('/')),
@@ -190,6 +190,14 @@ impl Client {
             session: settings.session.clone(),
             untrusted,
             timeout: settings.timeout(),
+        })
+    }
+
+    /// Returns a client for the same session that shares no connection with this one.
+    pub(super) fn reconnected(&self) -> Result<Self, ArgoError> {
+        Ok(Self {
+            http: http_client(&self.tls)?,
+            ..self.clone()
         })
     }
 
@@ -387,6 +395,16 @@ impl Client {
         }
         ArgoError::Transport(tls::root_cause(err))
     }
+}
+
+fn http_client(tls: &rustls::ClientConfig) -> Result<reqwest::Client, ArgoError> {
+    reqwest::Client::builder()
+        .tls_backend_preconfigured(tls.clone())
+        .http1_only()
+        .connect_timeout(CONNECT_TIMEOUT)
+        .tcp_keepalive(KEEPALIVE)
+        .build()
+        .map_err(ArgoError::Client)
 }
 
 #[cfg(test)]

@@ -7,9 +7,9 @@ use tokio::sync::mpsc;
 
 use super::client::{ArgoError, Client};
 
-/// Once a stream has started, the server sends a keepalive comment every 15 s. After three missed
+/// Once a stream has started, the server sends a keepalive comment every 15 s. After two missed
 /// comments the stream is considered dead.
-const IDLE_TIMEOUT: Duration = Duration::from_secs(50);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(35);
 /// Field prefixes requested from the stream. Managed fields, which are a third of the data, are
 /// left out.
 const STREAM_FIELDS: &str = "result.type,result.application.metadata.name,result.application.metadata.namespace,result.application.metadata.uid,result.application.metadata.resourceVersion,result.application.metadata.creationTimestamp,result.application.metadata.deletionTimestamp,result.application.metadata.finalizers,result.application.metadata.labels,result.application.metadata.annotations.argocd.argoproj.io/tracking-id,result.application.metadata.ownerReferences,result.application.spec,result.application.operation,result.application.status";

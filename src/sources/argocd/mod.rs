@@ -15,23 +15,25 @@ use secrecy::SecretString;
 use serde_json::Value;
 use tokio::{sync::mpsc, task::JoinSet, time::Instant};
 
-pub use crate::compat::sources::argocd::token;
 use crate::{
     domain::{App, AppVia, Key, Object, Text, Time, key_of_instance, namespace_there, redacted},
     inventory::{ObjectChange, SourceId, SourceState, SourceStatus, Update},
     sources::{
         kube::{Json, Translator},
+        resume::resumed,
         state_log::StateLog,
         timeout,
     },
 };
+use client::Client;
+use feed::read;
+
+pub use crate::compat::sources::argocd::token;
 pub(crate) use captured::manifest;
 pub use captured::{Captured, capture};
 pub(crate) use cli_config::cli_token;
 pub(crate) use client::ArgoError;
-use client::Client;
 pub use details::details;
-use feed::read;
 pub use settings::{ArgoSettings, Credentials, Session};
 
 /// Interval between health checks.
@@ -116,7 +118,7 @@ async fn run(settings: ArgoSettings, qualify_keys: bool, tx: mpsc::Sender<Update
         tx,
     };
     let client = match Client::new(&settings) {
-        Ok(client) => Arc::new(client),
+        Ok(client) => client,
         Err(err) => {
             watcher.report_failure(&err, None).await;
             return;
@@ -125,7 +127,11 @@ async fn run(settings: ArgoSettings, qualify_keys: bool, tx: mpsc::Sender<Update
     let mut backoff = Duration::from_secs(1);
     loop {
         let started = Instant::now();
-        let err = match watcher.session(&client).await {
+        let ended = tokio::select! {
+            ended = watcher.session(&client) => ended,
+            () = resumed() => Err(ArgoError::Resumed),
+        };
+        let err = match ended {
             Ok(()) => return,
             // If the server itself is down, the next session reports that.
             Err(ArgoError::StreamClosed(reason)) if started.elapsed() > STABLE_STREAM_AGE => {
@@ -231,7 +237,10 @@ impl ArgoWatcher {
     }
 
     /// Runs from login until the first failure. Returns `Ok` when the receiver is dropped.
-    async fn session(&mut self, client: &Arc<Client>) -> Result<(), ArgoError> {
+    async fn session(&mut self, client: &Client) -> Result<(), ArgoError> {
+        // The connections of the last session may be dead. The health check keeps one to itself, which
+        // a change of the network silences together with the stream's.
+        let (client, checker) = (&Arc::new(client.reconnected()?), &client.reconnected()?);
         let latency = self.handshake(client).await?;
         if self.stream == AppStreamState::Active {
             self.stream = AppStreamState::Waiting;
@@ -250,7 +259,7 @@ impl ArgoWatcher {
         let mut last_message = Instant::now();
         let mut silence = client.timeout.after_contact(latency);
         // It runs beside the stream, whose messages must not wait for it on a slow link.
-        let mut health_check = Box::pin(check_health(client, Duration::ZERO, silence));
+        let mut health_check = Box::pin(check_health(checker, Duration::ZERO, silence));
         loop {
             let open = tokio::select! {
                 event = feed.recv() => match event {
@@ -268,14 +277,20 @@ impl ArgoWatcher {
                         Err(ArgoError::Transport(_) | ArgoError::TimedOut) if last_message.elapsed() < silence => {}
                         Err(err) => return Err(err),
                     }
-                    health_check.set(check_health(client, HEALTH_CHECK_INTERVAL, silence));
+                    health_check.set(check_health(checker, HEALTH_CHECK_INTERVAL, silence));
                     self.report_live().await
                 }
                 () = tokio::time::sleep_until(relist) => {
-                    let open = self.reconcile(client).await?;
+                    let mut listing = Box::pin(self.reconcile(client));
+                    let open = loop {
+                        tokio::select! {
+                            open = &mut listing => break open?,
+                            checked = &mut health_check => checked?,
+                        };
+                        health_check.set(check_health(checker, HEALTH_CHECK_INTERVAL, silence));
+                    };
+                    drop(listing);
                     relist = Instant::now() + self.next_list();
-                    // The time of a check that was not polled meanwhile may have run out.
-                    health_check.set(check_health(client, HEALTH_CHECK_INTERVAL, silence));
                     open
                 }
                 () = self.tx.closed() => return Ok(()),
@@ -399,6 +414,7 @@ impl ArgoWatcher {
             app.meta.key = self.key(Json(application));
             changes.push(ObjectChange::Put(Object::App(app.into())));
         }
+        self.translator.sweep_if_grown();
         self.tx.send(Update::Changes(changes)).await.is_ok()
     }
 

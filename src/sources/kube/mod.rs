@@ -42,4 +42,4 @@ pub(crate) use reader::ReaderError;
 pub use reader::{KubeReader, LogQuery};
 pub use source::KubeSource;
 pub(crate) use source::{Preview, follow_with};
-pub(in crate::sources) use translate::Translator;
+pub(crate) use translate::Translator;

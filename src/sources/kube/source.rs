@@ -38,7 +38,7 @@ const RECHECK_INTERVAL: Duration = Duration::from_secs(60);
 /// once would delay that screen.
 const FIRST_SCREEN_TIMEOUT: Duration = Duration::from_secs(2);
 /// Delay between discovery attempts.
-const DISCOVERY_RETRY_DELAY: Duration = Duration::from_secs(2);
+pub(super) const DISCOVERY_RETRY_DELAY: Duration = Duration::from_secs(2);
 
 /// A cluster that is being watched. Dropping this value stops the watches.
 pub struct KubeSource {

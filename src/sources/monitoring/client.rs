@@ -1,6 +1,6 @@
 //! GET requests to one server, with limits on time and size.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use reqwest::{ClientBuilder, RequestBuilder, Response, StatusCode, redirect};
 use secrecy::{ExposeSecret, SecretString};
@@ -17,6 +17,8 @@ use crate::{
     text::fit,
 };
 
+/// No connection is kept from one poll to the next, because it may have died meanwhile.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(2);
 /// Maximum size of a response after decompression, in MiB.
 const MAX_RESPONSE_MIB: usize = 32;
 /// Maximum length of a message of the server, in cells.
@@ -161,6 +163,7 @@ fn builder(tls: &rustls::ClientConfig, auth: &Auth, timeout: RequestTimeout) -> 
         .https_only(matches!(auth, Auth::Cluster { .. }))
         .redirect(redirect::Policy::none())
         .connect_timeout(CONNECT_TIMEOUT)
+        .pool_idle_timeout(IDLE_TIMEOUT)
         .timeout(timeout.get())
 }
 

@@ -3,7 +3,11 @@
 
 use std::{sync::Arc, time::Duration};
 
-use futures::{FutureExt, Stream, StreamExt, future, stream};
+use futures::{
+    FutureExt, Stream, StreamExt,
+    future::{self, OptionFuture},
+    stream,
+};
 use tokio::{sync::mpsc, time::sleep};
 
 use super::{
@@ -18,6 +22,7 @@ use super::{
 use crate::{
     domain::{Time, UsageHistory},
     inventory::MonitoringUpdate,
+    sources::resume::resumed,
 };
 
 const ALERTS_INTERVAL: Duration = Duration::from_secs(30);
@@ -164,14 +169,13 @@ async fn attempt<T, F: Future<Output = Result<Partial<T>, MonitoringError>>>(
     Reading::new(address, outcome)
 }
 
-/// Waits for `delay`, or until the connector is refreshed.
+/// Waits for `delay`, or until the connector is refreshed or the computer wakes up.
 async fn pause(delay: Duration, connector: Option<&Connector>) {
-    match connector {
-        Some(connector) => {
-            let refreshed = connector.outdated.notified();
-            tokio::time::timeout(delay, refreshed).await.ok();
-        }
-        None => sleep(delay).await,
+    let refreshed = OptionFuture::from(connector.map(|connector| connector.outdated.notified()));
+    tokio::select! {
+        () = sleep(delay) => {}
+        Some(()) = refreshed => {}
+        () = resumed() => {}
     }
 }
 

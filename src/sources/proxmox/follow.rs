@@ -19,7 +19,11 @@ use super::{
     schedule::Request,
     settings::{HostReads, ProxmoxSettings},
 };
-use crate::{domain::PveState, inventory::Update, sources::timeout::RequestTimeout};
+use crate::{
+    domain::PveState,
+    inventory::Update,
+    sources::{resume::resumed, timeout::RequestTimeout},
+};
 
 /// Maximum poll interval while a task is running.
 const BUSY_INTERVAL: Duration = Duration::from_secs(3);
@@ -67,6 +71,7 @@ pub(crate) async fn follow_within(
     let mut next_poll = Box::pin(poll_after(&client, Duration::ZERO));
     let mut reads = FuturesUnordered::new();
     let mut failures = 0_u32;
+    let mut resume = Box::pin(resumed());
     // Set while there is news that was not sent.
     let mut send_by: Option<Instant> = None;
     loop {
@@ -100,6 +105,11 @@ pub(crate) async fn follow_within(
             }
             () = wait_until(send_by) => {}
             () = wait_for_change(&mut changed) => {
+                next_poll.set(poll_after(&client, Duration::ZERO));
+                continue;
+            }
+            () = &mut resume => {
+                resume.set(resumed());
                 next_poll.set(poll_after(&client, Duration::ZERO));
                 continue;
             }

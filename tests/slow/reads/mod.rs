@@ -1,10 +1,12 @@
 //! What the program says while a source is slow, stalled, refusing or absent.
 
+mod dead_connections;
 mod idle;
 mod matrix;
 mod proxmox_alone;
 mod proxmox_load;
 mod proxy;
+mod retries;
 mod stale_group;
 mod waiting;
 

@@ -75,8 +75,16 @@ pub(super) enum Fault {
     Status(u16),
 }
 
-/// The path of each request so far.
-type Requests = Arc<Mutex<Vec<String>>>;
+/// What the proxies of one home directory share.
+#[derive(Default)]
+struct Traffic {
+    /// The path and the query of each request so far.
+    targets: Vec<String>,
+    /// The path that is answered with 503.
+    failing: String,
+}
+
+type Requests = Arc<Mutex<Traffic>>;
 
 /// A home directory whose kubeconfig and configuration lead through proxies.
 pub(super) struct Proxied {
@@ -124,8 +132,31 @@ impl Proxied {
         }
     }
 
+    /// Returns the path of each request so far.
     pub(super) fn requests(&self) -> Vec<String> {
-        self.requests.lock().unwrap().clone()
+        let path = |target: &String| target.split('?').next().unwrap().to_owned();
+        self.requests
+            .lock()
+            .unwrap()
+            .targets
+            .iter()
+            .map(path)
+            .collect()
+    }
+
+    /// Counts the requests whose path and query contain `part`.
+    pub(super) fn count(&self, part: &str) -> usize {
+        self.requests
+            .lock()
+            .unwrap()
+            .targets
+            .iter()
+            .filter(|target| target.contains(part))
+            .count()
+    }
+
+    pub(super) fn fail(&self, path: &str) {
+        self.requests.lock().unwrap().failing = path.into();
     }
 
     pub(super) fn home(&self) -> &Path {
@@ -161,11 +192,12 @@ impl Proxy {
     }
 
     async fn handle(self: Arc<Self>, request: Request) -> Response {
-        self.requests
-            .lock()
-            .unwrap()
-            .push(request.uri().path().into());
-        match self.fault {
+        let is_failing = {
+            let mut traffic = self.requests.lock().unwrap();
+            traffic.targets.push(request.uri().to_string());
+            traffic.failing == request.uri().path()
+        };
+        match is_failing.then_some(Fault::Status(503)).or(self.fault) {
             Some(Fault::Delay) => tokio::time::sleep(DELAY).await,
             Some(Fault::Stall) if request.uri().path().contains(self.source.list()) => {
                 std::future::pending::<()>().await;

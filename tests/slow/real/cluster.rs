@@ -137,6 +137,13 @@ impl Cluster {
         let key = rcgen::KeyPair::generate().unwrap();
         std::fs::write(dir.join("sa.key"), key.serialize_pem()).unwrap();
         std::fs::write(dir.join("sa.pub"), key.public_key_pem()).unwrap();
+        let mut authority = rcgen::CertificateParams::default();
+        authority.is_ca = rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained);
+        std::fs::write(
+            dir.join("clients.crt"),
+            authority.self_signed(&key).unwrap().pem(),
+        )
+        .unwrap();
         let tokens: String = USERS[..4]
             .iter()
             .map(|user| {
@@ -175,6 +182,7 @@ impl Cluster {
                 format!("--secure-port={port}"),
                 format!("--cert-dir={}", path_of("certs")),
                 "--authorization-mode=RBAC".into(),
+                format!("--client-ca-file={}", path_of("clients.crt")),
                 format!("--token-auth-file={}", path_of("tokens.csv")),
                 format!("--service-account-key-file={}", path_of("sa.pub")),
                 format!("--service-account-signing-key-file={}", path_of("sa.key")),

@@ -6,6 +6,7 @@ use crate::support::actions;
 pub mod argocd;
 mod backup;
 mod cascade;
+mod certificates;
 pub mod cluster;
 mod delete;
 mod describe;

@@ -22,18 +22,31 @@ pub(super) enum EntryError {
     },
 }
 
-/// A cluster's certificate authority that cannot be loaded.
+/// A certificate, a key or a name of a context that cannot be used.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum CaError {
-    #[error("certificate-authority-data is not valid base64: {0}")]
-    Base64(#[source] base64::DecodeError),
-    #[error("certificate-authority {path}: {source}")]
+pub(super) enum TlsSettingError {
+    #[error("{0}-data is not valid base64")]
+    Base64(&'static str, #[source] base64::DecodeError),
+    #[error("{field} {path}: {source}")]
     File {
+        field: &'static str,
         path: String,
         source: std::io::Error,
     },
-    #[error("the certificate authority of the cluster is not valid PEM")]
-    Pem(#[source] rustls::pki_types::pem::Error),
+    #[error("{0} is not valid PEM: expected a certificate")]
+    Pem(&'static str, #[source] rustls::pki_types::pem::Error),
+    #[error("client-certificate needs a client-key in PEM form, without a passphrase")]
+    NoKey,
+    #[error(
+        "client-key is of a type that the TLS library lacks: use RSA with at least 2048 bits, ECDSA or Ed25519, or log in with a token"
+    )]
+    UnsupportedKey(#[source] rustls::Error),
+    #[error("client-key does not belong to client-certificate")]
+    KeyMismatch,
+    #[error("tls-server-name is neither a host name nor an IP address")]
+    ServerName(#[source] rustls::pki_types::InvalidDnsNameError),
+    #[error(transparent)]
+    Library(crate::sources::tls::TlsError),
 }
 
 /// An error while obtaining credentials or building a client with them.
@@ -53,7 +66,7 @@ pub(super) enum LoginError {
     #[error("{}", error_chain(.0))]
     Client(#[from] Box<kube::Error>),
     #[error(transparent)]
-    Ca(#[from] CaError),
+    Tls(#[from] TlsSettingError),
     /// The address is left out, because it may contain a password.
     #[error("{setting} is not a valid URL: {source}")]
     Proxy {

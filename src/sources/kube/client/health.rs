@@ -1,4 +1,5 @@
-//! API server health check. It polls every two seconds, so that a hung socket is detected too.
+//! API server health check. It polls every two seconds, over a connection of its own. If that
+//! dies, the others have probably died with it, and are closed.
 
 use std::time::Duration;
 
@@ -9,6 +10,7 @@ use tokio::{
 };
 
 use super::{
+    connections::WENT_SILENT,
     http::{Getter, JSON, LOG_IN_AGAIN, ReadError, url_encode},
     permissions::Permissions,
     refresh::AuthState,
@@ -17,12 +19,15 @@ use crate::{
     domain::{Text, Time},
     inventory::{SourceId, SourceState, SourceStatus, Update},
     sources::{
+        resume::{RESUMED, resumed},
         state_log::StateLog,
         timeout::{NoResponse, mark_timeout},
     },
 };
 
 pub(in crate::sources::kube) const INTERVAL: Duration = Duration::from_secs(2);
+/// A connection that has received data within this time has outlived that of the health check.
+const RECENT: Duration = Duration::from_secs(3);
 /// Maximum `Retry-After` delay to honor, in seconds.
 const MAX_RETRY_AFTER_SECS: u64 = 8;
 
@@ -166,17 +171,39 @@ impl HealthChecker {
         // A probe without a response stays open, because the link may only be slow. New ones are
         // sent beside it, because its connection may be dead.
         let mut overdue: Option<BoxFuture<'_, Probed>> = None;
+        let mut resume = resumed().boxed();
+        let mut is_connection_lost = false;
         loop {
             let mut probe = self.probe().boxed();
             let silence = contact
                 .latency
                 .map(|latency| timeout.after_contact(latency));
+            let is_second = overdue.is_some() && silence.is_some();
             let ended = tokio::select! {
-                ended = &mut probe => Some(ended),
+                biased;
+                () = &mut resume => {
+                    (resume, overdue) = (resumed().boxed(), None);
+                    self.reconnect(Duration::ZERO, RESUMED, &statuses, &mut log).await;
+                    continue;
+                }
                 Some(ended) = OptionFuture::from(overdue.as_mut()) => Some(ended),
+                ended = &mut probe => {
+                    is_connection_lost |= is_second;
+                    Some(ended)
+                }
                 () = tokio::time::sleep(silence.unwrap_or(INTERVAL)) => None,
             };
             overdue = overdue.or(Some(probe)).filter(|_| ended.is_none());
+            match &ended {
+                Some((Err(ReadError::Transport(_) | ReadError::TimedOut(_)), _)) => {
+                    is_connection_lost = silence.is_some()
+                }
+                Some(_) if std::mem::take(&mut is_connection_lost) => {
+                    self.reconnect(RECENT, WENT_SILENT, &statuses, &mut log)
+                        .await
+                }
+                _ => {}
+            }
             let pause = match &ended {
                 Some((Err(ReadError::Busy(seconds)), _)) => {
                     Duration::from_secs((*seconds).clamp(1, MAX_RETRY_AFTER_SECS))
@@ -216,9 +243,32 @@ impl HealthChecker {
         }
     }
 
+    /// Closes the connections that are silent. The source is stale while the watches open new ones.
+    async fn reconnect(
+        &self,
+        silence: Duration,
+        reason: &str,
+        statuses: &watch::Sender<SourceStatus>,
+        log: &mut StateLog,
+    ) {
+        self.getter.connections.close_silent(silence);
+        statuses.send_modify(|status| {
+            if let SourceState::Live(since) = status.state {
+                status.state = SourceState::Stale {
+                    since,
+                    why: reason.into(),
+                    retry: None,
+                };
+                log.record(&status.state);
+            }
+        });
+        tokio::time::sleep(INTERVAL / 2).await;
+    }
+
     async fn probe(&self) -> Probed {
         let started = Instant::now();
-        let (login, version) = tokio::join!(self.check_login(), self.getter.get("/version", JSON));
+        let getter = self.getter.for_health_check().await;
+        let (login, version) = tokio::join!(self.check_login(), getter.get("/version", JSON));
         let response = login.and(version).and_then(|(_, body)| git_version(&body));
         (response, started.elapsed())
     }
@@ -246,7 +296,7 @@ impl HealthChecker {
         allowed: Duration,
         started: Instant,
     ) -> Option<Result<Text, ReadError>> {
-        // The server responds to other requests, or is still sending a long response.
+        // The server is not down. The next probe shows whether the link is slow or a connection is dead.
         if self.getter.received_within(allowed) {
             return Some(Ok(contact.version.clone()));
         }
@@ -366,6 +416,18 @@ fn with_advice(message: &str) -> String {
         (
             "certificate: Expired",
             "the server certificate has expired: renew it on the server",
+        ),
+        (
+            "UnsupportedCertVersion",
+            "the TLS library takes only X.509 version 3 from a server: issue its certificate again, with a subjectAltName",
+        ),
+        (
+            "CaUsedAsEndEntity",
+            "the server presents a CA certificate as its own: set that very certificate as certificate-authority",
+        ),
+        (
+            "UnsupportedSignatureAlgorithm",
+            "the TLS library lacks the algorithm of the server certificate: issue it again with SHA-256",
         ),
         ("fatal alert: UnknownCA", CLIENT_CERTIFICATE),
         ("fatal alert: DecryptError", CLIENT_CERTIFICATE),

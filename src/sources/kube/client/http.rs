@@ -15,7 +15,7 @@ use kube::client::Body;
 use prost::Message;
 use tokio::sync::watch;
 
-use super::{error_chain::error_chain, kubeconfig::Login};
+use super::{connections::Connections, error_chain::error_chain, kubeconfig::Login};
 use crate::{
     domain::{Denial, Text, redacted, without_query},
     sources::{
@@ -90,6 +90,14 @@ impl ReadError {
         matches!(self, Self::TimedOut(_))
     }
 
+    /// Whether the resource version is too old for the server, or too new, as after a restore of etcd.
+    pub(in crate::sources::kube) fn refuses_version(&self) -> bool {
+        match self {
+            Self::Server(_, message) => message.contains("Too large resource version"),
+            other => *other == Self::Gone,
+        }
+    }
+
     /// Returns the delay that the server asks for, between a second and a minute.
     pub(in crate::sources::kube) fn retry_after(&self) -> Option<Duration> {
         match self {
@@ -121,6 +129,8 @@ pub(crate) struct Getter {
     last_received: Arc<watch::Sender<Option<Instant>>>,
     /// Whether the login may be missing or rejected, although the server reports its version.
     is_login_in_doubt: Arc<AtomicBool>,
+    /// Those of all logins so far. A write never uses them.
+    pub(super) connections: Connections,
     timeout: RequestTimeout,
 }
 
@@ -131,6 +141,7 @@ impl Getter {
             login: Arc::new(watch::Sender::new(None)),
             last_received: Arc::new(watch::Sender::new(None)),
             is_login_in_doubt: Arc::default(),
+            connections: Connections::default(),
             timeout,
         }
     }
@@ -166,6 +177,18 @@ impl Getter {
         match current.as_deref() {
             Ok(Some(login)) => login.clone(),
             Ok(None) | Err(_) => Err(ReadError::Transport("not logged in".into())),
+        }
+    }
+
+    /// Returns a getter that uses the connection of the health check.
+    pub(super) async fn for_health_check(&self) -> Self {
+        let login = self.login().await.map(|login| Login {
+            client: login.health_client.clone(),
+            ..login
+        });
+        Self {
+            login: Arc::new(watch::Sender::new(Some(login))),
+            ..self.clone()
         }
     }
 
@@ -450,6 +473,7 @@ impl Getter {
         let getter = Self::waiting(RequestTimeout::default());
         getter.renew(Login {
             client: kube::Client::new(tower::service_fn(serve), "default"),
+            health_client: kube::Client::new(tower::service_fn(serve), "default"),
             expires: None,
             credentials: super::credentials::ClusterCredentials::of(&config, "none").into(),
         });

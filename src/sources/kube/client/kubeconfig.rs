@@ -3,15 +3,17 @@
 use std::{path::PathBuf, sync::Arc};
 
 use kube::config::{AuthInfo, Cluster, Kubeconfig, KubeconfigError, NamedContext};
-use secrecy::ExposeSecret;
 
 use super::{
     config,
+    connections::Connections,
     credentials::ClusterCredentials,
     error::{EntryError, LoginError},
     error_chain::error_chain,
+    kubeconfig_file,
     logins::{Logins, Occasion},
     oidc::UserEntry,
+    tls::Tls,
     transport,
 };
 use crate::domain::CompactSort;
@@ -121,6 +123,8 @@ enum ContextOrigin {
 pub(crate) struct Login {
     /// The client. It never retries on its own.
     pub client: kube::Client,
+    /// The same with a connection of its own, which ages like those of the watches.
+    pub health_client: kube::Client,
     /// Expiry time of the credentials from an exec plugin or an OIDC provider.
     pub expires: Option<jiff::Timestamp>,
     pub credentials: Arc<ClusterCredentials>,
@@ -262,9 +266,10 @@ impl Context {
         &self,
         logins: &Logins,
         occasion: Occasion,
+        connections: &Connections,
     ) -> Result<Login, LoginError> {
         let (context, auth) = (self.name.as_str(), self.auth_method());
-        let login = self.build_client(logins, occasion).await;
+        let login = self.build_client(logins, occasion, connections).await;
         match &login {
             Ok(login) => {
                 let expires = login.expires.map(tracing::field::display);
@@ -275,7 +280,12 @@ impl Context {
         login
     }
 
-    async fn build_client(&self, logins: &Logins, occasion: Occasion) -> Result<Login, LoginError> {
+    async fn build_client(
+        &self,
+        logins: &Logins,
+        occasion: Occasion,
+        connections: &Connections,
+    ) -> Result<Login, LoginError> {
         let (config, expires) = match &self.from {
             ContextOrigin::Pod => (kube::Config::incluster()?, None),
             ContextOrigin::File {
@@ -288,9 +298,12 @@ impl Context {
                 (config::from_entries(cluster, *user)?, expires)
             }
         };
+        let tls = Tls::of(&config)?;
+        let client = || transport::client(&config, &tls, connections).map_err(Box::new);
         Ok(Login {
             credentials: Arc::new(ClusterCredentials::of(&config, self.auth_method())),
-            client: transport::client(&config).map_err(Box::new)?,
+            client: client()?,
+            health_client: client()?,
             expires,
         })
     }
@@ -316,14 +329,16 @@ fn kubeconfig_paths(settings: &KubeSettings) -> String {
         .unwrap_or_else(|| "~/.kube/config".into())
 }
 
-/// Merges the files listed in KUBECONFIG. As in kubectl, missing files are skipped. Returns `None`
-/// if none of them exists.
-fn read_from_env() -> Option<Result<Kubeconfig, KubeconfigError>> {
-    let paths = std::env::var_os("KUBECONFIG")?;
-    std::env::split_paths(&paths)
-        .filter(|path| path.exists())
-        .map(Kubeconfig::read_from)
-        .reduce(|merged, next| merged?.merge(next?))
+/// Merges files. As in kubectl, missing ones are skipped, unless all are missing.
+fn read_merged(mut files: Vec<PathBuf>) -> Result<Kubeconfig, KubeconfigError> {
+    if files.iter().any(|file| file.exists()) {
+        files.retain(|file| file.exists());
+    }
+    files
+        .iter()
+        .try_fold(Kubeconfig::default(), |merged, file| {
+            merged.merge(kubeconfig_file::read(file)?)
+        })
 }
 
 pub(super) fn read_kubeconfig(
@@ -332,11 +347,7 @@ pub(super) fn read_kubeconfig(
     let file = kubeconfig_paths(settings);
     let explicit = settings.kubeconfig.is_some()
         || std::env::var("KUBECONFIG").is_ok_and(|files| !files.is_empty());
-    let read = match &settings.kubeconfig {
-        Some(path) => Kubeconfig::read_from(path),
-        None => read_from_env().unwrap_or_else(Kubeconfig::read),
-    };
-    match read {
+    match read_merged(kubeconfig_files(settings)) {
         Ok(kubeconfig) if kubeconfig.contexts.is_empty() && !explicit => {
             Err(ConnectError::NoKubeconfig)
         }
@@ -460,11 +471,7 @@ fn server_url(cluster: &Cluster) -> Result<String, EntryError> {
 /// Loads the token from `tokenFile` and trims the trailing newline, which is not allowed in a
 /// header. As in kubectl, `token` is used only if the file is unreadable or empty.
 fn load_token_file(mut user: AuthInfo) -> Result<AuthInfo, EntryError> {
-    user.token = user
-        .token
-        .take()
-        .filter(|token| !token.expose_secret().is_empty());
-    let Some(path) = user.token_file.take().filter(|path| !path.is_empty()) else {
+    let Some(path) = user.token_file.take() else {
         return Ok(user);
     };
     match std::fs::read_to_string(&path) {

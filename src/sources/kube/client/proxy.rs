@@ -44,7 +44,13 @@ pub(super) fn select(
 fn parse(setting: &'static str, url: &str) -> Result<Uri, LoginError> {
     let url = match url.trim().split_once("://") {
         // The SOCKS5 client always lets the proxy resolve names, which is what the `h` asks for.
-        Some(("socks5h", address)) => format!("socks5://{address}"),
+        Some(("socks5" | "socks5h", address)) => {
+            let address = address.trim_end_matches('/');
+            let has_port = address
+                .rsplit_once(':')
+                .is_some_and(|(_, port)| port.parse::<u16>().is_ok());
+            format!("socks5://{address}{}", if has_port { "" } else { ":1080" })
+        }
         Some((scheme, address)) => format!("{scheme}://{address}"),
         None => format!("http://{}", url.trim()),
     };
@@ -52,11 +58,21 @@ fn parse(setting: &'static str, url: &str) -> Result<Uri, LoginError> {
         .map_err(|source| LoginError::Proxy { setting, source })
 }
 
-/// Returns the `Proxy-Authorization` header for the user and password in a proxy's URL.
-pub(super) fn basic_authorization(proxy: &Uri) -> Option<String> {
+/// Returns the user and the password in a proxy's URL.
+pub(super) fn login(proxy: &Uri) -> Option<(String, String)> {
     let (credentials, _) = proxy.authority()?.as_str().rsplit_once('@')?;
-    let credentials: Vec<u8> = percent_decode_str(credentials).collect();
-    Some(format!("Basic {}", STANDARD.encode(credentials)))
+    let (user, password) = credentials.split_once(':').unwrap_or((credentials, ""));
+    let decode = |text| percent_decode_str(text).decode_utf8_lossy().into_owned();
+    Some((decode(user), decode(password)))
+}
+
+/// Returns the `Proxy-Authorization` header for them.
+pub(super) fn basic_authorization(proxy: &Uri) -> Option<String> {
+    let (user, password) = login(proxy)?;
+    Some(format!(
+        "Basic {}",
+        STANDARD.encode(format!("{user}:{password}"))
+    ))
 }
 
 fn ip_address(host: &str) -> Option<IpAddr> {
@@ -103,6 +119,17 @@ mod tests {
         };
         let selected = select(&server.parse().unwrap(), proxy_url, lookup).unwrap();
         selected.map(|url| url.to_string())
+    }
+
+    #[test]
+    fn a_socks_proxy_has_port_1080_by_default() {
+        for (url, port) in [
+            ("socks5://me:1@host", 1080),
+            ("socks5h://[::1]/", 1080),
+            ("socks5://host:9", 9),
+        ] {
+            assert_eq!(parse("proxy-url", url).unwrap().port_u16(), Some(port));
+        }
     }
 
     #[test]

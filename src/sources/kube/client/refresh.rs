@@ -9,6 +9,7 @@ use tokio::sync::{Mutex, watch};
 use tower::BoxError;
 
 use super::{
+    connections::Connections,
     http::{Getter, ReadError},
     kubeconfig::{self, ConnectError, Context, KubeSettings, Login},
     logins::{Logins, Occasion, has_expired},
@@ -44,7 +45,9 @@ pub(in crate::sources::kube) async fn log_in(
     context: &Context,
     logins: &Logins,
 ) -> Result<Login, ConnectError> {
-    let login = context.log_in(logins, Occasion::Request).await;
+    let login = context
+        .log_in(logins, Occasion::Request, &Connections::default())
+        .await;
     login.map_err(|err| ConnectError::Client {
         context: context.name.clone(),
         why: err.to_string(),
@@ -75,7 +78,9 @@ pub(crate) async fn connect(
             let client = {
                 let mut login = login.lock().await;
                 if has_expired(login.expires) {
-                    let renewed = context.log_in(logins, Occasion::Request).await;
+                    let renewed = context
+                        .log_in(logins, Occasion::Request, &Connections::default())
+                        .await;
                     *login = renewed.map_err(|err| BoxError::from(err.for_log()))?;
                 }
                 login.client.clone()
@@ -102,7 +107,7 @@ pub(in crate::sources::kube) async fn keep_logged_in(
     let mut backoff = PLUGIN_BACKOFF[0];
     let mut occasion = Occasion::Request;
     loop {
-        let expires = match context.log_in(&logins, occasion).await {
+        let expires = match context.log_in(&logins, occasion, &getter.connections).await {
             Ok(login) => {
                 let expires = login.expires;
                 getter.renew(login);

@@ -19,13 +19,12 @@ use hyper_util::{
     rt::{TokioExecutor, TokioIo, TokioTimer},
 };
 use kube::client::{Body, ConfigExt};
-use rustls::crypto::aws_lc_rs;
 use tokio::net::TcpStream;
 use tower::{BoxError, ServiceBuilder, ServiceExt, util::BoxCloneSyncService};
 use tower_http::decompression::DecompressionLayer;
 
-use super::proxy;
-use crate::sources::timeout::CONNECT_TIMEOUT;
+use super::{connections::Connections, proxy, tls::Tls};
+use crate::sources::timeout::{CONNECT_TIMEOUT, KEEPALIVE};
 
 /// Maximum size of a connection's read buffer, and therefore of a response's headers. The API
 /// server sends at most 4 kB of warnings.
@@ -38,11 +37,16 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(20);
 type Dialer = BoxCloneSyncService<Uri, MaybeHttpsStream<TokioIo<TcpStream>>, BoxError>;
 
 /// Builds a client that never retries and has no read timeout.
-pub(super) fn client(config: &kube::Config) -> kube::Result<kube::Client> {
-    // `kube` uses the provider of the process. An error means that there already is one.
-    drop(aws_lc_rs::default_provider().install_default());
-    let tls = config.rustls_https_connector_with_connector(dialer(config)?)?;
-    let mut connector = TimeoutConnector::new(tls);
+pub(super) fn client(
+    config: &kube::Config,
+    tls: &Tls,
+    connections: &Connections,
+) -> kube::Result<kube::Client> {
+    let connections = connections.clone();
+    let streams = tls
+        .over(dialer(config, tls)?)
+        .map_response(move |stream| connections.add(stream));
+    let mut connector = TimeoutConnector::new(streams);
     connector.set_connect_timeout(Some(CONNECT_TIMEOUT));
     connector.set_write_timeout(config.write_timeout);
     let http = Client::builder(TokioExecutor::new())
@@ -60,21 +64,29 @@ pub(super) fn client(config: &kube::Config) -> kube::Result<kube::Client> {
     Ok(kube::Client::new(service, &config.default_namespace))
 }
 
-fn dialer(config: &kube::Config) -> kube::Result<Dialer> {
+fn dialer(config: &kube::Config, tls: &Tls) -> kube::Result<Dialer> {
     let mut tcp = HttpConnector::new();
     tcp.enforce_http(false);
+    tcp.set_keepalive(Some(KEEPALIVE));
+    tcp.set_keepalive_interval(Some(KEEPALIVE / 3));
+    tcp.set_keepalive_retries(Some(3));
     let Some(proxy) = config.proxy_url.clone() else {
         let direct = tcp.map_response(MaybeHttpsStream::Http);
         return Ok(Dialer::new(direct.map_err(BoxError::from)));
     };
     match proxy.scheme_str() {
         Some("socks5") => {
-            let socks = SocksV5::new(proxy, tcp).map_response(MaybeHttpsStream::Http);
+            let login = proxy::login(&proxy);
+            let mut socks = SocksV5::new(proxy, tcp);
+            if let Some((user, password)) = login {
+                socks = socks.with_auth(user, password);
+            }
+            let socks = socks.map_response(MaybeHttpsStream::Http);
             Ok(Dialer::new(socks.map_err(BoxError::from)))
         }
         Some("http" | "https") => {
             let authorization = proxy::basic_authorization(&proxy);
-            let mut tunnel = Tunnel::new(proxy, config.rustls_https_connector_with_connector(tcp)?);
+            let mut tunnel = Tunnel::new(proxy, tls.over(tcp));
             if let Some(value) = authorization.and_then(|text| HeaderValue::try_from(text).ok()) {
                 tunnel = tunnel.with_auth(value);
             }

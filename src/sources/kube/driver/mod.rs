@@ -1,8 +1,8 @@
 //! Lists, watches and retries one resource, for built-in kinds, other kinds and server tables.
 //!
 //! The driver speaks the protocol: pages, streaming lists, frames, bookmarks, the resource version,
-//! time-outs and outages. A [`Subscriber`] decodes and keeps the objects, and chooses the next
-//! [`ReadStep`], because the cost of a request differs between them.
+//! time-outs, outages and retries. A [`Subscriber`] decodes and keeps the objects, and reports their
+//! freshness.
 //!
 //! The watcher of `kube-runtime` is not used because it has no protobuf support.
 
@@ -10,12 +10,12 @@ mod batching;
 mod endpoint;
 mod frames;
 mod page;
+mod retry;
+mod retry_log;
 mod stall;
 mod step;
 mod stream;
 mod subscriber;
-
-use std::ops::ControlFlow;
 
 use tokio::{sync::watch, time::Instant};
 
@@ -27,8 +27,11 @@ pub(crate) use endpoint::ListSource;
 pub(super) use endpoint::{Endpoint, Pages};
 pub(super) use frames::{MAX_FRAME_BYTES, ObjectEvent};
 pub(super) use page::PageBody;
-use stall::StallDetector;
-pub(super) use step::{Attempt, Interruption, NextStep, OnOutage, Pause, ReadRequest, ReadStep};
+pub(super) use retry::Priority;
+use retry::{Outcome, RetryPolicy};
+use retry_log::RetryLog;
+use step::{Attempt, Pause, ReadStep};
+pub(super) use step::{Interruption, ReadRequest, Refresh};
 pub(super) use subscriber::Subscriber;
 
 /// Keeps one subscriber up to date.
@@ -39,36 +42,65 @@ pub(super) struct Driver<S> {
     subscriber: S,
     /// The resource version that a watch resumes from. Empty until a list is complete.
     version: String,
+    is_listed: bool,
+    retry: RetryPolicy,
+    log: RetryLog,
 }
 
 impl<S: Subscriber> Driver<S> {
     pub(super) fn new(getter: Getter, health: watch::Receiver<Health>, subscriber: S) -> Self {
+        let (kind, namespace) = subscriber.name();
         Self {
             getter,
             health,
             endpoint: subscriber.endpoint(),
             subscriber,
             version: String::new(),
+            is_listed: false,
+            retry: RetryPolicy::new(S::PRIORITY),
+            log: RetryLog::new(kind, namespace),
         }
     }
 
+    /// Tries streaming lists. Without them, the first list comes from `fallback`.
+    pub(super) const fn with_streaming_lists(mut self, fallback: ListSource) -> Self {
+        self.retry.use_streaming_lists(fallback);
+        self
+    }
+
     /// Runs until the subscriber is closed (`None`), or gives up because of an error.
-    pub(super) async fn run(mut self, first: ReadRequest) -> Option<ReadError> {
-        let mut step = ReadStep::now(first);
+    pub(super) async fn run(mut self) -> Option<ReadError> {
+        let mut step = ReadStep {
+            pause: Pause::None,
+            request: self.retry.list(),
+        };
         while step.pause.wait(&mut self.health).await && !self.subscriber.is_closed() {
             let attempt = self.attempt(step.request).await;
-            step = match self.subscriber.next_step(attempt).await {
-                ControlFlow::Continue(next) => next,
-                ControlFlow::Break(err) => return err,
-            };
+            let outcome = self.retry.record(attempt, &mut self.log);
+            match &outcome {
+                Outcome::Current | Outcome::Relist => {}
+                Outcome::NotWatchable => self.subscriber.on_polling().await,
+                Outcome::TooLarge => self.subscriber.on_too_large().await,
+                Outcome::Failed(err, delay) => {
+                    self.log.failure(err, *delay, &self.health.borrow());
+                    if self.subscriber.on_failure(err, *delay).await.is_break() {
+                        return Some(err.clone());
+                    }
+                }
+                Outcome::Shutdown => break,
+            }
+            let wish = self.subscriber.refresh().await;
+            step = self.retry.next_step(&outcome, wish);
         }
         None
     }
 
     async fn attempt(&mut self, request: ReadRequest) -> Attempt {
         self.subscriber.prepare(request).await;
+        self.log.start(request);
         if matches!(request, ReadRequest::List(_) | ReadRequest::StreamingList) {
             self.version.clear();
+            self.is_listed = false;
         }
         let (result, open_for) = match request {
             ReadRequest::List(source) => (self.list(source).await, None),
@@ -84,26 +116,26 @@ impl<S: Subscriber> Driver<S> {
             request,
             result,
             open_for,
+            is_listed: self.is_listed,
             can_resume: !self.version.is_empty(),
             is_outage: self.health.borrow().outage().is_some(),
         }
     }
 
     async fn list(&mut self, source: ListSource) -> Result<(), Interruption> {
-        let on_outage = S::on_outage(ReadRequest::List(source));
         let accept = self.endpoint.list_accept;
         let mut pages = self.endpoint.pages(source);
         let mut listing = S::Listing::default();
         let mut version = String::new();
         while let Some(path) = pages.next_path() {
-            let detector = StallDetector::new(on_outage);
-            let body =
-                PageBody::open(&self.getter, &mut self.health, detector, &path, accept).await?;
+            let body = PageBody::open(&self.getter, &mut self.health, &path, accept).await?;
             let metadata = self.subscriber.read_page(&mut listing, body).await?;
             pages.continue_with(&metadata.next);
             version = metadata.resource_version;
         }
-        self.version = version;
-        self.subscriber.finish_list(listing, &self.version).await
+        self.subscriber.finish_list(listing, &version).await?;
+        (self.version, self.is_listed) = (version, true);
+        self.log.live();
+        Ok(())
     }
 }

@@ -27,10 +27,11 @@ impl<'a> PageBody<'a> {
     pub(super) async fn open(
         getter: &'a Getter,
         health: &'a mut watch::Receiver<Health>,
-        mut detector: StallDetector,
+
         path: &str,
         accept: &str,
     ) -> Result<Self, Interruption> {
+        let mut detector = StallDetector::default();
         let opening = getter.open(path, accept);
         let (encoding, response) = unless_stalled(&mut detector, health, opening).await?;
         Ok(Self {

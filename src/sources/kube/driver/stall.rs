@@ -4,13 +4,10 @@
 
 use tokio::sync::watch;
 
-use super::step::{Interruption, OnOutage};
+use super::step::Interruption;
 use crate::{
     domain::Text,
-    sources::kube::client::{
-        health::{Health, wait_for_outage},
-        http::ReadError,
-    },
+    sources::kube::client::{health::Health, http::ReadError},
 };
 
 /// The effect of a change in the server's health on an open request.
@@ -32,26 +29,19 @@ impl StallEvent {
         match self {
             Self::Silent(reason) => Ok(reason),
             Self::Lost(err) => Err(Interruption::Failed(err)),
-            Self::Recovered => Err(Interruption::Recovered),
+            Self::Recovered => Err(Interruption::InDoubt),
             Self::Shutdown => Err(Interruption::Cancelled),
         }
     }
 }
 
 /// Tracks whether one open request has stalled.
+#[derive(Default)]
 pub(super) struct StallDetector {
-    on_outage: OnOutage,
     silent: bool,
 }
 
 impl StallDetector {
-    pub(super) const fn new(on_outage: OnOutage) -> Self {
-        Self {
-            on_outage,
-            silent: false,
-        }
-    }
-
     /// Records that data arrived. Returns whether the server was considered unresponsive.
     pub(super) const fn reset(&mut self) -> bool {
         std::mem::replace(&mut self.silent, false)
@@ -60,18 +50,6 @@ impl StallDetector {
     /// Waits for the next stall event. May be dropped and called again. A request that `is_list`
     /// is too expensive to repeat when the server recovers, and ends only at its time-out.
     pub(super) async fn next_event(
-        &mut self,
-        health: &mut watch::Receiver<Health>,
-        is_list: bool,
-    ) -> StallEvent {
-        match self.on_outage {
-            OnOutage::WaitIfSilent => self.next_change(health, is_list).await,
-            OnOutage::Fail => StallEvent::Lost(ReadError::Transport(wait_for_outage(health).await)),
-            OnOutage::Ignore => std::future::pending().await,
-        }
-    }
-
-    async fn next_change(
         &mut self,
         health: &mut watch::Receiver<Health>,
         is_list: bool,
@@ -107,7 +85,7 @@ mod tests {
     #[tokio::test]
     async fn a_silent_server_is_waited_for_and_one_that_refuses_is_not() {
         let (tx, mut rx) = watch::channel(Health::Up);
-        let mut detector = StallDetector::new(OnOutage::WaitIfSilent);
+        let mut detector = StallDetector::default();
         tx.send_replace(silent());
         assert_eq!(
             detector.next_event(&mut rx, false).await,
@@ -133,7 +111,7 @@ mod tests {
     #[tokio::test]
     async fn a_list_is_not_repeated_after_recovery() {
         let (tx, mut rx) = watch::channel(Health::Up);
-        let mut detector = StallDetector::new(OnOutage::WaitIfSilent);
+        let mut detector = StallDetector::default();
         tx.send_replace(silent());
         assert_eq!(
             detector.next_event(&mut rx, true).await,

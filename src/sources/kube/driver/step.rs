@@ -1,6 +1,6 @@
 //! The steps that the driver takes, and the ways in which one ends.
 
-use std::{ops::ControlFlow, time::Duration};
+use std::time::Duration;
 
 use tokio::{sync::watch, time::timeout};
 
@@ -27,32 +27,28 @@ pub(in crate::sources::kube) enum ReadRequest {
 }
 
 /// A pause, and the request that follows it.
-pub(in crate::sources::kube) struct ReadStep {
+pub(super) struct ReadStep {
     pub pause: Pause,
     pub request: ReadRequest,
 }
 
-impl ReadStep {
-    pub(in crate::sources::kube) const fn now(request: ReadRequest) -> Self {
-        Self::after(Pause::None, request)
-    }
-
-    pub(in crate::sources::kube) const fn after(pause: Pause, request: ReadRequest) -> Self {
-        Self { pause, request }
-    }
+/// How a subscriber wants its objects to be kept up to date while nothing fails.
+#[derive(Clone, Copy)]
+pub(in crate::sources::kube) enum Refresh {
+    Watch,
+    /// A short watch after this time.
+    ShortWatch(Duration),
+    /// A list after this time.
+    List(Duration),
 }
-
-/// The next step, or the end: with the error that no retry can overcome, or because nobody listens.
-pub(in crate::sources::kube) type NextStep = ControlFlow<Option<ReadError>, ReadStep>;
 
 /// A delay, and how the server's health changes it.
 #[derive(Clone, Copy)]
-pub(in crate::sources::kube) enum Pause {
+pub(super) enum Pause {
     None,
     /// Ends early when the server recovers.
     UntilRecovery(Duration),
-    /// Ends early if the server is unavailable.
-    UntilOutage(Duration),
+
     /// Ends early when an outage begins. During an outage, it lasts until the server is back.
     Poll(Duration),
 }
@@ -65,7 +61,7 @@ impl Pause {
             Self::UntilRecovery(delay) => {
                 return timeout(delay, recovery(health)).await.unwrap_or(true);
             }
-            Self::UntilOutage(delay) => drop(timeout(delay, health::wait_for_outage(health)).await),
+
             Self::Poll(interval) => health::pause(health, interval).await,
         }
         true
@@ -82,24 +78,15 @@ async fn recovery(health: &mut watch::Receiver<Health>) -> bool {
     false
 }
 
-/// The effect of an outage, as the health check reports it, on an open request.
-#[derive(Clone, Copy)]
-pub(in crate::sources::kube) enum OnOutage {
-    /// The request fails if the server goes down, and stays open if it is only unresponsive.
-    WaitIfSilent,
-    /// The request fails.
-    Fail,
-    /// Only its own error or time-out ends the request.
-    Ignore,
-}
-
 /// A request that has ended.
-pub(in crate::sources::kube) struct Attempt {
+pub(super) struct Attempt {
     pub request: ReadRequest,
     /// `Ok` if the list is complete, or if the server has closed the watch.
     pub result: Result<(), Interruption>,
     /// The time for which the watch was open, if the server accepted one.
     pub open_for: Option<Duration>,
+    /// Whether the last list, paged or streaming, was completed.
+    pub is_listed: bool,
     /// Whether there is a resource version to watch from.
     pub can_resume: bool,
     /// Whether the server is unavailable now.
@@ -110,10 +97,10 @@ pub(in crate::sources::kube) struct Attempt {
 pub(in crate::sources::kube) enum Interruption {
     /// The request or its response failed.
     Failed(ReadError),
-    /// The server ended the watch with an `ERROR` event.
-    ErrorEvent(ReadError),
-    /// The server responds again after a silence, and the connection may be dead.
-    Recovered,
+    /// The connection may be dead: the server or the watch was silent for long.
+    InDoubt,
+    /// The subscriber has no room for the objects.
+    TooLarge,
     /// The subscriber takes no more objects, or the program is exiting.
     Cancelled,
 }

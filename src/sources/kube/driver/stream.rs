@@ -26,14 +26,15 @@ const SHORT_WATCH_DURATION: Duration = Duration::from_secs(1);
 /// arrives immediately, whereas an idle watch sends nothing for a minute.
 const RESUME_CONFIRM_DELAY: Duration = Duration::from_millis(300);
 
+/// A watch that is silent for this long is opened again. Most kinds send a bookmark every minute.
+const MAX_SILENCE: Duration = Duration::from_secs(90);
+
 /// An open watch.
 pub(super) struct WatchStream {
     body: Body,
     frames: FrameDecoder,
     detector: StallDetector,
     phase: WatchPhase,
-    /// The time after which the server is to close it.
-    duration: Duration,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -62,7 +63,7 @@ impl<S: Subscriber> Driver<S> {
         let opening = self.getter.open(&path, self.endpoint.watch_accept);
         tokio::pin!(opening);
         // The health check detects a server that accepts the request but never responds.
-        let mut detector = StallDetector::new(S::on_outage(request));
+        let mut detector = StallDetector::default();
         let (encoding, response) = loop {
             tokio::select! {
                 opened = &mut opening => break opened?,
@@ -78,7 +79,6 @@ impl<S: Subscriber> Driver<S> {
             frames: FrameDecoder::new(encoding),
             detector,
             phase,
-            duration,
         })
     }
 
@@ -86,11 +86,10 @@ impl<S: Subscriber> Driver<S> {
     pub(super) async fn follow(&mut self, mut stream: WatchStream) -> Result<(), Interruption> {
         let limit = self.getter.timeout().get();
         let quiet = sleep(RESUME_CONFIRM_DELAY);
-        let overdue = sleep(stream.duration + limit);
-        tokio::pin!(quiet, overdue);
+        let silent = sleep(MAX_SILENCE);
+        tokio::pin!(quiet, silent);
         let mut batching = Batching::new();
         loop {
-            // A watch may be silent until its end, but not before its list is complete.
             let is_list = stream.phase == WatchPhase::Listing;
             let flush_due = self.subscriber.flush_due();
             tokio::select! {
@@ -98,6 +97,7 @@ impl<S: Subscriber> Driver<S> {
                     let Some(part) = part else { break };
                     let part = part.map_err(|err| ReadError::Transport(error_chain(&err).into()))?;
                     self.getter.mark_received();
+                    silent.as_mut().reset(Instant::now() + MAX_SILENCE);
                     if let Ok(chunk) = part.into_data() {
                         self.handle_chunk(&mut stream, &chunk).await?;
                     }
@@ -112,9 +112,7 @@ impl<S: Subscriber> Driver<S> {
                 () = sleep(limit), if is_list => {
                     return Err(ReadError::from(NoResponse(limit)).into());
                 }
-                () = &mut overdue, if !is_list => {
-                    return Err(ReadError::Transport("the watch did not end".into()).into());
-                }
+                () = &mut silent, if !is_list => return Err(Interruption::InDoubt),
             }
         }
         if stream.frames.has_partial_frame() {
@@ -163,10 +161,10 @@ impl<S: Subscriber> Driver<S> {
                     }
                     self.confirm(stream).await?;
                 }
-                Frame::Error(410, _) => return Err(Interruption::ErrorEvent(ReadError::Gone)),
+                Frame::Error(410, _) => return Err(Interruption::Failed(ReadError::Gone)),
                 Frame::Error(code, message) => {
                     let err = ReadError::Server(u16::try_from(code).unwrap_or(500), message.into());
-                    return Err(Interruption::ErrorEvent(err));
+                    return Err(Interruption::Failed(err));
                 }
             }
         }
@@ -175,6 +173,8 @@ impl<S: Subscriber> Driver<S> {
 
     async fn confirm(&mut self, stream: &mut WatchStream) -> Result<(), Interruption> {
         stream.phase = WatchPhase::Live;
+        self.is_listed = true;
+        self.log.live();
         self.subscriber.on_live().await
     }
 }

@@ -1,23 +1,32 @@
 //! The interface between the driver and the code that keeps the objects.
 
+use std::{ops::ControlFlow, time::Duration};
+
 use tokio::time::Instant;
 
 use super::{
     endpoint::Endpoint,
     frames::ObjectEvent,
     page::PageBody,
-    step::{Attempt, Interruption, NextStep, OnOutage, ReadRequest},
+    retry::Priority,
+    step::{Interruption, ReadRequest, Refresh},
 };
-use crate::{domain::Text, sources::kube::wire::ListMeta};
+use crate::{
+    domain::Text,
+    sources::kube::{client::http::ReadError, wire::ListMeta},
+};
 
 /// Decodes and keeps what the driver reads. An error from any method ends the current request.
 pub(in crate::sources::kube) trait Subscriber {
     /// A paged list that is being read.
     type Listing: Default;
 
+    const PRIORITY: Priority;
+
     fn endpoint(&self) -> Endpoint;
 
-    fn on_outage(request: ReadRequest) -> OnOutage;
+    /// Returns the kind and the namespace, for the log.
+    fn name(&self) -> (Text, Option<Text>);
 
     /// Whether the receiver of the objects was dropped.
     fn is_closed(&self) -> bool;
@@ -65,6 +74,17 @@ pub(in crate::sources::kube) trait Subscriber {
         Ok(())
     }
 
-    /// Reports how a request ended, and chooses what follows.
-    async fn next_step(&mut self, attempt: Attempt) -> NextStep;
+    /// Runs after a failed request, which is repeated after `delay` unless this breaks.
+    async fn on_failure(&mut self, err: &ReadError, delay: Duration) -> ControlFlow<()>;
+
+    /// Runs when lists take the place of a watch.
+    async fn on_polling(&mut self) {}
+
+    /// Runs after [`Interruption::TooLarge`].
+    async fn on_too_large(&mut self) {}
+
+    /// Runs after each request.
+    async fn refresh(&mut self) -> Refresh {
+        Refresh::Watch
+    }
 }

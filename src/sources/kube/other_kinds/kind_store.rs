@@ -4,7 +4,6 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     hash::{DefaultHasher, Hash, Hasher},
     sync::Arc,
-    time::Duration,
 };
 
 use serde_json::Value;
@@ -18,12 +17,11 @@ use super::{
 use crate::{
     domain::{ApiKind, Custom, Key, Object, ReadState},
     inventory::ObjectChange,
-    sources::kube::{client::http::ReadError, decode::crd::Json, translate::Translator},
-    sources::timeout::mark_timeout,
+    sources::{
+        kube::{client::http::ReadError, decode::crd::Json, translate::Translator},
+        timeout::mark_timeout,
+    },
 };
-
-/// Unused interned strings are freed after this many changes.
-const SWEEP_EVERY: usize = 2_000;
 
 pub(super) struct KindStore {
     pub shared: Arc<Shared>,
@@ -43,7 +41,6 @@ struct SentState {
     state: ReadState,
     /// Hash and length of each object's JSON.
     objects: BTreeMap<Key, (u64, usize)>,
-    since_sweep: usize,
 }
 
 pub(super) fn key_of(object: &Value) -> Key {
@@ -59,7 +56,6 @@ impl KindStore {
         let sent = SentState {
             state: ReadState::Loading,
             objects: BTreeMap::new(),
-            since_sweep: 0,
         };
         Self {
             shared,
@@ -78,18 +74,14 @@ impl KindStore {
         objects.into_keys().map(|key| self.deletion(key)).collect()
     }
 
-    /// Reports a failed list, which is repeated after `wait`.
-    pub(super) async fn report_list_error(&self, err: ListError, wait: Duration) {
-        let error = err.for_log();
-        // The health check logs failures that affect all kinds. Forbidden kinds are the norm for a
-        // restricted user.
-        let is_own = matches!(
-            err,
-            ListError::TooLarge
-                | ListError::Read(
-                    ReadError::Unreadable(_) | ReadError::Refused(..) | ReadError::Server(..)
-                )
-        );
+    /// Reports that a watch has caught up.
+    pub(super) async fn report_listed(&self) {
+        let change = self.set_state(&mut *self.sent.lock().await, ReadState::Listed);
+        self.shared.send(Vec::from_iter(change)).await;
+    }
+
+    /// Reports a failed request.
+    pub(super) async fn report_error(&self, err: ListError) {
         if matches!(err, ListError::Read(ReadError::TimedOut(_))) {
             mark_timeout(&self.shared.tx, &err.to_string()).await;
         }
@@ -106,12 +98,6 @@ impl KindStore {
             ListError::Read(err) => (ReadState::Failed(err.to_string()), Vec::new()),
         };
         let change = self.set_state(&mut *self.sent.lock().await, state);
-        let (kind, retry_ms) = (&*self.kind.name, wait.as_millis());
-        if is_own && change.is_some() {
-            tracing::warn!(kind, ?error, retry_ms, "list failed");
-        } else {
-            tracing::debug!(kind, ?error, retry_ms, "list failed");
-        }
         changes.extend(change);
         self.shared.send(changes).await;
     }
@@ -182,16 +168,9 @@ impl KindStore {
         if selection::is_metadata_only(&self.kind) {
             custom.body = Value::Null;
         }
-        if sent
-            .objects
-            .insert(custom.meta.key.clone(), fingerprint)
-            .is_some()
-        {
-            sent.since_sweep += 1;
-        }
-        if sent.since_sweep > SWEEP_EVERY {
-            sent.since_sweep = 0;
-            translator.with(Translator::sweep);
+        sent.objects.insert(custom.meta.key.clone(), fingerprint);
+        if sent.state == ReadState::Listed {
+            translator.with(Translator::sweep_if_grown);
         }
         Some(ObjectChange::Put(Object::Custom(Arc::new(custom))))
     }

@@ -66,16 +66,6 @@ pub(super) enum ListError {
     Read(#[from] ReadError),
 }
 
-impl ListError {
-    /// Describes the error without secrets.
-    pub(super) fn for_log(&self) -> String {
-        match self {
-            Self::TooLarge => self.to_string(),
-            Self::Read(err) => err.for_log(),
-        }
-    }
-}
-
 #[derive(Deserialize)]
 struct Page<'a> {
     #[serde(default)]

@@ -6,7 +6,7 @@
 
 use std::{ops::ControlFlow, sync::Arc, time::Duration};
 
-use tokio::{sync::OwnedSemaphorePermit, time::Instant};
+use tokio::sync::OwnedSemaphorePermit;
 
 use super::{
     kind_store::{KindEvent, KindStore, key_of},
@@ -20,8 +20,8 @@ use crate::{
         client::http::ReadError,
         decode::crd::Json,
         driver::{
-            Attempt, Driver, Endpoint, Interruption, ListSource, NextStep, ObjectEvent, OnOutage,
-            PageBody, Pause, ReadRequest, ReadStep, Subscriber,
+            Driver, Endpoint, Interruption, ObjectEvent, PageBody, Priority, ReadRequest, Refresh,
+            Subscriber,
         },
         wire::ListMeta,
     },
@@ -31,11 +31,6 @@ use crate::{
 const EMPTY_RELIST_INTERVAL: Duration = Duration::from_secs(60);
 /// Interval between polls of a kind that has no open watch.
 const POLL_INTERVAL: Duration = Duration::from_secs(30);
-/// Delay before retrying a list that was forbidden or too large.
-const REFUSED_RETRY_DELAY: Duration = Duration::from_secs(600);
-/// A watch that ends sooner than this is not reopened immediately.
-const MIN_WATCH_DURATION: Duration = Duration::from_secs(5);
-const LIST: ReadRequest = ReadRequest::List(ListSource::Storage);
 
 /// Lists and watches until the receiver is dropped.
 pub(super) async fn follow(store: Arc<KindStore>) {
@@ -44,9 +39,9 @@ pub(super) async fn follow(store: Arc<KindStore>) {
         store,
         events: Vec::new(),
         permit: None,
-        watch_planned: Instant::now(),
+        is_live: false,
     };
-    Driver::new(getter, health, subscriber).run(LIST).await;
+    Driver::new(getter, health, subscriber).run().await;
 }
 
 struct KindSubscriber {
@@ -55,15 +50,14 @@ struct KindSubscriber {
     events: Vec<KindEvent>,
     /// The turn or the watch slot of the current request.
     permit: Option<OwnedSemaphorePermit>,
-    /// The start of the current watch, or of the pause before it.
-    watch_planned: Instant,
+    /// Whether the current request is a watch, and the one before it has not failed.
+    is_live: bool,
 }
 
-/// A request for one of these kinds is cancelled only if the kind is too large.
 impl From<ListError> for Interruption {
     fn from(err: ListError) -> Self {
         match err {
-            ListError::TooLarge => Self::Cancelled,
+            ListError::TooLarge => Self::TooLarge,
             ListError::Read(err) => Self::Failed(err),
         }
     }
@@ -71,16 +65,14 @@ impl From<ListError> for Interruption {
 
 impl Subscriber for KindSubscriber {
     type Listing = List;
+    const PRIORITY: Priority = Priority::Low;
 
     fn endpoint(&self) -> Endpoint {
         requests::endpoint(&self.store.kind, "", "")
     }
 
-    fn on_outage(request: ReadRequest) -> OnOutage {
-        match request {
-            ReadRequest::Watch => OnOutage::Fail,
-            _ => OnOutage::Ignore,
-        }
+    fn name(&self) -> (Text, Option<Text>) {
+        (self.store.kind.name.clone(), None)
     }
 
     fn is_closed(&self) -> bool {
@@ -88,15 +80,11 @@ impl Subscriber for KindSubscriber {
     }
 
     async fn prepare(&mut self, request: ReadRequest) {
+        self.is_live &= !matches!(request, ReadRequest::List(_));
         if request != ReadRequest::Watch {
             let turns = self.store.shared.requests.clone();
             self.permit = turns.acquire_owned().await.ok();
         }
-        tracing::debug!(
-            kind = &*self.store.kind.name,
-            ?request,
-            "starting a request"
-        );
     }
 
     async fn read_page(
@@ -110,7 +98,9 @@ impl Subscriber for KindSubscriber {
     }
 
     async fn finish_list(&mut self, list: List, _: &str) -> Result<(), Interruption> {
-        Ok(self.store.replace(list).await?)
+        self.store.replace(list).await?;
+        self.is_live = true;
+        Ok(())
     }
 
     async fn apply(&mut self, event: ObjectEvent) -> Result<Text, Interruption> {
@@ -132,68 +122,40 @@ impl Subscriber for KindSubscriber {
         Ok(())
     }
 
-    async fn next_step(&mut self, attempt: Attempt) -> NextStep {
-        self.permit = None;
-        let err = match attempt.result {
-            Ok(()) | Err(Interruption::Recovered) => None,
-            Err(Interruption::Cancelled) => Some(ListError::TooLarge),
-            Err(Interruption::Failed(err) | Interruption::ErrorEvent(err)) => Some(err.into()),
-        };
-        ControlFlow::Continue(match (attempt.request, err) {
-            (ReadRequest::List(_), None) => self.plan_watch().await,
-            (ReadRequest::List(_), Some(err)) => self.after_failed_list(err).await,
-            (_, err) => self.after_watch(err, attempt.is_outage).await,
-        })
+    async fn on_live(&mut self) -> Result<(), Interruption> {
+        if !std::mem::replace(&mut self.is_live, true) {
+            self.store.report_listed().await;
+        }
+        Ok(())
     }
-}
 
-impl KindSubscriber {
-    async fn plan_watch(&mut self) -> ReadStep {
-        self.watch_planned = Instant::now();
+    /// These kinds have no stale state, and one that is not read takes its incidents away. A single
+    /// failed watch is therefore not reported: the next one catches up within seconds.
+    async fn on_failure(&mut self, err: &ReadError, _: Duration) -> ControlFlow<()> {
+        let is_outage = self.store.shared.health.borrow().outage().is_some();
+        if !std::mem::take(&mut self.is_live) || is_outage {
+            self.store.report_error(err.clone().into()).await;
+        }
+        ControlFlow::Continue(())
+    }
+
+    async fn on_too_large(&mut self) {
+        tracing::warn!(kind = &*self.store.kind.name, "the list is too large");
+        self.store.report_error(ListError::TooLarge).await;
+    }
+
+    async fn refresh(&mut self) -> Refresh {
+        self.permit = None;
         if selection::is_essential(&self.store.kind) {
-            return ReadStep::now(ReadRequest::Watch);
+            return Refresh::Watch;
         }
         if self.store.is_empty().await {
-            return poll(EMPTY_RELIST_INTERVAL, LIST);
+            return Refresh::List(EMPTY_RELIST_INTERVAL);
         }
         self.permit = self.store.shared.watches.clone().try_acquire_owned().ok();
         match self.permit {
-            Some(_) => ReadStep::now(ReadRequest::Watch),
-            None => poll(POLL_INTERVAL, ReadRequest::ShortWatch),
+            Some(_) => Refresh::Watch,
+            None => Refresh::ShortWatch(POLL_INTERVAL),
         }
     }
-
-    async fn after_failed_list(&self, err: ListError) -> ReadStep {
-        if let ListError::Read(err) = &err
-            && let Some(delay) = err.retry_after()
-        {
-            return poll(delay, LIST);
-        }
-        let delay = match err {
-            ListError::TooLarge | ListError::Read(ReadError::Forbidden(..)) => REFUSED_RETRY_DELAY,
-            ListError::Read(_) => POLL_INTERVAL,
-        };
-        self.store.report_list_error(err, delay).await;
-        poll(delay, LIST)
-    }
-
-    /// A failed watch is not reported: listing again either recovers from the error or reports it
-    /// in more detail.
-    async fn after_watch(&mut self, err: Option<ListError>, is_outage: bool) -> ReadStep {
-        if let Some(err) = &err {
-            tracing::debug!(kind = &*self.store.kind.name, error = ?err.for_log(), "watch failed");
-        }
-        match err {
-            Some(_) if is_outage => ReadStep::now(LIST),
-            _ if self.watch_planned.elapsed() < MIN_WATCH_DURATION => poll(POLL_INTERVAL, LIST),
-            Some(_) => ReadStep::now(LIST),
-            None => self.plan_watch().await,
-        }
-    }
-}
-
-/// Adds jitter, so that the kinds do not all send requests in the same second.
-fn poll(interval: Duration, request: ReadRequest) -> ReadStep {
-    let interval = interval.mul_f64(1.0 - fastrand::f64() / 4.0);
-    ReadStep::after(Pause::Poll(interval), request)
 }

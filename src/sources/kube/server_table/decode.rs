@@ -119,6 +119,7 @@ impl RowDecoder {
 
     /// Returns the rows of a page that arrived at `now`.
     pub(super) fn rows(&mut self, page: Page, now: Time) -> Vec<ServerRow> {
+        self.translator.sweep_if_grown();
         let printed = page.rows.into_iter().flatten();
         let printed = printed.map(|row| (row.object, row.cells));
         let plain = page.items.into_iter().flatten();

@@ -8,12 +8,12 @@ use tokio::sync::mpsc;
 use super::{
     KubeReader,
     client::{discovery::discover_all, health, http::ReadError},
+    source::DISCOVERY_RETRY_DELAY,
 };
 use crate::{
     domain::{ApiKind, Freshness},
     inventory::{ServerTable, TableQuery},
 };
-use watcher::RETRY_DELAY;
 
 /// The reason why a name cannot be opened as a table.
 #[derive(Debug, thiserror::Error)]
@@ -54,7 +54,7 @@ impl KubeReader {
             if tx.send(table).await.is_err() {
                 return Ok(());
             }
-            health::pause(&mut health, RETRY_DELAY).await;
+            health::pause(&mut health, DISCOVERY_RETRY_DELAY).await;
         };
         watcher::follow(self, kind, query, tx).await;
         Ok(())

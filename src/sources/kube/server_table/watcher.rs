@@ -18,8 +18,8 @@ use crate::{
             http::{Getter, ReadError, url_encode},
         },
         driver::{
-            Attempt, Driver, Endpoint, Interruption, ListSource, NextStep, ObjectEvent, OnOutage,
-            PageBody, Pause, ReadRequest, ReadStep, Subscriber,
+            Driver, Endpoint, Interruption, ObjectEvent, PageBody, Priority, ReadRequest, Refresh,
+            Subscriber,
         },
         other_kinds::unreadable,
         wire::ListMeta,
@@ -31,15 +31,13 @@ const ACCEPT: &str = "application/json;as=Table;v=v1;g=meta.k8s.io,application/j
 const PAGE_SIZE: usize = 500;
 /// Maximum number of rows that are kept.
 const MAX_ROWS: usize = 50_000;
-/// Interval between lists of a kind that cannot be watched, is forbidden or has been removed.
+/// Interval between lists of a kind that cannot be watched.
 const POLL_INTERVAL: Duration = Duration::from_secs(10);
-/// Delay after a failure, and minimum interval between lists.
-pub(super) const RETRY_DELAY: Duration = Duration::from_secs(2);
+
 /// Minimum interval between states sent during a watch, because each is drawn.
 const SEND_INTERVAL: Duration = Duration::from_millis(500);
 /// Maximum number of namespaces that are tried when a list is forbidden.
 const MAX_ALTERNATIVES: usize = 20;
-const LIST: ReadRequest = ReadRequest::List(ListSource::Storage);
 
 /// Lists and watches until the receiver is dropped.
 pub(super) async fn follow(
@@ -62,13 +60,13 @@ pub(super) async fn follow(
         query,
         tx,
         last_live: None,
-        list_started: Instant::now(),
+        is_watching: false,
         next_send: Instant::now(),
         is_changed: false,
     };
     subscriber.send().await;
     let driver = Driver::new(reader.getter.clone(), reader.health.clone(), subscriber);
-    driver.run(LIST).await;
+    driver.run().await;
 }
 
 struct TableSubscriber {
@@ -81,7 +79,8 @@ struct TableSubscriber {
     decoder: RowDecoder,
     /// The last time at which the rows were known to be current.
     last_live: Option<Time>,
-    list_started: Instant,
+    /// Whether the last request was a watch.
+    is_watching: bool,
     /// The earliest time at which the changes of a watch are sent.
     next_send: Instant,
     /// Whether the watch has made changes that were not sent yet.
@@ -98,6 +97,7 @@ struct ListedRows {
 
 impl Subscriber for TableSubscriber {
     type Listing = ListedRows;
+    const PRIORITY: Priority = Priority::High;
 
     fn endpoint(&self) -> Endpoint {
         Endpoint {
@@ -113,8 +113,11 @@ impl Subscriber for TableSubscriber {
         }
     }
 
-    fn on_outage(_: ReadRequest) -> OnOutage {
-        OnOutage::Fail
+    fn name(&self) -> (Text, Option<Text>) {
+        (
+            self.kind.name.clone(),
+            Some(self.query.namespace.as_str().into()),
+        )
     }
 
     fn is_closed(&self) -> bool {
@@ -122,10 +125,8 @@ impl Subscriber for TableSubscriber {
     }
 
     async fn prepare(&mut self, request: ReadRequest) {
-        if request == LIST {
-            self.list_started = Instant::now();
-            self.is_changed = false;
-        }
+        self.is_watching = request == ReadRequest::Watch;
+        self.is_changed = false;
     }
 
     /// The first list is sent page by page. A later one replaces the rows once it is complete.
@@ -200,32 +201,29 @@ impl Subscriber for TableSubscriber {
         self.is_changed.then_some(self.next_send)
     }
 
-    async fn next_step(&mut self, attempt: Attempt) -> NextStep {
-        // An open watch is current however long it is silent.
-        if attempt.open_for.is_some() {
+    async fn on_silence(&mut self, reason: Text) -> Result<(), Interruption> {
+        Err(ReadError::Transport(reason).into())
+    }
+
+    async fn on_failure(&mut self, err: &ReadError, _: Duration) -> ControlFlow<()> {
+        if self.is_watching {
             self.last_live = Some(Time::now());
         }
-        let is_list = attempt.request == LIST;
-        let rest = RETRY_DELAY.saturating_sub(self.list_started.elapsed());
-        let list_again = ReadStep::after(Pause::UntilOutage(rest), LIST);
-        ControlFlow::Continue(match attempt.result {
-            Ok(()) if is_list => match self.table.poll_seconds {
-                Some(_) => ReadStep::after(Pause::UntilOutage(POLL_INTERVAL), LIST),
-                None => ReadStep::now(ReadRequest::Watch),
-            },
-            // A server that ignores `watch` responds with a list, which is unreadable as an event.
-            Err(Interruption::Failed(
-                ReadError::Forbidden(..) | ReadError::Refused(..) | ReadError::Unreadable(_),
-            )) if !is_list => {
-                self.table.poll_seconds = Some(POLL_INTERVAL.as_secs());
-                list_again
-            }
-            Err(Interruption::Failed(err)) if err != ReadError::Gone => {
-                ReadStep::after(Pause::Poll(self.report(err).await), LIST)
-            }
-            // Listing again either recovers from an error or reports it in more detail.
-            Ok(()) | Err(_) => list_again,
-        })
+        self.report(err).await;
+        ControlFlow::Continue(())
+    }
+
+    async fn on_polling(&mut self) {
+        self.table.poll_seconds = Some(POLL_INTERVAL.as_secs());
+        self.send().await;
+    }
+
+    async fn refresh(&mut self) -> Refresh {
+        match self.table.poll_seconds {
+            Some(_) => Refresh::List(POLL_INTERVAL),
+            None if self.is_watching => Refresh::List(SEND_INTERVAL),
+            None => Refresh::Watch,
+        }
     }
 }
 
@@ -241,13 +239,8 @@ impl TableSubscriber {
         self.table.is_truncated = listing.is_truncated;
     }
 
-    /// Sends the state after a failure, and returns the delay until the next attempt.
-    async fn report(&mut self, err: ReadError) -> Duration {
-        tracing::debug!(kind = &*self.kind.name, error = ?err.for_log(), "table failed");
-        let delay = match err {
-            ReadError::Transport(_) | ReadError::TimedOut(_) => RETRY_DELAY,
-            _ => err.retry_after().unwrap_or(POLL_INTERVAL),
-        };
+    /// Sends the state after a failure.
+    async fn report(&mut self, err: &ReadError) {
         let why = Text::from(err.to_string());
         let freshness = match (err, self.last_live) {
             (ReadError::Forbidden(..), _) => {
@@ -274,7 +267,6 @@ impl TableSubscriber {
         }
         self.table.freshness = freshness;
         self.send().await;
-        delay
     }
 
     /// Returns namespaces to suggest, in which the user is known to be allowed to list the kind.

@@ -36,6 +36,9 @@ use crate::{
     mask::Masked,
 };
 
+/// Fewer new values than this are not worth a sweep.
+const MIN_GROWTH: usize = 2_000;
+
 /// Translates the objects of one source and interns the values that they share.
 #[derive(Debug, Default)]
 pub(crate) struct Translator {
@@ -51,6 +54,8 @@ pub(crate) struct Translator {
     conditions: HashSet<Arc<ConditionData>>,
     container_identities: HashSet<Arc<Which>>,
     specs: replica::DecodedSpecs,
+    /// Number of values that the last sweep left.
+    swept_size: usize,
 }
 
 impl Translator {
@@ -116,9 +121,26 @@ impl Translator {
         intern(&mut self.containers, container)
     }
 
-    /// Frees interned values that no object uses any more. Call this periodically on a long-lived
-    /// source.
-    pub(crate) fn sweep(&mut self) {
+    /// Frees the values that no object uses any more, once there are half as many again as the last
+    /// sweep left. A long-lived source calls this after its changes.
+    pub(crate) fn sweep_if_grown(&mut self) {
+        if self.size() > self.swept_size * 3 / 2 + MIN_GROWTH {
+            self.sweep();
+            self.swept_size = self.size();
+        }
+    }
+
+    fn size(&self) -> usize {
+        self.strings.len()
+            + self.messages.len()
+            + self.templates.len()
+            + self.labels.len()
+            + self.extras.len()
+            + self.owners.len()
+            + self.conditions.len()
+    }
+
+    fn sweep(&mut self) {
         self.specs.clear();
         self.templates
             .retain(|template| Arc::strong_count(template) > 1);
@@ -164,4 +186,21 @@ impl SharedTranslator {
 /// Converts an optional wire timestamp.
 pub(crate) fn timestamp(time: Option<wire::Time>) -> Option<domain::Time> {
     time.and_then(wire::Time::timestamp)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_that_are_no_longer_used_do_not_pile_up() {
+        let mut translator = Translator::default();
+        let kept = translator.text("kept");
+        for number in 0..20_000 {
+            translator.text(&format!("job-{number}"));
+            translator.sweep_if_grown();
+            assert!(translator.size() <= MIN_GROWTH + 2);
+        }
+        assert!(Text::ptr_eq(&kept, &translator.text("kept")));
+    }
 }

@@ -7,8 +7,7 @@ mod by_namespace;
 mod list_decoder;
 mod partial_access;
 pub(super) mod pod_table;
-mod retry;
-mod retry_log;
+
 mod watcher;
 
 pub(super) use by_namespace::NamespaceWatchers;

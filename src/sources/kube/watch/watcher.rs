@@ -4,12 +4,7 @@ use std::{collections::BTreeSet, ops::ControlFlow, time::Duration};
 
 use tokio::sync::{mpsc, watch};
 
-use super::{
-    list_decoder::ListDecoder,
-    partial_access::PartialAccess,
-    retry::{Reaction, RetryPolicy},
-    retry_log::RetryLog,
-};
+use super::{list_decoder::ListDecoder, partial_access::PartialAccess};
 use crate::{
     domain::{Freshness, Key, Kind, Object, Text, Time},
     inventory::{ObjectChange, Update},
@@ -21,8 +16,8 @@ use crate::{
             },
             decode,
             driver::{
-                Attempt, Driver, Endpoint, Interruption, ListSource, NextStep, ObjectEvent,
-                OnOutage, PageBody, Pause, ReadRequest, ReadStep, Subscriber,
+                Driver, Endpoint, Interruption, ListSource, ObjectEvent, PageBody, Priority,
+                ReadRequest, Subscriber,
             },
             translate::{SharedTranslator, Translator},
             wire::ListMeta,
@@ -38,8 +33,6 @@ const PAGE_SIZE: usize = 1000;
 const LIST_BATCH: usize = 256;
 /// Maximum number of events in one update.
 const EVENT_BATCH: usize = 512;
-/// Unused interned strings and templates are freed after this many changes.
-const SWEEP_EVERY: usize = 20_000;
 
 /// Watches one kind and sends its changes to the inventory.
 pub(in crate::sources::kube) struct Watcher {
@@ -63,30 +56,28 @@ impl Watcher {
     /// (that error).
     pub(in crate::sources::kube) async fn run(self) -> Option<ReadError> {
         let (getter, health) = (self.getter.clone(), self.health.clone());
+        let first_list = self.first_list;
         let subscriber = BuiltinSubscriber {
-            retry: RetryPolicy::new(self.first_list),
-            log: RetryLog::new(self.kind, self.namespace.clone()),
             watcher: self,
             changes: Vec::new(),
-            since_sweep: 0,
+
             streamed: BTreeSet::new(),
             is_listed: false,
             live_at: None,
             is_live: false,
         };
         let driver = Driver::new(getter, health, subscriber);
-        driver.run(ReadRequest::StreamingList).await
+        driver.with_streaming_lists(first_list).run().await
     }
 }
 
 /// A running [`Watcher`].
 struct BuiltinSubscriber {
     watcher: Watcher,
-    retry: RetryPolicy,
-    log: RetryLog,
+
     /// Events that were not sent yet.
     changes: Vec<ObjectChange>,
-    since_sweep: usize,
+
     /// Keys seen in the streaming list.
     streamed: BTreeSet<Key>,
     is_listed: bool,
@@ -105,6 +96,7 @@ struct ListedKeys {
 
 impl Subscriber for BuiltinSubscriber {
     type Listing = ListedKeys;
+    const PRIORITY: Priority = Priority::High;
 
     fn endpoint(&self) -> Endpoint {
         let (list_accept, watch_accept) = match self.watcher.kind.resource().builtin {
@@ -121,8 +113,11 @@ impl Subscriber for BuiltinSubscriber {
         }
     }
 
-    fn on_outage(_: ReadRequest) -> OnOutage {
-        OnOutage::WaitIfSilent
+    fn name(&self) -> (Text, Option<Text>) {
+        (
+            self.watcher.kind.as_str().into(),
+            self.watcher.namespace.clone(),
+        )
     }
 
     fn is_closed(&self) -> bool {
@@ -130,16 +125,8 @@ impl Subscriber for BuiltinSubscriber {
     }
 
     async fn prepare(&mut self, request: ReadRequest) {
-        let (is_listed, message) = match request {
-            ReadRequest::List(_) => (false, "starting a paged list"),
-            ReadRequest::StreamingList => (false, "starting a watch with a streaming list"),
-            ReadRequest::Watch | ReadRequest::ShortWatch => {
-                (true, "starting a watch from the last resource version")
-            }
-        };
-        self.is_listed = is_listed;
+        self.is_listed = request == ReadRequest::Watch;
         self.streamed.clear();
-        self.log.step(message);
     }
 
     async fn read_page(
@@ -170,6 +157,9 @@ impl Subscriber for BuiltinSubscriber {
     }
 
     async fn finish_list(&mut self, listing: ListedKeys, _: &str) -> Result<(), Interruption> {
+        if self.live_at.is_some() {
+            self.watcher.translator.with(Translator::sweep_if_grown);
+        }
         self.send_keys(listing.keys).await?;
         self.on_live().await
     }
@@ -216,7 +206,6 @@ impl Subscriber for BuiltinSubscriber {
         let now = Time::now();
         self.live_at = Some(now);
         self.is_live = true;
-        self.log.live();
         let freshness = match (&self.watcher.partial, &self.watcher.namespace) {
             (Some(partial), Some(namespace)) => partial.listed(namespace),
             _ => Some(Freshness::Live(now)),
@@ -228,29 +217,21 @@ impl Subscriber for BuiltinSubscriber {
     }
 
     async fn on_silence(&mut self, reason: Text) -> Result<(), Interruption> {
-        self.log.step("watch stalled: the server is unresponsive");
         self.report_stale(&ReadError::Transport(reason), health::INTERVAL)
             .await
     }
 
-    async fn next_step(&mut self, attempt: Attempt) -> NextStep {
-        match self.retry.react(attempt, self.is_listed, &mut self.log) {
-            Reaction::Continue(request) => ControlFlow::Continue(ReadStep::now(request)),
-            Reaction::Poll(step) => {
-                self.is_live = false;
-                ControlFlow::Continue(step)
-            }
-            Reaction::Retry(err, delay, request) => {
-                self.log.failure(&err, delay, &self.watcher.health.borrow());
-                match self.report_stale(&err, delay).await {
-                    Ok(()) => {
-                        ControlFlow::Continue(ReadStep::after(Pause::UntilRecovery(delay), request))
-                    }
-                    Err(_) => ControlFlow::Break(None),
-                }
-            }
-            Reaction::Stop(err) => ControlFlow::Break(err),
+    async fn on_failure(&mut self, err: &ReadError, delay: Duration) -> ControlFlow<()> {
+        if matches!(err, ReadError::Forbidden(..) | ReadError::NotFound(_)) {
+            return ControlFlow::Break(());
         }
+        // The driver ends once the receiver is dropped.
+        self.report_stale(err, delay).await.ok();
+        ControlFlow::Continue(())
+    }
+
+    async fn on_polling(&mut self) {
+        self.is_live = false;
     }
 }
 
@@ -273,7 +254,11 @@ impl BuiltinSubscriber {
     /// Sends the keys of a complete list.
     async fn send_keys(&mut self, keys: Vec<Key>) -> Result<(), Interruption> {
         self.is_listed = true;
-        self.log.step("list completed");
+        tracing::debug!(
+            kind = self.watcher.kind.as_str(),
+            namespace = self.watcher.namespace.as_deref(),
+            "list completed"
+        );
         self.send(Update::Listed {
             kind: self.watcher.kind,
             namespace: self.watcher.namespace.clone(),
@@ -286,12 +271,11 @@ impl BuiltinSubscriber {
         if self.changes.is_empty() {
             return Ok(());
         }
-        self.since_sweep += self.changes.len();
+
         let changes = std::mem::take(&mut self.changes);
         self.send(Update::Changes(changes)).await?;
-        if self.since_sweep > SWEEP_EVERY {
-            self.since_sweep = 0;
-            self.watcher.translator.with(Translator::sweep);
+        if self.is_listed {
+            self.watcher.translator.with(Translator::sweep_if_grown);
         }
         Ok(())
     }

@@ -245,7 +245,11 @@ async fn errors_name_the_file_and_field() {
     let token = format!("token: {}", fixture.token);
     let good = std::fs::read_to_string(fixture.kubeconfig(&token, "")).unwrap();
     let cases = [
-        ("server: \"https://", "server: \"12", "clusters[lab].server"),
+        (
+            "server: \"https://",
+            "server: \"ftp://",
+            "clusters[lab].server",
+        ),
         (
             "cluster: lab,",
             "cluster: other,",
@@ -300,4 +304,37 @@ async fn new_credentials_are_picked_up_without_a_restart() {
     until(|state| matches!(state, SourceState::Refused { .. })).await;
     fixture.kubeconfig(&format!("token: {}", fixture.token), "");
     until(|state| matches!(state, SourceState::Live(_))).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn empty_strings_line_breaks_and_unused_contexts_do_no_harm() {
+    let mut fixture = KubeconfigFixture::shared();
+    let (server, pem) = fixture.server_and_ca();
+    std::fs::write(fixture.path("ca.pem"), &pem).unwrap();
+    let mut data = base64::engine::general_purpose::STANDARD.encode(pem);
+    data.insert_str(64, "\\n");
+    let first = fixture.path("first");
+    std::fs::write(
+        &first,
+        "current-context: ''\nusers: null\ncontexts: [{name: unused, context: {user: me}}]",
+    )
+    .unwrap();
+    let user = format!(
+        "token: {}, client-certificate: '', client-key-data: '', username: '', password: '', as: ''",
+        fixture.token
+    );
+    for cluster in [
+        format!("server: '{server}', certificate-authority-data: \"{data}\", tls-server-name: ''"),
+        format!(
+            "server: '{server}', certificate-authority-data: '', certificate-authority: ca.pem"
+        ),
+        format!(
+            "server: '{}', certificate-authority: ca.pem",
+            server.replace("https://", "")
+        ),
+    ] {
+        fixture.cluster = cluster;
+        let both = std::env::join_paths([&first, &fixture.kubeconfig(&user, "")]).unwrap();
+        fixture.assert_accepted(both.as_ref()).await;
+    }
 }

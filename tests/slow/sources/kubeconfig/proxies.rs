@@ -60,10 +60,18 @@ async fn tunnel(
         .map(drop)
 }
 
-/// Serves a request for an IPv4 address without authentication (RFC 1928).
+/// Serves a request for an IPv4 address (RFC 1928), with a password if one is offered (RFC 1929).
 async fn socks(mut client: TcpStream, used: mpsc::UnboundedSender<String>) -> io::Result<()> {
-    client.read_exact(&mut [0; 3]).await?;
-    client.write_all(&[5, 0]).await?;
+    client.read_u8().await?;
+    if counted(&mut client).await?.contains('\x02') {
+        client.write_all(&[5, 2]).await?;
+        client.read_u8().await?;
+        used.send(counted(&mut client).await? + " " + &counted(&mut client).await?)
+            .ok();
+        client.write_all(&[1, 0]).await?;
+    } else {
+        client.write_all(&[5, 0]).await?;
+    }
     assert_eq!(client.read_u32().await?.to_be_bytes(), [5, 1, 0, 1]);
     let host = Ipv4Addr::from(client.read_u32().await?);
     let mut upstream = TcpStream::connect((host, client.read_u16().await?)).await?;
@@ -72,6 +80,13 @@ async fn socks(mut client: TcpStream, used: mpsc::UnboundedSender<String>) -> io
     copy_bidirectional(&mut client, &mut upstream)
         .await
         .map(drop)
+}
+
+/// Reads a length, and as many bytes.
+async fn counted(client: &mut TcpStream) -> io::Result<String> {
+    let mut bytes = vec![0; client.read_u8().await?.into()];
+    client.read_exact(&mut bytes).await?;
+    Ok(String::from_utf8(bytes).unwrap())
 }
 
 /// Connects with this `proxy-url`.
@@ -127,4 +142,15 @@ async fn no_proxy_overrides_the_environment_but_not_proxy_url() {
         assert!(text.contains("as lab-admin"), "{text}");
         assert_eq!(used.try_recv().is_ok(), is_proxied, "{cluster}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn socks5_proxy_gets_the_credentials_of_its_url() {
+    let (url, mut used) = proxy(Protocol::Socks5).await;
+    assert_accepted_through(
+        &KubeconfigFixture::shared(),
+        &url.replace("://", "://me:p%40ss@"),
+    )
+    .await;
+    assert_eq!(used.recv().await.unwrap(), "me p@ss");
 }

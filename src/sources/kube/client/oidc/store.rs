@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use kube::config::{AuthInfo, Kubeconfig};
+use kube::config::AuthInfo;
 use serde_json::Value;
 use tempfile::NamedTempFile;
 use tokio::time::{Instant, sleep};
@@ -16,6 +16,7 @@ use tokio::time::{Instant, sleep};
 use super::{ID_TOKEN, OidcError, Settings};
 use crate::{
     domain::edit::{EditOp, FieldEdit, FieldPath},
+    sources::kube::client::kubeconfig_file,
     yaml,
 };
 
@@ -158,7 +159,7 @@ fn parent(file: &Path) -> &Path {
 }
 
 fn read_user(file: &Path, name: &str) -> Option<AuthInfo> {
-    let mut users = Kubeconfig::read_from(file).ok()?.auth_infos.into_iter();
+    let mut users = kubeconfig_file::read(file).ok()?.auth_infos.into_iter();
     users.find(|user| user.name == name)?.auth_info
 }
 

@@ -6,8 +6,9 @@
 
 use std::time::Duration;
 
+use super::step::ReadRequest;
 use crate::{
-    domain::{Kind, Text},
+    domain::Text,
     sources::kube::client::{health::Health, http::ReadError},
 };
 
@@ -24,35 +25,35 @@ enum Logged {
 }
 
 pub(super) struct RetryLog {
-    kind: &'static str,
+    kind: Text,
     namespace: Option<Text>,
     failures: u32,
     logged: Logged,
 }
 
 impl RetryLog {
-    pub(super) fn new(kind: Kind, namespace: Option<Text>) -> Self {
+    pub(super) fn new(kind: Text, namespace: Option<Text>) -> Self {
         Self {
-            kind: kind.as_str(),
+            kind,
             namespace,
             failures: 0,
             logged: Logged::Nothing,
         }
     }
 
-    /// Logs a routine step, such as the start of a list.
-    pub(super) fn step(&self, message: &'static str) {
+    pub(super) fn start(&self, request: ReadRequest) {
         tracing::debug!(
-            kind = self.kind,
+            kind = &*self.kind,
             namespace = self.namespace.as_deref(),
-            "{message}"
+            ?request,
+            "starting a request"
         );
     }
 
     /// Logs a restart that needs no delay.
     pub(super) fn restart(&self, reason: &'static str) {
         tracing::debug!(
-            kind = self.kind,
+            kind = &*self.kind,
             namespace = self.namespace.as_deref(),
             reason,
             "watch restarts"
@@ -74,10 +75,11 @@ impl RetryLog {
         };
         let is_own = match err {
             err if err.needs_login() => false,
+            ReadError::Forbidden(..) | ReadError::NotFound(_) => false,
             ReadError::Unreadable(_) | ReadError::Refused(..) => true,
             _ => self.failures > TOLERATED_FAILURES,
         };
-        let (kind, namespace) = (self.kind, self.namespace.as_deref());
+        let (kind, namespace) = (&*self.kind, self.namespace.as_deref());
         let retry_ms = delay.as_millis();
         if is_own && self.logged == Logged::Nothing {
             self.logged = Logged::Failure;
@@ -92,7 +94,7 @@ impl RetryLog {
         if self.logged == Logged::Failure {
             self.logged = Logged::Recovery;
             tracing::info!(
-                kind = self.kind,
+                kind = &*self.kind,
                 namespace = self.namespace.as_deref(),
                 "watch recovered"
             );
