@@ -12,17 +12,18 @@ use ratatui::{Frame, Terminal, backend::CrosstermBackend};
 use secrecy::ExposeSecret;
 
 use crate::{mask::Masked, redbutton::reveal::Revealed, tui::masked_frame::MaskedFrame};
+use rustix::io::Errno;
 
 /// Size of the output buffer. Most frames fit, and reach the terminal in one piece.
 const BUFFER_BYTES: usize = 64 << 10;
 
 /// The screen of the terminal.
-pub(super) struct Display(Terminal<CrosstermBackend<BufWriter<io::Stdout>>>);
+pub(super) struct Display(Terminal<CrosstermBackend<BufWriter<Output>>>);
 
 impl Display {
     /// Takes over an empty screen.
     pub(super) fn new() -> io::Result<Self> {
-        let out = BufWriter::with_capacity(BUFFER_BYTES, io::stdout());
+        let out = BufWriter::with_capacity(BUFFER_BYTES, Output);
         Terminal::new(CrosstermBackend::new(out)).map(Self)
     }
 
@@ -37,6 +38,29 @@ impl Display {
             render(frame);
         })?;
         execute!(self.0.backend_mut(), EndSynchronizedUpdate)
+    }
+}
+
+/// Standard output, which discards what a closed terminal refuses. Otherwise ratatui would print the
+/// error to the same terminal, and panic.
+struct Output;
+
+impl Write for Output {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        unless_closed(io::stdout().write(bytes), bytes.len())
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        unless_closed(io::stdout().flush(), ())
+    }
+}
+
+fn unless_closed<T>(result: io::Result<T>, instead: T) -> io::Result<T> {
+    match result {
+        Err(err) if matches!(Errno::from_io_error(&err), Some(Errno::IO | Errno::NXIO)) => {
+            Ok(instead)
+        }
+        result => result,
     }
 }
 

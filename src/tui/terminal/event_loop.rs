@@ -109,7 +109,10 @@ pub(crate) async fn run_linked(
         }
         let next_totals = pace.update_totals(&mut app, &link);
         if dirty && (at_once || Instant::now() >= pace.next) {
-            pace.draw(&mut app, &mut display)?;
+            match pace.draw(&mut app, &mut display) {
+                Err(_) if input::is_closed() => return Ok(None),
+                drawn => drawn?,
+            }
             (dirty, at_once) = (false, false);
         }
         let quiet_after = app.modal.as_mut().and_then(Modal::quiet_after);

@@ -73,6 +73,10 @@ pub(super) fn guard_panics(log_file: String) {
     std::panic::set_hook(Box::new(move |info| {
         restore();
         previous_hook(info);
-        eprintln!("redbutton stopped because of an internal error. The log is in {log_file}");
+        writeln!(
+            io::stderr(),
+            "redbutton stopped because of an internal error. The log is in {log_file}"
+        )
+        .ok();
     }));
 }

@@ -1,6 +1,7 @@
 //! The program in a pseudo-terminal: the demo opens, every action passes the gate, takes effect in
 //! the lab and is journalled, and the terminal is restored however the program exits.
 
+use crate::common::system::{POSIX_PATH, write_script};
 use crate::{
     common::{pty, system::send_signal},
     support::wait::until,
@@ -243,21 +244,43 @@ fn light_terminal_gets_the_light_theme_and_its_reply_is_not_input() {
 #[test]
 fn closing_the_terminal_ends_the_program() {
     let state = tempfile::tempdir().unwrap();
+    std::fs::create_dir(state.path().join("bin")).unwrap();
+    let script = format!(
+        "PATH={POSIX_PATH}\ntrap '' HUP\necho $$ >\"$HOME/id\"\necho 'watching pods'\nexec sleep 600"
+    );
+    write_script(&state.path().join("bin/oc"), &script);
     let pair = pty::pair();
     let command = pty::program(&["--demo"], state.path(), None);
     let mut child = pair.slave.spawn_command(command).unwrap();
     drop(pair.slave);
     let mut reader = pair.master.try_clone_reader().unwrap();
-    let mut seen = Vec::new();
-    let mut buffer = [0; 8192];
-    while !seen.windows(5).any(|part| part == b"glass") {
-        let count = reader.read(&mut buffer).unwrap();
-        seen.extend_from_slice(&buffer[..count]);
-    }
+    let mut writer = pair.master.take_writer().unwrap();
+    let mut parser = vt100::Parser::new(40, 120, 0);
+    let mut wait_for = |text| {
+        let mut buffer = [0; 8192];
+        while !parser.screen().contents().contains(text) {
+            let count = reader.read(&mut buffer).unwrap();
+            assert_ne!(count, 0);
+            parser.process(&buffer[..count]);
+        }
+    };
+    wait_for("Incidents");
+    std::io::Write::write_all(&mut writer, b":oc get pods -w\r").unwrap();
+    wait_for("watching pods");
     // Like closing the window: nothing keeps the terminal open.
-    drop((reader, pair.master));
+    drop((reader, writer, pair.master));
     until("the program to end without its terminal", || {
         child.try_wait().unwrap().is_some()
+    });
+    assert_eq!(child.wait().unwrap().exit_code(), 0);
+    let id = std::fs::read_to_string(state.path().join("id")).unwrap();
+    until("the end of its command", || {
+        let state = std::process::Command::new("ps")
+            .args(["-o", "stat=", "-p", id.trim()])
+            .output()
+            .unwrap()
+            .stdout;
+        matches!(state.trim_ascii().first(), None | Some(b'Z'))
     });
 }
 
