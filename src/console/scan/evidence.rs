@@ -6,8 +6,8 @@ use std::{
 };
 
 use crate::{
-    domain::{CompactSort, ContainerState, LogBook, LogKey, LogSize, Time},
-    insight::diagnosis::Reads,
+    domain::{CompactSort, ContainerState, LogBook, LogKey, LogSize, Pod, Text, Time},
+    insight::diagnosis::{Reads, recompute_delay},
     inventory::{DetailKey, Details, Inventory},
     runtime::fetcher::{Answers, Batch},
 };
@@ -19,9 +19,12 @@ const TTL: Duration = Duration::from_secs(30);
 const LOG_PACE: Duration = Duration::from_secs(4);
 /// On average, one log of a ready pod is fetched again in this time, however many there are.
 const SAMPLE_PACE: Duration = Duration::from_secs(3);
-/// Time after which a detail that is not on screen is fetched again, or dropped if no incident
-/// needs it.
-const DETAIL_TTL: Duration = Duration::from_secs(300);
+/// Time after which a detail is fetched again, so that a repair shows within 30 seconds.
+const DETAIL_TTL: Duration = Duration::from_secs(24);
+/// The same once Argo CD has finished a sync.
+const DETAIL_TTL_AFTER_SYNC: Duration = Duration::from_secs(4);
+/// Time for which a detail is kept without being needed. It may be the reason why it is not.
+const UNUSED_DETAIL_TIME: Duration = Duration::from_secs(300);
 /// Maximum number of logs fetched in one round of a scan.
 const MAX_LOGS: usize = 64;
 
@@ -44,15 +47,43 @@ pub(super) struct EvidenceCache {
     pub logs: LogBook,
     pub details: Details,
     log_reads: BTreeMap<LogKey, LogRead>,
-    detail_reads: BTreeMap<DetailKey, Instant>,
+    detail_reads: BTreeMap<DetailKey, DetailRead>,
+    /// When the next detail is due.
+    pub next_read: Option<Instant>,
 }
 
 /// When and how a log was fetched.
 struct LogRead {
     at: Instant,
     size: LogSize,
-    /// The restart count of its container at that time.
+    /// The UID of its pod. A pod of a StatefulSet has the name of its predecessor.
+    pod: Text,
+    run: Run,
+    has_failed: bool,
+}
+
+/// The state of a container, as far as it decides what its logs hold.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+struct Run {
     restarts: i32,
+    is_running: bool,
+}
+
+impl Run {
+    fn of(pod: &Pod, container: &str) -> Self {
+        pod.status_of(container)
+            .map_or_else(Self::default, |status| Self {
+                restarts: status.restarts,
+                is_running: matches!(status.state, ContainerState::Running(_)),
+            })
+    }
+}
+
+struct DetailRead {
+    at: Instant,
+    needed: Instant,
+    /// The end of the last sync before it.
+    synced: Option<Time>,
 }
 
 impl EvidenceCache {
@@ -77,7 +108,7 @@ impl EvidenceCache {
     ) -> Batch {
         Batch {
             logs: self.next_logs(inventory, needs, now),
-            details: self.next_details(needs, now),
+            details: self.next_details(inventory, needs, now),
         }
     }
 
@@ -110,17 +141,19 @@ impl EvidenceCache {
             let is_stale = read.size == LogSize::Sample && !sampled.contains(key);
             let is_left = size.is_none() && (is_long || is_stale);
             let pod = inventory.pods.find(&key.namespace, &key.pod);
-            let Some(pod) = pod.filter(|_| !is_left) else {
+            let Some(pod) = pod.filter(|pod| !is_left && pod.meta.uid == read.pod) else {
                 self.logs.forget(key);
                 return false;
             };
-            let status = pod.status_of(&key.container);
-            let grows = !key.previous
-                && status.is_some_and(|status| matches!(status.state, ContainerState::Running(_)));
-            let restarted = status.is_some_and(|status| status.restarts != read.restarts);
-            let failed = !matches!(self.logs.at(key), Some(Ok(_)));
+            let run = Run::of(pod, &key.container);
+            let (grows, restarted, failed) = (
+                !key.previous && run.is_running,
+                run != read.run,
+                read.has_failed,
+            );
             let ttl = match size {
                 Some(_) => TTL,
+                None if worst.contains(key) && (restarted || failed) => TTL,
                 None if is_idle(key) && !restarted => idle_ttl,
                 None => paced,
             };
@@ -149,32 +182,70 @@ impl EvidenceCache {
             .collect()
     }
 
-    fn next_details(&mut self, needs: &Needs, now: Instant) -> Vec<DetailKey> {
-        let worst = needs.worst.details.iter().map(|key| (key, DETAIL_TTL));
-        let on_screen = needs.on_screen.details.iter().map(|key| (key, TTL));
-        let ttls: BTreeMap<&DetailKey, Duration> = worst.chain(on_screen).collect();
-        self.detail_reads.retain(|key, at| {
-            let is_kept = ttls.contains_key(key) || now.duration_since(*at) <= DETAIL_TTL;
+    fn next_details(
+        &mut self,
+        inventory: &Inventory,
+        needs: &Needs,
+        now: Instant,
+    ) -> Vec<DetailKey> {
+        let synced = inventory
+            .apps
+            .iter()
+            .filter_map(|app| app.operation.as_ref()?.finished)
+            .max();
+        let mut due = Vec::new();
+        for key in needs.worst.details.iter().chain(&needs.on_screen.details) {
+            let read = self.detail_reads.entry(key.clone()).or_insert_with(|| {
+                due.push(key.clone());
+                DetailRead {
+                    at: now,
+                    needed: now,
+                    synced,
+                }
+            });
+            read.needed = now;
+        }
+        self.detail_reads.retain(|key, read| {
+            let is_kept = now.duration_since(read.needed) <= UNUSED_DETAIL_TIME;
             if !is_kept {
                 self.details.forget(key);
             }
             is_kept
         });
-        let mut due = Vec::new();
-        for (key, ttl) in ttls {
-            if self
-                .detail_reads
-                .get(key)
-                .is_none_or(|at| now.duration_since(*at) > ttl)
-            {
-                self.detail_reads.insert(key.clone(), now);
-                due.push(key.clone());
+        let delay = Duration::from_secs(recompute_delay(inventory).unsigned_abs());
+        let ttl = |key: &DetailKey, read: &DetailRead| {
+            let ttl = if read.synced == synced {
+                DETAIL_TTL
+            } else {
+                DETAIL_TTL_AFTER_SYNC
+            };
+            if needs.on_screen.details.contains(key) {
+                ttl
+            } else {
+                ttl + delay
+            }
+        };
+        let first_due = |reads: &BTreeMap<DetailKey, DetailRead>| {
+            reads
+                .iter()
+                .map(|(key, read)| read.at + ttl(key, read))
+                .min()
+        };
+        if first_due(&self.detail_reads).is_some_and(|time| time <= now) {
+            // Those that are due soon are read with it, because each round costs a scan.
+            for (key, read) in &mut self.detail_reads {
+                if read.at + ttl(key, read) / 2 <= now {
+                    (read.at, read.synced) = (now, synced);
+                    due.push(key.clone());
+                }
             }
         }
+        self.next_read = first_due(&self.detail_reads);
         due
     }
 
-    /// Stores what was fetched. If a log cannot be read now, its earlier copy is kept.
+    /// Stores what was fetched. If a log cannot be read now, a copy from the same run of its
+    /// container is kept.
     pub(super) fn store(
         &mut self,
         inventory: &Inventory,
@@ -183,21 +254,25 @@ impl EvidenceCache {
         clock: Time,
     ) {
         for (key, size, log) in answers.logs {
-            if log.is_ok() || !matches!(self.logs.at(&key), Some(Ok(_))) {
+            let Some(pod) = inventory.pods.find(&key.namespace, &key.pod) else {
+                continue;
+            };
+            let read = LogRead {
+                at: now,
+                size,
+                pod: pod.meta.uid.clone(),
+                run: Run::of(pod, &key.container),
+                has_failed: log.is_err(),
+            };
+            let is_same_run = self
+                .log_reads
+                .get(&key)
+                .is_some_and(|old| old.run.restarts == read.run.restarts);
+            if log.is_ok() || !is_same_run || !matches!(self.logs.at(&key), Some(Ok(_))) {
                 self.logs.put_log(key.clone(), log);
                 self.logs.mark_read(key.clone(), clock);
             }
-            let pod = inventory.pods.find(&key.namespace, &key.pod);
-            let status = pod.and_then(|pod| pod.status_of(&key.container));
-            let restarts = status.map_or(0, |status| status.restarts);
-            self.log_reads.insert(
-                key,
-                LogRead {
-                    at: now,
-                    size,
-                    restarts,
-                },
-            );
+            self.log_reads.insert(key, read);
         }
         for (key, answer) in answers.details {
             self.details.put(key, answer);
@@ -207,8 +282,78 @@ impl EvidenceCache {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
     use crate::domain::{Key, Log, Lookup, Object, Pod};
+    use crate::{
+        domain::AppVia,
+        sources::{argocd, kube::Translator},
+    };
+
+    #[test]
+    fn a_log_never_outlives_its_container_and_a_failed_read_is_repeated() {
+        let key = LogKey::of(&Key::new("shop", "db-0"), &"app".into(), true);
+        let needs = Needs {
+            wanted: vec![key.clone()],
+            ..Needs::default()
+        };
+        let (mut evidence, start) = (EvidenceCache::default(), Instant::now());
+        // Returns whether the log was read, and whether there is one afterwards.
+        let mut round = |seconds, uid: &str, restarts: i32, works: bool| {
+            let status = json!({"containerStatuses": [{"name": "app", "restartCount": restarts}]});
+            let pod = json!({"metadata": {"namespace": "shop", "name": "db-0", "uid": uid}, "status": status});
+            let mut inventory = Inventory::new();
+            inventory.put(Object::Pod(
+                Translator::default()
+                    .pod(serde_json::from_value(pod).unwrap())
+                    .into(),
+            ));
+            let now = start + Duration::from_secs(seconds);
+            let asked = evidence.next_batch(&inventory, &needs, now).logs;
+            let was_read = !asked.is_empty();
+            let answer = |(key, size)| {
+                (
+                    key,
+                    size,
+                    works.then(Log::default).ok_or("timed out".into()),
+                )
+            };
+            let answers = Answers {
+                logs: asked.into_iter().map(answer).collect(),
+                details: Vec::new(),
+            };
+            evidence.store(&inventory, answers, now, Time::UNIX_EPOCH);
+            (was_read, matches!(evidence.logs.at(&key), Some(Ok(_))))
+        };
+        assert_eq!(round(0, "first", 3, true), (true, true));
+        assert_eq!(round(40, "first", 3, false), (false, true));
+        assert_eq!(round(80, "first", 4, false), (true, false));
+        assert_eq!(round(120, "first", 4, true), (true, true));
+        assert_eq!(round(121, "second", 4, false), (true, false));
+    }
+
+    #[test]
+    fn a_sync_has_the_details_read_again() {
+        let mut needs = Needs::default();
+        needs
+            .worst
+            .details
+            .push(DetailKey::ConfigMap(Key::new("shop", "web")));
+        let (mut evidence, start) = (EvidenceCache::default(), Instant::now());
+        let reads = [(0, 1), (5, 1), (10, 2), (15, 2)].map(|(seconds, day)| {
+            let operation =
+                json!({"phase": "Succeeded", "finishedAt": format!("2026-01-0{day}T00:00:00Z")});
+            let app =
+                json!({"metadata": {"name": "shop"}, "status": {"operationState": operation}});
+            let mut inventory = Inventory::new();
+            inventory.put(Object::App(argocd::application(&app, AppVia::Api).into()));
+            evidence
+                .next_details(&inventory, &needs, start + Duration::from_secs(seconds))
+                .len()
+        });
+        assert_eq!(reads, [1, 0, 1, 0]);
+    }
 
     #[test]
     fn a_log_is_read_whole_on_screen_and_dropped_afterwards() {
@@ -252,7 +397,8 @@ mod tests {
             ..Needs::default()
         };
         assert_eq!(round(&idle, 0), ((vec![LogSize::Tail], 1), 2));
-        assert_eq!(round(&idle, 60), ((vec![], 0), 2));
+        assert_eq!(round(&idle, 20), ((vec![], 0), 2));
+        assert_eq!(round(&idle, 25), ((vec![], 1), 2));
         assert_eq!(round(&looking, 61), ((vec![LogSize::Whole], 1), 2));
         assert_eq!(round(&looking, 62), ((vec![], 0), 2));
         assert_eq!(round(&Needs::default(), 400), ((vec![], 0), 0));

@@ -334,6 +334,10 @@ pub(super) async fn run_scan(
         (scan, took) = (next, took + round_took);
     }
     request.runbooks.release_scratch();
+    scan.next_read = scanner
+        .evidence
+        .next_read
+        .map(|due| due.saturating_duration_since(began));
     if !matches!(
         request.inventory.freshness(Kind::Pod),
         Freshness::Loading(..)

@@ -19,6 +19,8 @@ pub(crate) struct SharedScan {
     pub unknown: Vec<ObjectRef>,
     /// Whether some changes were left for a later scan.
     pub is_behind: bool,
+    /// The time from its start until some of its evidence is to be read again.
+    pub next_read: Option<std::time::Duration>,
     /// The number of objects with a symptom that wait for their first diagnosis.
     pub undiagnosed: usize,
 }

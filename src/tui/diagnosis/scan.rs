@@ -69,7 +69,12 @@ fn is_due(app: &App) -> bool {
         || matches!(app.stack.last(), Some(Screen::Guide(_)));
     let is_changed = (last.facts != app.inventory.facts() && is_urgent)
         || app.scans.alerts != app.inventory.monitoring().alerts
-        || app.scans.found.as_ref().is_some_and(|scan| scan.is_behind);
+        || app.scans.found.as_ref().is_some_and(|scan| {
+            scan.is_behind
+                || scan
+                    .next_read
+                    .is_some_and(|due| age.unsigned_abs() > due.as_secs())
+        });
     is_changed
         || (last.version != app.inventory.version_without_repeats() && age >= USAGE_RESCAN_SECS)
         || (age >= IDLE_RESCAN_SECS && app.opening == StartMode::Live)

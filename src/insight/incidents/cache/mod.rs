@@ -320,6 +320,9 @@ impl Cache {
         known: &FxHashSet<&ObjectRef>,
     ) -> Vec<ObjectRef> {
         let namespaces = candidates::namespaces(case.inventory);
+        if self.sweeps.len() > namespaces.len() {
+            self.sweeps.retain(|name, _| namespaces.contains(name));
+        }
         let is_due = |namespace: &&Text| self.slice.is_none() && !self.is_swept(case, namespace);
         let swept = self.map(namespaces.iter().filter(is_due).collect(), |namespace| {
             (namespace, self.sweep_namespace(case, namespace, known))

@@ -1,6 +1,6 @@
 //! Tests of which diagnoses are computed again.
 
-use std::path::Path;
+use std::{collections::BTreeSet, path::Path};
 
 use jiff::SignedDuration;
 
@@ -9,7 +9,7 @@ use crate::{
     domain::{Key, Kind, LogKey, Object, Pod, Profile},
     insight::{
         diagnosis::{Runbooks, bundled_runbooks, conclusion_of},
-        incidents::survey,
+        incidents::{Incident, survey},
     },
     inventory::{ObjectChange, Update},
     sources::dump::{self, Dump},
@@ -134,29 +134,107 @@ fn a_parallel_scan_equals_a_sequential_one() {
     assert_eq!(parallel.diagnoses, sequential.diagnoses);
 }
 
-#[test]
-fn cached_scan_equals_a_fresh_one_after_random_deletions() {
-    let (mut lab, mut cache) = (lab(), Cache::default());
-    let mut random = fastrand::Rng::with_seed(19);
-    let kinds = [
-        Kind::Pod,
-        Kind::Pod,
-        Kind::Service,
-        Kind::Deployment,
-        Kind::Claim,
-        Kind::Event,
-        Kind::StorageClass,
+/// Deletes an object, updates or replaces a pod, changes a log, or lets time pass. Says which.
+fn change_something(dump: &mut Dump, random: &mut fastrand::Rng) -> String {
+    let lines = [
+        "INFO served a request\n",
+        "FATAL write /data/x: no space left on device\n",
+        "FATAL password authentication failed for user shop\n",
     ];
-    for _ in 0..40 {
-        let kind = random.choice(kinds).unwrap();
-        let key = random.choice(lab.0.inventory.keys_of(kind));
-        let deletion = key.map(|key| ObjectChange::Gone(kind, key));
-        lab.0
-            .inventory
-            .apply(Update::Changes(deletion.into_iter().collect()));
-        assert_eq!(
-            cache.scan(&case(&lab), &[]).incidents,
-            survey(&case(&lab)).incidents
+    let is_ready = random.u8(..4) == 0;
+    let pods: Vec<_> = dump
+        .inventory
+        .pods
+        .iter()
+        .filter(|pod| !pod.statuses.is_empty() && pod.is_ready() == is_ready)
+        .collect();
+    let mut pod = Pod::clone(random.choice(pods).unwrap());
+    let logs =
+        [false, true].map(|previous| LogKey::of(&pod.meta.key, &pod.statuses[0].name, previous));
+    let name = pod.meta.key.clone();
+    let what = match random.u8(..5) {
+        0 => {
+            let kind = random
+                .choice([
+                    Kind::Pod,
+                    Kind::Service,
+                    Kind::Deployment,
+                    Kind::Claim,
+                    Kind::Event,
+                    Kind::StorageClass,
+                ])
+                .unwrap();
+            let key = random.choice(dump.inventory.keys_of(kind));
+            let deletion = key.clone().map(|key| ObjectChange::Gone(kind, key));
+            dump.inventory
+                .apply(Update::Changes(Vec::from_iter(deletion)));
+            return format!("deleted {kind:?} {key:?}");
+        }
+        1 => {
+            dump.now += SignedDuration::from_secs(random.i64(1..400));
+            return format!("waited until {}", dump.now);
+        }
+        2 => {
+            let text = random.choice(lines).unwrap().repeat(12);
+            for key in logs {
+                dump.logs.put(key, Ok(text.as_str().into()));
+            }
+            return format!("changed the logs of {name}");
+        }
+        3 => {
+            pod.meta.uid = random.u64(..).to_string().into();
+            logs.iter().for_each(|key| dump.logs.forget(key));
+            "replaced"
+        }
+        _ => {
+            let status = &mut pod.statuses[0];
+            status.restarts += 1;
+            if let Some(last) = &mut status.last {
+                last.exit_code = random.choice([1, 137, 139]).unwrap();
+            }
+            "restarted"
+        }
+    };
+    dump.inventory
+        .apply(Update::Changes(vec![ObjectChange::Put(Object::Pod(
+            pod.into(),
+        ))]));
+    format!("{what} {name}")
+}
+
+/// Returns what the list shows. Ages and counts may lag, so the titles lose their numbers.
+fn rows(incidents: &[Incident]) -> BTreeSet<String> {
+    let numbers = regex::Regex::new(r"(\d+[smhd]?)+").unwrap();
+    let row = |found: &Incident| {
+        format!(
+            "{} {:?} {} {}",
+            found.id,
+            found.severity,
+            found.root,
+            numbers.replace_all(&found.title, "N")
+        )
+    };
+    incidents.iter().map(row).collect()
+}
+
+#[test]
+fn the_scan_of_the_console_equals_a_fresh_one_after_random_changes() {
+    let (mut lab, mut cache) = (lab(), Cache::continuous());
+    let (mut random, mut changes) = (fastrand::Rng::with_seed(19), Vec::new());
+    for _ in 0..60 {
+        changes.push(change_something(&mut lab.0, &mut random));
+        let logs = &cache.compact_logs(&case(&lab));
+        let cached = rows(
+            &cache
+                .scan(&DiagnosisInput { logs, ..case(&lab) }, &[])
+                .incidents,
+        );
+        let fresh = rows(&survey(&case(&lab)).incidents);
+        assert!(
+            cached == fresh,
+            "cached: {:#?}\nfresh: {:#?}\n{changes:#?}",
+            &cached - &fresh,
+            &fresh - &cached
         );
     }
 }

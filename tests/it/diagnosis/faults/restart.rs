@@ -137,3 +137,55 @@ fn a_failing_pod_of_a_corrected_stateful_set_must_be_deleted() {
         assert!(!needs_restart(&unrelated, "StatefulSet", "store"));
     }
 }
+
+#[test]
+fn a_crashed_pod_whose_config_map_was_repaired_has_yet_to_restart() {
+    let cluster = |host: &str, age| {
+        env(Cluster::healthy().crashing("web"), "web", &[])
+            .log(
+                "web",
+                "FATAL dial tcp: lookup appi on 172.30.0.10:53: no such host\n",
+            )
+            .container(
+                "web",
+                json!({"envFrom": [{"configMapRef": {"name": "settings"}}]}),
+            )
+            .add(
+                "v1",
+                "ConfigMap",
+                "settings",
+                json!({"data": {"API_HOST": host}}),
+            )
+            .patch("ConfigMap", "settings", written("f:data", age))
+    };
+    let cause = cluster("api", 10).assert_one_incident("restart-needed", "Deployment/web");
+    assert!(
+        cause
+            .title
+            .contains("has yet to restart since ConfigMap settings changed"),
+        "{cause:#?}"
+    );
+    for still_wrong in [cluster("appi", 10), cluster("api", 600)] {
+        assert!(!needs_restart(&still_wrong, "Deployment", "web"));
+    }
+}
+
+#[test]
+fn a_pod_whose_permission_was_granted_has_yet_to_restart() {
+    let log = r#"FATAL pods is forbidden: User "system:serviceaccount:shop:web" cannot list resource "pods" in API group "" in the namespace "shop""#;
+    let api = "rbac.authorization.k8s.io/v1";
+    let rules = json!({"rules": [{"apiGroups": [""], "resources": ["pods"], "verbs": ["list"]}]});
+    let binding = json!({"roleRef": {"kind": "Role", "name": "reader"}, "subjects": [{"kind": "ServiceAccount", "name": "web"}]});
+    let cause = Cluster::healthy()
+        .crashing("web")
+        .log("web", log)
+        .add(api, "Role", "reader", rules)
+        .add(api, "RoleBinding", "web", binding)
+        .assert_one_incident("restart-needed", "Deployment/web");
+    assert!(
+        cause
+            .title
+            .contains("RoleBinding web now lets web list pods"),
+        "{cause:#?}"
+    );
+}

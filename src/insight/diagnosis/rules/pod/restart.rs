@@ -150,7 +150,7 @@ fn old_revision(cx: &Context<'_>, pod: &Pod, failure: &Finding) -> Option<Outdat
     })
 }
 
-/// A running container that fails.
+/// The last run of a container that fails.
 struct Run<'a> {
     pod: &'a Pod,
     container: &'a Container,
@@ -174,11 +174,14 @@ fn old_settings(
         None => findings.first()?.facts.get("container")?,
     };
     let (container, status) = pod.spec.container(name).zip(pod.status_of(name))?;
-    // A container that crashes reads its settings again by itself.
-    let ContainerState::Running(since) = &status.state else {
-        return None;
+    let (started, is_running) = match &status.state {
+        ContainerState::Running(since) => (since.time()?, true),
+        ContainerState::Terminated(end) => (end.started?, false),
+        _ => (status.last.as_ref()?.started?, false),
     };
-    let started = since.time()?;
+    if !is_running && lines.peek().is_none() {
+        return None;
+    }
     let run = Run {
         pod,
         container,
@@ -195,6 +198,10 @@ fn old_settings(
         })
     });
     let mut outdated = by_error.or_else(|| is_open.then(|| run.newer_object(cx))?)?;
+    // A container that crashes reads its settings again by itself.
+    if !is_running {
+        outdated.runbook = causes::CHANGED_SINCE_LAST_CRASH;
+    }
     let path = format!("status.containerStatuses[{name}]");
     outdated.evidence.push(field(
         &pod.reference(),

@@ -59,6 +59,9 @@ pub(super) fn resolve(cx: &Context<'_>, failure: &Failure<'_>) -> Option<Lead> {
             .iter()
             .filter(|binding| request.is_subject_of(binding))
     };
+    if let Some(lead) = own().find_map(|binding| granted(cx, &request, binding)) {
+        return Some(lead);
+    }
     let lead = own()
         .find_map(|binding| own_binding(cx, &request, binding, true))
         .or_else(|| {
@@ -169,6 +172,21 @@ fn quote(object: &Custom, path: &str) -> Option<Evidence> {
         path,
         object.at(path)?.to_string(),
     ))
+}
+
+/// Finds that a binding of the ServiceAccount allows the request by now.
+fn granted(cx: &Context<'_>, request: &Request<'_>, binding: &Custom) -> Option<Lead> {
+    let is_allowed =
+        request.is_in_scope_of(binding) && request.is_allowed_by(role_of(cx, binding).found()?);
+    is_allowed.then(|| {
+        Lead::new(causes::RBAC_GRANTED_SINCE, confidence::STRONG)
+            .deciding(&[causes::RBAC_FORBIDDEN])
+            .with("binding", label(binding))
+            .with("service_account", request.account)
+            .with("verb", request.verb)
+            .with("resource", request.resource)
+            .quoting(quote(binding, "roleRef"))
+    })
 }
 
 /// Finds what a binding of the ServiceAccount lacks. If `is_close`, it must be just one thing.
