@@ -94,7 +94,7 @@ impl Console {
         self.wait_until(|screen| screen.contains("redbutton"));
     }
 
-    fn wait_until(&mut self, is_shown: impl Fn(&str) -> bool) {
+    pub fn wait_until(&mut self, is_shown: impl Fn(&str) -> bool) {
         let end = Instant::now() + TIMEOUT;
         while !is_shown(&self.parser.screen().contents()) {
             let left = end.saturating_duration_since(Instant::now());
@@ -105,7 +105,7 @@ impl Console {
         }
     }
 
-    fn press(&mut self, keys: &str) {
+    pub fn press(&mut self, keys: &str) {
         self.input.write_all(keys.as_bytes()).unwrap();
         self.input.flush().unwrap();
     }

@@ -2,7 +2,7 @@
 //!
 //! A lab with ten thousand pods is served on loopback. The in-process benchmarks run first, then
 //! the program itself runs in a pseudo-terminal. `cargo bench -- inside`, `failing`, `outside`,
-//! `outages`, `keys` or `many` runs one part. `cargo bench -- real` measures against the cluster in `KUBECONFIG`, which must be
+//! `outages`, `keys` or `many` runs one part. `real` and `silence` measure against the cluster in `KUBECONFIG`, which must be
 //! on loopback. If `REDBUTTON_STORM` is set, it is a shell command that updates pods there for a minute.
 //! Nothing here passes or fails, because hardware differs. The table shows each result
 //! next to its budget.
@@ -16,7 +16,10 @@ mod outages;
 mod outside;
 mod process;
 mod real;
+#[path = "../../tests/slow/support/relay.rs"]
+mod relay;
 mod results;
+mod silence;
 
 use results::ResultTable;
 
@@ -43,8 +46,13 @@ fn main() {
     if wants("failing") {
         failing::measure(&mut table);
     }
-    if parts.iter().any(|arg| arg == "real") {
-        real::measure(&mut table);
+    if parts.iter().any(|arg| arg == "real" || arg == "silence") {
+        if wants("real") {
+            real::measure(&mut table);
+        }
+        if wants("silence") {
+            silence::measure(&mut table);
+        }
         return print!("\nthe cluster of KUBECONFIG, {cores} cores\n\n{table}");
     }
     if wants("outside") {
@@ -53,6 +61,7 @@ fn main() {
     if wants("outages") {
         outages::measure(&mut table);
     }
+
     if wants("keys") {
         outside::keys(&mut table);
     }

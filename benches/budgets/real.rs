@@ -25,20 +25,7 @@ const OF_A_CORE: &str = "% of a core";
 pub fn measure(table: &mut ResultTable) {
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();
-    let given = kube::config::Kubeconfig::read().unwrap();
-    let mut servers = given
-        .clusters
-        .iter()
-        .filter_map(|named| named.cluster.as_ref()?.server.as_ref());
-    assert!(
-        servers.all(|server| server.starts_with("https://127.0.0.1:")),
-        "the benchmark only runs against servers on 127.0.0.1"
-    );
-    std::fs::copy(
-        std::env::var("KUBECONFIG").unwrap(),
-        folder.join("kubeconfig"),
-    )
-    .unwrap();
+    std::fs::copy(kubeconfig(), folder.join("kubeconfig")).unwrap();
     let pods = pod_count(folder);
     let (idle_budget, memory_budget) = if pods >= PODS {
         large_cluster(table, folder, pods);
@@ -146,4 +133,18 @@ fn pod_count(folder: &Path) -> usize {
         get(&client, ALL_PODS, PROTOBUF).await
     });
     read_list(Kind::Pod, true, body).unwrap().len()
+}
+
+/// Returns the path in `KUBECONFIG`.
+pub fn kubeconfig() -> String {
+    let given = kube::config::Kubeconfig::read().unwrap();
+    let mut servers = given
+        .clusters
+        .iter()
+        .filter_map(|named| named.cluster.as_ref()?.server.as_ref());
+    assert!(
+        servers.all(|server| server.starts_with("https://127.0.0.1:")),
+        "the benchmark only runs against servers on 127.0.0.1"
+    );
+    std::env::var("KUBECONFIG").unwrap()
 }
