@@ -95,7 +95,7 @@ async fn an_earlier_commit_that_removes_a_pvc_needs_the_override() {
         screen.wait_in_dialog("it deletes shop/pvc.yaml");
     });
 
-    // the pause before the dialog accepts keys leaves the console time to see this
+    // The second plan finds this, and opens a new dialog.
     let policy = json!({"spec": {"persistentVolumeReclaimPolicy": "Delete"}});
     argo.patch(PV, policy).await;
     block_in_place(|| {
@@ -105,7 +105,6 @@ async fn an_earlier_commit_that_removes_a_pvc_needs_the_override() {
     assert_eq!(remote_head(&app), before);
 
     block_in_place(|| {
-        screen.send("p");
         screen.wait("lose the data of shop");
         screen.proceed();
         screen.wait("r refreshes");
