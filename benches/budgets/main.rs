@@ -2,12 +2,13 @@
 //!
 //! A lab with ten thousand pods is served on loopback. The in-process benchmarks run first, then
 //! the program itself runs in a pseudo-terminal. `cargo bench -- inside`, `failing`, `outside`,
-//! `outages`, `keys` or `many` runs one part. `real` and `silence` measure against the cluster in `KUBECONFIG`, which must be
+//! `outages`, `keys`, `many` or `churn` runs one part. `real` and `silence` measure against the cluster in `KUBECONFIG`, which must be
 //! on loopback. If `REDBUTTON_STORM` is set, it is a shell command that updates pods there for a minute.
 //! Nothing here passes or fails, because hardware differs. The table shows each result
 //! next to its budget.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
+mod churn;
 mod cluster;
 mod console;
 mod failing;
@@ -62,6 +63,9 @@ fn main() {
         outages::measure(&mut table);
     }
 
+    if wants("churn") {
+        churn::measure(&mut table);
+    }
     if wants("keys") {
         outside::keys(&mut table);
     }
