@@ -408,7 +408,11 @@ fn with_advice(message: &str) -> String {
     let advice = [
         ("UnknownIssuer", UNKNOWN_AUTHORITY),
         // A reinstalled cluster has a new CA with the old name.
-        ("BadSignature", UNKNOWN_AUTHORITY),
+        // The library reports a short key in the same way.
+        (
+            "BadSignature",
+            "an RSA key below 2048 bits, which must be replaced, or else a certificate signed by unknown authority: download the kubeconfig again",
+        ),
         (
             "NotValidForName",
             "the server certificate is not valid for this name: set tls-server-name, or the right server, in the kubeconfig",
@@ -442,6 +446,10 @@ fn with_advice(message: &str) -> String {
             "the host name cannot be resolved: is the VPN or the DNS server up?",
         ),
     ];
+    // This error lists every algorithm that the library has.
+    let message = message
+        .split_once("Context { signature_algorithm_id")
+        .map_or(message, |(start, _)| start);
     let known = advice.iter().find(|(pattern, _)| message.contains(pattern));
     known.map_or_else(
         || message.to_owned(),
