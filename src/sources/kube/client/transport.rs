@@ -31,7 +31,8 @@ use crate::sources::timeout::{CONNECT_TIMEOUT, KEEPALIVE};
 const READ_BUFFER_BYTES: usize = 16 << 10;
 
 /// Time after which an unused connection is closed. The first lists leave dozens, with their buffers.
-const IDLE_TIMEOUT: Duration = Duration::from_secs(20);
+/// The console reads evidence again after 24 seconds, which should not cost new handshakes.
+const IDLE_TIMEOUT: Duration = Duration::from_secs(28);
 
 /// Opens a stream to a server, directly or through a proxy.
 type Dialer = BoxCloneSyncService<Uri, MaybeHttpsStream<TokioIo<TcpStream>>, BoxError>;
