@@ -29,7 +29,7 @@ const LAYERS: &[(&str, &[&str])] = &[
     ("insight",   &["domain", "inventory", "par_map"]),
     ("sources",   &["domain", "inventory", "par_map", "text_file"]),
     ("journal",   &["domain", "inventory"]),
-    ("gitops",    &["domain"]),
+    ("gitops",    &["domain", "par_map"]),
     ("redbutton", &["domain", "inventory", "insight", "journal", "gitops", "sources"]),
     ("tui",       &["domain", "inventory", "insight", "journal", "gitops", "redbutton", "text_file"]),
     ("lab",       &[]),

@@ -158,7 +158,7 @@ pub(super) async fn ask_and_plan_again<W: WorkKind>(
 }
 
 /// Gets the user's answer, and returns the time at which it was asked for.
-fn answer<W>(change: &Change<W>, is_flagged: bool) -> Result<Time, ConfirmError> {
+pub(super) fn answer<W>(change: &Change<W>, is_flagged: bool) -> Result<Time, ConfirmError> {
     let (needs, shown) = (change.needs(), Time::now());
     let has_text = !needs.typed.is_empty();
     if needs.confirmation && (has_text || !is_flagged) {
@@ -184,7 +184,7 @@ fn answer<W>(change: &Change<W>, is_flagged: bool) -> Result<Time, ConfirmError>
     }
 }
 
-fn authorize<W>(
+pub(super) fn authorize<W>(
     change: Change<W>,
     reason: &str,
     shown: Time,

@@ -10,6 +10,7 @@ mod journal_search;
 mod namespace;
 mod output;
 mod plugin;
+mod push_hook;
 mod subject;
 mod volume_operation;
 
@@ -29,8 +30,8 @@ use crate::{
     sources::config_data::SecretAccess,
 };
 use commands::{
-    actions, advise, capacity, capture, completions, config, diagnose, doctor, evidence, fix, init,
-    journal, keys, lab, mcp, new, policy, report, run, runbooks, timeline, volumes,
+    actions, advise, capacity, capture, check, completions, config, diagnose, doctor, evidence,
+    fix, init, journal, keys, lab, mcp, new, policy, report, run, runbooks, timeline, volumes,
 };
 
 /// A terminal console for SREs who run OpenShift, Argo CD, KubeVirt and Proxmox.
@@ -84,6 +85,11 @@ enum Command {
     Evidence(evidence::EvidenceArgs),
     /// Print a fix as a patch for your Git repository, or commit it
     Fix(fix::FixArgs),
+    /// Say what a push would change in the cluster, and what it would break
+    ///
+    /// It renders the Applications that the commits reach, gives each changed object a dry run, and
+    /// diagnoses the cluster as it will be. It changes nothing.
+    Check(check::CheckArgs),
     /// Run a command; unless it is approved, show its impact and ask
     ///
     /// `run` has no glass. A command on the approved list (approved.txt beside the configuration, and
@@ -254,6 +260,10 @@ async fn run_command(mut cli: Cli, view: Option<&NamedView>) -> Result<Exit, Exi
         Some(Command::Policy(args)) if args.rules => None,
         _ => dump_input::spool(&mut cli.globals)?,
     };
+    if matches!(cli.command, Some(Command::Check(_))) {
+        cli.request_timeout
+            .get_or_insert(TimeLimit(check::TIME_LIMIT));
+    }
     // only commands with a context connect to a server or write to the journal
     let ctx = || {
         let ctx = Ctx::load_with(&cli.globals, cli.request_timeout);
@@ -267,6 +277,7 @@ async fn run_command(mut cli: Cli, view: Option<&NamedView>) -> Result<Exit, Exi
         Some(Command::Diagnose(args)) => diagnose::run(args, &ctx()?, &secrets).await,
         Some(Command::Evidence(args)) => evidence::run(args, &ctx()?, &secrets).await?,
         Some(Command::Fix(args)) => fix::run(args, &ctx()?, &secrets).await,
+        Some(Command::Check(args)) => check::run(args, &ctx()?).await?,
         Some(Command::Capacity(args)) => capacity::run(args, &ctx()?).await,
         Some(Command::Advise(args)) => advise::run(args, &ctx()?).await,
         Some(Command::New(command)) => new::run(command, &ctx()?).await,

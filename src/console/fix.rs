@@ -19,8 +19,9 @@ use crate::{
         git::{self, GitChangeError, PreparedFix},
     },
     runtime::{
+        check::assess_push,
         context::Ctx,
-        fix::{FixError, FixSubject, Fixer, assess_push, can_store_checkout, store_checkout},
+        fix::{FixError, FixSubject, Fixer, can_store_checkout, store_checkout},
         git_way,
         runbooks::LazyRunbooks,
         writer::executor,
@@ -143,7 +144,7 @@ impl FixWorker {
             }
             FixJob::Edit(fix) => self.edit(*fix).await?,
             FixJob::Plan(gate, change, fix, inventory, now) => {
-                let cluster = self.fixer()?.cluster(change, &inventory, now).await;
+                let cluster = self.fixer()?.checker(&inventory).into_cluster(now);
                 let plan = gate.plan(change, &fix, &cluster).await?;
                 return Ok(FixResult::Planned(Box::new(plan)));
             }

@@ -31,6 +31,7 @@ use jiff::tz::TimeZone;
 use crate::{
     config::Sections,
     domain::{LogBook, Time},
+    gitops::CacheMode,
     runtime::{
         approvals,
         context::Ctx,
@@ -50,6 +51,7 @@ use crate::{
     },
 };
 use session::{Session, glass};
+
 pub(crate) use views::NamedView;
 
 /// Open the console
@@ -210,7 +212,7 @@ fn open(
 ) -> Result<Opened, Exit> {
     let now = ctx.now();
     if let Some(path) = &ctx.globals.dump {
-        let (dump, _) = manifests::read_dump(path, secrets).map_err(|err| {
+        let (dump, _) = manifests::read_dump(path, secrets, CacheMode::Cached).map_err(|err| {
             complain!("redbutton: {err}");
             Exit::Unreadable
         })?;

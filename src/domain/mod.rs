@@ -7,7 +7,7 @@
 mod argocd;
 pub(crate) mod cidr;
 mod command_rule;
-mod declared;
+pub(crate) mod declared;
 pub(crate) mod edit;
 mod format;
 mod freshness;

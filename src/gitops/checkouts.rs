@@ -1,6 +1,6 @@
 //! Chooses the local checkout of a repository.
 
-use std::path::PathBuf;
+use std::{path::PathBuf, sync::Arc};
 
 use serde_json::Value;
 
@@ -27,6 +27,8 @@ pub(crate) struct Checkouts {
     pub only: Option<Checkout>,
     pub charts: ChartCache,
     pub plugins: Vec<Plugin>,
+    /// The APIs that a chart is told of, such as `apps/v1` and `apps/v1/Deployment`.
+    pub api_versions: Arc<[String]>,
 }
 
 impl Checkouts {
@@ -34,6 +36,7 @@ impl Checkouts {
     pub(super) fn draft(&self, checkout: Checkout, application: &Value) -> Draft {
         let mut draft = Draft::new(checkout, Some(application));
         draft.helm = Workspace::new(&self.charts);
+        draft.helm.api_versions = self.api_versions.clone();
         draft
     }
 

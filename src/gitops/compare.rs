@@ -30,7 +30,7 @@ pub(super) fn last_key(steps: &[PathStep]) -> &str {
 
 /// Returns the field by which a strategic merge patch identifies the items of the list `key`.
 /// Without one the list is replaced, as are all lists of custom resources.
-pub(super) fn merge_key(manifest: &Value, key: &str) -> Option<&'static str> {
+pub(crate) fn merge_key(manifest: &Value, key: &str) -> Option<&'static str> {
     let group = group(manifest);
     let is_built_in = !group.contains('.') || group == "admissionregistration.k8s.io";
     match key {

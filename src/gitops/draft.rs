@@ -13,6 +13,7 @@ use serde_json::Value;
 use super::{
     charts::{StandIn, Workspace},
     checkout::Checkout,
+    defects::Defect,
     error::SourceError,
     git,
     patch::FileChange,
@@ -240,6 +241,15 @@ impl Draft {
         }
         let mut indexes = self.indexes.borrow_mut();
         Arc::clone(indexes.entry(file.into()).or_insert_with(index))
+    }
+
+    pub(super) fn defect(&self, place: &Place, message: String) -> Defect {
+        let file = place.file.clone().unwrap_or_default();
+        Defect {
+            line: self.line(&file, place),
+            file,
+            message,
+        }
     }
 
     /// Formats a place as `file:line`.

@@ -40,9 +40,7 @@ pub(crate) enum SourceError {
     ApplicationSet { object: ObjectRef, set: String },
     #[error("{what} cannot be traced to a file: {reason}")]
     Untraceable { what: String, reason: String },
-    #[error(
-        "the chart {chart} is neither in the checkout nor in the cache (`redbutton fix --fetch` pulls it)"
-    )]
+    #[error("the chart {chart} is neither in the checkout nor in the cache (`--fetch` pulls it)")]
     ChartMissing { chart: String },
     #[error(
         "{0} comes from an OCI registry and is not a Helm chart: change the files that it is built from, and push a new version"
@@ -66,6 +64,14 @@ pub(crate) enum SourceError {
         place: String,
         reason: String,
     },
+    #[error("{what} cannot be traced to a file: {tool} fails: {message}")]
+    ToolFailed {
+        what: String,
+        tool: String,
+        message: String,
+    },
+    #[error("{}:{}: {}", .0.file, .0.line, .0.message)]
+    Defect(super::defects::Defect),
     #[error("{path} leads out of the checkout")]
     Outside { path: String },
     #[error("cannot read {file}: {source}")]

@@ -52,10 +52,12 @@ pub(super) fn run_program(
 pub(crate) async fn run_remote(
     dir: &Path,
     args: &[impl AsRef<OsStr>],
+    variables: &[(&str, String)],
     timeout: Duration,
 ) -> Result<String, GitError> {
     let mut command = tokio::process::Command::from(command("git", dir, args)?);
     command
+        .envs(variables.iter().cloned())
         .env("GIT_ASKPASS", "")
         .env("GCM_INTERACTIVE", "never")
         // Without these, SSH opens the terminal for a passphrase or an unknown host key.

@@ -12,6 +12,8 @@ mod charts;
 mod checkout;
 mod checkouts;
 mod compare;
+pub(crate) mod comparison;
+mod defects;
 mod deployed;
 mod derived;
 mod diff;
@@ -29,7 +31,7 @@ mod origin;
 mod patch;
 mod place;
 mod rendering;
-mod revision;
+
 mod secret_lines;
 mod source;
 mod survey;
@@ -45,6 +47,8 @@ pub(crate) use build::{deployed_manifest, locate, patch};
 pub(crate) use charts::{CacheMode, ChartCache};
 pub(crate) use checkout::Checkout;
 pub(crate) use checkouts::Checkouts;
+pub(crate) use compare::merge_key;
+pub(crate) use defects::{Defect, header_defect, mistyped_in};
 pub(crate) use deployed::{Overlays, Release, Releases, Unrendered, without_schemas};
 pub(crate) use diff::inspect;
 pub(crate) use error::SourceError;
@@ -52,10 +56,8 @@ pub(crate) use git::GitError;
 pub(crate) use hydrate::{HelmError, run_helm};
 pub(crate) use manifest_file::ManifestFile;
 pub(crate) use patch::{FileChange, Location, Patch, PatchCheck};
-pub(crate) use revision::{Branch, ManifestDiff, Revisions};
-pub(crate) use survey::{
-    Addition, OtherSource, Reach, SourceEffect, Survey, other_sources, survey,
-};
+pub(crate) use rendering::{Build, BuildOption};
+pub(crate) use survey::{Addition, Reach, Survey, survey};
 pub(crate) use target::Target;
 
 pub(crate) use crate::text::git_url::{same_repository, without_credentials};

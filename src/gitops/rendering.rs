@@ -2,7 +2,8 @@
 
 use serde_json::Value;
 
-use super::{error::SourceError, target::Identity};
+use super::{defects::Defect, error::SourceError, target::Identity};
+use crate::domain::ObjectRef;
 
 /// A program and the arguments with which it renders a kustomization.
 pub(super) type Renderer = (&'static str, &'static str);
@@ -24,5 +25,42 @@ impl Rendering {
             object: id.object.clone(),
             searched: format!("the output of {}", self.tool),
         })
+    }
+}
+
+/// The manifests of a source, with what Argo CD needs for them.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Build {
+    pub objects: Vec<Value>,
+    /// The template of each object of a chart, or else its values file.
+    pub(super) templates: Vec<(ObjectRef, String)>,
+    /// Why Argo CD may render more, or something else.
+    pub approximation: Option<String>,
+    /// The build options without which kustomize refuses it.
+    pub needs: Vec<(BuildOption, Defect)>,
+    /// The files that look like manifests, and that Argo CD passes over.
+    pub ignored: Vec<Defect>,
+}
+
+/// An option of kustomize that Argo CD does not pass by default.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum BuildOption {
+    Helm,
+    OutsideFiles,
+}
+
+impl BuildOption {
+    pub(crate) const fn flag(self) -> &'static str {
+        match self {
+            Self::Helm => "--enable-helm",
+            Self::OutsideFiles => "--load-restrictor LoadRestrictionsNone",
+        }
+    }
+
+    pub(crate) fn is_in(self, options: &str) -> bool {
+        self.flag()
+            .rsplit(' ')
+            .next()
+            .is_some_and(|word| options.contains(word))
     }
 }

@@ -7,8 +7,9 @@ use super::{
     draft::Draft,
     error::SourceError,
     place::Place,
-    rendering::{Renderer, Rendering},
+    rendering::{Build, Renderer, Rendering},
     target::{Identity, Target},
+    traced::Traced,
 };
 use crate::domain::edit::{FieldEdit, FieldPath};
 
@@ -20,9 +21,16 @@ pub(super) trait Source {
     /// Names the parts that are not read, such as remote bases.
     fn unread(&self, draft: &Draft) -> Vec<String>;
 
-    /// Returns the files and directories of the checkout that decide its output, if only they do and
-    /// that is known without rendering it.
+    /// Returns the files and directories of the checkout that it reads, without rendering it.
     fn inputs(&self, draft: &Draft) -> Option<Vec<String>>;
+
+    /// Renders every object once. Unlike in `render`, a failure of the tool is an error.
+    fn build(&self, draft: &Draft) -> Result<Build, SourceError>;
+
+    /// Returns the objects that are written out in files, with their places.
+    fn traced(&self, _: &Draft) -> Vec<Traced> {
+        Vec::new()
+    }
 
     /// If it has a chart that cannot be rendered, returns the target as that chart's output.
     fn stand_in(&self, draft: &Draft, target: &Target<'_>) -> Option<StandIn>;

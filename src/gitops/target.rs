@@ -8,6 +8,8 @@ use crate::domain::{
     json::{items, name, text},
 };
 
+pub(super) use crate::domain::declared::manifest::{group, kind, namespace};
+
 /// A live object and the Application that manages it.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Target<'a> {
@@ -85,19 +87,6 @@ impl Identity {
             && self.group.as_ref().is_none_or(|own| own == group(manifest))
             && (wanted.is_empty() || in_namespace)
     }
-}
-
-pub(super) fn kind(manifest: &Value) -> &str {
-    text(&manifest["kind"])
-}
-
-pub(super) fn namespace(manifest: &Value) -> &str {
-    text(&manifest["metadata"]["namespace"])
-}
-
-pub(super) fn group(manifest: &Value) -> &str {
-    let parts = text(&manifest["apiVersion"]).split_once('/');
-    parts.map_or("", |(group, _)| group)
 }
 
 pub(super) fn reference(manifest: &Value) -> ObjectRef {

@@ -35,11 +35,33 @@ pub(super) fn run(command: &mut Command, root: &Path, dir: &str) -> Option<Resul
         return Some(Ok(String::from_utf8_lossy(&output.stdout).into()));
     }
     let stderr = String::from_utf8_lossy(&output.stderr);
-    let error = stderr.lines().find_map(|line| line.strip_prefix("Error: "));
-    let message = error.or_else(|| stderr.lines().find(|line| !line.starts_with('#')));
-    let message = message.unwrap_or_default();
+    let mut lines = stderr
+        .lines()
+        .skip_while(|line| !line.to_lowercase().starts_with("error: "));
+    let mut message = match lines.next() {
+        Some(line) => line["error: ".len()..].to_owned(),
+        None => stderr
+            .lines()
+            .find(|line| !line.starts_with('#'))
+            .unwrap_or_default()
+            .to_owned(),
+    };
+    // Helm and the YAML parser give the reason on further lines.
+    for line in lines
+        .take_while(|line| line.starts_with([' ', '-']) || line.ends_with(':'))
+        .take(4)
+    {
+        message = format!("{message} {}", line.trim());
+    }
+    let message = innermost(&message);
     // An error can quote a manifest.
-    if message.contains("Secret") || secret_lines(message).contains(&true) {
+    let quotes_object = ["{", "map[", "\\n", "ata:"]
+        .iter()
+        .any(|sign| message.contains(sign));
+    if message.contains("Secret") && quotes_object
+        || message.contains("literal source")
+        || secret_lines(message).contains(&true)
+    {
         return Some(Err(format!("run it in {dir} to see why")));
     }
     let message = message.replace(&format!("{}/", root.display()), "");
@@ -51,5 +73,23 @@ pub(super) fn objects(output: &str) -> Result<Vec<Value>, String> {
     match yaml::documents(output) {
         (objects, None) => Ok(objects),
         (_, Some(err)) => Err(format!("its output is not YAML: {err}")),
+    }
+}
+
+/// Leaves out the kustomizations through which kustomize came to an error.
+fn innermost(message: &str) -> &str {
+    let inner = message
+        .rsplit_once("recursed accumulation of path ")
+        .and_then(|(_, rest)| rest.split_once("': "));
+    let inner = inner
+        .map_or(message, |(_, error)| error)
+        .trim_start_matches("accumulating resources: ");
+    // It tries a file that has failed as a directory too.
+    match inner
+        .strip_prefix("accumulation err='")
+        .and_then(|rest| rest.split_once("': must build at directory"))
+    {
+        Some((of_file, _)) => of_file,
+        None => inner,
     }
 }

@@ -17,6 +17,7 @@ pub mod incidents;
 mod level;
 mod node_update;
 pub mod policy;
+pub(crate) mod push;
 pub(crate) mod pve_health;
 mod renewal;
 pub(crate) mod revisions;

@@ -25,7 +25,7 @@ pub use exec::argocd::ArgoWriter;
 pub(crate) use exec::executor::{Executor, NotStarted, Running};
 pub(crate) use exec::keeper::Keeper;
 pub use exec::kube::KubeWriter;
-pub(crate) use exec::kube::fix_dry_run::{FixDryRun, ManifestChange};
+pub(crate) use exec::kube::apply_dry_run::{ApplyDryRun, ApplyMethod, ManifestChange};
 pub use exec::proxmox::PveWriter;
 pub(crate) use exec::recover::recover_within;
 pub use exec::recover::{Readers, Settled};

@@ -20,7 +20,7 @@ const ROUNDS: usize = 3;
 /// The same for a quick scan.
 const QUICK_ROUNDS: usize = 2;
 /// Number of incidents for which a thorough scan reads more than the logs of failing containers.
-const THOROUGH_INCIDENTS: usize = 50;
+pub(crate) const THOROUGH_INCIDENTS: usize = 50;
 /// The same for a quick scan.
 pub(crate) const QUICK_INCIDENTS: usize = 10;
 /// Number of workloads of which a thorough scan reads more of the logs of a ready pod.

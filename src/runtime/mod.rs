@@ -4,6 +4,7 @@
 pub(crate) mod approvals;
 pub(crate) mod assistant;
 pub(crate) mod backends;
+pub(crate) mod check;
 pub(crate) mod cleared;
 pub(crate) mod context;
 pub(crate) mod dump_input;

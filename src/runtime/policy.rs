@@ -11,6 +11,7 @@ use super::{
 use crate::{
     config::Config,
     domain::{AnsibleSources, Guest, ObjectRef, Time},
+    gitops::CacheMode,
     insight::policy::{Extras, Judgement, Question, Suppression, judge},
     inventory::Inventory,
     sources::kube::KubeReader,
@@ -41,7 +42,7 @@ pub(crate) async fn evaluate_with_repo(
         .dump
         .as_deref()
         .filter(|_| inventory.is_unapplied());
-    if let Some(manifests) = checkout.and_then(Manifests::read) {
+    if let Some(manifests) = checkout.and_then(|path| Manifests::read(path, CacheMode::Cached)) {
         return evaluate_manifests(ctx, &manifests, namespace.as_deref(), now).judgement;
     }
     let mut inputs = policy_inputs::read(
@@ -99,7 +100,7 @@ pub(crate) fn evaluate_manifests(
     manifests.check(|inventory, extras| judge_with(ctx, inventory, extras, namespace, now))
 }
 
-fn judge_with(
+pub(super) fn judge_with(
     ctx: &Ctx,
     inventory: &Inventory,
     extras: &Extras,

@@ -1,18 +1,10 @@
 //! Plans a change again from the server, for the console and for the subcommands.
 
-use super::{
-    context::Ctx,
-    fix::{Fixer, assess_push},
-    journal,
-    snapshot::kube_settings,
-};
+use super::{check::assess_push, context::Ctx, fix::Fixer, journal, snapshot::kube_settings};
 use crate::{
     config::ConfigError,
     inventory::{Basis, Inventory},
-    redbutton::{
-        NotPlanned, OperationPlan, PlanInputs, Work,
-        git::{GitChange, GitChangeError},
-    },
+    redbutton::{NotPlanned, OperationPlan, PlanInputs, Work},
     sources::kube::{FreshReadError, KubeReader, KubeSettings},
 };
 
@@ -25,8 +17,6 @@ pub(crate) enum ReplanError {
     Plan(#[from] NotPlanned),
     #[error(transparent)]
     Config(#[from] ConfigError),
-    #[error(transparent)]
-    Git(#[from] GitChangeError),
 }
 
 /// Reads a basis into an inventory, and returns the reader that did. Without a cluster there is none.
@@ -63,9 +53,9 @@ pub(crate) async fn plan_again(
     match &mut current {
         Work::Git(plan) if shown.is_push() => {
             let cluster = Fixer::new(ctx, reader, None)?
-                .cluster(GitChange::Push, inventory, now)
-                .await;
-            **plan = plan.clone().plan_again(&cluster).await?;
+                .checker(inventory)
+                .into_cluster(now);
+            plan.plan_again(&cluster).await;
         }
         Work::Command(command) if shown.is_push() => {
             if let Some(syncs) = assess_push(ctx, reader, inventory, &command.judgement, now).await

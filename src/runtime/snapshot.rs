@@ -21,6 +21,7 @@ use super::{
 };
 use crate::{
     domain::{Freshness, Kind, LogBook, Time},
+    gitops::CacheMode,
     inventory::{Inventory, NO_CLUSTER, Part},
     sources::{
         config_data::SecretAccess,
@@ -78,7 +79,7 @@ pub(crate) async fn gather(ctx: &Ctx) -> Result<Snapshot, Exit> {
 /// Like [`gather`], with the disks and updates.
 pub(crate) async fn gather_with_hosts(ctx: &Ctx) -> Result<Snapshot, Exit> {
     match &ctx.globals.dump {
-        Some(path) => from_dump(ctx, path, &SecretAccess::NamesOnly),
+        Some(path) => from_dump(ctx, path, &SecretAccess::NamesOnly, CacheMode::Cached),
         None => read_live(ctx, ListSource::Storage, false, true)
             .await
             .map_err(print_error),
@@ -106,7 +107,7 @@ pub(crate) async fn gather_for_diagnosis(
     secrets: &SecretAccess,
 ) -> Result<Snapshot, Exit> {
     match &ctx.globals.dump {
-        Some(path) => from_dump(ctx, path, secrets),
+        Some(path) => from_dump(ctx, path, secrets, CacheMode::Cached),
         None => Ok(Snapshot {
             secrets: secrets.clone(),
             ..read_live(ctx, ListSource::WatchCache, true, true)
@@ -116,8 +117,21 @@ pub(crate) async fn gather_for_diagnosis(
     }
 }
 
-fn from_dump(ctx: &Ctx, path: &std::path::Path, secrets: &SecretAccess) -> Result<Snapshot, Exit> {
-    let (dump, manifests) = manifests::read_dump(path, secrets).map_err(|err| {
+/// Like [`gather`], for a command that may pull the charts of a checkout.
+pub(crate) async fn gather_with_charts(ctx: &Ctx, charts: CacheMode) -> Result<Snapshot, Exit> {
+    match &ctx.globals.dump {
+        Some(path) => from_dump(ctx, path, &SecretAccess::NamesOnly, charts),
+        None => gather(ctx).await,
+    }
+}
+
+fn from_dump(
+    ctx: &Ctx,
+    path: &std::path::Path,
+    secrets: &SecretAccess,
+    charts: CacheMode,
+) -> Result<Snapshot, Exit> {
+    let (dump, manifests) = manifests::read_dump(path, secrets, charts).map_err(|err| {
         complain!("redbutton: {err}");
         Exit::Unreadable
     })?;
@@ -147,6 +161,19 @@ fn print_error(err: ConnectError) -> Exit {
         );
     }
     Exit::Unreadable
+}
+
+/// Reads only the cluster's objects and the Applications, and prints nothing. Fails with the reason if
+/// the cluster gives no answer within the time of one request.
+pub(crate) async fn gather_promptly(ctx: &Ctx) -> Result<Snapshot, String> {
+    let mut ctx = ctx.clone();
+    ctx.config.proxmox.clear();
+    ctx.config.probe.clear();
+    (ctx.config.kube.no_metrics, ctx.config.kube.no_kubelet_stats) = (true, true);
+    let snapshot = read_live(&ctx, ListSource::Storage, false, true)
+        .await
+        .map_err(|err| err.to_string())?;
+    snapshot.unread(&[]).map_or(Ok(snapshot), Err)
 }
 
 /// Takes a snapshot of the live cluster without its alerts, and prints nothing.

@@ -4,6 +4,7 @@ pub(super) mod actions;
 pub(super) mod advise;
 pub(super) mod capacity;
 pub(super) mod capture;
+pub(super) mod check;
 pub(super) mod completions;
 pub(super) mod config;
 pub(super) mod diagnose;

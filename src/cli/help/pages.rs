@@ -7,7 +7,7 @@ pub(super) const GROUPS: &[(&str, &[&str])] = &[
     ("Get started", &["init", "doctor", "config", "completions", "lab"]),
     ("Find what is wrong", &["report", "diagnose", "timeline", "policy"]),
     ("Plan", &["capacity", "advise"]),
-    ("Change through Git", &["fix", "new"]),
+    ("Change through Git", &["check", "fix", "new"]),
     ("Change the cluster directly", &["run", "volumes", "journal"]),
     ("Share with a colleague or a model", &["evidence", "capture", "mcp"]),
     ("Look up", &["keys", "actions", "runbooks", "man"]),
@@ -114,6 +114,11 @@ const PAGES: &[Page] = &[
         ("redbutton advise scheduling deploy/shop/web", "Assess where a Deployment runs"),
     ]),
 
+    page("check", MEASURES, &[
+        ("redbutton check", "Check the commits that are not pushed yet"),
+        ("redbutton check --install-hook", "Have every `git push` checked"),
+        ("redbutton check --offline --base origin/main", "Check a branch in CI, without a cluster"),
+    ]),
     page("fix", DIAGNOSES, &[
         ("redbutton fix deploy/shop/web", "Print the patch, and change nothing"),
         ("redbutton fix deploy/shop/web --push", "Commit it, see what Argo CD will sync, and push"),

@@ -19,7 +19,12 @@ use crate::{
     },
     inventory::Inventory,
     journal::History,
-    runtime::{context::Ctx, fetcher::fetch, investigate::QUICK_INCIDENTS, journal},
+    runtime::{
+        context::Ctx,
+        fetcher::fetch,
+        investigate::{QUICK_INCIDENTS, THOROUGH_INCIDENTS},
+        journal,
+    },
     sources::{config_data::SecretAccess, kube::KubeReader},
     tui::{Event, EventSender},
 };
@@ -202,10 +207,19 @@ impl Scanner {
         self.needs.on_screen = Reads::plan(input, on_screen.map(|found| &***found));
         self.needs.wanted = scan.wanted();
         self.needs.sampled = sampled_logs(input.inventory, None);
-        let worst: Vec<_> = scan.worst(None).take(QUICK_INCIDENTS).cloned().collect();
+        let count = if is_large(input.inventory) {
+            QUICK_INCIDENTS
+        } else {
+            THOROUGH_INCIDENTS
+        };
+        let worst: Vec<_> = scan.worst(None).take(count).cloned().collect();
         let current = (worst, self.evidence.details.version());
         if current != self.planned {
-            self.needs.worst = Reads::plan(input, current.0.iter().map(|found| &***found));
+            let diagnoses = current.0.iter().map(|found| &***found);
+            self.needs.worst = Reads::plan(input, diagnoses.clone().take(QUICK_INCIDENTS));
+            self.needs
+                .worst
+                .add_behind_logs(input.inventory, diagnoses.skip(QUICK_INCIDENTS));
             self.planned = current;
         }
     }

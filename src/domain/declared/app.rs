@@ -75,8 +75,7 @@ impl<'a> DeclaredApp<'a> {
     }
 
     pub(crate) fn is_automated(&self) -> bool {
-        let automated = &self.manifest["spec"]["syncPolicy"]["automated"];
-        automated.is_object() && automated["enabled"] != false
+        super::manifest::auto_prune(&self.manifest).is_some()
     }
 
     /// Whether it has a sync option, such as `CreateNamespace=true`.

@@ -2,6 +2,7 @@
 
 mod app;
 pub(crate) mod application_set;
+pub(crate) mod manifest;
 mod parameters;
 pub(crate) mod repo_path;
 

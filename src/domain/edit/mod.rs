@@ -79,6 +79,42 @@ impl FieldPath {
         resources.into_iter().map(path).collect()
     }
 
+    /// Returns every scalar and empty collection in a value, with its path.
+    pub(crate) fn leaves(root: &Value) -> Vec<(Self, &Value)> {
+        let (mut found, mut pending) = (Vec::new(), vec![(Self::default(), root)]);
+        while let Some((path, value)) = pending.pop() {
+            let below = |step| Self([&path.0[..], &[step]].concat());
+            match value {
+                Value::Object(fields) if !fields.is_empty() => pending.extend(
+                    fields
+                        .iter()
+                        .rev()
+                        .map(|(key, field)| (below(PathStep::Key(key.clone())), field)),
+                ),
+                Value::Array(items) if !items.is_empty() => pending.extend(
+                    items
+                        .iter()
+                        .enumerate()
+                        .rev()
+                        .map(|(at, item)| (below(PathStep::Index(at)), item)),
+                ),
+                _ => found.push((path, value)),
+            }
+        }
+        found
+    }
+
+    /// Returns its mapping keys.
+    pub(crate) fn key_names(&self) -> Vec<&str> {
+        self.0
+            .iter()
+            .filter_map(|step| match step {
+                PathStep::Key(key) => Some(key.as_str()),
+                _ => None,
+            })
+            .collect()
+    }
+
     /// Returns the value at this path.
     pub(crate) fn get<'v>(&self, root: &'v Value) -> Option<&'v Value> {
         self.0.iter().try_fold(root, |parent, step| match step {

@@ -20,6 +20,8 @@ use crate::{
 #[derive(Clone, Debug, Default)]
 pub(in crate::gitops) struct Workspace {
     pub(in crate::gitops) cache: ChartCache,
+    /// The APIs of the cluster, as far as they are known.
+    pub(in crate::gitops) api_versions: Arc<[String]>,
     runs: Arc<Mutex<Runs>>,
 }
 
@@ -45,7 +47,7 @@ impl Workspace {
     pub(in crate::gitops) fn new(cache: &ChartCache) -> Self {
         Self {
             cache: cache.clone(),
-            runs: Arc::default(),
+            ..Self::default()
         }
     }
 

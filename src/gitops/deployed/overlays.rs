@@ -55,11 +55,12 @@ impl Overlays {
     }
 
     /// Renders the kustomizations in the directories of `files`. `dir` is canonical, and need not
-    /// be in a Git checkout. No chart is pulled, and the schemas of CRDs may be left out.
+    /// be in a Git checkout. With `only`, just those directories are rendered. The schemas of CRDs may be left out.
     pub(crate) fn render<'a>(
         dir: &Path,
         files: impl Iterator<Item = &'a str>,
         cache: &ChartCache,
+        only: Option<&BTreeSet<String>>,
     ) -> Self {
         let root = dir.ancestors().find(|root| root.join(".git").exists());
         let root = root.unwrap_or(dir);
@@ -78,7 +79,13 @@ impl Overlays {
             incomplete: Vec::new(),
         };
         let files: Vec<String> = files.map(|file| child(&all.dir, file)).collect();
-        let dirs: BTreeSet<&str> = files.iter().map(|file| parent(file)).collect();
+        let dirs: BTreeSet<&str> = files
+            .iter()
+            .map(|file| parent(file))
+            .filter(|dir| {
+                only.is_none_or(|only| only.iter().any(|one| all.in_checkout(one) == *dir))
+            })
+            .collect();
         let (mut candidates, mut included) = (Vec::new(), BTreeSet::new());
         for dir in dirs {
             let Some(file) = kustomize::file_in(&all.draft, dir) else {
@@ -106,7 +113,7 @@ impl Overlays {
         }
         for (dir, files) in candidates
             .iter()
-            .filter(|(dir, _)| !included.contains(*dir))
+            .filter(|(dir, _)| only.is_some() || !included.contains(*dir))
         {
             if let Err(err) = all.add(dir, files) {
                 all.incomplete

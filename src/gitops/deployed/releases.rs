@@ -5,18 +5,21 @@ use std::{collections::BTreeSet, path::Path};
 use serde_json::{Value, json};
 
 use super::overlays::Overlays;
-use crate::domain::{
-    edit::{FieldPath, PathStep},
-    json::{name, text},
-};
-use crate::gitops::{
-    application::AppSource,
-    checkouts::Checkouts,
-    draft::{child, file_name},
-    error::SourceError,
-    helm::{Chart, local_dependencies},
-    kustomize,
-    target::kind,
+use crate::{
+    domain::{
+        declared::manifest::is_skipped,
+        edit::{FieldPath, PathStep},
+        json::name,
+    },
+    gitops::{
+        application::AppSource,
+        checkouts::Checkouts,
+        draft::{child, file_name},
+        error::SourceError,
+        helm::{Chart, local_dependencies},
+        kustomize,
+        target::kind,
+    },
 };
 
 /// The longest name that Helm accepts for a release.
@@ -129,7 +132,9 @@ impl<'a> Releases<'a> {
         let checkout = &self.overlays.draft.checkout;
         match Chart::render_source(&self.checkouts, checkout, app, source) {
             Ok(rendered) => {
-                let deployed = rendered.into_iter().filter(|(object, _)| !is_test(object));
+                let deployed = rendered
+                    .into_iter()
+                    .filter(|(object, _)| !is_skipped(object));
                 let (objects, files) = deployed.unzip();
                 Ok(Release {
                     chart,
@@ -140,6 +145,9 @@ impl<'a> Releases<'a> {
             Err(err) => {
                 let cause = match err {
                     SourceError::Untraceable { reason, .. } => reason,
+                    SourceError::ToolFailed { tool, message, .. } => {
+                        format!("{tool} fails: {message}")
+                    }
                     other => other.to_string(),
                 };
                 let reason = format!("{what}, which is not rendered: {cause}");
@@ -164,11 +172,6 @@ impl Release {
     }
 }
 
-/// Whether only `helm test` creates an object.
-fn is_test(object: &Value) -> bool {
-    text(&object["metadata"]["annotations"]["helm.sh/hook"]).starts_with("test")
-}
-
 /// Names a release after its directory, as an ApplicationSet usually does.
 fn release_name(dir: &str) -> String {
     let name = file_name(dir).to_lowercase();
@@ -181,7 +184,11 @@ fn release_name(dir: &str) -> String {
 
 /// Follows the keys of a path through the text of a template, which is not YAML yet. It stops where
 /// the text does not tell which object or which list item is meant.
-fn line_in_template(template: &str, object: &Value, path: &FieldPath) -> usize {
+pub(in crate::gitops) fn line_in_template(
+    template: &str,
+    object: &Value,
+    path: &FieldPath,
+) -> usize {
     let lines: Vec<&str> = template.lines().collect();
     let header = format!("kind: {}", kind(object));
     let mut starts = (0..lines.len()).filter(|at| lines[*at].trim_end() == header);

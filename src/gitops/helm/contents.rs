@@ -34,13 +34,10 @@ impl Chart {
     }
 
     /// Returns the files and directories of the checkout that decide the output. It needs no cached
-    /// chart. Returns `None` if anything else may change the output, such as a version range.
+    /// chart.
     pub(in crate::gitops) fn paths(&self, draft: &Draft) -> Option<Vec<String>> {
         let contents = self.walk(draft, |_| Ok(None)).ok()?;
-        let may_be_missing = self.option(draft, "ignoreMissingValueFiles").ok()?.1 == true;
-        if may_be_missing || !contents.cached.iter().all(Remote::is_pinned) {
-            return None;
-        }
+
         let parameters = self.file_parameters.iter().map(|(_, file)| file);
         let values = self.files.iter().chain(parameters);
         let mut paths: Vec<String> = values.map(|values| values.file.clone()).collect();

@@ -19,6 +19,7 @@ use serde_json::Value;
 
 use self::render::TOOL;
 use super::{
+    Build,
     charts::{Output, StandIn},
     compare::same,
     draft::Draft,
@@ -157,6 +158,17 @@ impl Source for Chart {
 
     fn inputs(&self, draft: &Draft) -> Option<Vec<String>> {
         self.paths(draft)
+    }
+
+    fn build(&self, draft: &Draft) -> Result<Build, SourceError> {
+        let mut build = Build::default();
+        for (object, template) in self.with_templates(draft)? {
+            build
+                .templates
+                .extend(template.map(|file| (reference(&object), file)));
+            build.objects.push(object);
+        }
+        Ok(build)
     }
 
     fn stand_in(&self, draft: &Draft, target: &Target<'_>) -> Option<StandIn> {

@@ -84,11 +84,21 @@ impl Chart {
             let home = checkouts.draft(checkout.clone(), application);
             Self::in_git(checkouts, home, source, None)?
         };
-        let output = chart.run(&draft)?;
-        let values = chart.own_files().last().map(str::to_owned);
-        let values = values.or_else(|| chart.defaults_file(&draft));
+        chart.with_templates(&draft)
+    }
+
+    pub(super) fn with_templates(
+        &self,
+        draft: &Draft,
+    ) -> Result<Vec<(Value, Option<String>)>, SourceError> {
+        let output = self.run(draft)?;
+        let values = self
+            .own_files()
+            .last()
+            .map(str::to_owned)
+            .or_else(|| self.defaults_file(draft));
         let files = output.templates.into_iter().map(|template| {
-            let is_own = chart.checkout.is_none() && draft.is_file(&template);
+            let is_own = self.checkout.is_none() && draft.is_file(&template);
             is_own.then_some(template).or_else(|| values.clone())
         });
         Ok(output.rendering.objects.into_iter().zip(files).collect())
@@ -118,7 +128,11 @@ impl Chart {
         command
             .current_dir(root)
             .env("KUBECONFIG", root.join("none"));
-        let fails = |message| self.untraceable(format!("{TOOL} fails: {message}"));
+        let fails = |message| SourceError::ToolFailed {
+            what: self.describe(),
+            tool: TOOL.into(),
+            message,
+        };
         let stdout = tool::run(&mut command, root, &self.dir)
             .ok_or_else(|| self.untraceable("it is a Helm chart, and helm is not installed"))?
             .map_err(fails)?;
@@ -177,6 +191,7 @@ impl Chart {
                 let version = child(text(&resource["group"]), text(&resource["version"]));
                 versions.extend([child(&version, kind(resource)), version]);
             }
+            versions.extend(draft.helm.api_versions.iter().cloned());
             versions.compact_sort();
             versions.dedup();
         }

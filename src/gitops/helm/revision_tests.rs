@@ -6,8 +6,9 @@ use serde_json::{Value, json};
 use tempfile::TempDir;
 
 use crate::gitops::{
-    Branch, ManifestDiff, Revisions,
+    Build, CacheMode, Checkouts,
     charts::{ChartCache, Remote},
+    comparison::{AppScope, Branch, BuildError, Built, RepoDiff, Revisions, Version},
     tests::repo::{Repo, URL, is_installed},
 };
 
@@ -76,7 +77,7 @@ fn cache_with(version: &str) -> TempDir {
 
 impl Layout {
     /// Commits a file on top of the commit to which the Application is synced.
-    fn diff(&self, file: &str, text: &str, cache: Option<&TempDir>) -> ManifestDiff {
+    fn diff(&self, file: &str, text: &str, cache: Option<&TempDir>) -> Option<[Built; 2]> {
         let synced = self.repo.git(&["rev-parse", "HEAD"]);
         self.repo.write(file, text);
         let head = self.repo.commit();
@@ -98,11 +99,33 @@ impl Layout {
             name: "main".into(),
             is_default: true,
         };
-        let cache = cache.map(|dir| dir.path().into());
-        Revisions::new(self.repo.root(), &branch, &head, cache).diff(&application)
+        let charts = ChartCache {
+            dir: cache.map(|dir| dir.path().into()),
+            mode: CacheMode::Pinned,
+        };
+        let revisions = Revisions {
+            root: self.repo.root().into(),
+            base: Version::Commit(synced),
+            head: Version::Commit(head),
+            branch,
+            may_be_merged: false,
+        };
+        RepoDiff::new(
+            revisions,
+            AppScope::Cluster,
+            vec![application],
+            Checkouts {
+                charts,
+                ..Checkouts::default()
+            },
+        )
+        .unwrap()
+        .apps
+        .remove(0)
+        .builds
     }
 
-    fn remove_pvc(&self, cache: Option<&TempDir>) -> ManifestDiff {
+    fn remove_pvc(&self, cache: Option<&TempDir>) -> Option<[Built; 2]> {
         self.diff("app/values.yaml", self.without_pvc, cache)
     }
 }
@@ -112,7 +135,15 @@ fn a_cached_chart_shows_what_a_commit_removes() {
     let cache = cache_with("1.0.0");
     for layout in layouts("1.0.0") {
         let diff = layout.remove_pvc(Some(&cache));
-        let ManifestDiff::Rendered { before, after } = &diff else {
+        let Some(
+            [
+                Ok(Build {
+                    objects: before, ..
+                }),
+                Ok(Build { objects: after, .. }),
+            ],
+        ) = &diff
+        else {
             panic!("{diff:?}");
         };
         assert_eq!(before[0]["kind"], "PersistentVolumeClaim");
@@ -124,7 +155,7 @@ fn a_cached_chart_shows_what_a_commit_removes() {
 fn a_commit_to_other_files_needs_no_chart() {
     for layout in layouts("1.0.0") {
         let diff = layout.diff("other/values.yaml", "keep: false", None);
-        assert_eq!(diff, ManifestDiff::Untouched);
+        assert!(diff.is_none(), "{diff:?}");
     }
 }
 
@@ -134,7 +165,7 @@ fn a_missing_or_unpinned_chart_leaves_the_result_unknown() {
     for (version, expected) in [("1.0.0", "nor in the cache"), ("1.x", "not pinned")] {
         for layout in layouts(version) {
             let diff = layout.remove_pvc(Some(&cache));
-            let is_expected = matches!(&diff, ManifestDiff::Unknown(why) if why.contains(expected));
+            let is_expected = matches!(&diff, Some([_, Err(BuildError::Unknown(why)) | Ok(Build { approximation: Some(why), .. })]) if why.contains(expected));
             assert!(is_expected, "{diff:?}");
         }
     }

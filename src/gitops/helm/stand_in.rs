@@ -35,6 +35,7 @@ impl Chart {
         if !matches!(
             err,
             SourceError::Untraceable { .. }
+                | SourceError::ToolFailed { .. }
                 | SourceError::ChartMissing { .. }
                 | SourceError::ChartNotPulled { .. }
         ) {

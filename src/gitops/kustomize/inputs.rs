@@ -13,10 +13,12 @@ use crate::{
         redacted,
     },
     gitops::{
+        defects::Defect,
         draft::{Draft, parent},
         error::SourceError,
         helm::Chart,
         place::Place,
+        rendering::BuildOption,
     },
 };
 
@@ -47,8 +49,10 @@ pub(in crate::gitops) struct Inputs {
     pub charts: Vec<Place>,
     /// What only the network could provide, as clauses.
     pub unread: Vec<String>,
-    /// Whether a kustomization uses a file outside its directory, which kustomize refuses by default.
-    pub reaches_out: bool,
+    /// The entries that name nothing.
+    pub missing: Vec<(Place, String)>,
+    /// The entries that name a file outside their kustomization's directory, which kustomize refuses by default.
+    pub outside: Vec<(Place, String)>,
 }
 
 impl Inputs {
@@ -60,6 +64,33 @@ impl Inputs {
         let mut inputs = Self::default();
         inputs.add(draft, dir, overrides)?;
         Ok(inputs)
+    }
+
+    /// Returns the files and directories of a kustomization that may be broken, up to its first error.
+    pub(in crate::gitops) fn paths_so_far(draft: &Draft, dir: &str) -> Vec<String> {
+        let mut inputs = Self::default();
+        inputs.add(draft, dir, None).ok();
+        inputs.files.into_iter().chain(inputs.dirs).collect()
+    }
+
+    /// Returns the entries that need an option of kustomize.
+    pub(in crate::gitops) fn needs(&self, draft: &Draft) -> Vec<(BuildOption, Defect)> {
+        let charts = self.charts.iter().take(1).map(|place| {
+            (
+                BuildOption::Helm,
+                draft.defect(place, "it has helmCharts".into()),
+            )
+        });
+        let outside = self.outside.iter().map(|(place, entry)| {
+            (
+                BuildOption::OutsideFiles,
+                draft.defect(
+                    place,
+                    format!("{entry} is outside the kustomization's directory"),
+                ),
+            )
+        });
+        charts.chain(outside).collect()
     }
 
     /// Returns the directory and the inputs of each kustomization that can be built alone.
@@ -103,7 +134,10 @@ impl Inputs {
         }
         for key in REFERRING.into_iter().chain(PLUGINS) {
             let is_plugin = PLUGINS.contains(&key);
-            for entry in kustomization.get(key).flat_map(|(value, _)| paths(value)) {
+            let entries = kustomization.get(key).flat_map(|(value, place)| {
+                paths(value).into_iter().map(move |entry| (entry, place))
+            });
+            for (entry, place) in entries {
                 let mut configuration = entry.to_owned();
                 if entry.contains('\n') || entry.starts_with('{') {
                     // It is inline.
@@ -117,7 +151,12 @@ impl Inputs {
                         self.add(draft, &path, None)?;
                         continue;
                     }
-                    self.reaches_out |= !dir.is_empty() && !path.starts_with(&format!("{dir}/"));
+                    if !dir.is_empty() && !path.starts_with(&format!("{dir}/")) {
+                        self.outside.push((place.clone(), entry.into()));
+                    }
+                    if !draft.is_file(&path) && !entry.is_empty() {
+                        self.missing.push((place.clone(), entry.into()));
+                    }
                     if is_plugin {
                         configuration = draft.read(&path)?;
                     }

@@ -25,4 +25,4 @@ pub(super) use inputs::{Inputs, notes};
 pub(super) use json_patch::apply as apply_operation;
 pub(super) use merge::merge;
 pub(super) use references::{context, rename_references};
-pub(super) use render::{RENDERERS, render};
+pub(super) use render::{RENDERERS, build, render};

@@ -10,7 +10,7 @@ use crate::{
     gitops::{
         draft::{Draft, child, parent},
         error::SourceError,
-        rendering::{Renderer, Rendering},
+        rendering::{Build, Renderer, Rendering},
         tool,
     },
 };
@@ -34,47 +34,117 @@ pub(in crate::gitops) fn render(
     read: impl FnOnce() -> Result<Vec<Value>, SourceError>,
 ) -> Result<Rendering, SourceError> {
     let inputs = Inputs::of(draft, dir, overrides)?;
-    let mut tool = "kustomize build".to_owned();
-    let mut skipped = "none of kustomize, oc and kubectl is installed".to_owned();
+    let (tool, result) = attempt(
+        draft,
+        &Kustomization::load(draft, dir, overrides)?,
+        &inputs,
+        renderers,
+    )?;
+    let (objects, skipped) = match result {
+        Ok(objects) => (objects, None),
+        Err(reason) => (read()?, Some(reason.to_string())),
+    };
+    Ok(Rendering {
+        objects,
+        tool,
+        skipped,
+    })
+}
+
+/// Builds a kustomization. If kustomize cannot be run, the objects come from reading the files.
+pub(in crate::gitops) fn build(
+    draft: &Draft,
+    dir: &str,
+    overrides: Option<&FieldPath>,
+) -> Result<Build, SourceError> {
+    let inputs = Inputs::of(draft, dir, overrides)?;
+    if let Some((place, entry)) = inputs.missing.first() {
+        return Err(SourceError::Defect(
+            draft.defect(place, format!("{entry} does not exist")),
+        ));
+    }
+    let (tool, result) = attempt(
+        draft,
+        &Kustomization::load(draft, dir, overrides)?,
+        &inputs,
+        &RENDERERS,
+    )?;
+    let (objects, approximation) = match result {
+        Ok(objects) => (objects, None),
+        Err(NotBuilt::Chart(err @ SourceError::ToolFailed { .. })) => return Err(err),
+        Err(NotBuilt::Failed(message)) if !message.contains(NEEDS_PLUGIN) => {
+            return Err(SourceError::ToolFailed {
+                what: dir.into(),
+                tool,
+                message,
+            });
+        }
+        Err(reason) => match super::evaluate::trace(draft, dir, overrides) {
+            Ok(traced) => (
+                traced.into_iter().map(|object| object.value).collect(),
+                Some(reason.to_string()),
+            ),
+            Err(err @ SourceError::Yaml { .. }) => return Err(err),
+            Err(_) => {
+                return Err(SourceError::Untraceable {
+                    what: dir.into(),
+                    reason: reason.to_string(),
+                });
+            }
+        },
+    };
+    Ok(Build {
+        objects,
+        approximation,
+        needs: inputs.needs(draft),
+        ..Build::default()
+    })
+}
+
+/// A part of the errors with which kustomize refuses to run a plugin, which Argo CD may have.
+const NEEDS_PLUGIN: &str = "external plugin";
+
+#[derive(Debug, thiserror::Error)]
+enum NotBuilt {
+    #[error("none of kustomize, oc and kubectl is installed")]
+    NoTool,
+    #[error("{0}")]
+    Unread(String),
+    #[error(transparent)]
+    Chart(SourceError),
+    #[error("it fails: {0}")]
+    Failed(String),
+}
+
+/// Runs the first renderer that is installed, and returns its name with the result.
+fn attempt(
+    draft: &Draft,
+    top: &Kustomization,
+    inputs: &Inputs,
+    renderers: &[Renderer],
+) -> Result<(String, Result<Vec<Value>, NotBuilt>), SourceError> {
+    let skip = |reason| Ok(("kustomize build".into(), Err(reason)));
     if let Some(reason) = inputs.unread.first() {
-        skipped.clone_from(reason);
-    } else if let Some(err) = inputs
+        return skip(NotBuilt::Unread(reason.clone()));
+    }
+    if let Some(err) = inputs
         .charts
         .iter()
         .find_map(|entry| inflate(draft, entry).err())
     {
-        skipped = err.to_string();
-    } else {
-        let copy = tool::private_dir()?;
-        fill(
-            copy.path(),
-            draft,
-            &inputs,
-            &Kustomization::load(draft, dir, overrides)?,
-        )?;
-        for renderer in renderers {
-            let Some(result) = run(*renderer, copy.path(), dir, inputs.reaches_out) else {
-                continue;
-            };
-            tool = format!("{} {}", renderer.0, renderer.1);
-            match result {
-                Ok(objects) => {
-                    return Ok(Rendering {
-                        objects,
-                        tool,
-                        skipped: None,
-                    });
-                }
-                Err(message) => skipped = format!("it fails: {message}"),
-            }
-            break;
+        return skip(NotBuilt::Chart(err));
+    }
+    let copy = tool::private_dir()?;
+    fill(copy.path(), draft, inputs, top)?;
+    for renderer in renderers {
+        if let Some(result) = run(*renderer, copy.path(), &top.dir, !inputs.outside.is_empty()) {
+            return Ok((
+                format!("{} {}", renderer.0, renderer.1),
+                result.map_err(NotBuilt::Failed),
+            ));
         }
     }
-    Ok(Rendering {
-        objects: read()?,
-        tool,
-        skipped: Some(skipped),
-    })
+    skip(NotBuilt::NoTool)
 }
 
 /// Returns the objects or the error message, or `None` if the program is not installed.

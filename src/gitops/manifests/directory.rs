@@ -5,8 +5,10 @@ use serde_json::Value;
 use crate::{
     domain::json::text,
     gitops::{
+        defects::{HEADER, defect_in},
         draft::{Draft, child},
         error::SourceError,
+        rendering::Build,
         traced::{Traced, read_objects},
     },
 };
@@ -20,24 +22,59 @@ pub(in crate::gitops) fn is_manifest_file(file: &str) -> bool {
         .any(|end| file.ends_with(end))
 }
 
-pub(super) fn trace(draft: &Draft, dir: &str, options: &Value) -> Result<Vec<Traced>, SourceError> {
+/// Returns the files that the options select.
+pub(super) fn files(draft: &Draft, dir: &str, options: &Value) -> Result<Vec<String>, SourceError> {
     let (include, exclude) = (text(&options["include"]), text(&options["exclude"]));
+    let is_selected = |file: &&String| {
+        (is_manifest_file(file) || file.ends_with(".jsonnet"))
+            && (include.is_empty() || matches(include, file))
+            && !matches(exclude, file)
+    };
+    list(draft, dir, "", options["recurse"] == true)?
+        .iter()
+        .filter(is_selected)
+        .map(|file| draft.resolve(dir, file))
+        .collect()
+}
+
+fn has_header(contents: &str) -> bool {
+    HEADER.iter().all(|key| contents.contains(key))
+}
+
+pub(super) fn trace(draft: &Draft, dir: &str, options: &Value) -> Result<Vec<Traced>, SourceError> {
     let mut objects = Vec::new();
-    for relative in list(draft, dir, "", options["recurse"] == true)? {
-        let is_included = include.is_empty() || matches(include, &relative);
-        if !is_manifest_file(&relative) || !is_included || matches(exclude, &relative) {
-            continue;
-        }
-        let file = draft.resolve(dir, &relative)?;
-        let contents = draft.read(&file)?;
-        let is_manifest = ["apiVersion", "kind", "metadata"]
-            .iter()
-            .all(|key| contents.contains(key));
-        if is_manifest && !contents.contains(SKIP_MARKER) {
-            objects.extend(read_objects(draft, &file)?);
+    for file in files(draft, dir, options)?
+        .iter()
+        .filter(|file| is_manifest_file(file))
+    {
+        let contents = draft.read(file)?;
+        if has_header(&contents) && !contents.contains(SKIP_MARKER) {
+            objects.extend(read_objects(draft, file)?);
         }
     }
     Ok(objects)
+}
+
+/// A defect fails the source only if its file has all three fields of a manifest's header.
+pub(super) fn build(draft: &Draft, files: &[String]) -> Result<Build, SourceError> {
+    let mut build = Build::default();
+    for file in files {
+        let contents = draft.read(file)?;
+        match defect_in(file, &contents) {
+            _ if !is_manifest_file(file) => {
+                build.approximation = Some(format!("{file} is Jsonnet, which is not rendered"))
+            }
+            _ if contents.contains(SKIP_MARKER) => {}
+            defect if !has_header(&contents) => build.ignored.extend(defect),
+            Some(defect) => return Err(SourceError::Defect(defect)),
+            None => build.objects.extend(
+                read_objects(draft, file)?
+                    .into_iter()
+                    .map(|object| object.value),
+            ),
+        }
+    }
+    Ok(build)
 }
 
 /// Lists the files under `relative`, from `root`. Links to directories are not followed.

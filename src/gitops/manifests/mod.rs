@@ -15,7 +15,7 @@ use super::{
     helm::Chart,
     kustomize::{self, Inputs},
     place::Place,
-    rendering::{Renderer, Rendering},
+    rendering::{Build, Renderer, Rendering},
     source::Source,
     target::{Identity, Target},
     traced::{Layer, LayerEffect, Traced, read_objects},
@@ -105,15 +105,39 @@ impl Source for Manifests {
     }
 
     fn inputs(&self, draft: &Draft) -> Option<Vec<String>> {
-        let Self::Kustomization { dir, overrides } = self else {
-            return None;
+        let inputs = match self {
+            Self::File(file) => return Some(vec![file.clone()]),
+            Self::Directory { dir, options } => return directory::files(draft, dir, options).ok(),
+            Self::Kustomization { dir, overrides } => {
+                Inputs::of(draft, dir, overrides.as_ref()).ok()?
+            }
         };
-        let inputs = Inputs::of(draft, dir, overrides.as_ref()).ok()?;
         let mut paths: Vec<String> = inputs.files.into_iter().chain(inputs.dirs).collect();
         for entry in &inputs.charts {
-            paths.extend(Chart::of_entry(draft, entry).ok()?.paths(draft)?);
+            paths.extend(
+                Chart::of_entry(draft, entry)
+                    .ok()
+                    .and_then(|chart| chart.paths(draft))
+                    .unwrap_or_default(),
+            );
         }
-        inputs.unread.is_empty().then_some(paths)
+        Some(paths)
+    }
+
+    fn build(&self, draft: &Draft) -> Result<Build, SourceError> {
+        match self {
+            Self::Kustomization { dir, overrides } => {
+                kustomize::build(draft, dir, overrides.as_ref())
+            }
+            Self::Directory { dir, options } => {
+                directory::build(draft, &directory::files(draft, dir, options)?)
+            }
+            Self::File(file) => directory::build(draft, std::slice::from_ref(file)),
+        }
+    }
+
+    fn traced(&self, draft: &Draft) -> Vec<Traced> {
+        self.trace(draft).unwrap_or_default()
     }
 
     fn stand_in(&self, draft: &Draft, target: &Target<'_>) -> Option<StandIn> {

@@ -184,7 +184,7 @@ pub(in crate::gitops) fn parameter_file(draft: &Draft, source: &AppSource) -> Op
     ))
 }
 
-pub(in crate::gitops) fn untraceable(source: &AppSource, reason: &str) -> SourceError {
+fn untraceable(source: &AppSource, reason: &str) -> SourceError {
     SourceError::Untraceable {
         what: source.describe(),
         reason: reason.into(),

@@ -44,3 +44,8 @@ pub(crate) fn survey(directory: &Path) -> Survey {
         top: Some(top),
     }
 }
+
+/// Like [`survey`], with a directory as the top of the repository.
+pub(in crate::gitops) fn declared_in(root: &Path) -> Vec<Declared> {
+    placement::place(&files::read(root, root.join(".git").exists()).documents, "")
+}

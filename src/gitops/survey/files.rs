@@ -11,6 +11,7 @@ use serde_json::Value;
 use crate::{
     domain::{Documents, application_set::parameter_files, repo_path::inside},
     gitops::{
+        deployed::without_schemas,
         draft::{child, file_name, parent},
         git,
         kustomize::is_file as is_kustomization,
@@ -54,7 +55,7 @@ pub(super) fn read(root: &Path, is_checkout: bool) -> Files {
         let is_object = text.contains("apiVersion") || is_kustomization(path);
         let may_be_json_patch = text.contains("op:") || text.contains("\"op\"");
         if is_object || may_be_json_patch {
-            let (documents, error) = yaml::documents(&text);
+            let (documents, error) = yaml::documents(&without_schemas(&text).unwrap_or(text));
             let error = error.filter(|_| is_object);
             files.unread.extend(error.map(|_| path.clone()));
             let documents = documents.into_iter().flat_map(unlisted);
@@ -95,7 +96,7 @@ fn contents(root: &Path, path: &str, unread: &mut Vec<String>) -> Option<String>
 }
 
 /// Returns the items of a List, or else the document.
-fn unlisted(mut document: Value) -> Vec<Value> {
+pub(in crate::gitops) fn unlisted(mut document: Value) -> Vec<Value> {
     let is_list = kind(&document).ends_with("List");
     match document.get_mut("items") {
         Some(Value::Array(items)) if is_list => std::mem::take(items),
@@ -134,4 +135,10 @@ fn walk(root: &Path, is_partial: &mut bool) -> BTreeSet<String> {
         }
     }
     paths
+}
+
+/// Lists the files of a directory that stands for a repository.
+pub(in crate::gitops) fn list(root: &Path) -> BTreeSet<String> {
+    let listed = root.join(".git").exists().then(|| tracked(root)).flatten();
+    listed.unwrap_or_else(|| walk(root, &mut false))
 }

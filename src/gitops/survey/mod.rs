@@ -1,8 +1,8 @@
-//! Lists the objects that a directory declares, and finds what new or changed files reach.
+//! Lists the objects that a directory declares, and finds what new files reach.
 
 mod declared;
 mod files;
-mod others;
+
 mod patches;
 mod placement;
 mod project;
@@ -10,6 +10,10 @@ mod reach;
 
 pub(crate) use self::{
     declared::{Survey, survey},
-    others::{OtherSource, SourceEffect, other_sources},
     reach::{Addition, Reach},
+};
+
+pub(super) use self::{
+    declared::declared_in,
+    files::{list as list_files, unlisted},
 };

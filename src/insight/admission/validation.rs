@@ -17,8 +17,8 @@ pub(crate) fn new_violation(pods: [&Value; 2]) -> Option<String> {
 fn violations(pod: &Value) -> Vec<String> {
     let of_container = |container: &Value| {
         let name = text(&container["name"]);
-        let conflicts =
-            conflicts(pod, container).map(|conflict| format!("{name} would have {conflict}"));
+        let conflicts = conflicts(pod, container)
+            .map(|conflict| format!("container {name} would have {conflict}"));
         conflicts
             .chain(requests_above_limits(container))
             .collect::<Vec<_>>()
@@ -77,7 +77,7 @@ fn conflicts(pod: &Value, container: &Value) -> impl Iterator<Item = &'static st
             escalates && context["allowPrivilegeEscalation"] == false,
         ),
         (
-            "a Bidirectional mount although it is not privileged",
+            "mountPropagation: Bidirectional although it is not privileged",
             !is_privileged
                 && mounts
                     .iter()

@@ -6,7 +6,7 @@
 //!
 //! The rules add findings, and `conclude` turns them into causes. Each layer imports only those before
 //! it: `runbook`, `logs` and `spec`; `engine`; `lookup`; `compare`; `rules`; `conclude`; `reads`,
-//! `review`, `inside` and `trail`. Rules call each other recursively, as from a pod to its PVC to the
+//! `preview`, `review`, `inside` and `trail`. Rules call each other recursively, as from a pod to its PVC to the
 //! provisioner's pod.
 
 pub(crate) mod cause_groups;
@@ -20,6 +20,7 @@ mod input;
 pub(crate) mod inside;
 mod logs;
 mod lookup;
+pub(crate) mod preview;
 mod reads;
 mod review;
 mod rules;

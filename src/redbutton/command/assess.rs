@@ -79,20 +79,25 @@ impl Assessment {
         reached.anywhere || reached.depends_on_cluster()
     }
 
-    /// Whether the command is a push that reaches data, and [`Self::of_push`] may narrow that down.
-    pub(crate) fn depends_on_git(&self, judgement: &Judgement) -> bool {
-        let data = self.data();
-        typed_push(judgement).is_some() && (data.reaches_data() || data.all_pvcs().next().is_some())
-    }
-
     /// Plans the syncs that a push causes, as for the push of a fix. It asks the remote and renders
     /// manifests. Returns `None` if what is pushed cannot be found out.
     pub(crate) async fn of_push(judgement: &Judgement, cluster: &ClusterState) -> Option<Self> {
         let syncs = typed_push(judgement)?.plan(cluster).await?;
-        Some(Self::Unplanned(Box::new(Reach {
+        Some(Self::of_syncs(syncs))
+    }
+
+    /// The assessment of a push that causes these syncs. No approval covers one that has failed its check.
+    pub(crate) fn of_syncs(syncs: OperationPlan) -> Self {
+        let approval = if syncs.fails_check() {
+            Approval::Ignored
+        } else {
+            Approval::Possible
+        };
+        Self::Unplanned(Box::new(Reach {
             is_push: true,
+            approval,
             ..Reach::new(syncs)
-        })))
+        }))
     }
 
     /// Plans a command, or else finds the data within its reach.
@@ -185,6 +190,9 @@ impl Assessment {
     pub(crate) fn with_rules(mut self, rules: &Rules) -> Self {
         match &mut self {
             Self::Planned(plan) => plan.apply_rules(rules),
+            Self::Unplanned(reach) if reach.is_push => {
+                reach.effect.cool_down_seconds = rules.cool_down()
+            }
             Self::Unplanned(reach) => reach
                 .parts
                 .iter_mut()

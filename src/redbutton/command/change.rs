@@ -125,7 +125,9 @@ impl TypedCommand {
         };
         let mut impact = verdict_lines(judgement);
         // no approval covers this
-        if judgement.verdict == Verdict::Allowed && (volumes.reaches_data() || effect.has_loss()) {
+        if judgement.verdict == Verdict::Allowed
+            && (volumes.reaches_data() || effect.has_loss() || effect.fails_check())
+        {
             impact.clear();
         }
         impact.extend(effect.impact.iter().cloned());
@@ -149,6 +151,7 @@ impl TypedCommand {
             },
             cool_down_seconds: parts()
                 .map(|part| part.needs().cool_down)
+                .chain(assessment.push().map(|syncs| syncs.cool_down_seconds))
                 .max()
                 .unwrap_or(0),
             ..Summary::new(Summary::COMMAND, route, tier, "")

@@ -1,7 +1,9 @@
 //! A typed command that has passed the gate, and which commands the gate asks about.
 
 use super::{Judgement, TypedCommand, Verdict};
-use crate::redbutton::{Authorized, Executor, NotStarted, OperationPlan, Running};
+use crate::redbutton::{
+    Authorized, Executor, NotStarted, OperationPlan, Running, git::hook::CHECKED_VARIABLE,
+};
 
 /// A command that may run. Running it consumes it.
 pub(crate) type ClearedCommand = Authorized<TypedCommand>;
@@ -21,6 +23,20 @@ impl ClearedCommand {
     /// Whether the command may change something, and so is written to the journal.
     pub(crate) fn is_recorded(&self) -> bool {
         !self.authorization().summary().is_read_only
+    }
+
+    /// The variable that keeps the pre-push hook from asking about a checked push again.
+    pub(crate) fn environment(&self) -> Option<(&'static str, String)> {
+        Some((
+            CHECKED_VARIABLE,
+            self.work()
+                .assessment
+                .push()?
+                .premises
+                .push
+                .checked_refs
+                .join(" "),
+        ))
     }
 
     /// The context for which the command was cleared.

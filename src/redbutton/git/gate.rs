@@ -44,15 +44,16 @@ impl GitPlan {
         }
     }
 
+    /// Whether it is a push that has failed its check.
+    pub(crate) fn is_certain_to_fail(&self) -> bool {
+        self.syncs().is_some_and(OperationPlan::fails_check)
+    }
+
     /// Plans the syncs of the same commits for another state of the cluster.
-    pub(crate) async fn plan_again(
-        mut self,
-        cluster: &ClusterState,
-    ) -> Result<Self, GitChangeError> {
+    pub(crate) async fn plan_again(&mut self, cluster: &ClusterState) {
         if let GitStep::Push(push, syncs) = &mut self.step {
-            **syncs = syncs::of_fix(push, &self.fix, cluster).await?;
+            **syncs = syncs::of_fix(push, &self.fix, cluster).await;
         }
-        Ok(self)
     }
 
     /// Describes it for the gate.
@@ -81,7 +82,7 @@ impl GitGate {
             GitChange::Commit => GitStep::Commit,
             GitChange::Push => {
                 let push = Push::read(&fix.patch.location).await?;
-                let syncs = syncs::of_fix(&push, fix, cluster).await?;
+                let syncs = syncs::of_fix(&push, fix, cluster).await;
                 GitStep::Push(push.into(), syncs.into())
             }
         };

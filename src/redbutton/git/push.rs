@@ -5,8 +5,11 @@ use std::{
     time::Duration,
 };
 
-use super::GitChangeError;
-use crate::gitops::{Branch, Checkout, GitError, Location, git, without_credentials};
+use super::{
+    GitChangeError,
+    hook::{CHECKED_VARIABLE, checked_ref},
+};
+use crate::gitops::{Checkout, GitError, Location, comparison::Branch, git, without_credentials};
 
 /// The time in which the remote must list its branches.
 pub(super) const LIST_TIMEOUT: Duration = Duration::from_secs(20);
@@ -101,13 +104,18 @@ impl Push {
         let head = head.trim().to_owned();
         let remote = checkout.remote_for(&url)?.unwrap_or_else(|| url.clone());
         let default = remote_branch(root, &remote, "HEAD").await.ok();
+        let configured = checkout
+            .remotes()?
+            .into_iter()
+            .filter_map(|(name, url)| (name == remote).then_some(url));
+        let urls = configured.chain([url.clone()]).collect();
         Ok(Self {
             root: root.into(),
-            urls: vec![url.clone()],
+            urls: vec![url],
             commits: commits(root, base, &head)?,
             remote,
             branch: Branch {
-                urls: vec![url],
+                urls,
                 name: branch.into(),
                 is_default: default.is_none_or(|(name, _)| name == branch),
             },
@@ -139,7 +147,8 @@ impl Push {
 
     /// Pushes the commits.
     pub(super) async fn send(&self) -> Result<(), GitError> {
-        let sent = git::run_remote(&self.root, &self.arguments(), PUSH_TIMEOUT).await;
+        let checked = [(CHECKED_VARIABLE, checked_ref(&self.head, &self.branch.name))];
+        let sent = git::run_remote(&self.root, &self.arguments(), &checked, PUSH_TIMEOUT).await;
         sent.map(drop)
     }
 }
@@ -192,7 +201,7 @@ async fn remote_branch(
         branch => format!("refs/heads/{branch}"),
     };
     let args = ["ls-remote", "--symref", "--", remote, &reference];
-    let listing = git::run_remote(root, &args, LIST_TIMEOUT).await?;
+    let listing = git::run_remote(root, &args, &[], LIST_TIMEOUT).await?;
     let (mut branch, mut commit) = (reference.strip_prefix("refs/heads/"), None);
     // The pattern also matches longer names that end in it.
     let entries = listing.lines().filter_map(|line| line.split_once('\t'));

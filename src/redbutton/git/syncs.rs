@@ -1,36 +1,43 @@
 //! The automatic syncs that a push causes.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    path::PathBuf,
-};
+use std::sync::Arc;
 
-use serde_json::Value;
-use tokio::task::spawn_blocking;
+use futures::future::BoxFuture;
 
-use super::{GitChangeError, PreparedFix, generators, push::Push};
+use super::{PreparedFix, hook::checked_ref, push::Push};
 use crate::{
-    domain::{App, Key, ObjectRef, Profile, Time},
-    gitops::{ManifestDiff, Revisions},
+    domain::{ObjectRef, Profile, Time},
+    gitops::comparison::{AppDiff, Revisions, Version},
     inventory::Inventory,
     redbutton::{
-        OperationPlan,
-        planner::{impact::reach::app_set_of, push::PushPlanner},
+        ImpactLevel, ImpactLine, OperationPlan,
+        model::plan::PushFacts,
+        planner::push::{PushPlanner, Unknowns},
     },
 };
+
+/// What the check of a push has found.
+#[derive(Default)]
+pub(crate) struct CheckedPush {
+    pub apps: Vec<AppDiff>,
+    /// The Applications and ApplicationSets that may follow the branch, and were not read.
+    pub unread: Vec<ObjectRef>,
+    pub failures: Vec<String>,
+    /// The failures that recreating their object ends.
+    pub immutable: Vec<(ObjectRef, String)>,
+    pub warnings: Vec<String>,
+    pub not_checked: Vec<String>,
+}
+
+type Check = dyn Fn(Revisions) -> BoxFuture<'static, Result<CheckedPush, String>> + Send + Sync;
 
 /// The cluster that a push may reach. Whatever it lacks is treated as a possible loss.
 #[derive(Clone)]
 pub(crate) struct ClusterState {
     pub inventory: Inventory,
     pub profile: Profile,
-    /// The manifests of the Applications with auto-sync.
-    pub applications: BTreeMap<Key, Value>,
-    /// The manifests of the ApplicationSets that [`Self::app_sets`] lists.
-    pub sets: BTreeMap<Key, Value>,
-    /// The directory of the Helm charts that were pulled.
-    pub chart_cache: Option<PathBuf>,
     pub now: Time,
+    pub check: Option<Arc<Check>>,
 }
 
 impl ClusterState {
@@ -39,17 +46,9 @@ impl ClusterState {
         Self {
             inventory: Inventory::new(),
             profile: Profile::default(),
-            applications: BTreeMap::new(),
-            sets: BTreeMap::new(),
-            chart_cache: None,
             now: Time::now(),
+            check: None,
         }
-    }
-
-    /// The ApplicationSets that generate Applications.
-    pub(crate) fn app_sets(inventory: &Inventory) -> BTreeSet<ObjectRef> {
-        let apps = inventory.apps.iter();
-        apps.filter_map(|app| app_set_of(app)).collect()
     }
 }
 
@@ -58,68 +57,118 @@ pub(super) async fn of_fix(
     push: &Push,
     fix: &PreparedFix,
     cluster: &ClusterState,
-) -> Result<OperationPlan, GitChangeError> {
-    let pushes = std::slice::from_ref(push);
-    plan(pushes, &fix.proposal.object, fix.app.as_ref(), cluster).await
+) -> OperationPlan {
+    plan(
+        std::slice::from_ref(push),
+        &fix.proposal.object,
+        fix.app.as_ref(),
+        cluster,
+    )
+    .await
 }
 
-/// Plans the sync of every Application that follows a pushed branch. `object` is what the push is
+/// Checks pushes, and plans the sync of every Application that they reach. `object` is what they are
 /// about, and `app` is its Application.
 pub(super) async fn plan(
     pushes: &[Push],
     object: &ObjectRef,
     app: Option<&ObjectRef>,
     cluster: &ClusterState,
-) -> Result<OperationPlan, GitChangeError> {
-    let (pushes, cluster) = (pushes.to_vec(), cluster.clone());
-    let (object, app) = (object.clone(), app.cloned());
-    // rendering blocks on Git, kustomize and Helm
-    let task = spawn_blocking(move || {
-        let mut planner = PushPlanner::new(&cluster.inventory, &cluster.profile, cluster.now);
-        for push in &pushes {
-            add_syncs(&mut planner, push, app.as_ref(), &cluster);
-            add_app_sets(&mut planner, push, &cluster);
-        }
-        planner.finish(&object, app.as_ref())
-    });
-    Ok(task.await?)
-}
-
-fn add_syncs(
-    planner: &mut PushPlanner<'_>,
-    push: &Push,
-    fixed: Option<&ObjectRef>,
-    cluster: &ClusterState,
-) {
-    let charts = cluster.chart_cache.clone();
-    let mut revisions = Revisions::new(&push.root, &push.branch, &push.head, charts);
-    let follows = |app: &App| {
-        let mut sources = app.sources.iter();
-        sources.any(|source| push.branch.is_followed_by(&source.repo, &source.revision))
-    };
-    for app in cluster.inventory.apps.iter().filter(|app| follows(app)) {
-        if app.auto_sync.is_some() {
-            let diff = match cluster.applications.get(&app.meta.key) {
-                Some(application) => revisions.diff(application),
-                None => ManifestDiff::Unknown("the Application could not be read".into()),
-            };
-            planner.add_automatic(app, &diff);
-        } else if fixed == Some(&app.reference()) {
-            planner.add_manual(app);
-        }
-    }
-}
-
-/// An ApplicationSet acts on a push whether or not its Applications have auto-sync.
-fn add_app_sets(planner: &mut PushPlanner<'_>, push: &Push, cluster: &ClusterState) {
-    for set in ClusterState::app_sets(&cluster.inventory) {
-        let reason = match cluster.sets.get(&set.key) {
-            None => "its generators could not be read",
-            Some(read) if generators::may_change(push, &read["spec"]["generators"]) => {
-                "the push may change what its generators find"
-            }
-            Some(_) => continue,
+) -> OperationPlan {
+    let mut planner = PushPlanner::new(
+        &cluster.inventory,
+        &cluster.profile,
+        cluster.now,
+        Unknowns::MayDelete,
+    );
+    let (mut lines, mut facts) = (Vec::new(), PushFacts::default());
+    for push in pushes {
+        let Some(check) = &cluster.check else { break };
+        let base = if push.base.is_empty() {
+            Version::Empty
+        } else {
+            Version::Commit(push.base.clone())
         };
-        planner.add_app_set(set, reason);
+        let revisions = Revisions {
+            root: push.root.clone(),
+            base,
+            head: Version::Commit(push.head.clone()),
+            branch: push.branch.clone(),
+            may_be_merged: false,
+        };
+        let checked = match check(revisions).await {
+            Ok(checked) => checked,
+            Err(reason) => {
+                planner.add_unchecked(object.clone(), &reason);
+                continue;
+            }
+        };
+        checked.apps.iter().for_each(|diff| planner.add(diff, app));
+        checked
+            .unread
+            .iter()
+            .for_each(|unread| planner.add_unread(unread));
+        facts
+            .checked_refs
+            .push(checked_ref(&push.head, &push.branch.name));
+        // The notes of a fix say that its own object has to be recreated.
+        facts.failures.extend(
+            checked
+                .immutable
+                .into_iter()
+                .filter(|(other, _)| other != object)
+                .map(|(_, text)| text)
+                .chain(checked.failures),
+        );
+        lines.extend(
+            checked
+                .warnings
+                .into_iter()
+                .map(|text| ImpactLine::new(ImpactLevel::Caution, text)),
+        );
+        lines.extend(
+            checked
+                .not_checked
+                .into_iter()
+                .map(|text| ImpactLine::new(ImpactLevel::Unknown, text)),
+        );
     }
+    let failures = facts.failures.iter().map(|text| {
+        let mut line = ImpactLine::new(ImpactLevel::Caution, format!("it fails the check: {text}"));
+        line.first_view.is_loss = true;
+        line
+    });
+    let mut plan = planner.finish(object, app);
+    plan.impact.splice(0..0, failures.chain(lines));
+    *plan.premises.push = facts;
+    plan.sort();
+    plan
+}
+
+/// Plans only what a push is known to delete.
+pub(crate) fn known_losses(
+    apps: &[AppDiff],
+    inventory: &Inventory,
+    profile: &Profile,
+    now: Time,
+) -> OperationPlan {
+    let mut planner = PushPlanner::new(inventory, profile, now, Unknowns::AreLeftOut);
+    apps.iter().for_each(|diff| planner.add(diff, None));
+    planner.into_plan()
+}
+
+/// Plans the deletion of objects with data, in a cluster that was not read.
+pub(crate) fn unchecked_losses(objects: impl Iterator<Item = ObjectRef>) -> OperationPlan {
+    let ClusterState {
+        inventory,
+        profile,
+        now,
+        ..
+    } = ClusterState::unread();
+    let mut planner = PushPlanner::new(&inventory, &profile, now, Unknowns::AreLeftOut);
+    for object in objects {
+        let reason = format!("Argo CD prunes {object}, and the cluster was not read");
+        planner.add_unchecked(object, &reason);
+    }
+    planner.into_plan()
 }

@@ -1,7 +1,7 @@
 //! Plans a typed `git push`. Git's own dry run says which branches it moves, because that depends on
 //! the configuration of the checkout.
 
-use std::{collections::BTreeSet, env, path::PathBuf};
+use std::{env, path::PathBuf};
 
 use super::{
     ClusterState,
@@ -74,14 +74,10 @@ impl TypedPush {
 
     /// Plans the syncs that it causes. Returns `None` if what it pushes cannot be found out.
     pub(in crate::redbutton) async fn plan(&self, cluster: &ClusterState) -> Option<OperationPlan> {
-        let mut pushes = self.dry_run().await?;
-        for push in &mut pushes {
-            let aliases = aliases(push, cluster);
-            push.branch.urls.extend(aliases);
-        }
+        let pushes = self.dry_run().await?;
         let name = pushes.first().map_or("HEAD", |push| &push.branch.name);
         let branch = ObjectRef::new("Branch", "", name);
-        let mut plan = syncs::plan(&pushes, &branch, None, cluster).await.ok()?;
+        let mut plan = syncs::plan(&pushes, &branch, None, cluster).await;
         plan.impact = push_impact(&pushes, &plan);
         Some(plan)
     }
@@ -95,7 +91,7 @@ impl TypedPush {
         }
         let mut arguments = vec!["push", "--dry-run", "--porcelain", "--no-verify"];
         arguments.extend(self.arguments.iter().map(String::as_str));
-        let report = git::run_remote(&self.directory, &arguments, LIST_TIMEOUT).await;
+        let report = git::run_remote(&self.directory, &arguments, &[], LIST_TIMEOUT).await;
         let report = report.ok()?;
         let (mut url, mut pushes) = (None, Vec::new());
         for line in report.lines() {
@@ -118,20 +114,4 @@ impl TypedPush {
         }
         url.map(|_| pushes)
     }
-}
-
-/// Argo CD may know the repository by another URL. Returns the URLs of the Applications that it has
-/// compared with a commit of this checkout.
-fn aliases(push: &Push, cluster: &ClusterState) -> Vec<String> {
-    let mut compared = BTreeSet::new();
-    for app in cluster.inventory.apps.iter() {
-        let urls = app.sources.iter().map(|source| &*source.repo);
-        compared.extend(urls.zip(app.revision.split(',').map(str::trim)));
-    }
-    let is_here = |commit: &str| {
-        commit.bytes().all(|byte| byte.is_ascii_hexdigit())
-            && git::run(&push.root, &["cat-file", "-e", commit]).is_ok()
-    };
-    let known = compared.into_iter().filter(|(_, commit)| is_here(commit));
-    known.map(|(url, _)| url.to_owned()).collect()
 }

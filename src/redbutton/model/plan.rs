@@ -113,6 +113,15 @@ pub(in crate::redbutton) struct Premises {
     pub guided: Option<GuidedRequest>,
     /// Whether it is a command that selects its objects in all namespaces.
     pub has_all_namespaces: bool,
+    pub push: Box<PushFacts>,
+}
+
+/// What the check of a push has established.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(in crate::redbutton) struct PushFacts {
+    /// The commits with their branches, which the hook need not check again.
+    pub checked_refs: Vec<String>,
+    pub failures: Vec<String>,
 }
 
 /// How well it is known that a change deletes a PVC, best first.

@@ -13,16 +13,25 @@ use super::{
 };
 use crate::{
     domain::{
-        App, AppResource, AppVia, Freshness, Health, Key, Kind, Object, ObjectRef, Profile,
+        App, AppResource, AppVia, Freshness, Health, Key, Kind, Meta, Object, ObjectRef, Profile,
         Quantity, SyncStatus, Text, Time,
-        json::{items, text},
+        declared::manifest::{destination_cluster, namespace, object_of},
+        distinct,
+        json::{items, name, text, texts},
     },
-    gitops::ManifestDiff,
+    gitops::{
+        Build,
+        comparison::{AppDiff, Built},
+    },
     inventory::Inventory,
     redbutton::{
         DataAtRisk, ImpactLevel, OperationPlan, SyncOptions, Target, Tier,
         exec::argocd::manifests::Rendered,
-        model::app_preview::{FORCE, Preview, PushedChange},
+        git::app_set_of,
+        model::{
+            app_preview::{FORCE, Preview, PushedChange},
+            data_effect::{DataEffect, DeletedPvc},
+        },
         operation::{AppOperation, Operation},
     },
 };
@@ -36,6 +45,16 @@ pub(in crate::redbutton) struct PushPlanner<'a> {
     plan: OperationPlan,
     /// The Applications whose own spec the push may change.
     redefined: BTreeSet<Key>,
+    unknowns: Unknowns,
+}
+
+/// How an Application counts whose manifests could not be rendered.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(in crate::redbutton) enum Unknowns {
+    /// For a push through the gate, which calls nothing harmless that it has not computed.
+    MayDelete,
+    /// For the hook, which names them. A question at every push would teach the user to skip it.
+    AreLeftOut,
 }
 
 impl<'a> PushPlanner<'a> {
@@ -43,6 +62,7 @@ impl<'a> PushPlanner<'a> {
         inventory: &'a Inventory,
         profile: &'a Profile,
         now: Time,
+        unknowns: Unknowns,
     ) -> Self {
         let context = inventory.identity.context.to_string();
         Self {
@@ -54,32 +74,191 @@ impl<'a> PushPlanner<'a> {
                 context,
             ),
             redefined: BTreeSet::new(),
+            unknowns,
         }
     }
 
-    /// Adds an Application that follows the branch and has no auto-sync.
-    pub(in crate::redbutton) fn add_manual(&mut self, app: &App) {
-        let name = app.meta.name();
-        let text = format!("Argo CD app {name} deploys this at its next manual sync");
-        self.plan.add_impact(ImpactLevel::Plain, text);
-    }
-
-    /// Adds an Application that follows the branch with auto-sync.
-    pub(in crate::redbutton) fn add_automatic(&mut self, app: &App, diff: &ManifestDiff) {
-        let prune = app.auto_sync.is_some_and(|auto| auto.prune);
-        let (before, after) = match diff {
-            ManifestDiff::Untouched => return,
-            ManifestDiff::Unknown(reason) => return self.add_unknown(app.clone(), prune, reason),
-            ManifestDiff::Rendered { before, after } => (before, after),
+    /// Adds what a push means for an Application or an ApplicationSet. `fixed` is the Application of a fix.
+    pub(in crate::redbutton) fn add(&mut self, diff: &AppDiff, fixed: Option<&ObjectRef>) {
+        // The sync of its parent prunes one that is removed.
+        let Some(builds) = diff
+            .backlog
+            .as_ref()
+            .or(diff.builds.as_ref())
+            .filter(|_| !diff.new.is_null() && !diff.cannot_sync())
+        else {
+            return;
         };
-        let mut deployed = app.resources.iter().filter(|it| !it.hook && !it.prune);
-        if let Some(missing) = deployed.find(|it| manifest_of(app, it, before).is_none()) {
-            let (kind, name) = (&missing.kind, &missing.name);
-            let reason = format!("Argo CD renders {kind} {name}, but the checkout does not");
-            return self.add_unknown(app.clone(), prune, &reason);
+        if diff.is_set() {
+            return self.add_generated(diff, builds);
         }
+        let is_it = |app: &&Arc<App>| {
+            app.meta.name() == diff.name()
+                && app.namespace_there() == namespace(&diff.old)
+                && text(&diff.old["metadata"]["uid"]) == &*app.meta.uid
+        };
+        let mut app = match self.inventory.apps.iter().find(is_it) {
+            Some(live) => App::clone(live),
+            None if builds[1].is_err() && diff.old.is_null() => return,
+            // A new Application may take over objects that exist.
+            None => App {
+                meta: Meta {
+                    key: object_of(&diff.new).key,
+                    ..Meta::default()
+                },
+                server: destination_cluster(&diff.new).into(),
+                sync: SyncStatus::OutOfSync,
+                ..App::default()
+            },
+        };
+        let Some(prune) = diff.auto_prune() else {
+            if fixed == Some(&app.reference()) {
+                self.plan.add_impact(
+                    ImpactLevel::Plain,
+                    format!(
+                        "Argo CD app {} deploys this at its next manual sync",
+                        diff.name()
+                    ),
+                );
+            }
+            return;
+        };
+        app.sync_options = distinct(
+            app.sync_options.into_iter().chain(
+                texts(&diff.new["spec"]["syncPolicy"]["syncOptions"])
+                    .into_iter()
+                    .map(Text::from),
+            ),
+        )
+        .collect();
+        match builds {
+            [_, Err(err)] => self.add_unknown(app, prune, &err.to_string()),
+            [
+                _,
+                Ok(Build {
+                    approximation: Some(reason),
+                    ..
+                }),
+            ] if self.unknowns == Unknowns::MayDelete || !diff.shows_removals() => {
+                self.add_unknown(app, prune, reason)
+            }
+            [before, Ok(after)] => self.add_rendered(
+                app,
+                prune,
+                before
+                    .as_ref()
+                    .ok()
+                    .filter(|before| before.approximation == after.approximation)
+                    .map(|it| &it.objects[..]),
+                &after.objects,
+            ),
+        }
+    }
+
+    /// Adds an Application or an ApplicationSet whose own manifest was not read.
+    pub(in crate::redbutton) fn add_unread(&mut self, object: &ObjectRef) {
+        match self.inventory.object(object) {
+            Some(Object::App(app)) => {
+                if let Some(auto) = app.auto_sync {
+                    self.add_unknown(
+                        App::clone(&app),
+                        auto.prune,
+                        "the Application could not be read",
+                    );
+                }
+            }
+            _ => self.add_app_set(object.clone(), "its generators could not be read"),
+        }
+    }
+
+    /// An ApplicationSet deletes the Applications that it no longer generates, with or without auto-sync.
+    fn add_generated(&mut self, set: &AppDiff, builds: &[Built; 2]) {
+        let reference = object_of(&set.new);
+        let (before, after) = match builds {
+            [Err(err), _] | [_, Err(err)] => return self.add_app_set(reference, &err.to_string()),
+            [Ok(before), Ok(after)] => (before, after),
+        };
+        let doubt = before
+            .approximation
+            .as_ref()
+            .or(after.approximation.as_ref());
+        if let Some(reason) = doubt.filter(|_| self.unknowns == Unknowns::MayDelete) {
+            return self.add_app_set(reference, reason);
+        }
+        // Where the checkout does not decide the names, the paths tell the Applications apart.
+        let is_among = |app: &App, build: &Build| {
+            build.objects.iter().any(|it| match name(it) {
+                "" => app
+                    .sources
+                    .iter()
+                    .any(|source| it["spec"]["source"]["path"] == *source.path),
+                name => app.meta.name() == name,
+            })
+        };
+        let inventory = self.inventory;
+        let own = inventory.apps.iter().filter(|app| {
+            app_set_of(app).as_ref() == Some(&reference) && set.auto_prune() == Some(true)
+        });
+        for app in own.filter(|app| is_among(app, before) && !is_among(app, after)) {
+            let resource = AppResource {
+                group: "argoproj.io".into(),
+                kind: "Application".into(),
+                namespace: app.meta.key.namespace.clone(),
+                name: app.meta.key.name.clone(),
+                sync: SyncStatus::OutOfSync,
+                prune: true,
+                ..AppResource::default()
+            };
+            let parent = App {
+                meta: Meta {
+                    key: reference.key.clone(),
+                    ..Meta::default()
+                },
+                sync: SyncStatus::OutOfSync,
+                resources: vec![resource],
+                ..App::default()
+            };
+            self.add_rendered(parent, true, Some(&[]), &[]);
+        }
+    }
+
+    /// Adds the sync of known manifests. Without those of `before`, each may differ from the cluster.
+    fn add_rendered(
+        &mut self,
+        mut app: App,
+        prune: bool,
+        before: Option<&[Value]>,
+        after: &[Value],
+    ) {
+        let is_unexplained = |it: &&AppResource| {
+            !it.hook
+                && !it.prune
+                && before.is_some_and(|before| {
+                    manifest_of(&app, it, before)
+                        .or(manifest_of(&app, it, after))
+                        .is_none()
+                })
+        };
+        let unexplained: Vec<AppResource> = app
+            .resources
+            .iter()
+            .filter(is_unexplained)
+            .cloned()
+            .collect();
+        if let Some(AppResource { kind, name, .. }) = unexplained
+            .first()
+            .filter(|_| self.unknowns == Unknowns::MayDelete)
+        {
+            return self.add_unknown(
+                app,
+                prune,
+                &format!("Argo CD renders {kind} {name}, but the checkout does not"),
+            );
+        }
+        app.resources.retain(|it| !unexplained.contains(it));
+        let (app, is_same, before) = (&app, before == Some(after), before.unwrap_or_default());
         // auto-sync leaves a Synced application alone
-        if app.sync == SyncStatus::Synced && before == after {
+        if app.sync == SyncStatus::Synced && is_same {
             return;
         }
         let forced = app.sync_options.iter().any(|option| **option == *FORCE);
@@ -90,18 +269,17 @@ impl<'a> PushPlanner<'a> {
         };
         let compared = App {
             resources: compared_with(app, before, after),
+            sync: SyncStatus::OutOfSync,
             ..app.clone()
         };
-        let mut changed = compared.resources.clone();
-        changed.retain(|resource| resource.sync == SyncStatus::OutOfSync && !resource.prune);
         self.add_sync(compared, prune, preview);
-        for resource in &changed {
-            self.add_children(resource, manifest_of(app, resource, after));
-        }
     }
 
     /// Adds an ApplicationSet that may drop or redefine its Applications.
-    pub(in crate::redbutton) fn add_app_set(&mut self, set: ObjectRef, reason: &str) {
+    fn add_app_set(&mut self, set: ObjectRef, reason: &str) {
+        if self.unknowns == Unknowns::AreLeftOut {
+            return;
+        }
         let name = set.key.name.to_string();
         let text = format!("whether ApplicationSet {name} drops an Application: {reason}");
         let extents = [(Extent::AppSets, vec![name])];
@@ -124,6 +302,9 @@ impl<'a> PushPlanner<'a> {
 
     /// Adds a sync of unknown manifests, which may delete any resource of the Application.
     fn add_unknown(&mut self, app: App, prune: bool, reason: &str) {
+        if self.unknowns == Unknowns::AreLeftOut {
+            return;
+        }
         let text = format!("what app {} deploys: {reason}", app.meta.name());
         self.plan.add_impact(ImpactLevel::Unknown, text);
         if app.resources.is_empty() && !app.history.is_empty() && app.sync == SyncStatus::Unknown {
@@ -144,13 +325,12 @@ impl<'a> PushPlanner<'a> {
         preview.typed.other_manifests = true;
         self.add_sync(app, prune, preview);
         for resource in &resources {
-            self.add_children(resource, None);
+            self.add_children(resource);
         }
     }
 
-    /// Adds the Applications that a changed Application or ApplicationSet defines. `manifest` is its
-    /// new manifest, if that is known.
-    fn add_children(&mut self, resource: &AppResource, manifest: Option<&Value>) {
+    /// Adds the Applications that a resource of unknown manifests defines.
+    fn add_children(&mut self, resource: &AppResource) {
         let is_child = |app: &&Arc<App>| {
             let mut owners = app.meta.owners.iter();
             app.namespace_there() == &*resource.namespace
@@ -160,17 +340,11 @@ impl<'a> PushPlanner<'a> {
                     _ => false,
                 }
         };
-        let policy = manifest.filter(|_| &*resource.kind == "Application");
-        let policy = policy.map(|manifest| &manifest["spec"]["syncPolicy"]);
-        let automated = policy.map(|policy| &policy["automated"]);
-        if automated.is_some_and(|auto| !auto.is_object() || auto["enabled"] == false) {
-            return;
-        }
-        let prune = automated.is_none_or(|auto| auto["prune"] == true);
+
         let inventory = self.inventory;
         for child in inventory.apps.iter().filter(is_child) {
             if self.redefined.insert(child.meta.key.clone()) {
-                self.add_unknown(App::clone(child), prune, "the push may change its spec");
+                self.add_unknown(App::clone(child), true, "the push may change its spec");
             }
         }
     }
@@ -226,7 +400,7 @@ impl<'a> PushPlanner<'a> {
     }
 
     /// Adds data that may be deleted, and that cannot be listed.
-    fn add_unchecked(&mut self, object: ObjectRef, reason: &str) {
+    pub(in crate::redbutton) fn add_unchecked(&mut self, object: ObjectRef, reason: &str) {
         let text = format!("data may be deleted, and its backups are not checked: {reason}");
         self.plan.add_impact(ImpactLevel::Loss, text);
         self.plan.raise_tier(Tier::Catastrophe);
@@ -258,12 +432,60 @@ impl<'a> PushPlanner<'a> {
             let text = "whether Applications that Argo CD's API does not list follow this branch";
             self.plan.add_impact(ImpactLevel::Unknown, text);
         }
+        self.into_plan()
+    }
+
+    pub(in crate::redbutton) fn into_plan(mut self) -> OperationPlan {
         self.plan.sort();
         self.plan
     }
 }
 
 impl OperationPlan {
+    /// What the check of a push has found certain to fail.
+    pub(crate) fn failures(&self) -> &[String] {
+        &self.premises.push.failures
+    }
+
+    pub(in crate::redbutton) fn fails_check(&self) -> bool {
+        !self.failures().is_empty()
+    }
+
+    /// Describes the data that it deletes: the object, whether it is lost for good, and a sentence.
+    pub(crate) fn describe_losses(&self, inventory: &Inventory) -> Vec<(ObjectRef, bool, String)> {
+        let data = DataEffect::of(self);
+        let describe = |it: &DeletedPvc| {
+            let size = inventory
+                .claims
+                .get(&it.pvc)
+                .map(|pvc| format!(" ({})", pvc.requested.in_manifest()))
+                .unwrap_or_default();
+            let fate = if it.is_kept() {
+                ". Its volume is kept".into()
+            } else {
+                format!(" with its data. Backup: {}", it.backup.reason)
+            };
+            (
+                Kind::Claim.at(&it.pvc),
+                it.is_unsaved(),
+                format!("Argo CD would delete PVC {}{size}{fate}", it.pvc),
+            )
+        };
+        let mut losses: Vec<_> = data.pvcs().map(describe).collect();
+        if let Some(target) = self.targets.first().filter(|_| {
+            self.unsaved == DataAtRisk::Lost && !data.pvcs().any(DeletedPvc::is_unsaved)
+        }) {
+            let lines: Vec<&str> = self
+                .impact
+                .iter()
+                .filter(|line| line.weight == ImpactLevel::Loss)
+                .map(|line| &*line.text)
+                .collect();
+            losses.push((target.object.clone(), true, lines.join("; ")));
+        }
+        losses
+    }
+
     /// Whether the syncs of a push are known to delete nothing.
     pub(in crate::redbutton) fn deletes_nothing(&self) -> bool {
         self.tier < Tier::Destroy

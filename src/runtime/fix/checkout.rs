@@ -28,13 +28,6 @@ pub(crate) enum StoreError {
     Task(#[from] JoinError),
 }
 
-/// Returns the current directory if it is in a checkout. The demo uses only its own checkout.
-pub(super) fn current_directory(ctx: &Ctx) -> Option<PathBuf> {
-    let dir = std::env::current_dir().ok()?;
-    let is_in_checkout = dir.ancestors().any(|above| above.join(".git").exists());
-    (is_in_checkout && !ctx.globals.demo).then_some(dir)
-}
-
 /// Whether a checkout may be added to the configuration file. The demo and dumps change none, and a
 /// pipe cannot be changed.
 pub(crate) fn can_store_checkout(ctx: &Ctx) -> bool {

@@ -49,6 +49,10 @@ pub(crate) enum FixError {
         other: String,
         reason: String,
     },
+    #[error("\"{fix}\" is not offered, because afterwards {reason}")]
+    NewFault { fix: String, reason: String },
+    #[error(transparent)]
+    Check(#[from] crate::runtime::check::CheckError),
     #[error("interrupted: {0}")]
     Task(#[from] tokio::task::JoinError),
 }

@@ -9,29 +9,21 @@ mod guests;
 mod manifests;
 mod peak;
 mod place;
-mod push;
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    path::PathBuf,
-    sync::Arc,
-};
+use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
 
-use futures::{FutureExt, StreamExt, stream};
+use futures::FutureExt;
 use serde_json::Value;
 use tokio::task::spawn_blocking;
 
-use self::checks::Checker;
 use super::context::Ctx;
 use crate::{
-    config::{ConfigError, PluginRuns, chart_cache, expand},
+    config::ConfigError,
     domain::{
-        Key, ObjectRef, Time,
+        ObjectRef, Time,
         edit::{FieldPath, Proposal},
     },
-    gitops::{
-        self, CacheMode, ChartCache, Checkouts, Location, Plugin, PluginTool, SourceError, Target,
-    },
+    gitops::{self, CacheMode, Checkouts, Location, SourceError, Target},
     insight::{
         diagnosis::{Conclusion, Runbooks},
         fix::{self, Assignment, FieldValue, FixInput, NoFix},
@@ -41,17 +33,15 @@ use crate::{
     inventory::Inventory,
     redbutton::{
         Rules,
-        git::{ClusterState, GitChange, GitGate, PreparedFix},
+        git::{GitGate, PreparedFix},
     },
+    runtime::{check::Checker, manifests::checkouts_of},
     sources::kube::KubeReader,
 };
+
 pub(crate) use checkout::{can_store_checkout, store_checkout};
 pub(crate) use error::FixError;
 pub(crate) use guests::guest_playbooks;
-pub(crate) use push::{assess_command, assess_push};
-
-/// The number of Applications that are read at once.
-const CONCURRENT_READS: usize = 8;
 
 /// The problem to fix.
 #[derive(Clone, Debug, PartialEq)]
@@ -88,40 +78,9 @@ impl Fixer {
         reader: Option<KubeReader>,
         repo: Option<PathBuf>,
     ) -> Result<Self, ConfigError> {
-        let sections = ctx.sections()?;
-        let plugins = sections.plugin.into_iter().map(|plugin| Plugin {
-            name: plugin.name,
-            tool: match plugin.runs {
-                PluginRuns::Kustomize => PluginTool::Kustomize,
-                PluginRuns::Helm => PluginTool::Helm,
-                PluginRuns::Manifests => PluginTool::Manifests,
-            },
-            value_files: plugin.value_files,
-            values_variable: plugin.values_variable,
-        });
-        let repositories = sections.repository.into_iter();
-        let mut configured: Vec<(String, PathBuf)> = repositories
-            .map(|entry| (entry.url.clone(), entry.directory(&ctx.config_file)))
-            .collect();
-        let git = &ctx.profile.git;
-        if !git.checkout.is_empty() {
-            configured.push((git.repository.clone(), expand(git.checkout.as_ref())));
-        }
-        let explicit = repo.map(|repo| expand(&repo));
         Ok(Self {
             ctx: ctx.clone().into(),
-            checkouts: Checkouts {
-                explicit,
-                configured,
-                current: checkout::current_directory(ctx),
-                only: None,
-                charts: ChartCache {
-                    dir: chart_cache(),
-                    mode: CacheMode::Cached,
-                },
-                plugins: plugins.collect(),
-            }
-            .into(),
+            checkouts: checkouts_of(ctx, repo)?.into(),
             reader,
         })
     }
@@ -193,12 +152,12 @@ impl Fixer {
         manifests: &BTreeMap<ObjectRef, Value>,
         options: Vec<Proposal>,
     ) -> Result<Vec<Proposal>, FixError> {
-        let checker = Checker::connect(self, inventory).await;
+        let checker = self.checker(inventory);
         let (mut admitted, mut refusal) = (Vec::new(), None);
         for option in options {
             let live = manifests.get(&option.object).unwrap_or_default();
-            match checker.new_pods(live, &option).await {
-                Ok(_) => admitted.push(option),
+            match checks::of_proposal(&checker, live, &option).await {
+                Ok(()) => admitted.push(option),
                 Err(err) => refusal = refusal.or(Some(err)),
             }
         }
@@ -321,8 +280,9 @@ impl Fixer {
             app,
             is_edited: false,
         };
-        let checker = Checker::connect(self, inventory).await;
-        checker.run(&manifest, &mut fix).boxed().await?;
+        checks::of_patch(&self.checker(inventory), &manifest, &mut fix)
+            .boxed()
+            .await?;
         Ok(fix)
     }
 
@@ -340,6 +300,16 @@ impl Fixer {
         .await
     }
 
+    /// Returns the check that a patch and its push get.
+    pub(crate) fn checker(&self, inventory: &Inventory) -> Checker {
+        Checker::new(
+            &self.ctx,
+            Checkouts::clone(&self.checkouts),
+            self.reader.clone(),
+            Some(inventory.clone()),
+        )
+    }
+
     /// Returns the gate for changes to a checkout.
     pub(crate) fn gate(&self, inventory: &Inventory, rules: Rules) -> GitGate {
         let context = inventory.identity.context.to_string();
@@ -348,62 +318,6 @@ impl Fixer {
             context,
             rules,
         }
-    }
-
-    /// Reads what a change may reach in the cluster. Only a push reaches anything.
-    pub(crate) async fn cluster(
-        &self,
-        change: GitChange,
-        inventory: &Inventory,
-        now: Time,
-    ) -> ClusterState {
-        if change != GitChange::Push {
-            return ClusterState::unread();
-        }
-        let automatic = inventory.apps.iter().filter(|app| app.auto_sync.is_some());
-        let automatic = automatic.map(|app| app.reference()).collect();
-        let sets = ClusterState::app_sets(inventory);
-        ClusterState {
-            inventory: inventory.clone(),
-            profile: self.ctx.profile.clone(),
-            applications: self.readable(inventory, automatic).await,
-            sets: self.readable(inventory, sets).await,
-            chart_cache: self.checkouts.charts.dir.clone(),
-            now,
-        }
-    }
-
-    /// Reads the manifests that can be read. The caller says which ones could not.
-    async fn readable(
-        &self,
-        inventory: &Inventory,
-        objects: BTreeSet<ObjectRef>,
-    ) -> BTreeMap<Key, Value> {
-        if self.ctx.globals.dump.is_some() {
-            // One pass over the dump finds them all.
-            let read = self
-                .manifests(inventory, &Vec::from_iter(objects))
-                .await
-                .unwrap_or_default();
-            return read
-                .into_iter()
-                .map(|(object, manifest)| (object.key, manifest))
-                .collect();
-        }
-        let reads = objects
-            .into_iter()
-            .map(|object| self.read(inventory, object));
-        let reads = stream::iter(reads.collect::<Vec<_>>()).buffer_unordered(CONCURRENT_READS);
-        let manifests: Vec<_> = reads.collect().await;
-        manifests.into_iter().flatten().collect()
-    }
-
-    async fn read(&self, inventory: &Inventory, object: ObjectRef) -> Option<(Key, Value)> {
-        let read = self
-            .manifests(inventory, std::slice::from_ref(&object))
-            .await;
-        let manifest = read.ok()?.remove(&object)?;
-        Some((object.key, manifest))
     }
 
     async fn live_object(

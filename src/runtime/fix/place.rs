@@ -40,6 +40,7 @@ impl Fixer {
                 return self.place_of(inventory, options.first()?).await;
             }
             FixError::PodsRefused { .. }
+            | FixError::NewFault { .. }
             | FixError::NoFix(NoFix::Undecided(_) | NoFix::NoEdit { .. } | NoFix::Unreadable(_)) => {
             }
             _ => return None,

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     domain::CompactSort,
-    gitops::{Overlays, Release, Releases, Unrendered},
+    gitops::{Overlays, Release, Releases, Unrendered, comparison::DeployedPaths},
 };
 
 /// The most levels of Applications whose charts render further Applications.
@@ -63,12 +63,18 @@ impl Manifests {
     }
 
     /// Renders the charts of the Applications, and then every other chart with its own values.
-    pub(super) fn render_charts(&mut self, overlays: &Overlays) {
+    pub(super) fn render_charts(&mut self, overlays: &Overlays, deployed: Option<&DeployedPaths>) {
         let paths: Vec<String> = self.charts.iter().map(|chart| chart.path.clone()).collect();
         let mut releases = Releases::new(overlays, &paths);
         let mut next = self.render_applications(&mut releases, 0);
         for has_applications in [true, false] {
             for (index, path) in paths.iter().enumerate() {
+                if !self.charts[index].has_applications
+                    && deployed.is_some_and(|deployed| !deployed.files.contains(path))
+                {
+                    self.undeployed.insert(path.clone());
+                    continue;
+                }
                 if self.charts[index].has_applications == has_applications
                     && let Some(result) = releases.with_defaults(path)
                 {

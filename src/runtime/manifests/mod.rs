@@ -1,13 +1,14 @@
 //! Reads a `--dump` path that holds manifests that were never applied, such as a Git checkout.
 
 mod charts;
+mod checkouts;
 mod manifest;
 mod policy;
 pub(super) mod whole;
 
 use std::{
     cell::OnceCell,
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},
 };
 
@@ -16,8 +17,11 @@ use serde_json::Value;
 use super::dump_input::with_progress;
 use crate::{
     config::chart_cache,
-    domain::edit::FieldPath,
-    gitops::{CacheMode, ChartCache, Overlays, without_schemas},
+    domain::{declared::manifest::is_skipped, edit::FieldPath},
+    gitops::{
+        CacheMode, ChartCache, Checkouts, Defect, Overlays, comparison::DeployedPaths,
+        header_defect, mistyped_in, without_schemas,
+    },
     inventory::Inventory,
     sources::{
         config_data::SecretAccess,
@@ -28,7 +32,8 @@ use crate::{
 use charts::{ChartDir, Rendered};
 use manifest::{Manifest, Renderer};
 
-pub(crate) use policy::{Located, Source};
+pub(crate) use checkouts::checkouts_of;
+pub(crate) use policy::{Located, Source, judge_all};
 
 /// The manifests of a checkout.
 pub(crate) struct Manifests {
@@ -43,20 +48,28 @@ pub(crate) struct Manifests {
     all: Vec<Manifest>,
     /// What could not be read or rendered.
     skipped: Vec<Skipped>,
+    /// The files, kustomizations and charts that no Application deploys.
+    undeployed: BTreeSet<String>,
+    /// The files that are not valid manifests. A patch need not be one.
+    defects: Vec<Defect>,
 }
 
 /// Reads a dump. If it is a checkout, its objects are the rendered manifests.
 pub(crate) fn read_dump(
     path: &Path,
     secrets: &SecretAccess,
+    charts: CacheMode,
 ) -> Result<(Dump, Option<Manifests>), DumpError> {
-    with_progress(path, |progress| read_watched(path, progress, secrets))
+    with_progress(path, |progress| {
+        read_watched(path, progress, secrets, charts)
+    })
 }
 
 fn read_watched(
     path: &Path,
     progress: &DumpProgress,
     secrets: &SecretAccess,
+    charts: CacheMode,
 ) -> Result<(Dump, Option<Manifests>), DumpError> {
     let read = match dump::read_watched(path, progress, secrets) {
         // Looking for manifests would run into the same limit.
@@ -64,7 +77,10 @@ fn read_watched(
         read => read,
     };
     let is_cluster = read.as_ref().is_ok_and(|dump| has_state(&dump.inventory));
-    let Some(mut manifests) = (!is_cluster).then(|| Manifests::read(path)).flatten() else {
+    let Some(mut manifests) = (!is_cluster)
+        .then(|| Manifests::read(path, charts))
+        .flatten()
+    else {
         return Ok((read?, None));
     };
     if let Ok(dump) = &read {
@@ -88,7 +104,7 @@ fn has_state(inventory: &Inventory) -> bool {
 
 impl Manifests {
     /// Returns `None` if the path cannot be read, or its objects come from a cluster.
-    pub(crate) fn read(path: &Path) -> Option<Self> {
+    pub(crate) fn read(path: &Path, mode: CacheMode) -> Option<Self> {
         let mut texts = BTreeMap::new();
         let skipped = dump::texts(path, &mut |name, text| {
             let text = without_schemas(text).unwrap_or_else(|| text.to_owned());
@@ -104,6 +120,8 @@ impl Manifests {
             releases: Vec::new(),
             all: Vec::new(),
             skipped,
+            undeployed: BTreeSet::new(),
+            defects: Vec::new(),
         };
         checkout.take_charts();
         let has_charts = !checkout.charts.is_empty();
@@ -119,7 +137,7 @@ impl Manifests {
             .filter(|manifest| manifest.was_applied())
             .count();
         let is_checkout = match (applied, checkout.all.len()) {
-            (0, all) => all > 0 || has_charts || is_kustomized,
+            (0, all) => all > 0 || !checkout.defects.is_empty() || has_charts || is_kustomized,
             (applied, all) => {
                 applied * 2 < all && (has_charts || is_kustomized || path.join(".git").exists())
             }
@@ -127,7 +145,16 @@ impl Manifests {
         if !is_checkout {
             return None;
         }
-        checkout.render(is_kustomized);
+        checkout.render(is_kustomized, mode);
+        checkout.all.retain(|manifest| !is_skipped(&manifest.value));
+        for Defect {
+            file,
+            line,
+            message,
+        } in std::mem::take(&mut checkout.defects)
+        {
+            checkout.skip(&file, format!("line {line}: {message}"));
+        }
         checkout.default_namespaces();
         Some(checkout)
     }
@@ -156,7 +183,28 @@ impl Manifests {
     fn parse_files(&mut self) {
         for (file, text) in &self.texts {
             // Other programs' files need not be valid YAML.
-            if !text.contains("apiVersion") || Overlays::is_kustomization(file) {
+            if Overlays::is_kustomization(file) {
+                continue;
+            }
+            // The reader of dumps leaves out the parts of a file that it does not take for manifests.
+            let path = if self.root.is_dir() {
+                self.root.join(file)
+            } else {
+                self.root.clone()
+            };
+            let is_manifest = path.is_file()
+                && path
+                    .extension()
+                    .is_some_and(|end| end == "yaml" || end == "yml");
+            let written = if is_manifest {
+                std::fs::read_to_string(path).unwrap_or_default()
+            } else {
+                String::new()
+            };
+            let defect = mistyped_in(file, &without_schemas(&written).unwrap_or(written))
+                .filter(|_| !text.contains("{{"));
+            self.defects.extend(defect.clone());
+            if !text.contains("apiVersion") {
                 continue;
             }
             match yaml::edit::documents(text) {
@@ -164,6 +212,7 @@ impl Manifests {
                     self.all.extend(Manifest::all_in(file, &documents));
                     self.lines.insert(file.clone(), OnceCell::new());
                 }
+                Err(_) if defect.is_some() => {}
                 Err(err) => self.skipped.push(Skipped {
                     file: file.clone(),
                     why: match text.contains("{{") {
@@ -176,7 +225,7 @@ impl Manifests {
     }
 
     /// Replaces the files that kustomizations use with what they render, and adds the charts.
-    fn render(&mut self, is_kustomized: bool) {
+    fn render(&mut self, is_kustomized: bool, mode: CacheMode) {
         let Some(dir) = self.root.canonicalize().ok().filter(|dir| dir.is_dir()) else {
             if is_kustomized {
                 self.all.clear();
@@ -193,10 +242,37 @@ impl Manifests {
         };
         let cache = ChartCache {
             dir: chart_cache(),
-            mode: CacheMode::Cached,
+            mode,
         };
-        let overlays = Overlays::render(&dir, self.texts.keys().map(String::as_str), &cache);
+        let deployed = DeployedPaths::of(
+            &dir,
+            &Checkouts {
+                charts: cache.clone(),
+                ..Checkouts::default()
+            },
+        );
+        let overlays = Overlays::render(
+            &dir,
+            self.texts.keys().map(String::as_str),
+            &cache,
+            deployed.as_ref().map(|paths| &paths.sources),
+        );
+        if let Some(deployed) = &deployed {
+            self.keep_deployed(deployed);
+        }
         self.all.retain(|manifest| !overlays.uses(&manifest.file));
+        // What kustomize has taken is a patch, or is in its output.
+        let rendered: Vec<String> = overlays
+            .rendered
+            .iter()
+            .flat_map(|overlay| &overlay.objects)
+            .filter_map(|object| Some(header_defect(object)?.1))
+            .collect();
+        self.defects.retain(|defect| {
+            !overlays.uses(&defect.file)
+                || !overlays.incomplete.is_empty()
+                || rendered.contains(&defect.message)
+        });
         for overlay in &overlays.rendered {
             let objects = Manifest::all_in(&overlay.dir, &overlay.objects).into_iter();
             self.all.extend(objects.map(|manifest| Manifest {
@@ -207,8 +283,27 @@ impl Manifests {
         for (dir, reason) in &overlays.incomplete {
             self.skip(dir, reason.clone());
         }
-        self.render_charts(&overlays);
+        self.render_charts(&overlays, deployed.as_ref());
         self.overlays = Some(overlays);
+    }
+
+    fn keep_deployed(&mut self, deployed: &DeployedPaths) {
+        let unused = self
+            .all
+            .extract_if(.., |manifest| !deployed.files.contains(&manifest.file));
+        self.undeployed.extend(unused.map(|manifest| manifest.file));
+        let unused = self.skipped.extract_if(.., |skipped| {
+            self.texts.contains_key(&skipped.file) && !deployed.files.contains(&skipped.file)
+        });
+        self.undeployed.extend(unused.map(|skipped| skipped.file));
+        let unused = self
+            .defects
+            .extract_if(.., |defect| !deployed.files.contains(&defect.file));
+        self.undeployed.extend(unused.map(|defect| defect.file));
+    }
+
+    pub(crate) fn undeployed(&self) -> Vec<String> {
+        self.undeployed.iter().cloned().collect()
     }
 
     /// Gives manifests without a namespace that of the Application with the closest path.

@@ -3,10 +3,11 @@
 use std::{collections::BTreeMap, fmt, path::Path};
 
 use serde::Serialize;
+use serde_json::Value;
 
 use super::{Manifests, manifest::Manifest};
 use crate::{
-    domain::{Kind, ObjectRef, edit::FieldPath},
+    domain::{Kind, ObjectRef, declared::manifest::kind, edit::FieldPath},
     insight::policy::{Extras, Finding, Judgement, Unjudged},
     inventory::Inventory,
     sources::dump,
@@ -59,7 +60,11 @@ impl Manifests {
                 .iter()
                 .filter_map(|(object, all)| Some((object, *all.get(round).or(all.last())?)))
                 .collect();
-            let mut result = judge_all(&self.root, chosen.values().copied(), &judge);
+            let mut result = judge_all(
+                &self.root,
+                &Vec::from_iter(chosen.values().map(|manifest| manifest.with_file())),
+                &judge,
+            );
             for finding in std::mem::take(&mut result.findings) {
                 let source = self.source(&chosen, &finding);
                 let place = |source: &Option<Source>| source.as_ref().map(Source::to_string);
@@ -106,19 +111,19 @@ impl Manifests {
     }
 }
 
-fn judge_all<'a>(
+/// Judges manifests, each with the name of its file.
+pub(crate) fn judge_all(
     root: &Path,
-    manifests: impl Iterator<Item = &'a Manifest> + Clone,
+    manifests: &[(&str, &Value)],
     judge: impl Fn(&Inventory, &Extras) -> Judgement,
 ) -> Judgement {
-    let inventory = dump::of_manifests(root, manifests.clone().map(Manifest::with_file)).inventory;
+    let inventory = dump::of_manifests(root, manifests.iter().copied()).inventory;
     let mut extras = Extras::default();
-    for manifest in manifests.filter(|manifest| Extras::KINDS.contains(&manifest.text("/kind"))) {
-        extras.take(
-            manifest.text("/kind"),
-            &manifest.value.to_string(),
-            &inventory,
-        );
+    for (_, manifest) in manifests
+        .iter()
+        .filter(|(_, manifest)| Extras::KINDS.contains(&kind(manifest)))
+    {
+        extras.take(kind(manifest), &manifest.to_string(), &inventory);
     }
     judge(&inventory, &extras)
 }

@@ -2,7 +2,9 @@
 
 use std::{collections::BTreeMap, path::Path};
 
+use futures::{StreamExt, stream};
 use serde_json::Value;
+use tokio::task::spawn_blocking;
 
 use crate::{
     domain::{ApiKind, AppVia, Kind, ObjectRef, namespace_there},
@@ -106,4 +108,37 @@ pub(crate) fn add_type(object: &ObjectRef, manifest: &mut Value) {
             .entry("apiVersion")
             .or_insert(ApiKind::of(kind).api_version().into());
     }
+}
+
+/// Reads the manifests that exist and can be read. The caller says which ones are missing.
+pub(crate) async fn readable(
+    ctx: &Ctx,
+    reader: Option<&KubeReader>,
+    inventory: &Inventory,
+    objects: Vec<ObjectRef>,
+) -> BTreeMap<ObjectRef, Value> {
+    const CONCURRENT_READS: usize = 8;
+    let mut manifests: BTreeMap<ObjectRef, Value> =
+        match ctx.globals.dump.clone().filter(|_| !objects.is_empty()) {
+            Some(path) => spawn_blocking(move || from_dump(&path, &objects).unwrap_or_default())
+                .await
+                .unwrap_or_default(),
+            None => {
+                let reads = stream::iter(objects).map(|object: ObjectRef| async move {
+                    let manifest = read_live(ctx, reader, inventory, &object).await.ok()??;
+                    Some((object, manifest))
+                });
+                reads
+                    .buffer_unordered(CONCURRENT_READS)
+                    .collect::<Vec<_>>()
+                    .await
+                    .into_iter()
+                    .flatten()
+                    .collect()
+            }
+        };
+    for (object, manifest) in &mut manifests {
+        add_type(object, manifest);
+    }
+    manifests
 }

@@ -11,6 +11,7 @@ use tokio::{
 use super::{Snapshot, from_dump, initial_sync, start_sources};
 use crate::{
     domain::{LogBook, Time},
+    gitops::CacheMode,
     inventory::{Inventory, Update},
     runtime::{context::Ctx, exit::Exit, keeping, monitoring, wait_line::WaitLine},
     sources::{
@@ -51,7 +52,7 @@ impl Follower {
             tasks: JoinSet::new(),
         };
         if let Some(path) = &ctx.globals.dump {
-            let dump = from_dump(ctx, path, secrets)?;
+            let dump = from_dump(ctx, path, secrets, CacheMode::Cached)?;
             publisher.send_replace(Some(dump.inventory));
             (follower.logs, follower.now) = (dump.logs, Some(dump.now));
         } else {

@@ -80,6 +80,7 @@ pub(crate) fn cleared_command(cleared: &ClearedCommand, ctx: &Ctx) -> io::Result
         ctx,
         kubeconfig.as_ref(),
     )?;
+    process.envs(cleared.environment());
     if let Some(directory) = &summary.directory {
         process.current_dir(directory);
     }

@@ -122,7 +122,7 @@ impl Search<'_> {
                 "checkout = \"~/DIRECTORY\"".into(),
             ]),
             // the values of a chart outside Git are set in the Application
-            Some(SourceError::Untraceable { .. })
+            Some(SourceError::Untraceable { .. } | SourceError::ToolFailed { .. })
                 if app.sources.iter().any(|source| !source.chart.is_empty()) =>
             {
                 let (application, spec) = (app.reference(), FieldPath::of(&["spec"]));

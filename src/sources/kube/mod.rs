@@ -43,3 +43,5 @@ pub use reader::{KubeReader, LogQuery};
 pub use source::KubeSource;
 pub(crate) use source::{Preview, follow_with};
 pub(crate) use translate::Translator;
+
+pub(crate) use client::http::url_encode;

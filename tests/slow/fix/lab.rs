@@ -219,7 +219,7 @@ fn a_push_that_deletes_nothing_needs_only_the_flag() {
 }
 
 #[test]
-fn a_push_that_breaks_another_application_puts_its_pvcs_at_risk() {
+fn the_flag_does_not_confirm_a_push_that_breaks_another_application() {
     let Some(lab) = Lab::start("oom") else {
         return;
     };
@@ -233,7 +233,7 @@ fn a_push_that_breaks_another_application_puts_its_pvcs_at_risk() {
     assert_eq!(run.code, 1, "{run:?}");
     for expected in [
         "It deletes apps/forgejo/",
-        "PVC forgejo/forgejo-data",
+        "forgejo does not build",
         "nothing was pushed",
     ] {
         assert!(run.stderr.contains(expected), "{run:?}");

@@ -94,8 +94,15 @@ fn a_chart_is_checked_with_the_values_of_what_deploys_it() {
         ),
     ]);
     let (code, report) = checkout.policy();
+    assert_eq!(places(&report, "image-latest-tag"), [""; 0]);
+    assert_eq!(report["not_deployed"][0], "Alone");
+    let alone = Checkout::of(&[
+        ("Alone/Chart.yaml", METADATA),
+        ("Alone/values.yaml", DEFAULTS),
+        ("Alone/templates/all.yaml", TEMPLATE),
+    ]);
     assert_eq!(
-        places(&report, "image-latest-tag"),
+        places(&alone.policy().1, "image-latest-tag"),
         ["default/alone Alone/templates/all.yaml:13"]
     );
     assert_eq!(

@@ -138,7 +138,7 @@ impl Repository {
         Run::of(self.fix_command(args).arg("--repo").arg(self.checkout()))
     }
 
-    fn isolated(&self, program: impl AsRef<Path>) -> Command {
+    pub fn isolated(&self, program: impl AsRef<Path>) -> Command {
         let mut command = Command::new(program.as_ref());
         command
             .env_clear()

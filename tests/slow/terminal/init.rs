@@ -330,8 +330,10 @@ fn an_interrupted_setup_continues_and_a_finished_one_changes_nothing() {
     );
     screen.wait("anything else to cancel");
     screen.send("yes\r");
+    answer(&mut screen, &[("Install the pre-push hook?", "")]);
     let (code, second) = screen.end();
     assert_eq!(code, 0, "{second}");
+    assert!(user.home.path().join(".git/hooks/pre-push").is_file());
     let grant = format!("--roles RedbuttonBackups --tokens '{token_id}'");
     assert!(
         second.contains(&grant) && !second.contains("pveum user add"),

@@ -1,5 +1,5 @@
 //! `--write`, `--commit` and `--push`. The flag is the confirmation, unless the change deletes
-//! something or the configuration raises its tier. Then a text must be typed.
+//! something or the configuration raises its tier. Then a text must be typed. A push whose check fails is asked about too.
 
 use crate::{
     cli::confirm::{self, ConfirmError, Reviewed},
@@ -34,7 +34,7 @@ pub(super) async fn make(
         GitChange::Write | GitChange::Commit => None,
     };
     let cluster = match &snapshot {
-        Some(read) => fixer.cluster(change, &read.inventory, read.now).await,
+        Some(read) => fixer.checker(&read.inventory).into_cluster(read.now),
         None => ClusterState::unread(),
     };
     let mut planned = gate.plan(change, fix, &cluster).await?;
@@ -42,8 +42,16 @@ pub(super) async fn make(
         if change == GitChange::Push || !planned.needs().typed.is_empty() {
             confirm::print(planned.summary());
         }
-        match confirm::ask_and_plan_again(ctx, snapshot.as_ref(), &gate.rules, planned, "", true)
-            .await?
+        let is_flagged = !planned.work().is_certain_to_fail();
+        match confirm::ask_and_plan_again(
+            ctx,
+            snapshot.as_ref(),
+            &gate.rules,
+            planned,
+            "",
+            is_flagged,
+        )
+        .await?
         {
             Reviewed::Confirmed(authorized) => {
                 return Ok(execute(*authorized, &executor(ctx, &user())).await?);

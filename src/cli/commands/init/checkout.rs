@@ -1,12 +1,17 @@
 //! The checkouts of the repository from which Argo CD deploys, and of the one with the playbooks.
 
-use std::path::Path;
+use std::{
+    collections::BTreeSet,
+    path::{Path, PathBuf},
+};
 
 use super::{InitError, Setup, heading};
 use crate::{
     config::{expand, load_all},
     domain::join_truncated,
     gitops::{Checkout, GitError},
+    redbutton::git::hook::Hook,
+    runtime::manifests::checkouts_of,
     text::git_url::same_repository,
 };
 
@@ -134,4 +139,39 @@ fn clone_of(folder: &Path, urls: &[String]) -> Result<Option<(Checkout, Vec<Stri
     };
     let cloned: Vec<String> = urls.iter().filter(is_remote).cloned().collect();
     Ok((!cloned.is_empty()).then_some((checkout, cloned)))
+}
+
+/// Offers the pre-push hook for each known checkout that Argo CD deploys from.
+pub(super) fn offer_hook(setup: &mut Setup) -> Result<(), InitError> {
+    let checkouts = checkouts_of(&setup.ctx, None)?;
+    let urls = Vec::from_iter(setup.repositories.iter().cloned());
+    let folders = checkouts
+        .configured
+        .iter()
+        .map(|(_, folder)| folder)
+        .chain(&checkouts.current);
+    let roots: BTreeSet<PathBuf> = folders
+        .filter_map(|folder| Some(clone_of(folder, &urls).ok()??.0.root().to_owned()))
+        .collect();
+    if !roots.is_empty() {
+        heading("Pushes");
+    }
+    for root in roots {
+        let done = format!("every push from {} is checked first", root.display());
+        if Hook::of(&root).is_ok_and(|hook| hook.is_installed()) {
+            setup.checklist.pass(&done);
+            continue;
+        }
+        setup.checklist.note(&format!(
+            "a push from {} is not checked: `redbutton check --install-hook`",
+            root.display()
+        ));
+        if setup.prompter.confirm("Install the pre-push hook?", true)? {
+            match crate::cli::push_hook::install(&setup.ctx, &root, Vec::new()) {
+                Ok(_) => setup.checklist.pass(&done),
+                Err(err) => setup.checklist.warn(&err.to_string(), ""),
+            }
+        }
+    }
+    Ok(())
 }

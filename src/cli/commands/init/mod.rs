@@ -148,6 +148,7 @@ impl Setup {
         server::proxmox(self).await?;
         unless_skipped(checkout::choose_for_ansible(self))?;
         unless_skipped(cluster::offer_keeping(self).await)?;
+        unless_skipped(checkout::offer_hook(self))?;
         steps::print(&self.steps);
         if self.prompter.can_ask {
             say!(

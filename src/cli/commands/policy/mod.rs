@@ -8,6 +8,8 @@ use clap::Args;
 
 use crate::{
     cli::output::{format::OutputFormat, markdown, policy as print, reads},
+    domain::join_truncated,
+    gitops::CacheMode,
     insight::policy::{Judgement, Severity, Unjudged},
     runtime::{
         context::Ctx,
@@ -15,8 +17,9 @@ use crate::{
         manifests::Located,
         policy::{evaluate_manifests, evaluate_with_repo},
         print::say,
-        snapshot::gather,
+        snapshot::gather_with_charts,
     },
+    text::clean,
 };
 
 /// Options of `policy`.
@@ -28,6 +31,9 @@ pub(crate) struct PolicyArgs {
     /// Checkout with the Ansible inventory of the Proxmox VE guests [default: the configured ones]
     #[arg(long, value_name = "DIR")]
     repo: Option<PathBuf>,
+    /// For a checkout: pull the Helm charts that the cache lacks
+    #[arg(long)]
+    fetch: bool,
     /// List the rules, each with its reason and its fix, and check nothing
     #[arg(long, conflicts_with = "repo")]
     pub(in crate::cli) rules: bool,
@@ -38,7 +44,12 @@ pub(crate) async fn run(args: &PolicyArgs, ctx: &Ctx) -> Exit {
     if args.rules {
         return rules::run(args.output, &ctx.profile);
     }
-    let snapshot = match gather(ctx).await {
+    let mode = if args.fetch {
+        CacheMode::Fetch
+    } else {
+        CacheMode::Cached
+    };
+    let snapshot = match gather_with_charts(ctx, mode).await {
         Ok(snapshot) => snapshot,
         Err(exit) => return exit,
     };
@@ -46,9 +57,11 @@ pub(crate) async fn run(args: &PolicyArgs, ctx: &Ctx) -> Exit {
     // a cluster that has failed would fail each further request, perhaps slowly
     let reader = snapshot.reader().filter(|_| snapshot.unread(&[]).is_none());
     let now = snapshot.now;
+    let mut undeployed = Vec::new();
     let located = match &snapshot.manifests {
         Some(manifests) => {
             let manifests = manifests.lock().unwrap_or_else(PoisonError::into_inner);
+            undeployed = manifests.undeployed();
             evaluate_manifests(ctx, &manifests, namespace.as_deref(), now)
         }
         None => {
@@ -65,7 +78,12 @@ pub(crate) async fn run(args: &PolicyArgs, ctx: &Ctx) -> Exit {
         OutputFormat::Text => print::text(&located),
         OutputFormat::Markdown => print::markdown(&located),
         OutputFormat::Json => match print::json(&located) {
-            Ok(report) => format!("{:#}", reads::with_summary(report, &snapshot.inventory)),
+            Ok(mut report) => {
+                if !undeployed.is_empty() {
+                    report["not_deployed"] = undeployed.clone().into();
+                }
+                format!("{:#}", reads::with_summary(report, &snapshot.inventory))
+            }
             Err(err) => format!("{{\"error\":\"{err}\"}}"),
         },
     };
@@ -76,8 +94,15 @@ pub(crate) async fn run(args: &PolicyArgs, ctx: &Ctx) -> Exit {
             .inventory
             .dump_summary()
             .map(|summary| summary.read_line());
+        let undeployed = (!undeployed.is_empty()).then(|| {
+            format!(
+                "No Application deploys these, so they were left out: {}",
+                clean(&join_truncated(&undeployed, 8))
+            )
+        });
         for line in counts
             .into_iter()
+            .chain(undeployed)
             .chain(reads::unanswered_lines(&snapshot.inventory))
         {
             match args.output {

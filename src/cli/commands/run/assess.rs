@@ -7,8 +7,8 @@ use crate::{
         command::{Assessment, Judgement, TypedCommand},
     },
     runtime::{
+        check::assess_command,
         context::Ctx,
-        fix::assess_command,
         git_way,
         print::complain,
         replan,

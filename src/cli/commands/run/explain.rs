@@ -13,9 +13,9 @@ use crate::{
         command::{Assessment, BrokenRule, Judgement, Verdict, plan_command},
     },
     runtime::{
+        check::assess_command,
         context::Ctx,
         exit::Exit,
-        fix::assess_command,
         print::{complain, say},
         snapshot::gather,
     },
@@ -32,9 +32,9 @@ pub(super) struct Impact {
     volumes: Vec<Volume>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     not_read: Vec<serde_json::Value>,
-    /// Whether the command needs a confirmation, whatever the approved list says.
+    /// Why the command needs a confirmation, whatever the approved list says.
     #[serde(skip)]
-    pub is_asked: bool,
+    pub why_asked: Option<String>,
     #[serde(skip)]
     offers_keeping: bool,
 }
@@ -140,7 +140,7 @@ impl Impact {
             override_required: needs.is_override,
             volumes: volumes.collect(),
             not_read: Vec::new(),
-            is_asked: needs.confirmation,
+            why_asked: needs.confirmation.then(|| super::why_asked(assessment)),
             offers_keeping: data.keeping.would_help,
         }
     }

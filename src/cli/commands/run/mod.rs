@@ -9,7 +9,7 @@ use crate::{
     cli::confirm::{self, Reviewed},
     journal::Registry,
     redbutton::{
-        Rules, Tier,
+        ImpactLevel, OperationPlan, Rules, Tier,
         command::{
             Assessment, BrokenRule, ClearedCommand, Judgement, Verdict, broken_rules, guard_shell,
             is_asked, judge_line, judge_words, terminal_use,
@@ -156,10 +156,21 @@ async fn authorize(
         }
         let needs = change.needs().clone();
         if needs.confirmation {
-            check_can_ask(judgement, REACHES_DATA).inspect_err(|_| name_rules())?;
+            check_can_ask(judgement, &why_asked(&change.work().assessment))
+                .inspect_err(|_| name_rules())?;
             confirm::print(change.summary());
         } else {
             name_rules();
+            for line in change
+                .work()
+                .assessment
+                .push()
+                .iter()
+                .flat_map(|push| &push.impact)
+                .filter(|line| line.weight > ImpactLevel::Plain)
+            {
+                complain!("redbutton: {}", clean(&line.text));
+            }
         }
         let reviewed =
             confirm::ask_and_plan_again(ctx, snapshot.as_ref(), &rules, change, reason, false)
@@ -182,6 +193,14 @@ async fn authorize(
         None => {}
     }
     Ok(authorized)
+}
+
+/// Says why a command is confirmed although it is approved.
+fn why_asked(assessment: &Assessment) -> String {
+    match assessment.push().map(OperationPlan::failures) {
+        Some(failures @ [_, ..]) => format!("it fails the check: {}", clean(&failures.join("; "))),
+        _ => REACHES_DATA.into(),
+    }
 }
 
 fn not_run(err: &dyn std::error::Error, exit: Exit) -> Exit {
@@ -213,9 +232,11 @@ async fn explain(args: &RunArgs, ctx: &Ctx, judgement: &Judgement) -> Exit {
         (None, Exit::Healthy)
     };
     let mut judgement = judgement.clone();
-    if !is_asked(&judgement) && impact.as_ref().is_some_and(|impact| impact.is_asked) {
+    if !is_asked(&judgement)
+        && let Some(reason) = impact.as_ref().and_then(|impact| impact.why_asked.clone())
+    {
         judgement.verdict = Verdict::Ask;
-        judgement.why = REACHES_DATA.into();
+        judgement.why = reason;
     }
     let judgement = &judgement;
     let broken = broken_rules(&judgement.line, ctx.command_rules());
@@ -236,6 +257,7 @@ async fn execute(ctx: &Ctx, kubeconfig: Option<&KubeconfigRef>, cleared: Cleared
             return Exit::Unreadable;
         }
     };
+    command.envs(cleared.environment());
     let running = match begin(&cleared, &user(), ctx).await {
         Ok(running) => running,
         Err(BeginError::Recheck(err)) => return not_run(&err, Exit::Critical),

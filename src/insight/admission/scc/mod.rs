@@ -167,11 +167,11 @@ impl<'a> Sccs<'a> {
         )
     }
 
-    /// Judges a change to a pod. `added` is an object that comes with it, which may grant an SCC.
+    /// Judges a change to a pod. `added` are the bindings that come with it, which may grant an SCC.
     pub(crate) fn check(
         &self,
         [before, after]: [&Value; 2],
-        added: &Value,
+        added: &[&Value],
         refusal: SccRefusal<'_>,
     ) -> Admission {
         let mut grants = self.grants(after);
@@ -179,7 +179,10 @@ impl<'a> Sccs<'a> {
             let tried = self.all.iter().filter(|scc| refusal.has_tried(scc.name));
             grants.names.extend(tried.map(|scc| scc.name.into()));
         }
-        if self.account(after).is_subject_of(added) {
+        for added in added
+            .iter()
+            .filter(|added| self.account(after).is_subject_of(added))
+        {
             grants.names.extend(
                 text(&added["roleRef"]["name"])
                     .strip_prefix(ROLE_PREFIX)
@@ -199,6 +202,16 @@ impl<'a> Sccs<'a> {
             None if grants.is_complete => Admission::failed_before(&reason),
             None => Admission::Open(reason),
         }
+    }
+
+    pub(crate) fn admits_as_granted(&self, pod: &Value) -> bool {
+        self.chosen(pod, &self.grants(pod)).is_some()
+    }
+
+    /// Whether all grants are known, and none of them admits a pod.
+    pub(crate) fn surely_refuses(&self, pod: &Value) -> bool {
+        let grants = self.grants(pod);
+        grants.is_complete && self.chosen(pod, &grants).is_none()
     }
 
     /// Judges a change after which an SCC admits the pod. A move to an SCC that replaces the image's

@@ -14,7 +14,7 @@ use super::{Diagnosis, DiagnosisInput};
 use crate::{
     domain::{ContainerState, Kind, LogKey, LogSize, Pod, Text, distinct},
     insight::graph::{Graph, config_of},
-    inventory::DetailKey,
+    inventory::{DetailKey, Inventory},
 };
 
 pub(crate) use ready::{MAX_SAMPLED_PODS, ready_logs, sampled_logs, unread_ready_workloads};
@@ -59,6 +59,30 @@ impl Reads {
         reads.called_logs.retain(|key| logs.insert(key.clone()));
         reads.details = distinct(reads.details).collect();
         reads
+    }
+
+    /// Adds only what can outdate the logs that some diagnoses quote: the configuration and the bindings.
+    pub(crate) fn add_behind_logs<'d>(
+        &mut self,
+        inventory: &Inventory,
+        diagnoses: impl Iterator<Item = &'d Diagnosis>,
+    ) {
+        for diagnosis in diagnoses {
+            let log = diagnosis.first().and_then(|cause| {
+                cause
+                    .evidence
+                    .iter()
+                    .find_map(|evidence| evidence.log.as_ref())
+            });
+            let pod = log.and_then(|log| inventory.pods.find(&log.namespace, &log.pod));
+            self.details.extend(
+                pod.into_iter()
+                    .flat_map(|pod| config_of(pod.meta.namespace(), &pod.spec))
+                    .take(MAX_CONFIG_OBJECTS),
+            );
+            self.details.extend(permissions(diagnosis));
+        }
+        self.details = distinct(std::mem::take(&mut self.details)).collect();
     }
 
     /// Returns all logs.

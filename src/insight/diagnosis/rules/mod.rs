@@ -22,6 +22,7 @@ pub(crate) mod related;
 pub(crate) mod resolve;
 pub(crate) mod rollout;
 pub(crate) mod scheduling;
+pub(crate) mod secret_writers;
 pub(crate) mod storage;
 pub(crate) mod warnings;
 pub(crate) mod workload;
@@ -82,6 +83,9 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Object) -> bool {
         }
         _ => warnings::examine(cx, &object.reference(), object.meta(), false),
     };
+    if failing {
+        secret_writers::examine(cx, object);
+    }
     failing | stuck_terminating(cx, object)
 }
 

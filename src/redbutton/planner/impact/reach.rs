@@ -355,7 +355,7 @@ fn of_apps(
 }
 
 /// The ApplicationSet that generates an Application.
-pub(in crate::redbutton) fn app_set_of(app: &App) -> Option<ObjectRef> {
+pub(crate) fn app_set_of(app: &App) -> Option<ObjectRef> {
     let mut owners = app.meta.owners.iter();
     let owner = owners.find(|owner| &*owner.kind == APP_SET)?;
     Some(ObjectRef::new(APP_SET, app.namespace_there(), &owner.name))

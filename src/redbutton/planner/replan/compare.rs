@@ -35,6 +35,9 @@ impl Work {
                     .map(|it| format!("{} was edited", it.short())),
             );
         }
+        if !shown.fails_check() {
+            differences.extend(now.premises.push.failures.iter().cloned());
+        }
         // what a mere comparison of tiers cannot name
         if differences.is_empty() && losses(now).count() > losses(shown).count() {
             differences.extend(

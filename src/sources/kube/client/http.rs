@@ -402,7 +402,7 @@ fn is_io_timeout(err: &(dyn std::error::Error + 'static)) -> bool {
 }
 
 /// Encodes a value, such as a continue token, for use in a URL query.
-pub(in crate::sources::kube) fn url_encode(text: &str) -> String {
+pub(crate) fn url_encode(text: &str) -> String {
     url::form_urlencoded::byte_serialize(text.as_bytes()).collect()
 }
 

@@ -201,3 +201,15 @@ fn a_push_is_judged_by_the_pods_that_it_stops() {
         "differ",
     );
 }
+
+#[test]
+fn a_push_that_does_not_build_is_asked_about_and_deletes_nothing() {
+    let repository = Repository::new();
+    let objects = repository.followed_as(&repository.url());
+    repository.write("apps/db/pvc.yaml", &format!("{PVC}spec: ["));
+    repository.commit();
+    let explained = repository.explain(&objects, "");
+    assert_reaches(&explained, false);
+    assert_eq!(explained["verdict"], "ask");
+    assert_says(&explained, "does not build: invalid YAML", "at risk");
+}

@@ -77,11 +77,13 @@ async fn init_leads_to_a_passing_doctor_and_a_patch() {
                 ("Where is the token's secret?", ""),
                 ("Name of the variable", ""),
                 ("Keep them?", ""),
+                ("Install the pre-push hook?", ""),
             ],
         );
         let (code, printed) = screen.end();
         assert!(code == 0 && !printed.contains("responds, but"), "{printed}");
 
+        assert!(app.checkout().join(".git/hooks/pre-push").exists());
         // elsewhere, so that only the configuration can name the checkout
         let (code, printed) = run(&["doctor"], home.path()).end();
         assert_eq!(code, 0, "{printed}");

@@ -75,6 +75,24 @@ async fn an_earlier_commit_that_removes_a_pvc_needs_the_override() {
     let app = shop(&argo, home.path(), PVC).await;
     app.push_removal(PVC_FILE);
     let before = remote_head(&app);
+    // The hook refuses this push without a terminal, and does not ask again after the console has.
+    let install = [
+        "check",
+        "--install-hook",
+        "--request-timeout=120",
+        "--repo",
+        app.checkout().to_str().unwrap(),
+    ];
+    assert_eq!(
+        block_in_place(|| start(&argo, home.path(), &install).end().0),
+        0
+    );
+    let refused = super::check::run(&argo, &app, home.path(), &["git", "push", "origin", "main"]);
+    assert!(
+        refused.stderr.contains("would delete PVC shop/data")
+            && refused.stderr.contains("no terminal"),
+        "{refused:?}"
+    );
     let mut screen = start(&argo, home.path(), &[]);
     block_in_place(|| {
         screen.wait("web");

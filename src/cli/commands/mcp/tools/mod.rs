@@ -2,6 +2,7 @@
 
 mod call;
 mod capacity;
+mod check_push;
 mod diagnosis;
 mod get;
 mod history;
@@ -55,6 +56,7 @@ pub(super) fn all() -> Vec<Reader> {
         Reader::of::<overview::Policy>(),
         Reader::of::<history::SearchJournal>(),
         Reader::of::<propose_fix::ProposeFix>(),
+        Reader::of::<check_push::CheckPush>(),
     ]
 }
 

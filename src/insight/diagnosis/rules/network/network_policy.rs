@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use crate::{
-    domain::{DnsPolicy, Kind, NetworkPolicy, Peer, Pod, PolicyRule, Service},
+    domain::{DnsPolicy, Kind, NetworkPolicy, Peer, Pod, PolicyRule, Service, ServicePort},
     insight::diagnosis::{
         Evidence, causes, confidence,
         engine::{
@@ -274,4 +274,91 @@ fn report(
         ("direction", direction),
     ];
     cx.confirm(values, cause, &object, confidence, Vec::new(), &facts);
+}
+
+/// Reports a port that a Service offers outside the cluster, and that no rule opens to anyone.
+pub(crate) fn closes_port(cx: &mut Context<'_>, service: &Service, pod: &Pod) -> bool {
+    let is_exposed = matches!(&*service.kind, "LoadBalancer" | "NodePort");
+    let policies = if is_exposed || service.ports.len() == 1 {
+        isolating(cx, pod, true)
+    } else {
+        Vec::new()
+    };
+    let Some(policy) = policies.iter().max_by_key(|policy| policy.rules().len()) else {
+        return false;
+    };
+    let is_closed = |port: &&ServicePort| {
+        let target = ports::target(port);
+        let number = target.parse().ok().or_else(|| {
+            pod.spec
+                .all_containers()
+                .find_map(|container| ports::number(container, &target))
+        });
+        number.is_some_and(|number| {
+            let declared = pod
+                .spec
+                .all_containers()
+                .flat_map(|container| &container.ports);
+            let names: Vec<&str> = declared
+                .filter(|own| own.container == number)
+                .map(|own| &*own.name)
+                .collect();
+            !policies
+                .iter()
+                .flat_map(|policy| policy.rules())
+                .any(|rule| {
+                    rule.inbound && has_port(&rule, number, ports::protocol(&port.protocol), &names)
+                })
+        })
+    };
+    let Some(port) = service
+        .ports
+        .iter()
+        .find(is_closed)
+        .filter(|_| is_exposed || super::routes::leading_to(cx, service).is_some())
+    else {
+        return false;
+    };
+    // These can open what a NetworkPolicy closes.
+    if [
+        "CiliumNetworkPolicy",
+        "CiliumClusterwideNetworkPolicy",
+        "AdminNetworkPolicy",
+    ]
+    .iter()
+    .any(|kind| {
+        cx.inventory()
+            .custom(kind)
+            .is_some_and(|all| !all.is_empty())
+    }) {
+        return false;
+    }
+    let (object, target) = (
+        Kind::NetworkPolicy.at(&policy.meta.key),
+        ports::target(port),
+    );
+    let evidence = vec![
+        field(
+            &service.reference(),
+            &format!("spec.ports[{}].targetPort", port.port),
+            &target,
+        ),
+        field(
+            &object,
+            "spec.ingress",
+            format!("no rule has port {target}"),
+        ),
+    ];
+    cx.fail(
+        format!("NetworkPolicy {} closes port {target}", object.key),
+        "",
+    );
+    cx.report(
+        causes::NETWORK_POLICY_CLOSES_PORT,
+        &object,
+        confidence::LIKELY,
+        evidence,
+        &[("port", &target), ("service", service.meta.name())],
+    );
+    true
 }

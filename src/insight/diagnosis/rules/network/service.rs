@@ -94,7 +94,9 @@ pub(crate) fn configuration(cx: &mut Context<'_>, service: &Service) -> bool {
         format!("Service {name} selects {}", counted(pods.len(), "pod")),
         format_selector(&service.selector),
     );
-    target_port::examine(cx, service, &pods) || stale_slices(cx, service, &pods)
+    target_port::examine(cx, service, &pods)
+        || stale_slices(cx, service, &pods)
+        || super::network_policy::closes_port(cx, service, &pods[0])
 }
 
 /// Checks a described Service, of whose pods some or none are known. Returns whether traffic is lost.

@@ -132,3 +132,37 @@ pub(crate) fn producer(cx: &mut Context<'_>, namespace: &str, name: &str) {
         cx.findings.remark(Mark::START, is_effect, Remark::Symptom);
     }
 }
+
+/// Reports the keys that a pod needs and that its ConfigMaps and Secrets lack. An object without any key
+/// is there for a controller to fill.
+pub(crate) fn missing_keys(cx: &mut Context<'_>, pod: &Pod) {
+    for used in required(pod) {
+        let keys = mounts::keys(cx, &used.object)
+            .found()
+            .filter(|keys| !keys.is_empty());
+        let Some((key, keys)) = used
+            .key
+            .zip(keys)
+            .filter(|(key, keys)| !keys.contains(&key.as_str()))
+        else {
+            continue;
+        };
+        let (holder, keys) = (
+            format!("{} {}", used.object.kind, used.object.key.name),
+            join_truncated(&keys, MAX_KEYS),
+        );
+        let values = Comparison::between(
+            field(&pod.reference(), &used.path, &**key),
+            field(&used.object, "data", format!("keys: {keys}")),
+        );
+        let facts = [("key", &**key), ("in", &*holder), ("keys", &*keys)];
+        cx.confirm(
+            values,
+            causes::MISSING_CONFIG_KEY,
+            &pod.reference(),
+            confidence::CERTAIN,
+            Vec::new(),
+            &facts,
+        );
+    }
+}

@@ -275,6 +275,29 @@ fn mounts(cx: &Context<'_>, claim: &Claim) -> (bool, String) {
     (true, detail)
 }
 
+/// Examines a PVC that the volume controller has not seen yet.
+pub(crate) fn before_creation(cx: &mut Context<'_>, claim: &Claim) {
+    let inventory = cx.inventory();
+    let class = claim
+        .class_name()
+        .or_else(|| Some(inventory.default_class()?.meta.name()));
+    if inventory
+        .volumes
+        .iter()
+        .any(|pv| static_binding::binds(claim, pv, class.map_or("", |name| name)))
+    {
+        return;
+    }
+    if inventory.volumes.find("", &claim.volume).is_some() {
+        static_binding::examine(cx, claim, None);
+    } else if cx.is_read(Kind::Volume, "") {
+        match claim.volume.is_empty() {
+            true => drop(class_of(cx, claim, &claim.reference())),
+            false => static_binding::examine(cx, claim, None),
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

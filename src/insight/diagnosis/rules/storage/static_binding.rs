@@ -254,3 +254,19 @@ fn mismatches(claim: &Claim, volume: &Volume, class: &str) -> Vec<(String, Strin
     }
     mismatched
 }
+
+/// Whether a PVC of this class can be bound to a PV. One that is reserved for it only has to be large enough.
+pub(super) fn binds(claim: &Claim, volume: &Volume, class: &str) -> bool {
+    let is_reserved = volume
+        .claim
+        .as_ref()
+        .is_some_and(|(key, _)| *key == claim.meta.key);
+    let is_named = claim.volume == volume.meta.key.name;
+    let counts = |(path, _): &(String, String)| {
+        !(is_named
+            && (path == "metadata.labels"
+                || path == "spec.storageClassName" && claim.class_name().is_none()))
+    };
+    is_reserved && (is_named || volume.capacity >= claim.requested)
+        || volume.phase == "Available" && !mismatches(claim, volume, class).iter().any(counts)
+}

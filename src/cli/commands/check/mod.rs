@@ -1,0 +1,170 @@
+//! `redbutton check`: says what a push would change, and what it would break.
+
+mod hook;
+
+use std::{path::PathBuf, time::Duration};
+
+use clap::{Args, ValueEnum};
+
+use crate::{
+    cli::push_hook::install,
+    gitops::{CacheMode, GitError, comparison::Revisions},
+    redbutton::OperationPlan,
+    runtime::{
+        check::{CheckError, CheckReport, Checker, revisions_of_checkout},
+        context::Ctx,
+        exit::Exit,
+        manifests::checkouts_of,
+        print::{complain, say},
+        snapshot::{Snapshot, gather, gather_promptly},
+    },
+    text::clean,
+};
+
+/// The time in which the cluster must answer, unless `--request-timeout` gives another.
+pub(in crate::cli) const TIME_LIMIT: Duration = Duration::from_secs(5);
+
+/// Options of `check`.
+#[derive(Debug, Args)]
+pub(crate) struct CheckArgs {
+    /// Compare with this commit [default: the upstream branch]
+    #[arg(long, value_name = "REV")]
+    base: Option<String>,
+    /// Check the working tree in place of HEAD
+    #[arg(long)]
+    uncommitted: bool,
+    /// Ask no cluster, and take the Applications from the checkout
+    #[arg(long)]
+    offline: bool,
+    /// Ask the registries whether new images exist, through skopeo or oc
+    #[arg(long)]
+    images: bool,
+    /// Pull the Helm charts that the cache lacks
+    #[arg(long)]
+    fetch: bool,
+    /// The checkout
+    #[arg(long, value_name = "DIR", default_value = ".")]
+    repo: PathBuf,
+    /// Have Git run this check, with these options, before every push
+    #[arg(long, conflicts_with_all = ["base", "uncommitted", "output"])]
+    install_hook: bool,
+    /// For the hook: Git's two arguments, and the refs from its input
+    #[arg(long,  num_args = 3, value_names = ["REMOTE", "URL", "REFS"], allow_hyphen_values = true)]
+    pre_push: Vec<String>,
+    /// Output format
+    #[arg(short, long, value_enum, default_value_t = Format::Text)]
+    output: Format,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum Format {
+    /// Human-readable text
+    Text,
+    /// Machine-readable JSON
+    Json,
+}
+
+pub(crate) async fn run(args: &CheckArgs, ctx: &Ctx) -> Result<Exit, Exit> {
+    if args.install_hook {
+        let flags = [
+            ("--offline", args.offline),
+            ("--images", args.images),
+            ("--fetch", args.fetch),
+        ];
+        let limit = (ctx.request_timeout() != TIME_LIMIT).then(|| {
+            format!(
+                "--request-timeout={}",
+                ctx.request_timeout().as_secs().max(1)
+            )
+        });
+        let options = flags
+            .into_iter()
+            .filter_map(|(flag, is_set)| is_set.then_some(flag))
+            .map(String::from)
+            .chain(limit);
+        let path = install(ctx, &args.repo, options.collect()).map_err(|err| {
+            complain!("redbutton: {err}");
+            Exit::Warnings
+        })?;
+        say!("● Every push is now checked first, by {}.", path.display());
+        return Ok(Exit::Healthy);
+    }
+    if let [remote, url, refs] = &args.pre_push[..] {
+        let checked = hook::run(args, ctx, remote, url, refs).await;
+        return checked.map(|()| Exit::Healthy).inspect_err(|_| {
+            complain!("Nothing was pushed. To skip this check: git push --no-verify")
+        });
+    }
+    let revisions = revisions_of_checkout(&args.repo, args.base.as_deref(), args.uncommitted)
+        .map_err(|err| failed(&err))?;
+    let (report, _) = Session::open(args, ctx).await?.check(revisions).await?;
+    match args.output {
+        Format::Text => say!("{}", report.text()),
+        Format::Json => say!("{:#}", serde_json::json!(report)),
+    }
+    Ok(report.exit())
+}
+
+fn failed(err: &CheckError) -> Exit {
+    complain!("redbutton: {}", clean(&err.to_string()));
+    match err {
+        CheckError::NoUpstream
+        | CheckError::NoCommit(_)
+        | CheckError::Git(GitError::NotACheckout(_) | GitError::NoDirectory(_)) => Exit::Usage,
+        _ => Exit::Unreadable,
+    }
+}
+
+/// One read of the cluster, for the checks of one command.
+struct Session {
+    checker: Checker,
+    /// Why the cluster was not read, unless that was asked for.
+    failure: Option<String>,
+    /// Its source has to outlive the checks.
+    _snapshot: Option<Snapshot>,
+}
+
+impl Session {
+    async fn open(args: &CheckArgs, ctx: &Ctx) -> Result<Self, Exit> {
+        let mut checkouts = checkouts_of(ctx, None).map_err(|err| {
+            complain!("redbutton: {err}");
+            Exit::Config
+        })?;
+        if args.fetch {
+            checkouts.charts.mode = CacheMode::Fetch;
+        }
+        let (snapshot, failure) = match ctx.globals.dump {
+            _ if args.offline => (None, None),
+            Some(_) => (Some(gather(ctx).await?), None),
+            None => gather_promptly(ctx).await.map_or_else(
+                |reason| (None, Some(reason)),
+                |snapshot| (Some(snapshot), None),
+            ),
+        };
+        let mut checker = Checker::new(
+            ctx,
+            checkouts,
+            snapshot.as_ref().and_then(Snapshot::reader),
+            snapshot.as_ref().map(|read| read.inventory.clone()),
+        );
+        checker.asks_registries = args.images;
+        Ok(Self {
+            checker,
+            failure,
+            _snapshot: snapshot,
+        })
+    }
+
+    async fn check(&self, revisions: Revisions) -> Result<(CheckReport, OperationPlan), Exit> {
+        let (mut report, losses) = Box::pin(self.checker.clone().report(revisions))
+            .await
+            .map_err(|err| failed(&err))?;
+        report.not_checked.splice(
+            0..0,
+            self.failure.iter().map(|reason| {
+                format!("the cluster was not read, so only the offline checks ran: {reason}")
+            }),
+        );
+        Ok((report, losses))
+    }
+}

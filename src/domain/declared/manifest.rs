@@ -1,0 +1,120 @@
+//! What Argo CD reads from a manifest and from its Application.
+
+use crate::domain::{
+    ObjectRef, group_of,
+    json::{items, name, text, texts},
+    kind_name,
+};
+use serde_json::Value;
+
+pub(crate) fn kind(manifest: &Value) -> &str {
+    text(&manifest["kind"])
+}
+
+pub(crate) fn namespace(manifest: &Value) -> &str {
+    text(&manifest["metadata"]["namespace"])
+}
+
+pub(crate) fn group(manifest: &Value) -> &str {
+    group_of(text(&manifest["apiVersion"]))
+}
+
+/// Returns the object as the inventory names it.
+pub(crate) fn object_of(manifest: &Value) -> ObjectRef {
+    let name = manifest["metadata"]["name"]
+        .as_str()
+        .unwrap_or_else(|| text(&manifest["metadata"]["generateName"]));
+    ObjectRef::new(
+        &kind_name(kind(manifest), group(manifest)),
+        namespace(manifest),
+        name,
+    )
+}
+
+pub(crate) fn annotation<'m>(manifest: &'m Value, key: &str) -> &'m str {
+    text(&manifest["metadata"]["annotations"][key])
+}
+
+/// Whether its kind comes from a CRD, as far as its group tells.
+pub(crate) fn is_custom(manifest: &Value) -> bool {
+    let group = group(manifest);
+    group.contains('.')
+        && (!group.ends_with(".k8s.io")
+            || group.starts_with("gateway.")
+            || group.starts_with("snapshot."))
+}
+
+/// Whether it is an Application or an ApplicationSet.
+pub(crate) fn is_application(manifest: &Value) -> bool {
+    group(manifest) == "argoproj.io" && matches!(kind(manifest), "Application" | "ApplicationSet")
+}
+
+/// Returns the phases of a hook; empty for any other object.
+pub(crate) fn hook(manifest: &Value) -> &str {
+    match annotation(manifest, "argocd.argoproj.io/hook") {
+        "" => annotation(manifest, "helm.sh/hook"),
+        own => own,
+    }
+}
+
+/// Whether no sync applies it, as with the tests of a chart.
+pub(crate) fn is_skipped(manifest: &Value) -> bool {
+    hook(manifest) == "Skip" || hook(manifest).starts_with("test")
+}
+
+/// Returns its phase and its wave, by which a sync is ordered.
+pub(crate) fn sync_order(manifest: &Value) -> (i8, i32) {
+    let phase = match hook(manifest) {
+        "" | "Sync" => 0,
+        hook if ["PreSync", "pre-install", "pre-upgrade"]
+            .iter()
+            .any(|early| hook.contains(early)) =>
+        {
+            -1
+        }
+        _ => 1,
+    };
+    let mut waves = ["argocd.argoproj.io/sync-wave", "helm.sh/hook-weight"].into_iter();
+    (
+        phase,
+        waves
+            .find_map(|key| annotation(manifest, key).parse().ok())
+            .unwrap_or(0),
+    )
+}
+
+/// Returns the value of a sync option. That of the object wins over that of its Application.
+pub(crate) fn sync_option<'m>(app: &'m Value, manifest: &'m Value, option: &str) -> &'m str {
+    let own = annotation(manifest, "argocd.argoproj.io/sync-options").split(',');
+    let mut all = own.chain(texts(&app["spec"]["syncPolicy"]["syncOptions"]));
+    all.find_map(|one| one.trim().strip_prefix(option)?.strip_prefix('='))
+        .unwrap_or_default()
+}
+
+/// Returns whether an Application with auto-sync prunes, or `None` without auto-sync.
+pub(crate) fn auto_prune(app: &Value) -> Option<bool> {
+    let automated = &app["spec"]["syncPolicy"]["automated"];
+    (automated.is_object() && automated["enabled"] != false).then(|| automated["prune"] == true)
+}
+
+pub(crate) fn destination_namespace(app: &Value) -> &str {
+    text(&app["spec"]["destination"]["namespace"])
+}
+
+/// Returns the cluster of an Application, or `""` for that of its Argo CD.
+pub(crate) fn destination_cluster(app: &Value) -> &str {
+    let names = ["server", "name"].map(|key| text(&app["spec"]["destination"][key]));
+    names
+        .into_iter()
+        .find(|name| !["", "https://kubernetes.default.svc", "in-cluster"].contains(name))
+        .unwrap_or_default()
+}
+
+/// Whether an Application ignores differences in some fields of an object.
+pub(crate) fn ignores_differences(app: &Value, manifest: &Value) -> bool {
+    items(&app["spec"]["ignoreDifferences"]).iter().any(|rule| {
+        [("kind", kind(manifest)), ("name", name(manifest))]
+            .iter()
+            .all(|(key, own)| ["", "*", own].contains(&text(&rule[key])))
+    })
+}

@@ -1,0 +1,226 @@
+//! Answers questions about the files of a comparison.
+
+use super::{
+    app_diff::{AppDiff, Presence},
+    declared,
+    walk::RepoDiff,
+};
+use crate::{
+    domain::{
+        ObjectRef,
+        declared::{
+            manifest::{kind, namespace, object_of},
+            repo_path::is_within,
+        },
+        edit::FieldPath,
+        json::name,
+    },
+    gitops::{
+        application::AppSource,
+        deployed::line_in_template,
+        draft::parent,
+        kustomize,
+        manifests::{is_manifest_file, place_of},
+        rendering::BuildOption,
+        target::without_hash,
+        traced::{Traced, read_objects},
+    },
+};
+use serde_json::Value;
+
+impl RepoDiff {
+    /// Returns the file and the line of a field of an Application's object. For an object that the change
+    /// removes, that is where it was.
+    pub(crate) fn locate(
+        &self,
+        app: usize,
+        object: &ObjectRef,
+        path: &FieldPath,
+    ) -> Option<(String, usize)> {
+        let diff = self.apps.get(app)?;
+        [1, 0]
+            .into_iter()
+            .find_map(|side| self.locate_in(diff, side, object, path))
+    }
+
+    /// Returns the place of a field of the Application itself, or else a changed file that it reads.
+    pub(crate) fn locate_app(&self, app: usize, path: &FieldPath) -> Option<(String, usize)> {
+        let app = self.apps.get(app)?;
+        let rendered = app
+            .parent
+            .and_then(|parent| self.locate(parent, &object_of(app.manifest()), path));
+        let declared = || {
+            self.trees.iter().rev().find_map(|tree| {
+                let written = || {
+                    tree.declared()
+                        .iter()
+                        .find(|it| it.kind() == kind(app.manifest()) && it.name == app.name())
+                        .map(|it| &it.path)
+                };
+                let (draft, file) = (
+                    tree.draft(),
+                    Some(&app.file)
+                        .filter(|file| !file.is_empty())
+                        .or_else(written)?,
+                );
+                let objects = read_objects(&draft, file).ok()?;
+                let own = objects
+                    .iter()
+                    .find(|object| name(&object.value) == app.name());
+                Some((
+                    file.clone(),
+                    own.map_or(1, |own| draft.line(file, &own.manifest.join(&path.0))),
+                ))
+            })
+        };
+        let changed = || {
+            let inputs = self.inputs(app);
+            Some((
+                self.changed
+                    .iter()
+                    .find(|file| inputs.iter().any(|path| is_within(path, file)))?
+                    .clone(),
+                1,
+            ))
+        };
+        rendered.or_else(declared).or_else(changed)
+    }
+
+    fn inputs(&self, app: &AppDiff) -> Vec<String> {
+        self.renderer(&self.trees[1]).inputs(app.manifest())
+    }
+
+    fn locate_in(
+        &self,
+        app: &AppDiff,
+        side: usize,
+        object: &ObjectRef,
+        path: &FieldPath,
+    ) -> Option<(String, usize)> {
+        let (tree, build) = (&self.trees[side], app.builds.as_ref()?[side].as_ref().ok()?);
+        let wanted = &object.key;
+        let is_it = |kind: &str, name: &str| {
+            object.kind.split('.').next() == Some(kind)
+                && (wanted.name == name || without_hash(&wanted.name) == Some(name))
+        };
+        let likeness = |manifest: &Value| {
+            is_it(kind(manifest), &object_of(manifest).key.name)
+                .then(|| wanted.namespace == namespace(manifest))
+        };
+        let manifest = build
+            .objects
+            .iter()
+            .filter(|it| likeness(it).is_some())
+            .max_by_key(|it| likeness(it))?;
+        if let Some((_, file)) = build
+            .templates
+            .iter()
+            .find(|(it, _)| is_it(&it.kind, &it.key.name))
+        {
+            return Some((
+                file.clone(),
+                line_in_template(&tree.read(file), manifest, path),
+            ));
+        }
+        let all: &Vec<Traced> = app.traces[side].get_or_init(|| {
+            let (renderer, app) = (self.renderer(tree), [&app.old, &app.new][side]);
+            let sources = AppSource::all(app)
+                .into_iter()
+                .filter(|source| !source.is_reference_only());
+            sources
+                .filter_map(|source| renderer.open(app, &source).ok())
+                .flat_map(|origin| origin.source.traced(&origin.draft))
+                .collect()
+        });
+        let traced = all
+            .iter()
+            .filter(|it| likeness(&it.value).is_some())
+            .max_by_key(|it| likeness(&it.value))?;
+        let place = place_of(all, traced, path);
+        let file = place.file.clone()?;
+        let line = tree.draft().line(&file, &place);
+        Some((file, line))
+    }
+
+    /// Returns a path that an Application reads, and that only the working tree has.
+    pub(crate) fn untracked_input(&self, app: &AppDiff) -> Option<String> {
+        self.inputs(app).into_iter().find(|path| {
+            !self.trees[1].root().join(path).exists() && self.revisions.root.join(path).exists()
+        })
+    }
+
+    /// Returns the new manifests beside a kustomization of an Application that no kustomization lists.
+    pub(crate) fn unlisted_files(&self, app: &AppDiff) -> Vec<&String> {
+        let ([base, head], inputs) = (&self.trees, self.inputs(app));
+        let is_beside = |file: &str| {
+            inputs
+                .iter()
+                .any(|input| kustomize::is_file(input) && parent(input) == parent(file))
+        };
+        let new = self.changed.iter().filter(|file| {
+            is_manifest_file(file)
+                && !inputs.contains(file)
+                && is_beside(file)
+                && !base.root().join(file).exists()
+        });
+        new.filter(|file| {
+            read_objects(&head.draft(), file).is_ok_and(|objects| !objects.is_empty())
+        })
+        .collect()
+    }
+
+    /// Returns the URL and the path of a source that names another repository, while this one has the path.
+    pub(crate) fn foreign_source(&self, app: &Value) -> Option<(String, String)> {
+        let is_foreign = |source: &AppSource| {
+            source.chart().is_none()
+                && !matches!(source.path(), "" | "." | "./")
+                && !self.revisions.branch.is_in(&source.repository())
+                && self.trees[1].root().join(source.path()).is_dir()
+        };
+        AppSource::all(app)
+            .into_iter()
+            .find(is_foreign)
+            .map(|source| (source.repository(), source.path().into()))
+    }
+
+    /// Whether a file sets a build option for Argo CD. With `is_new`, only the changed files count.
+    pub(crate) fn sets_option(&self, option: BuildOption, is_new: bool) -> bool {
+        let files = self.trees[1].files().iter().filter(|file| {
+            (is_manifest_file(file) || file.ends_with(".tf"))
+                && (!is_new || self.changed.contains(file))
+        });
+        files
+            .map(|file| self.trees[1].read(file))
+            .any(|text| option.is_in(&text) && text.to_lowercase().contains("buildoptions"))
+    }
+
+    /// Whether a kustomization needed a build option before the change.
+    pub(crate) fn used_option(&self, option: BuildOption) -> bool {
+        let draft = self.trees[0].draft();
+        declared::kustomizations(&self.trees[0])
+            .iter()
+            .any(|(_, inputs)| {
+                inputs
+                    .needs(&draft)
+                    .iter()
+                    .any(|(needed, _)| *needed == option)
+            })
+    }
+
+    /// Returns what the Applications that were not rendered deploy, as far as the files tell.
+    pub(crate) fn other_objects(&self) -> Vec<(&AppDiff, Value)> {
+        let others = self
+            .apps
+            .iter()
+            .filter(|app| app.builds.is_none() && app.presence == Presence::Declared);
+        let objects = others.flat_map(|app| {
+            let dirs = declared::directories(&app.new);
+            let own = self.trees[1]
+                .declared()
+                .iter()
+                .filter(move |object| object.trail.first().is_some_and(|dir| dirs.contains(dir)));
+            own.map(move |object| (app, declared::placed(object)))
+        });
+        objects.collect()
+    }
+}

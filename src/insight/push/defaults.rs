@@ -1,0 +1,60 @@
+//! Finds the defaults that keep a custom resource OutOfSync. Argo CD compares its lists as a whole, so
+//! a field that the server adds to an item is a difference. After a client-side apply it ignores such fields, because
+//! they are not in the last applied configuration.
+
+use serde_json::Value;
+
+use super::{Changed, CheckKind, ObjectResult};
+use crate::domain::{
+    declared::manifest::{annotation, hook, ignores_differences, is_custom},
+    distinct,
+    edit::{FieldPath, PathStep},
+    join_truncated,
+};
+
+/// Compares a manifest with what the server would store.
+pub(crate) fn filled_in(it: Changed<'_>, stored: &Value) -> Option<ObjectResult> {
+    let asks_server = annotation(&it.sync.app, "argocd.argoproj.io/compare-options")
+        .contains("ServerSideDiff=true");
+    if !it.has_option("ServerSideApply")
+        || !is_custom(it.after)
+        || it.sync.is_live
+        || !hook(it.after).is_empty()
+        || asks_server
+        || ignores_differences(&it.sync.app, it.after)
+    {
+        return None;
+    }
+    let (known, mut added) = (
+        added_to_items(it.before, stored),
+        added_to_items(it.after, stored),
+    );
+    added.retain(|path| known.iter().all(|old| old.key_names() != path.key_names()));
+    let mut item = added.first()?.clone();
+    item.0.pop();
+    let names: Vec<&str> =
+        distinct(added.iter().filter_map(|path| path.key_names().pop())).collect();
+    let reason = format!(
+        "the server fills in {} at {item}, so the Application stays OutOfSync. Write these defaults into the manifest",
+        join_truncated(&names, 6)
+    );
+    Some(it.refused(CheckKind::DryRun, reason).warning().at(item))
+}
+
+fn added_to_items(manifest: &Value, stored: &Value) -> Vec<FieldPath> {
+    let is_added = |path: &FieldPath| {
+        let item = path
+            .0
+            .iter()
+            .position(|step| matches!(step, PathStep::Index(_)))
+            .map(|at| FieldPath(path.0[..=at].to_vec()));
+        path.key_names().first() == Some(&"spec")
+            && path.get(manifest).is_none()
+            && item.is_some_and(|item| item.get(manifest).is_some())
+    };
+    FieldPath::leaves(stored)
+        .into_iter()
+        .map(|(path, _)| path)
+        .filter(is_added)
+        .collect()
+}

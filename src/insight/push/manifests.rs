@@ -1,0 +1,394 @@
+//! What the manifests alone show. [`without_server`] stands in for a dry run.
+
+use serde_json::Value;
+
+use super::{Changed, CheckKind, ObjectResult, Syncs, label};
+use crate::{
+    domain::{
+        Lookup, Meta, ObjectRef, Quantity, counted,
+        declared::manifest::{annotation, hook, is_custom, kind, namespace, object_of},
+        edit::{FieldPath, PathStep},
+        join_truncated,
+        json::{items, name, printed, text},
+    },
+    insight::admission::{template::pod_of, validation::new_violation},
+    inventory::Inventory,
+};
+
+/// The limit for all annotations of an object, one of which holds the manifest of a client-side apply.
+const MAX_ANNOTATION_BYTES: usize = 256 << 10;
+
+/// Fields that cannot change once they are set.
+const IMMUTABLE: [(&str, &[&str]); 6] = [
+    ("Deployment", &["spec.selector"]),
+    ("DaemonSet", &["spec.selector"]),
+    (
+        "StatefulSet",
+        &[
+            "spec.selector",
+            "spec.serviceName",
+            "spec.volumeClaimTemplates",
+            "spec.podManagementPolicy",
+        ],
+    ),
+    ("Job", &["spec.template"]),
+    (
+        "PersistentVolumeClaim",
+        &[
+            "spec.accessModes",
+            "spec.storageClassName",
+            "spec.volumeName",
+            "spec.volumeMode",
+        ],
+    ),
+    (
+        "StorageClass",
+        &[
+            "provisioner",
+            "parameters",
+            "reclaimPolicy",
+            "volumeBindingMode",
+        ],
+    ),
+];
+
+/// Kinds whose deletion deletes data.
+const DATA_KINDS: [&str; 3] = ["PersistentVolumeClaim", "DataVolume", "VirtualMachine"];
+
+/// Finds what keeps an object from being applied, where the server's own message would not say where.
+pub(crate) fn malformed(it: Changed<'_>) -> Option<ObjectResult> {
+    let known = wrong_types(it.before);
+    if let Some((path, problem)) = wrong_types(it.after)
+        .into_iter()
+        .find(|found| !known.contains(found))
+    {
+        return Some(
+            it.refused(CheckKind::Validation, format!("{path} {problem}"))
+                .at(path),
+        );
+    }
+    let is_large = |manifest: &Value| manifest.to_string().len() > MAX_ANNOTATION_BYTES;
+    (is_large(it.after) && !is_large(it.before) && !it.has_option("ServerSideApply") && !it.has_option("Replace")).then(|| {
+        let reason = "it is too large for the annotation of a client-side apply (256 KiB). Add the sync option ServerSideApply=true";
+        it.refused(CheckKind::Validation, reason).at(FieldPath::default())
+    })
+}
+
+/// Returns the fields that must be strings or numbers, and that YAML has made something else.
+fn wrong_types(manifest: &Value) -> Vec<(FieldPath, String)> {
+    let is_built_in = !is_custom(manifest) && kind(manifest) != "CustomResourceDefinition";
+    let found = FieldPath::leaves(manifest)
+        .into_iter()
+        .filter_map(|(leaf, _)| {
+            (2..=leaf.0.len()).find_map(|length| {
+                let path = FieldPath(leaf.0[..length].to_vec());
+                let expected = match (&path.key_names()[..], path.0.last()?) {
+                    (["metadata", "labels" | "annotations", _], _) => "a string",
+                    _ if !is_built_in => return None,
+                    (
+                        [.., "containers" | "initContainers", "args" | "command"],
+                        PathStep::Index(_),
+                    )
+                    | (
+                        [.., "env", "value"] | [.., "metadata", "labels" | "annotations", _],
+                        PathStep::Key(_),
+                    ) => "a string",
+                    (["data" | "stringData", _], _)
+                        if matches!(kind(manifest), "ConfigMap" | "Secret") =>
+                    {
+                        "a string"
+                    }
+                    (
+                        ["spec", "replicas"]
+                        | [.., "ports", "containerPort"]
+                        | ["spec", "ports", "port"],
+                        _,
+                    ) => "a number",
+                    _ => return None,
+                };
+                let actual = match path.get(manifest)? {
+                    Value::Null => expected,
+                    Value::Bool(_) => "a boolean",
+                    Value::Number(_) => "a number",
+                    Value::String(_) => "a string",
+                    Value::Array(_) => "a list",
+                    Value::Object(_) => "a map",
+                };
+                let advice = if expected == "a string" {
+                    ". Put it in quotes"
+                } else {
+                    ""
+                };
+                (actual != expected)
+                    .then(|| (path, format!("is {actual}, but must be {expected}{advice}")))
+            })
+        });
+    found.collect()
+}
+
+/// Applies those of the API server's rules that are known here.
+pub(crate) fn without_server(it: Changed<'_>) -> Option<ObjectResult> {
+    let pods = [it.before, it.after].map(|manifest| {
+        pod_of(manifest)
+            .filter(|_| !is_custom(manifest))
+            .unwrap_or_default()
+    });
+    if let Some(reason) = new_violation(pods.each_ref()) {
+        return Some(it.refused(CheckKind::Validation, reason));
+    }
+    if selects_own_pods(it.before) && !selects_own_pods(it.after) {
+        return Some(it.refused(
+            CheckKind::Validation,
+            "its selector does not match the labels of its template",
+        ));
+    }
+    let field = changed_immutable(it).filter(|_| !it.is_recreated() && !it.sync.is_live)?;
+    // The object may be gone by now, and the commit may follow a change that was made by hand.
+    Some(immutable(it, Some(field)).certain_if(
+        matches!(kind(it.after), "Job" | "Deployment" | "DaemonSet")
+            && it.before["spec"]["ttlSecondsAfterFinished"].is_null(),
+    ))
+}
+
+fn selects_own_pods(manifest: &Value) -> bool {
+    let spec = &manifest["spec"];
+    let mut wanted = spec["selector"]["matchLabels"]
+        .as_object()
+        .into_iter()
+        .flatten();
+    !matches!(
+        &*object_of(manifest).kind,
+        "Deployment" | "StatefulSet" | "DaemonSet"
+    ) || wanted.all(|(key, value)| spec["template"]["metadata"]["labels"][key] == *value)
+}
+
+/// Returns an immutable field that has another value. One that is only added may repeat a default.
+pub(crate) fn changed_immutable(it: Changed<'_>) -> Option<FieldPath> {
+    let (_, roots) = IMMUTABLE.iter().find(|(own, _)| it.object().kind == *own)?;
+    let is_different = |(path, new): &(FieldPath, &Value)| {
+        let (written, old) = (path.to_string(), path.get(it.before));
+        let size = |value: &Value| printed(value).parse::<Quantity>().ok();
+        match old {
+            Some(old) if written == "spec.resources.requests.storage" => size(new) < size(old),
+            Some(old) => {
+                roots.iter().any(|root| written.starts_with(root))
+                    && old != *new
+                    && (size(old).is_none() || size(old) != size(new))
+            }
+            None => {
+                !it.before.is_null()
+                    && roots.contains(&"spec.selector")
+                    && written.starts_with("spec.selector")
+            }
+        }
+    };
+    FieldPath::leaves(it.after)
+        .into_iter()
+        .find(is_different)
+        .map(|(path, _)| path)
+}
+
+pub(crate) fn immutable(it: Changed<'_>, field: Option<FieldPath>) -> ObjectResult {
+    let advice = match kind(it.after) {
+        "Job" => "Make the Job a hook, or give it the sync options Force=true,Replace=true",
+        "PersistentVolumeClaim" | "PersistentVolume" => {
+            "Keep the old value, or copy the data to a new volume"
+        }
+        _ => "Keep the old value, or recreate the object",
+    };
+    let what = field
+        .as_ref()
+        .map_or_else(|| "a changed field".into(), ToString::to_string);
+    let result = it.refused(
+        CheckKind::Immutable,
+        format!("{what} is immutable, so the sync fails while the object exists. {advice}"),
+    );
+    match field {
+        Some(field) => result.at(field),
+        None => result,
+    }
+}
+
+/// Finds an owner that was copied from another cluster, or from an object that has been replaced.
+pub(crate) fn stale_owner(it: Changed<'_>, inventory: &Inventory) -> Option<ObjectResult> {
+    let owners = &it.after["metadata"]["ownerReferences"];
+    if *owners == it.before["metadata"]["ownerReferences"] {
+        return None;
+    }
+    let reference = |owner: &Value| {
+        let kind = text(&owner["kind"]);
+        ObjectRef::new(
+            kind,
+            if inventory.has_cluster_scoped(kind) {
+                ""
+            } else {
+                namespace(it.after)
+            },
+            text(&owner["name"]),
+        )
+    };
+    let exists = |owner: &Value| match inventory.object(&reference(owner)) {
+        Some(live) => Some(owner["uid"] == *live.meta().uid),
+        None => (inventory.exists(&reference(owner)) == Lookup::Absent).then_some(false),
+    };
+    let owner = label(&reference(items(owners).first()?));
+    if items(owners)
+        .iter()
+        .any(|owner| exists(owner) == Some(true))
+    {
+        return None;
+    }
+    let is_certain = it.sync.is_here && items(owners).iter().all(|owner| exists(owner).is_some());
+    let condition = if is_certain {
+        format!("because no {owner} has")
+    } else {
+        format!("unless {owner} has")
+    };
+    let reason = format!(
+        "the garbage collector deletes it after each sync, {condition} the UID in its ownerReferences. Remove that field"
+    );
+    Some(
+        it.refused(CheckKind::Validation, reason)
+            .certain_if(is_certain)
+            .at(FieldPath::of(&["metadata", "ownerReferences"])),
+    )
+}
+
+/// Finds the objects that a second Application begins to deploy. There is one result for each pair.
+pub(crate) fn shared_objects(syncs: &Syncs, inventory: &Inventory) -> Vec<ObjectResult> {
+    let mut pairs: Vec<([String; 2], Changed<'_>, usize)> = Vec::new();
+    for it in syncs.changed().filter(|it| {
+        it.before.is_null() && it.sync.is_here && !it.sync.is_live && hook(it.after).is_empty()
+    }) {
+        let (object, own) = (it.object(), name(&it.sync.app));
+        let rendered = syncs
+            .all
+            .iter()
+            .filter(|other| other.is_here && other.after.contains_key(&object))
+            .map(|other| name(&other.app));
+        let declared = syncs
+            .others
+            .iter()
+            .filter(|(_, other)| object_of(other) == object)
+            .map(|(app, _)| app.as_str());
+        let live = inventory.apps_managing(
+            &object.kind,
+            &Meta {
+                key: object.key.clone(),
+                ..Meta::default()
+            },
+        );
+        let live = live
+            .iter()
+            .filter(|app| {
+                app.deploys_beside_itself()
+                    && app
+                        .resources
+                        .iter()
+                        .any(|it| !it.prune && it.reference() == object)
+            })
+            .map(|app| app.meta.name().as_str());
+        let live = live.filter(|app| syncs.all.iter().all(|sync| name(&sync.app) != *app));
+        let Some(other) = rendered
+            .chain(declared)
+            .chain(live)
+            .find(|other| *other != own)
+        else {
+            continue;
+        };
+        let pair = [own.min(other), own.max(other)].map(String::from);
+        match pairs.iter_mut().find(|(known, ..)| *known == pair) {
+            Some((_, first, more)) => *more += usize::from(first.index == it.index),
+            None => pairs.push((pair, it, 0)),
+        }
+    }
+    let results = pairs.into_iter().map(|([first, second], it, more)| {
+        let more = if more == 0 { String::new() } else { format!(" and {}", counted(more, "other object")) };
+        it.refused(CheckKind::Validation, format!("Applications {first} and {second} both deploy it{more}, so one of them stays OutOfSync")).warning().at(FieldPath::default())
+    });
+    results.collect()
+}
+
+/// Finds the Namespaces that are removed while Git still has objects in them.
+pub(crate) fn pruned_namespaces(syncs: &Syncs, inventory: &Inventory) -> Vec<ObjectResult> {
+    let results = syncs
+        .removed()
+        .filter(|it| kind(it.before) == "Namespace")
+        .filter_map(|it| {
+            let staying = syncs
+                .applied()
+                .filter(|other| other.sync.is_here == it.sync.is_here)
+                .map(Changed::object)
+                .chain(syncs.others.iter().map(|(_, other)| object_of(other)));
+            let untouched = inventory.apps.iter().filter(|app| {
+                it.sync.is_here
+                    && app.deploys_beside_itself()
+                    && syncs
+                        .all
+                        .iter()
+                        .all(|sync| app.meta.name() != name(&sync.app))
+            });
+            let staying = staying.chain(
+                untouched.flat_map(|app| app.resources.iter().map(|resource| resource.reference())),
+            );
+            let inside: Vec<String> = staying
+                .filter(|object| object.key.namespace == name(it.before))
+                .map(|object| label(&object))
+                .collect();
+            let when = if it.sync.prunes {
+                "it is pruned"
+            } else {
+                "a sync with pruning deletes it"
+            };
+            let reason = format!(
+                "{when} with all that is in it, while Git still has {} there",
+                join_truncated(&inside, 3)
+            );
+            (!inside.is_empty()).then(|| {
+                it.refused(CheckKind::Validation, reason)
+                    .certain_if(it.sync.prunes)
+            })
+        });
+    results.collect()
+}
+
+/// Finds the data that is deleted, where no cluster tells whether it is kept or has a backup.
+pub(crate) fn removed_data(syncs: &Syncs) -> Vec<ObjectResult> {
+    let has_data = |manifest: &Value| {
+        DATA_KINDS.contains(&kind(manifest))
+            && (kind(manifest) != "VirtualMachine"
+                || manifest["spec"]["dataVolumeTemplates"].is_array())
+    };
+    let results = syncs.removed().filter_map(|it| {
+        let of_sets = |set: &Value| {
+            set["spec"]["volumeClaimTemplates"].is_array()
+                && match kind(it.before) {
+                    "Namespace" => namespace(set) == name(it.before),
+                    _ => {
+                        set == it.before
+                            && set["spec"]["persistentVolumeClaimRetentionPolicy"]["whenDeleted"]
+                                == "Delete"
+                    }
+                }
+        };
+        if !has_data(it.before) && !it.sync.before.values().any(of_sets)
+            || annotation(it.before, "argocd.argoproj.io/sync-options").contains("Prune=confirm")
+        {
+            return None;
+        }
+        let when = if it.sync.prunes {
+            "Argo CD deletes it"
+        } else {
+            "a sync with pruning deletes it"
+        };
+        let result = it.refused(
+            CheckKind::Data,
+            format!("{when}, and perhaps its data. The volumes and their backups were not checked"),
+        );
+        Some(ObjectResult {
+            severity: super::Severity::critical_if(it.sync.prunes),
+            ..result
+        })
+    });
+    results.collect()
+}

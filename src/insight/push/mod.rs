@@ -1,0 +1,15 @@
+//! The parts of the check of a push that need no I/O. `runtime::check` renders the manifests, asks the
+//! server, and calls these.
+
+pub(crate) mod capacity;
+pub(crate) mod defaults;
+pub(crate) mod future;
+pub(crate) mod manifests;
+pub(crate) mod references;
+mod result;
+mod sync;
+
+pub(crate) use self::{
+    result::{CheckKind, ObjectResult, Severity, label},
+    sync::{AppSync, Changed, Syncs},
+};

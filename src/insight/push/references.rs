@@ -1,0 +1,176 @@
+//! Weighs what the diagnosis finds only after a change: is it certain, and which manifest causes it?
+
+use serde_json::Value;
+
+use super::{Changed, CheckKind, ObjectResult, Severity, Syncs, future::owned_secret, label};
+use crate::{
+    domain::{
+        ObjectRef,
+        declared::manifest::{is_custom, kind, namespace, object_of, sync_order},
+        edit::FieldPath,
+        json::{items, name, text},
+    },
+    insight::diagnosis::preview::{Foreseen, needs},
+    inventory::Inventory,
+};
+
+/// Custom resources of which it is known what they generate.
+const KNOWN_KINDS: [&str; 12] = [
+    "Application",
+    "Certificate",
+    "ExternalSecret",
+    "GRPCRoute",
+    "HTTPRoute",
+    "PodMonitor",
+    "PrometheusRule",
+    "Route",
+    "SealedSecret",
+    "ServiceMonitor",
+    "TCPRoute",
+    "TLSRoute",
+];
+
+/// Returns `None` for an object that is missing only until an operator or a Job has made it.
+pub(crate) fn weigh(found: &Foreseen, syncs: &Syncs, has_cluster: bool) -> Option<ObjectResult> {
+    let removal = found.missing.as_ref().and_then(|missing| {
+        syncs.removed().find(|it| {
+            it.sync.is_here
+                && (it.object() == *missing || owned_secret(it.before).as_ref() == Some(missing))
+        })
+    });
+    let within = &*found.object.key.namespace;
+    let nearby = || {
+        syncs
+            .changed()
+            .chain(syncs.removed())
+            .find(|it| it.sync.is_here && namespace(it.manifest()) == within)
+    };
+    let cause = syncs.find(&found.object).or(removal).or_else(nearby)?;
+    let generators: Vec<_> = syncs
+        .applied()
+        .map(|it| it.after)
+        .chain(syncs.others.iter().map(|(_, other)| other))
+        .filter(|it| namespace(it) == within && may_generate(it, &found.object))
+        .collect();
+    let is_complete = generators.is_empty() && !syncs.is_partial;
+    let Some(missing) = &found.missing else {
+        // The pods of an operator are not there yet.
+        if found.lacks_pods && (!generators.is_empty() || !cause.sync.is_exact) {
+            return None;
+        }
+        let result = cause
+            .refused(CheckKind::Diagnosis, &found.title)
+            .certain_if(found.is_certain);
+        return Some(ObjectResult {
+            object: found.object.clone(),
+            ..result
+        });
+    };
+    let wanted = &*missing.key.name;
+    let is_generated = generators.iter().any(|it| {
+        is_custom(it) && wanted.contains(name(it))
+            || FieldPath::leaves(it)
+                .iter()
+                .any(|(_, value)| names(text(value), wanted))
+    }) || syncs.applied().any(|it| is_requested_by(it, missing));
+    let (state, is_certain) = match removal {
+        Some(removal) => (
+            "this change removes",
+            removal.sync.prunes && removal.sync.is_exact && !is_generated,
+        ),
+        None if is_generated || !cause.sync.is_exact => return None,
+        None if has_cluster => ("is neither in Git nor in the cluster", is_complete),
+        None => ("was not found in Git", false),
+    };
+    let mut result = cause.refused(
+        CheckKind::Diagnosis,
+        format!(
+            "{} {} {}, which {state}",
+            label(&found.object),
+            found.verb,
+            label(missing)
+        ),
+    );
+    let mut fields = FieldPath::leaves(cause.after)
+        .into_iter()
+        .filter(|(path, value)| *value == wanted && !path.key_names().contains(&"metadata"));
+    if let Some((field, _)) = fields.next_back() {
+        result = result.at(field);
+    }
+    Some(ObjectResult {
+        object: found.object.clone(),
+        severity: Severity::critical_if(is_certain && found.is_certain),
+        ..result
+    })
+}
+
+/// Finds a workload that Argo CD waits for before it creates what the workload needs.
+pub(crate) fn needs_later_wave(
+    it: Changed<'_>,
+    syncs: &Syncs,
+    [before, after]: [&Inventory; 2],
+) -> Option<ObjectResult> {
+    let is_awaited = it.sync.is_here
+        && !it.sync.is_live
+        && matches!(
+            kind(it.after),
+            "Deployment" | "StatefulSet" | "DaemonSet" | "Job"
+        )
+        && it.after["spec"]["replicas"] != 0;
+    let needed = needs(&after.object(&it.object()).filter(|_| is_awaited)?);
+    let later = syncs
+        .changed()
+        .filter(|other| other.index == it.index && sync_order(other.after) > sync_order(it.after));
+    let mut made = later.map(|other| owned_secret(other.after).unwrap_or_else(|| other.object()));
+    let late = made.find(|made| {
+        needed.iter().any(|(_, one)| one == made) && before.exists(made).is_absent()
+    })?;
+    Some(it.refused(
+        CheckKind::Diagnosis,
+        format!(
+            "{} needs {}, which comes in a later phase or wave, so the sync waits for ever",
+            label(&it.object()),
+            label(&late)
+        ),
+    ))
+}
+
+fn may_generate(manifest: &Value, user: &ObjectRef) -> bool {
+    object_of(manifest) != *user
+        && (kind(manifest) == "Job"
+            || is_custom(manifest) && !KNOWN_KINDS.contains(&kind(manifest)))
+}
+
+fn names(text: &str, wanted: &str) -> bool {
+    text.split(|c: char| !c.is_alphanumeric() && !"-.".contains(c))
+        .any(|word| word == wanted)
+}
+
+/// Whether a built-in object asks a controller for another: a certificate, a PVC, or a copy in other namespaces.
+fn is_requested_by(it: Changed<'_>, missing: &ObjectRef) -> bool {
+    let (manifest, wanted) = (it.after, &*missing.key.name);
+    let annotations = || {
+        manifest["metadata"]["annotations"]
+            .as_object()
+            .into_iter()
+            .flatten()
+    };
+    match (kind(manifest), &*missing.kind) {
+        ("Service", "Secret") => annotations().any(|(_, value)| value == wanted),
+        ("Ingress", "Secret") => items(&manifest["spec"]["tls"])
+            .iter()
+            .any(|tls| tls["secretName"] == wanted),
+        ("StatefulSet", "PersistentVolumeClaim") => {
+            items(&manifest["spec"]["volumeClaimTemplates"])
+                .iter()
+                .any(|pvc| {
+                    wanted == name(pvc)
+                        || wanted.starts_with(&format!("{}-{}-", name(pvc), name(manifest)))
+                })
+        }
+        ("ClusterExternalSecret" | "Bundle", "Secret" | "ConfigMap") => FieldPath::leaves(manifest)
+            .iter()
+            .any(|(_, value)| *value == wanted),
+        _ => false,
+    }
+}

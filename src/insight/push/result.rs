@@ -1,0 +1,127 @@
+//! The result of one check for one object.
+
+use crate::{
+    domain::{ObjectRef, edit::FieldPath},
+    insight::admission::Admission,
+};
+use serde::Serialize;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Severity {
+    Note,
+    /// It may fail, or does not do what is meant.
+    Warning,
+    /// It is certain to fail, or loses data.
+    Critical,
+}
+
+impl Severity {
+    pub(crate) const fn critical_if(is_certain: bool) -> Self {
+        if is_certain {
+            Self::Critical
+        } else {
+            Self::Warning
+        }
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum CheckKind {
+    Rendering,
+    Validation,
+    Immutable,
+    DryRun,
+    Scc,
+    PodDryRun,
+    PodSecurity,
+    LimitRanges,
+    Quotas,
+    Capacity,
+    Diagnosis,
+    Image,
+    Data,
+}
+
+impl CheckKind {
+    pub(crate) const fn name(self) -> &'static str {
+        match self {
+            Self::Rendering => "rendering",
+            Self::Validation => "validation",
+            Self::Immutable | Self::DryRun => "server-side dry run",
+            Self::Scc => "SCC",
+            Self::PodDryRun => "dry run of a pod",
+            Self::PodSecurity => "Pod Security",
+            Self::LimitRanges => "LimitRanges",
+            Self::Quotas => "ResourceQuotas",
+            Self::Capacity => "capacity",
+            Self::Diagnosis => "diagnosis",
+            Self::Image => "image",
+            Self::Data => "data",
+        }
+    }
+
+    pub(crate) const fn is_admission(self) -> bool {
+        matches!(
+            self,
+            Self::Scc | Self::PodDryRun | Self::PodSecurity | Self::LimitRanges | Self::Quotas
+        )
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct ObjectResult {
+    /// The position of the sync that causes it.
+    pub sync: usize,
+    pub object: ObjectRef,
+    pub check: CheckKind,
+    pub outcome: Admission,
+    /// The weight of a refusal.
+    pub severity: Severity,
+    /// Whether it is open because something could not be read or asked.
+    pub is_gap: bool,
+    /// The object and the field that it is reported at.
+    pub place: (ObjectRef, FieldPath),
+}
+
+impl ObjectResult {
+    pub(crate) fn at(mut self, field: FieldPath) -> Self {
+        self.place.1 = field;
+        self
+    }
+
+    /// Lowers it to a warning unless it is certain.
+    pub(crate) fn certain_if(mut self, is_certain: bool) -> Self {
+        self.severity = self.severity.min(Severity::critical_if(is_certain));
+        self
+    }
+
+    pub(crate) fn warning(self) -> Self {
+        self.certain_if(false)
+    }
+
+    pub(crate) const fn is_refusal(&self) -> bool {
+        matches!(self.outcome, Admission::Refused(_))
+    }
+
+    /// Returns the outcome as a sentence that names the object.
+    pub(crate) fn message(&self) -> String {
+        let (Admission::Passed(text) | Admission::Open(text) | Admission::Refused(text)) =
+            &self.outcome;
+        match self.check {
+            CheckKind::Diagnosis => text.clone(),
+            _ => format!("{}: {text}", label(&self.object)),
+        }
+    }
+}
+
+/// Names an object in a sentence, such as `PVC uploads`.
+pub(crate) fn label(object: &ObjectRef) -> String {
+    let kind = match object.kind.split('.').next().unwrap_or_default() {
+        "PersistentVolumeClaim" => "PVC",
+        "PersistentVolume" => "PV",
+        "CustomResourceDefinition" => "CRD",
+        kind => kind,
+    };
+    format!("{kind} {}", object.key.name)
+}

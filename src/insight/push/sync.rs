@@ -1,0 +1,235 @@
+//! The objects that a change gives to Argo CD.
+
+use super::result::{CheckKind, ObjectResult, Severity};
+use crate::{
+    domain::{
+        ObjectRef,
+        declared::manifest::{
+            destination_namespace, group, hook, kind, namespace, object_of, sync_option,
+        },
+        edit::FieldPath,
+        json::{name, printed},
+    },
+    insight::admission::Admission,
+};
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+/// The next sync of one Application.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct AppSync {
+    /// Its manifest.
+    pub app: Value,
+    pub before: BTreeMap<ObjectRef, Value>,
+    pub after: BTreeMap<ObjectRef, Value>,
+    /// Whether it deletes what Git no longer has without anyone syncing.
+    pub prunes: bool,
+    /// Whether it is for the cluster that was read.
+    pub is_here: bool,
+    /// Whether it is known to apply exactly these objects.
+    pub is_exact: bool,
+    /// Whether the objects are live ones, and not manifests.
+    pub is_live: bool,
+}
+
+/// An object that a sync creates, changes or removes.
+#[derive(Clone, Copy)]
+pub(crate) struct Changed<'a> {
+    pub index: usize,
+    pub sync: &'a AppSync,
+    /// Null if it is new.
+    pub before: &'a Value,
+    /// Null if it is removed.
+    pub after: &'a Value,
+}
+
+impl<'a> Changed<'a> {
+    pub(crate) fn manifest(self) -> &'a Value {
+        if self.after.is_null() {
+            self.before
+        } else {
+            self.after
+        }
+    }
+
+    pub(crate) fn object(self) -> ObjectRef {
+        object_of(self.manifest())
+    }
+
+    pub(crate) fn has_option(self, option: &str) -> bool {
+        sync_option(&self.sync.app, self.manifest(), option) == "true"
+    }
+
+    /// Whether Argo CD deletes it before it applies it.
+    pub(crate) fn is_recreated(self) -> bool {
+        !self.sync.is_live && (self.has_option("Force") || !hook(self.after).is_empty())
+    }
+
+    pub(crate) fn result(self, check: CheckKind, outcome: Admission) -> ObjectResult {
+        let field = match &outcome {
+            Admission::Refused(reason) => self.field_named_in(reason),
+            _ => FieldPath::default(),
+        };
+        ObjectResult {
+            sync: self.index,
+            object: self.object(),
+            check,
+            outcome,
+            severity: Severity::critical_if(self.sync.is_exact),
+            is_gap: false,
+            place: (self.object(), field),
+        }
+    }
+
+    pub(crate) fn refused(self, check: CheckKind, reason: impl Into<String>) -> ObjectResult {
+        self.result(check, Admission::Refused(reason.into()))
+    }
+
+    pub(crate) fn not_checked(self, check: CheckKind, reason: impl Into<String>) -> ObjectResult {
+        ObjectResult {
+            is_gap: true,
+            ..self.result(check, Admission::Open(reason.into()))
+        }
+    }
+
+    /// Returns the field that a message fits best, and of those a changed one. It only chooses the line to show.
+    pub(crate) fn field_named_in(self, message: &str) -> FieldPath {
+        let words: Vec<&str> = message
+            .split(|c: char| !c.is_alphanumeric() && !"-_".contains(c))
+            .collect();
+        let score = |(path, value): &(FieldPath, &Value)| {
+            let (keys, text) = (path.key_names(), printed(value));
+            let is_named = |key: &&str| key.len() > 4 && words.contains(key);
+            let has_value = text.len() > 1
+                && keys.len() > 1
+                && text != name(self.after)
+                && text != namespace(self.after)
+                && (words.contains(&&*text)
+                    || text.contains([':', '.']) && message.contains(&text));
+            let is_changed = !self.before.is_null() && path.get(self.before) != Some(value);
+            keys.iter().copied().filter(is_named).count()
+                + usize::from(keys.last().is_some_and(is_named))
+                + 2 * usize::from(has_value)
+                + 3 * usize::from(is_changed)
+        };
+        let best = FieldPath::leaves(self.after)
+            .into_iter()
+            .rev()
+            .max_by_key(score);
+        best.filter(|best| score(best) > 0)
+            .map(|(path, _)| path)
+            .unwrap_or_default()
+    }
+}
+
+/// The syncs that one change causes.
+#[derive(Default)]
+pub(crate) struct Syncs {
+    pub all: Vec<AppSync>,
+    /// Without a cluster: the objects of the other Applications, each with its Application's name.
+    pub others: Vec<(String, Value)>,
+    /// Whether the change also deploys something that was not rendered.
+    pub is_partial: bool,
+}
+
+impl Syncs {
+    /// Returns every object that is applied, changed or not.
+    pub(crate) fn applied(&self) -> impl Iterator<Item = Changed<'_>> {
+        self.all.iter().enumerate().flat_map(|(index, sync)| {
+            sync.after.iter().map(move |(object, after)| Changed {
+                index,
+                sync,
+                before: sync.before.get(object).unwrap_or_default(),
+                after,
+            })
+        })
+    }
+
+    pub(crate) fn changed(&self) -> impl Iterator<Item = Changed<'_>> {
+        self.applied().filter(|it| it.before != it.after)
+    }
+
+    /// Returns the objects that leave Git, and that a sync with pruning deletes.
+    pub(crate) fn removed(&self) -> impl Iterator<Item = Changed<'_>> {
+        self.all.iter().enumerate().flat_map(move |(index, sync)| {
+            let is_gone = move |(object, before): &(&ObjectRef, &Value)| {
+                let mut same_cluster = self
+                    .all
+                    .iter()
+                    .filter(|other| other.is_here == sync.is_here);
+                hook(before).is_empty()
+                    && sync_option(&sync.app, before, "Prune") != "false"
+                    && !same_cluster.any(|other| other.after.contains_key(object))
+                    && !self
+                        .others
+                        .iter()
+                        .any(|(_, other)| object_of(other) == **object)
+            };
+            sync.before
+                .iter()
+                .filter(is_gone)
+                .map(move |(_, before)| Changed {
+                    index,
+                    sync,
+                    before,
+                    after: &Value::Null,
+                })
+        })
+    }
+
+    /// Returns the changed objects of some kinds that apply in a namespace of the cluster.
+    pub(crate) fn changed_in<'s>(
+        &'s self,
+        within: &'s str,
+        kinds: &'s [&str],
+    ) -> impl Iterator<Item = Changed<'s>> {
+        self.applied().filter(move |it| {
+            let own = if kind(it.after) == "Namespace" {
+                name(it.after)
+            } else {
+                namespace(it.after)
+            };
+            it.sync.is_here
+                && kinds.contains(&kind(it.after))
+                && ["", within].contains(&own)
+                && it.before != it.after
+        })
+    }
+
+    /// Returns the CRD of an object's kind, if a sync applies it.
+    pub(crate) fn definition_of(&self, manifest: &Value) -> Option<Changed<'_>> {
+        self.applied().find(|it| {
+            kind(it.after) == "CustomResourceDefinition"
+                && it.after["spec"]["group"] == group(manifest)
+                && it.after["spec"]["names"]["kind"] == kind(manifest)
+        })
+    }
+
+    /// Whether an Application has `CreateNamespace` for a namespace.
+    pub(crate) fn creates_namespace(&self, wanted: &str) -> bool {
+        let mut apps = self.all.iter().map(|sync| &sync.app).chain(
+            self.applied()
+                .map(|it| it.after)
+                .filter(|it| kind(it) == "Application"),
+        );
+        apps.any(|app| {
+            destination_namespace(app) == wanted
+                && sync_option(app, &Value::Null, "CreateNamespace") == "true"
+        })
+    }
+
+    pub(crate) fn find(&self, object: &ObjectRef) -> Option<Changed<'_>> {
+        self.all
+            .iter()
+            .enumerate()
+            .filter(|(_, sync)| sync.is_here)
+            .find_map(|(index, sync)| {
+                Some(Changed {
+                    index,
+                    sync,
+                    after: sync.after.get(object)?,
+                    before: sync.before.get(object).unwrap_or_default(),
+                })
+            })
+    }
+}

@@ -1,0 +1,250 @@
+//! The findings about an Application itself, and about the build of its manifests.
+
+use serde_json::Value;
+
+use super::{Checker, report::CheckReport};
+use crate::{
+    domain::{
+        ObjectRef,
+        declared::manifest::{namespace, object_of},
+        distinct,
+        edit::FieldPath,
+        json::text,
+    },
+    gitops::{
+        BuildOption, Defect,
+        comparison::{AppDiff, BuildError, Presence, RepoDiff},
+    },
+    insight::push::{CheckKind, Severity},
+    runtime::manifests::whole::readable,
+    text::shell_word,
+};
+
+impl Checker {
+    /// Reads the data of a ConfigMap of the Argo CD that has an Application.
+    pub(super) async fn argocd_settings(&self, app: &Value, name: &str) -> Option<Value> {
+        let object = ObjectRef::new(
+            "ConfigMap",
+            app["status"]["controllerNamespace"]
+                .as_str()
+                .unwrap_or(namespace(app)),
+            name,
+        );
+        Some(
+            readable(
+                &self.ctx,
+                self.reader.as_ref(),
+                &self.inventory,
+                vec![object],
+            )
+            .await
+            .pop_first()?
+            .1["data"]
+                .take(),
+        )
+    }
+
+    /// Turns each build that needs an option which Argo CD lacks into a failure.
+    pub(super) async fn apply_build_options(&self, diff: &mut RepoDiff, report: &mut CheckReport) {
+        for at in 0..diff.apps.len() {
+            let app = &diff.apps[at];
+            let Some([before, Ok(after)]) = &app.builds else {
+                continue;
+            };
+            let is_new = |option: BuildOption| {
+                !before
+                    .as_ref()
+                    .is_ok_and(|before| before.needs.iter().any(|(old, _)| *old == option))
+            };
+            let needs: Vec<(BuildOption, Defect)> = after
+                .needs
+                .iter()
+                .filter(|(option, _)| is_new(*option))
+                .cloned()
+                .collect();
+            if needs.is_empty() {
+                continue;
+            }
+            let (settings, object) = (
+                self.argocd_settings(&app.new, "argocd-cm").await,
+                object_of(&app.new),
+            );
+            for (option, mut defect) in needs {
+                let (reason, is_certain) =
+                    match &settings {
+                        _ if diff.sets_option(option, settings.is_some()) => continue,
+                        Some(settings)
+                            if settings.as_object().into_iter().flatten().any(
+                                |(key, options)| {
+                                    key.starts_with("kustomize.buildOptions")
+                                        && option.is_in(text(options))
+                                },
+                            ) =>
+                        {
+                            continue;
+                        }
+                        Some(_) => ("Argo CD's kustomize.buildOptions lack", true),
+                        None if diff.used_option(option) => continue,
+                        // A chart is added on purpose, while a path is often a mistake.
+                        None => (
+                            "nothing in the checkout gives Argo CD",
+                            option == BuildOption::OutsideFiles,
+                        ),
+                    };
+                defect.message = format!("{}, and {reason} {}", defect.message, option.flag());
+                if let Some(builds) = diff.apps[at].builds.as_mut().filter(|_| is_certain) {
+                    builds[1] = Err(BuildError::Fails(defect));
+                    break;
+                }
+                report.add(
+                    (CheckKind::Rendering, Severity::Warning),
+                    object.clone(),
+                    Some((defect.file, defect.line)),
+                    &format!("{} may not build: {}", object.key.name, defect.message),
+                );
+            }
+        }
+    }
+}
+
+/// Adds the findings and the gaps of one Application.
+pub(super) fn describe(diff: &RepoDiff, at: usize, report: &mut CheckReport) {
+    let app = &diff.apps[at];
+    let Some([before, after]) = &app.builds else {
+        return;
+    };
+    let (name, mut gap) = (app.name(), None);
+    let of_app = |keys: &[&str]| diff.locate_app(at, &FieldPath::of(keys));
+    let mut add = |severity, place, message: String| {
+        report.add(
+            (CheckKind::Rendering, severity),
+            object_of(app.manifest()),
+            place,
+            &message,
+        )
+    };
+    let foreign = diff.foreign_source(&app.new).filter(|new| {
+        diff.foreign_source(&app.old)
+            .is_none_or(|old| old.0 != new.0)
+    });
+    match (after, app.new_failure(), foreign) {
+        (
+            _,
+            Some(Defect {
+                file,
+                line,
+                message,
+            }),
+            _,
+        ) => {
+            let place = if file.is_empty() {
+                of_app(&["spec", "source", "path"])
+            } else {
+                Some((file.clone(), *line))
+            };
+            let hint = diff
+                .untracked_input(app)
+                .map(|path| {
+                    format!(
+                        ". The working tree has it: run `git add {}` and commit",
+                        shell_word(&path)
+                    )
+                })
+                .unwrap_or_default();
+            add(
+                Severity::critical_if(app.presence != Presence::Unlisted),
+                place,
+                format!("{name} does not build: {message}{hint}"),
+            );
+        }
+        (.., Some((url, path))) => add(
+            Severity::Warning,
+            of_app(&["spec", "source", "repoURL"]),
+            format!(
+                "Application {name} reads {path} from {url}, which is another repository, but this checkout has that path"
+            ),
+        ),
+        (Err(BuildError::Fails(defect)), ..) => {
+            gap = Some(format!(
+                "was not checked, because it does not build here with or without the change: {}",
+                defect.message
+            ))
+        }
+        (Err(BuildError::Unknown(reason)), ..) => gap = Some(format!("was not checked: {reason}")),
+        (Ok(after), ..) => {
+            gap = after
+                .approximation
+                .as_ref()
+                .map(|reason| format!("was checked only in part: {reason}"));
+            let is_new = |defect: &&Defect| {
+                !before
+                    .as_ref()
+                    .is_ok_and(|before| before.ignored.iter().any(|old| old.file == defect.file))
+            };
+            for Defect {
+                file,
+                line,
+                message,
+            } in after.ignored.iter().filter(is_new)
+            {
+                add(
+                    Severity::Warning,
+                    Some((file.clone(), *line)),
+                    format!("Argo CD skips this file: {message}"),
+                );
+            }
+            for file in diff.unlisted_files(app) {
+                add(
+                    Severity::Note,
+                    Some((file.clone(), 1)),
+                    format!(
+                        "{name} does not deploy this file, because its kustomization does not list it"
+                    ),
+                );
+            }
+            if app.new.is_null()
+                && app.cascades
+                && let Err(err) = before
+                && app.presence != Presence::Live
+            {
+                gap = Some(format!("is removed with objects that are not known: {err}"));
+            }
+        }
+    }
+    report
+        .not_checked
+        .extend(gap.map(|gap| format!("{} {name} {gap}", object_of(app.manifest()).kind)));
+    misplaced(diff, at, report);
+}
+
+/// Reports a new Application in a namespace that no other is in. By default, Argo CD reads only its own.
+fn misplaced(diff: &RepoDiff, at: usize, report: &mut CheckReport) {
+    let AppDiff { old, new, .. } = &diff.apps[at];
+    let known: Vec<&str> = distinct(
+        diff.apps
+            .iter()
+            .map(|app| namespace(&app.old))
+            .filter(|namespace| !namespace.is_empty()),
+    )
+    .collect();
+    let (object, own) = (object_of(new), namespace(new));
+    if let [usual] = known[..]
+        && old.is_null()
+        && !["", usual].contains(&own)
+        && report
+            .findings
+            .iter()
+            .all(|finding| finding.object != object)
+    {
+        let message = format!(
+            "{} {} is in namespace {own}, which Argo CD may not read. The other Applications are in {usual}",
+            object.kind, object.key.name
+        );
+        report.add(
+            (CheckKind::Validation, Severity::Warning),
+            object,
+            diff.locate_app(at, &FieldPath::of(&["metadata", "namespace"])),
+            &message,
+        );
+    }
+}

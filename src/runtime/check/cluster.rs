@@ -1,0 +1,239 @@
+//! Lays the manifests over the inventory, and diagnoses the cluster before and after the change.
+
+use super::Checker;
+use crate::{
+    domain::{
+        Kind, LogBook, Lookup, ObjectRef, Text,
+        declared::manifest::{kind, namespace},
+    },
+    insight::{
+        admission::{scc, template::pod_of},
+        diagnosis::{DiagnosisInput, Runbooks, preview},
+        push::{ObjectResult, Syncs, future, references},
+    },
+    inventory::{Basis, Detail, DetailKey, Inventory},
+    runtime::runbooks,
+    sources::{
+        config_data::SecretAccess,
+        kube::{Manifest, ManifestReader},
+    },
+};
+use serde_json::Value;
+use std::collections::BTreeSet;
+
+/// The beginnings of the names of the ClusterRoles that Kubernetes and OpenShift bring.
+const BUILT_IN_ROLES: [&str; 6] = [
+    "system:",
+    "cluster-",
+    "admin",
+    "edit",
+    "view",
+    "extension-apiserver-",
+];
+
+fn decode(manifest: &Value) -> Manifest {
+    ManifestReader::default()
+        .read(&manifest.to_string())
+        .unwrap_or_default()
+}
+
+fn namespaces(syncs: &Syncs) -> BTreeSet<Text> {
+    syncs
+        .changed()
+        .chain(syncs.removed())
+        .filter(|it| it.sync.is_here)
+        .map(|it| namespace(it.manifest()).into())
+        .collect()
+}
+
+fn lay_over(inventory: &mut Inventory, manifests: &[&Value]) {
+    for manifest in manifests
+        .iter()
+        .filter(|manifest| kind(manifest) != "CustomResourceDefinition")
+    {
+        let Manifest {
+            objects, contents, ..
+        } = decode(manifest);
+        objects
+            .into_iter()
+            .for_each(|object| future::apply(inventory, manifest, object));
+        for (key, data) in contents {
+            let detail = if kind(manifest) == "Secret" {
+                data.into_secret(&SecretAccess::NamesOnly)
+            } else {
+                data.into_config_map()
+            };
+            inventory.details_mut().put(key, Lookup::Found(detail));
+        }
+    }
+    future::generate_secrets(inventory, manifests);
+}
+
+impl Checker {
+    /// Returns the cluster with the manifests from before the change, and with those after it.
+    pub(super) async fn versions(&self, syncs: &Syncs) -> [Inventory; 2] {
+        let mut before = self.with_references(syncs).await;
+        // Their controller has yet to follow the new pods and selectors.
+        for namespace in namespaces(syncs)
+            .iter()
+            .filter(|namespace| !namespace.is_empty())
+        {
+            before.replace_all(Kind::EndpointSlice.as_str(), namespace, Vec::new());
+        }
+        let mut after = before.clone();
+        for removed in syncs.removed().filter(|it| it.sync.is_here) {
+            future::remove(&mut after, removed.before);
+        }
+        let (others, here) = (
+            syncs.others.iter().map(|(_, object)| object),
+            syncs.all.iter().filter(|sync| sync.is_here),
+        );
+        lay_over(
+            &mut before,
+            &Vec::from_iter(
+                others
+                    .clone()
+                    .chain(here.clone().flat_map(|sync| sync.before.values())),
+            ),
+        );
+        lay_over(
+            &mut after,
+            &Vec::from_iter(others.chain(here.flat_map(|sync| sync.after.values()))),
+        );
+        [before, after]
+    }
+
+    /// Returns the inventory with what the changed objects refer to, and with the grants of SCCs.
+    async fn with_references(&self, syncs: &Syncs) -> Inventory {
+        let changed: Vec<_> = syncs
+            .applied()
+            .filter(|it| it.sync.is_here && (it.before != it.after || it.sync.is_live))
+            .collect();
+        let objects = changed.iter().flat_map(|it| decode(it.after).objects);
+        let required: BTreeSet<ObjectRef> = objects
+            .flat_map(|object| preview::needs(&object))
+            .map(|(_, needed)| needed)
+            .filter(|needed| syncs.find(needed).is_none_or(|it| it.before.is_null()))
+            .collect();
+        let with_pods = changed
+            .iter()
+            .filter(|it| pod_of(it.after).is_some())
+            .map(|it| namespace(it.after));
+        let with_sccs = with_pods
+            .filter(|namespace| !self.has_cluster || scc::apply_in(&self.inventory, namespace));
+        let mut details: BTreeSet<DetailKey> = with_sccs.flat_map(scc::grant_lists).collect();
+        if !self.has_cluster {
+            let mut inventory = future::empty_cluster(self.ctx.now());
+            details.into_iter().for_each(|list| {
+                inventory
+                    .details_mut()
+                    .put(list, Lookup::Found(Detail::List([].into())))
+            });
+            for object in required {
+                let is_provided = object.kind.ends_with("Class")
+                    || object.kind.ends_with("Role")
+                        && BUILT_IN_ROLES
+                            .iter()
+                            .any(|start| object.key.name.starts_with(start));
+                inventory.set_checked(
+                    object,
+                    if is_provided {
+                        Lookup::NotRead("there is no cluster".into())
+                    } else {
+                        Lookup::Absent
+                    },
+                );
+            }
+            return inventory;
+        }
+        let Some(reader) = &self.reader else {
+            return self.inventory.clone();
+        };
+        details.extend(
+            required
+                .iter()
+                .filter(|object| object.kind == "ConfigMap")
+                .map(|object| DetailKey::ConfigMap(object.key.clone())),
+        );
+        let mut inventory = match reader
+            .refreshed(
+                &self.inventory,
+                Basis {
+                    required,
+                    ..Basis::default()
+                },
+            )
+            .await
+        {
+            Ok(inventory) => inventory,
+            Err(err) => {
+                self.silence.get_or_init(|| err.to_string());
+                return self.inventory.clone();
+            }
+        };
+        let reads = details.into_iter().map(|key: DetailKey| async move {
+            Some((reader.detail(&key, &SecretAccess::NamesOnly).await?, key))
+        });
+        for (answer, key) in futures::future::join_all(reads.collect::<Vec<_>>())
+            .await
+            .into_iter()
+            .flatten()
+        {
+            inventory.details_mut().put(key, answer);
+        }
+        inventory
+    }
+
+    /// Returns the faults that only the second version has.
+    pub(super) fn diagnose(
+        &self,
+        syncs: &Syncs,
+        [before, after]: &[Inventory; 2],
+    ) -> Vec<ObjectResult> {
+        let namespaces = namespaces(syncs);
+        let foresee = |inventory, runbooks: &Runbooks| {
+            preview::foresee(
+                &DiagnosisInput {
+                    inventory,
+                    logs: &LogBook::new(),
+                    runbooks,
+                    profile: &self.ctx.profile,
+                    now: self.ctx.now(),
+                },
+                &namespaces,
+            )
+        };
+        let known = foresee(before, &Runbooks::default());
+        let new_faults = |runbooks: &Runbooks| {
+            Vec::from_iter(
+                foresee(after, runbooks)
+                    .into_iter()
+                    .filter(|found| !known.iter().any(|old| old.is_same(found))),
+            )
+        };
+        let mut new = new_faults(&Runbooks::default());
+        // The runbooks only give the titles here, and take longer to load than a good push to check.
+        if new.iter().any(|found| found.missing.is_none())
+            && let Ok(runbooks) = runbooks::load(&self.ctx.paths.runbooks())
+        {
+            new = new_faults(&runbooks);
+        }
+        // Without a cluster, what others have been using is taken to exist.
+        new.retain(|found| {
+            self.has_cluster
+                || found.missing.is_none()
+                || known.iter().all(|old| old.missing != found.missing)
+        });
+        let services = syncs
+            .removed()
+            .filter(|it| it.sync.is_here && kind(it.before) == "Service");
+        new.extend(services.flat_map(|it| preview::abandoned_clients(before, after, &it.object())));
+        let waiting = syncs
+            .changed()
+            .filter_map(|it| references::needs_later_wave(it, syncs, [before, after]));
+        new.iter()
+            .filter_map(|found| references::weigh(found, syncs, self.has_cluster))
+            .chain(waiting.map(|result| result.certain_if(self.has_cluster)))
+            .collect()
+    }
+}

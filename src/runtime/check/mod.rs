@@ -1,0 +1,157 @@
+//! The one check of a change in Git: for `redbutton check`, its hook, a push through the gate, and a fix.
+//!
+//! [`Checker::compare`] renders what the change reaches. [`Checker::examine`] has the server, the admission
+//! rules and the diagnosis judge each changed object. [`Checker::report`] does both, and adds the files and
+//! lines.
+
+mod applications;
+mod base;
+mod builds;
+mod cluster;
+mod findings;
+mod gate;
+mod images;
+mod pods;
+mod report;
+mod server;
+
+use std::sync::{Arc, OnceLock};
+
+use futures::{FutureExt, StreamExt, stream};
+use tokio::sync::OnceCell;
+
+use crate::{
+    domain::edit::FieldPath,
+    gitops::{Checkouts, GitError, SourceError, header_defect},
+    insight::push::{Changed, CheckKind, ObjectResult, Severity, Syncs, capacity, manifests},
+    inventory::Inventory,
+    redbutton::KubeWriter,
+    runtime::context::Ctx,
+    sources::kube::KubeReader,
+};
+
+pub(crate) use self::{
+    base::{revisions_of_checkout, revisions_of_ref},
+    gate::{assess_command, assess_push},
+    report::CheckReport,
+};
+
+/// The number of objects that the server is asked about at once.
+const CONCURRENT_OBJECTS: usize = 8;
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum CheckError {
+    #[error(transparent)]
+    Git(#[from] GitError),
+    #[error(transparent)]
+    Source(#[from] Box<SourceError>),
+    #[error(
+        "expected a commit, but the checkout has no {0}; a shallow clone may need `git fetch --deepen=1`"
+    )]
+    NoCommit(String),
+    #[error("the branch has no upstream to compare with: name a commit with --base")]
+    NoUpstream,
+    #[error("interrupted: {0}")]
+    Task(#[from] tokio::task::JoinError),
+}
+
+/// Checks changes against one cluster, one dump, or nothing but the checkout. It changes nothing.
+#[derive(Clone)]
+pub(crate) struct Checker {
+    ctx: Ctx,
+    checkouts: Checkouts,
+    reader: Option<KubeReader>,
+    inventory: Inventory,
+    has_cluster: bool,
+    /// Whether registries are asked for new images.
+    pub asks_registries: bool,
+    /// The client for dry runs, or why there is none.
+    writer: Arc<OnceCell<Result<KubeWriter, String>>>,
+    /// Why the server is no longer asked.
+    silence: Arc<OnceLock<String>>,
+}
+
+impl Checker {
+    pub(crate) fn new(
+        ctx: &Ctx,
+        checkouts: Checkouts,
+        reader: Option<KubeReader>,
+        inventory: Option<Inventory>,
+    ) -> Self {
+        Self {
+            ctx: ctx.clone(),
+            checkouts,
+            reader,
+            has_cluster: inventory.is_some(),
+            inventory: inventory.unwrap_or_default(),
+            asks_registries: false,
+            writer: Arc::default(),
+            silence: Arc::default(),
+        }
+    }
+
+    pub(crate) const fn inventory(&self) -> &Inventory {
+        &self.inventory
+    }
+
+    pub(crate) const fn has_server(&self) -> bool {
+        self.reader.is_some()
+    }
+
+    /// Judges the objects of some syncs.
+    pub(crate) async fn examine(&self, syncs: &Syncs) -> Vec<ObjectResult> {
+        if syncs.changed().chain(syncs.removed()).next().is_none() {
+            return Vec::new();
+        }
+        let versions = self.versions(syncs).boxed().await;
+        let is_judged = |it: &Changed<'_>| it.before != it.after || it.sync.is_live;
+        let checks: Vec<_> = syncs
+            .applied()
+            .filter(is_judged)
+            .map(|it| self.examine_object(it, syncs, &versions).boxed())
+            .collect();
+        let mut results: Vec<ObjectResult> = stream::iter(checks)
+            .buffered(CONCURRENT_OBJECTS)
+            .concat()
+            .boxed()
+            .await;
+        results.extend(manifests::pruned_namespaces(syncs, &self.inventory));
+        results.extend(manifests::shared_objects(syncs, &self.inventory));
+        results.extend(self.diagnose(syncs, &versions));
+        if self.asks_registries {
+            results.extend(images::examine(syncs).boxed().await);
+        }
+        results
+    }
+
+    async fn examine_object(
+        &self,
+        it: Changed<'_>,
+        syncs: &Syncs,
+        versions: &[Inventory; 2],
+    ) -> Vec<ObjectResult> {
+        let header = header_defect(it.after).map(|(field, reason)| {
+            it.refused(CheckKind::Validation, reason)
+                .at(FieldPath::of(&[field]))
+        });
+        if let Some(result) = header.or_else(|| manifests::malformed(it)) {
+            return vec![result];
+        }
+        let mut results = if it.before == it.after {
+            Vec::new()
+        } else {
+            self.dry_run(it, syncs).await
+        };
+        let is_invalid = results.iter().any(|result| {
+            result.is_refusal()
+                && result.severity == Severity::Critical
+                && result.check != CheckKind::Immutable
+        });
+        results.extend(manifests::stale_owner(it, &self.inventory));
+        if it.sync.is_here && !is_invalid {
+            results.extend(self.pods(it, syncs, &versions[1]).await);
+            results.extend(capacity::unschedulable(it, &self.inventory, versions));
+        }
+        results
+    }
+}

@@ -1,0 +1,289 @@
+//! Checks that the pods of a changed workload are admitted. A dry run of the workload does not show it.
+
+use super::{Checker, server::shortened};
+use crate::{
+    domain::{
+        ApiKind, Kind, Lookup, Object,
+        declared::manifest::{is_custom, kind, namespace, object_of},
+    },
+    insight::{
+        admission::{
+            Admission, limit_range, pod_security, quota,
+            scc::{self, REQUIRED_SCC, SccRefusal, Sccs},
+            template::{pod_of, service_account},
+        },
+        push::{Changed, CheckKind, ObjectResult, Syncs},
+    },
+    inventory::Inventory,
+    redbutton::{ApplyDryRun, ApplyMethod, ManifestChange},
+    runtime::manifests::whole::readable,
+};
+use serde_json::{Value, json};
+
+/// The kinds that decide which SCCs a pod may use.
+const GRANTS: [&str; 5] = [
+    "RoleBinding",
+    "ClusterRoleBinding",
+    "Role",
+    "ClusterRole",
+    "SecurityContextConstraints",
+];
+
+/// The other kinds that admission reads.
+const PREREQUISITES: [&str; 6] = [
+    "ServiceAccount",
+    "Namespace",
+    "LimitRange",
+    "ResourceQuota",
+    "PriorityClass",
+    "RuntimeClass",
+];
+
+impl Checker {
+    /// `future` is the cluster after the change.
+    pub(super) async fn pods(
+        &self,
+        it: Changed<'_>,
+        syncs: &Syncs,
+        future: &Inventory,
+    ) -> Vec<ObjectResult> {
+        let Some(after) = pod_of(it.after).filter(|_| !is_custom(it.after) || it.sync.is_live)
+        else {
+            return Vec::new();
+        };
+        let within = namespace(it.after);
+        let grants: Vec<&Value> = syncs
+            .changed_in(within, &GRANTS)
+            .map(|it| it.after)
+            .collect();
+        if it.before["spec"] == it.after["spec"] && grants.is_empty() {
+            return Vec::new();
+        }
+        // A new workload is compared with a pod that asks for nothing.
+        let before = pod_of(it.before)
+            .unwrap_or_else(|| json!({"spec": {"serviceAccountName": service_account(&after)}}));
+        let (pods, mut trials, mut results) = (
+            [&before, &after],
+            [before.clone(), after.clone()],
+            Vec::new(),
+        );
+        let has_sccs = scc::apply_in(&self.inventory, within)
+            || !self.has_cluster && namespace(&it.sync.app) == "openshift-gitops";
+        if has_sccs {
+            results.push(self.scc(it, &mut trials, &grants, future).await);
+        }
+        let awaited = syncs
+            .changed_in(within, &PREREQUISITES)
+            .map(|it| it.after)
+            .chain(grants.iter().copied().filter(|_| has_sccs))
+            .next()
+            .map(kind);
+        let on_server = match awaited.or(self.lacks_namespace(within).then_some("Namespace")) {
+            Some(kind) => it.result(
+                CheckKind::PodDryRun,
+                Admission::Open(format!("the {kind} does not exist yet")),
+            ),
+            None if results.iter().any(ObjectResult::is_refusal) => return results,
+            None => self.create_pod(it, trials).await,
+        };
+        let ranges = self.all_of(Kind::LimitRange, within, syncs).await;
+        let judge = |check, objects: &Lookup<Vec<Value>>, rule: &dyn Fn(&[Value]) -> Admission| {
+            match objects {
+                Lookup::Found(objects) => Some(it.result(check, rule(objects))),
+                Lookup::Absent => None,
+                Lookup::NotRead(reason) => Some(ObjectResult {
+                    is_gap: self.has_server(),
+                    ..it.not_checked(check, reason.to_string())
+                }),
+            }
+        };
+        let needs_own_rules = matches!(on_server.outcome, Admission::Open(_));
+        // Without a server, the workload's dry run has given the reason.
+        if self.writer().await.is_ok() {
+            results.push(on_server);
+        }
+        if needs_own_rules {
+            // An SCC fills in what Pod Security asks for, and a cluster may exempt a namespace.
+            results.extend(pod_security::check(future, within, pods).map(|outcome| {
+                it.result(CheckKind::PodSecurity, outcome)
+                    .certain_if(!has_sccs)
+            }));
+            results.extend(judge(CheckKind::LimitRanges, &ranges, &|ranges| {
+                limit_range::check(ranges, pods)
+            }));
+        }
+        let (quotas, ranges) = (
+            self.all_of(Kind::Quota, within, syncs).await,
+            ranges.found().unwrap_or_default(),
+        );
+        let room = judge(CheckKind::Quotas, &quotas, &|quotas| {
+            quota::check(quotas, &ranges, self.with_counts(it).each_ref(), pods)
+        });
+        // Another workload of the same change may make room.
+        let is_alone = syncs
+            .changed()
+            .chain(syncs.removed())
+            .filter(|other| namespace(other.manifest()) == within && pod_of(other.before).is_some())
+            .all(|other| other.object() == it.object());
+        results.extend(
+            room.map(|result| result.certain_if(is_alone && !kind(it.after).ends_with("Job"))),
+        );
+        let starts_pods = it.after["spec"]["replicas"] != 0 && it.after["spec"]["suspend"] != true;
+        results
+            .into_iter()
+            .map(|result| result.certain_if(starts_pods))
+            .collect()
+    }
+
+    /// Returns both versions of a workload with the numbers of pods that it has and will have.
+    fn with_counts(&self, it: Changed<'_>) -> [Value; 2] {
+        let mut versions = [it.before.clone(), it.after.clone()];
+        match self.inventory.object(&it.object()) {
+            _ if it.sync.is_live => {}
+            Some(Object::Workload(live)) => {
+                for version in versions.iter_mut().filter(|version| {
+                    version["spec"]["replicas"].is_null()
+                        && (version["spec"].is_object() || version.is_null())
+                }) {
+                    version["spec"]["replicas"] = live.desired.into();
+                }
+                versions[0]["status"] = json!({"replicas": live.current});
+            }
+            _ if it.before.is_null() => versions[0] = json!({"spec": {"replicas": 0}}),
+            _ => {}
+        }
+        versions
+    }
+
+    async fn create_pod(&self, it: Changed<'_>, [before, after]: [Value; 2]) -> ObjectResult {
+        let creation = |after| ManifestChange {
+            kind: ApiKind::of(Kind::Pod),
+            before: Value::Null,
+            after,
+            method: ApplyMethod::Create,
+            is_strict: false,
+        };
+        let outcome = match self.send(&creation(after)).await {
+            ApplyDryRun::NotRun(reason) | ApplyDryRun::NoResponse(reason) => {
+                return it.not_checked(CheckKind::PodDryRun, reason);
+            }
+            ApplyDryRun::Rejected(reason)
+                if !it.before.is_null()
+                    && matches!(self.send(&creation(before)).await, ApplyDryRun::Rejected(_)) =>
+            {
+                Admission::failed_before(&reason)
+            }
+            // The diagnosis knows whether an operator makes it.
+            ApplyDryRun::Rejected(reason)
+                if reason.contains("error looking up service account") && !it.sync.is_live =>
+            {
+                Admission::Open(reason)
+            }
+            ApplyDryRun::Rejected(reason) => {
+                Admission::Refused(format!("its pods are refused: {}", shortened(&reason)))
+            }
+            _ => Admission::Passed("the API server accepts it".into()),
+        };
+        it.result(CheckKind::PodDryRun, outcome)
+    }
+
+    /// Asks OpenShift, or else applies the rules of the SCCs. Each pod is tied to the SCC that OpenShift
+    /// names, so that its dry run does not get one of the user's.
+    async fn scc(
+        &self,
+        it: Changed<'_>,
+        pods: &mut [Value; 2],
+        grants: &[&Value],
+        future: &Inventory,
+    ) -> ObjectResult {
+        let (within, originals) = (namespace(it.after), pods.clone());
+        // The review sees neither a pod's annotations nor a grant that is still to come.
+        let can_review = grants.is_empty()
+            && !self.lacks_namespace(within)
+            && pods
+                .iter()
+                .all(|pod| pod["metadata"]["annotations"][REQUIRED_SCC].is_null());
+        let mut reviews = Vec::new();
+        if let Ok(writer) = self.writer().await
+            && can_review
+        {
+            for pod in pods.iter_mut().skip(usize::from(it.before.is_null())) {
+                let review = writer.review_scc(within, pod).await;
+                if let Lookup::Found(name) = &review {
+                    pod["metadata"]["annotations"][REQUIRED_SCC] = name.as_str().into();
+                }
+                reviews.push(review);
+            }
+        }
+        // The running pods show what their ServiceAccount was allowed.
+        let mut inventory = future.clone();
+        self.inventory
+            .pods
+            .in_namespace(within)
+            .for_each(|pod| inventory.put(Object::Pod(pod.clone())));
+        let (sccs, pods) = (Sccs::of(&inventory, within), originals.each_ref());
+        let (outcome, is_certain) = match &reviews[..] {
+            [old @ .., Lookup::Found(new)] => {
+                let old = old
+                    .first()
+                    .and_then(|old| old.as_ref().found())
+                    .map(String::as_str);
+                (
+                    sccs.admitted(pods, old, new, "by OpenShift's review"),
+                    false,
+                )
+            }
+            [Lookup::Absent, Lookup::Absent] => {
+                (Admission::failed_before(&sccs.explain(pods[1])), false)
+            }
+            [.., Lookup::Absent] => (Admission::Refused(sccs.explain(pods[1])), true),
+            _ => match sccs.check(
+                pods,
+                grants,
+                SccRefusal::latest(&self.inventory, &it.object()).unwrap_or_default(),
+            ) {
+                // A new pod moves from no SCC to another.
+                Admission::Refused(_) if it.before.is_null() && sccs.admits_as_granted(pods[1]) => {
+                    (Admission::Passed("an SCC admits the pod".into()), false)
+                }
+                outcome => (outcome, self.has_cluster && sccs.surely_refuses(pods[1])),
+            },
+        };
+        it.result(CheckKind::Scc, outcome).certain_if(is_certain)
+    }
+
+    /// Returns the manifests of a kind in a namespace after the change, with their present status.
+    async fn all_of(&self, wanted: Kind, within: &str, syncs: &Syncs) -> Lookup<Vec<Value>> {
+        let mut objects = self.inventory.objects_of_kind(wanted.as_str());
+        objects.retain(|object| {
+            object.key.namespace == within && !syncs.removed().any(|it| it.object() == *object)
+        });
+        let mut all = readable(
+            &self.ctx,
+            self.reader.as_ref(),
+            &self.inventory,
+            objects.clone(),
+        )
+        .await;
+        if let Some(unread) = objects.iter().find(|object| !all.contains_key(object)) {
+            return Lookup::NotRead(format!("{} could not be read", unread.short()).into());
+        }
+        let declared = syncs
+            .applied()
+            .filter(|it| it.sync.is_here)
+            .map(|it| it.after)
+            .chain(syncs.others.iter().map(|(_, other)| other));
+        for manifest in declared.filter(|it| kind(it) == wanted.as_str() && namespace(it) == within)
+        {
+            all.entry(object_of(manifest))
+                .or_insert_with(|| manifest.clone())["spec"] = manifest["spec"].clone();
+        }
+        if all.is_empty() {
+            return self
+                .inventory
+                .why_not_read(wanted, within)
+                .map_or(Lookup::Absent, Lookup::NotRead);
+        }
+        Lookup::Found(all.into_values().collect())
+    }
+}

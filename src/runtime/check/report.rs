@@ -1,0 +1,222 @@
+//! The result of a check, as text and as JSON.
+
+use serde::Serialize;
+
+use crate::{
+    domain::{ObjectRef, counted, distinct, join_truncated, redacted},
+    insight::{
+        diagnosis::serialize_reference,
+        push::{CheckKind, Severity},
+    },
+    runtime::exit::Exit,
+    text::{capitalized, clean},
+};
+
+/// With more Applications, they share one line.
+const MAX_APP_LINES: usize = 2;
+const MAX_GAP_LINES: usize = 5;
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub(crate) struct PushFinding {
+    pub severity: Severity,
+    pub message: String,
+    #[serde(serialize_with = "serialize_reference")]
+    pub object: ObjectRef,
+    pub file: Option<String>,
+    pub line: Option<usize>,
+    #[serde(skip)]
+    pub check: CheckKind,
+}
+
+impl PushFinding {
+    /// Whether something is certain to fail. A loss of data may be meant, and is for the gate to ask about.
+    pub(crate) fn is_failure(&self) -> bool {
+        self.severity == Severity::Critical && self.check != CheckKind::Data
+    }
+
+    pub(super) fn place(&self) -> Option<String> {
+        self.file
+            .as_ref()
+            .zip(self.line)
+            .map(|(file, line)| format!("{file}:{line}"))
+    }
+}
+
+/// What one Application does with the change.
+#[derive(Clone, Debug, Default, Serialize)]
+pub(super) struct AppSummary {
+    pub name: String,
+    pub created: Vec<String>,
+    pub changed: Vec<String>,
+    pub rolled_out: Vec<String>,
+    pub removed: Vec<String>,
+    pub auto_sync: bool,
+    pub prune: bool,
+    /// Whether all its manifests were rendered.
+    pub complete: bool,
+}
+
+#[derive(Clone, Debug, Default, Serialize)]
+pub(crate) struct CheckReport {
+    /// The worst first.
+    pub findings: Vec<PushFinding>,
+    pub(super) applications: Vec<AppSummary>,
+    pub not_checked: Vec<String>,
+    pub(super) new_policy_findings: usize,
+    pub(super) branch: String,
+    /// Whether no API server was asked.
+    pub(super) offline: bool,
+}
+
+impl CheckReport {
+    pub(super) fn add(
+        &mut self,
+        (check, severity): (CheckKind, Severity),
+        object: ObjectRef,
+        place: Option<(String, usize)>,
+        message: &str,
+    ) {
+        let (file, line) = place.unzip();
+        let finding = PushFinding {
+            severity,
+            message: redacted(message),
+            object,
+            file,
+            line,
+            check,
+        };
+        if !self.findings.contains(&finding) {
+            let rank = |it: &PushFinding| {
+                (
+                    it.severity,
+                    it.check == CheckKind::Rendering,
+                    it.check == CheckKind::Data,
+                )
+            };
+            let at = self
+                .findings
+                .partition_point(|other| rank(other) >= rank(&finding));
+            self.findings.insert(at, finding);
+        }
+    }
+
+    pub(crate) fn exit(&self) -> Exit {
+        match self.findings.first().map(|worst| worst.severity) {
+            Some(Severity::Critical) => Exit::Critical,
+            _ if !self.not_checked.is_empty() => Exit::Unreadable,
+            Some(Severity::Warning) => Exit::Warnings,
+            _ => Exit::Healthy,
+        }
+    }
+
+    pub(crate) fn text(&self) -> String {
+        let findings = self.findings.iter().map(|finding| {
+            let symbol = match finding.severity {
+                Severity::Critical => '✖',
+                Severity::Warning => '▲',
+                Severity::Note => '·',
+            };
+            format!(
+                "{symbol} {}{}.",
+                finding
+                    .place()
+                    .map(|place| place + ": ")
+                    .unwrap_or_default(),
+                finding.message.trim_end_matches('.')
+            )
+        });
+        let mut lines: Vec<String> = distinct(findings).collect();
+        lines.extend(
+            self.not_checked
+                .iter()
+                .take(MAX_GAP_LINES)
+                .map(|gap| format!("? {}.", capitalized(gap))),
+        );
+        if self.not_checked.len() > MAX_GAP_LINES {
+            lines.push(format!(
+                "? And {} more, which `redbutton check -o json` lists.",
+                self.not_checked.len() - MAX_GAP_LINES
+            ));
+        }
+        let symbol = if self.exit() == Exit::Healthy {
+            '●'
+        } else {
+            '·'
+        };
+        let per_line = if self.applications.len() > MAX_APP_LINES {
+            usize::MAX
+        } else {
+            1
+        };
+        lines.extend(
+            self.applications
+                .chunks(per_line)
+                .map(|apps| format!("{symbol} {}.", describe(apps))),
+        );
+        if lines.is_empty() {
+            lines.push(format!(
+                "● Nothing changes for the Applications that follow {}.",
+                self.branch
+            ));
+        }
+        let policy = (self.new_policy_findings > 0).then(|| {
+            format!(
+                "{}: see `redbutton policy --dump .`.",
+                counted(self.new_policy_findings, "new policy finding")
+            )
+        });
+        let offline =
+            (self.offline && !self.applications.is_empty() && self.not_checked.is_empty())
+                .then(|| "No cluster was asked.".to_owned());
+        let notes: Vec<String> = offline.into_iter().chain(policy).collect();
+        lines.extend((!notes.is_empty()).then(|| format!("· {}", notes.join(" "))));
+        lines
+            .iter()
+            .map(|line| clean(line))
+            .collect::<Vec<_>>()
+            .join("\n")
+    }
+}
+
+fn describe(apps: &[AppSummary]) -> String {
+    let all = |list: fn(&AppSummary) -> &[String]| {
+        Vec::from_iter(apps.iter().flat_map(list).map(String::as_str))
+    };
+    let clause = |objects: Vec<&str>, noun: &str, [one, many]: [&str; 2]| match objects[..] {
+        [] => None,
+        [only] => Some(format!("{only} {one}")),
+        _ => Some(format!("{} {many}", counted(objects.len(), noun))),
+    };
+    let deleted = all(|app| if app.prune { &app.removed } else { &[] });
+    let clauses = [
+        clause(all(|app| &app.created), "object", ["is new", "are new"]),
+        clause(all(|app| &app.changed), "object", ["changes", "change"]),
+        clause(
+            all(|app| &app.rolled_out),
+            "workload",
+            ["rolls out", "roll out"],
+        ),
+        clause(
+            all(|app| if app.prune { &[] } else { &app.removed }),
+            "object",
+            ["is left to prune", "are left to prune"],
+        ),
+        match deleted.is_empty() {
+            true => apps
+                .iter()
+                .all(|app| app.complete)
+                .then(|| "nothing is pruned".into()),
+            false => Some(format!("Argo CD deletes {}", join_truncated(&deleted, 4))),
+        },
+    ];
+    let manual = if apps.iter().any(|app| app.auto_sync) {
+        ""
+    } else {
+        ", at a manual sync"
+    };
+    format!(
+        "{}{manual}: {}",
+        join_truncated(&Vec::from_iter(apps.iter().map(|app| &*app.name)), 4),
+        clauses.into_iter().flatten().collect::<Vec<_>>().join(", ")
+    )
+}

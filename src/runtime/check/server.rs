@@ -1,0 +1,468 @@
+//! Gives a changed object a dry run, in the way that Argo CD will apply it.
+
+use super::Checker;
+use crate::{
+    domain::{
+        ApiKind, AppVia, Kind, ObjectRef,
+        declared::manifest::{group, ignores_differences, is_custom, kind, namespace, sync_order},
+        edit::FieldPath,
+        json::{items, name, text},
+    },
+    insight::{
+        admission::Admission,
+        push::{Changed, CheckKind, ObjectResult, Syncs, defaults, manifests},
+    },
+    redbutton::{ApplyDryRun, ApplyMethod, KubeWriter, ManifestChange},
+    runtime::snapshot::kube_settings,
+    sources::kube::KubeSettings,
+};
+use serde_json::Value;
+
+/// Words that Kubernetes reads as booleans, while this program's parser leaves them strings.
+const BOOLEAN_WORDS: [&str; 6] = ["yes", "no", "on", "off", "y", "n"];
+
+const MAX_MESSAGE: usize = 400;
+
+impl Checker {
+    pub(super) async fn writer(&self) -> Result<&KubeWriter, String> {
+        if let Some(reason) = self.silence.get() {
+            return Err(reason.clone());
+        }
+        let connect = || async {
+            let context = &*self.inventory.identity.context;
+            // The server authorizes and audits a dry run as a write.
+            match self.ctx.read_only(context) {
+                Some(reason) => Err(reason.to_string()),
+                None if !self.has_server() => Err("there is no cluster".into()),
+                None => {
+                    // The kubeconfig's current context may have changed since the cluster was read.
+                    let settings = KubeSettings {
+                        context: Some(context.into()),
+                        ..kube_settings(&self.ctx)
+                    };
+                    KubeWriter::connect_with(&settings, self.ctx.logins())
+                        .await
+                        .map_err(|err| err.to_string())
+                }
+            }
+        };
+        self.writer
+            .get_or_init(connect)
+            .await
+            .as_ref()
+            .map_err(String::clone)
+    }
+
+    /// After one request without a response, no other waits for its time limit.
+    pub(super) async fn send(&self, change: &ManifestChange) -> ApplyDryRun {
+        match self.writer().await {
+            Ok(writer) => match writer.dry_run_apply(change).await {
+                ApplyDryRun::NoResponse(reason) => {
+                    ApplyDryRun::NotRun(self.silence.get_or_init(|| reason).clone())
+                }
+                verdict => verdict,
+            },
+            Err(reason) => ApplyDryRun::NotRun(reason),
+        }
+    }
+
+    pub(super) fn lacks_namespace(&self, name: &str) -> bool {
+        !name.is_empty()
+            && !self.inventory.namespaces.is_empty()
+            && self
+                .inventory
+                .exists(&ObjectRef::new("Namespace", "", name))
+                .is_absent()
+    }
+
+    pub(super) async fn dry_run(&self, it: Changed<'_>, syncs: &Syncs) -> Vec<ObjectResult> {
+        let mut results = match self.request(it, syncs).await {
+            Ok(change) => self.judge(it, change).await,
+            Err(result) => vec![*result],
+        };
+        if results
+            .iter()
+            .all(|result| matches!(result.outcome, Admission::Open(_)))
+        {
+            results.extend(manifests::without_server(it));
+        }
+        results
+    }
+
+    /// Returns the request for an object, or else the result that stands in for it.
+    async fn request(
+        &self,
+        it: Changed<'_>,
+        syncs: &Syncs,
+    ) -> Result<ManifestChange, Box<ObjectResult>> {
+        if let Some(result) = self.missing_namespace(it, syncs) {
+            return Err(result.into());
+        }
+        let kind = self.served_kind(it, syncs).await?;
+        if it.sync.is_live && self.is_in_another_cluster(it).await {
+            return Err(it
+                .not_checked(
+                    CheckKind::DryRun,
+                    "the Application was not found in this cluster",
+                )
+                .into());
+        }
+        let [mut before, mut after] = [it.before.clone(), it.after.clone()];
+        // Validation is the same in any namespace, but needs one that exists.
+        let is_moved = !it.sync.is_here
+            || kind.namespaced
+                && (namespace(&after).is_empty() || self.lacks_namespace(namespace(&after)));
+        for version in [&mut before, &mut after]
+            .into_iter()
+            .filter(|version| is_moved && version.is_object())
+        {
+            version["metadata"]["namespace"] = "default".into();
+        }
+        // Argo CD recreates a binding whose role has changed.
+        let method = if is_moved
+            || it.is_recreated()
+            || it.sync.is_live && before.is_null()
+            || !it.sync.is_live && before["roleRef"] != after["roleRef"]
+        {
+            ApplyMethod::Create
+        } else if it.sync.is_live {
+            ApplyMethod::Edit
+        } else if it.has_option("Replace") {
+            ApplyMethod::Replace
+        } else if it.has_option("ServerSideApply") {
+            ApplyMethod::ServerSide
+        } else {
+            ApplyMethod::ClientSide
+        };
+        Ok(ManifestChange {
+            kind,
+            before,
+            after,
+            method,
+            is_strict: true,
+        })
+    }
+
+    fn missing_namespace(&self, it: Changed<'_>, syncs: &Syncs) -> Option<ObjectResult> {
+        let own = namespace(it.after);
+        let is_namespaced = self
+            .inventory
+            .api_kind(&it.object().kind)
+            .is_some_and(|kind| kind.namespaced);
+        if !it.sync.is_here
+            || it.sync.is_live
+            || !it.before.is_null()
+            || !is_namespaced
+            || !self.lacks_namespace(own)
+            || syncs.creates_namespace(own)
+        {
+            return None;
+        }
+        let mut reason = match syncs.find(&ObjectRef::new("Namespace", "", own)) {
+            // Argo CD creates a Namespace before the first wave that needs it.
+            Some(_) => return None,
+            None => format!("its namespace {own} does not exist, and nothing creates it"),
+        };
+        if let Some(sibling) = self
+            .inventory
+            .apps
+            .iter()
+            .next()
+            .filter(|_| kind(it.after) == "Application")
+        {
+            reason += &format!(
+                ". The other Applications are in {}",
+                sibling.namespace_there()
+            );
+        }
+        Some(
+            it.refused(CheckKind::DryRun, reason)
+                .certain_if(!syncs.is_partial && self.has_server())
+                .at(FieldPath::of(&["metadata", "namespace"])),
+        )
+    }
+
+    async fn served_kind(
+        &self,
+        it: Changed<'_>,
+        syncs: &Syncs,
+    ) -> Result<ApiKind, Box<ObjectResult>> {
+        let (written, own) = (text(&it.after["apiVersion"]), kind(it.after));
+        let version = written.rsplit('/').next().unwrap_or_default();
+        let skipped = |reason: &str| {
+            Err(it
+                .result(CheckKind::DryRun, Admission::Open(reason.into()))
+                .into())
+        };
+        let is_new = it.before["apiVersion"] != written;
+        let refused = |reason: String, field| {
+            it.refused(CheckKind::DryRun, reason)
+                .certain_if(is_new)
+                .at(FieldPath::of(&[field]))
+        };
+        let definition = syncs.definition_of(it.after);
+        if let Some(crd) = definition {
+            let served: Vec<&str> = items(&crd.after["spec"]["versions"])
+                .iter()
+                .filter(|one| one["served"] == true)
+                .map(|one| text(&one["name"]))
+                .collect();
+            if !served.is_empty() && !served.contains(&version) {
+                return Err(refused(
+                    format!(
+                        "{written} is not served: its CRD has only {}",
+                        served.join(", ")
+                    ),
+                    "apiVersion",
+                )
+                .into());
+            }
+        }
+        let writer = self.writer().await.map_err(|reason| ObjectResult {
+            is_gap: self.has_server(),
+            ..it.not_checked(CheckKind::DryRun, reason)
+        });
+        let known: Vec<ApiKind> = self
+            .inventory
+            .discovered_kinds()
+            .map(|(kind, _)| kind)
+            .collect();
+        let Some(found) = known
+            .iter()
+            .find(|known| known.kind == own && known.group == group(it.after))
+        else {
+            let is_discovered = known.iter().any(|known| known.kind == Kind::Pod.as_str())
+                && !known.iter().any(|known| {
+                    ApiKind::names_stale_group(&known.name) && known.group == group(it.after)
+                });
+            return match definition {
+                _ if !is_discovered || it.sync.is_live || !self.has_server() => {
+                    writer?;
+                    let guessed = self.inventory.api_kind(own).unwrap_or_else(|| ApiKind {
+                        namespaced: true,
+                        ..ApiKind::guessed(own, group(it.after))
+                    });
+                    Ok(ApiKind {
+                        version: version.into(),
+                        ..guessed
+                    })
+                }
+                // Argo CD also moves a CRD before the first wave that needs it.
+                Some(_) => skipped("its CRD comes with the change"),
+                None if !it.sync.is_here => skipped("this cluster lacks its kind"),
+                None => match unserved(it, syncs, &known) {
+                    Some((reason, is_certain)) => {
+                        Err(refused(reason, "kind").certain_if(is_certain).into())
+                    }
+                    None => skipped("an operator of an earlier wave brings its CRD"),
+                },
+            };
+        };
+        let (writer, wanted) = (
+            writer?,
+            ApiKind {
+                version: version.into(),
+                ..found.clone()
+            },
+        );
+        if definition.is_some_and(|crd| crd.before != crd.after) {
+            return skipped("its CRD changes with it");
+        }
+        if wanted.version != found.version && writer.serves(&wanted).await == Some(false) {
+            let reason = format!(
+                "{written} is not served. The cluster has {own} in {}",
+                found.api_version()
+            );
+            return Err(refused(reason, "apiVersion")
+                .certain_if(it.sync.is_here && !syncs.is_partial)
+                .into());
+        }
+        Ok(wanted)
+    }
+
+    /// Whether the object is an Application that only an Argo CD API has.
+    async fn is_in_another_cluster(&self, it: Changed<'_>) -> bool {
+        let is_from_api = self
+            .inventory
+            .apps
+            .iter()
+            .any(|app| app.via == AppVia::Api && app.meta.name() == name(it.after));
+        let Some(reader) = self
+            .reader
+            .as_ref()
+            .filter(|_| is_from_api && kind(it.after) == "Application")
+        else {
+            return false;
+        };
+        reader.uid(&it.object()).await.ok().flatten().as_deref()
+            != it.after["metadata"]["uid"].as_str()
+    }
+
+    async fn judge(&self, it: Changed<'_>, mut change: ManifestChange) -> Vec<ObjectResult> {
+        let (mut results, mut verdict) = (Vec::new(), self.send(&change).await);
+        if let ApplyDryRun::UnknownFields(fields) = &verdict {
+            results.extend(fields.iter().filter_map(|field| dropped(it, field)));
+            change.is_strict = false;
+            verdict = self.send(&change).await;
+        }
+        // Argo CD then sends the live values of the ignored fields.
+        let is_as_sent = !(it.has_option("RespectIgnoreDifferences")
+            && ignores_differences(&it.sync.app, it.after));
+        let result = match verdict {
+            ApplyDryRun::Accepted(stored) => {
+                if let Some(found) = defaults::filled_in(it, &stored)
+                    && !self.ignores_everywhere(it).await
+                {
+                    results.push(found);
+                }
+                it.result(
+                    CheckKind::DryRun,
+                    Admission::Passed("the API server accepts the change".into()),
+                )
+            }
+            ApplyDryRun::NotRun(reason) | ApplyDryRun::NoResponse(reason) => {
+                it.not_checked(CheckKind::DryRun, reason)
+            }
+            ApplyDryRun::Immutable => manifests::immutable(it, manifests::changed_immutable(it)),
+            ApplyDryRun::UnknownFields(fields) => it.refused(
+                CheckKind::DryRun,
+                format!("admission refuses the unknown field {}", fields.join(", ")),
+            ),
+            ApplyDryRun::Rejected(reason)
+                if reason.contains("bool") && has_boolean_word(it.after) =>
+            {
+                it.not_checked(
+                    CheckKind::DryRun,
+                    "it has yes, no, on or off in place of true or false",
+                )
+            }
+            ApplyDryRun::Rejected(reason) => {
+                let unchanged = ManifestChange {
+                    after: change.before.clone(),
+                    ..change.clone()
+                };
+                if !it.before.is_null()
+                    && !it.sync.is_live
+                    && self.send(&unchanged).await == ApplyDryRun::Rejected(reason.clone())
+                {
+                    it.not_checked(
+                        CheckKind::DryRun,
+                        format!(
+                            "it is refused with and without the change: {}",
+                            shortened(&reason)
+                        ),
+                    )
+                } else {
+                    // A webhook or a quota may judge otherwise in the real namespace, or after the rest of the change.
+                    let is_in_place = namespace(&change.after) == namespace(it.after)
+                        && !reason.contains("not found");
+                    let prefix = if it.sync.is_live {
+                        ""
+                    } else {
+                        "the API server refuses it: "
+                    };
+                    let is_invalid = !["denied", "forbidden"]
+                        .iter()
+                        .any(|word| reason.contains(word));
+                    it.refused(CheckKind::DryRun, format!("{prefix}{}", shortened(&reason)))
+                        .certain_if(is_in_place || is_invalid || it.sync.is_live)
+                }
+            }
+        };
+        results.push(result.certain_if(is_as_sent));
+        results
+    }
+
+    /// Whether Argo CD's own settings ignore differences in the kind of an object.
+    async fn ignores_everywhere(&self, it: Changed<'_>) -> bool {
+        let settings = self
+            .argocd_settings(&it.sync.app, "argocd-cm")
+            .await
+            .unwrap_or_default();
+        let parameters = self
+            .argocd_settings(&it.sync.app, "argocd-cmd-params-cm")
+            .await
+            .unwrap_or_default();
+        settings[format!(
+            "resource.customizations.ignoreDifferences.{}_{}",
+            group(it.after),
+            kind(it.after)
+        )]
+        .is_string()
+            || parameters["controller.diff.server.side"] == "true"
+    }
+}
+
+/// Explains a kind that the cluster lacks, and says whether the sync is certain to fail.
+fn unserved(it: Changed<'_>, syncs: &Syncs, known: &[ApiKind]) -> Option<(String, bool)> {
+    let (own, written) = (kind(it.after), text(&it.after["apiVersion"]));
+    let operator = syncs
+        .changed()
+        .find(|other| kind(other.after) == "Subscription");
+    let skips_dry_run = it.has_option("SkipDryRunOnMissingResource");
+    if skips_dry_run
+        && operator.is_some_and(|operator| {
+            operator.index != it.index || sync_order(operator.after) <= sync_order(it.after)
+        })
+    {
+        return None;
+    }
+    let advice = match known.iter().find(|known| known.kind.eq_ignore_ascii_case(own)) {
+        Some(other) if operator.is_none() => format!("The cluster has {} in {}", other.kind, other.api_version()),
+        _ if skips_dry_run => "Install its CRD first".into(),
+        _ => "If an operator brings its CRD, give it a later sync wave and SkipDryRunOnMissingResource=true".into(),
+    };
+    let may_come = skips_dry_run
+        || syncs.is_partial
+        || operator.is_some_and(|operator| operator.index != it.index);
+    Some((
+        format!("{own} of {written} is not served, so the sync fails. {advice}"),
+        !may_come,
+    ))
+}
+
+/// Reports a new field that is not in the schema.
+fn dropped(it: Changed<'_>, field: &str) -> Option<ObjectResult> {
+    let path: FieldPath = field.parse().unwrap_or_default();
+    if FieldPath::leaves(it.before)
+        .iter()
+        .any(|(old, _)| !path.0.is_empty() && old.key_names().starts_with(&path.key_names()))
+    {
+        return None;
+    }
+    let is_refused = it.has_option("ServerSideApply") || it.sync.is_live;
+    let effect = match is_refused {
+        true => "and is refused. Remove it",
+        false if is_custom(it.after) => {
+            "so the server drops it: it has no effect, and the Application stays OutOfSync"
+        }
+        false => "so the server drops it, and it has no effect",
+    };
+    Some(
+        it.refused(
+            CheckKind::DryRun,
+            format!("the unknown field {field} is not in the schema, {effect}"),
+        )
+        .certain_if(is_refused)
+        .at(path),
+    )
+}
+
+fn has_boolean_word(manifest: &Value) -> bool {
+    FieldPath::leaves(manifest).iter().any(|(_, value)| {
+        BOOLEAN_WORDS
+            .iter()
+            .any(|word| word.eq_ignore_ascii_case(text(value)))
+    })
+}
+
+/// Leaves out the name of the object, with which the server begins.
+pub(super) fn shortened(message: &str) -> String {
+    let rest = ["\" is invalid: ", "\" is forbidden: "]
+        .into_iter()
+        .find_map(|end| message.split_once(end));
+    crate::text::fit_middle(
+        &rest.map_or(message, |(_, rest)| rest).replace('\n', " "),
+        MAX_MESSAGE,
+    )
+}
