@@ -10,6 +10,7 @@ mod common;
 mod actions;
 mod api;
 mod ask;
+mod check;
 mod evidence;
 mod fix;
 mod lab;

@@ -101,7 +101,7 @@ fn every_tool_answers_about_the_lab() {
         .collect();
     assert_eq!(
         names.join(" "),
-        "overview diagnose evidence get logs timeline capacity policy search_journal propose_fix request_change"
+        "overview diagnose evidence get logs timeline capacity policy search_journal propose_fix check_push request_change"
     );
     for tool in &tools {
         assert_eq!(tool["inputSchema"]["type"], "object");

@@ -23,7 +23,9 @@ const SHORT_TIMEOUT: [&str; 2] = ["--request-timeout", "4"];
 
 /// The subcommands that ask no server, `mcp`, whose tools are in [`TOOLS`], and `init`, which is
 /// for sources that do not work yet.
-const OFFLINE: [&str; 10] = [
+const OFFLINE: [&str; 11] = [
+    // It goes on without a cluster that does not answer: see `check::hook`.
+    "check",
     "init",
     "config",
     "journal",
@@ -80,7 +82,7 @@ const SUBJECTS: [(Source, Row); 5] = [
 
 /// A tool, its arguments, and its normal answer.
 #[rustfmt::skip]
-const TOOLS: [(&str, &str, &str); 13] = [
+const TOOLS: [(&str, &str, &str); 14] = [
     ("overview", "{}", "No incidents in"),
     ("diagnose", r#"{"subject": "pvc/media/sabnzbd-config"}"#, "No fault found"),
     ("diagnose", r#"{"subject": "lxc/999"}"#, "no lxc named 999 was found"),
@@ -93,6 +95,7 @@ const TOOLS: [(&str, &str, &str); 13] = [
     ("policy", r#"{"namespace": "homer"}"#, "Scores"),
     ("search_journal", r#"{"query": "OOMKilled"}"#, "oom"),
     ("propose_fix", r#"{"subject": "pvc/media/sabnzbd-config"}"#, "no fault was found"),
+    ("check_push", r#"{"base": "no-such-commit"}"#, "Name a commit"),
     (REQUEST, r#"{"change": {"kind": "command", "command": "oc delete pod a"}, "reason": "test"}"#, "no console"),
 ];
 

@@ -3,6 +3,7 @@
 mod actions;
 mod app;
 mod charts;
+mod check;
 mod console;
 mod fix;
 mod init;

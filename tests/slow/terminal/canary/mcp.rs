@@ -40,6 +40,7 @@ fn calls(tool: &str) -> Vec<Value> {
             json!({"subject": POD, "previous": true}),
             json!({"subject": POD, "contains": "canary"}),
         ],
+        "check_push" => vec![json!({"base": "no-such-commit"})],
         "search_journal" => vec![json!({"query": "leaky"})],
         "propose_fix" => vec![
             json!({"subject": POD}),
