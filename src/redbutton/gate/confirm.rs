@@ -78,9 +78,9 @@ pub(crate) struct Authorized<W = Work> {
 
 /// An [`Authorized`] change by the kind of its work.
 pub(crate) enum AuthorizedWork {
-    Operation(Authorized<OperationPlan>),
-    Command(Authorized<TypedCommand>),
-    Git(Authorized<GitPlan>),
+    Operation(Box<Authorized<OperationPlan>>),
+    Command(Box<Authorized<TypedCommand>>),
+    Git(Box<Authorized<GitPlan>>),
 }
 
 impl<W> Change<W> {
@@ -219,11 +219,11 @@ impl<W> Authorized<W> {
 
 impl Authorized {
     pub(crate) fn by_kind(self) -> AuthorizedWork {
-        fn of<W>(authorization: Authorization, work: W) -> Authorized<W> {
-            Authorized {
+        fn of<W>(authorization: Authorization, work: W) -> Box<Authorized<W>> {
+            Box::new(Authorized {
                 authorization,
                 work,
-            }
+            })
         }
         match self.work {
             Work::Operation(plan) => AuthorizedWork::Operation(of(self.authorization, *plan)),

@@ -304,12 +304,12 @@ fn confirm(app: &mut App, mut dialog: Box<ConfirmDialog>) {
             if let Some((pattern, true)) = dialog.approval {
                 command::learn(app, pattern);
             }
-            command::run(app, command);
+            command::run(app, *command);
         }
         (AuthorizedWork::Operation(plan), opener) => {
-            operation::execute(app, plan, opener.into_detour());
+            operation::execute(app, *plan, opener.into_detour());
         }
-        (AuthorizedWork::Git(plan), Opener::Fix(id)) => fix::update::execute(app, id, plan),
+        (AuthorizedWork::Git(plan), Opener::Fix(id)) => fix::update::execute(app, id, *plan),
         (AuthorizedWork::Git(_), _) => app.notify("nothing was changed: its fix is not open"),
     }
 }
