@@ -3,7 +3,10 @@
 
 use std::process::Stdio;
 
-use tokio::io::{AsyncRead, AsyncReadExt};
+use tokio::{
+    io::{AsyncRead, AsyncReadExt},
+    process::{Child, Command},
+};
 
 use super::{keeping::ShownChoice, lines::Lines};
 use crate::{
@@ -98,13 +101,15 @@ async fn stream(id: u64, cleared: &ClearedCommand, ctx: &Ctx, ui: &EventSender) 
         Err(err) => return without_error(subprocess::spawn_error(cleared.line(), &err)),
     };
     let child = &mut process.child;
-    let mut group = ProcessGroup(child.id());
+    let guard = child.id().and_then(GroupGuard::spawn);
     let (out, err) = (child.stdout.take(), child.stderr.take());
     let out = forward_output(id, out, OutputMasker::stdout(cleared.line()), ui);
     let err = forward_output(id, err, OutputMasker::stderr(cleared.line()), ui);
     let (_, stderr) = futures::future::join(out, err).await;
     let status = process.wait().await;
-    group.0 = None;
+    if let Some(guard) = guard {
+        guard.dismiss().await;
+    }
     match status {
         Ok(status) if status.success() => CommandResult {
             succeeded: true,
@@ -118,24 +123,31 @@ async fn stream(id: u64, cleared: &ClearedCommand, ctx: &Ctx, ui: &EventSender) 
     }
 }
 
-/// The process group of a command. Dropping it terminates the processes, as when the pane is closed
-/// before they finish.
-struct ProcessGroup(Option<u32>);
+/// A process that terminates the process group of a command when its input is closed. That happens
+/// when it is dropped with the pane, and however the console ends: a busy one may exit before it drops its tasks.
+struct GroupGuard(Child);
 
-impl Drop for ProcessGroup {
-    fn drop(&mut self) {
-        let Some(group) = self.0 else { return };
-        tracing::info!(pid = group, "command cancelled");
-        // the shell's built-in kill supports process groups on every platform
-        let result = std::process::Command::new("sh")
-            .args(["-c", &format!("kill -TERM -- -{group}")])
-            .stdin(Stdio::null())
+impl GroupGuard {
+    fn spawn(group: u32) -> Option<Self> {
+        let guard = Command::new("/bin/sh")
+            .args([
+                "-c",
+                &format!("trap '' HUP; read -r _; kill -s TERM -- -{group}"),
+            ])
+            .stdin(Stdio::piped())
             .stdout(Stdio::null())
             .stderr(Stdio::null())
-            .status();
-        if let Err(err) = result {
-            tracing::warn!(%err, group, "a cancelled command may still be running");
-        }
+            .process_group(0)
+            .spawn();
+        guard
+            .inspect_err(|err| tracing::warn!(%err, group, "a command may outlive its pane"))
+            .ok()
+            .map(Self)
+    }
+
+    /// Leaves the group alone.
+    async fn dismiss(mut self) {
+        self.0.kill().await.ok();
     }
 }
 
