@@ -10,7 +10,10 @@ use super::{
 };
 use crate::{
     config::ConfigError,
-    domain::{LogBook, Time, edit::Proposal},
+    domain::{
+        LogBook, Time,
+        edit::{PatchMethod, Proposal},
+    },
     insight::diagnosis::{Conclusion, DiagnosisInput},
     inventory::Inventory,
     redbutton::{
@@ -142,7 +145,10 @@ impl FixWorker {
                     .prepare(&self.fixer()?, &inventory, question.proposal)
                     .await;
             }
-            FixJob::Edit(fix) => self.edit(*fix).await?,
+            FixJob::Edit(inventory, fix) => match self.edit((*fix).clone()).await? {
+                same if same == *fix => same,
+                edited => self.fixer()?.check_edited(&inventory, edited).await,
+            },
             FixJob::Plan(gate, change, fix, inventory, now) => {
                 let cluster = self.fixer()?.checker(&inventory).into_cluster(now);
                 let plan = gate.plan(change, &fix, &cluster).await?;
@@ -175,6 +181,14 @@ impl FixWorker {
             Problem::Suggested(proposal) => {
                 return self.prepare(&fixer, inventory, *proposal).await;
             }
+            Problem::Edited(file, location) => {
+                return Ok(FixResult::Prepared(
+                    fixer
+                        .prepare_written(inventory, &file, &location)
+                        .await?
+                        .into(),
+                ));
+            }
             Problem::Undo(undo) => {
                 let proposal = fixer.propose_undo(inventory, &undo).await?;
                 return self.prepare(&fixer, inventory, proposal).await;
@@ -187,7 +201,10 @@ impl FixWorker {
         };
         let runbooks = self.runbooks.clone().await;
         let error = match fixer.propose(inventory, &runbooks, &subject, now).await {
-            Ok(proposal) => return self.prepare(&fixer, inventory, proposal).await,
+            Ok(proposal) => match self.prepare(&fixer, inventory, proposal).await {
+                Err(JobError::Fix(error)) => error,
+                prepared => return prepared,
+            },
             Err(error) => error,
         };
         let place = fixer.place_to_edit(inventory, &subject, &error).await;
@@ -240,6 +257,7 @@ impl FixWorker {
         }
         let runbooks = self.runbooks.clone().await;
         let place = match fixer.propose(inventory, &runbooks, subject, now).await {
+            Ok(proposal) if proposal.method != PatchMethod::Trace => return true,
             Ok(proposal) => fixer.place_of(inventory, &proposal).await,
             Err(error) => fixer.place_to_edit(inventory, subject, &error).await,
         };

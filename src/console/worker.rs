@@ -360,10 +360,9 @@ impl Worker {
         now: Time,
     ) {
         let (reader, ui) = (self.session.reader(), self.ui.clone());
-        let (runbooks, profile) = (self.runbooks.clone(), self.ctx.profile.clone());
+        let (runbooks, ctx) = (self.runbooks.clone(), self.ctx.clone());
         let (scanner, secrets) = (self.session.scanner.clone(), self.secrets.clone());
         let history = self.history.history(&self.ctx);
-        let request_timeout = self.ctx.request_timeout();
         self.session.read(async move {
             let request = ScanRequest {
                 inventory,
@@ -371,9 +370,8 @@ impl Worker {
                 shown,
                 now,
                 runbooks: runbooks.await,
-                profile,
+                ctx,
                 history,
-                request_timeout,
             };
             run_scan(scanner, request, reader, secrets, ui).await;
         });

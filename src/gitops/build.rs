@@ -402,6 +402,7 @@ fn of_files(origin: &Origin, first: &Place) -> Result<Patch, SourceError> {
         checks: Vec::new(),
         notes,
         blockers,
+        failures: Vec::new(),
         rendered: None,
     })
 }

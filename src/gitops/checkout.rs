@@ -81,6 +81,22 @@ impl Checkout {
         Ok(id.trim_end().to_owned())
     }
 
+    /// Returns the contents of a file in a commit, as a checkout would have them, if the commit has it.
+    pub(crate) fn file_at(&self, commit: &str, file: &str) -> Result<Option<String>, GitError> {
+        let name = format!("{commit}:{file}");
+        let exists = git::query(&self.root, &["rev-parse", "--verify", "--quiet", &name])?;
+        exists
+            .map(|_| git::run(&self.root, &["cat-file", "--filters", &name]))
+            .transpose()
+    }
+
+    /// Whether it has the commit with this ID.
+    pub(crate) fn has_commit(&self, id: &str) -> bool {
+        id.len() >= 40
+            && id.bytes().all(|byte| byte.is_ascii_hexdigit())
+            && git::run(&self.root, &["cat-file", "-e", id]).is_ok()
+    }
+
     /// Returns those of `files`, relative to the root, that are changed, staged, untracked or ignored.
     pub(crate) fn dirty(&self, files: &[impl AsRef<str>]) -> Result<Vec<String>, GitError> {
         if files.is_empty() {

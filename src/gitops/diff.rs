@@ -6,7 +6,7 @@ use similar::{Algorithm, ChangeTag, capture_diff_slices};
 
 use super::{
     error::SourceError,
-    patch::{FileChange, Patch},
+    patch::{FileChange, Location, Patch},
     secret_lines::secret_lines,
 };
 
@@ -23,9 +23,33 @@ struct Line<'a> {
 }
 
 impl Patch {
+    /// Makes a patch of changes that were not traced from a live object. `location` gets their first line.
+    pub(crate) fn of_files(
+        mut location: Location,
+        files: Vec<FileChange>,
+    ) -> Result<Self, SourceError> {
+        let first = files.first().ok_or_else(|| SourceError::AlreadyFixed {
+            place: "the checkout".into(),
+        })?;
+        (location.file, location.line) = (first.file.clone(), first_changed_line(first));
+        let notes = files
+            .iter()
+            .filter_map(|change| inspect(change).transpose())
+            .collect::<Result<_, _>>()?;
+        Ok(Self {
+            location,
+            files,
+            notes,
+            checks: Vec::new(),
+            blockers: Vec::new(),
+            failures: Vec::new(),
+            rendered: None,
+        })
+    }
+
     /// Returns a diff for `git apply`. The context stops before a line that may hold a secret.
     pub(crate) fn diff(&self) -> String {
-        self.files.iter().map(of_file).collect()
+        self.files.iter().map(diff_of).collect()
     }
 }
 
@@ -104,16 +128,21 @@ fn hunks(lines: &[Line<'_>]) -> Vec<Range<usize>> {
     hunks
 }
 
-fn of_file(change: &FileChange) -> String {
+pub(crate) fn diff_of(change: &FileChange) -> String {
     let (old, new) = (quoted("a", &change.file), quoted("b", &change.file));
     // Git ends a name that has a space with a tab.
     let end = if change.file.contains(' ') { "\t" } else { "" };
     let mut out = format!("diff --git {old} {new}\n");
     out += &match change.before {
+        Some(_) if change.contents().is_none() => {
+            format!("deleted file mode 100644\n--- {old}{end}\n")
+        }
         Some(_) => format!("--- {old}{end}\n"),
         None => "new file mode 100644\n--- /dev/null\n".into(),
     };
-    out += &format!("+++ {new}{end}\n");
+    out += &change
+        .contents()
+        .map_or_else(|| "+++ /dev/null\n".into(), |_| format!("+++ {new}{end}\n"));
     let lines = lines(change);
     for hunk in hunks(&lines) {
         let hunk = &lines[hunk];

@@ -72,6 +72,10 @@ pub(crate) enum SourceError {
     },
     #[error("{}:{}: {}", .0.file, .0.line, .0.message)]
     Defect(super::defects::Defect),
+    #[error("the checkout lacks the commit {0} that Argo CD is at: run git pull")]
+    CommitMissing(String),
+    #[error("commit {commit} cannot be taken back: {reason}")]
+    NotRevertible { commit: String, reason: String },
     #[error("{path} leads out of the checkout")]
     Outside { path: String },
     #[error("cannot read {file}: {source}")]

@@ -50,7 +50,7 @@ pub(crate) use checkouts::Checkouts;
 pub(crate) use compare::merge_key;
 pub(crate) use defects::{Defect, header_defect, mistyped_in};
 pub(crate) use deployed::{Overlays, Release, Releases, Unrendered, without_schemas};
-pub(crate) use diff::inspect;
+pub(crate) use diff::{diff_of, inspect};
 pub(crate) use error::SourceError;
 pub(crate) use git::GitError;
 pub(crate) use hydrate::{HelmError, run_helm};

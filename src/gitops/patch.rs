@@ -26,6 +26,7 @@ pub(crate) struct FileChange {
     pub file: String,
     /// `None` if the file is new.
     pub before: Option<String>,
+    /// Empty if the file is removed.
     pub after: String,
 }
 
@@ -51,6 +52,30 @@ pub(crate) struct Patch {
     pub notes: Vec<String>,
     /// Why the patch must not be written, such as uncommitted changes or an outdated checkout.
     pub blockers: Vec<String>,
+    /// What the user's edit would break. It blocks the patch until it is edited again.
+    pub failures: Vec<String>,
     /// The object as it is rendered after the patch, for a server-side dry run.
     pub rendered: Option<serde_json::Value>,
+}
+
+impl FileChange {
+    /// Returns the new contents, or `None` if the file is removed.
+    pub(crate) fn contents(&self) -> Option<&str> {
+        Some(&*self.after).filter(|text| !text.is_empty())
+    }
+
+    pub(crate) fn reversed(&self) -> Self {
+        Self {
+            file: self.file.clone(),
+            before: self.contents().map(String::from),
+            after: self.before.clone().unwrap_or_default(),
+        }
+    }
+}
+
+impl Patch {
+    /// Returns all reasons not to write it.
+    pub(crate) fn obstacles(&self) -> Vec<String> {
+        [&self.blockers[..], &self.failures].concat()
+    }
 }

@@ -8,7 +8,7 @@ use crate::domain::{
     json::{items, name, text},
 };
 
-pub(super) use crate::domain::declared::manifest::{group, kind, namespace};
+pub(super) use crate::domain::declared::manifest::{group, kind, namespace, without_hash};
 
 /// A live object and the Application that manages it.
 #[derive(Clone, Copy, Debug)]
@@ -91,13 +91,4 @@ impl Identity {
 
 pub(super) fn reference(manifest: &Value) -> ObjectRef {
     ObjectRef::new(kind(manifest), namespace(manifest), name(manifest))
-}
-
-/// The characters of the hash that ends the name of a generated object.
-const HASH_ALPHABET: &str = "2456789bcdfghkmt";
-
-/// Returns the name of a generated ConfigMap or Secret without its hash.
-pub(super) fn without_hash(name: &str) -> Option<&str> {
-    let (plain, hash) = name.rsplit_once('-')?;
-    (hash.len() == 10 && hash.chars().all(|c| HASH_ALPHABET.contains(c))).then_some(plain)
 }

@@ -6,6 +6,7 @@ pub mod advise;
 pub(crate) mod alerts;
 pub mod capacity;
 pub(crate) mod certainty;
+pub(crate) mod commits;
 pub mod diagnosis;
 pub(crate) mod draft;
 mod drift;

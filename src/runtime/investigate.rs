@@ -2,7 +2,12 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
-use super::{context::Ctx, fetcher::Batch, snapshot::Snapshot};
+use super::{
+    context::Ctx,
+    fetcher::Batch,
+    fix::{Fixer, applications_of},
+    snapshot::Snapshot,
+};
 use crate::{
     domain::{LogKey, LogSize, ObjectRef},
     insight::{
@@ -146,6 +151,18 @@ pub(crate) async fn diagnose_object(
     let input = input(ctx, snapshot, runbooks);
     Cache::brief(memo).reconcile(&input, &mut diagnosis);
     add_unread(&input, &mut diagnosis);
+    if let Ok(fixer) = Fixer::new(ctx, snapshot.reader(), None)
+        && fixer.has_checkouts()
+    {
+        let trace = snapshot
+            .wait_line()
+            .during(
+                "the commits",
+                Box::pin(fixer.trace(&snapshot.inventory, &diagnosis, 0)),
+            )
+            .await;
+        diagnosis.add_trace(trace, runbooks, snapshot.now);
+    }
     Some(diagnosis)
 }
 
@@ -203,5 +220,27 @@ pub(crate) async fn scan(
     );
     // Without the cache, the diagnoses need not be copied.
     drop(cache);
+    if let Ok(fixer) = Fixer::new(ctx, snapshot.reader(), None)
+        && fixer.has_checkouts()
+    {
+        let (namespace, count) = match depth {
+            Depth::Thorough { namespace } => (namespace, THOROUGH_INCIDENTS),
+            _ => (None, QUICK_INCIDENTS),
+        };
+        let worst: Vec<_> = scan
+            .worst(namespace)
+            .filter(|found| {
+                found.first().is_some_and(|cause| {
+                    !applications_of(&snapshot.inventory, found, cause).is_empty()
+                })
+            })
+            .take(count)
+            .cloned()
+            .collect();
+        for found in worst {
+            let trace = Box::pin(fixer.trace(&snapshot.inventory, &found, 0)).await;
+            scan.add_trace(&found.subject, &trace, runbooks, snapshot.now);
+        }
+    }
     scan.into()
 }

@@ -2,6 +2,7 @@
 
 mod evidence;
 mod thread;
+mod traces;
 
 use std::{
     sync::Arc,
@@ -9,7 +10,7 @@ use std::{
 };
 
 use crate::{
-    domain::{Freshness, Kind, LogBook, Object, ObjectRef, Profile, Time},
+    domain::{Freshness, Kind, LogBook, Object, ObjectRef, Time},
     insight::{
         diagnosis::{
             Conclusion, DiagnosisInput, Reads, Runbooks, add_unread, conclusion_of, is_large,
@@ -22,6 +23,7 @@ use crate::{
     runtime::{
         context::Ctx,
         fetcher::fetch,
+        fix::Fixer,
         investigate::{QUICK_INCIDENTS, THOROUGH_INCIDENTS},
         journal,
     },
@@ -49,6 +51,7 @@ pub(super) struct Scanner {
     evidence: EvidenceCache,
     cache: Cache,
     thread: ScanThread,
+    traces: traces::Traces,
     share: CpuShare,
     /// When `share` was last credited; `None` until the first scan of all pods has ended, which is not
     /// limited.
@@ -111,7 +114,7 @@ impl Scanner {
                 inventory: &request.inventory,
                 logs: &LogBook::new(),
                 runbooks: &request.runbooks,
-                profile: &request.profile,
+                profile: &request.ctx.profile,
                 now: request.now,
             };
             let scan = scanner.with_evidence(&case, |scanner, input| {
@@ -265,9 +268,8 @@ pub(super) struct ScanRequest {
     pub shown: Vec<ObjectRef>,
     pub now: Time,
     pub runbooks: Arc<Runbooks>,
-    pub profile: Profile,
+    pub ctx: Ctx,
     pub history: Arc<History>,
-    pub request_timeout: Duration,
 }
 
 /// Caches the history for "seen before" and reloads it periodically.
@@ -316,13 +318,20 @@ pub(super) async fn run_scan(
         };
         let pause = scanner.share.pause_after(took);
         let Scanner {
-            evidence, needs, ..
+            evidence,
+            needs,
+            traces,
+            ..
         } = &mut *scanner;
         let before = evidence.version();
         let batch = evidence.next_batch(&request.inventory, needs, Instant::now());
         if !batch.is_empty() {
-            let mut fetching =
-                std::pin::pin!(fetch(reader, &secrets, batch, request.request_timeout));
+            let mut fetching = std::pin::pin!(fetch(
+                reader,
+                &secrets,
+                batch,
+                request.ctx.request_timeout()
+            ));
             let wait = if round == ROUNDS {
                 Duration::ZERO
             } else {
@@ -331,7 +340,9 @@ pub(super) async fn run_scan(
             let answers = match tokio::time::timeout(wait, &mut fetching).await {
                 Ok(answers) => answers,
                 Err(_) => {
-                    show(scan.clone(), pause).await;
+                    let mut early = scan.clone();
+                    traces.add_to(&mut early, &request, || None);
+                    show(early, pause).await;
                     fetching.await
                 }
             };
@@ -358,5 +369,8 @@ pub(super) async fn run_scan(
     ) {
         scanner.credited.get_or_insert_with(Instant::now);
     }
+    scanner.traces.add_to(&mut scan, &request, || {
+        Fixer::new(&request.ctx, reader, None).ok()
+    });
     show(scan, scanner.share.pause_after(took)).await;
 }

@@ -118,3 +118,23 @@ pub(crate) fn ignores_differences(app: &Value, manifest: &Value) -> bool {
             .all(|(key, own)| ["", "*", own].contains(&text(&rule[key])))
     })
 }
+
+/// The characters of the hash that ends the name of a generated object.
+const HASH_ALPHABET: &str = "2456789bcdfghkmt";
+
+/// Returns the name of a generated ConfigMap or Secret without its hash.
+pub(crate) fn without_hash(name: &str) -> Option<&str> {
+    let (plain, hash) = name.rsplit_once('-')?;
+    (hash.len() == 10 && hash.chars().all(|c| HASH_ALPHABET.contains(c))).then_some(plain)
+}
+
+/// The objects that an Application deploys from one version of its repository. Generated names have no hash.
+pub(crate) type Rendered = std::collections::BTreeMap<ObjectRef, Value>;
+
+/// Whether a live object comes from a rendered one, which has a namespace even if its kind has none.
+pub(crate) fn is_rendered_as(live: &ObjectRef, rendered: &ObjectRef) -> bool {
+    let name = &*live.key.name;
+    live.kind == rendered.kind
+        && [Some(name), without_hash(name)].contains(&Some(&*rendered.key.name))
+        && ["", &*rendered.key.namespace].contains(&&*live.key.namespace)
+}

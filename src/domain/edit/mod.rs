@@ -10,6 +10,7 @@ use serde_json::Value;
 
 pub(crate) use self::{apply::EditError, parse::PathError, text::replace_within};
 use super::ObjectRef;
+use crate::domain::Text;
 
 /// A step from a value to one of its children.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -104,6 +105,17 @@ impl FieldPath {
         found
     }
 
+    /// Whether it and another path lead to the same field of a manifest, or one leads into the other's.
+    pub(crate) fn overlaps(&self, other: &Self, manifest: &Value) -> bool {
+        let length = self.0.len().min(other.0.len());
+        let [own, other] = [self, other].map(|path| Self(path.0[..length].to_vec()));
+        own == other
+            || own
+                .get(manifest)
+                .zip(other.get(manifest))
+                .is_some_and(|(own, other)| std::ptr::eq(own, other))
+    }
+
     /// Returns its mapping keys.
     pub(crate) fn key_names(&self) -> Vec<&str> {
         self.0
@@ -182,9 +194,53 @@ pub(crate) struct Proposal {
     pub new_manifest: Option<Value>,
     /// What the commit alone does not achieve, such as recreating a PVC whose field is immutable.
     pub notes: Vec<String>,
+    pub method: PatchMethod,
+    /// The runbook and the object of the cause that it must end.
+    pub ends: Option<(Text, ObjectRef)>,
+    /// A second way to end that cause.
+    pub alternative: Option<Box<Self>>,
+}
+
+/// How a proposal becomes a patch.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum PatchMethod {
+    /// Its edits are traced from the live object to their files.
+    Trace,
+    /// Its edits apply to a manifest that this Application cannot sync, so there may be no live object.
+    Repair(ObjectRef),
+    Revert(Box<Revert>),
+    /// The user's editor has already changed the files in the checkout.
+    Written,
+}
+
+/// The part of a commit that is taken back.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Revert {
+    pub app: ObjectRef,
+    /// The commits before and after the change.
+    pub commits: [String; 2],
+    /// The fields that return, by their rendered objects. An empty path is the whole object. Without any, it is what breaks the build.
+    pub fields: Vec<(ObjectRef, FieldPath)>,
+    /// The PVCs that come back, each with the name of the PV that has its data.
+    pub volumes: Vec<(ObjectRef, Text)>,
 }
 
 impl Proposal {
+    /// Creates a proposal without edits.
+    pub(crate) const fn new(object: ObjectRef, summary: String, reason: String) -> Self {
+        Self {
+            object,
+            summary,
+            reason,
+            edits: Vec::new(),
+            new_manifest: None,
+            notes: Vec::new(),
+            method: PatchMethod::Trace,
+            ends: None,
+            alternative: None,
+        }
+    }
+
     /// Returns a manifest with the edits.
     pub(crate) fn applied_to(&self, manifest: &Value) -> Result<Value, EditError> {
         let mut edited = manifest.clone();

@@ -101,7 +101,9 @@ impl RepoDiff {
         let wanted = &object.key;
         let is_it = |kind: &str, name: &str| {
             object.kind.split('.').next() == Some(kind)
-                && (wanted.name == name || without_hash(&wanted.name) == Some(name))
+                && (wanted.name == name
+                    || without_hash(name) == Some(&*wanted.name)
+                    || without_hash(&wanted.name) == Some(name))
         };
         let likeness = |manifest: &Value| {
             is_it(kind(manifest), &object_of(manifest).key.name)

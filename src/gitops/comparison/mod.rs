@@ -6,8 +6,10 @@
 mod app_diff;
 mod branch;
 mod declared;
+mod history;
 mod locate;
 mod render;
+mod scratch;
 mod sets;
 mod tree;
 mod walk;
@@ -16,6 +18,7 @@ pub(crate) use self::{
     app_diff::{AppDiff, BuildError, Built, Presence},
     branch::Branch,
     declared::DeployedPaths,
+    history::{AppHistory, LoggedCommit},
     tree::Version,
     walk::{AppScope, RepoDiff, Revisions},
 };

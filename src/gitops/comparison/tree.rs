@@ -130,14 +130,13 @@ impl Tree {
 /// Links come last, so that nothing is written through one.
 fn copy_files(from: &Path, changes: &[FileChange], to: &Path) -> io::Result<()> {
     let place = |file: &str| fs::create_dir_all(to.join(parent(file))).map(|()| to.join(file));
-    for change in changes {
+    for change in changes.iter().filter(|change| change.contents().is_some()) {
         fs::write(place(&change.file)?, &change.after)?;
     }
     let mut links = Vec::new();
-    for file in list_files(from)
-        .iter()
-        .filter(|file| !to.join(file).exists())
-    {
+    for file in list_files(from).iter().filter(|file| {
+        !to.join(file).exists() && changes.iter().all(|change| change.file != **file)
+    }) {
         let source = from.join(file);
         match source.read_link() {
             Ok(target) => links.push((target, place(file)?)),

@@ -45,6 +45,8 @@ pub(crate) struct Revisions {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum AppScope {
     Cluster,
+    /// The given ones, without those that they render.
+    Given,
     Checkout,
     /// Both, and every kustomization that none of them names.
     Everything,
@@ -57,7 +59,7 @@ pub(crate) struct RepoDiff {
     pub(super) changed: Vec<String>,
     /// Before and after.
     pub(super) trees: [Tree; 2],
-    checkouts: Checkouts,
+    pub(super) checkouts: Checkouts,
 }
 
 impl RepoDiff {
@@ -89,7 +91,7 @@ impl RepoDiff {
                 .branch
                 .adopt_name(&Vec::from_iter(diff.apps.iter().map(AppDiff::manifest)));
         }
-        if scope != AppScope::Cluster {
+        if matches!(scope, AppScope::Checkout | AppScope::Everything) {
             diff.add_declared(scope);
         }
         let mut pending: Vec<usize> = (0..diff.apps.len()).collect();
@@ -102,6 +104,7 @@ impl RepoDiff {
             }
             pending = pending
                 .into_iter()
+                .filter(|_| scope != AppScope::Given)
                 .flat_map(|at| diff.update_children(at))
                 .collect();
         }

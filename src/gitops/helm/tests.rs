@@ -151,6 +151,9 @@ impl Release {
                 edits: edits.collect(),
                 new_manifest: None,
                 notes: Vec::new(),
+                method: crate::domain::edit::PatchMethod::Trace,
+                ends: None,
+                alternative: None,
             };
             gitops::patch(&self.checkouts, target, &proposal)
         })

@@ -231,6 +231,9 @@ impl Live {
             edits: edits.to_vec(),
             new_manifest: new_manifest.cloned(),
             notes: Vec::new(),
+            method: crate::domain::edit::PatchMethod::Trace,
+            ends: None,
+            alternative: None,
         };
         self.as_target(|target| patch_with(checkouts, target, &proposal, renderers))
     }

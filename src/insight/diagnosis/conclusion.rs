@@ -3,9 +3,11 @@
 use std::{
     fmt,
     ops::{Deref, DerefMut},
+    sync::Arc,
 };
 
-use super::{Cause, Diagnosis, review::Grounds};
+use super::{Cause, Diagnosis, Runbooks, review::Grounds};
+use crate::{domain::Time, insight::commits::GitTrace};
 
 /// A masked [`Diagnosis`] with the grounds of its causes, which the released type cannot hold.
 #[derive(Clone, PartialEq)]
@@ -14,6 +16,8 @@ pub(crate) struct Conclusion {
     pub(super) grounds: Vec<Grounds>,
     /// Whether it may lack all but the titles and the own evidence of its causes.
     pub is_brief: bool,
+    /// What Git shows about its first cause, once that has been read.
+    pub trace: Option<Arc<GitTrace>>,
 }
 
 impl Conclusion {
@@ -30,6 +34,11 @@ impl Conclusion {
         self.grounds.extend(grounds);
     }
 
+    pub(crate) fn add_trace(&mut self, trace: Arc<GitTrace>, runbooks: &Runbooks, now: Time) {
+        trace.add_to(&mut self.diagnosis, runbooks, now);
+        self.trace = Some(trace);
+    }
+
     pub(crate) fn into_diagnosis(self) -> Diagnosis {
         self.diagnosis
     }
@@ -42,6 +51,7 @@ impl From<Diagnosis> for Conclusion {
             diagnosis,
             grounds,
             is_brief: false,
+            trace: None,
         }
     }
 }

@@ -273,5 +273,6 @@ fn concluded(
         diagnosis,
         grounds,
         is_brief: description == Description::Brief,
+        trace: None,
     }
 }

@@ -42,6 +42,16 @@ const POSSIBLE: [&str; 8] = [
     causes::SERVICE_WITHOUT_PODS,
 ];
 
+/// The causes that consist in a missing object.
+const OF_MISSING: [&str; 6] = [
+    causes::BACKEND_SERVICE_MISSING,
+    causes::MISSING_CONFIGMAP,
+    causes::MISSING_SECRET,
+    causes::PRUNED_BY_SYNC,
+    causes::PVC_MISSING,
+    causes::SERVICEACCOUNT_MISSING,
+];
+
 /// A fault that the objects show.
 #[derive(Clone, Debug)]
 pub(crate) struct Foreseen {
@@ -70,6 +80,17 @@ impl Foreseen {
             is_certain: false,
             identity: String::new(),
         }
+    }
+
+    /// Whether it is the cause with this runbook that a diagnosis has found at an object.
+    pub(crate) fn is_cause(&self, runbook: &str, object: &ObjectRef) -> bool {
+        let is_at_it = self.object == *object || self.missing.as_ref() == Some(object);
+        is_at_it
+            && if self.missing.is_some() {
+                OF_MISSING.contains(&runbook)
+            } else {
+                self.identity.split(' ').next() == Some(runbook)
+            }
     }
 
     pub(crate) fn is_same(&self, other: &Self) -> bool {

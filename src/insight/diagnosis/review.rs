@@ -4,7 +4,10 @@ use std::sync::Arc;
 
 use super::{
     Cause, Conclusion, Correction, DiagnosisInput, causes,
-    engine::{context::Context, findings::Finding},
+    engine::{
+        context::Context,
+        findings::{Finding, NAMED_CONTAINER, unserved_port},
+    },
     lookup::{probe_failures, settings::Settings, workloads},
     rules::{
         argocd::drift,
@@ -54,6 +57,16 @@ impl Grounds {
             probe_ports,
             target_ports,
         }
+    }
+
+    /// Returns the container that the rule has named.
+    pub(crate) fn container(&self) -> Option<&str> {
+        self.fact(NAMED_CONTAINER)
+    }
+
+    /// Whether the rule has found that the pods do not serve a port of their Service.
+    pub(crate) fn is_unserved(&self, port: i32) -> bool {
+        self.fact(&unserved_port(port)).is_some()
     }
 
     /// Returns the value of a placeholder.

@@ -12,10 +12,10 @@ mod mounts;
 mod no_fix;
 mod probe_handler;
 mod retain;
+mod revert;
 mod setting;
 mod target;
 mod template;
-mod undo;
 mod validity;
 mod value;
 
@@ -36,8 +36,8 @@ pub(crate) use findings::for_finding;
 pub(crate) use given::{FieldValue, for_values};
 pub(crate) use no_fix::NoFix;
 pub(crate) use retain::for_class;
+pub(crate) use revert::{earlier_workload, for_commit, for_defect, for_undo};
 pub(crate) use target::declared_object;
-pub(crate) use undo::for_undo;
 pub(crate) use validity::check_template;
 pub(crate) use value::ValueError;
 
@@ -50,6 +50,8 @@ pub(crate) struct FixInput<'a> {
     pub now: Time,
     /// The peak memory use of the container that [`peak_query`] names.
     pub peak: &'a Peak,
+    /// The container that the rule behind the cause has named.
+    pub container: Option<&'a str>,
     /// Returns the live manifest of an object, from memory.
     pub manifest: &'a dyn Fn(&ObjectRef) -> Option<Value>,
 }

@@ -98,6 +98,9 @@ fn copy_of(
             ),
             SCOPE.into(),
         ],
+        method: crate::domain::edit::PatchMethod::Trace,
+        ends: None,
+        alternative: None,
     })
 }
 

@@ -150,6 +150,9 @@ impl Target {
             edits,
             new_manifest: None,
             notes: note.into_iter().collect(),
+            method: crate::domain::edit::PatchMethod::Trace,
+            ends: None,
+            alternative: None,
         }
     }
 

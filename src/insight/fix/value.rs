@@ -48,6 +48,8 @@ impl Proposal {
             expected,
         })?;
         let mut changed = self.clone();
+        // No other fix may stand in for a value that the user has chosen.
+        changed.alternative = None;
         if new == old {
             return Ok(changed);
         }
@@ -196,6 +198,9 @@ mod tests {
             edits,
             new_manifest: None,
             notes: Vec::new(),
+            method: crate::domain::edit::PatchMethod::Trace,
+            ends: None,
+            alternative: None,
         }
     }
 

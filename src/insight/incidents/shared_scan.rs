@@ -4,8 +4,12 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use super::{Incident, Scan, incident_of, scan::wanted_logs};
 use crate::{
-    domain::{LogKey, ObjectRef, distinct_by},
-    insight::{capacity::Loss, diagnosis::Conclusion},
+    domain::{LogKey, ObjectRef, Time, distinct_by},
+    insight::{
+        capacity::Loss,
+        commits::GitTrace,
+        diagnosis::{Conclusion, Runbooks},
+    },
 };
 
 /// A [`Scan`] that shares its diagnoses with the cache. Copying them takes megabytes on a large
@@ -75,6 +79,30 @@ impl SharedScan {
         let subjects = self.subjects_around(&conclusion.subject);
         for other in subjects.iter().filter_map(|at| self.diagnoses.get(at)) {
             conclusion.adopt_grounds(other);
+        }
+    }
+
+    /// Adds what Git shows to the diagnosis of a subject, and to its incident.
+    pub(crate) fn add_trace(
+        &mut self,
+        subject: &ObjectRef,
+        trace: &Arc<GitTrace>,
+        runbooks: &Runbooks,
+        now: Time,
+    ) {
+        let Some(found) = self
+            .diagnoses
+            .get_mut(subject)
+            .filter(|found| found.trace.is_none())
+        else {
+            return;
+        };
+        let incident = self.incidents.iter_mut().find(|it| {
+            it.subject == *subject && found.first().is_some_and(|cause| cause.id == it.cause)
+        });
+        Arc::make_mut(found).add_trace(trace.clone(), runbooks, now);
+        if let Some((incident, cause)) = incident.zip(found.first()) {
+            trace.add_to_incident(incident, cause);
         }
     }
 

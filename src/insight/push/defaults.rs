@@ -4,12 +4,15 @@
 
 use serde_json::Value;
 
-use super::{Changed, CheckKind, ObjectResult};
-use crate::domain::{
-    declared::manifest::{annotation, hook, ignores_differences, is_custom},
-    distinct,
-    edit::{FieldPath, PathStep},
-    join_truncated,
+use super::{Changed, CheckKind, ObjectResult, repair::Repair};
+use crate::{
+    domain::{
+        declared::manifest::{annotation, hook, ignores_differences, is_custom},
+        distinct,
+        edit::{EditOp, FieldEdit, FieldPath, PathStep},
+        join_truncated,
+    },
+    insight::diagnosis::causes,
 };
 
 /// Compares a manifest with what the server would store.
@@ -38,7 +41,19 @@ pub(crate) fn filled_in(it: Changed<'_>, stored: &Value) -> Option<ObjectResult>
         "the server fills in {} at {item}, so the Application stays OutOfSync. Write these defaults into the manifest",
         join_truncated(&names, 6)
     );
-    Some(it.refused(CheckKind::DryRun, reason).warning().at(item))
+    let edits = added.iter().filter_map(|path| {
+        Some(FieldEdit {
+            path: path.clone(),
+            op: EditOp::Set(path.get(stored)?.clone()),
+        })
+    });
+    let repair = Repair::new("Write out the server's defaults", edits.collect());
+    Some(
+        it.refused(CheckKind::DryRun, reason)
+            .warning()
+            .at(item)
+            .causing(causes::SYNC_CHANGES_NOTHING, Some(repair)),
+    )
 }
 
 fn added_to_items(manifest: &Value, stored: &Value) -> Vec<FieldPath> {

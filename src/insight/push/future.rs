@@ -118,7 +118,7 @@ fn replace_in_list(inventory: &mut Inventory, object: &ObjectRef, new: Option<Ar
 }
 
 /// Returns the Secret that an object writes to.
-fn written_secret(manifest: &Value) -> Option<ObjectRef> {
+pub(crate) fn written_secret(manifest: &Value) -> Option<ObjectRef> {
     let spec = &manifest["spec"];
     let target = match kind(manifest) {
         "SealedSecret" => name(manifest),

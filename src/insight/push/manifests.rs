@@ -2,16 +2,19 @@
 
 use serde_json::Value;
 
-use super::{Changed, CheckKind, ObjectResult, Syncs, label};
+use super::{Changed, CheckKind, ObjectResult, Syncs, label, repair::Repair};
 use crate::{
     domain::{
         Lookup, Meta, ObjectRef, Quantity, counted,
         declared::manifest::{annotation, hook, is_custom, kind, namespace, object_of},
-        edit::{FieldPath, PathStep},
+        edit::{EditOp, FieldEdit, FieldPath, PathStep},
         join_truncated,
         json::{items, name, printed, text},
     },
-    insight::admission::{template::pod_of, validation::new_violation},
+    insight::{
+        admission::{template::pod_of, validation::new_violation},
+        diagnosis::causes,
+    },
     inventory::Inventory,
 };
 
@@ -62,16 +65,38 @@ pub(crate) fn malformed(it: Changed<'_>) -> Option<ObjectResult> {
         .into_iter()
         .find(|found| !known.contains(found))
     {
+        let quoted = path
+            .get(it.after)
+            .and_then(as_written)
+            .map(|text| EditOp::Set(text.into()));
+        let repair = quoted.map(|op| {
+            Repair::new(
+                format!("Quote {path}"),
+                vec![FieldEdit {
+                    path: path.clone(),
+                    op,
+                }],
+            )
+        });
         return Some(
             it.refused(CheckKind::Validation, format!("{path} {problem}"))
-                .at(path),
+                .at(path)
+                .causing(causes::MANIFEST_REFUSED, repair),
         );
     }
     let is_large = |manifest: &Value| manifest.to_string().len() > MAX_ANNOTATION_BYTES;
     (is_large(it.after) && !is_large(it.before) && !it.has_option("ServerSideApply") && !it.has_option("Replace")).then(|| {
         let reason = "it is too large for the annotation of a client-side apply (256 KiB). Add the sync option ServerSideApply=true";
-        it.refused(CheckKind::Validation, reason).at(FieldPath::default())
+        it.refused(CheckKind::Validation, reason).at(FieldPath::default()).causing(causes::CRD_ANNOTATION_TOO_LONG, Some(Repair::server_side_apply()))
     })
+}
+
+/// Returns the text that YAML has taken for something else, if that is certain. `1.10` has lost its zero.
+fn as_written(value: &Value) -> Option<String> {
+    match Vec::from_iter(value.as_object().into_iter().flatten())[..] {
+        [(key, Value::Null)] => Some(format!("{key}:")),
+        _ => (value.is_boolean() || value.is_i64()).then(|| value.to_string()),
+    }
 }
 
 /// Returns the fields that must be strings or numbers, and that YAML has made something else.
@@ -203,6 +228,11 @@ pub(crate) fn immutable(it: Changed<'_>, field: Option<FieldPath>) -> ObjectResu
         CheckKind::Immutable,
         format!("{what} is immutable, so the sync fails while the object exists. {advice}"),
     );
+    let repair = (kind(it.after) == "Job").then(|| {
+        Repair::sync_options(it.after, "Force=true,Replace=true")
+            .noting("The Job is deleted and runs again, at this sync and at every later one.")
+    });
+    let result = result.causing(causes::IMMUTABLE_FIELD, repair);
     match field {
         Some(field) => result.at(field),
         None => result,
@@ -247,10 +277,12 @@ pub(crate) fn stale_owner(it: Changed<'_>, inventory: &Inventory) -> Option<Obje
     let reason = format!(
         "the garbage collector deletes it after each sync, {condition} the UID in its ownerReferences. Remove that field"
     );
+    let field = FieldPath::of(&["metadata", "ownerReferences"]);
     Some(
         it.refused(CheckKind::Validation, reason)
             .certain_if(is_certain)
-            .at(FieldPath::of(&["metadata", "ownerReferences"])),
+            .at(field.clone())
+            .causing(causes::STALE_OWNER, Repair::remove(it.after, field)),
     )
 }
 

@@ -6,6 +6,7 @@ pub(crate) mod defaults;
 pub(crate) mod future;
 pub(crate) mod manifests;
 pub(crate) mod references;
+mod repair;
 mod result;
 mod sync;
 
@@ -13,3 +14,5 @@ pub(crate) use self::{
     result::{CheckKind, ObjectResult, Severity, label},
     sync::{AppSync, Changed, Syncs},
 };
+
+pub(crate) use repair::Repair;

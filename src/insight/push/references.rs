@@ -2,7 +2,9 @@
 
 use serde_json::Value;
 
-use super::{Changed, CheckKind, ObjectResult, Severity, Syncs, future::owned_secret, label};
+use super::{
+    Changed, CheckKind, ObjectResult, Severity, Syncs, future::owned_secret, label, repair::Repair,
+};
 use crate::{
     domain::{
         ObjectRef,
@@ -10,7 +12,10 @@ use crate::{
         edit::FieldPath,
         json::{items, name, text},
     },
-    insight::diagnosis::preview::{Foreseen, needs},
+    insight::diagnosis::{
+        causes,
+        preview::{Foreseen, needs},
+    },
     inventory::Inventory,
 };
 
@@ -121,18 +126,29 @@ pub(crate) fn needs_later_wave(
     let later = syncs
         .changed()
         .filter(|other| other.index == it.index && sync_order(other.after) > sync_order(it.after));
-    let mut made = later.map(|other| owned_secret(other.after).unwrap_or_else(|| other.object()));
-    let late = made.find(|made| {
+    let mut made = later.map(|other| {
+        (
+            owned_secret(other.after).unwrap_or_else(|| other.object()),
+            sync_order(other.after),
+        )
+    });
+    let (late, (phase, wave)) = made.find(|(made, _)| {
         needed.iter().any(|(_, one)| one == made) && before.exists(made).is_absent()
     })?;
-    Some(it.refused(
-        CheckKind::Diagnosis,
-        format!(
-            "{} needs {}, which comes in a later phase or wave, so the sync waits for ever",
-            label(&it.object()),
-            label(&late)
+    Some(
+        it.refused(
+            CheckKind::Diagnosis,
+            format!(
+                "{} needs {}, which comes in a later phase or wave, so the sync waits for ever",
+                label(&it.object()),
+                label(&late)
+            ),
+        )
+        .causing(
+            causes::NEEDED_IN_LATER_WAVE,
+            (phase == sync_order(it.after).0).then(|| Repair::wave(wave)),
         ),
-    ))
+    )
 }
 
 fn may_generate(manifest: &Value, user: &ObjectRef) -> bool {

@@ -1,5 +1,6 @@
 //! The result of one check for one object.
 
+use super::repair::Repair;
 use crate::{
     domain::{ObjectRef, edit::FieldPath},
     insight::admission::Admission,
@@ -82,12 +83,23 @@ pub(crate) struct ObjectResult {
     pub is_gap: bool,
     /// The object and the field that it is reported at.
     pub place: (ObjectRef, FieldPath),
+    /// The cause of the sync that it makes fail or never end, if that has an ID of its own.
+    pub cause: Option<&'static str>,
+    pub repair: Option<Repair>,
 }
 
 impl ObjectResult {
     pub(crate) fn at(mut self, field: FieldPath) -> Self {
         self.place.1 = field;
         self
+    }
+
+    pub(crate) fn causing(self, cause: &'static str, repair: Option<Repair>) -> Self {
+        Self {
+            cause: Some(cause),
+            repair,
+            ..self
+        }
     }
 
     /// Lowers it to a warning unless it is certain.

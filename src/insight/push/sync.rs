@@ -78,6 +78,8 @@ impl<'a> Changed<'a> {
             severity: Severity::critical_if(self.sync.is_exact),
             is_gap: false,
             place: (self.object(), field),
+            cause: None,
+            repair: None,
         }
     }
 

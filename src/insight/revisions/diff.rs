@@ -108,22 +108,26 @@ pub(crate) fn describe(FieldEdit { path, op }: &FieldEdit, manifest: &Value) -> 
 /// Returns a line with the old and the new value of each field that differs. Both versions must be
 /// masked. Of a file, only the lines that differ are quoted.
 pub(crate) fn changed_values(before: &Value, after: &Value) -> Vec<String> {
-    let describe = |FieldEdit { path, .. }: FieldEdit| {
-        let [old, new] = [before, after].map(|version| path.get(version));
-        let quote = |own: Option<&Value>, other: Option<&Value>| match (own, other) {
-            (Some(Value::String(own)), Some(Value::String(other)))
-                if own.contains('\n') || other.contains('\n') =>
-            {
-                let shared: BTreeSet<&str> = other.lines().collect();
-                let lines = own.lines().filter(|line| !shared.contains(line));
-                format!("lines {}", lines.map(str::trim).collect::<Value>())
-            }
-            _ => own.map_or_else(|| "not set".into(), Value::to_string),
-        };
-        format!("{path} {} → {}", quote(old, new), quote(new, old))
-    };
     let all = edits(FieldPath::default(), before, after);
-    all.into_iter().map(describe).collect()
+    all.iter()
+        .map(|edit| changed_value(&edit.path, before, after))
+        .collect()
+}
+
+/// Returns the line of [`changed_values`] for one field.
+pub(crate) fn changed_value(path: &FieldPath, before: &Value, after: &Value) -> String {
+    let [old, new] = [before, after].map(|version| path.get(version));
+    let quote = |own: Option<&Value>, other: Option<&Value>| match (own, other) {
+        (Some(Value::String(own)), Some(Value::String(other)))
+            if own.contains('\n') || other.contains('\n') =>
+        {
+            let shared: BTreeSet<&str> = other.lines().collect();
+            let lines = own.lines().filter(|line| !shared.contains(line));
+            format!("lines {}", lines.map(str::trim).collect::<Value>())
+        }
+        _ => own.map_or_else(|| "not set".into(), Value::to_string),
+    };
+    format!("{path} {} → {}", quote(old, new), quote(new, old))
 }
 
 /// Like [`changed_values`], for the fields of an applied configuration that now have another value.

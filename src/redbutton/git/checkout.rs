@@ -47,7 +47,7 @@ pub(super) fn write(patch: &Patch) -> Result<(), GitChangeError> {
         return Err(GitChangeError::Dirty(dirty));
     }
     for (count, change) in patch.files.iter().enumerate() {
-        if let Err(err) = replace(root, &change.file, Some(&change.after)) {
+        if let Err(err) = replace(root, &change.file, change.contents()) {
             return Err(restore(root, &patch.files[..count], err));
         }
     }
@@ -61,6 +61,21 @@ pub(super) fn write_and_commit(patch: &Patch, message: &str) -> Result<Commit, G
     write(patch)?;
     commit(checkout.root(), patch, message)
         .map_err(|err| restore(checkout.root(), &patch.files, err))?;
+    last_commit(&checkout, patch, branch)
+}
+
+/// Commits files that the user has edited. They stay as they are if that fails.
+pub(super) fn commit_written(patch: &Patch, message: &str) -> Result<Commit, GitChangeError> {
+    let checkout = Checkout::open(&patch.location.checkout)?;
+    let branch = checkout.branch()?.ok_or(GitChangeError::Detached)?;
+    for change in &patch.files {
+        if read(checkout.root(), &change.file)?.unwrap_or_default() != change.after
+            || checkout.file_at("HEAD", &change.file)? != change.before
+        {
+            return Err(GitChangeError::Changed(change.file.clone()));
+        }
+    }
+    commit(checkout.root(), patch, message)?;
     last_commit(&checkout, patch, branch)
 }
 
@@ -152,7 +167,7 @@ fn last_commit(
     let is_as_patched = |file: &str| {
         let change = patch.files.iter().find(|change| change.file == file);
         let contents = read(root, file).ok().flatten();
-        change.is_some_and(|change| contents.as_ref() == Some(&change.after))
+        change.is_some_and(|change| contents.as_deref().unwrap_or_default() == change.after)
     };
     let committed = git::run(root, &list)?;
     let committed = committed.split_terminator('\0');

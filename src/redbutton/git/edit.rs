@@ -10,7 +10,6 @@ use crate::{
         Authorized, Change, Confirmation, Executor, Glass, Origin, Outcome, Route, Summary, Tier,
     },
     text::shell_word,
-    yaml,
 };
 
 /// The permission to open a file in an editor. Only [`GitGate`] gives it.
@@ -21,7 +20,7 @@ pub(crate) struct AllowedEdit(Authorized<Location>);
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct EditOutcome {
     pub is_changed: bool,
-    /// The failure of the editor, and what is wrong with the saved file.
+    /// The failure of the editor, or of reading the saved file.
     pub problems: Vec<String>,
 }
 
@@ -82,10 +81,7 @@ impl AllowedEdit {
                 }
             };
             outcome.is_changed = after != before;
-            // a Helm template is not YAML to begin with
-            if is_yaml(before.as_deref()) && !is_yaml(after.as_deref()) {
-                outcome.problems.push(format!("{file} is not valid YAML"));
-            }
+
             let state = if outcome.is_changed {
                 "was changed. The change is not committed"
             } else {
@@ -96,8 +92,4 @@ impl AllowedEdit {
         executor.run(&authorization, change).await?;
         Ok(outcome)
     }
-}
-
-fn is_yaml(contents: Option<&str>) -> bool {
-    contents.is_some_and(|contents| yaml::edit::documents(contents).is_ok())
 }

@@ -4,7 +4,7 @@ use tokio::task::spawn_blocking;
 
 use super::{GitChangeError, GitPlan, PreparedFix, checkout, plan::GitStep, push::Push};
 use crate::{
-    domain::{redacted, short_revision},
+    domain::{edit::PatchMethod, redacted, short_revision},
     gitops::{GitError, Patch},
     redbutton::{Authorized, Executor, NotStarted, Outcome},
 };
@@ -47,7 +47,12 @@ async fn run(step: GitStep, fix: PreparedFix) -> Result<GitOutcome, GitChangeErr
         GitStep::Write => return spawn_blocking(move || write(&fix.patch)).await?,
         GitStep::Commit => {
             let message = fix.commit_message();
-            spawn_blocking(move || checkout::write_and_commit(&fix.patch, &message)).await??
+            let commit = if fix.proposal.method == PatchMethod::Written {
+                checkout::commit_written
+            } else {
+                checkout::write_and_commit
+            };
+            spawn_blocking(move || commit(&fix.patch, &message)).await??
         }
     };
     let mut text = format!(

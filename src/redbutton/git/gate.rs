@@ -74,8 +74,8 @@ impl GitGate {
         if let Some(reason) = self.read_only {
             return Err(GitChangeError::ReadOnly(reason));
         }
-        if !fix.patch.blockers.is_empty() {
-            return Err(GitChangeError::Blocked(fix.patch.blockers.clone()));
+        if !fix.patch.obstacles().is_empty() {
+            return Err(GitChangeError::Blocked(fix.patch.obstacles()));
         }
         let step = match change {
             GitChange::Write => GitStep::Write,

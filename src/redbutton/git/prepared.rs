@@ -3,7 +3,7 @@
 use super::GitChangeError;
 use crate::{
     domain::{ObjectRef, edit::Proposal, redacted},
-    gitops::{self, FileChange, Patch, PatchCheck},
+    gitops::{self, FileChange, Patch},
     text::{clean, wrap},
     yaml,
 };
@@ -23,8 +23,7 @@ pub(crate) struct PreparedFix {
 }
 
 impl PreparedFix {
-    /// Returns the fix with the contents that the user gave one of its files in an editor. Checks of
-    /// other contents do not count as run.
+    /// Returns the fix with the contents that the user gave one of its files in an editor. It has to be checked again.
     pub(crate) fn edited(&self, file: &str, contents: &str) -> Result<Self, GitChangeError> {
         let mut fix = self.clone();
         let changes = fix.patch.files.iter_mut();
@@ -39,18 +38,10 @@ impl PreparedFix {
         if files.is_empty() {
             return Err(GitChangeError::NothingToCommit);
         }
-        // invalid YAML only blocks the commit, so that the user's changes are not lost
-        let blockers = &mut fix.patch.blockers;
-        let earlier: Vec<String> = self.patch.files.iter().filter_map(yaml_blocker).collect();
-        blockers.retain(|blocker| !earlier.contains(blocker));
-        for change in files.iter() {
-            gitops::inspect(change)?;
-            // a generator's file may be in any format
-            blockers.extend(yaml_blocker(change));
-        }
-        for PatchCheck { ran, detail, .. } in &mut fix.patch.checks {
-            (*ran, *detail) = (false, "the files were edited by hand".into());
-        }
+        files
+            .iter()
+            .try_for_each(|change| gitops::inspect(change).map(drop))?;
+        (fix.patch.checks, fix.patch.failures) = (Vec::new(), fix.invalid_yaml());
         fix.patch.rendered = None;
         fix.is_edited = true;
         let proposal = &mut fix.proposal;
@@ -59,6 +50,11 @@ impl PreparedFix {
             proposal.summary = format!("Fix {}", proposal.object.short());
         }
         Ok(fix)
+    }
+
+    /// Describes the files that no longer parse. A generator's file may be in any format.
+    pub(crate) fn invalid_yaml(&self) -> Vec<String> {
+        self.patch.files.iter().filter_map(yaml_blocker).collect()
     }
 
     /// Returns the commit message: the summary as its subject, and the reason as its body.

@@ -52,6 +52,9 @@ fn prepared(checkout: PathBuf) -> PreparedFix {
             edits: Vec::new(),
             new_manifest: None,
             notes: Vec::new(),
+            method: crate::domain::edit::PatchMethod::Trace,
+            ends: None,
+            alternative: None,
         },
         patch: Patch {
             location: Location {
@@ -68,6 +71,7 @@ fn prepared(checkout: PathBuf) -> PreparedFix {
             checks: Vec::new(),
             notes: Vec::new(),
             blockers: Vec::new(),
+            failures: Vec::new(),
             rendered: None,
         },
         app: None,

@@ -13,6 +13,7 @@ use crate::{
         json::{items, text},
     },
     gitops::{
+        Checkouts,
         comparison::{AppDiff, AppScope, Presence, RepoDiff, Revisions},
         git,
     },
@@ -81,17 +82,7 @@ impl Checker {
             _ => true,
         };
         wanted.retain(|object| !live.contains_key(object) && follows(object));
-        let mut checkouts = self.checkouts.clone();
-        checkouts.api_versions = inventory
-            .discovered_kinds()
-            .filter(|(it, _)| !it.version.is_empty())
-            .flat_map(|(it, _)| {
-                [
-                    format!("{}/{}", it.api_version(), it.kind),
-                    it.api_version(),
-                ]
-            })
-            .collect();
+        let checkouts = self.checkouts();
         let task = spawn_blocking(move || {
             let mut diff = RepoDiff::new(revisions, scope, live.into_values().collect(), checkouts)
                 .map_err(Box::new)?;
@@ -101,6 +92,24 @@ impl Checker {
             Ok((diff, wanted))
         });
         task.await?
+    }
+
+    /// Returns the checkouts, with the APIs that Argo CD tells a chart of.
+    pub(crate) fn checkouts(&self) -> Checkouts {
+        let served = self
+            .inventory
+            .discovered_kinds()
+            .filter(|(it, _)| !it.version.is_empty());
+        let versions = served.flat_map(|(it, _)| {
+            [
+                format!("{}/{}", it.api_version(), it.kind),
+                it.api_version(),
+            ]
+        });
+        Checkouts {
+            api_versions: versions.collect(),
+            ..self.checkouts.clone()
+        }
     }
 
     /// Returns one sync for each Application, in their order. That of one which was not rendered is empty.

@@ -184,6 +184,30 @@ impl Checker {
         inventory
     }
 
+    /// Returns whether a change ends a cause, if the objects alone show that cause.
+    pub(crate) async fn ends(
+        &self,
+        syncs: &Syncs,
+        runbook: &str,
+        object: &ObjectRef,
+    ) -> Option<bool> {
+        let object = self.inventory.workload_of(object);
+        let [before, after] = self.versions(syncs).await.map(|inventory| {
+            let case = DiagnosisInput {
+                inventory: &inventory,
+                logs: &LogBook::new(),
+                runbooks: &Runbooks::default(),
+                profile: &self.ctx.profile,
+                now: self.ctx.now(),
+            };
+            preview::foresee(&case, &[object.key.namespace.clone()].into())
+                .iter()
+                .filter(|found| found.is_cause(runbook, &object))
+                .count()
+        });
+        (before > 0).then_some(after < before)
+    }
+
     /// Returns the faults that only the second version has.
     pub(super) fn diagnose(
         &self,

@@ -70,6 +70,7 @@ impl Checker {
             )
             .await?;
         let (mut report, syncs) = self.findings(&mut diff).await;
+        report.add_patch(&diff);
         report.not_checked.extend(
             gap.into_iter().chain(
                 unread
@@ -109,7 +110,7 @@ impl Checker {
     }
 
     /// Finds what is going to fail.
-    pub(super) async fn findings(&self, diff: &mut RepoDiff) -> (CheckReport, Syncs) {
+    pub(crate) async fn findings(&self, diff: &mut RepoDiff) -> (CheckReport, Syncs) {
         let name = &diff.revisions.branch.name;
         let branch = if ["", "HEAD"].contains(&&**name) {
             "the default branch".into()
@@ -186,7 +187,7 @@ impl Checker {
     }
 }
 
-fn locate(
+pub(super) fn locate(
     diff: &RepoDiff,
     app: usize,
     (object, field): &(ObjectRef, FieldPath),
@@ -198,6 +199,9 @@ fn locate(
 fn add_results(results: &[ObjectResult], diff: &RepoDiff, report: &mut CheckReport) {
     let mut gaps: BTreeMap<(&str, &str), Vec<String>> = BTreeMap::new();
     for result in results {
+        report
+            .repairable
+            .extend(result.repair.is_some().then(|| result.clone()));
         match &result.outcome {
             Admission::Refused(_) => report.add(
                 (result.check, result.severity),

@@ -12,8 +12,10 @@ mod findings;
 mod gate;
 mod images;
 mod pods;
+mod repairs;
 mod report;
 mod server;
+mod sync;
 
 use std::sync::{Arc, OnceLock};
 

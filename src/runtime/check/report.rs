@@ -6,7 +6,7 @@ use crate::{
     domain::{ObjectRef, counted, distinct, join_truncated, redacted},
     insight::{
         diagnosis::serialize_reference,
-        push::{CheckKind, Severity},
+        push::{CheckKind, ObjectResult, Severity},
     },
     runtime::exit::Exit,
     text::{capitalized, clean},
@@ -34,7 +34,7 @@ impl PushFinding {
         self.severity == Severity::Critical && self.check != CheckKind::Data
     }
 
-    pub(super) fn place(&self) -> Option<String> {
+    pub(crate) fn place(&self) -> Option<String> {
         self.file
             .as_ref()
             .zip(self.line)
@@ -66,6 +66,10 @@ pub(crate) struct CheckReport {
     pub(super) branch: String,
     /// Whether no API server was asked.
     pub(super) offline: bool,
+    /// The diff of the repairs that leave nothing to decide.
+    pub patch: Option<String>,
+    #[serde(skip)]
+    pub(super) repairable: Vec<ObjectResult>,
 }
 
 impl CheckReport {
@@ -100,6 +104,15 @@ impl CheckReport {
         }
     }
 
+    /// Says in one line what the Applications do.
+    pub(crate) fn changes(&self) -> String {
+        if self.applications.is_empty() {
+            "no object changes".into()
+        } else {
+            describe(&self.applications)
+        }
+    }
+
     pub(crate) fn exit(&self) -> Exit {
         match self.findings.first().map(|worst| worst.severity) {
             Some(Severity::Critical) => Exit::Critical,
@@ -126,6 +139,21 @@ impl CheckReport {
             )
         });
         let mut lines: Vec<String> = distinct(findings).collect();
+        if self.patch.is_some() {
+            let repairs = self
+                .repairable
+                .iter()
+                .filter_map(|result| result.repair.as_ref());
+            let summaries: Vec<&str> =
+                distinct(repairs.clone().map(|repair| &*repair.summary)).collect();
+            lines.push(format!(
+                "→ {}: redbutton check --patch | git apply",
+                join_truncated(&summaries, 3)
+            ));
+            lines.extend(
+                distinct(repairs.filter_map(|repair| repair.note)).map(|note| format!("  {note}")),
+            );
+        }
         lines.extend(
             self.not_checked
                 .iter()

@@ -1,27 +1,32 @@
 //! Gives a changed object a dry run, in the way that Argo CD will apply it.
 
+use serde_json::Value;
+
 use super::Checker;
 use crate::{
     domain::{
         ApiKind, AppVia, Kind, ObjectRef,
         declared::manifest::{group, ignores_differences, is_custom, kind, namespace, sync_order},
+        distinct,
         edit::FieldPath,
         json::{items, name, text},
     },
     insight::{
         admission::Admission,
-        push::{Changed, CheckKind, ObjectResult, Syncs, defaults, manifests},
+        diagnosis::causes,
+        push::{Changed, CheckKind, ObjectResult, Repair, Syncs, defaults, manifests},
     },
     redbutton::{ApplyDryRun, ApplyMethod, KubeWriter, ManifestChange},
     runtime::snapshot::kube_settings,
     sources::kube::KubeSettings,
 };
-use serde_json::Value;
 
 /// Words that Kubernetes reads as booleans, while this program's parser leaves them strings.
 const BOOLEAN_WORDS: [&str; 6] = ["yes", "no", "on", "off", "y", "n"];
 
 const MAX_MESSAGE: usize = 400;
+const NO_EFFECT: &str =
+    "The field has never had an effect. If it is misspelt or misplaced, correct it instead.";
 
 impl Checker {
     pub(super) async fn writer(&self) -> Result<&KubeWriter, String> {
@@ -163,22 +168,21 @@ impl Checker {
             Some(_) => return None,
             None => format!("its namespace {own} does not exist, and nothing creates it"),
         };
-        if let Some(sibling) = self
+        let siblings = self
             .inventory
             .apps
             .iter()
-            .next()
-            .filter(|_| kind(it.after) == "Application")
-        {
-            reason += &format!(
-                ". The other Applications are in {}",
-                sibling.namespace_there()
-            );
+            .filter(|_| kind(it.after) == "Application");
+        let usual: Vec<&str> = distinct(siblings.map(|app| app.namespace_there())).collect();
+        if !usual.is_empty() {
+            reason += &format!(". The other Applications are in {}", usual.join(" and "));
         }
+        let repair = (usual.len() == 1).then(|| Repair::set(&["metadata", "namespace"], usual[0]));
         Some(
             it.refused(CheckKind::DryRun, reason)
                 .certain_if(!syncs.is_partial && self.has_server())
-                .at(FieldPath::of(&["metadata", "namespace"])),
+                .at(FieldPath::of(&["metadata", "namespace"]))
+                .causing(causes::NAMESPACE_MISSING, repair),
         )
     }
 
@@ -214,6 +218,12 @@ impl Checker {
                         served.join(", ")
                     ),
                     "apiVersion",
+                )
+                .causing(
+                    causes::API_VERSION_NOT_SERVED,
+                    served.last().map(|last| {
+                        Repair::set(&["apiVersion"], &format!("{}/{last}", group(it.after)))
+                    }),
                 )
                 .into());
             }
@@ -251,9 +261,10 @@ impl Checker {
                 Some(_) => skipped("its CRD comes with the change"),
                 None if !it.sync.is_here => skipped("this cluster lacks its kind"),
                 None => match unserved(it, syncs, &known) {
-                    Some((reason, is_certain)) => {
-                        Err(refused(reason, "kind").certain_if(is_certain).into())
-                    }
+                    Some((reason, is_certain)) => Err(refused(reason, "kind")
+                        .causing(causes::MISSING_CRD, after_operator(it, syncs))
+                        .certain_if(is_certain)
+                        .into()),
                     None => skipped("an operator of an earlier wave brings its CRD"),
                 },
             };
@@ -274,6 +285,10 @@ impl Checker {
                 found.api_version()
             );
             return Err(refused(reason, "apiVersion")
+                .causing(
+                    causes::API_VERSION_NOT_SERVED,
+                    Some(Repair::set(&["apiVersion"], &found.api_version())),
+                )
                 .certain_if(it.sync.is_here && !syncs.is_partial)
                 .into());
         }
@@ -369,7 +384,7 @@ impl Checker {
                 }
             }
         };
-        results.push(result.certain_if(is_as_sent));
+        results.push(with_removal(it, result).certain_if(is_as_sent));
         results
     }
 
@@ -421,6 +436,42 @@ fn unserved(it: Changed<'_>, syncs: &Syncs, known: &[ApiKind]) -> Option<(String
     ))
 }
 
+/// Puts an object into the wave after the Subscriptions that come with it.
+fn after_operator(it: Changed<'_>, syncs: &Syncs) -> Option<Repair> {
+    let operators = syncs
+        .changed()
+        .filter(|other| other.index == it.index && kind(other.after) == "Subscription");
+    let wave = operators
+        .map(|other| sync_order(other.after).1 + 1)
+        .max()?
+        .max(sync_order(it.after).1);
+    Some(
+        Repair::wave(wave)
+            .and(Repair::sync_options(
+                it.after,
+                "SkipDryRunOnMissingResource=true",
+            ))
+            .noting(
+                "The sync succeeds only if the operator brings this CRD, which was not checked.",
+            ),
+    )
+}
+
+/// Adds the repair for an unknown field, which a server-side apply reports as any other error.
+fn with_removal(it: Changed<'_>, mut result: ObjectResult) -> ObjectResult {
+    let (message, path) = (result.message(), &result.place.1);
+    let mut parents = (1..=path.0.len()).map(|length| FieldPath(path.0[..length].to_vec()));
+    let unknown = parents.find(|path| {
+        path.key_names()
+            .last()
+            .is_some_and(|key| message.contains(&format!("{key}: field not declared in schema")))
+    });
+    result.repair = result
+        .repair
+        .or_else(|| Some(Repair::remove(it.after, unknown?)?.noting(NO_EFFECT)));
+    result
+}
+
 /// Reports a new field that is not in the schema.
 fn dropped(it: Changed<'_>, field: &str) -> Option<ObjectResult> {
     let path: FieldPath = field.parse().unwrap_or_default();
@@ -438,14 +489,19 @@ fn dropped(it: Changed<'_>, field: &str) -> Option<ObjectResult> {
         }
         false => "so the server drops it, and it has no effect",
     };
-    Some(
-        it.refused(
+    let repair = Repair::remove(it.after, path.clone()).map(|repair| repair.noting(NO_EFFECT));
+    let result = it
+        .refused(
             CheckKind::DryRun,
             format!("the unknown field {field} is not in the schema, {effect}"),
         )
         .certain_if(is_refused)
-        .at(path),
-    )
+        .at(path);
+    Some(ObjectResult {
+        cause: (!is_refused && is_custom(it.after)).then_some(causes::SYNC_CHANGES_NOTHING),
+        repair,
+        ..result
+    })
 }
 
 fn has_boolean_word(manifest: &Value) -> bool {

@@ -10,11 +10,11 @@ use crate::{
         Kind,
         declared::manifest::{namespace, object_of},
         distinct,
-        edit::{EditError, Proposal},
+        edit::{EditError, PatchMethod, Proposal},
         join_truncated,
     },
     gitops::{
-        Checkout, PatchCheck, SourceError,
+        Checkout, FileChange, Patch, PatchCheck, SourceError,
         comparison::{AppScope, Branch, Presence, Revisions, Version},
     },
     insight::{
@@ -27,6 +27,7 @@ use crate::{
 
 /// The most sources that one line names.
 const MAX_NAMES: usize = 5;
+pub(super) const OF_PUSH: &str = "check of the push";
 
 fn own_sync(live: &Value, proposal: &Proposal) -> Result<AppSync, EditError> {
     let added = proposal.new_manifest.clone().map(|mut new| {
@@ -63,6 +64,7 @@ fn refusal(result: &ObjectResult, proposal: &Proposal) -> Option<FixError> {
             check: check.name(),
             reason,
         }),
+        CheckKind::Diagnosis if proposal.ends.is_some() => Some(FixError::NewFault { fix, reason }),
         _ if result.severity < Severity::Critical => None,
         CheckKind::Immutable => None,
         CheckKind::Diagnosis => Some(FixError::NewFault { fix, reason }),
@@ -95,22 +97,8 @@ pub(super) async fn of_patch(
     fix: &mut PreparedFix,
 ) -> Result<(), FixError> {
     let location = fix.patch.location.clone();
-    let revisions = Revisions {
-        root: location.checkout,
-        base: Version::WorkingTree(Vec::new()),
-        head: Version::WorkingTree(fix.patch.files.clone()),
-        branch: Branch {
-            urls: vec![location.repository],
-            name: Checkout::open(&fix.patch.location.checkout)
-                .and_then(|it| it.branch())
-                .map_err(SourceError::from)?
-                .unwrap_or(location.revision),
-            is_default: true,
-        },
-        may_be_merged: true,
-    };
     let (diff, unread) = checker
-        .compare(revisions, AppScope::Everything, false)
+        .compare(revisions_of(&fix.patch)?, AppScope::Everything, false)
         .await?;
     let mut syncs = checker.syncs_of(&diff);
     let breaks = |other: String, reason| FixError::BreaksOther {
@@ -194,6 +182,9 @@ pub(super) async fn of_patch(
             Admission::Open(format!("the edit does not apply to the live object: {err}")),
         ),
     }
+    if !ends_cause(checker, &syncs, fix).await {
+        return Err(FixError::CauseRemains(fix.proposal.summary.clone()));
+    }
     for result in checker.examine(&syncs).await {
         match (
             names.get(result.sync),
@@ -242,6 +233,97 @@ pub(super) async fn of_patch(
         );
     }
     Ok(())
+}
+
+fn revisions_of(
+    Patch {
+        location, files, ..
+    }: &Patch,
+) -> Result<Revisions, SourceError> {
+    let name = Checkout::open(&location.checkout)?
+        .branch()?
+        .unwrap_or_else(|| location.revision.clone());
+    Ok(Revisions {
+        root: location.checkout.clone(),
+        base: Version::WorkingTree(files.iter().map(FileChange::reversed).collect()),
+        head: Version::WorkingTree(files.clone()),
+        branch: Branch {
+            urls: vec![location.repository.clone()],
+            name,
+            is_default: true,
+        },
+        may_be_merged: true,
+    })
+}
+
+/// Returns false if the objects would still show the cause of a fix. Records it if they would not.
+async fn ends_cause(checker: &Checker, syncs: &Syncs, fix: &mut PreparedFix) -> bool {
+    let Some((runbook, object)) = &fix.proposal.ends else {
+        return true;
+    };
+    let ends = Box::pin(checker.ends(syncs, runbook, object)).await;
+    if ends == Some(true) {
+        record(
+            &mut fix.patch.checks,
+            CheckKind::Diagnosis.name().into(),
+            Admission::Passed("the objects no longer show the cause".into()),
+        );
+    }
+    ends != Some(false)
+}
+
+/// Checks changed files as their push is checked, and records the results. Returns what they would break.
+pub(super) async fn of_files(
+    checker: &Checker,
+    fix: &mut PreparedFix,
+) -> Result<Vec<String>, FixError> {
+    let (mut diff, _) = checker
+        .compare(revisions_of(&fix.patch)?, AppScope::Everything, false)
+        .await?;
+    let (report, syncs) = Box::pin(checker.findings(&mut diff)).await;
+    let mut failures = Vec::new();
+    for finding in &report.findings {
+        // Such a PVC is Pending until its volume is rebound.
+        if matches!(&fix.proposal.method, PatchMethod::Revert(revert) if finding.check == CheckKind::Diagnosis && revert.volumes.iter().any(|(pvc, _)| *pvc == finding.object))
+        {
+            continue;
+        }
+        let text = finding.place().map_or_else(
+            || finding.message.clone(),
+            |place| format!("{} ({place})", finding.message),
+        );
+        // The user may mean to recreate the object, and the push asks about that.
+        let is_refused = if fix.is_edited {
+            finding.is_failure() && finding.check != CheckKind::Immutable
+        } else {
+            finding.is_failure() || finding.check == CheckKind::Diagnosis
+        };
+        if is_refused {
+            failures.push(text);
+        } else {
+            fix.patch.notes.push(format!("{text}."));
+        }
+    }
+    if failures.is_empty() && report.not_checked.is_empty() {
+        let outcome = if diff.apps.iter().any(|app| app.builds.is_some()) {
+            Admission::Passed(report.changes())
+        } else {
+            Admission::Open("no Application is known to read these files".into())
+        };
+        record(&mut fix.patch.checks, OF_PUSH.into(), outcome);
+    }
+    for gap in report.not_checked {
+        record(&mut fix.patch.checks, OF_PUSH.into(), Admission::Open(gap));
+    }
+    match ends_cause(checker, &syncs, fix).await {
+        true => {}
+        false if fix.is_edited => fix
+            .patch
+            .notes
+            .push("With this edit, the objects still show the cause.".into()),
+        false => return Err(FixError::CauseRemains(fix.proposal.summary.clone())),
+    }
+    Ok(failures)
 }
 
 /// Whether two manifests differ in no more than the namespace.

@@ -51,6 +51,10 @@ pub(crate) enum FixError {
     },
     #[error("\"{fix}\" is not offered, because afterwards {reason}")]
     NewFault { fix: String, reason: String },
+    #[error("\"{0}\" is not offered, because the cause would remain")]
+    CauseRemains(String),
+    #[error("{} has no source in Git, and so no commits", .0.short())]
+    NoHistory(ObjectRef),
     #[error(transparent)]
     Check(#[from] crate::runtime::check::CheckError),
     #[error("interrupted: {0}")]
@@ -69,6 +73,18 @@ impl FixError {
             Self::Source(source) => source.missing_checkout(),
             _ => None,
         }
+    }
+
+    /// Whether the edits cannot be written or fail a check, so that another fix may do better.
+    pub(super) fn is_refusal(&self) -> bool {
+        self.is_not_editable()
+            || matches!(
+                self,
+                Self::Rejected(_)
+                    | Self::PodsRefused { .. }
+                    | Self::NewFault { .. }
+                    | Self::CauseRemains(_)
+            )
     }
 
     /// Whether the source has no place that sets one of the fields, and only that field.

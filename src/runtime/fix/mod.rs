@@ -3,12 +3,15 @@
 mod application;
 mod checkout;
 mod checks;
+mod commits;
 mod declared;
 mod error;
+mod files;
 mod guests;
 mod manifests;
 mod peak;
 mod place;
+mod search;
 
 use std::{collections::BTreeMap, path::PathBuf, sync::Arc};
 
@@ -21,14 +24,14 @@ use crate::{
     config::ConfigError,
     domain::{
         ObjectRef, Time,
-        edit::{FieldPath, Proposal},
+        edit::{FieldPath, PatchMethod, Proposal},
     },
     gitops::{self, CacheMode, Checkouts, Location, SourceError, Target},
     insight::{
+        commits::GitTrace,
         diagnosis::{Conclusion, Runbooks},
         fix::{self, Assignment, FieldValue, FixInput, NoFix},
         policy::Finding,
-        revisions::Undo,
     },
     inventory::Inventory,
     redbutton::{
@@ -40,6 +43,7 @@ use crate::{
 };
 
 pub(crate) use checkout::{can_store_checkout, store_checkout};
+pub(crate) use commits::applications_of;
 pub(crate) use error::FixError;
 pub(crate) use guests::guest_playbooks;
 
@@ -49,6 +53,18 @@ pub(crate) enum FixSubject {
     /// A cause, by its index in the diagnosis.
     Cause(Box<Conclusion>, usize),
     Finding(Box<Finding>),
+}
+
+impl FixSubject {
+    /// Returns the container that the rule behind the cause has named.
+    fn container(&self) -> Option<&str> {
+        let Self::Cause(diagnosis, index) = self else {
+            return None;
+        };
+        diagnosis
+            .grounds_of(diagnosis.causes.get(*index)?)?
+            .container()
+    }
 }
 
 /// Prepares fixes for one cluster or dump. It changes nothing.
@@ -96,8 +112,86 @@ impl Fixer {
         self
     }
 
-    /// Proposes the edits that fix a problem.
+    /// Proposes the fix for a problem. A removed object is restored. A change is taken back if no other fix is known.
     pub(crate) async fn propose(
+        &self,
+        inventory: &Inventory,
+        runbooks: &Runbooks,
+        subject: &FixSubject,
+        now: Time,
+    ) -> Result<Proposal, FixError> {
+        let edits = self
+            .propose_edits(inventory, runbooks, subject, now)
+            .boxed();
+        let FixSubject::Cause(diagnosis, index) = subject else {
+            return edits.await;
+        };
+        let trace = self.trace_of(inventory, diagnosis, *index).await;
+        let revert = trace
+            .commit
+            .as_ref()
+            .map(|commit| fix::for_commit(inventory, commit));
+        let is_removal = trace
+            .commit
+            .as_ref()
+            .is_some_and(|commit| commit.removes_or_adds()[0]);
+        let own = match trace.defect.as_ref().and_then(fix::for_defect) {
+            Some(repair) => Ok(repair),
+            None => edits.await,
+        };
+        let (first, second) = match (own, revert, &trace.gap) {
+            (_, Some(revert), _) if is_removal => (revert?, None),
+            (Ok(own), revert, _) => (own, revert.and_then(Result::ok)),
+
+            (Err(err), Some(Ok(revert)), _) => (revert, err.options().first().cloned()),
+            (Err(FixError::NoFix(NoFix::NoEdit { step, .. })), Some(Err(reason)), _) => {
+                return Err(NoFix::Undecided(format!("{reason}. {step}")).into());
+            }
+            (Err(FixError::NoFix(none @ NoFix::NoEdit { .. })), None, Some(gap)) => {
+                return Err(NoFix::Undecided(format!(
+                    "{none}. No commit was found to take back: {gap}"
+                ))
+                .into());
+            }
+            (Err(err), ..) => return Err(err),
+        };
+        let ends = diagnosis
+            .causes
+            .get(*index)
+            .map(|cause| (cause.runbook.clone(), cause.object.clone()));
+        let alternative = second.map(|second| {
+            Proposal {
+                ends: ends.clone(),
+                ..second
+            }
+            .into()
+        });
+        Ok(Proposal {
+            ends,
+            alternative,
+            ..first
+        })
+    }
+
+    /// Returns what Git shows about a cause. One with a gap is read again, because the user may have pulled since.
+    async fn trace_of(
+        &self,
+        inventory: &Inventory,
+        diagnosis: &Conclusion,
+        index: usize,
+    ) -> Arc<GitTrace> {
+        match diagnosis
+            .trace
+            .clone()
+            .filter(|trace| index == 0 && (trace.gap.is_none() || trace.commit.is_some()))
+        {
+            Some(trace) => trace,
+            None => self.trace(inventory, diagnosis, index).boxed().await,
+        }
+    }
+
+    /// Proposes the edits that follow from the objects and the evidence.
+    async fn propose_edits(
         &self,
         inventory: &Inventory,
         runbooks: &Runbooks,
@@ -123,6 +217,7 @@ impl Fixer {
                 runbooks,
                 now,
                 peak: &peak,
+                container: subject.container(),
                 manifest: &|object| manifests.get(object).cloned(),
             };
             match subject {
@@ -212,18 +307,6 @@ impl Fixer {
         Ok(fix::for_class(inventory, &manifest, class)?)
     }
 
-    /// Proposes the pod template of an earlier revision for a workload.
-    pub(crate) async fn propose_undo(
-        &self,
-        inventory: &Inventory,
-        undo: &Undo,
-    ) -> Result<Proposal, FixError> {
-        let objects = [undo.workload.clone(), undo.revision.clone()];
-        let manifests = self.manifests(inventory, &objects).await?;
-        let manifest = |object: &ObjectRef| manifests.get(object).cloned();
-        Ok(fix::for_undo(inventory, &manifest, undo)?)
-    }
-
     /// Reads the manifest of an object, or of the workload that generates it.
     async fn declared_manifest(
         &self,
@@ -243,6 +326,40 @@ impl Fixer {
         inventory: &Inventory,
         proposal: Proposal,
     ) -> Result<PreparedFix, FixError> {
+        // Only a revert stands in for a fix that has failed: the other way round, it would be a guess.
+        let revert = proposal
+            .alternative
+            .clone()
+            .filter(|it| matches!(it.method, PatchMethod::Revert(_)));
+        match (
+            self.prepare_first(inventory, proposal).boxed().await,
+            revert,
+        ) {
+            (Err(err), Some(revert)) if err.is_refusal() => self
+                .prepare_first(inventory, *revert)
+                .boxed()
+                .await
+                .map_err(|_| err),
+            (prepared, _) => prepared,
+        }
+    }
+
+    async fn prepare_first(
+        &self,
+        inventory: &Inventory,
+        proposal: Proposal,
+    ) -> Result<PreparedFix, FixError> {
+        match proposal.method.clone() {
+            PatchMethod::Repair(app) => {
+                return self.prepare_in_history(inventory, app, proposal).await;
+            }
+            PatchMethod::Revert(revert) => {
+                return self
+                    .prepare_in_history(inventory, revert.app, proposal)
+                    .await;
+            }
+            PatchMethod::Trace | PatchMethod::Written => {}
+        }
         // A chart may have a key for the main field, and none for the one that goes with it.
         let fallback = proposal.without_kept_request();
         let fallback = fallback.or_else(|| proposal.without_sync_options());

@@ -14,7 +14,8 @@ impl Fixer {
             return Peak::NotAsked;
         };
         let cause = diagnosis.causes.get(*index);
-        let Some(query) = cause.and_then(|cause| peak_query(inventory, cause)) else {
+        let Some(query) = cause.and_then(|cause| peak_query(inventory, cause, subject.container()))
+        else {
             return Peak::NotAsked;
         };
         let read = async {

@@ -3,8 +3,11 @@
 use super::{FixError, FixSubject, Fixer};
 use crate::{
     domain::edit::{FieldPath, Proposal},
-    gitops::Location,
-    insight::fix::{NoFix, declared_object},
+    gitops::{Location, SourceError},
+    insight::{
+        commits::SyncDefect,
+        fix::{NoFix, declared_object},
+    },
     inventory::Inventory,
 };
 
@@ -39,7 +42,13 @@ impl Fixer {
             FixError::NoFix(NoFix::Choices { options, .. }) => {
                 return self.place_of(inventory, options.first()?).await;
             }
-            FixError::PodsRefused { .. }
+            FixError::Source(source)
+                if matches!(
+                    **source,
+                    SourceError::NotRevertible { .. } | SourceError::SecretInDiff { .. }
+                ) => {}
+            FixError::CauseRemains(_)
+            | FixError::PodsRefused { .. }
             | FixError::NewFault { .. }
             | FixError::NoFix(NoFix::Undecided(_) | NoFix::NoEdit { .. } | NoFix::Unreadable(_)) => {
             }
@@ -49,6 +58,21 @@ impl Fixer {
         let objects = match subject {
             FixSubject::Cause(diagnosis, index) => {
                 let cause = diagnosis.causes.get(*index)?;
+                let defect = diagnosis
+                    .trace
+                    .as_ref()
+                    .and_then(|trace| trace.defect.as_ref());
+                if let Some(SyncDefect {
+                    app,
+                    place: Some(place),
+                    ..
+                }) = defect.cloned()
+                {
+                    return self
+                        .in_history(inventory, &app, |history| Ok(history.location(place)))
+                        .await
+                        .ok();
+                }
                 vec![cause.object.clone(), diagnosis.subject.clone()]
             }
             FixSubject::Finding(finding) => vec![finding.object.object()],

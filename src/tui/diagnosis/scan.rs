@@ -187,7 +187,12 @@ fn update_guide(
 ) {
     guide.expire_inspected(diagnosis, inventory);
     guide.set_diagnosis(diagnosis.clone(), now);
-    guide.suspect = suspect(&timeline(inventory, Some(&guide.subject), actions));
+    let has_commit = diagnosis
+        .trace
+        .as_ref()
+        .is_some_and(|trace| trace.commit.is_some());
+    guide.suspect =
+        suspect(&timeline(inventory, Some(&guide.subject), actions)).filter(|_| !has_commit);
 }
 
 /// Returns the objects for a timeline: the selected object and, for an incident, its cause.

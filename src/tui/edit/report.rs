@@ -4,7 +4,6 @@ use crate::{
     domain::{Kind, ObjectRef, namespace_there},
     gitops::{Location, ManifestFile},
     inventory::Inventory,
-    redbutton::git::EditOutcome,
     text::shell_words,
 };
 
@@ -12,53 +11,6 @@ use crate::{
 pub(super) fn place(location: &Location) -> String {
     let path = location.checkout.join(&location.file);
     format!("{}:{}", path.display(), location.line)
-}
-
-/// Says what the editor did, and what remains to be done.
-pub(super) fn outcome(
-    file: &ManifestFile,
-    location: &Location,
-    outcome: &EditOutcome,
-) -> Vec<String> {
-    let (name, root) = (&location.file, location.checkout.display());
-    let mut paragraphs = vec![match outcome.is_changed {
-        true => format!("{name} was changed in {root}. Nothing is committed yet."),
-        false => format!("{name} was not changed."),
-    }];
-    paragraphs.extend(
-        outcome
-            .problems
-            .iter()
-            .map(|problem| format!("▲ {problem}")),
-    );
-    if outcome.is_changed && !outcome.problems.is_empty() {
-        paragraphs.push("Check the file before you commit it.".into());
-    } else if outcome.is_changed {
-        paragraphs.push(match &file.app {
-            Some(app) => format!(
-                "Commit and push it. Argo CD app {} follows {}, and deploys it at its next sync.",
-                app.key.name, location.revision
-            ),
-            None if file.object.is_guest() => {
-                let playbooks = file.explanation.join(" ");
-                format!("Commit and push it, and run its playbook, first with --check. {playbooks}")
-            }
-            None => {
-                "Commit and push it, and apply it yourself: no known Argo CD app deploys it.".into()
-            }
-        });
-    }
-    paragraphs
-}
-
-/// Returns the command line that commits and pushes one file.
-pub(super) fn commit_command(location: &Location) -> String {
-    let root = location.checkout.to_string_lossy();
-    let commit = shell_words(&["git", "-C", &*root, "commit", "--", &*location.file]);
-    format!(
-        "{commit} && {}",
-        shell_words(&["git", "-C", &*root, "push"])
-    )
 }
 
 /// Returns the command line that edits the live object. It names the group of a custom resource.

@@ -12,16 +12,17 @@ use crate::{
     redbutton::{
         GlassError, ImpactLevel, ImpactLine,
         command::{Judgement, edited_object},
-        git::{EditOutcome, GitGate},
+        git::GitGate,
     },
     tui::{
         app::App,
         channel::Job,
+        fix,
         keymap::action::{Act, KeyScope},
         modal::{
             confirm::command,
             ignore_key,
-            state::{EditDialog, Modal, NextCommand},
+            state::{EditDialog, Modal},
         },
         selection::current,
     },
@@ -44,8 +45,7 @@ pub(crate) fn begin(app: &mut App) {
         object,
         file: None,
         paragraphs: vec!["◌ looking for its file".into()],
-        next: None,
-        is_edited: false,
+        second_choice: None,
     })));
 }
 
@@ -68,7 +68,25 @@ pub(crate) fn on_reply(app: &mut App, id: u64, reply: EditReply) {
         (Some(Modal::Edit(mut dialog)), reply) if dialog.id == id => {
             match reply {
                 EditReply::Found(file) => open_editor(app, &mut dialog, *file),
-                EditReply::Closed(outcome) => show_outcome(&mut dialog, &outcome),
+                EditReply::Closed(outcome)
+                    if !outcome.is_changed && !outcome.problems.is_empty() =>
+                {
+                    dialog.paragraphs = outcome.problems
+                }
+                EditReply::Closed(outcome) if !outcome.is_changed => {
+                    return app.notify("the file was not changed");
+                }
+                EditReply::Closed(outcome) => {
+                    if let Some(file) = dialog.file
+                        && let Some(location) = file.location.clone()
+                    {
+                        fix::update::open_edited(app, file, location);
+                    }
+                    return outcome
+                        .problems
+                        .into_iter()
+                        .for_each(|problem| app.notify(problem));
+                }
                 EditReply::Failed(reason) => dialog.paragraphs = vec![reason],
             }
             Some(Modal::Edit(dialog))
@@ -92,7 +110,7 @@ pub(crate) fn on_reply(app: &mut App, id: u64, reply: EditReply) {
 /// Opens the editor if the file was found and may be changed, and else says why not.
 fn open_editor(app: &mut App, dialog: &mut EditDialog, file: ManifestFile) {
     dialog.paragraphs.clone_from(&file.explanation);
-    (dialog.next, dialog.is_edited) = (None, false);
+
     let read_only = match app.glass.seal() {
         Some(GlassError::Welded(reason)) => Some(reason),
         _ => None,
@@ -118,43 +136,36 @@ fn open_editor(app: &mut App, dialog: &mut EditDialog, file: ManifestFile) {
         }
         None if read_only.is_some() => {}
         None => {
-            let line = report::edit_command(&app.inventory, &file.object);
-            dialog.next = line.map(NextCommand::SecondChoice);
+            dialog.second_choice = report::edit_command(&app.inventory, &file.object);
         }
     }
     dialog.file = Some(file);
 }
 
-fn show_outcome(dialog: &mut EditDialog, outcome: &EditOutcome) {
-    if let Some(file) = &dialog.file
-        && let Some(location) = &file.location
-    {
-        dialog.paragraphs = report::outcome(file, location, outcome);
-        let commit = || NextCommand::Commit(report::commit_command(location));
-        dialog.next = (outcome.is_changed && outcome.problems.is_empty()).then(commit);
-        dialog.is_edited = true;
-    }
+/// Opens a known file in the editor.
+pub(crate) fn open(app: &mut App, file: ManifestFile) {
+    let mut dialog = EditDialog {
+        id: app.next_id(),
+        object: file.object.clone(),
+        file: None,
+        paragraphs: Vec::new(),
+        second_choice: None,
+    };
+    open_editor(app, &mut dialog, file);
+    app.modal = Some(Modal::Edit(dialog.into()));
 }
 
 /// Handles a key in the dialog.
-pub(crate) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<EditDialog>) {
+pub(crate) fn key(app: &mut App, key: KeyEvent, dialog: Box<EditDialog>) {
     let act = app.keys.act(key, KeyScope::Lists);
-    // a new search would fail on a file that does not parse
-    if act == Some(Act::Edit)
-        && dialog.is_edited
-        && let Some(file) = dialog.file.take()
-    {
-        open_editor(app, &mut dialog, file);
-        app.modal = Some(Modal::Edit(dialog));
-        return;
-    }
+
     let copies = act == Some(Act::Copy);
-    match (key.code, &dialog.next) {
+    match (key.code, &dialog.second_choice) {
         (KeyCode::Esc | KeyCode::Char('q'), _) => return,
-        (KeyCode::Enter, Some(NextCommand::SecondChoice(line))) => {
+        (KeyCode::Enter, Some(line)) => {
             return command::begin(app, line);
         }
-        (_, Some(NextCommand::Commit(line) | NextCommand::SecondChoice(line))) if copies => {
+        (_, Some(line)) if copies => {
             app.notify("copied the command");
             app.outbox.push(Job::Copy(line.clone()));
         }

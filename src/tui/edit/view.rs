@@ -7,12 +7,7 @@ use ratatui::{
 
 use crate::{
     text::{clean, wrap},
-    tui::{
-        app::App,
-        keymap::action::Act,
-        modal::state::{EditDialog, NextCommand},
-        widgets::key_hint::Key,
-    },
+    tui::{app::App, keymap::action::Act, modal::state::EditDialog, widgets::key_hint::Key},
 };
 
 /// Returns the title and the lines.
@@ -21,18 +16,15 @@ pub(crate) fn lines(app: &App, dialog: &EditDialog, room: usize) -> (String, Vec
     let bold = theme.text().add_modifier(Modifier::BOLD);
     let paragraphs = dialog.paragraphs.iter();
     let mut parts: Vec<(&str, Style)> = paragraphs.map(|text| (&**text, theme.text())).collect();
-    match &dialog.next {
-        Some(NextCommand::Commit(line)) => parts.push((line.as_str(), bold)),
-        Some(NextCommand::SecondChoice(line)) => {
-            let is_managed = dialog.file.as_ref().is_some_and(|file| file.app.is_some());
-            let heading = match is_managed {
-                true => "Second choice, which Argo CD can revert:",
-                false => "Second choice, which leaves no record in Git:",
-            };
-            parts.extend([(heading, theme.warning()), (line.as_str(), bold)]);
-        }
-        None => {}
+    if let Some(line) = &dialog.second_choice {
+        let is_managed = dialog.file.as_ref().is_some_and(|file| file.app.is_some());
+        let heading = match is_managed {
+            true => "Second choice, which Argo CD can revert:",
+            false => "Second choice, which leaves no record in Git:",
+        };
+        parts.extend([(heading, theme.warning()), (line.as_str(), bold)]);
     }
+
     let lines = parts.into_iter().flat_map(|(text, style)| {
         let rows = wrap(&clean(text), room.saturating_sub(2)).into_iter();
         rows.map(move |row| Line::styled(format!(" {row}"), style))
@@ -46,13 +38,8 @@ pub(crate) fn lines(app: &App, dialog: &EditDialog, room: usize) -> (String, Vec
 /// Returns the key hints.
 pub(crate) fn hints<'a>(app: &'a App, dialog: &EditDialog) -> Vec<Key<'a>> {
     let mut hints = Vec::new();
-    if matches!(dialog.next, Some(NextCommand::SecondChoice(_))) {
+    if dialog.second_choice.is_some() {
         hints.push(("enter", "review the second choice".into()));
-    }
-    if dialog.is_edited {
-        hints.push((app.keys.key(Act::Edit), "edit again".into()));
-    }
-    if dialog.next.is_some() {
         hints.push((app.keys.key(Act::Copy), "copy the command".into()));
     }
     hints.push(("esc", "close".into()));

@@ -1,12 +1,13 @@
 //! The keys of the fix screen.
 
 use super::{
-    protocol::FixJob,
+    protocol::{FixJob, Problem},
     state::{Fix, Rollout, Work},
     update::{shown, start},
     value,
 };
 use crate::{
+    gitops::ManifestFile,
     redbutton::{
         git::{GitChange, GitGate, PreparedFix},
         operation::{AppOperation, Operation},
@@ -28,7 +29,7 @@ fn obstacle(fix: &Fix, act: Act) -> Option<&'static str> {
         return fix.lacks_chart.is_none().then_some("no chart is missing");
     }
     let Some(prepared) = &fix.prepared else {
-        let opens_file = act == Act::FixEdit && fix.place.is_some();
+        let opens_file = act == Act::FixEdit && file_to_edit(fix).is_some();
         return (!opens_file).then_some("there is no patch");
     };
     let changes_patch = matches!(act, Act::FixValue | Act::FixEdit | Act::FixCommit);
@@ -46,6 +47,20 @@ fn obstacle(fix: &Fix, act: Act) -> Option<&'static str> {
         _ if is_for_app && fix.rollout == Rollout::Synced => "the fix is already synced",
         _ => return None,
     })
+}
+
+/// Returns the file of the checkout that the editor opens. A proposed patch is edited in a copy instead.
+fn file_to_edit(fix: &Fix) -> Option<ManifestFile> {
+    match (&fix.problem, &fix.place) {
+        (Problem::Edited(file, _), _) => Some((**file).clone()),
+        (_, Some(place)) if fix.prepared.is_none() => Some(ManifestFile {
+            object: fix.object(),
+            app: None,
+            location: Some((**place).clone()),
+            explanation: Vec::new(),
+        }),
+        _ => None,
+    }
 }
 
 /// Whether the hint for a key is shown.
@@ -74,9 +89,8 @@ pub(crate) fn perform(app: &mut App, act: Act) {
         start(app, id, Work::Preparing, job);
         return;
     }
-    if act == Act::FixEdit && fix.prepared.is_none() {
-        edit::update::begin(app);
-        return;
+    if let (Act::FixEdit, Some(file)) = (act, file_to_edit(fix)) {
+        return edit::update::open(app, file);
     }
     let (Some(prepared), Some(proposal)) =
         (fix.prepared.clone().map(Box::new), fix.proposal.clone())
@@ -86,7 +100,12 @@ pub(crate) fn perform(app: &mut App, act: Act) {
     let applications = Vec::from_iter(prepared.app.clone());
     match act {
         Act::FixValue => value::open(app, id, proposal),
-        Act::FixEdit => start(app, id, Work::Editing, FixJob::Edit(prepared)),
+        Act::FixEdit => start(
+            app,
+            id,
+            Work::Editing,
+            FixJob::Edit(Box::new(app.inventory.clone()), prepared),
+        ),
         Act::FixCommit => plan(app, id, GitChange::Commit, prepared),
         Act::FixPush => plan(app, id, GitChange::Push, prepared),
         Act::FixSync => open_sync(app, applications),
@@ -102,7 +121,7 @@ pub(crate) fn perform(app: &mut App, act: Act) {
 
 /// Whether the fix on the screen waits for a choice, which the keys of the panes then make.
 pub(crate) fn offers_choices(app: &App) -> bool {
-    shown(app).is_some_and(|(_, fix)| fix.prepared.is_none() && !fix.options.is_empty())
+    shown(app).is_some_and(|(_, fix)| fix.commit.is_none() && !fix.options.is_empty())
 }
 
 /// Requests the patch for the option with this number, counted from 1.

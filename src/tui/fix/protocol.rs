@@ -4,7 +4,7 @@ use std::{path::PathBuf, sync::Arc};
 
 use crate::{
     domain::{ObjectRef, Time, edit::Proposal},
-    gitops::Location,
+    gitops::{Location, ManifestFile},
     insight::{diagnosis::Conclusion, fix::FieldValue, policy::Finding, revisions::Undo},
     inventory::Inventory,
     redbutton::{
@@ -25,6 +25,8 @@ pub(crate) enum Problem {
     Suggested(Box<Proposal>),
     /// A rollout that is undone in Git.
     Undo(Undo),
+    /// Whatever the user has changed in the file of an object.
+    Edited(Box<ManifestFile>, Box<Location>),
 }
 
 impl Problem {
@@ -41,6 +43,7 @@ impl Problem {
             Self::Values(object, ..) => object.clone(),
             Self::Suggested(proposal) => proposal.object.clone(),
             Self::Undo(undo) => undo.workload.clone(),
+            Self::Edited(file, _) => file.object.clone(),
         }
     }
 
@@ -93,7 +96,7 @@ pub(crate) enum FixJob {
     /// Check and store the checkout that the user named, and find the patch.
     StoreCheckout(Box<Inventory>, Box<CheckoutQuestion>),
     /// Open the patched file in the user's editor.
-    Edit(Box<PreparedFix>),
+    Edit(Box<Inventory>, Box<PreparedFix>),
     Plan(GitGate, GitChange, Box<PreparedFix>, Box<Inventory>, Time),
     /// Make a confirmed change in the name of a user.
     Execute(Box<Authorized<GitPlan>>, String),

@@ -127,7 +127,7 @@ impl Fix {
 
     pub(super) fn is_blocked(&self) -> bool {
         let prepared = self.prepared.as_ref();
-        prepared.is_some_and(|prepared| !prepared.patch.blockers.is_empty())
+        prepared.is_some_and(|prepared| !prepared.patch.obstacles().is_empty())
     }
 
     /// Whether a commit or a push is in progress.

@@ -29,9 +29,11 @@ pub(super) struct FixStep {
 /// Returns the commit, the push, the sync and the problem.
 pub(super) fn steps(app: &App, fix: &Fix) -> [FixStep; 4] {
     let problem_name = match fix.problem {
-        Problem::Cause(..) | Problem::Values(..) | Problem::Suggested(_) | Problem::Undo(_) => {
-            "Incident"
-        }
+        Problem::Cause(..)
+        | Problem::Values(..)
+        | Problem::Suggested(_)
+        | Problem::Undo(_)
+        | Problem::Edited(..) => "Incident",
         Problem::Finding(_) => "Finding",
     };
     [
@@ -109,12 +111,16 @@ fn problem(fix: &Fix) -> (Mark, String) {
             Mark::Unknown,
             "this cause has no incident to watch: diagnose it again",
         ),
-        Problem::Values(..) | Problem::Suggested(_) | Problem::Undo(_)
+        Problem::Values(..) | Problem::Suggested(_) | Problem::Undo(_) | Problem::Edited(..)
             if fix.incident.is_none() =>
         {
             (Mark::Unknown, "this object has no incident to watch")
         }
-        Problem::Cause(..) | Problem::Values(..) | Problem::Suggested(_) | Problem::Undo(_)
+        Problem::Cause(..)
+        | Problem::Values(..)
+        | Problem::Suggested(_)
+        | Problem::Undo(_)
+        | Problem::Edited(..)
             if fix.is_resolved =>
         {
             (Mark::Done, "resolved")
@@ -137,7 +143,11 @@ pub(super) fn result(fix: &Fix) -> Option<String> {
     };
     let resolved = match (&fix.problem, fix.is_resolved) {
         (
-            Problem::Cause(..) | Problem::Values(..) | Problem::Suggested(_) | Problem::Undo(_),
+            Problem::Cause(..)
+            | Problem::Values(..)
+            | Problem::Suggested(_)
+            | Problem::Undo(_)
+            | Problem::Edited(..),
             true,
         ) => "incident resolved",
         (Problem::Finding(_), true) => "finding gone",

@@ -94,6 +94,9 @@ fn prepared() -> PreparedFix {
             }],
             new_manifest: None,
             notes: Vec::new(),
+            method: crate::domain::edit::PatchMethod::Trace,
+            ends: None,
+            alternative: None,
         },
         patch: Patch {
             location: Location {
@@ -114,6 +117,7 @@ fn prepared() -> PreparedFix {
             ],
             notes: vec!["apps/sonarr/overlays/test uses this base too".into()],
             blockers: Vec::new(),
+            failures: Vec::new(),
             rendered: None,
         },
         app: Some(ObjectRef::new("Application", "argocd", "media")),

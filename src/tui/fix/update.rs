@@ -8,6 +8,7 @@ use super::{
 };
 use crate::{
     domain::edit::Proposal,
+    gitops::{Location, ManifestFile},
     insight::{diagnosis::Conclusion, incidents::Incident, revisions::Undo},
     redbutton::{
         self, Authorized, Outcome,
@@ -46,6 +47,30 @@ pub(crate) fn open_undo(app: &mut App, undo: Undo) {
     let incident = scan.and_then(|scan| scan.incident_of(&undo.workload));
     let fix = Fix::new(title, Problem::Undo(undo), incident.cloned());
     resume_or_begin(app, fix);
+}
+
+/// Shows the diff of a file that the user has edited, in place of the fix that led to the editor.
+pub(crate) fn open_edited(app: &mut App, file: ManifestFile, location: Location) {
+    let (title, incident) = match shown(app) {
+        Some((_, fix)) => (fix.title.clone(), fix.incident.clone()),
+        None => (
+            format!("your edit of {}", file.object.short()),
+            app.scans
+                .found
+                .as_ref()
+                .and_then(|scan| scan.incident_of(&file.object))
+                .cloned(),
+        ),
+    };
+    app.stack.pop_if(|screen| matches!(screen, Screen::Fix(_)));
+    begin(
+        app,
+        Fix::new(
+            title,
+            Problem::Edited(file.into(), location.into()),
+            incident,
+        ),
+    );
 }
 
 fn resume_or_begin(app: &mut App, fix: Fix) {
@@ -177,6 +202,11 @@ pub(crate) fn on_reply(app: &mut App, FixReply { id, result }: FixReply) {
         Ok(FixResult::Prepared(prepared)) => {
             if work == Some(Work::Preparing) {
                 fix.proposal = Some(prepared.proposal.clone());
+            }
+            if prepared.is_edited {
+                fix.options.clear();
+            } else if let Some(second) = &prepared.proposal.alternative {
+                fix.options = vec![prepared.proposal.clone(), (**second).clone()];
             }
             fix.diff = prepared.patch.diff();
             fix.prepared = Some(*prepared);

@@ -63,13 +63,16 @@ fn draw_patch(frame: &mut Frame<'_>, area: Rect, app: &App, fix: &Fix) -> usize 
             let halves = Layout::horizontal([Constraint::Fill(1); 2]).spacing(1);
             let [left, right] = halves.areas(inner);
             let room = usize::from(left.width);
-            let text = [place(app, prepared, room), explanation(app, prepared, room)];
+            let text = [
+                place(app, fix, prepared, room),
+                explanation(app, prepared, room),
+            ];
             let diff = diff::lines(theme, &fix.diff, usize::from(right.width));
             vec![(left, text.concat()), (right, diff)]
         }
         Some(prepared) => {
             let parts = [
-                place(app, prepared, room),
+                place(app, fix, prepared, room),
                 vec![rule(theme, "Diff", room)],
                 diff::lines(theme, &fix.diff, room),
                 vec![rule(theme, "Reason and checks", room)],
@@ -116,41 +119,48 @@ fn plain(text: impl Into<String>, style: Style) -> Vec<MarkedLine> {
     vec![(None, text.into(), style)]
 }
 
+/// Lists the fixes that can be chosen in place of the one that is shown.
+fn options(app: &App, fix: &Fix) -> Vec<MarkedLine> {
+    let others = (1..=u8::MAX)
+        .zip(&fix.options)
+        .filter(|(_, option)| fix.commit.is_none() && fix.proposal.as_ref() != Some(option));
+    let lines = others.map(|(number, option)| match app.keys.key(Act::Pane(number)) {
+        "" => format!("{} (redbutton fix --choice {number})", option.summary),
+        key => format!("{key}: {}", option.summary),
+    });
+    lines.map(|text| (None, text, app.theme.text())).collect()
+}
+
 fn without_patch(app: &App, fix: &Fix, room: usize) -> Vec<Line<'static>> {
     let theme = &app.theme;
     let object = plain(fix.problem.object().short(), theme.text());
     let reasons = fix.error.iter().flat_map(|error| error.lines());
     let reasons = reasons.map(|line| (None, line.to_owned(), theme.warning()));
-    let options = (1..=u8::MAX).zip(&fix.options).map(|(number, option)| {
-        let text = match app.keys.key(Act::Pane(number)) {
-            "" => format!("{} (redbutton fix --choice {number})", option.summary),
-            key => format!("{key}: {}", option.summary),
-        };
-        (None, text, theme.text())
-    });
+
     let file = fix.place.iter();
     let file = file.map(|at| (None, format!("{}:{}", at.file, at.line), theme.text()));
     [
         section(app, "Object", object, room),
         section(app, "No patch", reasons.collect(), room),
-        section(app, "Choose", options.collect(), room),
+        section(app, "Choose", options(app, fix), room),
         section(app, "File", file.collect(), room),
     ]
     .concat()
 }
 
 /// Renders the change, its place in Git, and what prevents a commit.
-fn place(app: &App, prepared: &PreparedFix, room: usize) -> Vec<Line<'static>> {
+fn place(app: &App, fix: &Fix, prepared: &PreparedFix, room: usize) -> Vec<Line<'static>> {
     let (theme, at) = (&app.theme, &prepared.patch.location);
     let bold = theme.text().add_modifier(Modifier::BOLD);
     let repository = match at.revision.as_str() {
         "" => at.repository.clone(),
         revision => format!("{} at {revision}", at.repository),
     };
-    let blockers = prepared.patch.blockers.iter();
-    let blockers = blockers.map(|text| (Some(("✖", theme.broken())), text.clone(), theme.text()));
+    let blockers = prepared.patch.obstacles().into_iter();
+    let blockers = blockers.map(|text| (Some(("✖", theme.broken())), text, theme.text()));
     [
         ("Change", plain(&prepared.proposal.summary, bold)),
+        ("Or", options(app, fix)),
         ("Repository", plain(repository, theme.text())),
         (
             "File",

@@ -42,9 +42,11 @@ pub(super) fn observe(fix: &mut Fix, app: &App) {
         fix.rollout = application.map_or(Rollout::Unknown, |found| rollout(found, commit));
     }
     let is_resolved = match &fix.problem {
-        Problem::Cause(..) | Problem::Values(..) | Problem::Suggested(_) | Problem::Undo(_) => {
-            follow_incident(&mut fix.incident, app)
-        }
+        Problem::Cause(..)
+        | Problem::Values(..)
+        | Problem::Suggested(_)
+        | Problem::Undo(_)
+        | Problem::Edited(..) => follow_incident(&mut fix.incident, app),
         Problem::Finding(finding) => is_finding_gone(finding, app),
     };
     fix.is_resolved = is_resolved.unwrap_or(fix.is_resolved);

@@ -125,17 +125,8 @@ pub(crate) struct EditDialog {
     /// `None` until the search has ended.
     pub file: Option<ManifestFile>,
     pub paragraphs: Vec<String>,
-    pub next: Option<NextCommand>,
-    /// Whether the editor has ended, so that it can be opened again.
-    pub is_edited: bool,
-}
-
-/// The command that an edit ends with.
-pub(crate) enum NextCommand {
-    /// Commits and pushes the changed file.
-    Commit(String),
-    /// Edits the live object instead of a file.
-    SecondChoice(String),
+    /// The command that edits the live object, if it has no file here.
+    pub second_choice: Option<String>,
 }
 
 /// The available actions and their target objects.

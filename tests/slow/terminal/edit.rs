@@ -19,6 +19,7 @@ use crate::{
 const EDITOR: &str = r#"#!/bin/sh
 printf 'editor at %s of %s> ' "$1" "${2##*/apps/}"
 read -r line
+[ "$line" != undo ] || { kept=$(sed '$d' "$2"); printf '%s\n' "$kept" > "$2"; exit; }
 [ -z "$line" ] || printf '%s\n' "$line" >> "$2"
 "#;
 
@@ -43,7 +44,7 @@ fn a_pod_leads_to_the_manifest_of_its_workload() {
     screen.row("pods", "homer");
     for (nth, (typed, result)) in [
         ("", "was not changed"),
-        ("# a comment", "Commit and push it. Argo CD app homer"),
+        ("# a comment", "no object changes"),
         ("}: [", "is not valid YAML"),
     ]
     .into_iter()
@@ -55,8 +56,16 @@ fn a_pod_leads_to_the_manifest_of_its_workload() {
         });
         screen.send(&format!("{typed}\r"));
         screen.wait(result);
-        screen.wait("e edit again");
     }
+    screen.wait("the patch is blocked");
+    // The last line is removed again, and the comment is pushed.
+    screen.send("e");
+    screen.wait_until("the editor", |text| {
+        text.matches(" of homer/base/").count() == 4
+    });
+    screen.send("undo\r");
+    super::rollout::commit_and_push(&mut screen);
+    screen.wait("pushed ");
 }
 
 #[test]
@@ -115,13 +124,13 @@ fn a_guest_leads_to_its_inventory_entry_and_playbooks() {
     };
     screen.row("guests", "210 traefik");
     screen.send("e");
-    shows(screen, "Commit and push it, and run its playbook");
+    shows(screen, "After the push, run its playbook");
     shows(screen, "automation/playbooks/proxy.yaml:3");
     shows(screen, "target=traefik");
     assert!(!screen.text().contains("others.yaml"), "{}", screen.text());
     let hosts = repository.read("automation/inventory/hosts.yaml");
     assert!(hosts.ends_with("# opened at +5\n"), "{hosts}");
-    screen.close("edit again");
+    screen.close("c commits");
 
     screen.break_glass("a test");
     screen.choose("shut down");

@@ -120,14 +120,14 @@ fn the_git_way_leads_to_a_pushed_commit() {
     screen.choose("undo the rollout");
     screen.wait("▶ in Git: previous revision");
     screen.send("\r");
-    screen.wait("kept of revision 1");
+    screen.wait("Revision 1 came from commit");
     commit_and_push(&mut screen);
     screen.wait_tray("Sync ● Argo CD app");
     screen.row("incidents", "nautobot-worker");
     screen.wait("limit 300Mi");
 }
 
-fn commit_and_push(screen: &mut Screen) {
+pub(super) fn commit_and_push(screen: &mut Screen) {
     for (offer, key) in [("c commits", "c"), ("p pushes", "p")] {
         screen.wait(offer);
         screen.send(key);

@@ -33,6 +33,9 @@ pub(crate) struct CheckArgs {
     /// Check the working tree in place of HEAD
     #[arg(long)]
     uncommitted: bool,
+    /// Print only the diff of the repairs that leave nothing to decide, for `git apply`
+    #[arg(long, conflicts_with_all = ["output", "install_hook"])]
+    patch: bool,
     /// Ask no cluster, and take the Applications from the checkout
     #[arg(long)]
     offline: bool,
@@ -99,6 +102,10 @@ pub(crate) async fn run(args: &CheckArgs, ctx: &Ctx) -> Result<Exit, Exit> {
         .map_err(|err| failed(&err))?;
     let (report, _) = Session::open(args, ctx).await?.check(revisions).await?;
     match args.output {
+        _ if args.patch => match &report.patch {
+            Some(diff) => super::fix::print_diff(diff),
+            None => complain!("redbutton: no finding has an automatic patch"),
+        },
         Format::Text => say!("{}", report.text()),
         Format::Json => say!("{:#}", serde_json::json!(report)),
     }

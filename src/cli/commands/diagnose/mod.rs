@@ -130,6 +130,13 @@ async fn diagnose_subject(
         OutputFormat::Json => {
             let firing = firing.as_deref().map(alerts::list_json);
             let mut output = with_alerts(diagnosis_json(&diagnosis), firing);
+            if let Some(commit) = diagnosis
+                .trace
+                .as_ref()
+                .and_then(|trace| trace.commit.as_ref())
+            {
+                output["commit"] = commit.json();
+            }
             if args.ask {
                 let asked = ask::ask(ctx, snapshot, runbooks, &object, args.yes).await;
                 ask::add_json(&mut output, &asked);

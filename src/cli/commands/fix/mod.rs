@@ -4,6 +4,8 @@ mod change;
 mod print;
 mod problem;
 
+pub(super) use print::print_diff;
+
 use std::{num::NonZeroUsize, path::PathBuf};
 
 use clap::{Args, ValueEnum};
@@ -230,7 +232,15 @@ async fn propose(
         .during("the data for a fix", proposing)
         .await
     {
-        Ok(_) if index.is_some_and(|index| index > 0) => return Err(NoPatch::Choice(1)),
+        Ok(Proposal {
+            alternative: Some(second),
+            ..
+        }) if index == Some(1) => return Ok(*second),
+        Ok(first) if index.is_some_and(|index| index > 0) => {
+            return Err(NoPatch::Choice(
+                1 + usize::from(first.alternative.is_some()),
+            ));
+        }
         Ok(proposal) => return Ok(proposal),
         Err(error) => error,
     };

@@ -99,6 +99,9 @@ impl Report {
         for note in proposal.notes.iter().chain(&patch.notes) {
             line("Note:", note);
         }
+        if let Some(second) = &proposal.alternative {
+            line("Or:", &format!("{} (--choice 2)", second.summary));
+        }
         for blocker in &patch.blockers {
             line("Blocked:", blocker);
         }
@@ -190,7 +193,7 @@ fn print_message(message: &str) {
 }
 
 /// Prints a diff: byte for byte to a pipe or a file, and without control characters to a terminal.
-fn print_diff(diff: &str) {
+pub(in crate::cli) fn print_diff(diff: &str) {
     let mut out = io::stdout().lock();
     if out.is_terminal() {
         for line in diff.lines() {
@@ -217,6 +220,7 @@ fn fix_json(
         "summary": proposal.summary,
         "reason": proposal.reason,
         "value": proposal.value(),
+        "alternative": proposal.alternative.as_ref().map(|second| &second.summary),
         "edits": proposal.edits.iter().map(edit_json).collect::<Vec<_>>(),
         "location": serde_json::to_value(&patch.location).ok(),
         "files": patch.files.iter().map(|change| &change.file).collect::<Vec<_>>(),

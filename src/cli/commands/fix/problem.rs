@@ -70,7 +70,9 @@ pub(super) async fn choose(
         Some(_) => None,
         None => diagnose_object(ctx, snapshot, runbooks, object).await,
     };
-    if let Some(diagnosis) = diagnosis.take_if(|diagnosis| diagnosis.fault) {
+    if let Some(mut diagnosis) = diagnosis.take_if(|diagnosis| diagnosis.fault) {
+        // It was read from the default checkouts.
+        diagnosis.trace.take_if(|_| repo.is_some());
         return Ok(FixSubject::Cause(diagnosis.into(), 0));
     }
     let (findings, gaps) = findings(ctx, snapshot, object, repo).await;

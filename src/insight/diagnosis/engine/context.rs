@@ -2,6 +2,7 @@
 
 use std::{cell::RefCell, collections::BTreeSet, sync::Arc};
 
+use super::findings::NAMED_CONTAINER;
 use crate::{
     domain::{Claim, Event, HasMeta, Kind, LogKey, Meta, ObjectRef},
     insight::diagnosis::{
@@ -210,6 +211,9 @@ impl<'a> Context<'a> {
 
     fn names_with(&self, object: &ObjectRef, facts: &[(&str, &str)]) -> Facts {
         let mut names = self.names(object);
+        if let Some((_, container)) = facts.iter().find(|(name, _)| *name == "container") {
+            names.insert(NAMED_CONTAINER.into(), (*container).into());
+        }
         names.extend(
             facts
                 .iter()

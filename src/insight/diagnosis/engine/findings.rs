@@ -226,6 +226,14 @@ impl Findings {
     }
 }
 
+/// The fact with the container that a rule has named. The placeholder `container` has a default, which is a guess.
+pub(crate) const NAMED_CONTAINER: &str = "named_container";
+
+/// Returns the name of the fact which says that the pods do not serve a port of their Service.
+pub(crate) fn unserved_port(port: i32) -> String {
+    format!("unserved_{port}")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -1,5 +1,6 @@
 //! Signals: texts that runbooks are matched against, each with its source.
 
+use super::findings::NAMED_CONTAINER;
 use crate::{
     domain::{Event, LogKey, ObjectRef, Pod},
     insight::diagnosis::{
@@ -117,7 +118,11 @@ impl Signal {
 
     /// Adds a placeholder value.
     pub(crate) fn with(mut self, name: &str, value: impl Into<String>) -> Self {
-        self.facts.insert(name.into(), value.into());
+        let value = value.into();
+        if name == "container" {
+            self.facts.insert(NAMED_CONTAINER.into(), value.clone());
+        }
+        self.facts.insert(name.into(), value);
         self
     }
 

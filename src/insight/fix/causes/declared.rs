@@ -21,7 +21,7 @@ pub(super) fn propose(
     let target = Target::of(input, &cause.object)?;
     let found = review.grounds.iter().flat_map(|grounds| &grounds.facts);
     let mut facts: Facts = found.cloned().collect();
-    if let Some((_, container)) = container_of(input.inventory, cause) {
+    if let Some((_, container)) = container_of(input.inventory, cause, input.container) {
         facts.insert("container".into(), container.name.to_string());
         facts.insert("image".into(), container.image.to_string());
     } else if quoted_pods(input.inventory, cause).next().is_some() {

@@ -24,7 +24,7 @@ pub(super) struct Failing<'a> {
 impl<'a> Failing<'a> {
     pub(super) fn of(input: &FixInput<'a>, cause: &Cause) -> Result<Self, NoFix> {
         let target = Target::of(input, &cause.object)?;
-        match container_of(input.inventory, cause) {
+        match container_of(input.inventory, cause, input.container) {
             Some((pod, container)) => Ok(Self {
                 target,
                 pod,
@@ -68,16 +68,20 @@ pub(super) fn quoted_pods<'a, 'c>(
         .filter_map(|evidence| Some((&**inventory.pods.get(&evidence.object.key)?, evidence)))
 }
 
-/// Returns the container that the evidence is about, or else the only one that can be meant.
+/// Returns the container that the rule has named, or that a log or an event is about, or else the only one that can be meant.
 pub(super) fn container_of<'a>(
     inventory: &'a Inventory,
     cause: &Cause,
+    named: Option<&str>,
 ) -> Option<(&'a Pod, &'a Container)> {
     let named = quoted_pods(inventory, cause).find_map(|(pod, evidence)| {
         let mut containers = pod.spec.all_containers();
         let found =
             containers.find(|container| is_about(inventory, pod, evidence, &container.name));
-        Some((pod, found?))
+        Some((
+            pod,
+            named.and_then(|name| pod.spec.container(name)).or(found)?,
+        ))
     });
     named.or_else(|| {
         let (pod, _) = quoted_pods(inventory, cause).next()?;
@@ -91,20 +95,10 @@ fn is_about(inventory: &Inventory, pod: &Pod, evidence: &Evidence, container: &s
     if let Some(log) = &evidence.log {
         return log.container == container;
     }
-    let in_field = [
-        "containers",
-        "initContainers",
-        "containerStatuses",
-        "initContainerStatuses",
-    ]
-    .iter()
-    .any(|list| evidence.reference.contains(&format!("{list}[{container}]")));
-    in_field
-        || inventory
-            .events_about("Pod", &pod.meta)
-            .iter()
-            .any(|event| {
-                *event.message == *evidence.quote
-                    && event.field.contains(&format!("{{{container}}}"))
-            })
+    inventory
+        .events_about("Pod", &pod.meta)
+        .iter()
+        .any(|event| {
+            *event.message == *evidence.quote && event.field.contains(&format!("{{{container}}}"))
+        })
 }

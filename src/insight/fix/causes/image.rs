@@ -64,7 +64,7 @@ pub(super) fn roll_back(input: &FixInput<'_>, cause: &Cause) -> Option<Result<Pr
 
 fn to_earlier_revision(input: &FixInput<'_>, cause: &Cause) -> Option<Result<Proposal, NoFix>> {
     let workload = declared_object(input.inventory, &cause.object);
-    let (_, running) = container_of(input.inventory, cause)?;
+    let (_, running) = container_of(input.inventory, cause, input.container)?;
     let all = revisions(input.inventory, &workload);
     let current = all.first()?.template.container(&running.name)?;
     let earlier = all.iter().filter_map(|revision| {

@@ -1,10 +1,12 @@
 //! The peak memory use of a container, as evidence for its new limit.
 
 use super::failing::container_of;
-use crate::insight::diagnosis::causes;
 use crate::{
     domain::{ObjectRef, PeakMemory, Quantity, Text, Time},
-    insight::{diagnosis::Cause, fix::target::declared_object},
+    insight::{
+        diagnosis::{Cause, causes},
+        fix::target::declared_object,
+    },
     inventory::Inventory,
     text::age,
 };
@@ -37,8 +39,12 @@ pub(crate) enum Peak {
 }
 
 /// Returns what to ask Prometheus before the fix for a cause is proposed.
-pub(crate) fn peak_query(inventory: &Inventory, cause: &Cause) -> Option<PeakQuery> {
-    let (pod, container) = container_of(inventory, cause).filter(|_| {
+pub(crate) fn peak_query(
+    inventory: &Inventory,
+    cause: &Cause,
+    named: Option<&str>,
+) -> Option<PeakQuery> {
+    let (pod, container) = container_of(inventory, cause, named).filter(|_| {
         matches!(
             &*cause.runbook,
             causes::OOM_KILLED | causes::HEAP_EXHAUSTED | causes::OUT_OF_MEMORY_REPORTED

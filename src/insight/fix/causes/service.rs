@@ -107,12 +107,10 @@ pub(super) fn target_port(
 ) -> Result<Proposal, NoFix> {
     let (target, service) = service_of(input, cause)?;
     let name = target.name();
-    let is_quoted = |port: &ServicePort| {
-        let field = format!("spec.ports[{}].targetPort", port.port);
-        cause
-            .evidence
-            .iter()
-            .any(|evidence| evidence.reference.ends_with(&field))
+    let is_unserved = |port: &ServicePort| {
+        review
+            .grounds
+            .is_some_and(|grounds| grounds.is_unserved(port.port))
     };
     let (mut edits, mut reasons, mut numbers) = (Vec::new(), Vec::new(), Vec::new());
     let candidates = review
@@ -120,7 +118,7 @@ pub(super) fn target_port(
         .iter()
         .flat_map(|grounds| &grounds.target_ports);
     let ports = service.ports.iter().zip(candidates);
-    for (port, served) in ports.filter(|(port, _)| is_quoted(port)) {
+    for (port, served) in ports.filter(|(port, _)| is_unserved(port)) {
         let [number] = served[..] else {
             let served: Vec<String> = served.iter().map(i32::to_string).collect();
             return undecided(match served.is_empty() {

@@ -51,6 +51,9 @@ pub(super) fn propose(
         edits: Vec::new(),
         new_manifest: Some(manifest),
         notes,
+        method: crate::domain::edit::PatchMethod::Trace,
+        ends: None,
+        alternative: None,
     })
 }
 

@@ -132,6 +132,7 @@ impl Cluster {
             self.objects.iter().find(is_it).cloned()
         };
         let input = FixInput {
+            container: None,
             inventory: &self.inventory,
             profile: &self.profile,
             runbooks: &self.runbooks,

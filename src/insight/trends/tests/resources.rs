@@ -217,6 +217,6 @@ fn only_a_peak_above_the_limit_sets_the_new_memory_limit() {
         assert!(fix.reason.contains(reason), "{}", fix.reason);
     }
     let diagnosis = diagnose(&cluster.case(), &deployment()).unwrap();
-    let query = peak_query(&cluster.inventory, &diagnosis.causes[0]).unwrap();
+    let query = peak_query(&cluster.inventory, &diagnosis.causes[0], None).unwrap();
     assert_eq!((&*query.namespace, &*query.container), ("shop", "app"));
 }

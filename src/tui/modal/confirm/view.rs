@@ -12,7 +12,7 @@ use super::{
     prompt,
 };
 use crate::{
-    redbutton::{ImpactLevel, Section, Statement, Topic, Work},
+    redbutton::{ImpactLevel, Section, Statement, Tier, Topic, Work},
     tui::{
         app::App,
         masked_frame::as_typed,
@@ -69,7 +69,12 @@ fn content(app: &App, dialog: &ConfirmDialog) -> Content {
     }
     let details = dialog.shows_details.then(|| change.details());
     Content {
-        tier: change.tier,
+        // The override of the backup rule has to be typed, whatever the tier.
+        tier: if dialog.needs_typed_text() {
+            change.tier.max(Tier::Destroy)
+        } else {
+            change.tier
+        },
         title: app.localize(&change.title),
         context: change.context.clone(),
         first_view,

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::add_volume;
 use crate::{
-    common::skip::skip,
+    common::{pty::binary, skip::skip},
     fix::repository::Repository,
     node::{
         eventually,
@@ -290,6 +290,66 @@ fn restore_a_damaged_volume(git: &GitOps<'_>, written: &Written) {
     assert_eq!(library["spec"]["persistentVolumeReclaimPolicy"], "Retain");
 }
 
+/// The error is one that no runbook knows, and the later commits change the same file and the same Deployment.
+fn take_back_a_setting(git: &GitOps<'_>) {
+    let mut deployment = workload("Deployment", None);
+    let pod = &mut deployment["spec"]["template"]["spec"];
+    pod["volumes"] = json!([{"name": "settings", "configMap": {"name": "settings"}}]);
+    pod["containers"][0]["volumeMounts"] = json!([{"name": "settings", "mountPath": "/settings"}]);
+    pod["containers"][0]["command"] = json!([
+        "sh",
+        "-c",
+        ". /settings/loom.ini; [ $weave = twill ] || { echo \"error: the loom jams on $weave\"; exit 3; }; exec sleep 86400"
+    ]);
+    git.write("root/loom.yaml", &git.application("loom"));
+    git.write(
+        "loom/namespace.yaml",
+        &json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "loom"}}),
+    );
+    git.write("loom/db.yaml", &deployment);
+    git.write("loom/kustomization.yaml", &json!({"resources": ["namespace.yaml", "db.yaml"], "configMapGenerator": [{"name": "settings", "files": ["loom.ini"]}]}));
+    git.repo.write("loom/loom.ini", "weave=twill\ncolour=red\n");
+    git.push();
+    git.until_synced("loom");
+
+    git.repo.write("loom/loom.ini", "weave=satin\ncolour=red\n");
+    git.repo.commit_all("Try satin");
+    git.repo
+        .write("loom/loom.ini", "weave=satin\ncolour=blue\n");
+    git.repo.commit_all("Dye it");
+    deployment["spec"]["template"]["spec"]["containers"][0]["env"] =
+        json!([{"name": "TZ", "value": "Europe/Oslo"}]);
+    git.write("loom/db.yaml", &deployment);
+    git.push();
+    let checkout = git.repo.checkout();
+    let fix = [
+        "fix",
+        "deploy/loom/db",
+        "--repo",
+        checkout.to_str().unwrap(),
+        "--push",
+    ];
+    // A crashing container counts as ready for a moment after each start.
+    let output = eventually(|| {
+        let output = crate::node::text(&git.stage.node.run(binary(), &fix));
+        if output.contains("redbutton: pushed") {
+            Ok(output)
+        } else {
+            Err(output)
+        }
+    });
+    assert!(
+        output.contains("\"Try satin\" changed ConfigMap settings"),
+        "{output}"
+    );
+    assert_eq!(git.repo.read("loom/loom.ini"), "weave=twill\ncolour=blue\n");
+    assert!(git.repo.read("loom/db.yaml").contains("Oslo"));
+    git.stage.run(
+        "kubectl annotate -n argocd application/loom --overwrite argocd.argoproj.io/refresh=normal",
+    );
+    git.until_synced("loom");
+}
+
 #[test]
 fn the_same_bytes_come_back_after_a_prune_a_second_rebind_a_rename_and_damage() {
     with_whole_node(|node| {
@@ -302,6 +362,7 @@ fn the_same_bytes_come_back_after_a_prune_a_second_rebind_a_rename_and_damage() 
         let (stage, runtime) = (Stage::new(node), tokio::runtime::Runtime::new().unwrap());
         let _argocd = runtime.block_on(ArgoCd::start_for(assets, &node.kubeconfig));
         let git = &GitOps::new(&stage);
+        take_back_a_setting(git);
         rescue_mounted_pvcs(git);
         patch_the_class(git);
         let written = &add_and_remove_a_pvc(git);

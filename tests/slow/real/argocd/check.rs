@@ -54,7 +54,7 @@ pub(super) fn run(argo: &ArgoCd, app: &TestApp<'_>, home: &Path, words: &[&str])
     block_in_place(|| Run::of(&mut command))
 }
 
-async fn define_widgets(argo: &ArgoCd) {
+pub(super) async fn define_widgets(argo: &ArgoCd) {
     argo.cluster.define("example.com", "v1", "Widget").await;
     let object = |properties| json!({"type": "object", "properties": properties});
     let part = object(
@@ -72,7 +72,7 @@ async fn define_widgets(argo: &ArgoCd) {
 }
 
 /// Syncs the newest commit, and returns the state of that operation.
-async fn sync(app: &TestApp<'_>) -> Value {
+pub(super) async fn sync(app: &TestApp<'_>) -> Value {
     app.start_sync().await;
     app.until("the end of the sync", |app| app["operation"].is_null())
         .await["status"]["operationState"]

@@ -4,6 +4,7 @@ mod actions;
 mod app;
 mod charts;
 mod check;
+mod commits;
 mod console;
 mod fix;
 mod init;

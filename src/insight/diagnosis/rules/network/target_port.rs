@@ -9,7 +9,7 @@ use crate::{
     domain::{Container, Pod, Port, Service, ServicePort},
     insight::diagnosis::{
         Evidence, causes, confidence,
-        engine::{context::Context, signal::field},
+        engine::{context::Context, findings::unserved_port, signal::field},
         lookup::{listeners, workloads},
         rules::network::{listening, report_pair, usage},
         spec::ports,
@@ -197,6 +197,7 @@ fn undeclared(
         ("port", &*port.port.to_string()),
         ("wanted", &*target),
         ("actual", &*actual),
+        (&*unserved_port(port.port), &*target),
     ];
     let (cause, confidence) = (
         causes::SERVICE_TARGET_PORT_MISMATCH,

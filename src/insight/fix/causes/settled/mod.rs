@@ -61,7 +61,13 @@ impl Case<'_> {
 
     /// Returns the failing container, as the manifest declares it.
     fn container(&self) -> Option<TemplateContainer<'_>> {
-        let failing = || Some(&*container_of(self.inventory, self.cause)?.1.name);
+        let failing = || {
+            Some(
+                &*container_of(self.inventory, self.cause, self.grounds.container())?
+                    .1
+                    .name,
+            )
+        };
         self.target
             .container(self.fact("container").or_else(failing)?)
     }

@@ -8,6 +8,7 @@ use crate::{
     insight::{
         diagnosis::is_typo,
         fix::{NoFix, target::set},
+        volumes::terminating::mounted_by,
     },
 };
 
@@ -90,6 +91,15 @@ fn rename(case: &Case<'_>, kind: &str, missing: &str, fields: &[Field]) -> Vec<R
     names.retain(|name| match has_typo {
         true => is_typo(missing, name),
         false => case.fact("near") == Some(name.as_str()),
+    });
+    // The PVC of another workload has that workload's data.
+    names.retain(|name| {
+        let mut users = mounted_by(
+            case.inventory,
+            &Key::new(&case.target.object.key.namespace, name),
+        )
+        .into_iter();
+        kind != "PersistentVolumeClaim" || users.all(|user| user == case.target.object)
     });
     let change = |name: String| {
         let key = Key::new(&case.target.object.key.namespace, &name);

@@ -1,0 +1,257 @@
+//! What Git shows about a cause, and how a diagnosis says it.
+
+use serde_json::{Value, json};
+
+use super::blame::{Link, Strength};
+use crate::{
+    domain::{
+        ObjectRef, Time, declared::manifest::Rendered, distinct, edit::FieldPath, join_truncated,
+        short_revision,
+    },
+    insight::{
+        diagnosis::{
+            Cause, Check, CheckResult, Diagnosis, Evidence, Origin, Runbooks, Via, causes,
+            confidence,
+        },
+        incidents::Incident,
+        push::{Repair, label},
+        revisions::diff,
+    },
+    mask::{Masked, sanitize},
+};
+
+/// Causes that only say that a sync fails or does not end.
+const VAGUE: [&str; 8] = [
+    causes::APP_OUT_OF_SYNC,
+    causes::COMPARISON_ERROR,
+    causes::MANIFEST_GENERATION_ERROR,
+    causes::MISSING_CRD,
+    causes::RESOURCE_HEALTH_DEGRADED,
+    causes::SELFHEAL_DRIFT,
+    causes::SYNC_FAILED,
+    causes::UNEXPLAINED,
+];
+const MAX_QUOTE: usize = 240;
+
+/// What the check of a push finds in the commit that Argo CD has.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct SyncDefect {
+    pub app: ObjectRef,
+    /// `None` if the manifests do not build.
+    pub field: Option<(ObjectRef, FieldPath)>,
+    pub place: Option<(String, usize)>,
+    pub cause: &'static str,
+    pub message: String,
+    pub repair: Option<Repair>,
+}
+
+/// The commit behind a cause. Its manifests are not masked, so this is not `Debug`.
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) struct BlamedCommit {
+    pub app: ObjectRef,
+    pub id: String,
+    pub subject: String,
+    pub at: Time,
+    /// The commits of the followed branch before and after the change. The second may be a merge.
+    pub range: [String; 2],
+    pub link: Link,
+    /// The linked objects in those commits.
+    pub versions: [Rendered; 2],
+    /// The file and the line in that commit or, for a removed object, before it.
+    pub place: Option<(String, usize)>,
+}
+
+/// What the checkout shows about one cause.
+#[derive(Clone, Default, PartialEq, Eq)]
+pub(crate) struct GitTrace {
+    pub defect: Option<SyncDefect>,
+    pub commit: Option<BlamedCommit>,
+    /// Why a commit may have been missed.
+    pub gap: Option<String>,
+}
+
+fn describe(place: Option<&(String, usize)>) -> String {
+    place.map_or_else(
+        || "its manifests".into(),
+        |(file, line)| format!("{file}:{line}"),
+    )
+}
+
+fn evidence(cause: &Cause, place: Option<&(String, usize)>, quote: &str) -> Evidence {
+    Evidence {
+        from: Origin::Object,
+        reference: format!("Git {}", describe(place)),
+        quote: Masked::message(quote).to_string(),
+        supports: true,
+        telling: None,
+        object: cause.object.clone(),
+        log: None,
+    }
+}
+
+impl BlamedCommit {
+    /// Returns whether it only removed, or only added, its objects.
+    pub(crate) fn removes_or_adds(&self) -> [bool; 2] {
+        let [before, after] = self.versions.each_ref().map(Rendered::is_empty);
+        [after && !before, before && !after]
+    }
+
+    pub(crate) fn objects(&self) -> String {
+        join_truncated(
+            &Vec::from_iter(distinct(
+                self.link.fields.iter().map(|(object, _)| label(object)),
+            )),
+            3,
+        )
+    }
+
+    /// Says what it did, as in `Commit 4be1f07 "Tidy up" removed Service web`.
+    pub(crate) fn sentence(&self) -> String {
+        let action = match self.removes_or_adds() {
+            _ if self.link.fields.is_empty() => "broke the build",
+            [true, _] => "removed ",
+            [_, true] => "added ",
+            _ => "changed ",
+        };
+        let merge = if self.range[1] == self.id {
+            String::new()
+        } else {
+            format!(", merged in {},", short_revision(&self.range[1]))
+        };
+        format!(
+            "Commit {} \"{}\"{merge} {action}{}",
+            short_revision(&self.id),
+            &*Masked::message(&self.subject),
+            self.objects()
+        )
+    }
+
+    /// Returns the masked old and new value of each changed field.
+    fn lines(&self) -> Vec<String> {
+        let changed = self
+            .link
+            .fields
+            .iter()
+            .filter(|(_, path)| !path.0.is_empty())
+            .map(|(object, path)| {
+                let [old, new] = self.versions.each_ref().map(|objects| {
+                    let mut manifest = objects.get(object).cloned().unwrap_or_default();
+                    sanitize(&mut manifest);
+                    manifest
+                });
+                crate::text::fit_middle(
+                    &Masked::message(
+                        &diff::changed_value(path, &old, &new).replace("spec.template.spec.", ""),
+                    ),
+                    MAX_QUOTE,
+                )
+            });
+        changed.collect()
+    }
+
+    pub(crate) fn json(&self) -> Value {
+        let (file, line) = self.place.clone().unzip();
+        json!({"id": self.id, "subject": &*Masked::message(&self.subject), "time": self.at.to_string(), "file": file, "line": line, "changes": self.lines()})
+    }
+}
+
+impl GitTrace {
+    /// Adds it to the first cause of a diagnosis.
+    pub(crate) fn add_to(&self, diagnosis: &mut Diagnosis, runbooks: &Runbooks, now: Time) {
+        let Some(cause) = diagnosis.causes.first_mut() else {
+            return;
+        };
+        if let Some(defect) = &self.defect {
+            defect.explain(cause, runbooks);
+        }
+        match (&self.commit, &self.gap) {
+            (Some(commit), _) => {
+                let (lines, age) = (
+                    commit.lines(),
+                    crate::text::seconds(
+                        now.duration_since(commit.at)
+                            .as_secs()
+                            .max(0)
+                            .unsigned_abs(),
+                    ),
+                );
+                let lines = if lines.is_empty() {
+                    String::new()
+                } else {
+                    format!(": {}", join_truncated(&lines, 3))
+                };
+                let doubt = if commit.link.strength == Strength::Changed {
+                    ". The first symptom followed its sync, but no error names this change"
+                } else {
+                    ""
+                };
+                let quote = format!("{} {age} ago{lines}{doubt}", commit.sentence());
+                cause.evidence.insert(
+                    cause.evidence.len().min(1),
+                    evidence(cause, commit.place.as_ref(), &quote),
+                );
+            }
+            (None, Some(gap)) => diagnosis.checks.push(Check::new(
+                "whether a commit caused it",
+                CheckResult::Unknown,
+                &*Masked::message(gap),
+            )),
+            (None, None) => {}
+        }
+    }
+
+    /// Makes an incident agree with its cause, to which this trace was added.
+    pub(crate) fn add_to_incident(&self, incident: &mut Incident, cause: &Cause) {
+        if self.defect.is_some() {
+            (incident.title, incident.cause, incident.confidence) =
+                (cause.title.clone(), cause.id.clone(), cause.confidence);
+        }
+        if let Some(commit) = &self.commit {
+            incident.title += &format!(" (commit {})", short_revision(&commit.id));
+        }
+    }
+}
+
+impl SyncDefect {
+    fn explain(&self, cause: &mut Cause, runbooks: &Runbooks) {
+        let (place, is_vague) = (
+            describe(self.place.as_ref()),
+            VAGUE.contains(&&*cause.id) && cause.id != self.cause,
+        );
+        if let Some(runbook) = runbooks.get(self.cause).filter(|_| is_vague) {
+            (cause.id, cause.runbook, cause.why) = (
+                runbook.cause.clone(),
+                runbook.id.clone(),
+                runbook.why.clone(),
+            );
+            cause.seen.clear();
+        }
+        let first = match &self.repair {
+            Some(repair) if repair.is_of_app => None,
+            Some(repair) => Some(format!("{} in {place}, and push", repair.summary)),
+            None => is_vague.then(|| format!("Correct {place}, and push")),
+        };
+        if let Some(first) = first {
+            cause.fix.steps = [first.clone()]
+                .into_iter()
+                .chain(
+                    self.repair
+                        .as_ref()
+                        .and_then(|repair| repair.note)
+                        .map(String::from),
+                )
+                .collect();
+            (cause.fix.summary, cause.fix.via) = (first, Via::Git);
+        }
+        let prefix = if self.field.is_some() {
+            format!("{}: ", self.app.key.name)
+        } else {
+            String::new()
+        };
+        cause.title = format!("{prefix}{} ({place})", &*Masked::message(&self.message));
+        cause.confidence = cause.confidence.max(confidence::CONFIRMED);
+        cause
+            .evidence
+            .push(evidence(cause, self.place.as_ref(), &self.message));
+    }
+}

@@ -1,0 +1,176 @@
+//! Which changes are tied to a failure, and which of them can be taken back.
+
+use serde_json::{Value, json};
+
+use super::*;
+use crate::{
+    domain::{
+        Claim, Event, Key, Kind, Meta, Object, ObjectRef, Time, Volume,
+        declared::manifest::{Rendered, object_of},
+        edit::{PatchMethod, Proposal},
+    },
+    insight::{
+        diagnosis::{Cause, Diagnosis, Evidence, Fix, Origin},
+        fix::for_commit,
+        push::future::empty_cluster,
+    },
+    inventory::{Freshness, Update},
+};
+
+fn at(minutes: i64) -> Time {
+    Time::from_second(1_700_000_000 + 60 * minutes).unwrap()
+}
+
+fn rendered(manifest: Value) -> Rendered {
+    Rendered::from_iter(
+        manifest
+            .is_object()
+            .then(|| (object_of(&manifest), manifest)),
+    )
+}
+
+fn deployment(name: &str, container: &Value) -> Value {
+    let mut manifest = json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": name, "namespace": "shop"}, "spec": {"template": {"spec": {"containers": [container]}}}});
+    manifest["spec"]["template"]["spec"]["containers"][0]["name"] = "app".into();
+    manifest
+}
+
+/// `web` has logged an error since minute 0. A commit that changes a container was synced at `minute`.
+fn strength(name: &str, containers: [Value; 2], minute: i64) -> Option<Strength> {
+    let object = ObjectRef::new("Deployment", "shop", "web");
+    let evidence = Evidence {
+        from: Origin::Log,
+        reference: String::new(),
+        quote: "cannot weave satin".into(),
+        supports: true,
+        telling: None,
+        object: object.clone(),
+        log: None,
+    };
+    let cause = Cause {
+        id: "oom-killed".into(),
+        title: String::new(),
+        confidence: 0.4,
+        object: object.clone(),
+        evidence: vec![evidence],
+        fix: Fix::default(),
+        why: String::new(),
+        runbook: "oom-killed".into(),
+        seen: Vec::new(),
+    };
+    let diagnosis = Diagnosis {
+        subject: object,
+        state: String::new(),
+        fault: true,
+        on_its_way: false,
+        causes: Vec::new(),
+        checks: Vec::new(),
+        wanted: Vec::new(),
+    };
+    let mut failure = Failure::new(&empty_cluster(at(0)), &diagnosis, &cause, &Rendered::new());
+    failure.began = Some(at(0));
+    let [before, after] = containers.map(|container| rendered(deployment(name, &container)));
+    failure
+        .change([&before, &after], &after, at(minute))
+        .map(|link| link.strength)
+}
+
+#[test]
+fn time_alone_blames_no_commit() {
+    let args = |new: &str| [json!({"args": ["twill"]}), json!({"args": [new]})];
+    assert_eq!(strength("web", args("satin"), -300), Some(Strength::Named));
+    assert_eq!(strength("web", args("plain"), -1), Some(Strength::Changed));
+    assert_eq!(strength("other", args("satin"), -1), None);
+    for minute in [-300, 5] {
+        assert_eq!(strength("web", args("plain"), minute), None);
+    }
+    assert_eq!(strength("web", args("satin"), -3000), None);
+    assert_eq!(
+        strength(
+            "web",
+            ["1Gi", "2Gi"].map(|limit| json!({"resources": {"limits": {"memory": limit}}})),
+            -1
+        ),
+        None
+    );
+}
+
+fn take_back(manifests: [Value; 2], live: Vec<Object>) -> Result<Proposal, String> {
+    let mut inventory = empty_cluster(at(0));
+    inventory.apply(Update::Freshness(Kind::Volume, Freshness::Live(at(0))));
+    live.into_iter().for_each(|object| inventory.put(object));
+    let versions = manifests.map(rendered);
+    let object = versions.iter().flat_map(Rendered::keys).next().unwrap();
+    let fields = differences(object, versions.each_ref())
+        .into_iter()
+        .map(|path| (object.clone(), path))
+        .collect();
+    let commit = BlamedCommit {
+        app: object.clone(),
+        id: String::new(),
+        subject: String::new(),
+        at: at(0),
+        range: Default::default(),
+        link: Link {
+            strength: Strength::Named,
+            fields,
+        },
+        versions,
+        place: None,
+    };
+    for_commit(&inventory, &commit).map_err(|err| err.to_string())
+}
+
+#[test]
+fn going_back_minds_the_data() {
+    let pvc = |size: &str| json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "data", "namespace": "shop"}, "spec": {"resources": {"requests": {"storage": size}}}});
+    let meta = |namespace, name| Meta {
+        key: Key::new(namespace, name),
+        ..Meta::default()
+    };
+    let live = |reclaim: &str| {
+        vec![
+            Object::Claim(
+                Claim {
+                    meta: meta("shop", "data"),
+                    requested: "2Gi".parse().unwrap(),
+                    volume: "pv-1".into(),
+                    ..Claim::default()
+                }
+                .into(),
+            ),
+            Object::Volume(
+                Volume {
+                    meta: meta("", "pv-1"),
+                    reclaim: reclaim.into(),
+                    ..Volume::default()
+                }
+                .into(),
+            ),
+        ]
+    };
+    for (manifests, reason) in [
+        ([pvc("1Gi"), pvc("2Gi")], "cannot be shrunk"),
+        ([Value::Null, pvc("2Gi")], "could delete data"),
+        ([pvc("2Gi"), Value::Null], "volumes keep shop/data"),
+    ] {
+        assert!(
+            take_back(manifests, live("Delete"))
+                .unwrap_err()
+                .contains(reason),
+            "{reason}"
+        );
+    }
+    let restored = take_back([pvc("2Gi"), Value::Null], live("Retain")).unwrap();
+    assert!(
+        matches!(restored.method, PatchMethod::Revert(revert) if revert.volumes[0].1 == "pv-1")
+    );
+    assert!(
+        take_back([pvc("2Gi"), Value::Null], Vec::new())
+            .unwrap()
+            .notes[0]
+            .contains("comes back empty")
+    );
+    let images = ["web:1", "web:2"].map(|image| deployment("web", &json!({"image": image})));
+    assert!(take_back(images, Vec::new()).unwrap().notes[0].contains("migrated data"));
+}

@@ -1,0 +1,87 @@
+//! Explains a sync that fails or never ends, by the check of the commit that Argo CD has.
+
+use super::{CheckReport, Checker, builds, findings::locate};
+use crate::{
+    domain::App,
+    domain::{
+        ObjectRef, Phase, SyncStatus,
+        declared::manifest::{is_rendered_as, object_of},
+    },
+    gitops::comparison::RepoDiff,
+    insight::{
+        commits::SyncDefect,
+        diagnosis::causes,
+        push::{CheckKind, ObjectResult, Repair, Severity},
+    },
+};
+
+impl Checker {
+    /// Returns what keeps the only Application of a comparison from being Synced, the worst first.
+    pub(crate) async fn sync_defects(&self, mut diff: RepoDiff, app: &App) -> Vec<SyncDefect> {
+        let mut report = CheckReport::default();
+        self.apply_build_options(&mut diff, &mut report).await;
+        builds::describe(&diff, 0, &mut report);
+        if let Some(failure) = report
+            .findings
+            .into_iter()
+            .find(|finding| finding.is_failure())
+        {
+            // If Argo CD builds it, the error is that of a local tool.
+            return Vec::from_iter(app.error().map(|_| SyncDefect {
+                app: app.reference(),
+                field: None,
+                place: failure.file.zip(failure.line),
+                cause: causes::MANIFEST_GENERATION_ERROR,
+                message: failure.message,
+                repair: None,
+            }));
+        }
+        let mut syncs = self.syncs_of(&diff);
+        let is_synced = |object: &ObjectRef| {
+            app.resources
+                .iter()
+                .any(|it| it.sync == SyncStatus::Synced && is_rendered_as(&it.reference(), object))
+        };
+        for sync in &mut syncs.all {
+            let settled = sync.after.values().filter(|it| {
+                is_synced(&object_of(it)) && it["metadata"]["ownerReferences"].is_null()
+            });
+            sync.before
+                .extend(settled.map(|it| (object_of(it), it.clone())));
+        }
+        let has_failed = app.error().is_some()
+            || app.is_retrying()
+            || app
+                .operation
+                .as_ref()
+                .is_some_and(|sync| matches!(sync.phase, Phase::Failed | Phase::Error));
+        let mut results = self.examine(&syncs).await;
+        results.retain(|it| {
+            it.is_refusal()
+                && match it.cause {
+                    Some(causes::SYNC_CHANGES_NOTHING | causes::STALE_OWNER) => !has_failed,
+                    cause => {
+                        it.severity == Severity::Critical
+                            && (cause.is_some()
+                                || matches!(it.check, CheckKind::Validation | CheckKind::DryRun))
+                    }
+                }
+        });
+        results.sort_by_key(|it| std::cmp::Reverse(it.severity));
+        let defect = |it: &ObjectResult| SyncDefect {
+            app: app.reference(),
+            place: locate(&diff, it.sync, &it.place),
+            field: Some(it.place.clone()),
+            cause: it.cause.unwrap_or(causes::MANIFEST_REFUSED),
+            message: it.message(),
+            repair: it.repair.as_ref().and(
+                results
+                    .iter()
+                    .filter(|other| other.object == it.object)
+                    .filter_map(|other| other.repair.clone())
+                    .reduce(Repair::and),
+            ),
+        };
+        results.iter().map(defect).collect()
+    }
+}
