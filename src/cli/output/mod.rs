@@ -2,6 +2,7 @@
 
 pub(super) mod alerts;
 pub(super) mod diagnosis;
+pub(crate) mod diff;
 pub(super) mod format;
 pub(super) mod listing;
 pub(super) mod policy;

@@ -6,6 +6,7 @@ use std::{path::PathBuf, time::Duration};
 
 use clap::{Args, ValueEnum};
 
+use crate::cli::output::diff::print_diff;
 use crate::{
     cli::push_hook::install,
     gitops::{CacheMode, GitError, comparison::Revisions},
@@ -103,7 +104,7 @@ pub(crate) async fn run(args: &CheckArgs, ctx: &Ctx) -> Result<Exit, Exit> {
     let (report, _) = Session::open(args, ctx).await?.check(revisions).await?;
     match args.output {
         _ if args.patch => match &report.patch {
-            Some(diff) => super::fix::print_diff(diff),
+            Some(diff) => print_diff(diff),
             None => complain!("redbutton: no finding has an automatic patch"),
         },
         Format::Text => say!("{}", report.text()),

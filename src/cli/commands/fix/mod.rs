@@ -4,8 +4,6 @@ mod change;
 mod print;
 mod problem;
 
-pub(super) use print::print_diff;
-
 use std::{num::NonZeroUsize, path::PathBuf};
 
 use clap::{Args, ValueEnum};

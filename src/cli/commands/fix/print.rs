@@ -5,6 +5,7 @@ use std::io::{self, IsTerminal, Write};
 use serde_json::{Value, json};
 
 use super::{NoPatch, takes_value};
+use crate::cli::output::diff::print_diff;
 use crate::{
     cli::output::{reads, scope::reference_json},
     domain::{
@@ -190,20 +191,6 @@ fn describe(place: &Location) -> String {
 fn print_message(message: &str) {
     let lines: Vec<_> = message.lines().map(clean).collect();
     complain!("redbutton: {}", lines.join("\n  "));
-}
-
-/// Prints a diff: byte for byte to a pipe or a file, and without control characters to a terminal.
-pub(in crate::cli) fn print_diff(diff: &str) {
-    let mut out = io::stdout().lock();
-    if out.is_terminal() {
-        for line in diff.lines() {
-            say!("{}", clean(line));
-        }
-    } else if let Err(err) = out.write_all(diff.as_bytes())
-        && err.kind() != io::ErrorKind::BrokenPipe
-    {
-        complain!("redbutton: cannot write the diff: {err}");
-    }
 }
 
 fn fix_json(

@@ -114,7 +114,7 @@ impl AppHistory {
                 }],
             )?;
         }
-        self.patch(scratch)
+        self.patch_of(scratch)
     }
 
     /// Edits one of the Application's objects, whether or not the cluster has it.
@@ -125,7 +125,7 @@ impl AppHistory {
     ) -> Result<Patch, SourceError> {
         let mut scratch = Scratch::of(self.checkout.root(), &self.branch, &self.checkouts)?;
         scratch.edit(&self.app, object, edits)?;
-        self.patch(scratch)
+        self.patch_of(scratch)
     }
 
     pub(crate) fn location(&self, (file, line): (String, usize)) -> Location {
@@ -138,7 +138,7 @@ impl AppHistory {
         }
     }
 
-    fn patch(&self, scratch: Scratch<'_>) -> Result<Patch, SourceError> {
+    fn patch_of(&self, scratch: Scratch<'_>) -> Result<Patch, SourceError> {
         let mut patch = Patch::of_files(self.location(Default::default()), scratch.into_changes())?;
         patch.blockers = [
             blockers::of_files(&self.checkout, &patch.files)?,
