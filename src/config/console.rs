@@ -14,6 +14,8 @@ pub(crate) struct ConsoleConfig {
     /// The bundled keys that `[keys]` is applied to.
     #[serde(deserialize_with = "any_case")]
     pub key_preset: KeyPreset,
+    /// Whether the terminal's title counts the incidents, and a new critical one rings and notifies. Defaults to true.
+    pub notify: Option<bool>,
 }
 
 /// A bundled set of keys.

@@ -25,6 +25,8 @@ pub const TEMPLATE: &str = r##"# Configuration of redbutton. Every setting is op
 #: first-view = "overview"
 # default, or k9s: s is shell, d describes, l shows logs and q goes back. [keys] applies on top.
 #: key-preset = "default"
+# Count the incidents in the terminal's title, and ring and notify for a new critical one.
+#: notify = true
 
 #: [kube]
 # Namespaces to try if you do not have permission to list cluster-wide.

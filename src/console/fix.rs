@@ -1,4 +1,4 @@
-//! Runs the jobs of the fix screen, and looks up the files for "Git way" lines.
+//! Runs the jobs of the fix screen, and looks up the files for "In Git" lines.
 
 use std::sync::Arc;
 
@@ -10,10 +10,7 @@ use super::{
 };
 use crate::{
     config::ConfigError,
-    domain::{
-        LogBook, Time,
-        edit::{PatchMethod, Proposal},
-    },
+    domain::{LogBook, Time, edit::Proposal},
     insight::diagnosis::{Conclusion, DiagnosisInput},
     inventory::Inventory,
     redbutton::{
@@ -64,7 +61,7 @@ impl FixWorker {
         self.reply(Event::Fix(FixReply { id, result })).await;
     }
 
-    /// Replies with the "Git way" lines for the dialog with this ID.
+    /// Replies with the "In Git" lines for the dialog with this ID.
     pub(super) async fn locate(self, id: u64, inventory: Box<Inventory>, ways: Vec<GitWay>) {
         let found = git_way::look_up(&self.ctx, self.reader.clone(), &inventory, &ways).await;
         self.reply(Event::GitWays(id, found)).await;
@@ -244,7 +241,7 @@ impl FixWorker {
         Err(err.into())
     }
 
-    /// Whether the fix for a problem changes or names a file.
+    /// Whether a problem has a patch, a choice of them, or a file to edit.
     async fn has_file(
         &self,
         fixer: &Fixer,
@@ -252,16 +249,17 @@ impl FixWorker {
         subject: &FixSubject,
         now: Time,
     ) -> bool {
-        if !fixer.has_checkouts() {
-            return false;
-        }
         let runbooks = self.runbooks.clone().await;
-        let place = match fixer.propose(inventory, &runbooks, subject, now).await {
-            Ok(proposal) if proposal.method != PatchMethod::Trace => return true,
-            Ok(proposal) => fixer.place_of(inventory, &proposal).await,
-            Err(error) => fixer.place_to_edit(inventory, subject, &error).await,
-        };
-        place.is_some()
+        match fixer.propose(inventory, &runbooks, subject, now).await {
+            Ok(_) => true,
+            Err(error) => {
+                !error.options().is_empty()
+                    || fixer
+                        .place_to_edit(inventory, subject, &error)
+                        .await
+                        .is_some()
+            }
+        }
     }
 
     /// Lets the user edit a copy of the patched file. The checkout stays as it is.

@@ -14,6 +14,7 @@ mod logs;
 mod objects;
 mod operation;
 mod reads;
+mod recent;
 mod requests;
 mod resources;
 mod reveal;
@@ -102,7 +103,9 @@ pub(crate) async fn run(
         Ok(opened) => opened,
         Err(exit) => return exit,
     };
-    let app = app.with_zone(TimeZone::try_system().unwrap_or(TimeZone::UTC));
+    let mut app = app.with_zone(TimeZone::try_system().unwrap_or(TimeZone::UTC));
+    app.has_assistant = sections.assistant.is_some();
+    app.announces = app.is_live() && sections.console.notify.unwrap_or(true);
     // the first login has the terminal before the console takes it
     session.wait_for_plugin().await;
     if let Some(view) = view

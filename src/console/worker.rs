@@ -264,6 +264,12 @@ impl Worker {
             }
             Job::Record(record) => writes::record(self.journal(), record, ui).await,
             Job::Totals(job) => self.session.read(job.run(ui)),
+            Job::StoreIncidents(server, log) => drop(tokio::spawn(super::recent::store_incidents(
+                ctx, server, log, ui,
+            ))),
+            Job::CommitSubjects(commits) => self
+                .session
+                .read(super::recent::read_subjects(ctx, commits, ui)),
             // a context switch must not interrupt a write
             Job::Fix(request) if request.is_write() => {
                 drop(tokio::spawn(self.fixes().serve(request)))

@@ -112,6 +112,32 @@ impl Checkouts {
         is_clone.then_some(checkout)
     }
 
+    /// Returns the subject of a commit, from any checkout that has it.
+    pub(crate) fn subject_of(&self, commit: &str) -> Option<String> {
+        let mut dirs = self
+            .configured
+            .iter()
+            .map(|(_, dir)| dir)
+            .chain(&self.current);
+        let dir = dirs.find(|dir| Checkout::at(dir).has_commit(commit))?;
+        Some(
+            super::git::run(
+                dir,
+                &[
+                    "log",
+                    "-1",
+                    "--no-show-signature",
+                    "--format=%s",
+                    commit,
+                    "--",
+                ],
+            )
+            .ok()?
+            .trim()
+            .into(),
+        )
+    }
+
     /// Returns the checkouts to search for an object that has no Application. One that cannot be
     /// opened is an error only if no other can.
     pub(super) fn searchable(&self) -> Result<Vec<Checkout>, GitError> {

@@ -1,4 +1,4 @@
-//! Completes the "Git way" lines of a plan with the repository, the file, the line and the value there.
+//! Completes the "In Git" lines of a plan with the repository, the file, the line and the value there.
 
 use futures::future::join_all;
 

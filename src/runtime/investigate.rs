@@ -242,5 +242,10 @@ pub(crate) async fn scan(
             scan.add_trace(&found.subject, &trace, runbooks, snapshot.now);
         }
     }
+    super::incident_log::of(ctx, &snapshot.inventory).mark_snoozed(
+        &mut scan.incidents,
+        &snapshot.inventory,
+        snapshot.now,
+    );
     scan.into()
 }

@@ -52,7 +52,7 @@ pub(super) fn record(record: &Record, result: &ChangeResult<'_>) -> String {
         ("impact", &impact),
         ("unknown", &with_prefix(UNKNOWN)),
         ("dry run", std::slice::from_ref(&record.dry_run)),
-        ("Git way", &with_prefix(GIT_WAY)),
+        ("in Git", &with_prefix(GIT_WAY)),
         ("typed", std::slice::from_ref(&record.overridden)),
     ] {
         push_field(&mut page, label, lines);
@@ -116,7 +116,7 @@ mod tests {
              · Argo CD app media-stack manages this: self-heal reverts the\n              \
              number of replicas\n  \
              unknown   disruption budgets could not be read\n  \
-             Git way   change it in apps/media\n"
+             in Git    change it in apps/media\n"
         );
     }
 }

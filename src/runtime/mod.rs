@@ -15,6 +15,7 @@ pub(crate) mod file_error;
 pub(crate) mod fix;
 pub(crate) mod git_way;
 pub(crate) mod guest_shell;
+pub(crate) mod incident_log;
 pub(crate) mod investigate;
 pub(crate) mod journal;
 mod journal_format;

@@ -17,6 +17,7 @@ use super::{
     diagnosis::{scan_state::ScanState, state::Guide},
     fix::state::Fix,
     forwards::state::Forward,
+    incidents::Tracker,
     interactive::state::Interactive,
     keymap::Keymap,
     memory::state::{Memory, SortOrder},
@@ -34,8 +35,9 @@ use super::{
     theme::Theme,
     totals::{Totals, TotalsJob},
 };
+use crate::insight::timeline::ChangeKind;
 use crate::{
-    domain::{CompactSort, ObjectRef, Profile, Time},
+    domain::{CompactSort, ObjectRef, Profile, Text, Time},
     insight::{
         alerts::Alerts,
         incidents::SharedScan,
@@ -127,6 +129,12 @@ pub struct App {
     /// Minutes that a broken glass stays open.
     pub(super) glass_minutes: u16,
     pub(super) scans: ScanState,
+    pub(super) incidents: Tracker,
+    /// The subjects of the synced commits that were looked up; empty if no checkout has the commit.
+    pub(super) commit_subjects: BTreeMap<Text, String>,
+    /// Whether the terminal is told of the incidents.
+    pub(crate) announces: bool,
+    pub(crate) has_assistant: bool,
     /// The fixes that are shown, and those that are committed and still followed, by ID.
     pub(super) fixes: BTreeMap<u64, Fix>,
     /// The repositories whose checkout the user declined to name. They outlive a context switch.
@@ -234,6 +242,10 @@ impl App {
             has_progress_log: false,
             glass_minutes: 15,
             scans: ScanState::default(),
+            incidents: Tracker::default(),
+            commit_subjects: BTreeMap::new(),
+            announces: false,
+            has_assistant: false,
             fixes: BTreeMap::new(),
             declined_checkouts: Vec::new(),
             questions: BTreeMap::new(),
@@ -489,6 +501,25 @@ impl App {
         // a change that concerns several objects is listed once
         changes.compact_sort_by(|a, b| (a.at, &a.object, &a.what).cmp(&(b.at, &b.object, &b.what)));
         changes.dedup();
+        // So is a commit that several Applications have synced.
+        let mut syncs = BTreeMap::<String, usize>::new();
+        changes.retain(|change| {
+            !scope.is_empty()
+                || change.kind != ChangeKind::Sync
+                || *syncs
+                    .entry(change.what.clone())
+                    .and_modify(|others| *others += 1)
+                    .or_default()
+                    == 0
+        });
+        for change in changes
+            .iter_mut()
+            .filter(|change| change.kind == ChangeKind::Sync)
+        {
+            if let Some(others @ 1..) = syncs.get(&change.what).copied() {
+                change.what += &format!(", and {}", crate::domain::counted(others, "other sync"));
+            }
+        }
         self.derived.changes = changes.into_iter().map(Arc::new).collect();
         self.derived.changes_of = Some(inputs);
     }

@@ -21,7 +21,12 @@ use super::{
 };
 use crate::{
     domain::{AppDetails, ObjectRef, Profile, Text, Time},
-    insight::{evidence::EvidenceBundle, incidents::SharedScan, policy, timeline::TimedChange},
+    insight::{
+        evidence::EvidenceBundle,
+        incidents::{SharedScan, life::IncidentLog},
+        policy,
+        timeline::TimedChange,
+    },
     inventory::{Inventory, Keeping, MonitoringUpdate, Supplement, Update},
     journal::{Record, Registry},
     redbutton::{
@@ -128,10 +133,14 @@ pub(crate) enum Job {
     /// Acknowledge a context switch. All earlier jobs refer to the previous context.
     AcknowledgeSwitch,
     Totals(Box<TotalsJob>),
+    /// Merge the incidents with those stored for this API server.
+    StoreIncidents(Text, Box<IncidentLog>),
+    /// Look up the subjects of these commits.
+    CommitSubjects(Vec<Text>),
     /// A request about the question with this ID.
     Assistant(u64, AssistantRequest),
     Fix(FixRequest),
-    /// Look up the files for the "Git way" lines of the dialog with this ID.
+    /// Look up the files for the "In Git" lines of the dialog with this ID.
     GitWays(u64, Box<Inventory>, Vec<GitWay>),
     /// Plan the typed push of the dialog with this ID.
     PlanPush(u64, Box<Inventory>, Box<Judgement>),
@@ -196,6 +205,8 @@ impl Job {
             | Self::Save(..)
             | Self::SwitchContext(_)
             | Self::AcknowledgeSwitch
+            | Self::StoreIncidents(..)
+            | Self::CommitSubjects(_)
             | Self::Totals(_) => return None,
             Self::Assistant(id, _) => Event::Assistant(id, AssistantReply::Failed(reason.into())),
             Self::Fix(request) => Event::Fix(request.refuse(reason)),
@@ -279,7 +290,7 @@ pub(crate) enum Event {
     Handover(Box<Handover>),
     Assistant(u64, AssistantReply),
     Fix(FixReply),
-    /// The texts of the "Git way" lines.
+    /// The texts of the "In Git" lines.
     GitWays(u64, Vec<GitLookup>),
     /// The assessment of a typed push; `None` if the request was refused.
     PushPlanned(u64, Option<Assessment>),
@@ -299,6 +310,9 @@ pub(crate) enum Event {
     Reveal(u64, RevealReply),
     Interactive(InteractiveReply),
     Totals(Box<Totals>),
+    /// The stored incidents, and why they could not be written.
+    StoredIncidents(Box<IncidentLog>, Option<String>),
+    CommitSubjects(Vec<(Text, String)>),
     /// The PVs whose manifests are in the journal.
     SavedVolumes(Vec<SavedVolume>),
     /// An update from Prometheus or Alertmanager.
@@ -339,6 +353,8 @@ impl Event {
                 | Self::LogEnd(..)
                 | Self::Progress(..)
                 | Self::SavedVolumes(_)
+                | Self::StoredIncidents(..)
+                | Self::CommitSubjects(_)
                 | Self::Totals(_)
                 | Self::Monitoring(_)
                 | Self::Scanned(..)
@@ -392,6 +408,8 @@ impl Event {
             | Self::LogRefused(..)
             | Self::Reveal(..)
             | Self::SavedVolumes(_)
+            | Self::StoredIncidents(..)
+            | Self::CommitSubjects(_)
             | Self::Totals(_)
             | Self::Monitoring(_)
             | Self::Keeping(_)

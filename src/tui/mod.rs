@@ -11,6 +11,7 @@ mod diagnosis;
 mod edit;
 mod fix;
 mod forwards;
+mod incidents;
 mod interactive;
 mod keymap;
 mod kinds;

@@ -110,7 +110,10 @@ pub(super) fn zoom(app: &mut App, pane: usize) {
         app.pane = pane;
     }
     close_screens(app);
-    open_view(app, view);
+    match view {
+        TableId::Nodes => capacity::refresh::open(app),
+        view => open_view(app, view),
+    }
 }
 
 /// Returns to the overview. The screens of running commands stay: closing one would stop its

@@ -10,11 +10,12 @@ use super::{
     chrome::{command_bar, help, picker, state::InputKind},
     detail::line::DetailLine,
     diagnosis::{
-        rescue::Rescue,
         scan::{self, apply_scan, diagnose, scan_if_due},
         scan_state::ScanState,
+        steps,
     },
     edit, fix, forwards,
+    incidents::{history, paused, snooze, tracker},
     interactive::{self, state::Purpose},
     keymap::{action::Act, habits},
     kinds::argocd::details::status_key,
@@ -89,6 +90,7 @@ pub(super) fn on_event(app: &mut App, event: Event) {
             app.tray.sweep(now);
             reveal::update::hide_if_glass_closed(app);
             what_if::refresh(app);
+            tracker::on_tick(app);
             scan_if_due(app);
             fix::update::observe(app);
             assistant::update::observe(app);
@@ -113,9 +115,11 @@ pub(super) fn on_event(app: &mut App, event: Event) {
         Event::AppDetails(object, response) => on_app_details(app, &object, &response),
         Event::LogPart(id, part) => {
             interactive::playbook::on_output(app, id, &part);
+            steps::on_output(app, id, &part);
             pager::logs::on_part(app, id, &part);
         }
         Event::LogEnd(id, reason) => {
+            steps::on_end(app, id, reason.is_some());
             pager::logs::on_end(app, id, reason);
             pager::logs::sync(app);
         }
@@ -149,6 +153,8 @@ pub(super) fn on_event(app: &mut App, event: Event) {
         Event::LogRefused(id, reason) => pager::logs::on_end(app, id, Some(reason)),
         Event::Interactive(reply) => interactive::on_reply(app, reply),
         Event::SavedVolumes(saved) => app.saved_volumes = saved,
+        Event::StoredIncidents(log, failure) => tracker::on_stored(app, *log, failure),
+        Event::CommitSubjects(subjects) => app.commit_subjects.extend(subjects),
         Event::Totals(totals) => app.set_totals(*totals),
         Event::Monitoring(update) => {
             app.inventory.apply_monitoring(update);
@@ -229,6 +235,7 @@ fn switch_context(app: &mut App, next: ContextSwitch) {
     memory::enter_context(app, &next.context);
     app.derived = Derived::default();
     app.scans = ScanState::default();
+    app.incidents = Default::default();
     app.actions.clear();
     app.fixes.clear();
     app.questions.clear();
@@ -254,6 +261,7 @@ fn on_key(app: &mut App, key: KeyEvent) {
         app.outbox.push(Job::Quit);
         return;
     }
+    tracker::on_key(app);
     let bound = app.keys.act(key, key_scope(app));
     // a dialog or an input line may need any other key that the user has chosen for this
     let is_ctrl_z = (key.code, key.modifiers) == (KeyCode::Char('z'), KeyModifiers::CONTROL);
@@ -290,6 +298,7 @@ fn perform(app: &mut App, act: Act) {
     if alerts::keys::perform(app, act)
         || assistant::keys::perform(app, act)
         || capacity::keys::perform(app, act)
+        || steps::perform(app, act)
         || pager::input::perform(app, act)
     {
         return;
@@ -320,10 +329,7 @@ fn perform(app: &mut App, act: Act) {
         Act::Describe => navigation::describe(app),
         Act::Pods => navigation::open_pods(app),
         Act::Diagnose => diagnose(app),
-        Act::Fix => match Rescue::selected(app) {
-            Some(rescue) => rescue.begin(app),
-            None => fix::update::open(app),
-        },
+        Act::Fix => steps::fix(app),
         Act::FixValue
         | Act::FixEdit
         | Act::FixFetch
@@ -332,6 +338,9 @@ fn perform(app: &mut App, act: Act) {
         | Act::FixRefresh
         | Act::FixSync => fix::keys::perform(app, act),
         Act::Timeline => scan::open_timeline(app),
+        Act::Snooze => snooze::toggle(app),
+        Act::History => history::open(app),
+        Act::Restore => paused::restore(app),
         Act::WhatIf => what_if::open(app),
         Act::Policy => navigation::open_view(app, TableId::Findings),
         Act::Change => open_action_menu(app),

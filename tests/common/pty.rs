@@ -86,7 +86,7 @@ const UNREAD: &str = " still to read";
 /// Returns whether the confirmation dialog accepts input yet.
 pub fn is_answerable(text: &str) -> bool {
     [
-        "then press enter",
+        "type it to confirm",
         "press enter to confirm",
         "press y to confirm",
         UNREAD,
@@ -333,7 +333,10 @@ impl Screen {
         self.send(&format!(":{view}\r"));
         // The previous table may still be on screen, with its filter.
         self.wait_until("a table without a filter", |text| {
-            text.contains("/ filter") && !text.contains(" · /")
+            // At 80 columns, the incidents have no room for the filter's hint.
+            let is_table =
+                text.contains("/ filter") || (view == "incidents" && text.contains("╭ incidents"));
+            is_table && !text.contains(" · /")
         });
         self.send(&format!("/{filter}\r"));
         // Check the title once the filter is complete: the details of another row also contain

@@ -75,7 +75,7 @@ pub(crate) fn text(diagnosis: &Diagnosis, inventory: &Inventory, fix_hint: Optio
                 out.push_str(&format!("   $ {}\n", clean(line)));
             }
             for line in &cause.seen {
-                out.push_str(&format!("   seen before: {}\n", clean(line)));
+                out.push_str(&format!("   known issue: {}\n", clean(line)));
             }
         }
     }

@@ -340,7 +340,10 @@ pub(super) async fn run_scan(
             let answers = match tokio::time::timeout(wait, &mut fetching).await {
                 Ok(answers) => answers,
                 Err(_) => {
-                    let mut early = scan.clone();
+                    let mut early = SharedScan {
+                        is_early: true,
+                        ..scan.clone()
+                    };
                     traces.add_to(&mut early, &request, || None);
                     show(early, pause).await;
                     fetching.await

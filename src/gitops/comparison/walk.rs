@@ -8,6 +8,7 @@ use super::{
     sets,
     tree::{Tree, Version},
 };
+use crate::domain::json::items;
 use crate::{
     domain::{
         declared::{
@@ -345,10 +346,17 @@ impl RepoDiff {
             )
         };
         if synced.is_empty() || !synced.bytes().all(|byte| byte.is_ascii_hexdigit()) {
-            return Ok(Some([
-                Err(BuildError::Unknown("Argo CD has compared no commit".into())),
-                after(),
-            ]));
+            // What builds neither there nor here syncs nothing, unless the change reaches it.
+            let has_error = items(&app.old["status"]["conditions"])
+                .iter()
+                .any(|it| it["type"] == "ComparisonError");
+            return Ok(match after() {
+                Err(BuildError::Fails(_)) if has_error && app.builds.is_none() => None,
+                after => Some([
+                    Err(BuildError::Unknown("Argo CD has compared no commit".into())),
+                    after,
+                ]),
+            });
         }
         let compared = Version::Commit(synced.clone());
         let is_behind =

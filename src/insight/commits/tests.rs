@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::*;
 use crate::{
     domain::{
-        Claim, Event, Key, Kind, Meta, Object, ObjectRef, Time, Volume,
+        Claim, Freshness, Key, Kind, Meta, Object, ObjectRef, Time, Volume,
         declared::manifest::{Rendered, object_of},
         edit::{PatchMethod, Proposal},
     },
@@ -14,7 +14,7 @@ use crate::{
         fix::for_commit,
         push::future::empty_cluster,
     },
-    inventory::{Freshness, Update},
+    inventory::Update,
 };
 
 fn at(minutes: i64) -> Time {

@@ -22,11 +22,13 @@ pub(crate) enum NoFix {
         options: Vec<Proposal>,
     },
     /// No edit is known for this kind of problem.
-    #[error("no edit is known for {id}: {step}")]
+    #[error("no automatic patch for {id}: {step}")]
     NoEdit { id: String, step: String },
     /// The object has the proposed values already.
     #[error("{} already has the values that would be proposed: wait for the change to take effect", .0.short())]
     AlreadyApplied(ObjectRef),
+    #[error("it is recovering: the cause is gone, and the pod is ready")]
+    Recovering,
     /// The manifest is not available.
     #[error("the manifest of {} could not be read", .0.short())]
     Unreadable(ObjectRef),

@@ -109,7 +109,7 @@ const GUESS: &str = "The limit is a guess";
 /// Returns the note that a container's new limit is a guess. A value from the user removes it.
 pub(super) fn guess_note(label: &str) -> String {
     format!(
-        "{GUESS}, because no usage data shows how much {label} needs: watch it after the sync, or choose another value."
+        "{GUESS}, because the true peak of {label} is unknown: watch it after the sync, or choose another value."
     )
 }
 

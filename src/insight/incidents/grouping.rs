@@ -382,16 +382,19 @@ impl Group {
     }
 }
 
-/// The title of a cause. It says so if the cause shows only in the log of a container that ended,
-/// and the pod is ready again: the cause may be gone.
-fn title(inventory: &Inventory, cause: &Cause) -> String {
+/// Whether a cause shows only in the log of a container that ended, and the pod is ready again.
+pub(super) fn is_past(inventory: &Inventory, cause: &Cause) -> bool {
     let logs = || cause.evidence.iter().filter_map(|it| it.log.as_ref());
-    let is_past = logs().next().is_some_and(|first| {
+    logs().next().is_some_and(|first| {
         let pod = inventory.pods.find(&first.namespace, &first.pod);
         pod.is_some_and(|pod| pod.is_ready())
             && logs().all(|log| log.previous || log.pod != first.pod)
-    });
-    match is_past {
+    })
+}
+
+/// The title of a cause, which says so if the cause may be gone.
+fn title(inventory: &Inventory, cause: &Cause) -> String {
+    match is_past(inventory, cause) {
         true => format!("{} (at the last crash; ready now)", cause.title),
         false => cause.title.clone(),
     }

@@ -4,6 +4,7 @@ mod cache;
 mod candidates;
 mod coverage;
 mod grouping;
+pub(crate) mod life;
 mod pacing;
 mod provider;
 mod reconcile;

@@ -23,6 +23,8 @@ pub(crate) struct SharedScan {
     pub unknown: Vec<ObjectRef>,
     /// Whether some changes were left for a later scan.
     pub is_behind: bool,
+    /// Whether its logs are still being fetched, so that its causes may change.
+    pub is_early: bool,
     /// The time from its start until some of its evidence is to be read again.
     pub next_read: Option<std::time::Duration>,
     /// The number of objects with a symptom that wait for their first diagnosis.

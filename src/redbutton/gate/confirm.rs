@@ -8,7 +8,9 @@ use super::{
 use crate::{
     domain::Time,
     journal::{EntryKind, Record},
-    redbutton::{DryRun, Glass, ImpactLine, OperationPlan, command::TypedCommand, git::GitPlan},
+    redbutton::{
+        DryRun, Glass, ImpactLine, OperationPlan, Tier, command::TypedCommand, git::GitPlan,
+    },
 };
 
 /// The reason why a plan cannot be confirmed.
@@ -129,7 +131,14 @@ impl<W> Change<W> {
         }
         let (summary, needs, work) = self.into_parts();
         let given = match answer.origin {
-            Origin::Console(_) if summary.is_read_only => "",
+            // The glass was not broken for a commit or an ordinary push.
+            Origin::Console(_)
+                if summary.is_read_only
+                    || matches!(summary.route, Route::Checkout | Route::Push)
+                        && summary.tier < Tier::Destroy =>
+            {
+                ""
+            }
             Origin::Console(glass) => glass.reason_for(&summary.context, answer.now),
             Origin::Subcommand(reason) => reason,
         };

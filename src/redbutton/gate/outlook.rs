@@ -57,7 +57,7 @@ impl Topic {
             Self::Impact => "Impact",
             Self::Fields => "Fields",
             Self::Undo => "Undo",
-            Self::Git => "Git way",
+            Self::Git => "In Git",
             Self::Command => "Command",
             Self::Scope => "Scope",
             Self::Details => "Details",
@@ -225,6 +225,7 @@ impl Summary {
             Loss::Nothing if self.is_uncertain || has(Unknown) => {
                 (Plain, "nothing is known to be deleted")
             }
+            Loss::Nothing if !impact.is_empty() => return None,
             Loss::Nothing => (Plain, "nothing is deleted"),
         };
         Some(Statement::new(level, text))

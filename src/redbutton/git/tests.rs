@@ -303,7 +303,7 @@ async fn files_edited_by_hand_are_committed_as_they_are_if_they_parse() {
     let secret = fixture.fix.edited("a.yaml", "password: Xk29-fq81-Lm40\n");
     assert!(matches!(secret, Err(GitChangeError::Edit(_))));
     let invalid = fixture.fix.edited("a.yaml", "a: [\n").unwrap();
-    assert!(invalid.patch.blockers[0].contains("not valid YAML"));
+    assert!(invalid.patch.failures[0].contains("not valid YAML"));
     fixture.fix = invalid.edited("a.yaml", "a: 3\n").unwrap();
     assert!(fixture.make(GitChange::Commit).await.starts_with("done"));
     assert_eq!(fixture.git(&["show", "HEAD:a.yaml"]), "a: 3");

@@ -415,3 +415,14 @@ impl OperationPlan {
         self.impact.retain(|line| texts.insert(line.text.clone()));
     }
 }
+
+impl OperationPlan {
+    /// Returns an Application whose self-heal reverts a changed field.
+    pub(crate) fn self_healing_app(&self) -> Option<&ObjectRef> {
+        self.details
+            .self_heal_apps
+            .values()
+            .next()
+            .filter(|_| !self.operation.deletes_target())
+    }
+}

@@ -54,8 +54,7 @@ impl Stakes {
 }
 
 pub(in crate::redbutton) const IRREVERSIBLE: &str = "this cannot be undone";
-pub(in crate::redbutton) const POD_STATE: &str =
-    "the old pods lose their memory and temporary files";
+
 pub(in crate::redbutton) const GUEST_STATE: &str =
     "unsaved work in its programs is lost; persistent disks stay";
 pub(in crate::redbutton) const REBOOTS: &str = "nothing needs undoing: it comes back by itself";

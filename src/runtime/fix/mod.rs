@@ -140,6 +140,7 @@ impl Fixer {
             None => edits.await,
         };
         let (first, second) = match (own, revert, &trace.gap) {
+            (Err(err @ FixError::NoFix(NoFix::Recovering)), ..) => return Err(err),
             (_, Some(revert), _) if is_removal => (revert?, None),
             (Ok(own), revert, _) => (own, revert.and_then(Result::ok)),
 

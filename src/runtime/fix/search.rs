@@ -49,6 +49,12 @@ pub(super) fn search(
         let Some(link) = link_of(history, commit, wanted, &head, deployed)? else {
             continue;
         };
+        // Everything that fails was added once. That must not outrank a later change to it.
+        let only_adds = link.strength == Strength::Named
+            && link.fields.iter().all(|(_, path)| path.0.is_empty());
+        if only_adds && !linked.is_empty() {
+            break;
+        }
         let is_settled =
             link.strength == Strength::Proven || link.strength == Strength::Named && !may_miss;
         linked.push((commit, link, deployed));

@@ -25,7 +25,7 @@ fn node_heading(profile: &Profile) -> String {
 }
 
 fn percent(share: Option<f64>) -> String {
-    share.map_or_else(|| "-".into(), |share| format!("{:.0} %", share * 100.0))
+    share.map_or_else(|| "-".into(), |share| format!("{:.0}%", share * 100.0))
 }
 
 fn size(amount: Quantity) -> String {

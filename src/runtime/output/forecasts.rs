@@ -63,7 +63,7 @@ impl Forecasts {
         let mut lines = Vec::new();
         for one in dated {
             let percent = one.share() * 100.0;
-            let text = format!("{}: {percent:.0} % used, {}", one.store, one.describe());
+            let text = format!("{}: {percent:.0}% used, {}", one.store, one.describe());
             let fill = Level::of(Some(one.share()), self.thresholds.0, self.thresholds.1);
             lines.push((one.level().max(fill), text, Some(one)));
         }
@@ -164,8 +164,8 @@ mod tests {
         assert_eq!(
             forecasts(Some("shop")).text(),
             "
-▲ PVC shop/db: 70 % used, full in 3 days, on 2026-11-23, at 10 Gi a day (Prometheus, last 7d)
-● PVC shop/uploads: 40 % used, full in 20 days, on 2026-12-10, at 3 Gi a day (Prometheus, last 7d)
+▲ PVC shop/db: 70% used, full in 3 days, on 2026-11-23, at 10 Gi a day (Prometheus, last 7d)
+● PVC shop/uploads: 40% used, full in 20 days, on 2026-12-10, at 3 Gi a day (Prometheus, last 7d)
 ● 1 PVC or pool: not filling (Prometheus, last 7d)
 "
         );

@@ -10,7 +10,7 @@ use crate::{
     tui::{
         app::{App, Screen},
         channel::Job,
-        diagnosis::scan::follow_incident,
+        incidents::tracker,
         keymap::action::Act,
         selection::current,
     },
@@ -147,7 +147,8 @@ pub(crate) fn observe(app: &mut App) {
     let mut finished = Vec::new();
     for (id, mut question) in std::mem::take(&mut app.questions) {
         if !question.is_resolved {
-            question.is_resolved = follow_incident(&mut question.incident, app) == Some(true);
+            question.is_resolved =
+                tracker::is_resolved(question.incident.as_ref(), app) == Some(true);
             if let (None, Some(incident)) = (question.obstacle_to_learning(), &question.incident) {
                 let (title, key) = (&incident.title, app.keys.key(Act::Learn));
                 let offer = "saves the model's suggestion as a draft runbook";

@@ -96,7 +96,7 @@ fn nodes(overview: &CapacityOverview, profile: &Profile) -> Section {
         Column::new("used", "CPU used", 2),
         Column::new("limits", "CPU limits", 4),
         Column::new("Memory requested", "memory requested", 0),
-        Column::new("amount", "memory", 3),
+        Column::new("size", "memory", 3),
         Column::new("used", "memory used", 2),
         Column::new("limits", "memory limits", 4),
         Column::new("Pods", "pods", 1),
@@ -191,7 +191,7 @@ fn losses(overview: &CapacityOverview, profile: &Profile) -> Section {
 fn classes(classes: &[ClassUse], bounds: &Thresholds) -> Section {
     let columns = vec![
         Column::new("In use", "in use", 0),
-        Column::new("amount", "in use", 1),
+        Column::new("size", "in use", 1),
         Column::new("PVCs", "PVCs", 2),
         Column::new("pending", "pending", 0),
         Column::new("Modes", "modes", 3),

@@ -1,6 +1,6 @@
 //! The input line: a filter, a search, or a command with completion and history.
 
-use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
+use crossterm::event::{KeyCode, KeyEvent};
 use ratatui::{
     Frame,
     layout::Rect,
@@ -33,13 +33,13 @@ use crate::{
             id::TableId,
             update::{edit_filter, set_filter, set_namespace},
         },
-        widgets::entry,
+        widgets::{Caret, entry},
     },
 };
 
 /// Command-bar words that do not open a table.
-const COMMANDS: [&str; 9] = [
-    "ns", "ctx", "capacity", "logs", "journal", "forwards", "requests", "help", "quit",
+const COMMANDS: [&str; 10] = [
+    "ns", "ctx", "capacity", "logs", "journal", "history", "forwards", "requests", "help", "quit",
 ];
 
 /// Opens the input line.
@@ -53,6 +53,7 @@ pub(crate) fn begin(app: &mut App, kind: InputKind) {
     app.input = Some(Input {
         kind,
         text,
+        caret: Caret::default(),
         completed: None,
         recalled: None,
     });
@@ -76,9 +77,12 @@ pub(crate) fn key(app: &mut App, key: KeyEvent) {
     let Some(input) = &mut app.input else {
         return;
     };
-    let plain = !key
-        .modifiers
-        .intersects(KeyModifiers::CONTROL | KeyModifiers::ALT);
+    if matches!(
+        key.code,
+        KeyCode::Tab | KeyCode::BackTab | KeyCode::Up | KeyCode::Down
+    ) {
+        input.caret = Caret::default();
+    }
     match key.code {
         KeyCode::Esc => cancel(app),
         KeyCode::Enter => finish(app),
@@ -86,26 +90,8 @@ pub(crate) fn key(app: &mut App, key: KeyEvent) {
         KeyCode::BackTab => complete(app, false),
         KeyCode::Up => recall(app, true),
         KeyCode::Down => recall(app, false),
-        KeyCode::Backspace => {
-            if input.text.pop().is_none() {
-                app.input = None;
-            } else {
-                on_edit(app);
-            }
-        }
-        KeyCode::Char(letter) if plain => {
-            input.text.push(letter);
-            on_edit(app);
-        }
-        KeyCode::Char('u') => {
-            input.text.clear();
-            on_edit(app);
-        }
-        KeyCode::Char('w') => {
-            let kept = input.text.trim_end().rfind(' ').map_or(0, |at| at + 1);
-            input.text.truncate(kept);
-            on_edit(app);
-        }
+        KeyCode::Backspace if input.text.is_empty() => app.input = None,
+        _ if input.caret.edit(&mut input.text, key) => on_edit(app),
         _ => {}
     }
 }
@@ -114,13 +100,14 @@ pub(crate) fn key(app: &mut App, key: KeyEvent) {
 /// Enter cannot run the start of a command.
 pub(crate) fn paste(app: &mut App, text: &str) {
     let Some(input) = &mut app.input else { return };
+    let (before, after) = input.caret.split(&input.text);
     let joined = match input.kind {
-        InputKind::Command => paste::into_command(&input.text, text),
-        _ => paste::into_text(&input.text, text),
+        InputKind::Command => paste::into_command(before, text),
+        _ => paste::into_text(before, text),
     };
     match joined {
         Ok(line) => {
-            input.text = line;
+            input.text = line + after;
             on_edit(app);
         }
         Err(err) => {
@@ -316,6 +303,7 @@ pub(crate) fn command(app: &mut App, line: &str) {
         ("logs" | "log", _) => logs::command::run(app, rest),
         ("capacity", "") => capacity::refresh::open(app),
         ("capacity", _) => app.notify(":capacity takes no arguments"),
+        ("history", _) => crate::tui::incidents::history::open(app),
         ("journal", _) => journal::open(app, None),
         ("forwards" | "pf", _) => forwards::list::open(app),
         ("requests", _) => requests::list::open(app),
@@ -354,7 +342,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, last: Rect, app: &App) {
     let mark = Span::styled(mark, app.theme.accent());
     // a pasted command can have line breaks between quotes
     let text = input.text.replace('\n', "↵");
-    let typed = (text.as_str(), Some(usize::MAX));
+    let typed = (text.as_str(), Some(input.caret.position(&text)));
     let width = usize::from(last.width);
     let lines = entry(&app.theme, mark, typed, app.theme.text(), width);
     let line = draw_upwards(frame, last, app, lines);

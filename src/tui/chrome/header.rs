@@ -31,7 +31,7 @@ const NAME_WIDTH: usize = 11;
 const MAX_NAMESPACE_WIDTH: usize = 30;
 /// Width to which the namespace indicator shrinks, to leave room for the incident counts.
 const MIN_NAMESPACE_WIDTH: usize = 10;
-const GLASS_CLOSED: &str = "⊘ glass closed ";
+const GLASS_CLOSED: &str = "▣ glass closed ";
 
 pub(crate) fn header(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let width = usize::from(area.width);
@@ -250,11 +250,14 @@ fn lock(app: &App) -> Part {
 fn incident_counts(app: &App, long: bool) -> Vec<Part> {
     let theme = &app.theme;
     let counts = overview::incident_counts(app);
-    let mut parts = vec![match counts {
-        None => ("✖ ? broken".to_owned(), theme.dim()),
-        Some((0, _)) => ("✖ 0 broken".to_owned(), theme.dim()),
-        Some((broken, _)) => (format!("✖ {broken} broken"), theme.broken()),
-    }];
+    let mut parts = Vec::from_iter(match counts {
+        None => Some((format!("? {}", overview::summary(app)), theme.dim())),
+        Some((0, 0)) if app.incidents.log.open().next().is_none() => {
+            Some(("● all clear".to_owned(), theme.good()))
+        }
+        Some((0, _)) => None,
+        Some((critical, _)) => Some((format!("✖ {critical} critical"), theme.broken())),
+    });
     if let Some((_, warnings @ 1..)) = counts {
         let text = match long {
             true => counted(warnings, "warning"),
@@ -262,6 +265,8 @@ fn incident_counts(app: &App, long: bool) -> Vec<Part> {
         };
         parts.push((format!("▲ {text}"), theme.warning()));
     }
+    let snoozed = app.incidents.snoozed(app.now).count();
+    parts.extend((snoozed > 0).then(|| (format!("z {snoozed} snoozed"), theme.dim())));
     parts.extend(overview::Elsewhere::of(app).map(|found| found.label(theme, long)));
     parts
 }
@@ -307,7 +312,7 @@ fn shares(app: &App) -> (Vec<Part>, Vec<Part>) {
         (count_healthy(pvcs), "PVCs", "PVCs bound"),
         (count_healthy(apps.map(is_healthy)), "apps", "apps healthy"),
         (count_healthy(vms), "VMs", "VMs running"),
-        (count_healthy(guests), "on Proxmox", "running on Proxmox"),
+        (count_healthy(guests), "guests", "guests running"),
     ];
     let present = counts.into_iter().filter(|((_, all), ..)| *all > 0);
     let part = |((good, all), short, long): ((usize, usize), &str, &str)| {

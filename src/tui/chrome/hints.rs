@@ -2,13 +2,17 @@
 
 use crate::{
     domain::{Kind, ObjectRef},
-    insight::{alerts::is_alert, certainty::Certainty, diagnosis::Cause},
+    insight::{
+        alerts::is_alert,
+        certainty::Certainty,
+        diagnosis::{Cause, Via},
+    },
     redbutton::operation::Operation,
     tui::{
         alerts,
         app::{App, Screen},
         assistant,
-        diagnosis::{affected, rescue::Rescue, state::Guide},
+        diagnosis::{affected, rescue::Rescue, state::Guide, steps},
         fix, forwards,
         interactive::{self, state::Purpose},
         keymap::action::Act,
@@ -31,6 +35,18 @@ pub(crate) fn hints(app: &App) -> Vec<Hint> {
     match app.stack.last() {
         None => all
             .filter(|(act, _)| match act {
+                Act::Pane(_) => overview::shown_panes(app).len() == crate::tui::app::PANES.len(),
+                Act::History => app.is_live(),
+                Act::Diagnose => overview::selected(app).is_some(),
+                Act::Snooze => {
+                    app.is_live()
+                        && app
+                            .scans
+                            .found
+                            .as_ref()
+                            .zip(overview::selected(app))
+                            .is_some_and(|(scan, object)| scan.incident_of(&object).is_some())
+                }
                 Act::Logs => overview::selected(app).is_some_and(|object| has_log(app, &object)),
                 Act::Fix => overview::selected(app).is_some_and(|object| has_cause(app, &object)),
                 _ => true,
@@ -43,9 +59,7 @@ pub(crate) fn hints(app: &App) -> Vec<Hint> {
                 // one key toggles between incidents and their symptoms
                 (Act::NextPane, _) => matches!(table.view, TableId::Incidents | TableId::Symptoms),
                 (_, None) => !needs_object(*act),
-                (Act::Fix, Some(object))
-                    if !matches!(table.view, TableId::Incidents | TableId::Findings) =>
-                {
+                (Act::Fix, Some(object)) if table.view != TableId::Findings => {
                     has_cause(app, object)
                 }
                 (_, Some(object)) => works(app, *act, object),
@@ -73,13 +87,16 @@ pub(crate) fn hints(app: &App) -> Vec<Hint> {
                 Act::Right => guide.scrolls,
                 Act::Order => !affected::blocked_objects(app).is_empty(),
                 Act::Container => guide.has_command(),
-                Act::Ask => guide.current().is_some_and(is_unconfirmed),
+                Act::Ask => app.has_assistant && guide.current().is_some_and(is_unconfirmed),
+                Act::Fix => steps::has_fix(app, guide),
+                Act::SearchNext => guide.has_command(),
                 Act::Inside => interactive::can_inspect(app, &guide.subject),
                 Act::Change => current(app).is_some_and(|object| can_change(app, &object)),
                 Act::Logs => guide.log_evidence().is_some() || logs::selection_has_log(app),
                 _ => true,
             })
             .map(|hint| match hint {
+                (Act::Open, _) if steps::selected(app, guide).is_some() => (Act::Open, "run ▶"),
                 (Act::Fix, label) => (
                     Act::Fix,
                     Rescue::selected(app).map_or(label, |it| it.label()),
@@ -127,11 +144,15 @@ pub(super) fn key_label(key: &str) -> &str {
     }
 }
 
-/// Whether the last scan found a cause for an object.
+/// Whether the last scan found a cause for an object that a patch or a rescue may end.
 fn has_cause(app: &App, object: &ObjectRef) -> bool {
     let scan = app.scans.found.as_ref();
     let diagnosis = scan.and_then(|scan| scan.diagnoses.get(object));
-    diagnosis.is_some_and(|diagnosis| diagnosis.first().is_some())
+    diagnosis.is_some_and(|diagnosis| {
+        diagnosis
+            .first()
+            .is_some_and(|cause| cause.fix.via == Via::Git || Rescue::of(app, cause).is_some())
+    }) && app.incidents.recovering(object).is_none()
 }
 
 fn is_unconfirmed(cause: &Cause) -> bool {
@@ -169,6 +190,8 @@ pub(super) const fn needs_object(act: Act) -> bool {
 /// Whether a key has an effect on an object.
 pub(super) fn works(app: &App, act: Act, object: &ObjectRef) -> bool {
     match act {
+        Act::Ask => app.has_assistant,
+        Act::Snooze => app.is_live(),
         Act::Yaml => crate::tui::resources::names::is_api_kind(app, &object.kind),
         Act::Reveal => is_secret(object) && app.glass.seal().is_none(),
         Act::Logs => has_log(app, object),
@@ -202,8 +225,10 @@ const OVERVIEW: &[Hint] = &[
     (Act::Open, "open"),
     (Act::Diagnose, "diagnose"),
     (Act::Fix, "fix"),
+    (Act::Snooze, "snooze"),
     (Act::Command, "command"),
     (Act::NextPane, "next pane"),
+    (Act::History, "history"),
     (Act::Pane(1), "-6 zoom"),
     (Act::Filter, "filter"),
     (Act::Timeline, "timeline"),
@@ -243,6 +268,7 @@ const TABLE: &[Hint] = &[
 const INCIDENTS: &[Hint] = &[
     (Act::Open, "diagnose"),
     (Act::Fix, "fix"),
+    (Act::Snooze, "snooze"),
     (Act::NextPane, "symptoms"),
     (Act::Change, "actions"),
     (Act::Filter, "filter"),
@@ -416,6 +442,8 @@ const ALERT: &[Hint] = &[
 ];
 const ONE_CAUSE: &[Hint] = &[
     (Act::Fix, "fix"),
+    (Act::Open, "details"),
+    (Act::SearchNext, "next step"),
     (Act::Ask, "ask"),
     (Act::Container, "copy command"),
     (Act::NextPane, "checks"),
@@ -423,7 +451,7 @@ const ONE_CAUSE: &[Hint] = &[
     (Act::Logs, "log"),
     (Act::Inside, "check inside"),
     (Act::Right, "scroll"),
-    (Act::Open, "details"),
+    (Act::Side, "object"),
     (Act::Change, "actions"),
     (Act::Timeline, "timeline"),
     (Act::Back, "back"),
@@ -431,6 +459,8 @@ const ONE_CAUSE: &[Hint] = &[
 ];
 const SEVERAL_CAUSES: &[Hint] = &[
     (Act::Fix, "fix"),
+    (Act::Open, "details"),
+    (Act::SearchNext, "next step"),
     (Act::Ask, "ask"),
     (Act::Container, "copy command"),
     (Act::NextPane, "checks"),
@@ -439,7 +469,7 @@ const SEVERAL_CAUSES: &[Hint] = &[
     (Act::Logs, "log"),
     (Act::Inside, "check inside"),
     (Act::Right, "scroll"),
-    (Act::Open, "details"),
+    (Act::Side, "object"),
     (Act::Change, "actions"),
     (Act::Back, "back"),
     (Act::Help, "keys"),

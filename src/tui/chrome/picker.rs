@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
+use crossterm::event::{KeyCode, KeyEvent};
 use ratatui::{
     Frame,
     layout::Rect,
@@ -250,9 +250,7 @@ pub(crate) fn key(app: &mut App, key: KeyEvent) {
         return;
     };
     let last = picker.shown().len().saturating_sub(1);
-    let plain = !key
-        .modifiers
-        .intersects(KeyModifiers::CONTROL | KeyModifiers::ALT);
+
     match key.code {
         KeyCode::Esc => app.picker = None,
         KeyCode::Enter => return choose(app),
@@ -262,14 +260,7 @@ pub(crate) fn key(app: &mut App, key: KeyEvent) {
         KeyCode::PageDown => picker.cursor = (picker.cursor + 10).min(last),
         KeyCode::Home => picker.cursor = 0,
         KeyCode::End => picker.cursor = last,
-        KeyCode::Backspace => {
-            picker.text.pop();
-            picker.cursor = 0;
-        }
-        KeyCode::Char(letter) if plain => {
-            picker.text.push(letter);
-            picker.cursor = 0;
-        }
+        _ if picker.caret.edit(&mut picker.text, key) => picker.cursor = 0,
         _ => modal::ignore_key(app),
     }
     if let Some(picker) = &mut app.picker
@@ -342,10 +333,12 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let count = format!("{} of {}", shown.len(), picker.choices.len());
     let inner = panel(frame, rect, &app.theme, picker.title, &count, true);
     let room = usize::from(inner.width).saturating_sub(3);
+    let (before, after) = picker.caret.split(&picker.text);
     let typed = Line::from(vec![
         Span::styled(" /", app.theme.accent()),
-        Span::styled(fit_end(&picker.text, room), as_typed(app.theme.text())),
+        Span::styled(fit_end(before, room), as_typed(app.theme.text())),
         Span::styled("▏", app.theme.accent()),
+        Span::styled(after, as_typed(app.theme.text())),
     ]);
     frame.render_widget(typed, Rect { height: 1, ..inner });
     let visible = usize::from(inner.height.saturating_sub(1)).max(1);

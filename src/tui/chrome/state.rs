@@ -1,10 +1,13 @@
 //! State of the input line, the help and the picker.
 
-use crate::tui::{pager::input::LogInput, table::filter::contains, urls::UrlAction};
+use crate::tui::{
+    pager::input::LogInput, table::filter::contains, urls::UrlAction, widgets::Caret,
+};
 
 /// The state of the input line.
 pub(crate) struct Input {
     pub kind: InputKind,
+    pub(super) caret: Caret,
     pub text: String,
     /// The index of the completion shown in the line, and the text typed before completing.
     pub(super) completed: Option<(usize, String)>,
@@ -27,6 +30,7 @@ pub(crate) struct Help {
     pub(super) offset: usize,
     /// The text that is searched for in the keys of all screens.
     pub(super) search: Option<String>,
+    pub(super) caret: Caret,
 }
 
 /// A list to choose from.
@@ -36,6 +40,7 @@ pub(crate) struct Picker {
     pub(super) choices: Vec<Choice>,
     /// The filter text.
     pub(super) text: String,
+    pub(super) caret: Caret,
     pub(super) cursor: usize,
 }
 
@@ -97,6 +102,7 @@ impl Picker {
             cursor: cursor.unwrap_or_default(),
             choices,
             text: String::new(),
+            caret: Caret::default(),
         }
     }
 

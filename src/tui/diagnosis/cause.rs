@@ -6,9 +6,13 @@ use super::{
     evidence::{deciding, fix, paragraph, quoted, suspect_lines},
     rescue::Rescue,
     state::Guide,
+    steps,
 };
 use crate::{
-    insight::diagnosis::{Cause, Diagnosis},
+    insight::{
+        diagnosis::{Cause, Diagnosis, Via},
+        incidents::life::is_recovering,
+    },
     tui::{app::App, keymap::action::Act, widgets::rule},
 };
 
@@ -78,9 +82,14 @@ impl CausePane<'_> {
         let suspect = guide.suspect.as_ref();
         let suspect =
             suspect.map_or_else(Vec::new, |it| suspect_lines(theme, it, room, quote_lines));
-        let file = guide.file.as_ref();
-        let has_file = file.is_some_and(|file| file.has_found(cause));
-        let (mut steps, verify) = fix(theme, cause, has_file, guide.copied, width);
+        let (mut steps, verify) = fix(self.app, guide, cause, width);
+        if is_recovering(&self.app.inventory, &self.app.profile, cause) {
+            steps = paragraph(
+                "◌ Recovering: the cause is gone, and the pod is ready. There is nothing to fix.",
+                theme.good(),
+                width,
+            );
+        }
         if let Some((rescue, heading)) = Rescue::of(self.app, cause).zip(steps.first_mut()) {
             let key = self.app.keys.key(Act::Fix);
             *heading = rule(theme, &format!("Press {key} to {}", rescue.label()), width);
@@ -92,7 +101,13 @@ impl CausePane<'_> {
         };
         let most = quotes.len().min(MAX_EVIDENCE);
         let mut counts = (1..=most).rev();
-        let fitting = counts.find(|count| down_to_fix(*count).len() <= self.height);
+        // The step that enter runs is on the screen too.
+        let below = if steps::has_fix(self.app, guide) || cause.fix.via == Via::Git {
+            0
+        } else {
+            verify.len().min(3)
+        };
+        let fitting = counts.find(|count| down_to_fix(*count).len() + below <= self.height);
         let count = fitting.unwrap_or(most.min(1));
         self.joined(vec![
             down_to_fix(count),

@@ -7,7 +7,11 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::parts::display_name;
+use super::{
+    parts::display_name,
+    state::Guide,
+    steps::{self, Step},
+};
 use crate::{
     domain::ObjectRef,
     insight::{
@@ -16,11 +20,13 @@ use crate::{
         timeline::Suspect,
     },
     text::{breaks, clean, fit, fit_end, fit_name, seconds, width, wrap, wrap_within},
-    tui::{theme::Theme, widgets::rule},
+    tui::{app::App, theme::Theme, widgets::rule},
 };
 
 /// The kubelet's words for the pause between two crashes. They say nothing about the crash.
 const BACK_OFF: &str = "restarting failed container";
+/// What the line of the selected step starts with.
+pub(super) const SELECTED: &str = " ▶  ";
 /// Minimum width of a field path next to a long object name.
 const MIN_PATH_WIDTH: usize = 16;
 
@@ -164,17 +170,24 @@ fn key_phrase_range(evidence: &Evidence) -> Range<usize> {
 
 /// Renders the fix, with the Git steps before the manual ones, and how to verify the result.
 pub(super) fn fix(
-    theme: &Theme,
+    app: &App,
+    guide: &Guide,
     cause: &Cause,
-    has_file: bool,
-    copied: usize,
     width: usize,
 ) -> (Vec<Line<'static>>, Vec<Line<'static>>) {
     let room = width.saturating_sub(3);
+    let (theme, selected) = (&app.theme, steps::selected(app, guide));
+    let marked = |step, head: Span<'static>| {
+        if selected == Some(step) {
+            Span::styled(SELECTED, theme.accent())
+        } else {
+            head
+        }
+    };
     let heading = match cause.fix.via {
-        Via::Git if has_file => "Fix in Git",
+        Via::Git if steps::has_fix(app, guide) => "Fix in Git",
         Via::Git => "Fix",
-        Via::Ansible => "Fix with a playbook",
+        Via::Ansible => "Fix outside the cluster",
         Via::BreakGlass => "Fix manually",
     };
     let target = fit_name(
@@ -190,32 +203,41 @@ pub(super) fn fix(
         .partition(|step| step.starts_with("Break-glass: "));
     for (nth, step) in regular_steps.iter().enumerate() {
         let head = Span::styled(format!(" {}  ", nth + 1), theme.accent());
+        let head = if nth == 0 {
+            marked(Step::Fix, head)
+        } else {
+            head
+        };
         lines.extend(hanging(theme, head, step, room, false));
     }
     let mut command = 0;
     let mut mark = |lines: &mut Vec<Line<'static>>, text: &str, head: Span<'static>| {
+        let head = marked(Step::Command(command), head);
         command += 1;
-        lines.extend(hanging(theme, head, text, room, copied == command));
+        lines.extend(hanging(theme, head, text, room, guide.copied == command));
+        lines.extend(
+            guide
+                .runs
+                .get(text)
+                .into_iter()
+                .flat_map(|run| run.lines(app, width)),
+        );
     };
     if !manual_steps.is_empty() {
-        lines.push(rule(theme, "By hand · bypasses Git", width));
+        lines.push(rule(theme, "By hand", width));
         for step in manual_steps {
             let step = step.trim_start_matches("Break-glass: ");
             mark(&mut lines, step, Span::styled(" !  ", theme.warning()));
         }
     }
-    let mut verify = vec![rule(theme, "Verify", width)];
-    verify.extend(paragraph(
-        "◌  rechecked on every change; turns green when resolved",
-        theme.dim(),
-        width,
-    ));
+    let mut verify =
+        Vec::from_iter((!cause.fix.verify.is_empty()).then(|| rule(theme, "Check", width)));
     for line in &cause.fix.verify {
         mark(&mut verify, line, Span::styled(" $  ", theme.dim()));
     }
     for seen in &cause.seen {
         let head = Span::styled(" ↺  ", theme.dim());
-        let text = format!("seen before: {seen}");
+        let text = format!("known issue: {seen}");
         verify.extend(hanging(theme, head, &text, room, false));
     }
     (lines, verify)

@@ -5,13 +5,12 @@ use ratatui::{Frame, layout::Rect, text::Line, widgets::Paragraph};
 use super::{
     checks::Disclosure,
     parts::{check_sections, display_name, draw_pane},
-    scan::is_resolved,
     state::Guide,
 };
 use crate::{
     insight::{
         diagnosis::{CheckResult, Diagnosis},
-        incidents::Incident,
+        incidents::{Incident, life::is_settled},
     },
     text::{clean, wrap},
     tui::{app::App, kinds::incident_level, theme::Theme, widgets::panel},
@@ -64,7 +63,7 @@ pub(crate) fn draw_healthy(
         let message = "◌ Its pods are starting: no fault so far, but not all are ready yet.";
         push_text(message, theme.text());
     } else if let Some(since) = guide.healthy_since {
-        if is_resolved(since, app.now) {
+        if is_settled(since, app.now) {
             let message = "● Resolved: the fault is gone.";
             push_text(message, theme.good());
         } else {

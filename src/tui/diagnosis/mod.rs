@@ -12,4 +12,5 @@ pub(super) mod rescue;
 pub(super) mod scan;
 pub(super) mod scan_state;
 pub(super) mod state;
+pub(super) mod steps;
 pub(super) mod view;

@@ -1,24 +1,22 @@
 //! Schedules diagnosis scans and applies their results.
 
-use std::{cell::LazyCell, hash::BuildHasher, time::Duration};
+use std::{hash::BuildHasher, time::Duration};
 
-use rustc_hash::{FxBuildHasher, FxHashSet};
+use rustc_hash::FxBuildHasher;
 
-use super::{
-    scan_state::{AbsentIncident, ResolvedIncident, ScanInput},
-    state::Guide,
-};
+use super::{scan_state::ScanInput, state::Guide};
 use crate::{
-    domain::{Freshness, Kind, Object, ObjectRef, Text, Time},
+    domain::{Freshness, Kind, ObjectRef, Time},
     insight::{
         diagnosis::{Conclusion, is_large},
-        incidents::{Incident, SharedScan},
+        incidents::SharedScan,
         timeline::{TimedChange, suspect, timeline},
     },
     inventory::Inventory,
     tui::{
         app::{App, PANES, Screen, StartMode},
         channel::Job,
+        incidents::{history, tracker},
         overview,
         selection::current,
         table::{id::TableId, state::TableScreen},
@@ -37,16 +35,6 @@ const QUIET_RESCAN_SECS: i64 = 20;
 const ADVISED_INCIDENTS: usize = 12;
 /// Maximum delay of the first scan after the first pods arrive, in seconds.
 const FIRST_SCAN_TIMEOUT_SECS: i64 = 30;
-/// Seconds for which a resolved incident is still shown.
-const SHOW_RESOLVED_SECS: i64 = 600;
-/// Seconds for which a problem must be absent before it counts as resolved. An object that is being
-/// changed often looks healthy for a moment.
-const RESOLVE_AFTER_SECS: i64 = 15;
-
-/// Whether a problem that has been absent since `since` counts as resolved.
-pub(super) fn is_resolved(since: Time, now: Time) -> bool {
-    now.duration_since(since).as_secs() >= RESOLVE_AFTER_SECS
-}
 
 fn symptoms_hash(app: &App) -> u64 {
     let all = app.derived.totals.symptoms.iter();
@@ -117,7 +105,6 @@ fn shown_incidents(app: &App) -> Vec<ObjectRef> {
 
 /// Requests a scan if the last one is out of date.
 pub(crate) fn scan_if_due(app: &mut App) {
-    resolve_absent(app);
     let awaits_diagnosis = app.stack.iter().any(
         |screen| matches!(screen, Screen::Guide(guide) if guide.diagnosis.is_none() && !guide.unknown),
     );
@@ -132,6 +119,7 @@ pub(crate) fn scan_if_due(app: &mut App) {
         return;
     }
     app.scans.running = true;
+    tracker::before_scan(app);
     app.scans.shown.clone_from(&shown);
     app.scans.alerts = app.inventory.monitoring().alerts.clone();
     app.scans.last = Some(ScanInput {
@@ -156,11 +144,12 @@ pub(crate) fn scan_if_due(app: &mut App) {
     });
 }
 
-/// Applies the result of a scan, and tracks the incidents that have disappeared.
-pub(crate) fn apply_scan(app: &mut App, scan: SharedScan, pause: Duration) {
+/// Applies the result of a scan.
+pub(crate) fn apply_scan(app: &mut App, mut scan: SharedScan, pause: Duration) {
     app.scans.running = false;
     app.scans.pause = pause;
-    track_absent(app, &scan);
+    tracker::on_scan(app, &mut scan);
+    overview::pushes::request_subjects(app);
     for screen in &mut app.stack {
         if let Screen::Guide(guide) = screen {
             match scan.own_diagnosis(&guide.subject) {
@@ -220,138 +209,6 @@ pub(crate) fn open_timeline(app: &mut App) {
     app.outbox.push(Job::ReadActions);
 }
 
-/// Records the incidents that the scan no longer found. An incident that returns counts as never
-/// resolved.
-fn track_absent(app: &mut App, scan: &SharedScan) {
-    let ids: FxHashSet<&str> = scan
-        .incidents
-        .iter()
-        .map(|incident| &*incident.id)
-        .collect();
-    let is_open = |id: &str| ids.contains(id);
-    let marks = LazyCell::new(|| FxHashSet::from_iter(scan.incidents.iter().flat_map(marks_of)));
-    // Reading a log can move a problem to its root cause, and a failed pod is replaced by a new one.
-    let continues = |old: &Incident| {
-        let diagnosis = scan.diagnoses.get(&old.subject);
-        diagnosis.is_some_and(|found| found.fault)
-            || marks_of(old).iter().any(|mark| marks.contains(mark))
-    };
-    let is_gone = |old: &Incident| !is_open(&old.id) && !continues(old);
-    let scans = &mut app.scans;
-    scans.closed.retain(|resolved| !is_open(&resolved.id));
-    scans.absent.retain(|absent| is_gone(&absent.incident));
-    let before = scans.found.iter().flat_map(|previous| &previous.incidents);
-    let gone = before.filter(|old| is_gone(old)).map(|old| AbsentIncident {
-        incident: old.clone(),
-        since: app.now,
-    });
-    scans.absent.extend(gone);
-}
-
-/// Resolves and announces the incidents that have been absent long enough.
-fn resolve_absent(app: &mut App) {
-    let now = app.now;
-    let is_busy = |absent: &AbsentIncident| {
-        is_being_changed(app, &absent.incident) || waits_for_pods(app, &absent.incident)
-    };
-    let is_done = |absent: &AbsentIncident| is_resolved(absent.since, now) && !is_busy(absent);
-    let over: Vec<bool> = app.scans.absent.iter().map(is_done).collect();
-    let scans = &mut app.scans;
-    let recent = |resolved: &ResolvedIncident| {
-        now.duration_since(resolved.at).as_secs() < SHOW_RESOLVED_SECS
-    };
-    scans.closed.retain(recent);
-    let away = std::mem::take(&mut scans.absent).into_iter().zip(over);
-    let (over, away): (Vec<_>, Vec<_>) = away.partition(|(_, over)| *over);
-    scans.absent = away.into_iter().map(|(absent, _)| absent).collect();
-    let over: Vec<ResolvedIncident> = over
-        .into_iter()
-        .map(|(absent, _)| ResolvedIncident {
-            id: absent.incident.id,
-            title: absent.incident.title,
-            at: now,
-        })
-        .collect();
-    let Some(first) = over.first() else { return };
-    let more = match over.len() - 1 {
-        0 => String::new(),
-        more => format!(" (and {more} more)"),
-    };
-    let message = format!("● resolved: {}{more}", first.title);
-    scans.closed.splice(0..0, over);
-    app.notify(message);
-}
-
-/// Whether Argo CD is running an operation on an application of the incident, or has only just
-/// finished one.
-fn is_being_changed(app: &App, incident: &Incident) -> bool {
-    let objects = [&incident.subject, &incident.root].into_iter();
-    let mut apps = objects.filter_map(|object| match app.inventory.object(object)? {
-        Object::App(application) => application.operation.clone(),
-        _ => None,
-    });
-    apps.any(|operation| {
-        operation
-            .finished
-            .is_none_or(|at| !is_resolved(at, app.now))
-    })
-}
-
-/// Whether a workload of the incident has new pods that are not ready yet. They may fail like their
-/// predecessors.
-fn waits_for_pods(app: &App, incident: &Incident) -> bool {
-    let Some(found) = &app.scans.found else {
-        return false;
-    };
-    let objects = [&incident.subject, &incident.root].into_iter();
-    objects
-        .chain(incident.held_up())
-        .filter_map(|object| found.diagnoses.get(object))
-        .any(|diagnosis| diagnosis.on_its_way)
-}
-
-/// Incidents from different scans that share one of these report the same problem.
-#[derive(PartialEq, Eq, Hash)]
-enum Mark {
-    Alert(Text),
-    Root(ObjectRef),
-    Subject(ObjectRef),
-    /// The title without its digits.
-    Title(Vec<u8>),
-}
-
-fn marks_of(incident: &Incident) -> Vec<Mark> {
-    if incident.is_alert() {
-        return vec![Mark::Alert(incident.id.clone())];
-    }
-    let mut title = incident.title.clone().into_bytes();
-    title.retain(|byte| !byte.is_ascii_digit());
-    vec![
-        Mark::Root(incident.root.clone()),
-        Mark::Subject(incident.subject.clone()),
-        Mark::Title(title),
-    ]
-}
-
-fn is_same_problem(old: &Incident, new: &Incident) -> bool {
-    let marks = marks_of(old);
-    marks_of(new).iter().any(|mark| marks.contains(mark))
-}
-
-/// Returns whether the incident is resolved, if that is known. An incident can continue under
-/// another ID, which then replaces it.
-pub(crate) fn follow_incident(incident: &mut Option<Incident>, app: &App) -> Option<bool> {
-    let (old, scan) = incident.as_ref().zip(app.scans.found.as_ref())?;
-    let same = scan.incidents.iter().find(|new| new.id == old.id);
-    let same = same.or_else(|| scan.incidents.iter().find(|new| is_same_problem(old, new)));
-    if let Some(open) = same {
-        *incident = Some(open.clone());
-        return Some(false);
-    }
-    let mut resolved = app.scans.closed.iter();
-    resolved.any(|closed| closed.id == old.id).then_some(true)
-}
-
 /// Opens the diagnosis screen of the selected object.
 pub(crate) fn diagnose(app: &mut App) {
     if let Some(object) = current(app) {
@@ -361,6 +218,10 @@ pub(crate) fn diagnose(app: &mut App) {
 
 /// Opens the diagnosis screen of an object.
 pub(crate) fn open_guide(app: &mut App, object: ObjectRef) {
+    if object == history::reference() {
+        return history::open(app);
+    }
+    tracker::on_opened(app, &object);
     let mut guide = Guide::new(object.clone());
     if let Some(diagnosis) = app
         .scans

@@ -3,8 +3,8 @@
 use std::{sync::Arc, time::Duration};
 
 use crate::{
-    domain::{ObjectRef, Text, Time},
-    insight::incidents::{Incident, SharedScan},
+    domain::{ObjectRef, Time},
+    insight::incidents::SharedScan,
     inventory::FiringAlerts,
 };
 
@@ -13,10 +13,7 @@ use crate::{
 pub(crate) struct ScanState {
     /// Result of the last scan; `None` before the first one.
     pub found: Option<SharedScan>,
-    /// Recently resolved incidents, newest first.
-    pub closed: Vec<ResolvedIncident>,
-    /// Incidents that recent scans no longer found, but that are not yet resolved.
-    pub(super) absent: Vec<AbsentIncident>,
+
     /// Input of the last or the running scan.
     pub(super) last: Option<ScanInput>,
     /// The alerts of that scan.
@@ -40,15 +37,9 @@ pub(super) struct ScanInput {
     pub(super) at: Time,
 }
 
-/// A resolved incident.
-pub(crate) struct ResolvedIncident {
-    pub id: Text,
-    pub title: String,
-    pub at: Time,
-}
-
-/// An incident that scans no longer find, and the time it disappeared.
-pub(super) struct AbsentIncident {
-    pub(super) incident: Incident,
-    pub(super) since: Time,
+impl ScanState {
+    /// Makes the next scan due.
+    pub(crate) const fn expire(&mut self) {
+        self.last = None;
+    }
 }

@@ -35,6 +35,12 @@ pub(crate) struct Guide {
     pub healthy_since: Option<Time>,
     /// Number of commands already copied, which is the index of the next one.
     pub copied: usize,
+    /// The step that the user has selected.
+    pub(super) step: Option<super::steps::Step>,
+    /// Whether the next frame scrolls to the selected step.
+    pub(super) shows_step: bool,
+    /// The checks that were run from here, by their command lines.
+    pub runs: std::collections::BTreeMap<String, super::steps::CheckRun>,
     /// The search for the file that the fix for the selected cause leads to.
     pub file: Option<FileLookup>,
     /// The last checks inside a container, which are applied to each new diagnosis.
@@ -63,6 +69,9 @@ impl Guide {
             suspect: None,
             healthy_since: None,
             copied: 0,
+            step: None,
+            shows_step: false,
+            runs: Default::default(),
             file: None,
             inspected: None,
         }
@@ -123,6 +132,7 @@ impl Guide {
     const fn reset_position(&mut self) {
         self.offset = 0;
         self.copied = 0;
+        self.step = None;
     }
 
     /// Returns the selected cause.
@@ -174,7 +184,7 @@ impl Guide {
 }
 
 /// Returns the commands of a cause in display order, ready to paste.
-fn commands(cause: &Cause) -> Vec<String> {
+pub(super) fn commands(cause: &Cause) -> Vec<String> {
     let manual = cause
         .fix
         .steps

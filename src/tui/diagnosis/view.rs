@@ -57,6 +57,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, guide: &mut Gui
     };
     let hidden = draw(frame, area, app, (&*guide, diagnosis), &mut offset);
     (guide.offset, guide.scrolls) = (offset, hidden > 0);
+    guide.shows_step &= guide.runs.values().any(|run| run.id.is_some());
 }
 
 /// Draws the view for an object with a fault. Returns the number of lines of the focused pane that
@@ -78,8 +79,17 @@ fn draw_faulty(
         0 | 1 => area,
         _ => draw_causes(frame, area, app, guide, diagnosis),
     };
-    let draw_cause = |frame: &mut Frame<'_>, area: Rect, offset: Option<&mut usize>| {
+    let draw_cause = |frame: &mut Frame<'_>, area: Rect, mut offset: Option<&mut usize>| {
         let (title, lines) = cause::pane(app, guide, diagnosis, inside(area));
+        let step = lines.iter().position(|line| {
+            line.spans
+                .first()
+                .is_some_and(|head| head.content == super::evidence::SELECTED)
+        });
+        if let Some((offset, step)) = offset.as_deref_mut().zip(step).filter(|_| guide.shows_step) {
+            // The lower half has room for the result of a check.
+            *offset = step.saturating_sub(inside(area).1 / 2);
+        }
         draw_pane(frame, area, app, &title, lines, offset)
     };
     let draw_checks = |frame: &mut Frame<'_>, area: Rect, offset: Option<&mut usize>| {
@@ -198,7 +208,7 @@ fn headline(app: &App, guide: &Guide, diagnosis: &Diagnosis, width: usize) -> Li
     let right = seen
         .iter()
         .find_map(|seen| day(seen))
-        .map(|day| format!("seen before: {day} ({}) ", seen.len()))
+        .map(|day| format!("known issue: {day} ({}) ", seen.len()))
         .filter(|label| cells(label) + 3 <= room)
         .map(|label| Span::styled(label, theme.accent()));
     spread(left, right.into_iter().collect(), width)

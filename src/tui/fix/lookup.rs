@@ -3,7 +3,7 @@
 use super::protocol::{FixJob, FixRequest};
 use crate::{
     domain::{ObjectRef, Text},
-    insight::diagnosis::{Cause, Via},
+    insight::diagnosis::Cause,
     tui::{
         app::{App, Screen},
         channel::Job,
@@ -38,7 +38,7 @@ pub(crate) fn request(app: &mut App) {
         return;
     };
     let is_requested = guide.file.as_ref().is_some_and(|file| file.is_for(cause));
-    if is_requested || cause.fix.via != Via::Git {
+    if is_requested {
         return;
     }
     let (inventory, diagnosis) = (Box::new(app.inventory.clone()), Box::new(diagnosis.clone()));

@@ -12,7 +12,8 @@ use super::{
 };
 use crate::{
     domain::{
-        App as Application, ObjectRef, Operation, Phase, Profile, SyncStatus, Time,
+        App as Application, Freshness, Kind, ObjectRef, Operation, Phase, Profile, SyncStatus,
+        Time,
         edit::{EditOp, FieldEdit, FieldPath, Proposal},
     },
     gitops::{FileChange, Location, Patch, PatchCheck},
@@ -20,6 +21,7 @@ use crate::{
         diagnosis::{Cause, Diagnosis},
         incidents::{Incident, Scan, Severity},
     },
+    inventory::Update,
     redbutton::{
         Glass, Outcome, Rules,
         git::{GitOutcome, PreparedFix},
@@ -314,7 +316,15 @@ async fn committed_fix_is_resumed_and_nothing_is_claimed_before_it_is_seen() {
     scanned(&mut app, false);
     tick(&mut app, 2);
     assert_shows(&mut app, "not resolved yet");
+    // What is not read is not resolved.
     tick(&mut app, 20);
+    assert_shows(&mut app, "not resolved yet");
+    for kind in Kind::ALL.iter().filter(|kind| **kind != Kind::App) {
+        app.inventory
+            .apply(Update::Freshness(*kind, Freshness::Live(app.now)));
+    }
+    tick(&mut app, 40);
+    tick(&mut app, 41);
     assert_shows(&mut app, "Incident   ● resolved");
     type_in(&mut app, "W");
     assert_shows(&mut app, "sync not seen");

@@ -26,6 +26,11 @@ use crate::{
 
 /// Opens the fix for the selected finding, cause or incident. One that is under way is resumed.
 pub(crate) fn open(app: &mut App) {
+    if current(app)
+        .is_some_and(|object| app.stack.is_empty() && app.incidents.recovering(&object).is_some())
+    {
+        return app.notify("it is recovering, so no fix is offered");
+    }
     let Some(fix) = selected(app) else {
         let key = app.keys.key(Act::Diagnose);
         return app.notify(format!("no cause or finding to fix here: {key} diagnoses"));

@@ -7,7 +7,7 @@ use super::{
 use crate::{
     domain::{App as Application, Phase, SyncStatus, short_revision},
     insight::policy::Finding,
-    tui::{app::App, diagnosis::scan::follow_incident},
+    tui::{app::App, incidents::tracker},
 };
 
 /// Returns how far Argo CD has got with a commit.
@@ -46,7 +46,7 @@ pub(super) fn observe(fix: &mut Fix, app: &App) {
         | Problem::Values(..)
         | Problem::Suggested(_)
         | Problem::Undo(_)
-        | Problem::Edited(..) => follow_incident(&mut fix.incident, app),
+        | Problem::Edited(..) => tracker::is_resolved(fix.incident.as_ref(), app),
         Problem::Finding(finding) => is_finding_gone(finding, app),
     };
     fix.is_resolved = is_resolved.unwrap_or(fix.is_resolved);

@@ -80,7 +80,7 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<PortDialog>) {
         KeyCode::Up | KeyCode::BackTab => dialog.cursor = dialog.cursor.saturating_sub(1),
         KeyCode::Down | KeyCode::Tab => dialog.cursor = (dialog.cursor + 1).min(last),
         KeyCode::Backspace => drop(dialog.typed.pop()),
-        KeyCode::Char('u') if is_control => dialog.typed.clear(),
+        KeyCode::Char('u' | 'w') if is_control => dialog.typed.clear(),
         KeyCode::Char(letter) if !is_control => dialog.insert(&letter.to_string()),
         _ => ignore_key(app),
     }

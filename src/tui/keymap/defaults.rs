@@ -86,7 +86,7 @@ pub(super) const BINDINGS: &[Binding] = &[
         KeyScope::Everywhere,
         "pane-1",
         &["1"],
-        "zoom into nodes",
+        "capacity of the nodes",
     ),
     entry(
         Act::Pane(2),
@@ -244,6 +244,27 @@ pub(super) const BINDINGS: &[Binding] = &[
         "policy",
         &["P"],
         "policy violations",
+    ),
+    entry(
+        Act::Snooze,
+        KeyScope::Lists,
+        "snooze",
+        &["z"],
+        "snooze or wake the incident",
+    ),
+    entry(
+        Act::History,
+        KeyScope::Lists,
+        "history",
+        &["H"],
+        "history of incidents",
+    ),
+    entry(
+        Act::Restore,
+        KeyScope::Lists,
+        "restore",
+        &["R"],
+        "resume auto-sync, uncordon",
     ),
     entry(
         Act::Change,
@@ -569,7 +590,9 @@ pub(in crate::tui) const GUIDE: &[(Act, &str)] = &[
     (Act::Inside, "check inside the container"),
     (Act::Timeline, "what changed, and when"),
     (Act::Change, "actions on the cause"),
-    (Act::Open, "details of the object"),
+    (Act::Open, "run the step"),
+    (Act::SearchNext, "next step"),
+    (Act::Side, "details of the object"),
     (Act::WhatIf, "what if: would it fit?"),
 ];
 

@@ -324,7 +324,7 @@ impl Lines<'_> {
         if let (Some(cores), Some(cpu)) = (node.cores, node.cpu) {
             self.field(
                 "cpu",
-                format!("{:.0} % of {cores} threads used", cpu * 100.0),
+                format!("{:.0}% of {cores} threads used", cpu * 100.0),
             );
         }
         self.field("load", node.load.join("  "));

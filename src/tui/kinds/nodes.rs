@@ -51,7 +51,7 @@ pub(super) fn state(node: &Node) -> (&'static str, Level) {
 }
 
 fn percent(share: Option<f64>) -> String {
-    share.map_or_else(|| "-".into(), |share| format!("{:.0} %", share * 100.0))
+    share.map_or_else(|| "-".into(), |share| format!("{:.0}%", share * 100.0))
 }
 
 /// Returns a cell with the requested amount and its percentage.
@@ -261,11 +261,11 @@ impl Lines<'_> {
                 format!("{} of {all} pods cannot be scheduled", loss.stranded.len()),
             ),
         };
-        self.field_at("if lost", text, level);
+        self.field_at("on failure", text, level);
         let stranded = loss
             .stranded
             .iter()
-            .map(|stranded| ("no node", &stranded.pod, stranded.why.clone()));
+            .map(|stranded| ("unschedulable", &stranded.pod, stranded.why.clone()));
         let tight = forecast
             .tight
             .iter()

@@ -62,6 +62,7 @@ pub(crate) fn claim_level(inventory: &Inventory, claim: &Claim) -> Level {
             }
         }
         "Lost" => Level::Critical,
+        _ if crate::insight::volumes::terminating::is_at_risk(inventory, claim) => Level::Critical,
         _ => Level::Warning,
     }
 }
@@ -83,7 +84,7 @@ fn claim_forecast(source: &TableData<'_>, claim: &Claim) -> Option<FillForecast>
 pub(super) fn percent_cell<'a>((share, level): (Option<f64>, Level)) -> Cell<'a> {
     share
         .map_or_else(Cell::no_number, |share| {
-            Cell::number(format!("{:.0} %", share * 100.0), share)
+            Cell::number(format!("{:.0}%", share * 100.0), share)
         })
         .level(level)
 }
@@ -111,7 +112,7 @@ pub(super) static CLAIMS: TableSpec<Claim> = TableSpec {
                 claim.capacity
             })
         }),
-        ColumnSpec::<Claim>::number("FULL", |source, claim| percent_cell(fill(source, claim))),
+        ColumnSpec::<Claim>::number("USED", |source, claim| percent_cell(fill(source, claim))),
         ColumnSpec::<Claim>::since("FORECAST", |source, claim| {
             forecast_cell(claim_forecast(source, claim))
         })
@@ -293,7 +294,7 @@ impl Lines<'_> {
             self.field_at(
                 "used",
                 format!(
-                    "{:.0} % ({} of {})",
+                    "{:.0}% ({} of {})",
                     share * 100.0,
                     bytes(usage.used),
                     bytes(usage.capacity)

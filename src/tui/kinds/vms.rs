@@ -95,7 +95,7 @@ pub(super) static VMS: TableSpec<Vm> = TableSpec {
             })
         })
         .reported(),
-        ColumnSpec::<Vm>::new("MIGRATES", |source, vm| {
+        ColumnSpec::<Vm>::new("MIGRATABLE", |source, vm| {
             let vmi = running(source, vm);
             let is_pinned = vmi.is_some_and(|vmi| is_pinned(source.inventory, vmi));
             let word = condition_label(

@@ -285,7 +285,10 @@ fn show(
     );
     entries.extend(playbook::applies(&objects).then(MenuEntry::playbook));
     let silence = silence_for(app, &objects);
-    entries.extend(silence.iter().map(|draft| MenuEntry::silence(app, draft)));
+    entries.splice(
+        0..0,
+        silence.iter().map(|draft| MenuEntry::silence(app, draft)),
+    );
     let keeps_target =
         |entry: &&MenuEntry| !entry.operation().is_some_and(Operation::deletes_target);
     let first = entries
@@ -412,8 +415,9 @@ fn line(app: &App, entry: &MenuEntry, chosen: bool, column: usize) -> Line<'stat
         (" ", theme.text())
     };
     let (risk, risk_style) = match entry.tier {
-        Some(tier) if tier >= Tier::Destroy => (tier.as_str(), theme.broken()),
-        Some(tier) => (tier.as_str(), theme.dim()),
+        Some(tier) if tier >= Tier::Destroy => ("✖", theme.broken()),
+        Some(Tier::Disrupt) => ("▲", theme.warning()),
+        Some(_) => ("", theme.dim()),
         None => ("not from here", theme.dim()),
     };
     let label = pad(&app.localize(&clean(&entry.label)), column, false);

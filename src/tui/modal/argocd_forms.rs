@@ -20,7 +20,11 @@ use crate::{
         operation::{AppOperation, Operation},
     },
     text::{age, clean, fit, pad},
-    tui::{app::App, kinds::argocd::details::describe_deployment},
+    tui::{
+        app::App,
+        kinds::argocd::details::describe_deployment,
+        modal::operation::{pause, state::LeftChange},
+    },
 };
 
 /// The sync options: key, name and description.
@@ -167,6 +171,17 @@ pub(super) fn rollback_key(app: &mut App, key: KeyEvent, mut list: Box<RollbackL
         KeyCode::Esc | KeyCode::Char('q') => return,
         KeyCode::Up | KeyCode::Char('k') => list.cursor = list.cursor.saturating_sub(1),
         KeyCode::Down | KeyCode::Char('j') => list.cursor = (list.cursor + 1).min(last),
+        KeyCode::Char('p') if list.automated => {
+            let rollback = list.history.get(list.cursor).map(|it| {
+                LeftChange::Operation(
+                    Operation::App(AppOperation::Rollback(it.id)),
+                    vec![list.object.clone()],
+                    Vec::new(),
+                    None,
+                )
+            });
+            return pause::begin(app, list.object, rollback);
+        }
         // refuse now, so that the user does not break the glass for nothing
         KeyCode::Enter if list.automated => {
             app.notify(Refusal::Automated(list.object.clone()).to_string());
@@ -342,7 +357,7 @@ pub(super) fn rollback_lines(
         })
         .collect();
     if list.automated {
-        let warning = " auto-sync is on: turn it off first";
+        let warning = " auto-sync is on: p pauses it first";
         lines.push(Line::raw(""));
         lines.push(Line::styled(fit(warning, width), theme.warning()));
     }

@@ -11,6 +11,7 @@ use crate::{
     tui::{
         app::App,
         channel::Job,
+        incidents::paused,
         keymap::action::{Act, KeyScope},
         reveal::{self, state::RevealDialog},
         widgets::text_area::Draft,
@@ -41,7 +42,7 @@ pub(super) fn glass_key(app: &mut App, key: KeyEvent) {
             || app.keys.act(key, KeyScope::Lists) == Some(Act::Glass) =>
         {
             app.glass.close();
-            app.notify("the glass is closed");
+            app.notify(format!("the glass is closed{}", reminder(app)));
             record(app, &context, "closed by hand");
         }
         KeyCode::Char('e') => {
@@ -60,6 +61,7 @@ pub(super) fn glass_key(app: &mut App, key: KeyEvent) {
                 }
             }
         }
+        _ if app.keys.act(key, KeyScope::Lists) == Some(Act::Restore) => paused::restore(app),
         KeyCode::Esc | KeyCode::Char('q') => {}
         _ => {
             super::ignore_key(app);
@@ -156,7 +158,7 @@ pub(super) fn glass_lines(app: &App, room: usize) -> Vec<Line<'static>> {
         place(app),
         app.glass.reason()
     );
-    wrapped(&message, app.theme.text(), room)
+    wrapped(&(message + &reminder(app)), app.theme.text(), room)
 }
 
 fn wrapped(text: &str, style: Style, room: usize) -> Vec<Line<'static>> {
@@ -164,4 +166,15 @@ fn wrapped(text: &str, style: Style, room: usize) -> Vec<Line<'static>> {
     lines
         .map(|line| Line::styled(format!(" {line}"), style))
         .collect()
+}
+
+/// Returns a sentence to append, if something is yet to be put back.
+fn reminder(app: &App) -> String {
+    paused::all(app).first().map_or_else(String::new, |it| {
+        format!(
+            ". To put back: {}; {} restores it",
+            it.text,
+            app.keys.key(Act::Restore)
+        )
+    })
 }

@@ -88,6 +88,7 @@ fn hints<'a>(app: &'a App, modal: &Modal) -> Vec<Key<'a>> {
             ("ctrl-u", "clear"),
             ("esc", "back"),
         ],
+        Modal::Snooze(_) => &[("enter", "snooze"), ("tab", "how long"), ("esc", "back")],
         Modal::Checkout(_) => &[
             ("enter", "check and store it"),
             ("ctrl-u", "clear"),

@@ -28,7 +28,10 @@ use super::{
         text_area::{Draft, Pressed},
     },
 };
-use crate::redbutton::{DryRun, OperationPlan};
+use crate::{
+    redbutton::{DryRun, OperationPlan},
+    tui::incidents::snooze,
+};
 use start::start_dry_run;
 use state::Modal;
 
@@ -95,6 +98,7 @@ pub(super) fn key(app: &mut App, key: KeyEvent) {
         Modal::Port(dialog) => {
             forwards::port_dialog::key(app, key, dialog);
         }
+        Modal::Snooze(dialog) => snooze::key(app, key, dialog),
         Modal::Forwards(cursor) => forwards::list::key(app, key, cursor),
         Modal::Requests(dialog) => requests::list::key(app, key, dialog),
         Modal::Interrupted(list) => interrupted::key(app, key, list),
@@ -149,6 +153,7 @@ pub(super) fn paste(app: &mut App, text: &str) {
         Some(Modal::Note(note)) => note.draft.paste(text),
         Some(Modal::Value(dialog)) => dialog.draft.paste(text),
         Some(Modal::Checkout(dialog)) => dialog.draft.paste(text.trim()),
+        Some(Modal::Snooze(dialog)) => dialog.reason.paste(text),
         Some(Modal::Port(dialog)) => dialog.insert(text),
         Some(Modal::WhatIf(_)) => what_if::paste(app, text),
         _ => app.notify("cannot paste here"),

@@ -19,8 +19,12 @@ use crate::{
         operation::{Operation, silence::SilenceDraft},
     },
     tui::{
-        fix::protocol::CheckoutQuestion, forwards::state::PortDialog,
-        requests::state::RequestDialog, reveal::state::RevealDialog, widgets::text_area::Draft,
+        fix::protocol::CheckoutQuestion,
+        forwards::state::PortDialog,
+        incidents::snooze::SnoozeDialog,
+        requests::state::RequestDialog,
+        reveal::state::RevealDialog,
+        widgets::{Caret, text_area::Draft},
     },
 };
 
@@ -54,6 +58,7 @@ pub(crate) enum Modal {
     Value(Box<ValueDialog>),
     /// The directory of the checkout that a fix needs.
     Checkout(Box<CheckoutDialog>),
+    Snooze(Box<SnoozeDialog>),
     /// The keys of a Secret, or the value of one.
     Reveal(Box<RevealDialog>),
     /// The port to forward.
@@ -247,6 +252,7 @@ pub(crate) struct WhatIf {
     /// Whether the text was picked rather than typed. The next letter then replaces it, and a space
     /// appends to it.
     pub(super) picked: bool,
+    pub(super) caret: Caret,
     pub(super) answer: Result<Answer, String>,
     /// Inventory version from which the result was computed.
     pub(super) facts: u64,

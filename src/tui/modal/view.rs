@@ -14,7 +14,9 @@ use crate::{
     text::{clean, fit},
     tui::{
         app::App,
-        edit, fix, forwards, requests, reveal,
+        edit, fix, forwards,
+        incidents::snooze,
+        requests, reveal,
         widgets::{centred, panel},
     },
 };
@@ -65,6 +67,7 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, modal: &mut Mod
             fix::value::lines(app, dialog, room),
         ),
         Modal::Checkout(dialog) => ("checkout".into(), fix::checkout::lines(app, dialog, room)),
+        Modal::Snooze(dialog) => ("snooze".into(), snooze::lines(app, dialog, room)),
         Modal::Reveal(dialog) => reveal::view::lines(app, dialog, room, height),
         Modal::Port(dialog) => forwards::port_dialog::lines(app, dialog, room, height),
         Modal::Forwards(cursor) => forwards::list::lines(app, *cursor, room, height),

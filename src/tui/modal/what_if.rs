@@ -6,8 +6,7 @@ use ratatui::text::{Line, Span};
 
 use super::state::{Modal, WhatIf};
 use crate::{
-    domain::CompactSort,
-    domain::Kind,
+    domain::{CompactSort, Kind},
     insight::capacity::{
         Answer, Footprint, Level, NodeCapacity, Placement, Reason, Share, WorkloadRequest, sizes,
         what_if, with_reserve,
@@ -16,7 +15,7 @@ use crate::{
     tui::{
         app::App,
         theme::Theme,
-        widgets::{bar, entry},
+        widgets::{Caret, bar, entry},
     },
 };
 
@@ -38,6 +37,7 @@ pub(crate) fn open(app: &mut App) {
     let mut form = WhatIf {
         text: size.map_or_else(String::new, |size| format!("1 x {size}")),
         picked: true,
+        caret: Caret::default(),
         answer: Err(String::new()),
         facts: 0,
         complete: false,
@@ -72,7 +72,7 @@ impl WhatIf {
     /// Replaces the text with a request that was picked with the keys.
     fn pick(&mut self, request: &WorkloadRequest) {
         self.text = request.to_string();
-        self.picked = true;
+        (self.picked, self.caret) = (true, Caret::default());
     }
 
     /// Changes the replica count by `change`.
@@ -109,7 +109,8 @@ impl WhatIf {
             self.text.clear();
         }
         self.picked = false;
-        self.text.push(letter);
+        self.caret
+            .edit(&mut self.text, KeyCode::Char(letter).into());
     }
 }
 
@@ -160,12 +161,9 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut form: Box<WhatIf>) {
         KeyCode::PageDown => form.count(app, -10),
         KeyCode::Tab | KeyCode::Right => form.size(app, false),
         KeyCode::BackTab | KeyCode::Left => form.size(app, true),
-        KeyCode::Backspace => {
-            form.text.pop();
-            form.picked = false;
-        }
-        KeyCode::Char('u') if !plain => form.text.clear(),
+
         KeyCode::Char(letter) if plain => form.type_letter(letter),
+        _ if form.caret.edit(&mut form.text, key) => form.picked = false,
         _ => super::ignore_key(app),
     }
     form.simulate(app, false);
@@ -211,7 +209,13 @@ fn typed(theme: &Theme, form: &WhatIf, room: usize) -> Vec<Line<'static>> {
         theme.text()
     };
     let head = Span::styled(" would this fit?  ", theme.dim());
-    entry(theme, head, (&form.text, Some(usize::MAX)), style, room)
+    entry(
+        theme,
+        head,
+        (&form.text, Some(form.caret.position(&form.text))),
+        style,
+        room,
+    )
 }
 
 /// Renders the available sizes and highlights the selected one.

@@ -1,4 +1,4 @@
-//! The Argo CD pane: applications that need attention, then a count of the healthy ones.
+//! The Argo CD pane: applications that need attention, a count of the healthy ones, and the last pushes.
 
 use std::sync::Arc;
 
@@ -11,8 +11,7 @@ use super::{
 };
 use crate::{
     domain::{
-        App as Application, AppVia, CompactSort, Freshness, Health, Kind, Object, ObjectRef,
-        SyncStatus,
+        App as Application, CompactSort, Freshness, Health, Kind, Object, ObjectRef, SyncStatus,
     },
     insight::capacity::Level,
     inventory::{Inventory, SourceId, SourceState},
@@ -27,6 +26,8 @@ use crate::{
 
 /// Maximum number of lines for an explanation below its application.
 const MAX_LINES: usize = 3;
+/// Maximum number of healthy applications that fill the room below the pushes.
+const MAX_HEALTHY: usize = 40;
 
 /// Builds the pane. It may take `free_rows` more than it needs, for explanations that do not fit
 /// beside their application.
@@ -40,7 +41,7 @@ pub(super) fn pane(app: &App, width: u16, mut free_rows: usize) -> Pane {
     let mut unhealthy: Vec<_> = apps.iter().copied().filter(needs_attention).collect();
     unhealthy.compact_sort_by_key(|application| std::cmp::Reverse(app_level(application)));
     let healthy = apps.len() - unhealthy.len();
-    let widths = [
+    let mut widths = [
         column(
             unhealthy
                 .iter()
@@ -63,6 +64,11 @@ pub(super) fn pane(app: &App, width: u16, mut free_rows: usize) -> Pane {
             12,
         ) + GAP,
     ];
+    widths[0] = widths[0].min(
+        usize::from(width)
+            .saturating_sub(INDENT + widths[1] + widths[2] - GAP)
+            .max(10),
+    );
     let mut lines = source_status::pane_lines(app, source_status::argo, width);
     let status_lines = lines.len();
     for application in unhealthy {
@@ -81,18 +87,28 @@ pub(super) fn pane(app: &App, width: u16, mut free_rows: usize) -> Pane {
             Span::styled(format!("{healthy}{label}"), app.theme.dim()),
         ])));
     }
-    let by_api = apps
+    let mut others = super::pushes::lines(app, width.into());
+    let calm = apps
         .iter()
-        .filter(|application| application.via == AppVia::Api)
-        .count();
-    let via = match (by_api, apps.len()) {
-        (_, 0) => String::new(),
-        (0, _) => " · Kubernetes".into(),
-        (count, all) if count == all => " · API".into(),
-        (count, _) => format!(" · {count} by API"),
-    };
+        .filter(|it| !needs_attention(it))
+        .take(MAX_HEALTHY);
+    others.extend(calm.map(|it| {
+        PaneLine::plain(super::format::row(
+            &app.theme,
+            app.theme.symbol(Level::Ok),
+            Span::styled(display_name(app, it), app.theme.dim()),
+            &crate::domain::counted(it.resources.len(), "object"),
+            width.into(),
+        ))
+    }));
+    let spare = others.len();
+    lines.extend(others);
     Pane {
-        title: titled(&format!("Argo CD{via}"), freshness, &apps.len().to_string()),
+        title: titled(
+            "Argo CD",
+            freshness,
+            &crate::domain::counted(apps.len(), "app"),
+        ),
         mark: source_status::mark(app, source_status::argo)
             .unwrap_or_else(|| fresh_mark(freshness, app.now)),
         brief: tally(
@@ -100,7 +116,7 @@ pub(super) fn pane(app: &App, width: u16, mut free_rows: usize) -> Pane {
             apps.iter().map(|application| app_level(application)),
         ),
         lines,
-        spare: 0,
+        spare,
         more: 0,
         empty: empty_message(app, freshness, "applications"),
     }

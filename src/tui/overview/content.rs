@@ -5,7 +5,7 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use crate::domain::ObjectRef;
+use crate::{domain::ObjectRef, insight::Level};
 
 /// The content of a pane: a title, a freshness marker, and lines linked to objects.
 pub(crate) struct Pane {
@@ -42,6 +42,8 @@ impl Pane {
 pub(crate) struct PaneLine {
     pub line: Line<'static>,
     pub object: Option<ObjectRef>,
+    /// For a pane that puts the problems among its different rows first.
+    pub level: Level,
 }
 
 impl PaneLine {
@@ -49,11 +51,20 @@ impl PaneLine {
         Self {
             line,
             object: Some(object),
+            level: Level::Ok,
         }
     }
 
+    pub(super) fn at(self, level: Level) -> Self {
+        Self { level, ..self }
+    }
+
     pub(super) fn plain(line: Line<'static>) -> Self {
-        Self { line, object: None }
+        Self {
+            line,
+            object: None,
+            level: Level::Ok,
+        }
     }
 
     pub(super) fn is_cut(&self) -> bool {

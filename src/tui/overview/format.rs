@@ -142,6 +142,27 @@ pub(super) fn tally(theme: &Theme, levels: impl Iterator<Item = Level>) -> Vec<S
         .collect()
 }
 
+/// Renders a symbol, a text, and a remark at the right edge.
+pub(super) fn row(
+    theme: &Theme,
+    (symbol, style): (&str, Style),
+    text: Span<'_>,
+    remark: &str,
+    width: usize,
+) -> Line<'static> {
+    let left = vec![
+        Span::styled(format!(" {symbol} "), style),
+        Span::styled(crate::text::clean(&text.content).into_owned(), text.style),
+    ];
+    spread(
+        left,
+        Vec::from_iter(
+            (!remark.is_empty()).then(|| Span::styled(fit(remark, width / 2), theme.dim())),
+        ),
+        width,
+    )
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -5,13 +5,15 @@ use ratatui::text::{Line, Span};
 use super::{
     content::{Pane, PaneLine},
     elsewhere::Elsewhere,
+    expiry,
     format::{GAP, INDENT, hanging, spread},
+    past, pushes,
 };
 use crate::{
     domain::{self, Freshness, Kind, ObjectRef, Time},
     insight::{
         capacity::Level,
-        diagnosis::MAX_SAMPLED_PODS,
+        diagnosis::{MAX_SAMPLED_PODS, is_large},
         incidents::{Incident, Severity, SharedScan},
         symptoms::Symptom,
     },
@@ -19,6 +21,7 @@ use crate::{
     text::{age, clean, width as cells, wrap_within},
     tui::{
         app::App,
+        incidents::history,
         kinds::{concerns, incident_level as level, namespace_of},
         resources::namespace,
         widgets::{fresh_mark, fresh_message},
@@ -41,14 +44,20 @@ pub(super) fn pane(app: &App, width: u16, limit: usize, free_rows: usize) -> Pan
         ),
         None => (symptoms(app).count(), symptom_lines(app, (width, limit))),
     };
-    if let Some(line) = resolved_line(app, width) {
-        lines.insert(0, PaneLine::plain(line));
+    if count == 0 {
+        let none = hanging(" ", &empty(app), app.theme.dim(), width, usize::MAX);
+        lines.extend(none.map(PaneLine::plain));
+    }
+    // A long list must not hide what the user has left paused.
+    lines.splice(0..0, past::paused(app, width));
+    if count <= limit {
+        lines.extend(past::lines(app, width));
+    }
+    let mut spare = expiry::lines(app, width);
+    if app.inventory.apps.is_empty() && count <= limit && !is_large(&app.inventory) {
+        spare.extend(pushes::rollouts(app, width));
     }
     if let Some(elsewhere) = Elsewhere::of(app) {
-        if count == 0 {
-            let none = hanging(" ", &empty(app), app.theme.dim(), width, usize::MAX);
-            lines.extend(none.map(PaneLine::plain));
-        }
         let above = elsewhere.lines(&app.theme, width);
         lines.splice(0..0, above.into_iter().map(PaneLine::plain));
     }
@@ -61,11 +70,21 @@ pub(super) fn pane(app: &App, width: u16, limit: usize, free_rows: usize) -> Pan
             String::new()
         } else {
             backlog(app)
-                .unwrap_or_else(|| fresh_mark(&namespace::freshness(app, Kind::Pod), app.now))
+                .or_else(|| {
+                    Some(fresh_mark(&namespace::freshness(app, Kind::Pod), app.now))
+                        .filter(|mark| !mark.is_empty())
+                })
+                .or_else(|| {
+                    Some(format!(
+                        "since {}",
+                        history::clock(app, app.incidents.log.last_look(app.now)?, app.now)
+                    ))
+                })
+                .unwrap_or_default()
         },
         brief: worst(app),
-        lines,
-        spare: 0,
+        spare: spare.len(),
+        lines: lines.into_iter().chain(spare).collect(),
         more: count.saturating_sub(limit),
         empty: empty(app),
     }
@@ -88,13 +107,16 @@ pub(in crate::tui) fn backlog(app: &App) -> Option<String> {
     })
 }
 
-/// Returns the incidents in the selected namespace, or all incidents if none is selected.
+/// Returns the incidents in the selected namespace, without the snoozed ones.
 pub(in crate::tui) fn incidents<'a>(
     app: &'a App,
     survey: &'a SharedScan,
 ) -> impl Iterator<Item = &'a Incident> {
     let all = survey.incidents.iter();
-    all.filter(|incident| concerns(incident, app.namespace.as_deref()))
+    let snoozed: Vec<&str> = app.incidents.snoozed(app.now).map(|it| &*it.id).collect();
+    all.filter(move |incident| {
+        concerns(incident, app.namespace.as_deref()) && !snoozed.contains(&&*incident.id)
+    })
 }
 
 /// Returns the symptoms that the cluster reports in the selected namespace.
@@ -114,13 +136,38 @@ pub(in crate::tui) fn counted(app: &App) -> Option<String> {
         );
         return Some(format!(" · {here} here · {} elsewhere", elsewhere.figure()));
     }
-    Some(match counts? {
-        (broken, 0) => format!(" · {broken} broken"),
-        (broken, warnings) => format!(
-            " · {broken} broken · {}",
-            domain::counted(warnings, "warning")
-        ),
-    })
+    counts.map(|_| format!(" · {}", summary(app)))
+}
+
+/// Says in a few words how many incidents there are, or why that is not known.
+pub(in crate::tui) fn summary(app: &App) -> String {
+    let Some((critical, warnings)) = counts(app) else {
+        let record = app.inventory.read_record();
+        let is_waiting = record.dump_gap.is_none()
+            && !matches!(app.inventory.freshness(Kind::Pod), Freshness::Forbidden(_))
+            && record.unanswered.iter().all(Unanswered::is_pending)
+            && (app.scans.found.is_none() || !record.is_complete());
+        return if is_waiting {
+            "scanning"
+        } else {
+            "not checked"
+        }
+        .into();
+    };
+    let snoozed = app.incidents.snoozed(app.now).count();
+    let parts = [
+        (critical, format!("{critical} critical")),
+        (warnings, domain::counted(warnings, "warning")),
+        (usize::from(critical + warnings == 0), "none open".into()),
+        (snoozed, format!("{snoozed} snoozed")),
+    ];
+    Vec::from_iter(
+        parts
+            .into_iter()
+            .filter(|(count, _)| *count > 0)
+            .map(|(_, text)| text),
+    )
+    .join(" · ")
 }
 
 /// Counts the critical incidents and the warnings. Returns `None` if there is no data to count from
@@ -165,25 +212,6 @@ fn worst(app: &App) -> Vec<Span<'static>> {
     ]
 }
 
-/// Renders the most recently resolved incident.
-fn resolved_line(app: &App, width: usize) -> Option<Line<'static>> {
-    let first = app.scans.closed.first()?;
-    let more = match app.scans.closed.len() - 1 {
-        0 => String::new(),
-        more => format!("+{more}  "),
-    };
-    let left = vec![
-        Span::styled(" ● ", app.theme.good()),
-        Span::styled("resolved: ", app.theme.good()),
-        Span::styled(clean(&first.title).into_owned(), app.theme.dim()),
-    ];
-    let right = vec![Span::styled(
-        format!("{more}{}", age(Some(first.at), app.now)),
-        app.theme.dim(),
-    )];
-    Some(spread(left, right, width))
-}
-
 /// The lines of one incident.
 struct Block<'a> {
     incident: &'a Incident,
@@ -193,7 +221,7 @@ struct Block<'a> {
 }
 
 /// Renders the incidents, each with the objects that it blocks. Free rows go to the most severe
-/// first: for whole titles, then advice, whole evidence, and a blank line between incidents.
+/// first: for whole titles and what they block, then advice, whole evidence, and a blank line between incidents.
 fn incident_lines(
     app: &App,
     survey: &SharedScan,
@@ -204,7 +232,15 @@ fn incident_lines(
         title(
             app,
             level(incident),
-            &incident.title,
+            &format!(
+                "{}{}",
+                if app.incidents.episode(incident).is_some_and(|it| it.new) {
+                    "NEW "
+                } else {
+                    ""
+                },
+                incident.title
+            ),
             incident.since,
             &incident.subject,
             (width, max_lines),
@@ -214,15 +250,28 @@ fn incident_lines(
         .take(limit)
         .map(|incident| Block {
             incident,
-            title: title_of(incident, TITLE_LINES),
-            details: details(app, survey, incident, (width, 1)),
+            title: title_of(incident, 1),
+            details: Vec::new(),
             advice: Vec::new(),
         })
         .collect();
+    // However long the list is, it says what the worst one blocks.
+    if let Some(worst) = blocks
+        .iter_mut()
+        .find(|block| !block.incident.holds_up.is_empty())
+    {
+        worst.details = details(app, survey, worst.incident, (width, 1));
+    }
     let is_cut = |lines: &[PaneLine]| lines.iter().any(PaneLine::is_cut);
-    for block in blocks.iter_mut().filter(|block| is_cut(&block.title)) {
-        let whole = || title_of(block.incident, MAX_LINES);
-        grow(&mut block.title, &mut free_rows, whole);
+    for block in &mut blocks {
+        if is_cut(&block.title) {
+            grow(&mut block.title, &mut free_rows, || {
+                title_of(block.incident, MAX_LINES)
+            });
+        }
+        grow(&mut block.details, &mut free_rows, || {
+            details(app, survey, block.incident, (width, 1))
+        });
     }
     for block in &mut blocks {
         let whole = || advice(app, survey, block.incident, width);
@@ -274,7 +323,7 @@ fn title(
     let since = since.map_or_else(String::new, |at| age(Some(at), app.now));
     let lines = labelled(
         Span::styled(format!(" {symbol} "), style),
-        &Span::styled(clean(title), app.theme.title(level)),
+        &Span::styled(clean(title), app.theme.text()),
         Span::styled(since, app.theme.dim()),
         size,
     );
@@ -282,6 +331,7 @@ fn title(
     let line = |line| PaneLine {
         line,
         object: object.take(),
+        level,
     };
     lines.into_iter().map(line).collect()
 }
@@ -324,9 +374,15 @@ fn details(
         (blocked, _) => format!("blocks {blocked}"),
     };
     let label = match incident.known_cause() {
+        Some(_) if incident.confidence >= crate::insight::diagnosis::confidence::CONFIRMED => "",
         Some(_) => incident.certainty(),
         None => "cause unknown",
     };
+    let text = app
+        .incidents
+        .episode(incident)
+        .and_then(|it| history::recurrence(app, it))
+        .unwrap_or(text);
     let dim = app.theme.dim();
     let lines = labelled(
         Span::raw(" ".repeat(INDENT)),

@@ -19,89 +19,46 @@ use crate::{
 
 /// Minimum width for two columns.
 const TWO_COLUMN_WIDTH: u16 = 110;
-/// Minimum width for three columns.
-const THREE_COLUMN_WIDTH: u16 = 170;
-/// Below this height the panes are stacked, whatever the width.
-const MIN_GRID_HEIGHT: u16 = 24;
+/// Below this height there is only one column.
+const TWO_COLUMN_HEIGHT: u16 = 24;
+/// Below this size only the focused pane is drawn whole.
+const MIN_GRID: (u16, u16) = (70, 15);
 /// Minimum height of a pane, including its border.
-const MIN_PANE_HEIGHT: u16 = 4;
+const MIN_PANE_HEIGHT: u16 = 3;
+/// The height up to which the nodes get all that they need: that of four nodes.
+const NODES_HEIGHT: u16 = 7;
 /// Maximum width of the title of a pane that has only one line.
 const MAX_BRIEF_TITLE: usize = 36;
 
 /// The position of each pane.
 type PaneAreas = Vec<PaneArea>;
 
-/// Draws all panes and returns their positions. On a narrow screen, the focused pane is large and
-/// the others get one line each.
+/// Draws all panes and returns their positions. The places depend on the size of the screen and on the systems, never on their state.
 pub(in crate::tui) fn overview(frame: &mut Frame<'_>, area: Rect, app: &App) -> PaneAreas {
-    if !app.inventory.has_cluster() && area.height >= 3 * MIN_PANE_HEIGHT {
-        let build = |number| {
-            (
-                number,
-                pane(
-                    app,
-                    number,
-                    inside(&area),
-                    object_limit(app, number, area.height),
-                ),
-            )
-        };
-        return column(
+    let shown = shown_panes(app);
+    if area.width < MIN_GRID.0 || area.height < MIN_GRID.1 {
+        return stacked(frame, area, app);
+    }
+    let mut draw = |area, rows: &[&[usize]]| {
+        let rows = rows
+            .iter()
+            .map(|row| Vec::from_iter(row.iter().copied().filter(|it| shown.contains(it))));
+        column(
             frame,
             area,
             app,
-            shown_panes(app).into_iter().map(build).collect(),
+            rows.filter(|row| !row.is_empty()).collect(),
+        )
+    };
+    if area.width < TWO_COLUMN_WIDTH || area.height < TWO_COLUMN_HEIGHT || shown.len() <= 3 {
+        return draw(
+            area,
+            &[&[NODES], &[INCIDENTS], &[STORAGE, ARGO_CD], &[VMS, PROXMOX]],
         );
     }
-    if area.width < TWO_COLUMN_WIDTH || area.height < MIN_GRID_HEIGHT {
-        return stacked(frame, area, app);
-    }
-    let shown = shown_panes(app);
-    let systems = [ARGO_CD, VMS, PROXMOX];
-    let wide = area.width >= THREE_COLUMN_WIDTH && systems.iter().any(|it| shown.contains(it));
-    let shares: &[u16] = if wide { &[33, 34, 33] } else { &[46, 54] };
-    let columns =
-        Layout::horizontal(shares.iter().map(|share| Constraint::Fill(*share))).split(area);
-    let build_panes = |numbers: &[usize], column_area: &Rect| -> Vec<(usize, Pane)> {
-        let width = inside(column_area);
-        let build = |number: &usize| {
-            let limit = object_limit(app, *number, area.height);
-            (*number, pane(app, *number, width, limit))
-        };
-        let numbers = numbers.iter().filter(|number| shown.contains(number));
-        numbers.map(build).collect()
-    };
-    let mut drawn = PaneAreas::new();
-    if let [left, middle, right] = columns[..] {
-        drawn.extend(column(
-            frame,
-            left,
-            app,
-            build_panes(&[NODES, STORAGE], &left),
-        ));
-        drawn.extend(column(
-            frame,
-            middle,
-            app,
-            build_panes(&[INCIDENTS], &middle),
-        ));
-        drawn.extend(column(frame, right, app, build_panes(&systems, &right)));
-    } else if let [left, right] = columns[..] {
-        let mut first = build_panes(&[NODES, STORAGE, VMS], &left);
-        let mut second = build_panes(&[INCIDENTS, ARGO_CD], &right);
-        // put the last pane in the column with more room left
-        let spare = |panes: &[(usize, Pane)], width: u16| {
-            let needs = panes.iter().map(|(_, pane)| preferred_height(pane, width));
-            area.height.saturating_sub(needs.sum())
-        };
-        if spare(&first, left.width) > spare(&second, right.width) {
-            first.extend(build_panes(&[PROXMOX], &left));
-        } else {
-            second.extend(build_panes(&[PROXMOX], &right));
-        }
-        drawn.extend(column(frame, left, app, first));
-        drawn.extend(column(frame, right, app, second));
-    }
+    let [left, right] = Layout::horizontal([46, 54].map(Constraint::Fill)).areas(area);
+    let mut drawn = draw(left, &[&[NODES], &[STORAGE], &[VMS]]);
+    drawn.extend(draw(right, &[&[INCIDENTS], &[ARGO_CD], &[PROXMOX]]));
     drawn
 }
 
@@ -110,38 +67,83 @@ const fn inside(area: &Rect) -> u16 {
     area.width.saturating_sub(3)
 }
 
-/// Draws panes in a column, each as tall as it needs.
-fn column(
-    frame: &mut Frame<'_>,
-    area: Rect,
-    app: &App,
-    mut panes: Vec<(usize, Pane)>,
-) -> PaneAreas {
-    let need = |pane: &Pane| preferred_height(pane, area.width);
-    let mut needed: u16 = panes.iter().map(|(_, pane)| need(pane)).sum();
-    for (number, pane) in &mut panes {
-        needed -= need(pane);
-        let height = area.height.saturating_sub(needed);
-        expand(app, *number, pane, Rect { height, ..area });
-        needed += need(pane);
-    }
-    let needs: Vec<HeightRequest> = panes
-        .iter()
-        .map(|(number, pane)| HeightRequest {
-            rows: need(pane),
-            spare: u16::try_from(pane.spare).unwrap_or(u16::MAX),
-            // incidents may take twice the space of any other pane
-            weight: if *number == INCIDENTS { 2 } else { 1 },
-        })
-        .collect();
-    let mut y = area.y;
-    let mut drawn = PaneAreas::new();
-    for ((number, pane), height) in panes.iter().zip(heights(&needs, area.height)) {
-        let pane_area = Rect { y, height, ..area };
-        drawn.push(draw(frame, pane_area, app, *number, pane));
+/// Draws rows of panes, each as tall as it needs.
+fn column(frame: &mut Frame<'_>, area: Rect, app: &App, rows: Vec<Vec<usize>>) -> PaneAreas {
+    let build = |row: Vec<usize>| {
+        let places = Layout::horizontal(row.iter().map(|_| Constraint::Fill(1))).split(area);
+        Vec::from_iter(row.into_iter().zip(places.iter()).map(|(number, place)| {
+            (
+                number,
+                *place,
+                pane(
+                    app,
+                    number,
+                    inside(place),
+                    object_limit(app, number, area.height),
+                ),
+            )
+        }))
+    };
+    let rows: Vec<_> = rows.into_iter().map(build).collect();
+    let needs = rows.iter().filter_map(|row| {
+        row.iter()
+            .map(|(number, place, pane)| request(app, *number, pane, place.width))
+            .reduce(HeightRequest::beside)
+    });
+    let heights = heights(&Vec::from_iter(needs), area.height);
+    let (mut y, mut drawn) = (area.y, PaneAreas::new());
+    for (row, height) in rows.into_iter().zip(heights) {
+        for (number, place, mut pane) in row {
+            let place = Rect { y, height, ..place };
+            expand(app, number, &mut pane, place);
+            drawn.push(draw(frame, place, app, number, &pane));
+        }
         y += height;
     }
     drawn
+}
+
+fn request(app: &App, number: usize, pane: &Pane, width: u16) -> HeightRequest {
+    let count = |lines: usize| u16::try_from(lines).unwrap_or(u16::MAX).min(1000);
+    let (rows, spare) = (preferred_height(pane, width), count(pane.spare));
+    let cut = count(
+        pane.lines
+            .iter()
+            .take(pane.lines.len() - pane.spare)
+            .filter(|line| line.is_cut())
+            .count(),
+    );
+    let weight = if number == app.pane { 2 } else { 1 };
+    match number {
+        NODES => HeightRequest {
+            least: rows
+                .min(count(app.derived.totals.nodes.len() + 3))
+                .min(NODES_HEIGHT),
+            rows,
+            spare,
+            weight,
+            is_spare_whole: true,
+        },
+        // Each has a line for what it blocks, and can use more for its advice.
+        INCIDENTS => {
+            let open =
+                count(incidents::counts(app).map_or(0, |(critical, warnings)| critical + warnings));
+            HeightRequest {
+                least: MIN_PANE_HEIGHT,
+                rows: rows + open.saturating_sub(1) + cut.min(open),
+                spare: spare + 3 * open,
+                weight: weight + 1,
+                is_spare_whole: false,
+            }
+        }
+        _ => HeightRequest {
+            least: MIN_PANE_HEIGHT,
+            rows,
+            spare: spare + if number == ARGO_CD { cut } else { 0 },
+            weight,
+            is_spare_whole: false,
+        },
+    }
 }
 
 /// Lets a pane use the rows of `room` that it leaves empty for the texts that it cut or left out.
@@ -165,7 +167,7 @@ fn preferred_height(pane: &Pane, width: u16) -> u16 {
         0 => wrap(&pane.empty, usize::from(width).saturating_sub(4)).len(),
         lines => lines,
     };
-    let lines = lines.max(2);
+    let lines = lines.clamp(1, 1000);
     u16::try_from(lines).unwrap_or(u16::MAX - 2) + 2
 }
 
@@ -176,28 +178,60 @@ struct HeightRequest {
     /// Additional rows that the pane can fill.
     spare: u16,
     weight: u16,
+    /// The rows that it gets before any other pane grows.
+    least: u16,
+    /// Whether it can use only all of its additional rows.
+    is_spare_whole: bool,
+}
+
+impl HeightRequest {
+    fn beside(self, other: Self) -> Self {
+        Self {
+            rows: self.rows.max(other.rows),
+            spare: self.spare.max(other.spare),
+            weight: self.weight.max(other.weight),
+            ..self
+        }
+    }
 }
 
 /// Distributes the rows. Small requests are met in full and the other panes share the rest by
 /// weight. Leftover rows go to panes that can fill them, and then to the last pane.
 fn heights(needs: &[HeightRequest], room: u16) -> Vec<u16> {
-    let mut given: Vec<u16> = needs
-        .iter()
-        .map(|need| MIN_PANE_HEIGHT.min(need.rows))
-        .collect();
+    let mut given: Vec<u16> = needs.iter().map(|_| MIN_PANE_HEIGHT).collect();
     let mut left = room.saturating_sub(given.iter().sum());
     while left > 0 {
         let most_starved = |limit: fn(&HeightRequest) -> u16| {
             (0..needs.len())
                 .filter(|at| given[*at] < limit(&needs[*at]))
-                .min_by_key(|at| given[*at] * 2 / needs[*at].weight)
+                .min_by_key(|at| (given[*at] - 2) * 6 / needs[*at].weight)
+                .map(|at| (at, 1))
         };
-        let wanted = most_starved(|need| need.rows)
-            .or_else(|| most_starved(|need| need.rows.saturating_add(need.spare)));
-        let Some(at) = wanted.or(needs.len().checked_sub(1)) else {
+        let whole = || {
+            needs
+                .iter()
+                .zip(&given)
+                .position(|(need, given)| {
+                    need.is_spare_whole && *given == need.rows && (1..=left).contains(&need.spare)
+                })
+                .map(|at| (at, needs[at].spare))
+        };
+        let wanted = most_starved(|need| need.least)
+            .or_else(|| most_starved(|need| need.rows))
+            .or_else(whole)
+            .or_else(|| {
+                most_starved(|need| {
+                    if need.is_spare_whole {
+                        0
+                    } else {
+                        need.rows + need.spare
+                    }
+                })
+            });
+        let Some((at, more)) = wanted.or(needs.len().checked_sub(1).map(|last| (last, left)))
+        else {
             break;
         };
-        let more = if wanted.is_some() { 1 } else { left };
         given[at] += more;
         left -= more;
     }
@@ -268,6 +302,8 @@ mod tests {
             rows: *rows,
             spare: *spare,
             weight: *weight,
+            least: MIN_PANE_HEIGHT,
+            is_spare_whole: false,
         });
         heights(&needs.collect::<Vec<_>>(), room)
     }
@@ -277,7 +313,7 @@ mod tests {
         assert_eq!(shared(&[(8, 0, 1), (30, 0, 1), (5, 0, 1)], 36), [8, 23, 5]);
         assert_eq!(
             shared(&[(40, 0, 2), (20, 0, 1), (20, 0, 1)], 40),
-            [20, 10, 10]
+            [19, 11, 10]
         );
         assert_eq!(shared(&[(30, 0, 1), (30, 0, 1)], 7).len(), 2);
     }

@@ -3,12 +3,15 @@
 pub(super) mod argocd;
 pub(super) mod content;
 mod elsewhere;
+mod expiry;
 mod format;
 mod incidents;
 mod keeping;
 mod layout;
 mod nodes;
+mod past;
 mod proxmox;
+pub(super) mod pushes;
 pub(super) mod source_status;
 mod storage;
 mod trends;
@@ -20,7 +23,7 @@ pub(super) use elsewhere::Elsewhere;
 pub(super) use format::spread;
 pub(super) use incidents::{
     backlog, counted, counts as incident_counts, incidents as listed_incidents,
-    incomplete as incomplete_message,
+    incomplete as incomplete_message, summary,
 };
 pub(super) use layout::overview;
 
@@ -71,8 +74,7 @@ pub(super) fn selected(app: &App) -> Option<ObjectRef> {
 
 /// Returns how many objects are needed to fill `height` lines around the cursor of a pane.
 fn object_limit(app: &App, number: usize, height: u16) -> usize {
-    let lines_each = if number == INCIDENTS { 2 } else { 1 };
-    app.cursors[number] + usize::from(height).div_ceil(lines_each)
+    app.cursors[number] + usize::from(height)
 }
 
 /// Returns the numbers of the panes that are shown. A system that is neither configured nor

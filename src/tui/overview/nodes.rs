@@ -1,10 +1,10 @@
-//! The nodes pane: the requests and usage of each node, and the effect of losing one.
+//! The nodes pane: the requests and usage of each node.
 
 use ratatui::text::{Line, Span};
 
 use super::{
     content::{Pane, PaneLine},
-    format::{GAP, INDENT, column, hanging, tally, titled},
+    format::{GAP, INDENT, column, tally, titled},
     trends::sparklines,
     upgrades,
 };
@@ -12,10 +12,10 @@ use crate::{
     domain::{Freshness, Kind, ObjectRef},
     insight::{
         self,
-        capacity::{Level, Loss, NodeCapacity, Share},
+        capacity::{Level, NodeCapacity, Share},
         upgrades::Upgrades,
     },
-    text::{bytes, capitalized, clean, fit, fit_middle, pad, percent},
+    text::{capitalized, clean, fit, fit_middle, pad, percent},
     tui::{
         app::App,
         widgets::{bar, fresh_mark, fresh_message},
@@ -36,10 +36,6 @@ const PREFERRED_GAUGE: usize = 10;
 const MIN_GAUGE: usize = 8;
 /// Width up to which a name is shown whole, whatever that leaves of the gauges.
 const MIN_NAME: usize = 10;
-/// Width from which a node's name is shortened in a sentence.
-const NAME_IN_SENTENCE: usize = 16;
-/// Maximum number of lines for the effect of losing a node, and for its reason.
-const MAX_LOSS_LINES: usize = 2;
 
 /// Column widths shared by all lines.
 struct Columns {
@@ -118,23 +114,26 @@ pub(super) fn pane(app: &App, width: u16, limit: usize) -> Pane {
             lines.extend(condition_line(app, node));
         }
     }
-    if app.derived.totals.uncounted_pods.is_none() {
-        if nodes.len() > 1 {
-            lines.push(PaneLine::plain(sum(app, width)));
-        }
-        lines.extend(loss(app, width));
-    }
+
     let pending = insight::upgrades::upgrades(&app.inventory);
     // without nodes, the pane says why it is empty
     if !nodes.is_empty() {
         lines.extend(upgrades::lines(app, &pending, width));
     }
     let name = |node: &NodeCapacity| columns.name(app, node);
-    let history = sparklines(app, name, columns.start(), columns.bar.into(), width);
+    let history = sparklines(app, name, columns.start(), columns.bar.into());
     let spare = history.len();
     lines.extend(history);
     Pane {
-        title: titled(&capitalized(&noun), freshness, &nodes.len().to_string()),
+        title: titled(
+            &capitalized(&noun),
+            freshness,
+            &format!(
+                "{}/{} ready",
+                app.derived.totals.cluster.ready.0,
+                nodes.len()
+            ),
+        ),
         mark: fresh_mark(freshness, app.now),
         brief: brief(app, &pending),
         lines,
@@ -294,99 +293,4 @@ fn share(app: &App, share: &Share, cells: u16) -> Vec<Span<'static>> {
         app.theme.level(level.min(Level::Warning)),
     ));
     spans
-}
-
-fn sum(app: &App, width: u16) -> Line<'static> {
-    let cluster = &app.derived.totals.cluster;
-    let amount = |quantity: crate::domain::Quantity| bytes(quantity.value().unsigned_abs());
-    let free_pods = cluster.pods.1 - i64::try_from(cluster.pods.0).unwrap_or(0);
-    let text = format!(
-        "   free {:.0} of {:.0} cpu  {} of {} memory  {free_pods} of {} pods",
-        cluster.cpu.free().as_f64(),
-        cluster.cpu.allocatable.as_f64(),
-        amount(cluster.memory.free()),
-        amount(cluster.memory.allocatable),
-        cluster.pods.1
-    );
-    let short = format!(
-        "   free {:.0}/{:.0} cpu  {}/{}  {free_pods}/{} pods",
-        cluster.cpu.free().as_f64(),
-        cluster.cpu.allocatable.as_f64(),
-        amount(cluster.memory.free()),
-        amount(cluster.memory.allocatable),
-        cluster.pods.1
-    );
-    let fits = crate::text::width(&text) <= usize::from(width);
-    Line::styled(
-        if fits {
-            text
-        } else {
-            fit(&short, width.into())
-        },
-        app.theme.level(cluster.level.min(Level::Warning)),
-    )
-}
-
-/// Renders the node whose loss would have the greatest impact.
-fn loss(app: &App, width: u16) -> Vec<PaneLine> {
-    let losses = app
-        .scans
-        .found
-        .as_ref()
-        .map_or(&[][..], |scan| &scan.losses);
-    let impact = |loss: &&Loss| (loss.stranded.len(), loss.tight_pods());
-    let Some(worst) = losses.iter().max_by_key(impact) else {
-        return Vec::new();
-    };
-    let names = &app.derived.totals.node_names;
-    let label = names.of(&worst.node, NAME_IN_SENTENCE);
-    let label = label.unwrap_or(&worst.node);
-    let room = usize::from(width);
-    let unchecked = app.derived.totals.nodes.len().saturating_sub(losses.len());
-    let (mark, text, style) = if !worst.stranded.is_empty() {
-        (
-            " ▲ ",
-            format!("lose {label} → no room for {}", worst.describe()),
-            app.theme.warning(),
-        )
-    } else if worst.tight_pods() > 0 {
-        let pods = crate::domain::counted(worst.tight_pods(), "pod");
-        (
-            " ▲ ",
-            format!("lose {label} → tight: {pods} may stay Pending"),
-            app.theme.warning(),
-        )
-    } else if unchecked > 0 {
-        (
-            " ○ ",
-            format!(
-                "not checked: the loss of {}",
-                crate::domain::counted(unchecked, "node")
-            ),
-            app.theme.dim(),
-        )
-    } else {
-        (
-            " ● ",
-            "any one node can fail: all movable pods fit on the others".into(),
-            app.theme.dim(),
-        )
-    };
-    let text = clean(&text);
-    // the reason names what to change, so it starts a line of its own rather than being cut
-    let is_long = INDENT + crate::text::width(&text) > room;
-    let split = text.split_once(" (").filter(|_| is_long);
-    let effect = split.map_or(&*text, |(effect, _)| effect);
-    let mut lines: Vec<_> = hanging(mark, effect, style, room, MAX_LOSS_LINES).collect();
-    if let Some((_, reason)) = split {
-        let reason = format!("({reason}");
-        lines.extend(hanging(
-            "   ",
-            &reason,
-            app.theme.dim(),
-            room,
-            MAX_LOSS_LINES,
-        ));
-    }
-    lines.into_iter().map(PaneLine::plain).collect()
 }

@@ -57,17 +57,19 @@ pub(super) fn pane(app: &App, width: u16) -> Pane {
     let names = column(guests.iter().map(|(_, guest)| &*guest.name), 6, 20);
     let statuses = column(guests.iter().map(|(_, guest)| guest.status_label()), 7, 14);
     let mut lines = source_status::pane_lines(app, source_status::proxmox, width);
+    let row = |(state, guest): &(&PveState, &Guest)| {
+        line(app, state, guest, [ids, names, statuses], width)
+    };
+    let (failing, others) = guests
+        .split_at(guests.partition_point(|(state, guest)| guest_level(state, guest) > Level::Ok));
+    lines.extend(failing.iter().map(row));
     lines.extend(hosts(app, width));
     // otherwise they are below the cluster's nodes
     if app.derived.totals.nodes.is_empty() {
         let updates = insight::upgrades::of_hosts(&app.inventory);
         lines.extend(upgrades::lines(app, &updates, width));
     }
-    lines.extend(
-        guests
-            .iter()
-            .map(|(state, guest)| line(app, state, guest, [ids, names, statuses], width)),
-    );
+    lines.extend(others.iter().map(row));
     let (mark, empty) = state(app);
     Pane {
         title,
@@ -137,7 +139,8 @@ fn host_line(app: &App, state: &PveState, node: &PveNode, width: u16) -> PaneLin
         return PaneLine::about(Line::from(spans), object);
     }
     // never truncate the figures: drop the bars first, then the version
-    let taken = text_width(&name) + 5 + USED.len() + 2 * SHARE + GAP;
+    let used = if width < 45 { "" } else { USED };
+    let taken = text_width(&name) + 5 + used.len() + 2 * SHARE + GAP;
     let left = usize::from(width).saturating_sub(taken);
     let version = format!("{}  ", fit(version, 10));
     let left = match left.checked_sub(text_width(&version)) {
@@ -151,7 +154,7 @@ fn host_line(app: &App, state: &PveState, node: &PveNode, width: u16) -> PaneLin
         room @ MIN_BAR_WIDTH.. => room.min(12),
         _ => 0,
     };
-    spans.push(Span::styled(USED, theme.dim()));
+    spans.push(Span::styled(used, theme.dim()));
     spans.extend(share(app, "cpu", node.cpu, cells));
     spans.extend(share(app, "mem", memory, cells));
     if let Some(up) = node.uptime {
@@ -184,7 +187,7 @@ fn storage_line(app: &App, storage: &PveStorage, width: u16) -> Option<PaneLine>
     }
     let status = match (storage.active, share) {
         (Some(false), _) => "unreachable".to_owned(),
-        (_, Some(share)) => format!("{:.0} % full", share * 100.0),
+        (_, Some(share)) => format!("{:.0}% full", share * 100.0),
         _ => String::new(),
     };
     let text = format!(

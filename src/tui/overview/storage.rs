@@ -8,7 +8,7 @@ use ratatui::{style::Style, text::Span};
 use super::{
     content::{Pane, PaneLine},
     format::{GAP, INDENT, column, empty_message, join_fitting, spread, tally, titled},
-    trends::{forecast_brief, forecast_legend, forecast_line, listed_forecasts},
+    trends::{forecast_brief, forecast_line, listed_forecasts},
 };
 use crate::{
     domain::{Claim, CompactSort, Kind, ObjectRef, Store, Time, Volume, VolumeUsage, counted},
@@ -59,12 +59,14 @@ pub(super) fn pane(app: &App, width: u16, limit: usize) -> Pane {
         );
         lines.extend(backups(app, width));
         lines.extend(super::keeping::lines(app, width));
-        lines.extend(stuck(app).map(|claim| stuck_line(app, claim, width)));
+        lines.splice(
+            0..0,
+            stuck(app).map(|claim| stuck_line(app, claim, width).at(claim_level(inventory, claim))),
+        );
         lines.extend(released_lines(app, width));
         let forecasts = listed_forecasts(app);
         lines.extend(forecasts.iter().map(|one| forecast_line(app, one, width)));
-        let mut legend = forecast_legend(app, &forecasts, width);
-        lines.extend(legend.take_if(|_| !forecasts.is_empty()));
+
         let (mut fullest, mut others) = by_fill(app);
         let has_no_line = |usage: &&VolumeUsage| {
             let mut stores = forecasts.iter().map(|one| &one.store);
@@ -74,9 +76,10 @@ pub(super) fn pane(app: &App, width: u16, limit: usize) -> Pane {
         others.retain(has_no_line);
         let line = |usage: &VolumeUsage| full_line(app, usage, width);
         lines.extend(fullest.into_iter().map(line));
+        lines.sort_by_key(|line| std::cmp::Reverse(line.level.max(Level::Ok)));
         let required = lines.len();
         lines.extend(deleted_lines(app, width));
-        lines.extend(legend);
+
         lines.extend(others.into_iter().take(limit).map(line));
         spare = lines.len() - required;
     }
@@ -194,6 +197,7 @@ fn class_line(app: &App, class: &ClassUse, columns: &Columns, width: usize) -> P
         spread(left, Vec::new(), width),
         ObjectRef::new("StorageClass", "", &class.class),
     )
+    .at(level)
 }
 
 /// Returns the labels that distinguish a `StorageClass`.
@@ -267,6 +271,7 @@ fn released_lines(app: &App, width: usize) -> Vec<PaneLine> {
             released_line(app, pv, (level, state), width),
             PaneLine::plain(history),
         ]
+        .map(|line| line.at(level))
     };
     let mut lines: Vec<_> = listed.flat_map(describe).collect();
     if let Some(next) = volumes.get(RELEASED) {
@@ -345,7 +350,13 @@ fn full_line(app: &App, usage: &VolumeUsage, width: usize) -> PaneLine {
         Span::styled(format!(" {symbol} "), style),
         Span::styled(usage.claim.to_string(), theme.name(level)),
     ];
-    let mut right = bar(theme, BAR, share, None, bounds.storage_warning);
+    let mut right = bar(
+        theme,
+        if width < 50 { 0 } else { BAR },
+        share,
+        None,
+        bounds.storage_warning,
+    );
     right.push(Span::styled(
         format!(" {}", percent(share)),
         theme.level(level),
@@ -354,7 +365,7 @@ fn full_line(app: &App, usage: &VolumeUsage, width: usize) -> PaneLine {
         format!(" of {:>6}", bytes(usage.capacity)),
         theme.dim(),
     ));
-    PaneLine::about(spread(left, right, width), Kind::Claim.at(&usage.claim))
+    PaneLine::about(spread(left, right, width), Kind::Claim.at(&usage.claim)).at(level)
 }
 
 /// Renders the newest backup, and the number of PVCs with no backup or only an unproven one.
@@ -401,8 +412,11 @@ fn backups(app: &App, width: usize) -> Option<PaneLine> {
         Span::styled(format!(" {symbol} "), style),
         Span::styled(text, theme.level(level)),
     ];
-    Some(PaneLine::about(
-        spread(left, missing, width),
-        Kind::Backup.at(&newest.meta.key),
-    ))
+    Some(
+        PaneLine::about(
+            spread(left, missing, width),
+            Kind::Backup.at(&newest.meta.key),
+        )
+        .at(level),
+    )
 }

@@ -11,9 +11,9 @@ use crate::{
     insight::{
         Level,
         capacity::NodeCapacity,
-        trends::{Basis, FillForecast, node_load},
+        trends::{FillForecast, node_load},
     },
-    text::{age, clean, fit, pad, percent},
+    text::{age, clean, pad, percent},
     tui::{
         app::App,
         widgets::{peak, sparkline},
@@ -27,20 +27,25 @@ const MAX_DAYS: f64 = 90.0;
 /// Number of forecasts that are listed even if they are no warning.
 const SOONEST: usize = 3;
 
-/// Renders the scale and the source of the history, then a line for each node: its name in the first
+/// Renders a heading, then a line for each node: its name in the first
 /// `indent` cells, its CPU and memory in `column` cells each with their peaks, and their span.
 pub(super) fn sparklines(
     app: &App,
     name: impl Fn(&NodeCapacity) -> String,
     indent: usize,
     column: usize,
-    width: u16,
 ) -> Vec<PaneLine> {
     if app.derived.totals.nodes.len() > MAX_NODES {
         return Vec::new();
     }
     let dim = app.theme.dim();
-    let (mut bases, mut lines) = (Vec::new(), Vec::new());
+    let (mut has_history, mut lines) = (
+        false,
+        vec![PaneLine::plain(Line::styled(
+            format!("{}usage and peak", " ".repeat(indent)),
+            dim,
+        ))],
+    );
     for capacity in &app.derived.totals.nodes {
         let name = pad(&name(capacity), indent - INDENT, false);
         let mut spans = vec![Span::styled(format!("   {name}"), dim)];
@@ -48,33 +53,30 @@ pub(super) fn sparklines(
         match node.and_then(|node| node_load(&app.inventory, node, column, app.now)) {
             Some(load) => {
                 for shares in [&load.cpu, &load.memory] {
-                    spans.push(Span::styled(sparkline(shares), app.theme.bar()));
+                    // A level line would look like a full gauge.
+                    let line = sparkline(shares);
+                    let is_level = line
+                        .chars()
+                        .all(|cell| cell != ' ' && line.starts_with(cell));
+                    spans.push(Span::styled(
+                        if is_level {
+                            pad("steady", column, false)
+                        } else {
+                            line
+                        },
+                        dim,
+                    ));
                     spans.push(Span::styled(format!(" {}  ", percent(peak(shares))), dim));
                 }
                 let span = age(Some(load.start), app.now);
                 spans.push(Span::styled(format!("{span:>7}"), dim));
-                bases.push(load.basis);
+                has_history = true;
             }
             None => spans.push(Span::styled("no history", dim)),
         }
         lines.push(PaneLine::plain(Line::from(spans)));
     }
-    let subject = "usage 0–100% and peak";
-    match legend(app, subject, bases.into_iter(), width.into()) {
-        Some(legend) => std::iter::once(legend).chain(lines).collect(),
-        None => Vec::new(),
-    }
-}
-
-fn legend(
-    app: &App,
-    subject: &str,
-    bases: impl Iterator<Item = Basis> + Clone,
-    width: usize,
-) -> Option<PaneLine> {
-    let sources = Basis::describe_all(bases, app.now);
-    let text = fit(&format!("   {subject}: {sources}"), width);
-    (!sources.is_empty()).then(|| PaneLine::plain(Line::styled(text, app.theme.dim())))
+    if has_history { lines } else { Vec::new() }
 }
 
 fn visible(app: &App) -> impl Iterator<Item = &FillForecast> + Clone {
@@ -112,33 +114,26 @@ pub(super) fn forecast_line(app: &App, forecast: &FillForecast, width: usize) ->
     let share = measured.and_then(|usage| usage.share());
     let share = share.or(Some(forecast.share()));
     let fill = Level::of(share, bounds.storage_warning, bounds.storage_critical);
-    let level = fill.max(forecast.level());
+    // It is no incident yet, but needs a look this week.
+    let is_near = forecast.days_left().is_some_and(|days| days <= 7.0);
+    let level = fill.max(if is_near {
+        Level::Warning
+    } else {
+        forecast.level()
+    });
     let (symbol, style) = theme.symbol(level);
     let left = vec![
         Span::styled(format!(" {symbol} "), style),
         Span::styled(name, theme.name(level)),
     ];
-    let text = format!("{} used, {}", percent(share).trim(), forecast.summary());
-    let right = vec![Span::styled(text, theme.level(level))];
-    PaneLine::about(spread(left, right, width), forecast.object(&app.inventory))
-}
-
-/// Names the source of the listed forecasts or, if none is known yet, that of the history so far.
-pub(super) fn forecast_legend(
-    app: &App,
-    listed: &[&FillForecast],
-    width: usize,
-) -> Option<PaneLine> {
-    if visible(app).any(FillForecast::is_known) {
-        legend(app, "forecast", listed.iter().map(|one| one.basis), width)
+    let used = if width < 50 {
+        String::new()
     } else {
-        legend(
-            app,
-            "no forecast yet",
-            visible(app).map(|one| one.basis),
-            width,
-        )
-    }
+        format!("{} used, ", percent(share).trim())
+    };
+    let text = used + &forecast.summary();
+    let right = vec![Span::styled(text, theme.level(level))];
+    PaneLine::about(spread(left, right, width), forecast.object(&app.inventory)).at(level)
 }
 
 #[cfg(test)]

@@ -27,7 +27,7 @@ pub(super) fn draw(
         rows: Vec::new(),
     };
     let focus = app.pane == number;
-    let title = format!("{} {}", number + 1, pane.title);
+    let title = format!("[{}] {}", number + 1, pane.title);
     let inner = panel(frame, area, &app.theme, &title, &pane.mark, focus);
     if pane.lines.is_empty() {
         let room = Rect {
@@ -61,6 +61,11 @@ pub(super) fn draw(
             ..row
         };
         draw_row(frame.buffer_mut(), text, &content.line);
+        if crate::text::width(content.line.to_string().trim_end()) > usize::from(text.width)
+            && let Some(cell) = frame.buffer_mut().cell_mut((text.right(), y))
+        {
+            cell.set_symbol("…");
+        }
         if focus && cursor == Some(line) {
             frame.buffer_mut().set_style(row, app.theme.selected());
         }

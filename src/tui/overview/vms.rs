@@ -53,7 +53,7 @@ pub(super) fn pane(app: &App, width: u16) -> Pane {
         all => format!("{running}/{all} running"),
     };
     Pane {
-        title: titled("Virtual machines", freshness, &count),
+        title: titled("VMs", freshness, &count),
         mark: fresh_mark(freshness, app.now),
         brief: tally(&app.theme, rows.iter().map(|row| row.level)),
         lines: rows

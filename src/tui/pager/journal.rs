@@ -15,9 +15,9 @@ fn journal() -> ObjectRef {
     ObjectRef::new("journal", "", "journal")
 }
 
-/// Whether a text view shows the journal rather than YAML.
+/// Whether a text view shows the journal or another record rather than YAML.
 pub(crate) fn is_journal(about: &ObjectRef) -> bool {
-    *about == journal()
+    about.kind == journal().kind
 }
 
 /// Returns the time of the selected timeline entry, if it is an action taken with this program.

@@ -84,7 +84,7 @@ impl TemplateList {
         let (listed, total) = (self.catalog.listed.len(), self.catalog.total);
         let all = format!(
             "{} in {}",
-            counted(total, "template"),
+            counted(total, "pattern"),
             counted(self.lines, "line")
         );
         match listed < total {
@@ -97,7 +97,7 @@ impl TemplateList {
     pub(super) fn draw(&mut self, frame: &mut Frame<'_>, area: Rect, app: &App, sideways: usize) {
         let mut rows = area.rows();
         let Some(head) = rows.next() else { return };
-        let heading = format!("{:>7} {:>5} {:>5}  TEMPLATE", "COUNT", "SHARE", "LAST");
+        let heading = format!("{:>7} {:>5} {:>5}  PATTERN", "COUNT", "SHARE", "LAST");
         frame.render_widget(Line::styled(heading, app.theme.dim()), head);
         let room = usize::from(area.height - 1).max(1);
         self.offset = self

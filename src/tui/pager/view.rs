@@ -93,7 +93,7 @@ fn draw_limits(frame: &mut Frame<'_>, inner: Rect, app: &App, view: &TextView) {
         filter
             .template
             .as_ref()
-            .map(|it| format!("template {}", it.pattern)),
+            .map(|it| format!("pattern {}", it.pattern)),
     ];
     let limits: Vec<String> = limits.into_iter().flatten().collect();
     if !limits.is_empty() {

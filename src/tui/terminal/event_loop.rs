@@ -15,6 +15,7 @@ use crossterm::{
 use tokio::time::Instant;
 
 use super::{
+    announce::Announcer,
     background::{Filtered, QUERY, ResponseFilter},
     dispatch::{self, Redraw},
     display::Display,
@@ -80,12 +81,14 @@ pub(crate) async fn run_linked(
     }
     let mut signals = Signals::new()?;
     let mut tick = tokio::time::interval(TICK);
+    let mut announcer = Announcer::default();
     let mut pace = Pace::new();
     let mut pressed = Instant::now();
     let (mut dirty, mut at_once) = (true, true);
     loop {
         while app.handover.is_some() || std::mem::take(&mut app.wants_suspend) {
             let handover = app.handover.take();
+            announcer = Announcer::default();
             input.stop().await;
             let lender = Lender {
                 app: &mut app,
@@ -113,6 +116,7 @@ pub(crate) async fn run_linked(
                 Err(_) if input::is_closed() => return Ok(None),
                 drawn => drawn?,
             }
+            announcer.update(&mut app);
             (dirty, at_once) = (false, false);
         }
         let quiet_after = app.modal.as_mut().and_then(Modal::quiet_after);

@@ -1,5 +1,6 @@
 //! Terminal input and output, and the event loop.
 
+mod announce;
 mod background;
 mod dispatch;
 mod display;

@@ -63,7 +63,7 @@ pub(in crate::tui) fn fresh_message(freshness: &Freshness, noun: &str, now: Time
                 denial.verb, denial.resource
             )
         }
-        Freshness::NotInstalled => format!("The server does not serve {noun}."),
+        Freshness::NotInstalled => format!("The API for {noun} is not installed."),
         Freshness::Unreachable {
             why: reason,
             retry: at,

@@ -14,7 +14,7 @@ pub(super) mod text_area;
 pub(super) use bar::bar;
 pub(super) use freshness::{fresh_mark, fresh_message};
 pub(super) use highlight::{marked, match_style};
-pub(super) use line_input::entry;
+pub(super) use line_input::{Caret, entry};
 pub(super) use panel::{centred, more_lines, on_border, panel, rule, title_room};
 pub(super) use row::draw_row;
 pub(super) use sparkline::{peak, sparkline};

@@ -45,7 +45,7 @@ pub(in crate::tui) fn more_lines(count: usize, key: &str) -> String {
         "right" => "→",
         other => other,
     };
-    format!(" {count} more {lines}: press {key} ")
+    format!(" {count} more {lines} {key} ")
 }
 
 /// Returns a rectangle centred in `area` and no larger than it.

@@ -35,6 +35,9 @@ impl Draft {
         match key.code {
             KeyCode::Char('s') if is_control => return Pressed::Submitted,
             KeyCode::Enter if key.modifiers.is_empty() && steady => return Pressed::Submitted,
+            KeyCode::Char('u') if is_control => {
+                self.text.delete_line_by_head();
+            }
             // terminals send a line feed as ctrl-j
             KeyCode::Char('j') if key.modifiers == KeyModifiers::CONTROL => {
                 self.text.insert_newline();

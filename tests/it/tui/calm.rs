@@ -69,7 +69,7 @@ fn cell_of<'a>(buffer: &'a Buffer, beside: &str, wanted: &str) -> &'a Cell {
 
 #[test]
 fn node_names_lose_what_they_share_before_a_gauge_shrinks() {
-    for (names, at_120, at_200) in [
+    for (names, at_120, at_144) in [
         (
             [
                 "rack-ocp-node2.lab.example.com",
@@ -108,7 +108,7 @@ fn node_names_lose_what_they_share_before_a_gauge_shrinks() {
         ),
     ] {
         let mut app = cluster(&names, theme("dark"));
-        for (width, expected) in [(120, at_120), (200, at_200)] {
+        for (width, expected) in [(120, at_120), (144, at_144)] {
             let screen = drawn(&mut app, width, 35);
             let (shown, gauges): (Vec<_>, Vec<_>) = node_lines(&screen).into_iter().unzip();
             assert_eq!(shown, expected, "{screen}");
@@ -209,7 +209,7 @@ fn nothing_is_cut_above_empty_rows() {
         assert!(incidents.contains(&advice), "no `{advice}` in\n{screen}");
     }
     assert!(
-        pane(2).contains("Deployment aap-seeder 0/1 ready"),
+        pane(1).contains("Deployment aap-seeder 0/1 ready"),
         "{screen}"
     );
 
@@ -245,7 +245,7 @@ fn the_glass_and_the_symbols_are_explained() {
     press(&mut app, "?");
     let help = drawn(&mut app, 120, 40);
     assert!(
-        help.contains("broken, warning, healthy") && help.contains("used, requested"),
+        help.contains("critical, warning, healthy") && help.contains("used, requested"),
         "{help}"
     );
 }

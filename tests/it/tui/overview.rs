@@ -38,7 +38,12 @@ fn requests_are_not_shown_as_zero_while_pods_are_missing() {
             "unknown",
         ),
     ] {
-        for (keys, width, height) in [("", 80, 24), ("", 120, 40), ("", 200, 50), ("1", 120, 30)] {
+        for (keys, width, height) in [
+            ("", 80, 24),
+            ("", 120, 40),
+            ("", 200, 50),
+            (":nodes<enter>", 120, 30),
+        ] {
             let mut app = nodes_only(pods.clone());
             press(&mut app, keys);
             let shown = drawn(&mut app, width, height);
@@ -94,8 +99,8 @@ fn a_system_that_is_absent_has_no_pane_and_one_that_is_forbidden_has() {
     update(&mut app, Msg::Tick(now()));
     for (width, height) in [(80, 24), (120, 35), (200, 50)] {
         let shown = drawn(&mut app, width, height);
-        assert!(shown.contains("4 Argo CD"), "{shown}");
-        for absent in ["Virtual machines", "Proxmox"] {
+        assert!(shown.contains("[4] Argo CD"), "{shown}");
+        for absent in ["] VMs", "Proxmox"] {
             assert!(!shown.contains(absent), "{shown}");
         }
     }

@@ -268,7 +268,7 @@ fn sync_and_rollback_forms_fit_every_size() {
         for expected in [
             "roll back app/openshift-gitops/homer",
             "current, 3f2c1ab by",
-            "turn it off first",
+            "p pauses it first",
             "3f2c1ab",
         ] {
             assert!(list.contains(expected), "{expected}: {list}");

@@ -36,7 +36,7 @@ fn diagnosis(repository: &Repository) -> Screen {
     let dump = repository.path("dump").display().to_string();
     let arguments = ["--dump", &dump, "--now", Cluster::NOW, "--theme", "dark"];
     let mut screen = Screen::open(&arguments, &repository.path("state"));
-    screen.wait("broken");
+    screen.wait("critical");
     screen.row("deploy", "api");
     screen.send("d");
     screen.wait("f fix");
@@ -87,11 +87,11 @@ fn with_a_checkout_the_console_names_git_and_a_digit_chooses() {
 }
 
 #[test]
-fn without_a_checkout_the_console_does_not_name_git() {
+fn without_a_checkout_a_dump_is_not_asked_for_one() {
     let Some(repository) = deployed() else { return };
     fs::create_dir_all(repository.path("state")).unwrap();
     let mut screen = diagnosis(&repository);
-    screen.wait("Fix · at");
+    screen.wait("Fix in Git");
     screen.send("f");
     screen.wait("2: Change the key");
     screen.send("2");

@@ -182,7 +182,7 @@ fn the_console_offers_a_first_limit_and_shows_the_checksum_that_follows() {
         &["--dump", &dump, "--now", Cluster::NOW, "--theme", "dark"],
         &state,
     );
-    screen.wait("broken");
+    screen.wait("critical");
     screen.row("deploy", "api");
     screen.send("d");
     screen.wait("f fix");

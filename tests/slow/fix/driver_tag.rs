@@ -25,7 +25,7 @@ fn only_another_tag_of_this_driver_becomes_next() {
     }
     for (image, reason) in [
         (NEXT, "already has the tag next"),
-        ("other-csi:1", "no edit is known"),
+        ("other-csi:1", "no automatic patch"),
     ] {
         deploy!(failing(image), "Deployment/api").assert_no_fix(&API, reason);
     }

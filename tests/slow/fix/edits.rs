@@ -290,8 +290,8 @@ fn unschedulable(selector: Value) -> Cluster {
 
 #[test]
 fn an_unmet_node_selector_becomes_a_preference() {
-    let selector = json!({"kubernetes.io/os": "linux", "kubernetes.io/hostname": "n4"});
-    let rule = json!({"key": "kubernetes.io/hostname", "operator": "In", "values": ["n4"]});
+    let selector = json!({"kubernetes.io/os": "linux", "rack": "n4"});
+    let rule = json!({"key": "rack", "operator": "In", "values": ["n4"]});
     let preferred = json!([{"weight": 100, "preference": {"matchExpressions": [rule]}}]);
     let affinity =
         json!({"nodeAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": preferred}});
@@ -305,6 +305,12 @@ fn an_unmet_node_selector_becomes_a_preference() {
     deploy!(unschedulable(selector), "Deployment/api")
         .fix(&API)
         .assert_changes(&changes, 1);
+    deploy!(
+        unschedulable(json!({"kubernetes.io/os": "linux", "kubernetes.io/hostname": "gone"})),
+        "Deployment/api"
+    )
+    .fix(&API)
+    .assert_changes(&changes[..1], 1);
     deploy!(
         unschedulable(json!({"kubernetes.io/os": "windows"})),
         "Deployment/api"
@@ -404,7 +410,7 @@ fn image_returns_to_that_of_the_previous_revision() {
         fixed.assert_changes(&[(&container("image"), json!("registry.example/app:1"))], 1);
     }
     let both = rolled_out(json!({"image": "registry.example/app:2", "args": ["--new"]}));
-    deploy!(both.crashing("api"), "Deployment/api").assert_no_fix(&API, "no edit is known");
+    deploy!(both.crashing("api"), "Deployment/api").assert_no_fix(&API, "no automatic patch");
 }
 
 #[test]

@@ -385,7 +385,7 @@ fn a_missing_limit_has_a_floor_and_is_called_a_guess() {
 fn a_first_limit_for_a_container_that_ran_out_of_memory_has_a_warning() {
     let deployed = deploy!(killed_with(json!(null)), "Deployment/api");
     let fixed = deployed.fix(&["deploy/shop/api", "--rule", "resources-missing-limits"]);
-    for words in ["no usage data", "even without a limit"] {
+    for words in ["the true peak of", "even without a limit"] {
         assert!(fixed.explanation.contains(words), "{}", fixed.explanation);
     }
 }

@@ -242,7 +242,7 @@ fn a_diagnosis_leaves_it_to_the_fix_to_name_the_file() {
         "deploy/nautobot/nautobot-worker",
     ]));
     assert!(
-        run.stdout.contains("finds the file to change") && !run.stdout.contains("push under"),
+        run.stdout.contains("prints the patch") && !run.stdout.contains("push under"),
         "{run:?}"
     );
 }

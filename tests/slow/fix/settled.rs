@@ -13,7 +13,7 @@ use crate::common::cluster::{Cluster, ago};
 const WEB: [&str; 1] = ["deploy/shop/web"];
 const RBAC: &str = "rbac.authorization.k8s.io/v1";
 const UNSETTLED: &str = "the evidence does not settle the fix";
-const NO_EDIT: &str = "no edit is known";
+const NO_EDIT: &str = "no automatic patch";
 
 fn choice(number: &str) -> [&str; 3] {
     [WEB[0], "--choice", number]

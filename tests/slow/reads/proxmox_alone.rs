@@ -89,7 +89,7 @@ fn the_console_and_an_assistant_work_without_a_kubeconfig() {
     screen.send("test\u{13}");
     screen.proceed();
     screen.wait_tray("done: 210 traefik");
-    screen.wait("✖ 1 broken");
+    screen.wait("✖ 1 critical");
     let (_, timeline) = run(home.path(), "timeline lxc/210");
     assert!(
         timeline.contains("(test)") && !timeline.contains(" by  "),

@@ -34,7 +34,7 @@ fn the_console_gives_no_all_clear_while_a_source_fails() {
     let proxied = Proxied::new(&runtime, &lab, Fault::Status(503), &[Source::Proxmox]);
     let mut screen = open(&proxied, &[]);
     screen.wait("? Not checked in full: Proxmox VE wow-prox1");
-    screen.wait("✖ ? broken");
+    screen.wait("? not checked");
     screen.send("q");
     let (_, raw) = screen.end();
     assert!(!raw.contains("No incidents"), "{raw}");

@@ -57,7 +57,10 @@ async fn a_limited_user_switches_to_any_namespace_that_they_may_read() {
         );
         let text = screen.text();
         assert!(
-            !text.contains("pods · 0") && text.contains("? broken"),
+            !text.contains("pods · 0")
+                && ["? scanning", "? not checked"]
+                    .iter()
+                    .any(|state| text.contains(state)),
             "{text}"
         );
         expect(

@@ -94,7 +94,7 @@ fn assert_contains_all(user: &str, screen: &str, expected: &[&str]) {
 /// Checks each user's overview. `operators` says whether the operators' CRDs are installed.
 pub async fn check_overview_for_each_user(cluster: &Cluster, operators: bool) {
     let assert_panes = |screen: &str| {
-        for pane in ["Virtual machines · none", "1 healthy, in sync"] {
+        for pane in ["VMs · none", "1 healthy, in sync"] {
             assert_eq!(screen.contains(pane), operators, "{screen}");
         }
         assert!(!screen.contains("not installed"), "{screen}");
@@ -134,7 +134,7 @@ pub async fn check_overview_for_each_user(cluster: &Cluster, operators: bool) {
         "nobody",
         &screen,
         &[
-            "✖ ? broken",
+            "? not checked",
             "Forbidden: cannot list pods",
             "Forbidden: cannot list nodes",
         ],
@@ -145,6 +145,10 @@ pub async fn check_overview_for_each_user(cluster: &Cluster, operators: bool) {
     assert_contains_all(
         "bad",
         &screen,
-        &["redbutton bad", "✖ ? broken", "credentials rejected (401)"],
+        &[
+            "redbutton bad",
+            "? not checked",
+            "credentials rejected (401)",
+        ],
     );
 }

@@ -53,7 +53,7 @@ fn a_secret_is_deleted_from_the_menu_and_its_value_is_never_shown() {
     screen.break_glass("a test");
     screen.row("secrets", "doomed");
     screen.send("x");
-    screen.wait("delete  destroy");
+    screen.wait("delete  ✖");
     screen.send("j\r");
     screen.wait_in_dialog("no pod uses it");
     screen.proceed();

@@ -35,7 +35,7 @@ fn each_incident_of_the_demo_is_diagnosed_fixed_and_resolved() {
     let mut screen = Screen::open(&["--demo"], state.path());
     screen.wait("blocks ");
     screen.send(":incidents\r");
-    screen.wait("incidents · 6 broken");
+    screen.wait("incidents · 6 critical");
     screen.break_glass("a tour");
     for (word, cause) in INCIDENTS {
         screen.row("incidents", word);
@@ -57,7 +57,7 @@ fn each_incident_of_the_demo_is_diagnosed_fixed_and_resolved() {
     // A container that kept crashing is a warning until it has run for five minutes.
     screen.wait_until("only past crashes", |text| {
         let mut warnings = text.lines().filter(|line| line.starts_with("│▲"));
-        text.contains(" · 0 broken") && warnings.all(|line| line.contains("ready now"))
+        text.contains(" · none open") && warnings.all(|line| line.contains("ready now"))
     });
 }
 
@@ -68,8 +68,8 @@ fn the_first_screen_names_its_keys_and_figures_at_80_columns() {
     screen.resize(24, 80);
     for text in [
         "✖ external-secrets: a manifest is too large",
-        "requested: cpu",
-        "f fix   : command",
+        "cpu requested",
+        "f fix   z snooze   : command",
     ] {
         screen.wait(text);
     }

@@ -226,7 +226,7 @@ fn dialogs_of_the_demo() {
         screen.row(table, filter);
         open(&mut screen, entry);
         screen.wait_until("the file in Git", |text| {
-            !text.contains("Git way") || text.contains(".yaml:")
+            !text.contains("In Git") || text.contains(".yaml:")
         });
         assert_snapshot(&mut screen, action, filter);
         screen.close("ctrl-o details");
@@ -336,5 +336,5 @@ fn scaling_warns_of_self_heal_only_if_git_has_another_number() {
     screen.wait_tray("was scaled to 2");
     screen.choose("scale to 1");
     screen.wait_in_dialog("Argo CD will not undo this: it is the value in Git");
-    assert!(!screen.text().contains("Git way"));
+    assert!(!screen.text().contains("In Git"));
 }

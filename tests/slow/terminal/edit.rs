@@ -105,7 +105,7 @@ fn without_a_file_the_setting_and_the_second_choice_are_shown() {
     screen.send("\r");
     screen.wait_until("the dialog of the typed command", |text| {
         text.contains("oc edit deploy homer -n homer")
-            && flat(text).contains("Git way Argo CD can revert")
+            && flat(text).contains("In Git Argo CD can revert")
     });
 }
 

@@ -65,7 +65,7 @@ fn the_editor_gets_the_terminal_and_the_console_gets_it_back() {
     screen.resize(45, 100);
     screen.send("every key reaches the editor\r");
     screen.wait("+ # every key reaches the editor");
-    screen.wait("edited by hand");
+    screen.wait("check of the push");
     screen.wait_until("the keys in the new last row", |text| {
         text.lines()
             .nth(44)

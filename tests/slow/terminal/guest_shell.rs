@@ -48,6 +48,10 @@ fn a_container_is_entered_through_its_host_and_a_vm_by_its_address() {
         ("221 gitlab", "-t -l git -- gitlab.example"),
     ] {
         session.screen.row("guests", guest);
+        // The address is read after the list.
+        if guest == "215 nautobot" {
+            session.screen.wait("172.16.100.15");
+        }
         session.screen.send("!");
         assert_eq!(leave_shell(&mut session), expected);
     }

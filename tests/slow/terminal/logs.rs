@@ -142,7 +142,7 @@ fn a_time_range_limits_the_log_and_a_bad_one_is_explained() {
 fn templates_are_counted_and_lead_to_their_lines() {
     let (mut screen, _folders) = busy_log();
     screen.send("T");
-    screen.wait("3 templates in 81 lines");
+    screen.wait("3 patterns in 81 lines");
     screen.wait_until("the templates by count", |text| {
         let places = [
             "60   74%",
@@ -158,7 +158,7 @@ fn templates_are_counted_and_lead_to_their_lines() {
     screen.wait("61 lines hidden");
     screen.wait("job 19 finished");
     screen.send(ESC);
-    screen.wait("3 templates in 81 lines");
+    screen.wait("3 patterns in 81 lines");
 }
 
 #[test]

@@ -1,11 +1,19 @@
 //! The program in a pseudo-terminal: the demo opens, every action passes the gate, takes effect in
 //! the lab and is journalled, and the terminal is restored however the program exits.
 
-use crate::common::system::{POSIX_PATH, write_script};
+use std::io::Read;
+
+use pty::{ESC, Screen};
+
 use crate::{
-    common::{pty, system::send_signal},
+    common::{
+        pty,
+        system::{POSIX_PATH, send_signal, write_script},
+    },
     support::wait::until,
 };
+use session::Session;
+
 mod actions;
 mod ask;
 mod auto_progress;
@@ -35,6 +43,7 @@ mod lost_volumes;
 mod matrix;
 mod memory;
 mod new;
+mod night;
 mod overview;
 mod playbook;
 mod preferences;
@@ -57,11 +66,6 @@ mod urls;
 mod usage;
 mod user_commands;
 mod vm_operations;
-
-use std::io::Read;
-
-use pty::{ESC, Screen};
-use session::Session;
 
 const LEAVE_ALTERNATE_SCREEN: &str = "\u{1b}[?1049l";
 

@@ -7,20 +7,19 @@ use crate::common::pty::Screen;
 fn open() -> (Screen, TempDir) {
     let state = tempfile::tempdir().unwrap();
     let mut screen = Screen::open(&["--demo"], state.path());
-    screen.wait("6 broken");
+    screen.wait("6 critical");
     (screen, state)
 }
 
 #[test]
 fn the_history_has_all_nodes_or_none() {
     let (mut screen, _state) = open();
-    screen.wait("usage 0–100% and peak: Prometheus");
+    screen.wait("usage and peak");
     for height in (28..40).rev() {
         screen.resize(height, 120);
         screen.wait("? keys");
         let text = screen.text();
-        // the legend and three nodes
-        assert!([0, 4].contains(&text.matches(" 24h ").count()), "{text}");
+        assert!([0, 3].contains(&text.matches(" 24h ").count()), "{text}");
     }
 }
 

@@ -84,7 +84,7 @@ fn the_aliases_of_k9s_open_tables_and_a_crd_lists_its_objects() {
         ("rb", "╭ rolebindings.rbac.authorization.k8s.io ·"),
         ("cr", "╭ clusterroles.rbac.authorization.k8s.io ·"),
         ("crb", "╭ clusterrolebindings.rbac.authorization.k8s.io ·"),
-        ("pulses", "2 Incidents"),
+        ("pulses", "[2] Incidents"),
     ] {
         expect(screen, &format!(":{alias}\r"), title);
     }

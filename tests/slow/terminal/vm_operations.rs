@@ -122,7 +122,7 @@ fn take_a_snapshot(session: &mut Session) {
     session.screen.send("x");
     session.screen.wait("restore the VM");
     // The tray has these words too, but without a tier.
-    let is_entry = |line: &str| line.contains("cancel the migration") && line.contains("disrupt");
+    let is_entry = |line: &str| line.contains("cancel the migration") && line.contains('▲');
     let menu = session.screen.text();
     assert!(!menu.lines().any(is_entry), "{menu}");
     session.screen.close("restore the VM");

@@ -258,7 +258,14 @@ async fn diagnose_all(
         .splice(..0, unread_logs::of(snapshot, only.as_deref()));
     match args.output {
         OutputFormat::Json => {
-            let incident_json = |incident| incident_json(incident, alerts::of(linked, incident));
+            let log = crate::runtime::incident_log::of(ctx, &snapshot.inventory);
+            let incident_json = |incident| {
+                let mut output = incident_json(incident, alerts::of(linked, incident));
+                if let Some(snooze) = log.snooze_of(incident, &snapshot.inventory, snapshot.now) {
+                    output["snoozed"] = json!({"reason": snooze.reason, "until": snooze.until});
+                }
+                output
+            };
             let output = json!({
                 "unread": unread.clone().or_else(|| scope.record.summary()),
                 "incidents": found.iter().map(incident_json).collect::<Vec<_>>(),

@@ -1,13 +1,10 @@
 //! Prints a fix. Standard output gets only the diff or the JSON, so that it can be piped.
 
-use std::io::{self, IsTerminal, Write};
-
 use serde_json::{Value, json};
 
 use super::{NoPatch, takes_value};
-use crate::cli::output::diff::print_diff;
 use crate::{
-    cli::output::{reads, scope::reference_json},
+    cli::output::{diff::print_diff, reads, scope::reference_json},
     domain::{
         ObjectRef,
         edit::{EditOp, FieldEdit, Proposal},

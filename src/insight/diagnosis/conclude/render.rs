@@ -198,7 +198,7 @@ fn fix(cx: &Context<'_>, finding: &Finding, runbook: &Runbook, statements: &Stat
     {
         let app = facts.get("app").map_or("", String::as_str);
         steps.push(format!(
-            "Commit and push, then let Argo CD sync {app}. It renders {path}; `redbutton fix` (f in the console) finds the file to change"
+            "Commit and push, then let Argo CD sync {app}. It renders {path}"
         ));
     }
     let manual = commands(cx, finding, &statements.glass).into_iter();

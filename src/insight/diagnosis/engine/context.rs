@@ -121,6 +121,15 @@ impl<'a> Context<'a> {
             facts.extend(signal.facts.clone());
             facts.extend(hit.facts.clone());
             if let Some(address) = placeholders::address(&full_text) {
+                let after = full_text
+                    .split_once(&format!("{address}:"))
+                    .map(|(_, rest)| rest);
+                if let Some(port) = after
+                    .and_then(|rest| rest.split(|c: char| !c.is_ascii_digit()).next())
+                    .filter(|port| !port.is_empty())
+                {
+                    facts.insert("address_port".into(), port.into());
+                }
                 facts
                     .entry("address".into())
                     .or_insert_with(|| address.to_string());

@@ -28,7 +28,10 @@ use super::{
 };
 use crate::{
     domain::{LogBook, ObjectRef, edit::Proposal},
-    insight::diagnosis::{Cause, Conclusion, DiagnosisInput, Review, causes, is_shipped},
+    insight::{
+        diagnosis::{Cause, Conclusion, DiagnosisInput, Review, causes, is_shipped},
+        incidents::life::is_recovering,
+    },
     inventory::Inventory,
 };
 
@@ -69,6 +72,9 @@ pub(crate) fn for_cause(
     diagnosis: &Conclusion,
     cause: &Cause,
 ) -> Result<Proposal, NoFix> {
+    if is_recovering(input.inventory, input.profile, cause) {
+        return Err(NoFix::Recovering);
+    }
     let mut proposal = propose(input, diagnosis, cause)?;
     let is_claim_template = cause.object.kind == "PersistentVolumeClaim"
         || cause.fix.summary.contains("volumeClaimTemplates");

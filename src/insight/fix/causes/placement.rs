@@ -74,7 +74,9 @@ pub(super) fn prefer(input: &FixInput<'_>, cause: &Cause) -> Result<Proposal, No
 
     let mut edits = Vec::new();
     let mut preferences = terms.to_vec();
-    if !unmet.is_empty() {
+    // A node that does not exist is not worth a preference.
+    let is_gone = matches!(unmet[..], [(key @ "kubernetes.io/hostname", host)] if terms.is_empty() && !input.inventory.nodes.iter().any(|node| node.meta.labels.is(key, host)));
+    if !unmet.is_empty() && !is_gone {
         let rules = unmet
             .iter()
             .map(|(key, value)| json!({"key": key, "operator": "In", "values": [value]}));
@@ -100,10 +102,18 @@ pub(super) fn prefer(input: &FixInput<'_>, cause: &Cause) -> Result<Proposal, No
         .collect();
     constraints.extend((!terms.is_empty()).then(|| "the required node affinity".to_owned()));
     let constraints = constraints.join(" and ");
-    let reason = format!(
-        "No available node meets {constraints}. As a preference, it is still followed whenever a node does."
-    );
-    let summary = format!("Let {name} prefer its nodes instead of requiring them");
+    let (summary, reason) = match is_gone {
+        true => (
+            format!("Let {name} run on another node"),
+            format!("No node has {constraints}."),
+        ),
+        false => (
+            format!("Let {name} prefer its nodes instead of requiring them"),
+            format!(
+                "No available node meets {constraints}. As a preference, it is still followed whenever a node does."
+            ),
+        ),
+    };
     let mut proposal = target.propose(summary, reason, edits)?;
     let note = "If the pod needs a device or data of those nodes, label or restore a node instead.";
     proposal.notes.push(note.into());

@@ -121,7 +121,7 @@ pub(super) fn expand(input: &FixInput<'_>, cause: &Cause) -> Result<Proposal, No
         None => "full".to_owned(),
     };
     let reason = format!(
-        "PVC {name} is {state} at {}. {new} is half as much again, rounded up, and StorageClass {class_name} allows expansion.",
+        "PVC {name} is {state} at {}. {new} is 50% more, rounded up, and StorageClass {class_name} allows expansion.",
         size.in_manifest()
     );
     let edit = set(
@@ -138,7 +138,7 @@ pub(super) fn expand(input: &FixInput<'_>, cause: &Cause) -> Result<Proposal, No
             format!("The template applies only to new PVCs: expand {name} itself as well.");
         proposal.notes.extend([note, existing]);
     }
-    proposal.notes.push("A PVC cannot shrink again.".into());
+    proposal.notes.push("A PVC cannot be shrunk.".into());
     Ok(proposal)
 }
 

@@ -157,7 +157,13 @@ pub(crate) fn describe_choice(inventory: &Inventory) -> (Level, String) {
         .map(|pvc| pvc.meta.key.to_string())
         .collect();
     match &inventory.keeping().choice {
-        KeepChoice::Off => (Level::Off, count),
+        KeepChoice::Off => (
+            Level::Off,
+            format!(
+                "{} with reclaimPolicy Delete",
+                counted(bound.to_keep.len() + bound.left_alone.len(), "PV")
+            ),
+        ),
         KeepChoice::Failing(reason) => {
             (Level::Warning, format!("{count}; keeping failed: {reason}"))
         }

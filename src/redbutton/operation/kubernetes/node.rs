@@ -64,7 +64,7 @@ impl NodeOperation {
                 kinds: &["Node"],
                 stakes: Stakes::risks(
                     "every evicted pod loses what it has in memory",
-                    "uncordon it: waiting pods start again, moved ones stay away",
+                    "uncordon it: waiting pods start again, evicted pods do not move back",
                 ),
                 drift: UNSCHEDULABLE,
             },

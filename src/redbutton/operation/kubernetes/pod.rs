@@ -49,10 +49,7 @@ impl PodOperation {
                 title: "delete {}",
                 tier: Tier::Disrupt,
                 kinds: &["Pod"],
-                stakes: Stakes::risks(
-                    "the memory and temporary files of a deleted pod are lost",
-                    "a deleted pod cannot be brought back",
-                ),
+                stakes: Stakes::in_impact("a deleted pod cannot be brought back"),
                 drift: Drift::DELETED,
             },
             Self::Evict => Spec {
@@ -60,10 +57,7 @@ impl PodOperation {
                 title: "evict {}",
                 tier: Tier::Disrupt,
                 kinds: &["Pod"],
-                stakes: Stakes::risks(
-                    "the memory and temporary files of an evicted pod are lost",
-                    "an evicted pod cannot be brought back",
-                ),
+                stakes: Stakes::in_impact("an evicted pod cannot be brought back"),
                 drift: Drift::DELETED,
             },
         }

@@ -20,10 +20,7 @@ use crate::{
             kube::{readiness::rolled_out, status},
             wait::Progress,
         },
-        model::{
-            stakes::{POD_STATE, Stakes},
-            target::target,
-        },
+        model::{stakes::Stakes, target::target},
         operation::{
             guided::Guided,
             spec::{Drift, Spec},
@@ -40,7 +37,7 @@ pub(in crate::redbutton::operation) const DEFINITION: Guided = Guided {
         title: "undo the rollout of {}",
         tier: Tier::Disrupt,
         kinds: &["Deployment", "StatefulSet", "DaemonSet"],
-        stakes: Stakes::risks(POD_STATE, "undo the rollout again"),
+        stakes: Stakes::in_impact("undo the rollout again"),
         drift: Drift::Field("the pod template", &["spec", "template"]),
     },
     label: "undo the rollout",

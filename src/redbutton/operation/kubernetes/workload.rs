@@ -21,10 +21,7 @@ use crate::{
             },
             wait::Progress,
         },
-        model::{
-            outcome::WaitResult,
-            stakes::{POD_STATE, Stakes},
-        },
+        model::{outcome::WaitResult, stakes::Stakes},
         operation::spec::{Drift, Spec},
         planner::impact::{self, context::ImpactContext},
     },
@@ -49,10 +46,7 @@ impl WorkloadOperation {
                 title: "restart {}",
                 tier: Tier::Disrupt,
                 kinds: &["Deployment", "StatefulSet", "DaemonSet"],
-                stakes: Stakes::risks(
-                    POD_STATE,
-                    "nothing needs undoing: new pods take their place",
-                ),
+                stakes: Stakes::in_impact("nothing needs undoing: new pods take their place"),
                 drift: Drift::RestartAnnotation,
             },
             Self::Scale(replicas) => Spec {

@@ -324,7 +324,7 @@ fn of_workload(plan: &mut OperationPlan, cx: &ImpactContext<'_>, workload: &Work
         .push(ImpactLine::new(ImpactLevel::Loss, text).with_plural("lose their pods"));
     plan.impact.push(lost_endpoints(cx, workload));
     if cx.dependent_pvcs.is_empty() && are_pvcs_read(cx.inventory, workload.meta.namespace()) {
-        plan.loss = Loss::Of("the pods lose their memory and temporary files; no PVC is deleted");
+        plan.loss = Loss::Of("no PVC is deleted");
     }
     if !workload.claim_templates.is_empty() && !workload.deletes_pvcs() {
         plan.add_impact(

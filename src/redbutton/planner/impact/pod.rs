@@ -116,8 +116,7 @@ fn lost_endpoints(cx: &ImpactContext<'_>, pod: &Pod, is_replaced: bool) -> Optio
         return Some(ImpactLine::new(ImpactLevel::Caution, text));
     }
     let text = format!("it is the only ready pod: {outage} until the new one is up");
-    let common =
-        "are the only ready pods of their kind: no pod serves requests until new ones are up";
+    let common = "are the only replicas: no pod serves requests until new ones are up";
     Some(ImpactLine::new(ImpactLevel::Caution, text).with_plural(common))
 }
 

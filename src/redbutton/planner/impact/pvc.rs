@@ -145,8 +145,9 @@ fn users(plan: &mut OperationPlan, cx: &ImpactContext<'_>, claim: &Claim) {
         stopped_users(plan, cx, claim);
     } else if is_protected && plan.operation == Operation::Storage(StorageOperation::DeletePvc) {
         let text = "the PVC stays Terminating until no pod uses it, and new pods cannot mount it";
-        let fact = ImpactLine::new(ImpactLevel::Plain, text)
-            .with_brief("it goes when its last pod ends. Once sent, that cannot be stopped");
+        let fact = ImpactLine::new(ImpactLevel::Plain, text).with_brief(
+            "it stays Terminating until no pod uses it. Once sent, that cannot be stopped",
+        );
         plan.impact
             .push(fact.with_plural("stay Terminating until no pod uses them"));
     }
@@ -249,7 +250,7 @@ pub(in crate::redbutton) fn of_expansion(
         ImpactLine::new(
             ImpactLevel::Caution,
             format!(
-                "{} become {}; a PVC cannot shrink again",
+                "{} become {}; a PVC cannot be shrunk",
                 size(claim.capacity),
                 size(wanted)
             ),

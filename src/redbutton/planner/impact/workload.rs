@@ -120,7 +120,7 @@ pub(in crate::redbutton) fn of_scale(
     plan.undo = Some(format!("scale it back to {}", workload.desired));
     if more < 0 {
         stopping::of_scale_down(plan, cx, workload, replicas);
-        plan.loss = Loss::Of("a pod that is removed loses its memory and temporary files");
+        plan.loss = Loss::InImpact;
     }
     if more > 0 {
         of_added_pods(plan, cx, workload, more);

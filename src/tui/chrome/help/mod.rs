@@ -4,7 +4,7 @@ mod content;
 mod topics;
 pub(in crate::tui) mod view;
 
-use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
+use crossterm::event::{KeyCode, KeyEvent};
 
 use super::{paste, state::Help};
 use crate::tui::{app::App, keymap::action::Act, navigation::quit, widgets::key_hint::Key};
@@ -16,14 +16,17 @@ pub(crate) fn open(app: &mut App) {
 /// Opens the help at the names of the built-in tables.
 pub(super) fn open_tables(app: &mut App) {
     let search = Some(topics::TABLES.title.to_owned());
-    app.help = Some(Help { offset: 0, search });
+    app.help = Some(Help {
+        search,
+        ..Help::default()
+    });
 }
 
 /// Handles a key and the action that it is bound to. Outside the search, an action that does not
 /// scroll closes the help.
 pub(crate) fn key(app: &mut App, key: KeyEvent, bound: Option<Act>) {
     let Some(help) = &mut app.help else { return };
-    if edit_search(&mut help.search, key) {
+    if edit_search(help, key) {
         help.offset = 0;
         return;
     }
@@ -46,21 +49,16 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, bound: Option<Act>) {
 }
 
 /// Applies a key to an open search. Returns whether the key was for it.
-fn edit_search(search: &mut Option<String>, key: KeyEvent) -> bool {
-    let Some(text) = search else { return false };
-    let is_plain = !key
-        .modifiers
-        .intersects(KeyModifiers::CONTROL | KeyModifiers::ALT);
-    match key.code {
-        KeyCode::Char(letter) if is_plain => text.push(letter),
-        KeyCode::Char('u' | 'w') => text.clear(),
-        KeyCode::Backspace if !text.is_empty() => {
-            text.pop();
-        }
-        KeyCode::Backspace | KeyCode::Esc => *search = None,
-        _ => return false,
+fn edit_search(help: &mut Help, key: KeyEvent) -> bool {
+    let Some(text) = &mut help.search else {
+        return false;
+    };
+    if key.code == KeyCode::Esc || key.code == KeyCode::Backspace && text.is_empty() {
+        (help.search, help.caret) = Default::default();
+        return true;
     }
-    true
+    // These two scroll.
+    !matches!(key.code, KeyCode::Home | KeyCode::End) && help.caret.edit(text, key)
 }
 
 /// Appends pasted text to the search, if it is open.

@@ -94,7 +94,14 @@ const CONNECT: Topic = Topic {
 };
 const OVERVIEW: Topic = Topic {
     title: "Overview",
-    rows: Rows::Actions(&[Act::NextPane, Act::Pane(1), Act::Filter]),
+    rows: Rows::Actions(&[
+        Act::NextPane,
+        Act::Pane(1),
+        Act::Filter,
+        Act::Snooze,
+        Act::History,
+        Act::Restore,
+    ]),
 };
 const TABLE: Topic = Topic {
     title: "Table",
@@ -195,7 +202,7 @@ const GENERAL: Topic = Topic {
 const SYMBOLS: Topic = Topic {
     title: "Symbols",
     rows: Rows::Legend(&[
-        ("✖ ▲ ●", "broken, warning, healthy"),
+        ("✖ ▲ ●", "critical, warning, healthy"),
         ("○ ◌", "off, waiting"),
         ("? ⊘", "unknown, forbidden"),
         ("■ □", "used, requested but idle"),
@@ -261,6 +268,7 @@ pub(super) const ALL: &[Topic] = &[
     FILTERS,
     COMMAND_BAR,
     TABLES,
+    CAPACITY,
 ];
 
 /// Returns the topics of a screen, its own first.

@@ -31,7 +31,10 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, help: &mut Help
     let theme = &app.theme;
     let (title, groups) = match &help.search {
         Some(search) => (
-            format!("All keys · /{search}▏"),
+            format!(
+                "All keys · /{}",
+                <[&str; 2]>::from(help.caret.split(search)).join("▏")
+            ),
             content::matching(app, search),
         ),
         None => ("Keys of this screen".to_owned(), content::of_screen(app)),

@@ -200,7 +200,7 @@ impl Lines<'_> {
         );
         let is_running = operation.finished.is_none();
         let who = match (operation.automated, &*operation.by) {
-            (true, _) => "automatic",
+            (true, _) => "auto-sync",
             (false, "") => "manual",
             (false, name) => name,
         };
@@ -397,7 +397,7 @@ fn unless_repeated<'m>(message: &'m str, mut shown: impl Iterator<Item = &'m str
 /// Describes a past deployment: its revision, who started it, and its source path.
 pub(crate) fn describe_deployment(deployment: &Deployed) -> String {
     let by = if deployment.by.is_empty() {
-        "automatic"
+        "auto-sync"
     } else {
         &deployment.by
     };

@@ -235,7 +235,7 @@ impl Lines<'_> {
         let link = DetailLine::Link("host".into(), host, status.into(), level);
         self.out.push(link);
         if let (Some(cores), Some(cpu)) = (guest.cores, guest.cpu) {
-            self.field("cpu", format!("{:.0} % of {cores} cores used", cpu * 100.0));
+            self.field("cpu", format!("{:.0}% of {cores} cores used", cpu * 100.0));
         }
         self.field_at(
             "memory",

@@ -56,7 +56,7 @@ pub(crate) static STORAGES: TableSpec<PveItem<PveStorage>> = TableSpec {
         ColumnSpec::<PveItem<PveStorage>>::number("SIZE", |_, storage| {
             amount(storage.item().total)
         }),
-        ColumnSpec::<PveItem<PveStorage>>::number("FULL", |source, storage| {
+        ColumnSpec::<PveItem<PveStorage>>::number("USED", |source, storage| {
             percent_cell(storage_fill(source.profile, storage.item()))
         }),
         ColumnSpec::<PveItem<PveStorage>>::since("FORECAST", |source, storage| {

@@ -336,7 +336,9 @@ pub(crate) fn run(app: &mut App, cleared: ClearedCommand) {
         follow: true,
         ..LogState::default()
     });
-    app.stack.push(Screen::Text(Box::new(view)));
+    if !crate::tui::diagnosis::steps::claim(app, id, cleared.line()) {
+        app.stack.push(Screen::Text(Box::new(view)));
+    }
     app.outbox.push(Job::Run {
         id,
         cleared: Box::new(cleared),

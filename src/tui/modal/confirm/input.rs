@@ -77,7 +77,9 @@ impl ConfirmInput {
             KeyCode::Backspace if needs_text => {
                 self.typed.pop();
             }
-            KeyCode::Char('u') if key.modifiers == KeyModifiers::CONTROL => self.typed.clear(),
+            KeyCode::Char('u' | 'w') if key.modifiers == KeyModifiers::CONTROL => {
+                self.typed.clear()
+            }
             KeyCode::Char(c) if is_plain && needs_text && self.typed.len() < MAX_TYPED_BYTES => {
                 self.typed.push(c)
             }

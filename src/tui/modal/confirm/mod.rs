@@ -26,6 +26,7 @@ use crate::{
         app::App,
         channel::Job,
         fix,
+        modal::operation::{pause, state::LeftChange},
         widgets::{debounce::Debounce, text_area::Draft},
     },
 };
@@ -231,6 +232,11 @@ pub(super) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<ConfirmDialog>) 
     {
         backup::leave(app, dialog.change.into_work(), missing);
         return;
+    }
+    if (key.code, key.modifiers) == (KeyCode::Char('p'), KeyModifiers::CONTROL)
+        && let Some(application) = pause::application(app, &dialog.change)
+    {
+        return pause::begin(app, application, LeftChange::of(dialog.change.into_work()));
     }
     if keep::is_key(key, &dialog.change) {
         keep::leave(app, dialog.change.into_work());

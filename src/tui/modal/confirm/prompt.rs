@@ -153,7 +153,7 @@ fn next_step(app: &App, dialog: &ConfirmDialog, unread: usize) -> (String, Style
             format!("read this first: you can confirm in {left} s")
         }
         (Some(GateError::Typed(_)), _) => {
-            return ("type the text above, then press enter".into(), theme.dim());
+            return ("type it to confirm".into(), theme.dim());
         }
         (Some(err), _) => return (err.to_string(), theme.broken()),
         (None, _) if !answer.debounce.is_steady() => return ("wait a moment".into(), theme.dim()),
@@ -171,14 +171,15 @@ pub(super) fn keys(dialog: &ConfirmDialog) -> Vec<Key<'static>> {
         _ if dialog.change.is_refused() => None,
         _ if dialog.asks_reason => Some(("enter", "break the glass")),
         true => Some(("enter", "proceed")),
-        false => Some(("y", "proceed")),
+        // The question names the key.
+        false => None,
     };
     let details = if dialog.shows_details {
         "hide details"
     } else {
         "details"
     };
-    let goes_back = answer.is_none() || matches!(dialog.opener, Opener::Detour(_));
+    let goes_back = dialog.change.is_refused() || matches!(dialog.opener, Opener::Detour(_));
     let escape = if goes_back { "back" } else { "cancel" };
     let keys = answer
         .into_iter()

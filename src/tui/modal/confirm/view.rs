@@ -16,7 +16,7 @@ use crate::{
     tui::{
         app::App,
         masked_frame::as_typed,
-        modal::operation::{backup, keep},
+        modal::operation::{backup, keep, pause},
         requests,
     },
 };
@@ -62,11 +62,15 @@ fn content(app: &App, dialog: &ConfirmDialog) -> Content {
         first_view.push(styled(section));
         if is_undo && let Some(text) = protection(app, dialog) {
             first_view.push(DialogSection {
-                head: "First",
+                head: "Safer",
                 lines: vec![(None, text.into(), app.theme.accent())],
             });
         }
     }
+    first_view.extend(pause::offer(app, &dialog.change).map(|text| DialogSection {
+        head: "To hold",
+        lines: vec![(None, text, app.theme.accent())],
+    }));
     let details = dialog.shows_details.then(|| change.details());
     Content {
         // The override of the backup rule has to be typed, whatever the tier.

@@ -50,7 +50,16 @@ pub(in crate::tui::modal) fn leave(app: &mut App, work: Work, missing: MissingBa
     };
     let (operation, objects) = (missing.operation, missing.objects.clone());
     let missing = Some(missing);
-    offer(app, operation, &objects, Some(Detour { change, missing }));
+    offer(
+        app,
+        operation,
+        &objects,
+        Some(Detour {
+            change,
+            missing,
+            pauses: None,
+        }),
+    );
 }
 
 /// Plans the change again and opens its confirmation. It never runs without one.
@@ -108,6 +117,14 @@ pub(crate) fn await_proof(app: &mut App) {
     };
     let unproven = match &detour.missing {
         Some(missing) => missing.first_unproven(&app.inventory, &app.profile, app.now),
+        None if detour.pauses.is_some() => {
+            let mut apps = detour
+                .pauses
+                .iter()
+                .filter_map(|it| app.inventory.apps.get(&it.key));
+            apps.any(|it| it.auto_sync.is_some())
+                .then(|| "auto-sync is on".to_owned())
+        }
         None => {
             let is_on = app.inventory.keeps_volumes();
             (!is_on).then(|| "the console has not seen the choice".to_owned())

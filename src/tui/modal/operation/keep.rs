@@ -29,6 +29,7 @@ pub(in crate::tui::modal) fn leave(app: &mut App, work: Work) {
     let detour = LeftChange::of(work).map(|change| Detour {
         change,
         missing: None,
+        pauses: None,
     });
     let objects = [cluster(&app.inventory)];
     offer(app, Operation::KEEP_VOLUMES, &objects, detour);

@@ -2,6 +2,7 @@
 
 pub(crate) mod backup;
 pub(crate) mod keep;
+pub(super) mod pause;
 
 pub(super) mod silence;
 pub(crate) mod state;

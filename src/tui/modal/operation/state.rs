@@ -79,6 +79,8 @@ pub(crate) struct Detour {
     pub(in crate::tui::modal) change: LeftChange,
     /// `None` if it was left to keep the volumes.
     pub(super) missing: Option<MissingBackups>,
+    /// The Application whose auto-sync is paused first.
+    pub(super) pauses: Option<ObjectRef>,
 }
 
 /// What is needed to plan a change again.
@@ -90,7 +92,7 @@ pub(in crate::tui::modal) enum LeftChange {
 
 impl LeftChange {
     /// A push is planned again from its fix, which stays open.
-    pub(super) fn of(work: Work) -> Option<Self> {
+    pub(in crate::tui::modal) fn of(work: Work) -> Option<Self> {
         match work {
             Work::Operation(plan) => {
                 let objects = plan.targets.iter().map(|target| target.object.clone());

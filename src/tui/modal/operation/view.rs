@@ -22,6 +22,11 @@ pub(in crate::tui::modal) fn lines(
 ) -> (String, Vec<Line<'static>>) {
     let detour = dialog.detour.as_ref();
     let (waiting, failed, returns) = match detour.is_some_and(|detour| detour.missing.is_none()) {
+        _ if detour.is_some_and(|detour| detour.pauses.is_some()) => (
+            "pausing auto-sync",
+            "auto-sync was not paused",
+            "Once auto-sync is paused, the change is planned again for you to confirm.",
+        ),
         true => (
             "keeping the volumes",
             "the volumes were not kept",

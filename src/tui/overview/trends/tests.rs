@@ -95,11 +95,8 @@ fn without_prometheus_own_samples_are_shown_with_their_span() {
             Event::Update(Box::new(Update::NodeUsage(vec![usage]))),
         );
     }
-    for keys in ["", ":nodes\n\n"] {
+    for (keys, span) in [("", "30m"), (":nodes\n\n", "measured here, last 30m")] {
         let shown = screen(&mut app, keys, (120, 40));
-        assert!(
-            shown.contains("measured here, last 30m") && shown.contains("▁▁██"),
-            "{shown}"
-        );
+        assert!(shown.contains(span) && shown.contains("▁▁██"), "{shown}");
     }
 }

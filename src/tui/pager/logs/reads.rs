@@ -143,7 +143,11 @@ pub(crate) fn logs_shown(app: &App) -> Vec<u64> {
         Screen::Text(view) => Some(&**view),
         _ => None,
     });
-    views.flat_map(ids).collect()
+    let checks = app.stack.iter().filter_map(|screen| match screen {
+        Screen::Guide(guide) => Some(guide.runs.values().filter_map(|run| run.id)),
+        _ => None,
+    });
+    views.flat_map(ids).chain(checks.flatten()).collect()
 }
 
 /// Returns the view that waits for a read. Other screens may have been opened on top of it.

@@ -187,7 +187,7 @@ fn new_lines_are_filtered_and_counted_by_their_template() {
     apply(&mut app, Event::Tick(at(4)));
     let shown = screen(&mut app, 80, 24);
     assert!(
-        shown.contains("2 templates in 3 lines · 1 line hidden"),
+        shown.contains("2 patterns in 3 lines · 1 line hidden"),
         "{shown}"
     );
     assert!(shown.contains("2   66%    1s  job <*> done"), "{shown}");

@@ -55,7 +55,7 @@ fn a_size_and_a_number_are_picked_or_typed() {
 #[test]
 fn the_node_view_shows_the_effect_of_losing_each_node() {
     let mut app = app(false);
-    press(&mut app, "1v");
+    press(&mut app, ":nodes<enter>v");
     assert_shows(&mut app, &["IF IT FAILS", "no room for 2 VMs"]);
     press(&mut app, "/node3<enter><enter>");
     assert_shows(

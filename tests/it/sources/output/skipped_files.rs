@@ -102,7 +102,7 @@ fn the_console_names_the_file_and_gives_no_all_clear() {
         assert!(screen.contains(expected), "{expected}: {screen}");
     }
     assert!(
-        !screen.contains("No incidents") && !screen.contains("0 broken"),
+        !screen.contains("No incidents") && !screen.contains("all clear"),
         "{screen}"
     );
 }

@@ -66,11 +66,11 @@ fn dialog_hint_tracks_the_next_required_step() {
         let shown = drawn(app, 120, 40);
         assert!(shown.contains(expected), "{expected}\n{shown}");
     };
-    assert_shows(&mut app, "type the text above, then press enter");
+    assert_shows(&mut app, "type it to confirm");
     press(&mut app, "wow-ocp");
     update(&mut app, Msg::Quiet);
     assert!(!executes(&key(&mut app, KeyCode::Enter)));
-    assert_shows(&mut app, "not confirmed · type the text above");
+    assert_shows(&mut app, "not confirmed · type it to confirm");
     control(&mut app, 'u');
     press(&mut app, "wow-ocp-node2");
     update(&mut app, Msg::Quiet);
@@ -120,11 +120,11 @@ fn menu_lists_the_safest_action_first_and_shows_the_effective_tier() {
     press(&mut app, "x");
     let shown = drawn(&mut app, 120, 40);
     assert!(shown.contains("▶ expand to 125 Gi"), "{shown}");
-    let is_catastrophe = |shown: &str| {
+    let is_destructive = |shown: &str| {
         let line = shown.lines().find(|line| line.contains("delete the PVC"));
-        line.unwrap().contains("catastrophe")
+        line.unwrap().contains('✖')
     };
-    assert!(is_catastrophe(&shown), "{shown}");
+    assert!(is_destructive(&shown), "{shown}");
     // Every pod action removes the pod, so none is preselected.
     press(&mut app, "<esc>:pods<enter>/sonarr<enter>x");
     assert!(!drawn(&mut app, 120, 40).contains('▶'));
@@ -332,7 +332,7 @@ fn rejected_dry_run_offers_no_confirmation() {
     open_dialog(&mut app, PVC, 2, DryRun::Refused("no".into()));
     update(&mut app, Msg::Quiet);
     let shown = drawn(&mut app, 120, 40);
-    for offered in ["Type \"", "Proceed?", "y proceed"] {
+    for offered in ["Type \"", "Proceed?", "press y"] {
         assert!(!shown.contains(offered), "{offered}: {shown}");
     }
     key(&mut app, KeyCode::Tab);

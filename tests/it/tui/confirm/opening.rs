@@ -41,8 +41,8 @@ fn an_action_opens_with_its_effect_its_risk_and_the_way_back() {
     for (row, down, at_risk, undo) in [
         (PVC, 2, "of data is deleted", "cannot be brought back"),
         (NODE, 1, "This evicts", "Uncordon"),
-        (NODE, 0, "Nothing is deleted", "Uncordon"),
-        (HOMER, 0, "memory and temporary files", "new pods"),
+        (NODE, 0, "running pods stay", "Uncordon"),
+        (HOMER, 0, "pod", "new pods"),
         (HOMER, 1, "from 1 pod to 2", "Scale it back to 1."),
     ] {
         open_dialog(&mut app, row, down, DryRun::Passed);
@@ -95,12 +95,12 @@ fn the_screen_behind_a_dialog_is_dim_but_the_header_and_the_keys_are_not() {
 }
 
 #[test]
-fn the_glass_is_explained_and_a_tier_has_the_name_that_the_configuration_uses() {
+fn the_glass_is_explained_and_a_menu_names_no_tier() {
     let mut app = app_with_closed_glass(Rules::default());
     press(&mut app, ":apps<enter>/homer<enter>x");
     let menu = drawn(&mut app, 120, 35);
     assert!(
-        !menu.contains("low risk") && menu.contains("nudge"),
+        !menu.contains("nudge") && menu.contains("refresh"),
         "{menu}"
     );
     press(&mut app, "<esc>B");

@@ -54,7 +54,7 @@ fn a_mistake_is_reported_and_opens_nothing() {
     ] {
         let mut app = app(false);
         press(&mut app, &format!(":{line}<enter>"));
-        assert_shows(&mut app, &[error, "2 Incidents"]);
+        assert_shows(&mut app, &[error, "[2] Incidents"]);
     }
 }
 

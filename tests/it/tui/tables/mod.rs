@@ -187,7 +187,7 @@ fn click_focuses_a_pane() {
     let (y, line) = overview
         .lines()
         .enumerate()
-        .find(|(_, line)| line.contains("5 Virtual machines"))
+        .find(|(_, line)| line.contains("[5] VMs"))
         .unwrap();
     let x = line.chars().take_while(|c| *c != '5').count();
     update(

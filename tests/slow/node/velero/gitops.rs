@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::add_volume;
 use crate::{
-    common::{pty::binary, skip::skip},
+    common::skip::skip,
     fix::repository::Repository,
     node::{
         eventually,
@@ -331,15 +331,16 @@ fn take_back_a_setting(git: &GitOps<'_>) {
     ];
     // A crashing container counts as ready for a moment after each start.
     let output = eventually(|| {
-        let output = crate::node::text(&git.stage.node.run(binary(), &fix));
-        if output.contains("redbutton: pushed") {
+        let (_, output) = User(git.stage).attempt(&fix);
+        if git.repo.read("loom/loom.ini").contains("twill") {
             Ok(output)
         } else {
             Err(output)
         }
     });
     assert!(
-        output.contains("\"Try satin\" changed ConfigMap settings"),
+        output.contains("\"Try satin\" changed ConfigMap settings")
+            && !output.contains("nothing was pushed"),
         "{output}"
     );
     assert_eq!(git.repo.read("loom/loom.ini"), "weave=twill\ncolour=blue\n");

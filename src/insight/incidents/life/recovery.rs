@@ -1,0 +1,150 @@
+//! Decides whether an incident is over, and what ended it.
+
+use super::episode::{Episode, stored_text};
+use crate::{
+    domain::{Kind, LogKey, Object, ObjectRef, Profile, Time, short_revision},
+    insight::{
+        alerts::is_alert,
+        diagnosis::{Cause, causes},
+        incidents::{grouping::is_past, shared_scan::SharedScan},
+        timeline::TimedChange,
+    },
+    inventory::{Inventory, SourceState},
+};
+
+/// Seconds for which a problem must be absent. An object that is being changed often looks healthy for a moment.
+const SETTLE_SECS: i64 = 15;
+
+/// Whether a problem that has been absent since a time counts as resolved.
+pub(crate) fn is_settled(since: Time, now: Time) -> bool {
+    now.duration_since(since).as_secs() >= SETTLE_SECS
+}
+
+/// Whether a cause is gone, and only an old log has it. A ready pod alone may be between two crashes.
+pub(crate) fn is_recovering(inventory: &Inventory, profile: &Profile, cause: &Cause) -> bool {
+    // The usage is measured only now and then, and may be from before an expansion.
+    let has_room = || {
+        let (pvc, mut usage) = (
+            inventory.claims.get(&cause.object.key)?,
+            inventory.volume_usage.get(&cause.object.key)?.clone(),
+        );
+        let size = pvc.capacity.value().unsigned_abs();
+        if size > usage.capacity + usage.capacity / 5 {
+            usage.capacity = size;
+        }
+        Some(usage.share()? < profile.thresholds.storage_warning)
+    };
+    let passes_probe = |log: &LogKey| {
+        inventory
+            .pods
+            .find(&log.namespace, &log.pod)
+            .and_then(|pod| pod.spec.container(&log.container))
+            .is_some_and(|container| container.readiness.is_some())
+    };
+    is_past(inventory, cause)
+        && match &*cause.id {
+            causes::DISK_FULL => {
+                cause.object.kind == Kind::Claim.as_str() && has_room() == Some(true)
+            }
+            causes::DEPENDENCY_REFUSED => {
+                cause.runbook == causes::DEPENDENCY_IS_BACK
+                    || cause
+                        .evidence
+                        .iter()
+                        .find_map(|it| it.log.as_ref())
+                        .is_some_and(passes_probe)
+            }
+            _ => false,
+        }
+}
+
+/// Whether the sources that would show an incident are being read.
+pub(crate) fn can_be_seen(inventory: &Inventory, episode: &Episode) -> bool {
+    let record = inventory.read_record();
+    episode
+        .objects()
+        .iter()
+        .all(|object| match Kind::parse(&object.kind) {
+            _ if is_alert(object) => {
+                inventory.monitoring().alerts.is_some()
+                    && inventory
+                        .monitoring()
+                        .servers()
+                        .all(|(_, status)| matches!(status.state, SourceState::Live(_)))
+            }
+            Some(Kind::App) => record.is_complete() && !inventory.apps.is_empty(),
+            Some(kind) => {
+                record.of_cluster().next().is_none()
+                    && [kind, Kind::Pod].into_iter().all(|kind| {
+                        inventory
+                            .why_not_read(kind, &object.key.namespace)
+                            .is_none()
+                    })
+            }
+            None if object.is_guest() => record.is_complete() && !inventory.proxmox.is_empty(),
+            None => record.is_complete(),
+        })
+}
+
+/// Whether Argo CD is still at work, or new pods may yet fail like their predecessors.
+pub(super) fn is_changing(
+    inventory: &Inventory,
+    scan: &SharedScan,
+    episode: &Episode,
+    now: Time,
+) -> bool {
+    let own = episode.objects();
+    let syncs = |object: &ObjectRef| matches!(inventory.object(object), Some(Object::App(app)) if app.operation.as_ref().is_some_and(|sync| sync.finished.is_none_or(|at| !is_settled(at, now))));
+    own.iter().any(syncs)
+        || own
+            .iter()
+            .chain(&episode.blocked)
+            .filter_map(|it| scan.diagnoses.get(it))
+            .any(|found| found.on_its_way)
+}
+
+/// Describes the last change to the objects of an incident since it was noticed.
+pub(super) fn last_change(
+    inventory: &Inventory,
+    actions: &[TimedChange],
+    episode: &Episode,
+) -> Option<String> {
+    let own = episode.objects();
+    let apps = own
+        .iter()
+        .filter_map(|object| inventory.object(object))
+        .flat_map(|object| match &object {
+            Object::App(app) => vec![app.clone()],
+            _ => inventory
+                .apps_managing(object.kind(), object.meta())
+                .into_iter()
+                .cloned()
+                .collect(),
+        });
+    let syncs = apps.filter_map(|app| {
+        app.history
+            .iter()
+            .max_by_key(|sync| sync.at)
+            .and_then(|sync| {
+                Some((
+                    sync.at?,
+                    format!("the sync of commit {}", short_revision(&sync.revision)),
+                ))
+            })
+    });
+    let by_hand = actions
+        .iter()
+        .filter(|it| own.contains(&inventory.workload_of(&it.object)))
+        .map(|it| (it.at, stored_text(&it.what)));
+    let last = syncs
+        .chain(by_hand)
+        .filter(|(at, _)| *at > episode.noticed)
+        .max()
+        .map(|(_, change)| change);
+    last.or_else(|| {
+        inventory
+            .exists(&own[1])
+            .is_absent()
+            .then(|| format!("the deletion of {}", own[1].short()))
+    })
+}

@@ -1,0 +1,115 @@
+//! The key that snoozes an incident, or wakes it.
+
+use crossterm::event::{KeyCode, KeyEvent};
+use jiff::SignedDuration;
+use ratatui::text::Line;
+
+use super::tracker;
+use crate::{
+    insight::incidents::life::is_data_at_risk,
+    tui::{
+        app::{App, Screen},
+        diagnosis::evidence::paragraph,
+        modal::{state::Modal, submits},
+        selection::current,
+        widgets::text_area::Draft,
+    },
+};
+
+/// Each with its hours.
+const DURATIONS: [(&str, Option<i64>); 5] = [
+    ("for a day", Some(24)),
+    ("for a week", Some(168)),
+    ("for 30 days", Some(720)),
+    ("without a time limit", None),
+    ("for an hour", Some(1)),
+];
+
+pub(crate) struct SnoozeDialog {
+    id: String,
+    title: String,
+    duration: usize,
+    pub reason: Draft,
+}
+
+pub(crate) fn toggle(app: &mut App) {
+    let object = match app.stack.last() {
+        Some(Screen::Guide(guide)) => Some(guide.subject.clone()),
+        _ => current(app),
+    };
+    let incident = app
+        .scans
+        .found
+        .as_ref()
+        .zip(object)
+        .and_then(|(scan, object)| scan.incident_of(&object));
+    let Some(episode) = incident.and_then(|it| app.incidents.episode(it)).cloned() else {
+        return app.notify("select an open incident to snooze it");
+    };
+    if episode.snoozed(app.now).is_some() {
+        return set(app, &episode.id, "", Some(0));
+    }
+    if is_data_at_risk(&episode.cause) {
+        return app.notify("this incident puts data at risk, so it cannot be snoozed");
+    }
+    app.modal = Some(Modal::Snooze(
+        SnoozeDialog {
+            id: episode.id,
+            title: episode.title,
+            duration: 0,
+            reason: Draft::default(),
+        }
+        .into(),
+    ));
+}
+
+fn set(app: &mut App, id: &str, reason: &str, hours: Option<i64>) {
+    let Some(episode) = app
+        .incidents
+        .log
+        .episodes
+        .iter_mut()
+        .find(|it| it.ended.is_none() && it.id == id)
+    else {
+        return app.notify("the incident has changed, and was not snoozed");
+    };
+    episode.set_snooze(
+        reason,
+        hours.map(|hours| app.now + SignedDuration::from_hours(hours)),
+        app.now,
+    );
+    app.scans.expire();
+    tracker::store(app);
+}
+
+pub(crate) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<SnoozeDialog>) {
+    match key.code {
+        KeyCode::Esc => return,
+        KeyCode::Tab => dialog.duration = (dialog.duration + 1) % DURATIONS.len(),
+        code if code == KeyCode::Enter || submits(app, &mut dialog.reason, key) => {
+            match dialog.reason.line().trim() {
+                "" => app.notify("type a reason"),
+                reason => return set(app, &dialog.id, reason, DURATIONS[dialog.duration].1),
+            }
+        }
+        _ => {}
+    }
+    app.modal = Some(Modal::Snooze(dialog));
+}
+
+pub(crate) fn lines(app: &App, dialog: &SnoozeDialog, room: usize) -> Vec<Line<'static>> {
+    let (theme, question) = (
+        &app.theme,
+        format!(
+            "Snooze it {}, or until it gets worse. Reason?",
+            DURATIONS[dialog.duration].0
+        ),
+    );
+    [
+        paragraph(&dialog.title, theme.text(), room),
+        vec![Line::default()],
+        paragraph(&question, theme.accent(), room),
+        dialog.reason.lines(theme, room),
+    ]
+    .concat()
+}
