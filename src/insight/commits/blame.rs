@@ -249,11 +249,11 @@ impl Failure {
         {
             let is_among = |objects: &[ObjectRef]| objects.iter().any(|it| provides(manifest, it));
             let is_own = is_among(&self.own);
+            let is_rival =
+                object.kind == "Application" && self.cause.id == causes::SHARED_RESOURCE_CONFLICT;
+            let is_involved = is_own || is_rival || is_among(&self.compared);
             // A chart may fill a Secret with other values in each build.
-            if !is_own
-                && !is_among(&self.compared)
-                && !(object.kind == "Application"
-                    && self.cause.id == causes::SHARED_RESOURCE_CONFLICT)
+            if !is_involved
                 || object.kind == "Secret"
                 || self.began_long_after(deployed) && object.kind != "ConfigMap"
             {

@@ -144,7 +144,10 @@ pub(in crate::tui) fn summary(app: &App) -> String {
     let Some((critical, warnings)) = counts(app) else {
         let record = app.inventory.read_record();
         let is_waiting = record.dump_gap.is_none()
-            && !matches!(app.inventory.freshness(Kind::Pod), Freshness::Forbidden(_))
+            && !matches!(
+                app.inventory.freshness(Kind::Pod),
+                Freshness::Forbidden(_) | Freshness::Unreachable { .. }
+            )
             && record.unanswered.iter().all(Unanswered::is_pending)
             && (app.scans.found.is_none() || !record.is_complete());
         return if is_waiting {
