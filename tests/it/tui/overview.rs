@@ -55,7 +55,7 @@ fn requests_are_not_shown_as_zero_while_pods_are_missing() {
         }
     }
     let shown = drawn(&mut nodes_only(Freshness::Live(now())), 120, 40);
-    assert!(shown.contains(" 0%") && shown.contains("free"), "{shown}");
+    assert!(shown.contains(" 0%") && shown.contains("0/250"), "{shown}");
 }
 
 #[test]
@@ -182,7 +182,7 @@ fn a_namespace_counts_the_incidents_of_the_others() {
         let title = format!("{title} · 0 here · 13 elsewhere");
         let texts = [
             &title,
-            "✖ 13 elsewhere",
+            "✖ 13 in other namespaces",
             "✖ 13 incidents in other namespaces",
         ];
         assert_keys_show(app, keys, (80, 24), &texts);

@@ -115,7 +115,7 @@ fn a_new_volume_is_a_warning_until_it_is_kept_and_temporary_ones_are_freed_toget
     session.add_pvc("homer/notes", "lvms-vg1", json!({}));
     session.screen.resize(60, 130);
     session.screen.wait("▲ not kept: homer/notes");
-    session.screen.resize(24, 80);
+    session.screen.resize(60, 80);
     session.screen.wait("▲ not kept: homer");
     session.expect("doctor", false, &["▲ not kept: homer/notes", named[0]]);
 

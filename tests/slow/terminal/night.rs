@@ -149,6 +149,8 @@ fn a_check_shows_its_result_in_the_diagnosis() {
     screen.row("incidents", OOM);
     screen.send("\r");
     screen.wait("Fix in Git");
+    screen.wait("▶  Raise");
+    screen.send("jjjj");
     screen.wait("▶  oc adm top");
     screen.send("\r");
     screen.wait("│ asked to adm");

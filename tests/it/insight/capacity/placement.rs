@@ -1,4 +1,4 @@
-//! Each scheduling rule, and the verdicts fits, tight, no and unknown: in the command, the dialogs and the node_table.
+//! Each scheduling rule, and the verdicts fits, tight, no and unknown: in the command, the dialogs and the node table.
 
 use std::{path::Path, process::Command};
 
@@ -102,9 +102,13 @@ fn assert_verdict(items: &[Value], expected: &str) {
 }
 
 fn node_table(items: &[Value]) -> String {
+    screen_after(":nodes<enter>v", items)
+}
+
+fn screen_after(keys: &str, items: &[Value]) -> String {
     let read = dump::read(dump_of(items).path()).unwrap();
     let mut app = app_on(read, theme("dark"));
-    crate::common::screen::press(&mut app, ":nodes<enter>v");
+    crate::common::screen::press(&mut app, keys);
     drawn(&mut app, 200, 50)
 }
 
@@ -385,7 +389,13 @@ fn a_placement_that_cannot_be_checked_is_unknown() {
     ] {
         let items = nodes_and(2, [pod("p", "n1", "1Gi", spec)]);
         assert_verdict(&items, "unknown");
-        assert!(node_table(&items).contains("not checked"));
+        let screen = node_table(&items);
+        assert!(
+            screen
+                .lines()
+                .any(|line| line.contains(" n1 ") && line.contains("not checked")),
+            "{screen}"
+        );
         assert_impact(
             &impact(&cluster(items), Action::Drain, "Node", &["n1"]),
             ImpactLevel::Unknown,
@@ -501,22 +511,25 @@ fn a_stopped_vm_has_the_size_of_its_instancetype() {
         json!({"apiVersion": "kubevirt.io/v1", "kind": "VirtualMachine", "metadata": {"name": name, "namespace": "a"},
             "spec": {"runStrategy": "Halted", "instancetype": reference}, "status": {"printableStatus": "Stopped"}})
     };
-    let screen = node_table(&nodes_and(
-        1,
-        [
-            instancetype("VirtualMachineClusterInstancetype", "", 2),
-            instancetype("VirtualMachineInstancetype", "a", 3),
-            json!({"apiVersion": "apps/v1", "kind": "ControllerRevision", "metadata": {"name": "copy", "namespace": "a"},
+    let screen = screen_after(
+        "",
+        &nodes_and(
+            1,
+            [
+                instancetype("VirtualMachineClusterInstancetype", "", 2),
+                instancetype("VirtualMachineInstancetype", "a", 3),
+                json!({"apiVersion": "apps/v1", "kind": "ControllerRevision", "metadata": {"name": "copy", "namespace": "a"},
             "data": instancetype("VirtualMachineClusterInstancetype", "", 5)}),
-            vm("vm-cluster", json!({"name": "u1"})),
-            vm(
-                "vm-local",
-                json!({"name": "u1", "kind": "VirtualMachineInstancetype"}),
-            ),
-            vm("vm-copied", json!({"name": "u1", "revisionName": "copy"})),
-            vm("vm-unread", json!({"name": "u2"})),
-        ],
-    ));
+                vm("vm-cluster", json!({"name": "u1"})),
+                vm(
+                    "vm-local",
+                    json!({"name": "u1", "kind": "VirtualMachineInstancetype"}),
+                ),
+                vm("vm-copied", json!({"name": "u1", "revisionName": "copy"})),
+                vm("vm-unread", json!({"name": "u2"})),
+            ],
+        ),
+    );
     for (name, size) in [
         ("vm-cluster", "2c 8 Gi"),
         ("vm-local", "3c 8 Gi"),
