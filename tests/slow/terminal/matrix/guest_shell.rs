@@ -17,6 +17,15 @@ fn select(mut session: Session, guest: &str) -> Session {
     session
 }
 
+/// The address of a VM is read after the list.
+fn select_with_address(session: Session, guest: &str) -> Session {
+    let mut session = select(session, guest);
+    if guest == VM {
+        session.screen.wait("172.16.100.15");
+    }
+    session
+}
+
 /// Presses the shell key, and expects this reason why nothing is run.
 fn assert_refused(mut session: Session, reason: &str) {
     session.screen.send("!");
@@ -32,7 +41,7 @@ fn read_only(guest: &str) {
 }
 
 fn stopped(guest: &str) {
-    let mut session = select(Session::open(""), guest);
+    let mut session = select_with_address(Session::open(""), guest);
     session.screen.break_glass("testing");
     session.act("guests", guest, "stop", "done: ");
     session.screen.wait_absent("! shell");
@@ -54,7 +63,7 @@ fn no_address(guest: &str) {
 }
 
 fn hung(guest: &str) {
-    let mut session = select(Session::impatient(), guest);
+    let mut session = select_with_address(Session::impatient(), guest);
     session.screen.break_glass("testing");
     session.outage("POST", "/hang?seconds=600&server=proxmox");
     if guest == CONTAINER {
@@ -65,7 +74,7 @@ fn hung(guest: &str) {
 }
 
 fn connection_refused(guest: &str) {
-    let mut session = select(Session::open(""), guest);
+    let mut session = select_with_address(Session::open(""), guest);
     session.screen.break_glass("testing");
     session.screen.send("!");
     session.screen.wait(PROMPT);
@@ -79,7 +88,7 @@ fn connection_refused(guest: &str) {
 
 /// The glass is closed at first, and closes again after a shell.
 fn glass(guest: &str) {
-    let mut session = select(Session::open("minutes = 1"), guest);
+    let mut session = select_with_address(Session::open("minutes = 1"), guest);
     session.screen.send("!");
     session.screen.close("Reason?");
     assert_eq!(arguments(&session), None);
