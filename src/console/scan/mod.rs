@@ -244,7 +244,7 @@ fn add_unlisted(scan: &mut SharedScan, input: &DiagnosisInput<'_>, objects: Vec<
     }
 }
 
-/// Adds "seen before" to the diagnoses that are on the screen.
+/// Adds "known issue" to the diagnoses that are on the screen.
 fn add_history(scan: &mut SharedScan, request: &ScanRequest) {
     for subject in &request.also {
         let began = scan
@@ -272,7 +272,7 @@ pub(super) struct ScanRequest {
     pub history: Arc<History>,
 }
 
-/// Caches the history for "seen before" and reloads it periodically.
+/// Caches the history for "known issue" and reloads it periodically.
 #[derive(Default)]
 pub(super) struct HistoryCache {
     read: Option<(Instant, Arc<History>)>,

@@ -79,7 +79,7 @@ impl TemplateList {
         })
     }
 
-    /// Returns a label such as `12 templates in 840 lines`.
+    /// Returns a label such as `12 patterns in 840 lines`.
     pub(super) fn label(&self) -> String {
         let (listed, total) = (self.catalog.listed.len(), self.catalog.total);
         let all = format!(
