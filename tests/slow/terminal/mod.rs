@@ -261,14 +261,21 @@ fn closing_the_terminal_ends_the_program() {
     let mut writer = pair.master.take_writer().unwrap();
     let mut parser = vt100::Parser::new(40, 120, 0);
     let mut wait_for = |text| {
-        let mut buffer = [0; 8192];
+        let (mut buffer, deadline) = ([0; 8192], std::time::Instant::now() + pty::TIMEOUT);
         while !parser.screen().contents().contains(text) {
+            // A read returns within a minute, when the clock is drawn.
+            assert!(
+                std::time::Instant::now() < deadline,
+                "no `{text}` in:\n{}",
+                parser.screen().contents()
+            );
             let count = reader.read(&mut buffer).unwrap();
             assert_ne!(count, 0);
             parser.process(&buffer[..count]);
         }
     };
-    wait_for("Incidents");
+    // A command is bound to the context, which the first frame does not know yet.
+    wait_for("lab-admin");
     std::io::Write::write_all(&mut writer, b":oc get pods -w\r").unwrap();
     wait_for("watching pods");
     // Like closing the window: nothing keeps the terminal open.
