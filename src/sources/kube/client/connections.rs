@@ -16,6 +16,8 @@ use hyper::rt::{Read, ReadBufCursor, Write};
 use hyper_util::client::legacy::connect::{Connected, Connection};
 use tokio::sync::watch;
 
+use super::http::ReadError;
+
 /// The reason why a connection was closed.
 pub(super) const WENT_SILENT: &str = "the connection went silent";
 
@@ -27,6 +29,20 @@ impl Connections {
     /// Closes those that have received nothing for this long.
     pub(super) fn close_silent(&self, silence: Duration) {
         self.0.send_replace(silence);
+    }
+
+    /// Sends a read, and sends it again if it fails after connections were closed. On a slow link, a
+    /// connection that waits for its response looks like a dead one.
+    pub(super) async fn repeat_if_closed<T, F>(&self, read: impl Fn() -> F) -> Result<T, ReadError>
+    where
+        F: Future<Output = Result<T, ReadError>>,
+    {
+        let orders = self.0.subscribe();
+        match read().await {
+            Err(ReadError::Transport(_)) if orders.has_changed().unwrap_or(false) => {}
+            result => return result,
+        }
+        read().await
     }
 
     pub(super) fn add<S>(&self, stream: S) -> Closable<S> {
@@ -91,5 +107,33 @@ impl<S: Write + Unpin> Write for Closable<S> {
 impl<S: Connection> Connection for Closable<S> {
     fn connected(&self) -> Connected {
         self.stream.connected()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_read_is_repeated_once_and_only_if_closing_may_have_failed_it() {
+        let lost = ReadError::Transport(WENT_SILENT.into());
+        for (closes, err, expected) in [
+            (true, lost.clone(), 2),
+            (false, lost, 1),
+            (true, ReadError::Gone, 1),
+        ] {
+            let (connections, sent) = (Connections::default(), Cell::new(0));
+            let read = || async {
+                sent.set(sent.get() + 1);
+                if closes {
+                    connections.close_silent(Duration::ZERO);
+                }
+                Err::<(), _>(err.clone())
+            };
+            assert_eq!(connections.repeat_if_closed(read).await, Err(err.clone()));
+            assert_eq!(sent.get(), expected, "{err}");
+        }
     }
 }

@@ -218,21 +218,22 @@ impl Getter {
             .method(Method::GET)
             .uri(path)
             .header(header::ACCEPT, accept)
-            .body(Body::empty())
+            .body(Bytes::new())
             .map_err(|err| ReadError::Transport(err.to_string().into()))?;
         self.exchange(request, path).await
     }
 
     async fn exchange(
         &self,
-        request: Request<Body>,
+        request: Request<Bytes>,
         path: &str,
     ) -> Result<(BodyEncoding, Response<Body>), ReadError> {
         let log_failure = |status: Option<u16>, err: &ReadError| {
             tracing::debug!(path = without_query(path), status, error = ?err.for_log(), "request failed");
         };
         let response = self
-            .send(request)
+            .connections
+            .repeat_if_closed(|| self.send(request.clone().map(Body::from)))
             .await
             .inspect_err(|err| log_failure(None, err))?;
         let form = match response
@@ -333,7 +334,7 @@ impl Getter {
             .uri(path)
             .header(header::ACCEPT, JSON)
             .header(header::CONTENT_TYPE, JSON)
-            .body(Body::from(review.to_string().into_bytes()))
+            .body(Bytes::from(review.to_string()))
             .map_err(|err| ReadError::Transport(err.to_string().into()))?;
         let (_, response) = self.exchange(request, path).await?;
         let body = self.read_body(response).await?;
