@@ -2,6 +2,7 @@
 
 use std::{
     collections::BTreeMap,
+    hash::{DefaultHasher, Hash, Hasher},
     panic::UnwindSafe,
     sync::{Arc, LazyLock},
 };
@@ -38,24 +39,31 @@ impl DetailKey {
 /// What was read for a [`DetailKey`].
 #[derive(Clone, Debug)]
 pub(crate) enum Detail {
-    ConfigMap(Arc<LazyConfigData>),
+    /// With a hash of what it is made from, so that a repeated read is not masked again to compare it.
+    ConfigMap(Arc<LazyConfigData>, u64),
     Secret(Arc<SecretData>),
     List(Arc<[Arc<Custom>]>),
 }
 
 impl Detail {
-    /// Returns the contents of a ConfigMap, which `read` gives when they are first used.
-    pub(crate) fn config_map(
-        read: impl FnOnce() -> ConfigData + Send + UnwindSafe + 'static,
+    /// Returns the contents of a ConfigMap, which `read` makes from `source` when they are first used.
+    pub(crate) fn config_map<S: Hash + Send + UnwindSafe + 'static>(
+        source: S,
+        read: fn(S) -> ConfigData,
     ) -> Self {
-        Self::ConfigMap(Arc::new(LazyLock::new(Box::new(read))))
+        let mut hasher = DefaultHasher::new();
+        source.hash(&mut hasher);
+        Self::ConfigMap(
+            Arc::new(LazyLock::new(Box::new(move || read(source)))),
+            hasher.finish(),
+        )
     }
 }
 
 impl PartialEq for Detail {
     fn eq(&self, other: &Self) -> bool {
         match (self, other) {
-            (Self::ConfigMap(left), Self::ConfigMap(right)) => ***left == ***right,
+            (Self::ConfigMap(_, left), Self::ConfigMap(_, right)) => left == right,
             (Self::Secret(left), Self::Secret(right)) => left == right,
             (Self::List(left), Self::List(right)) => left == right,
             _ => false,
@@ -146,7 +154,7 @@ impl Inventory {
             object.and_then(|_| not_collected())
         });
         detail.and_then(|detail| match detail {
-            Detail::ConfigMap(data) => Lookup::Found(&***data),
+            Detail::ConfigMap(data, _) => Lookup::Found(&***data),
             Detail::Secret(_) | Detail::List(_) => not_collected(),
         })
     }
@@ -160,7 +168,7 @@ impl Inventory {
         });
         detail.and_then(|detail| match detail {
             Detail::Secret(data) => Lookup::Found(&**data),
-            Detail::ConfigMap(_) | Detail::List(_) => not_collected(),
+            Detail::ConfigMap(..) | Detail::List(_) => not_collected(),
         })
     }
 
@@ -174,7 +182,7 @@ impl Inventory {
         if let Some(detail) = self.detail(&key) {
             return detail.and_then(|detail| match detail {
                 Detail::List(list) => Lookup::Found(list.iter().map(|item| &**item).collect()),
-                Detail::ConfigMap(_) | Detail::Secret(_) => not_collected(),
+                Detail::ConfigMap(..) | Detail::Secret(_) => not_collected(),
             });
         }
         let table = self.custom(kind).into_iter();
@@ -216,4 +224,23 @@ impl Inventory {
 
 fn not_collected<T>() -> Lookup<T> {
     Lookup::NotRead("not collected".into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_config_map_that_is_read_again_is_compared_without_masking_it() {
+        let mut details = Details::default();
+        let versions = ["a", "a", "b"].map(|text| {
+            let detail = Detail::config_map(text, |_| unreachable!("nothing uses its contents"));
+            details.put(
+                DetailKey::ConfigMap(ObjectRef::new("ConfigMap", "media", "app").key),
+                Lookup::Found(detail),
+            );
+            details.version()
+        });
+        assert_eq!(versions, [1, 1, 2]);
+    }
 }

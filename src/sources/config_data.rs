@@ -4,6 +4,7 @@ use std::{
     collections::BTreeMap,
     fmt,
     hash::{BuildHasher, RandomState},
+    hash::{Hash, Hasher},
 };
 
 use base64::{Engine, engine::general_purpose::STANDARD};
@@ -82,6 +83,13 @@ fn last_change<'de, D: serde::Deserializer<'de>>(from: D) -> Result<Option<Time>
     Ok(times.filter_map(|time| time.as_str()?.parse().ok()).max())
 }
 
+impl Hash for RawData {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        let binary_keys = Vec::from_iter(self.binary_data.iter().flat_map(BTreeMap::keys));
+        (&self.data, binary_keys, &self.string_data, self.changed).hash(state);
+    }
+}
+
 impl fmt::Debug for RawData {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("RawData").finish_non_exhaustive()
@@ -96,22 +104,24 @@ impl RawData {
     }
 
     pub(crate) fn into_config_map(self) -> Detail {
-        Detail::config_map(move || {
-            let is_blanked = self.is_blanked();
-            let texts = self.data.iter().flatten().map(|(key, value)| {
-                let text = printed(value);
-                match is_blanked {
-                    true => (key.into(), VALUE_MASK.into()),
-                    false => (key.into(), mask_config_value(key, &text).as_ref().into()),
-                }
-            });
-            let binary = self.binary_data.iter().flat_map(BTreeMap::keys);
-            let binary = binary.map(|key| (key.into(), VALUE_MASK.into()));
-            ConfigData {
-                values: texts.chain(binary).collect(),
-                changed: self.changed,
+        Detail::config_map(self, Self::masked)
+    }
+
+    fn masked(self) -> ConfigData {
+        let is_blanked = self.is_blanked();
+        let texts = self.data.iter().flatten().map(|(key, value)| {
+            let text = printed(value);
+            match is_blanked {
+                true => (key.into(), VALUE_MASK.into()),
+                false => (key.into(), mask_config_value(key, &text).as_ref().into()),
             }
-        })
+        });
+        let binary = self.binary_data.iter().flat_map(BTreeMap::keys);
+        let binary = binary.map(|key| (key.into(), VALUE_MASK.into()));
+        ConfigData {
+            values: texts.chain(binary).collect(),
+            changed: self.changed,
+        }
     }
 
     pub(crate) fn into_secret(self, access: &SecretAccess) -> Detail {
@@ -227,7 +237,7 @@ mod tests {
             "run.sh": script, "nginx.conf": nginx, "tls.pem": pem, "DB_PASSWORD": "madeup",
             "app.conf": "port 1\npassword madeup\n", "users": "admin:\n  password: madeup\n",
         }});
-        let Detail::ConfigMap(data) = raw(object).into_config_map() else {
+        let Detail::ConfigMap(data, _) = raw(object).into_config_map() else {
             panic!("not a ConfigMap");
         };
         assert_eq!(data.values["run.sh"], script.replace("madeup", "***"));

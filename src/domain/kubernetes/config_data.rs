@@ -8,7 +8,7 @@ use crate::domain::{Lookup, Text, Time, VALUE_MASK};
 
 /// The keys and texts of a ConfigMap. Secrets in them are masked, and every line keeps its number
 /// and its ending.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) struct ConfigData {
     /// A value that is binary, or a secret as a whole, is [`VALUE_MASK`].
     pub values: BTreeMap<Text, Text>,

@@ -109,7 +109,12 @@ impl CaptureDetails {
         let details = inventory.details_mut();
         for entry in self.config_maps {
             let key = DetailKey::ConfigMap(entry.key());
-            details.put(key, entry.answer.map(|data| Detail::config_map(|| data)));
+            details.put(
+                key,
+                entry
+                    .answer
+                    .map(|data| Detail::config_map(data, std::convert::identity)),
+            );
         }
         for entry in self.secrets {
             let key = DetailKey::Secret(entry.key());

@@ -53,7 +53,7 @@ const TICK: Duration = Duration::from_secs(1);
 /// Time without input after which the user counts as idle.
 const IDLE_AFTER: Duration = Duration::from_secs(30);
 /// While the user is idle, the interval between frames in which only the clock, ages and usage change.
-const IDLE_FRAME: Duration = Duration::from_secs(6);
+const IDLE_FRAME: Duration = Duration::from_secs(10);
 /// Minimum interval between key-triggered frames while a dialog waits for input, so that the keys
 /// of a paste or a held key share a frame. Elsewhere each key gets its own frame, because the next
 /// key acts on what it shows.
