@@ -11,7 +11,7 @@ use crate::{
         app::{App, StartMode},
         modal::{ignore_key, state::Modal},
         selection::current,
-        widgets::entry,
+        widgets::{Caret, entry},
     },
 };
 
@@ -40,6 +40,7 @@ pub(crate) fn open(app: &mut App) {
                 offered: ports::offered(&app.inventory, &object),
                 cursor: 0,
                 typed: String::new(),
+                caret: Caret::default(),
             })));
         }
         Err(err) => app.notify(err.to_string()),
@@ -47,11 +48,13 @@ pub(crate) fn open(app: &mut App) {
 }
 
 impl PortDialog {
-    /// Appends typed or pasted text.
+    /// Inserts typed or pasted text.
     pub(crate) fn insert(&mut self, text: &str) {
         let room = MAX_TYPED.saturating_sub(self.typed.len());
         let printable = text.chars().filter(|c| !c.is_control());
-        self.typed.extend(printable.take(room));
+        let at = self.caret.split(&self.typed).0.len();
+        self.typed
+            .insert_str(at, &String::from_iter(printable.take(room)));
     }
 
     /// The typed ports, or else the selected one.
@@ -66,7 +69,9 @@ impl PortDialog {
 /// Handles a key in the dialog.
 pub(crate) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<PortDialog>) {
     let last = dialog.offered.len().saturating_sub(1);
-    let is_control = key.modifiers.contains(KeyModifiers::CONTROL);
+    let is_plain = !key
+        .modifiers
+        .intersects(KeyModifiers::CONTROL | KeyModifiers::ALT);
     match key.code {
         KeyCode::Esc => return,
         KeyCode::Enter => {
@@ -79,9 +84,8 @@ pub(crate) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<PortDialog>) {
         }
         KeyCode::Up | KeyCode::BackTab => dialog.cursor = dialog.cursor.saturating_sub(1),
         KeyCode::Down | KeyCode::Tab => dialog.cursor = (dialog.cursor + 1).min(last),
-        KeyCode::Backspace => drop(dialog.typed.pop()),
-        KeyCode::Char('u' | 'w') if is_control => dialog.typed.clear(),
-        KeyCode::Char(letter) if !is_control => dialog.insert(&letter.to_string()),
+        KeyCode::Char(letter) if is_plain => dialog.insert(&letter.to_string()),
+        _ if dialog.caret.edit(&mut dialog.typed, key) => {}
         _ => ignore_key(app),
     }
     app.modal = Some(Modal::Port(dialog));
@@ -96,7 +100,10 @@ pub(crate) fn lines(
 ) -> (String, Vec<Line<'static>>) {
     let theme = &app.theme;
     let prompt = Span::styled(" [LOCAL:]REMOTE ", theme.dim());
-    let typed = (dialog.typed.as_str(), Some(usize::MAX));
+    let typed = (
+        dialog.typed.as_str(),
+        Some(dialog.caret.position(&dialog.typed)),
+    );
     let input = entry(theme, prompt, typed, theme.text(), room);
     let visible = height.saturating_sub(input.len() + 1).max(1);
     let offset = (dialog.cursor + 1).saturating_sub(visible);

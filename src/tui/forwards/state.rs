@@ -1,6 +1,6 @@
 //! State of the port-forwards and of their dialogs.
 
-use crate::{domain::Time, redbutton::command::PortForward};
+use crate::{domain::Time, redbutton::command::PortForward, tui::widgets::Caret};
 
 /// A port-forward that runs or has failed.
 pub(crate) struct Forward {
@@ -38,6 +38,7 @@ pub(crate) struct PortDialog {
     pub(super) cursor: usize,
     /// Typed ports, which win over the offered ones.
     pub(super) typed: String,
+    pub(super) caret: Caret,
 }
 
 /// A port of the selected object.

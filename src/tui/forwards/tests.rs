@@ -101,3 +101,19 @@ fn a_dump_has_no_forwards() {
         assert!(app.outbox.is_empty());
     }
 }
+
+#[test]
+fn typed_ports_can_be_edited_in_the_middle() {
+    let mut app = app(StartMode::Live);
+    let pod = crate::domain::ObjectRef::new("Pod", "db", "postgres-0");
+    app.stack.push(crate::tui::app::Screen::Detail(
+        crate::tui::detail::Detail::new(pod).into(),
+    ));
+    port_dialog::open(&mut app);
+    type_in(&mut app, "80");
+    apply(&mut app, Event::Key(KeyCode::Home.into()));
+    type_in(&mut app, "8080:");
+    assert!(
+        matches!(&app.modal, Some(crate::tui::modal::state::Modal::Port(dialog)) if dialog.typed == "8080:80")
+    );
+}

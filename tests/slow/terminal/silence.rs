@@ -36,7 +36,8 @@ fn a_silence_shows_what_it_covers_and_passes_the_gate() {
     screen.wait("covers this alert and no other that is firing");
     screen.send("31d\r");
     screen.wait("cannot silence it: a silence lasts from 1m to 30d");
-    screen.send("\u{7f}\u{7f}\u{7f}90mjj ");
+    // ctrl-u clears the field, and ctrl-a goes to its start
+    screen.send("\u{15}0m\u{1}9jj ");
     screen.wait("covers this alert and 3 other firing alerts");
     screen.send("\r");
     screen.wait("Reason?");

@@ -3,7 +3,10 @@
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
-use crate::tui::{modal::UNBOUND_KEY, widgets::debounce::Debounce};
+use crate::tui::{
+    modal::UNBOUND_KEY,
+    widgets::{Caret, debounce::Debounce},
+};
 
 /// Maximum length of the typed text, in bytes.
 const MAX_TYPED_BYTES: usize = 300;
@@ -13,6 +16,7 @@ const MAX_TYPED_BYTES: usize = 300;
 pub(super) struct ConfirmInput {
     /// The typed confirmation text.
     pub typed: String,
+    pub caret: Caret,
     /// Whether Tab has ended the text, so that `y` confirms it as Enter does.
     pub is_ended: bool,
     /// Tracks whether key presses are accepted yet.
@@ -46,8 +50,13 @@ impl ConfirmInput {
         self.ignored = None;
     }
 
-    /// Handles a key.
-    pub(super) fn press(&mut self, key: KeyEvent, needs_text: bool) -> KeyOutcome {
+    /// Handles a key. Left and right move the cursor only while the text is not `is_complete`.
+    pub(super) fn press(
+        &mut self,
+        key: KeyEvent,
+        needs_text: bool,
+        is_complete: bool,
+    ) -> KeyOutcome {
         let is_deliberate = self.debounce.is_steady();
         self.debounce.pressed();
         if !self.debounce.accepts_keys() {
@@ -71,18 +80,12 @@ impl ConfirmInput {
                 return KeyOutcome::Enter;
             }
             _ if is_answer => return KeyOutcome::Confirm,
-            KeyCode::Tab | KeyCode::Right | KeyCode::Left | KeyCode::BackTab => {
-                self.is_ended = true
+            KeyCode::Tab | KeyCode::BackTab => self.is_ended = true,
+            KeyCode::Right | KeyCode::Left if is_complete || !needs_text => self.is_ended = true,
+            KeyCode::Char(_) if is_plain && self.typed.len() >= MAX_TYPED_BYTES => {
+                self.ignored = Some("the text is too long")
             }
-            KeyCode::Backspace if needs_text => {
-                self.typed.pop();
-            }
-            KeyCode::Char('u' | 'w') if key.modifiers == KeyModifiers::CONTROL => {
-                self.typed.clear()
-            }
-            KeyCode::Char(c) if is_plain && needs_text && self.typed.len() < MAX_TYPED_BYTES => {
-                self.typed.push(c)
-            }
+            _ if needs_text && self.caret.edit(&mut self.typed, key) => {}
             _ => self.ignored = Some(UNBOUND_KEY),
         }
         KeyOutcome::Pending

@@ -5,7 +5,7 @@ use ratatui::{
     text::{Line, Span},
 };
 
-use super::{ConfirmDialog, DialogState, Opener};
+use super::{ConfirmDialog, DialogState, Opener, input::ConfirmInput};
 use crate::{
     domain::counted,
     redbutton::GateError,
@@ -55,7 +55,7 @@ pub(super) fn lines(
         lines.extend(entry(
             theme,
             &needs.typed,
-            (typed, needs.typed_hint),
+            (&dialog.answer, needs.typed_hint),
             style,
             room,
         ));
@@ -93,7 +93,7 @@ fn reason(app: &App, dialog: &ConfirmDialog, room: usize) -> Vec<Line<'static>> 
 fn entry(
     theme: &Theme,
     expected: &str,
-    (typed, hint): (&str, &str),
+    (answer, hint): (&ConfirmInput, &str),
     style: Style,
     room: usize,
 ) -> Vec<Line<'static>> {
@@ -108,7 +108,14 @@ fn entry(
     // reserve the rows, so that the status below does not move while the user types
     let rows = rows(&clean(expected), left);
     let head = Span::styled(head, as_typed(theme.accent()));
-    let mut typing = widgets::entry(theme, head, (typed, Some(usize::MAX)), style, room);
+    let typed = &*answer.typed;
+    let mut typing = widgets::entry(
+        theme,
+        head,
+        (typed, Some(answer.caret.position(typed))),
+        style,
+        room,
+    );
     if typed.is_empty() && !hint.is_empty() {
         typing[0].push_span(Span::styled(fit(&format!(" {hint}"), left), theme.dim()));
     }

@@ -11,7 +11,7 @@ use crate::{
         silence::{DraftLabel, SilenceDraft, alertmanager},
     },
     text::{clean, fit, pad},
-    tui::app::App,
+    tui::{app::App, widgets::Caret},
 };
 
 /// The durations that the arrow keys step through.
@@ -37,6 +37,7 @@ pub(super) struct SilenceForm {
     cursor: usize,
     /// Whether the duration was typed. Otherwise the next character replaces it.
     is_typed: bool,
+    caret: Caret,
 }
 
 impl SilenceForm {
@@ -52,6 +53,7 @@ impl SilenceForm {
         };
         if let Some(next) = next {
             (self.draft.duration, self.is_typed) = (next.into(), false);
+            self.caret = Caret::default();
         }
     }
 
@@ -60,8 +62,15 @@ impl SilenceForm {
             self.draft.duration.clear();
         }
         if self.draft.duration.len() < MAX_TYPED {
-            self.draft.duration.push(letter);
+            self.edit(KeyCode::Char(letter).into());
         }
+    }
+
+    /// Applies an editing key to the duration. Returns whether it is one.
+    fn edit(&mut self, key: KeyEvent) -> bool {
+        let is_applied = self.caret.edit(&mut self.draft.duration, key);
+        self.is_typed |= is_applied;
+        is_applied
     }
 }
 
@@ -77,14 +86,17 @@ pub(in crate::tui::modal) fn open(app: &mut App, draft: SilenceDraft) {
         draft,
         cursor: 0,
         is_typed: false,
+        caret: Caret::default(),
     };
     show(app, Stage::Drafting(form), None);
 }
 
 pub(super) fn key(app: &mut App, key: KeyEvent, mut form: SilenceForm) {
     let last = form.draft.labels().len().saturating_sub(1);
+    let is_control = key.modifiers.contains(KeyModifiers::CONTROL);
     match key.code {
-        _ if key.modifiers.contains(KeyModifiers::CONTROL) => app.notify(UNBOUND_KEY),
+        _ if is_control && form.edit(key) => {}
+        _ if is_control => app.notify(UNBOUND_KEY),
         KeyCode::Enter => {
             let inputs = Inputs {
                 inventory: &app.inventory,
@@ -111,9 +123,8 @@ pub(super) fn key(app: &mut App, key: KeyEvent, mut form: SilenceForm) {
             }
         }
         KeyCode::Char(letter @ ('0'..='9' | 's' | 'm' | 'h' | 'd' | 'w')) => form.type_in(letter),
-        KeyCode::Backspace => {
-            form.draft.duration.pop();
-            form.is_typed = true;
+        KeyCode::Backspace | KeyCode::Delete | KeyCode::Home | KeyCode::End => {
+            form.edit(key);
         }
         _ => app.notify(UNBOUND_KEY),
     }
@@ -135,7 +146,7 @@ pub(super) fn lines(
     let matched = labels.iter().filter(|label| label.is_matched).count();
     let heading = format!(" Matchers · {matched} of {} labels", labels.len());
     let mut lines = vec![
-        duration_line(app, draft, room),
+        duration_line(app, form, room),
         Line::raw(""),
         Line::styled(heading, theme.accent()),
     ];
@@ -158,9 +169,9 @@ pub(super) fn lines(
     (title, lines)
 }
 
-fn duration_line(app: &App, draft: &SilenceDraft, room: usize) -> Line<'static> {
+fn duration_line(app: &App, form: &SilenceForm, room: usize) -> Line<'static> {
     const HEAD: &str = " Duration  ";
-    let theme = &app.theme;
+    let (theme, draft) = (&app.theme, &form.draft);
     let (end, style) = match draft.end(app.now) {
         Ok(end) => (
             format!("until {}", app.local(end).strftime("%F %R")),
@@ -169,7 +180,8 @@ fn duration_line(app: &App, draft: &SilenceDraft, room: usize) -> Line<'static> 
         Err(err) => (err.to_string(), theme.warning()),
     };
     let field = MAX_TYPED + 2;
-    let typed = pad(&format!("{}▏", draft.duration), field, false);
+    let (before, after) = form.caret.split(&draft.duration);
+    let typed = pad(&format!("{before}▏{after}"), field, false);
     Line::from(vec![
         Span::styled(HEAD, theme.accent()),
         Span::styled(typed, theme.text()),

@@ -476,3 +476,17 @@ fn command_keeps_running_and_keeps_its_output_until_its_screen_is_closed() {
         [Effect::Quit]
     ));
 }
+
+#[test]
+fn a_typo_in_the_typed_text_is_corrected_in_place() {
+    let mut app = armed(Rules::default());
+    open_dialog(&mut app, PVC, 2, DryRun::Passed);
+    update(&mut app, Msg::Quiet);
+    press(&mut app, "lex-confg");
+    key(&mut app, KeyCode::Left);
+    press(&mut app, "i");
+    control(&mut app, 'a');
+    press(&mut app, "p");
+    let shown = drawn(&mut app, 120, 40);
+    assert!(shown.contains("p▏lex-config"), "{shown}");
+}
