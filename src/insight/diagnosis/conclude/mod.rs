@@ -2,6 +2,7 @@
 //! ranks them, and then describes only those that are shown.
 
 mod advice;
+mod client;
 mod counter_evidence;
 mod evidence_chain;
 mod kept;

@@ -204,14 +204,15 @@ fn fix(cx: &Context<'_>, finding: &Finding, runbook: &Runbook, statements: &Stat
     let manual = commands(cx, finding, &statements.glass).into_iter();
     steps.extend(manual.map(|command| format!("Break-glass: {command}")));
     let verify = runbook.verify.iter();
-    Fix {
+    let fix = Fix {
         summary,
         steps,
         verify: verify
             .filter_map(|line| fill_command(line, facts))
             .collect(),
         via: runbook.via,
-    }
+    };
+    super::client::for_cluster(cx.inventory(), fix)
 }
 
 /// Collapses a title to one line of limited length and prefixes it with the namespace.
