@@ -363,12 +363,12 @@ pub(crate) fn app_set_of(app: &App) -> Option<ObjectRef> {
 
 /// Adds the data of Applications, and of those that they define at any depth.
 fn of_app_trees<'a>(plan: &mut OperationPlan, cx: &ImpactContext<'a>, mut apps: Vec<&'a App>) {
-    let mut seen = BTreeSet::new();
+    let (mut seen, mut reached) = (BTreeSet::new(), Vec::new());
     while let Some(app) = apps.pop() {
         if !seen.insert(&app.meta.key) {
             continue;
         }
-        argocd::of_unknown_change(plan, cx, app);
+        reached.push(app);
         let defining = app.resources.iter();
         for resource in defining.filter(|it| matches!(&*it.kind, "Application" | APP_SET)) {
             let all = cx.inventory.apps.iter().map(|child| &**child);
@@ -378,6 +378,7 @@ fn of_app_trees<'a>(plan: &mut OperationPlan, cx: &ImpactContext<'a>, mut apps: 
             }));
         }
     }
+    argocd::of_unknown_change(plan, cx, &reached);
 }
 
 /// Adds the data of the Applications that `is_reached` selects among all.

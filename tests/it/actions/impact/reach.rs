@@ -286,3 +286,22 @@ fn deleting_the_only_velero_backup_of_a_deleted_pvc_needs_the_override() {
         assert_explained(&objects, command, true, "PVC db/old no longer exists");
     }
 }
+
+#[test]
+fn an_unknown_effect_on_several_applications_is_stated_once() {
+    let mut first = application(&json!({"automated": {"prune": true}}), true);
+    first["spec"]["source"] = json!({"repoURL": "https://git.example/lab.git", "path": "demo"});
+    let mut second = first.clone();
+    second["metadata"]["name"] = json!("other");
+    second["metadata"]["uid"] = json!("other");
+    second["status"]["resources"][0]["name"] = json!("logs");
+    let objects = with(with(volume(), claim("logs")), [first, second]);
+    let explained = objects.explain("git commit -am x && git push");
+    let impact = explained["impact"].to_string();
+    assert_eq!(impact.matches("data is at risk").count(), 1, "{impact}");
+    assert!(
+        impact.contains("2 applications") && impact.contains("logs"),
+        "{impact}"
+    );
+    assert_eq!(explained["override_required"], true);
+}

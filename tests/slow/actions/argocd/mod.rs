@@ -53,7 +53,7 @@ async fn sync_preflight_starts_no_operation_and_the_sync_succeeds() {
     fixture::assert_impact(
         &plan,
         ImpactLevel::Plain,
-        "1 of 5 resources differs from Git: Deployment nautobot; all 5 are applied",
+        "1 of 5 resources differs from Git: Deployment nautobot",
     );
 
     let last_operation =

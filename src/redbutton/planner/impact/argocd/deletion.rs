@@ -150,7 +150,13 @@ pub(in crate::redbutton::planner::impact) fn of_possible(
         line.prepend("at risk: ");
     }
     plan.impact.append(&mut added);
-    plan.add_impact(ImpactLevel::Caution, format!("data is at risk: {reason}"));
+    let risk = crate::redbutton::ImpactLine::new(
+        ImpactLevel::Caution,
+        format!("data is at risk: {reason}"),
+    );
+    if !plan.impact.contains(&risk) {
+        plan.impact.push(risk);
+    }
     plan.raise_tier(Tier::Destroy);
 }
 

@@ -62,15 +62,20 @@ pub(in crate::redbutton) fn of_state(plan: &mut OperationPlan, app: &App) {
 }
 
 /// Adds the data that a change of unknown effect can delete: that of all resources.
-pub(super) fn of_unknown_change(plan: &mut OperationPlan, cx: &ImpactContext<'_>, app: &App) {
+pub(super) fn of_unknown_change(plan: &mut OperationPlan, cx: &ImpactContext<'_>, apps: &[&App]) {
+    let (which, whose) = match apps {
+        [app] => (format!("application {}", app.meta.name()), "its"),
+        _ => (crate::domain::counted(apps.len(), "application"), "their"),
+    };
     let reason = format!(
-        "the effect on application {} cannot be computed, and a sync can delete any of its resources",
-        app.meta.name()
+        "the effect on {which} cannot be computed, and a sync can delete any of {whose} resources"
     );
-    deletion::of_possible(plan, &reason, |plan| {
-        deletion::of_resources(plan, cx, app, app.resources.iter());
-        deletion::of_unlisted(plan, cx, app);
-    });
+    for app in apps {
+        deletion::of_possible(plan, &reason, |plan| {
+            deletion::of_resources(plan, cx, app, app.resources.iter());
+            deletion::of_unlisted(plan, cx, app);
+        });
+    }
 }
 
 /// Whether a sync of the manifests that Argo CD last compared may delete a resource: one is to be pruned,

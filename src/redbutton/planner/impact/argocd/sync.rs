@@ -116,17 +116,17 @@ fn describe_applied(deploy: &Deploy<'_>) -> String {
         }
         (0, 1) => "it does not differ from Git, and is applied again".to_owned(),
         (0, total) => {
-            format!("none of its {total} resources differs from Git; all {total} are applied again")
+            format!("none of its {total} resources differs from Git; the sync applies them again")
         }
         (count, total) => {
-            let applied = match total {
-                1 => "it is applied".to_owned(),
-                _ if only_differing => "only what differs is applied".to_owned(),
-                total => format!("all {total} are applied"),
+            let applied = if only_differing && total > 1 {
+                "; only what differs is applied"
+            } else {
+                ""
             };
             let differ = if count == 1 { "differs" } else { "differ" };
             let names = names(differing.into_iter());
-            format!("{count} of {total} resources {differ} from Git: {names}; {applied}")
+            format!("{count} of {total} resources {differ} from Git: {names}{applied}")
         }
     }
 }
