@@ -21,7 +21,7 @@ use super::{
 use crate::{
     domain::{ObjectRef, Time},
     inventory::Inventory,
-    journal::{Journal, ProgressLog, ProgressLogError},
+    journal::{Journal, ListedRecord, ProgressLog, ProgressLogError},
     redbutton::{Stop, command::broken_rules},
     runtime::{
         approvals, context::Ctx, journal, keeping, monitoring, policy, runbooks::LazyRunbooks,
@@ -254,8 +254,15 @@ impl Worker {
                 self.read_saved_volumes();
             }
             Job::ReadJournal { about, of } => {
-                let text = journal::format_records(&ctx, of).map_err(|err| err.to_string());
-                ui.send(Event::Yaml(about, text)).await.ok();
+                let event = match journal::list(&ctx, of) {
+                    Ok(records) if records.is_empty() => {
+                        Event::Yaml(about, Ok("No records yet.".into()))
+                    }
+                    Ok(records) if of.is_none() => Event::Journal(records),
+                    Ok(records) => Event::Yaml(about, Ok(ListedRecord::pages(&records))),
+                    Err(err) => Event::Yaml(about, Err(err.to_string())),
+                };
+                ui.send(event).await.ok();
             }
             Job::Note { task, description } => {
                 let journal = self.journal();

@@ -12,7 +12,7 @@ use crate::{
         diagnosis::Diagnosis,
         timeline::{ChangeKind, TimedChange},
     },
-    journal::{AutoProgress, EntryKind, History, Journal, Record},
+    journal::{AutoProgress, EntryKind, History, Journal, ListedRecord, Record},
 };
 
 /// Returns the configured journal.
@@ -112,17 +112,17 @@ pub(crate) fn actions(ctx: &Ctx, context: &str) -> Vec<TimedChange> {
     out
 }
 
-/// Formats all journal records in full, newest first, or only those that started at `started`.
+/// Lists all journal records, newest first, or only those that started at `started`.
 ///
 /// # Errors
 /// If the journal cannot be read.
-pub(crate) fn format_records(ctx: &Ctx, started: Option<Time>) -> Result<String, FileError> {
+pub(crate) fn list(ctx: &Ctx, started: Option<Time>) -> Result<Vec<ListedRecord>, FileError> {
     let journal = of(ctx);
     let entries = journal.entries();
     let entries = entries.map_err(|err| FileError::new(journal.path(), err))?;
     let is_selected = |record: &Record| started.is_none_or(|at| record.at.parse().ok() == Some(at));
     let outcome_by_id = outcomes(&entries);
-    let pages: Vec<String> = entries
+    let listed = entries
         .iter()
         .rev()
         .filter(|record| record.kind != EntryKind::Outcome && is_selected(record))
@@ -133,19 +133,21 @@ pub(crate) fn format_records(ctx: &Ctx, started: Option<Time>) -> Result<String,
                 _ => &record.result,
             };
             let took_ms = outcome.and_then(|outcome| outcome.took_ms);
-            journal_format::record(
-                record,
-                &journal_format::ChangeResult {
-                    text: result,
-                    took_ms,
+            ListedRecord {
+                page: journal_format::record(
+                    record,
+                    &journal_format::ChangeResult {
+                        text: result,
+                        took_ms,
+                    },
+                ),
+                record: Record {
+                    result: result.into(),
+                    ..record.clone()
                 },
-            )
-        })
-        .collect();
-    if pages.is_empty() {
-        return Ok("No records yet.".into());
-    }
-    Ok(pages.join("\n"))
+            }
+        });
+    Ok(listed.collect())
 }
 
 /// Whether a journal object is the same in every context: a Proxmox VE guest, or an application
@@ -213,7 +215,7 @@ mod tests {
         ctx.config.journal.dir = Some(folder.path().into());
         let intent = Record::new(EntryKind::Intent, "1-2", "2026-11-20T12:00:00Z");
         let guard = of(&ctx).begin(&intent).unwrap();
-        let page = || format_records(&ctx, None).unwrap();
+        let page = || list(&ctx, None).unwrap().remove(0).page;
         assert!(page().contains("  in progress\n"), "{}", page());
         drop(guard);
         assert!(

@@ -35,13 +35,12 @@ use super::{
     theme::Theme,
     totals::{Totals, TotalsJob},
 };
-use crate::insight::timeline::ChangeKind;
 use crate::{
     domain::{CompactSort, ObjectRef, Profile, Text, Time},
     insight::{
         alerts::Alerts,
         incidents::SharedScan,
-        timeline::{TimedChange, timeline},
+        timeline::{ChangeKind, TimedChange, timeline},
     },
     inventory::Inventory,
     journal::{Record, Registry},
@@ -570,6 +569,11 @@ impl App {
                 .policy_results
                 .as_ref()
                 .map_or(&[], |result| &result.findings),
+            finding_groups: self
+                .policy_results
+                .as_ref()
+                .map_or(&[], |result| &result.groups),
+            records: &[],
             now: self.now,
             zone: &self.zone,
         }

@@ -76,7 +76,8 @@ pub(crate) enum Job {
     },
     /// Read from the journal the actions taken with this program.
     ReadActions,
-    /// Read the full journal records. The text is delivered as [`Event::Yaml`].
+    /// Read the journal. All records come as [`Event::Journal`]; one change, or why there is none,
+    /// as [`Event::Yaml`].
     ReadJournal {
         /// The pseudo object that represents the journal.
         about: ObjectRef,
@@ -270,6 +271,8 @@ pub(crate) enum Event {
     Outcome(u64, Result<Outcome, String>),
     /// The actions taken with this program, read from the journal.
     Actions(Vec<TimedChange>),
+    /// All records of the journal, newest first.
+    Journal(Vec<crate::journal::ListedRecord>),
     /// The results of rechecking interrupted changes.
     Rechecked(Vec<Settled>),
     /// The tool of a typed command was found, so the command can run.
@@ -391,6 +394,7 @@ impl Event {
             | Self::PolicyChecked(..)
             | Self::DryRunEnded(..)
             | Self::Actions(_)
+            | Self::Journal(_)
             | Self::Rechecked(_)
             | Self::ToolFound(_)
             | Self::ContextSwitched(_)

@@ -177,6 +177,9 @@ pub(super) fn open(app: &mut App) {
     if is_incident {
         return diagnose(app);
     }
+    if journal::open_selected(app) || super::policy::groups::open_selected(app) {
+        return;
+    }
     if let Some(action) = journal::selected_action(app) {
         return journal::open(app, Some(action));
     }

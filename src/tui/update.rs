@@ -124,6 +124,7 @@ pub(super) fn on_event(app: &mut App, event: Event) {
             pager::logs::sync(app);
         }
         Event::Actions(actions) => app.set_actions(actions),
+        Event::Journal(records) => pager::journal::on_listed(app, records),
         Event::Rechecked(results) => interrupted::on_rechecked(app, results),
         Event::ToolFound(line) => command::ask(app, &line),
         Event::Notice(text) => app.notify(text),
@@ -358,6 +359,7 @@ fn perform(app: &mut App, act: Act) {
         Act::MarkAll => table::update::mark_all(app),
         Act::MarkRange => table::update::mark_range(app),
         Act::Side => app.side_panel = !app.side_panel,
+        Act::Yaml if pager::journal::open_all(app) => {}
         Act::Yaml => pager::update::yaml(app),
         Act::Reveal => reveal::update::open(app),
         Act::Logs => logs(app),

@@ -58,6 +58,8 @@ pub(crate) fn hints(app: &App) -> Vec<Hint> {
                 (Act::Side, _) => table.has_room,
                 // one key toggles between incidents and their symptoms
                 (Act::NextPane, _) => matches!(table.view, TableId::Incidents | TableId::Symptoms),
+                _ if table.view == TableId::Journal => true,
+                (Act::Open, None) => table.len() > 0,
                 (_, None) => !needs_object(*act),
                 (Act::Fix, Some(object)) if table.view != TableId::Findings => {
                     has_cause(app, object)
@@ -351,6 +353,23 @@ const CAPACITY: &[Hint] = &[
     (Act::Save, "save"),
     (Act::Help, "keys"),
 ];
+const JOURNAL: &[Hint] = &[
+    (Act::Open, "record"),
+    (Act::Yaml, "all in full"),
+    (Act::Filter, "filter"),
+    (Act::Sort, "sort"),
+    (Act::Back, "back"),
+    (Act::Help, "keys"),
+];
+const RULES: &[Hint] = &[
+    (Act::Open, "findings"),
+    (Act::Filter, "filter all findings"),
+    (Act::Command, "command"),
+    (Act::Sort, "sort"),
+    (Act::Namespace, "namespace"),
+    (Act::Back, "back"),
+    (Act::Help, "keys"),
+];
 const FINDINGS: &[Hint] = &[
     (Act::Open, "details and patch"),
     (Act::Fix, "fix"),
@@ -403,7 +422,9 @@ fn of_screen(top: Option<&Screen>) -> &'static [Hint] {
     match top {
         None => OVERVIEW,
         Some(Screen::Table(table)) => match table.view {
+            TableId::Findings if table.finding().is_none() => RULES,
             TableId::Findings => FINDINGS,
+            TableId::Journal => JOURNAL,
             TableId::Incidents => INCIDENTS,
             _ => TABLE,
         },

@@ -34,7 +34,7 @@ fn hint(app: &App, entry: &TrayEntry) -> String {
         " · stopping".into()
     } else if app.tray.to_halt() == Some(entry.id) {
         hint(Act::Halt, "stops it")
-    } else if app.has_progress_log && app.notes.offers(entry.id) {
+    } else if app.has_progress_log && app.notes.is_first_offer(entry.id) {
         hint(Act::Note, "adds it to PROGRESS.md")
     } else {
         String::new()

@@ -11,6 +11,7 @@ mod columns;
 pub(super) mod containers;
 mod hosts;
 mod incidents;
+mod journal;
 mod network;
 mod nodes;
 mod other;
@@ -51,9 +52,9 @@ use crate::{
     insight::alerts::is_alert,
 };
 
-/// Creates an empty row list for a table. For pods, `early` selects the server-side table
-/// that is shown while the full objects load.
-pub(super) fn row_list(view: TableId, early: bool) -> Box<dyn Listing> {
+/// Creates an empty row list for a table. `is_brief` selects the server-side table that is shown
+/// while the full pods load, or one row for each rule in place of its findings.
+pub(super) fn row_list(view: TableId, is_brief: bool) -> Box<dyn Listing> {
     fn of<T: Send + Sync>(spec: &'static TableSpec<T>, view: TableId) -> Box<dyn Listing> {
         Box::new(List::new(spec, view))
     }
@@ -64,6 +65,8 @@ pub(super) fn row_list(view: TableId, early: bool) -> Box<dyn Listing> {
         TableId::Symptoms => of(&incidents::SYMPTOMS, view),
         TableId::Alerts => of(&alerts::ALERTS, view),
         TableId::Timeline => of(&timeline::CHANGES, view),
+        TableId::Journal => of(&journal::RECORDS, view),
+        TableId::Findings if is_brief => of(&policy::RULES, view),
         TableId::Findings => of(&policy::FINDINGS, view),
         TableId::Events => of(&cluster::EVENTS, view),
         TableId::Namespaces => of(&cluster::NAMESPACES, view),
@@ -71,7 +74,7 @@ pub(super) fn row_list(view: TableId, early: bool) -> Box<dyn Listing> {
         TableId::Ingresses => of(&network::INGRESSES, view),
         TableId::Quotas => of(&cluster::QUOTAS, view),
         TableId::Policies => of(&network::POLICIES, view),
-        TableId::Pods if early => of(&pods::EARLY_PODS, view),
+        TableId::Pods if is_brief => of(&pods::EARLY_PODS, view),
         TableId::Pods => of(&pods::PODS, view),
         TableId::Containers => of(&containers::CONTAINERS, view),
         TableId::Deployments

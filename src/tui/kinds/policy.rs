@@ -8,20 +8,14 @@ use crate::{
     },
     tui::{
         detail::{builder::Lines, line::DetailLine},
+        policy::groups::FindingGroup,
         table::spec::{Cell, ColumnSpec, RowAccessors, TableSpec},
     },
 };
 
 pub(super) static FINDINGS: TableSpec<Finding> = TableSpec {
     fields: &[
-        ColumnSpec::<Finding>::new("SEVERITY", |_, finding| {
-            let word = match finding.suppressed {
-                Some(_) => "accepted",
-                None => finding.severity.as_str(),
-            };
-            Cell::number(word, f64::from(finding.severity as u8)).level(finding_level(finding))
-        })
-        .between(8, 8),
+        ColumnSpec::<Finding>::new("SEVERITY", |_, finding| severity_cell(finding)).between(8, 8),
         ColumnSpec::<Finding>::new("TITLE", |_, finding| Cell::text(&*finding.title))
             .between(30, 38),
         ColumnSpec::<Finding>::name("OBJECT", |_, finding| Cell::text(finding.object.short()))
@@ -47,16 +41,55 @@ pub(super) static FINDINGS: TableSpec<Finding> = TableSpec {
     accessors: RowAccessors {
         object: |finding| finding.object.object(),
         same: |a, b| a.id == b.id && a.object == b.object,
-        namespace: |finding| {
-            if &*finding.object.kind == Kind::Namespace.as_str() {
-                &finding.object.name
-            } else {
-                &finding.object.namespace
-            }
-        },
+        namespace,
         labels: |_| None,
     },
 };
+
+pub(super) static RULES: TableSpec<FindingGroup> = TableSpec {
+    fields: &[
+        ColumnSpec::<FindingGroup>::new("SEVERITY", |_, group| severity_cell(&group.worst))
+            .between(8, 8),
+        ColumnSpec::<FindingGroup>::name("TITLE", |_, group| Cell::text(&*group.worst.title))
+            .end()
+            .between(30, 42),
+        ColumnSpec::<FindingGroup>::number("COUNT", |_, group| {
+            Cell::count(group.findings.len().try_into().unwrap_or(i64::MAX))
+        }),
+        ColumnSpec::<FindingGroup>::new("OBJECT", |_, group| Cell::text(&*group.objects))
+            .between(16, 56),
+        ColumnSpec::<FindingGroup>::new("RULE", |_, group| Cell::text(&*group.worst.id))
+            .between(16, 36)
+            .rank(5),
+    ],
+    each: |source, _, row| source.finding_groups.iter().for_each(row),
+    level: |_, group| finding_level(&group.worst),
+    cacheable: true,
+    worst_first: false,
+    accessors: RowAccessors {
+        object: |group| group.worst.object.object(),
+        same: |a, b| a.worst.id == b.worst.id,
+        // The checks run for the selected namespace alone.
+        namespace: |group| namespace(&group.worst),
+        labels: |_| None,
+    },
+};
+
+fn severity_cell(finding: &Finding) -> Cell<'static> {
+    let word = match finding.suppressed {
+        Some(_) => "accepted",
+        None => finding.severity.as_str(),
+    };
+    Cell::number(word, f64::from(finding.severity as u8)).level(finding_level(finding))
+}
+
+fn namespace(finding: &Finding) -> &str {
+    if &*finding.object.kind == Kind::Namespace.as_str() {
+        &finding.object.name
+    } else {
+        &finding.object.namespace
+    }
+}
 
 /// Returns the display level of a finding.
 const fn finding_level(finding: &Finding) -> Level {

@@ -34,7 +34,7 @@ pub(super) static CHANGES: TableSpec<TimedChange> = TableSpec {
         })
         .between(9, 9),
         ColumnSpec::<TimedChange>::name("OBJECT", |_, change| Cell::text(change.object.short()))
-            .between(16, 44),
+            .between(16, 36),
         ColumnSpec::<TimedChange>::new("DETAILS", |_, change| Cell::text(change.what.as_str()))
             .between(28, 200),
     ],

@@ -135,6 +135,12 @@ impl NoteQueue {
         self.writing != Some(id) && changes.any(|change| change.id == id && change.result.is_some())
     }
 
+    /// Whether no earlier offer was passed over. Someone who writes no entries is reminded once.
+    pub(crate) fn is_first_offer(&self, id: u64) -> bool {
+        let mut ids = self.changes.iter().map(|change| change.id);
+        ids.find(|id| self.offers(*id)) == Some(id)
+    }
+
     /// Records that the entry for a change is being appended.
     pub(crate) fn write(&mut self, id: u64) {
         self.writing = Some(id);

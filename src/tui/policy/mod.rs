@@ -1,5 +1,6 @@
 //! Policy checks in the UI: schedules them and holds their findings.
 
+pub(super) mod groups;
 pub(super) mod state;
 
 use std::sync::Arc;
@@ -79,8 +80,10 @@ pub(super) fn on_checked(app: &mut App, judgement: Judgement, namespace: Option<
         .take_if(|input| input.namespace.as_deref() == namespace);
     let Some(input) = pending else { return };
     let gaps = judgement.gaps();
+    let findings: Vec<_> = judgement.findings.into_iter().map(Arc::new).collect();
     app.set_findings(PolicyResult {
-        findings: judgement.findings.into_iter().map(Arc::new).collect(),
+        groups: groups::FindingGroup::all(&findings),
+        findings,
         gaps,
         input,
     });

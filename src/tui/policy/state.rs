@@ -2,11 +2,13 @@
 
 use std::sync::Arc;
 
+use super::groups::FindingGroup;
 use crate::{domain::Time, insight::policy::Finding};
 
 /// The result of the policy checks. It is kept while the findings table is open.
 pub(crate) struct PolicyResult {
     pub findings: Vec<Arc<Finding>>,
+    pub groups: Vec<Arc<FindingGroup>>,
     /// One line for each thing that could not be checked.
     pub(super) gaps: Vec<String>,
     pub(super) input: PolicyInput,

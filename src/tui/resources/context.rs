@@ -33,7 +33,9 @@ pub(crate) fn keep_view(app: &mut App) {
     if shows_timeline {
         app.outbox.push(Job::ReadActions);
     }
-    if shows_journal {
+    let has_table =
+        matches!(app.stack.last(), Some(Screen::Table(table)) if table.view == TableId::Journal);
+    if shows_journal && !has_table {
         journal::open(app, None);
     }
 }

@@ -15,7 +15,10 @@ use crate::{
         timeline::TimedChange,
     },
     inventory::Inventory,
-    tui::{kinds::containers::PodContainer, resources::state::Resource},
+    journal::ListedRecord,
+    tui::{
+        kinds::containers::PodContainer, policy::groups::FindingGroup, resources::state::Resource,
+    },
 };
 
 /// The data that tables are built from.
@@ -45,6 +48,10 @@ pub(crate) struct TableData<'a> {
     pub namespace: Option<&'a str>,
     /// The policy findings, if their table is open.
     pub findings: &'a [Arc<Finding>],
+    /// The same, by rule.
+    pub finding_groups: &'a [Arc<FindingGroup>],
+    /// The rows of the journal's table, while it is being filled.
+    pub records: &'a [Arc<ListedRecord>],
     pub now: Time,
     pub zone: &'a TimeZone,
 }
@@ -69,6 +76,8 @@ impl<'a> TableData<'a> {
             changes: &[],
             namespace: None,
             findings: &[],
+            finding_groups: &[],
+            records: &[],
             now,
             zone: &UTC,
         }

@@ -13,6 +13,7 @@ pub(crate) enum TableId {
     Symptoms,
     Alerts,
     Timeline,
+    Journal,
     Findings,
     Pods,
     Containers,
@@ -144,6 +145,7 @@ impl TableId {
             Self::Symptoms => "symptoms",
             Self::Alerts => "alerts",
             Self::Timeline => "timeline",
+            Self::Journal => "journal",
             Self::Findings => "policy",
             Self::Pods => "pods",
             Self::Containers => "containers",
@@ -204,6 +206,7 @@ impl TableId {
             | Self::Symptoms
             | Self::Alerts
             | Self::Timeline
+            | Self::Journal
             | Self::Findings
             | Self::Guests
             | Self::Tasks

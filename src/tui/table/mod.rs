@@ -4,6 +4,7 @@ pub(super) mod data;
 pub(super) mod filter;
 pub(super) mod id;
 mod marks;
+mod preview;
 mod render;
 pub(super) mod rows;
 pub(super) mod spec;

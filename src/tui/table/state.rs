@@ -15,6 +15,7 @@ use crate::{
     domain::{Kind, ObjectRef, Selector},
     insight::{alerts::LinkedAlert, incidents::Incident, policy::Finding, timeline::TimedChange},
     inventory::{ServerColumn, ServerRow, ServerTable},
+    journal::ListedRecord,
     text::width,
     tui::{
         detail::Detail,
@@ -22,6 +23,7 @@ use crate::{
             containers::{self, PodContainer},
             row_list, server_list,
         },
+        policy::groups::{self, FindingGroup},
         resources::state::Resource,
     },
 };
@@ -40,7 +42,7 @@ type InputVersions = (u64, u64, u64);
 /// A full-screen table.
 pub(crate) struct TableScreen {
     pub view: TableId,
-    /// The objects whose changes or pods the table shows; empty means all.
+    /// The objects whose changes or pods the table shows, or the rule of its findings; empty means all.
     pub scope: Vec<ObjectRef>,
     /// The kind, if it has no table of its own.
     pub resource: Option<Resource>,
@@ -49,8 +51,10 @@ pub(crate) struct TableScreen {
     list: Box<dyn Listing>,
     /// The objects of a table of containers, which the inventory does not have.
     containers: Vec<Arc<PodContainer>>,
-    /// Whether the list holds the rows of the server-side table.
-    early: bool,
+    /// The rows of the journal's table.
+    pub records: Vec<Arc<ListedRecord>>,
+    /// Whether the list holds the server-side rows of pods, or groups of findings.
+    is_brief: bool,
     pub cursor: usize,
     pub offset: usize,
     pub filter: Filter,
@@ -95,7 +99,8 @@ impl TableScreen {
             selector: None,
             list: row_list(view, false),
             containers: Vec::new(),
-            early: false,
+            records: Vec::new(),
+            is_brief: false,
             cursor: 0,
             offset: 0,
             filter: Filter::default(),
@@ -134,6 +139,7 @@ impl TableScreen {
             resource: resource.map(|resource| Resource::named(&resource.name)),
             selector: self.selector.clone(),
             sort: self.sort.clone(),
+            records: self.records.clone(),
             reverse: self.reverse,
             ..Self::new(self.view)
         };
@@ -204,9 +210,12 @@ impl TableScreen {
             && pods_of.is_none()
             && inventory.pods.len() <= inventory.pod_rows.len()
             && !inventory.freshness(Kind::Pod).is_complete();
-        if early != self.early {
-            self.early = early;
-            self.replace_list(row_list(self.view, early));
+        // a filter searches single findings
+        let is_grouped =
+            self.view == TableId::Findings && self.scope.is_empty() && self.filter.text.is_empty();
+        if self.is_brief != (early || is_grouped) {
+            self.is_brief = !self.is_brief;
+            self.replace_list(row_list(self.view, self.is_brief));
         }
         let is_new_list = self.built_from.replace(versions).is_none();
         let sort = self.sort.as_deref().and_then(|name| {
@@ -226,6 +235,8 @@ impl TableScreen {
         let data = TableData {
             resource,
             containers: &self.containers,
+            records: &self.records,
+            findings: groups::findings_of(source, &self.scope),
             pods_of: pods_of.as_ref(),
             ..*source
         };
@@ -295,11 +306,19 @@ impl TableScreen {
 
     /// Returns the object under the cursor.
     pub(crate) fn object(&self) -> Option<ObjectRef> {
-        self.list.object(self.cursor)
+        self.object_at(self.cursor)
     }
 
-    /// Returns the finding under the cursor, if the rows are findings.
+    /// Returns the finding under the cursor, if its row is one finding.
     pub(crate) fn finding(&self) -> Option<Arc<Finding>> {
+        match self.group_at(self.cursor) {
+            Some(group) => group.only().cloned(),
+            None => self.list.entry_at(self.cursor)?.downcast().ok(),
+        }
+    }
+
+    /// Returns the journal record under the cursor, if the rows are records.
+    pub(crate) fn record(&self) -> Option<Arc<ListedRecord>> {
         self.list.entry_at(self.cursor)?.downcast().ok()
     }
 
@@ -408,9 +427,19 @@ impl TableScreen {
         }
     }
 
-    /// Returns the object of the row at `at`.
+    /// Returns the object of the row at `at`. A record and a group of several findings have none.
     pub(super) fn object_at(&self, at: usize) -> Option<ObjectRef> {
-        self.list.object(at)
+        let is_group = self
+            .group_at(at)
+            .is_some_and(|group| group.only().is_none());
+        self.list
+            .object(at)
+            .filter(|_| self.view != TableId::Journal && !is_group)
+    }
+
+    /// Returns the group of the row at `at`, if the rows are groups of findings.
+    pub(crate) fn group_at(&self, at: usize) -> Option<Arc<FindingGroup>> {
+        self.list.entry_at(at)?.downcast().ok()
     }
 }
 

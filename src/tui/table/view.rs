@@ -9,11 +9,12 @@ use ratatui::{
 
 use super::{
     id::TableId,
+    preview::Preview,
     render::{draw_table, whole_width},
     state::TableScreen,
 };
 use crate::{
-    domain::{Freshness, ObjectRef},
+    domain::{Freshness, ObjectRef, counted},
     insight::capacity::Level,
     inventory::SourceId,
     text::{clean, fit, pack},
@@ -39,6 +40,8 @@ const STACKED_HEIGHT: u16 = 39;
 const SHORT_TABLE_HEIGHT: u16 = 34;
 /// Height that the summary of an incident needs below their table, on a screen of any height.
 const SUMMARY_HEIGHT: usize = 10;
+/// Height of the whole text of a change, below the timeline.
+const CHANGE_HEIGHT: u16 = 5;
 /// Width of the loading progress bar.
 const BAR: u64 = 10;
 
@@ -55,7 +58,13 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, table: &mut Tab
     let fits_summary = table.view == TableId::Incidents
         && table.unfiltered() + 4 + SUMMARY_HEIGHT <= usize::from(area.height);
     let is_tall = frame.area().height >= min_height || fits_summary;
-    let (main, side) = split_area(area, is_tall, needed, table.len());
+    let (main, side) = if table.view == TableId::Timeline {
+        let [main, below] =
+            Layout::vertical([Constraint::Min(1), Constraint::Length(CHANGE_HEIGHT)]).areas(area);
+        (main, Some(below))
+    } else {
+        split_area(area, is_tall, needed, table.len())
+    };
     table.has_room = side.is_some() && has_details(table.view);
     let is_wanted = app.side_panel && table.has_room && table.len() > 0;
     let (main, side) = if is_wanted {
@@ -66,6 +75,10 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, table: &mut Tab
     draw_main(frame, main, app, table, without);
     if let Some((side, incident)) = side.zip(table.incident()) {
         return diagnosis::preview::draw(frame, side, app, &incident);
+    }
+    if let Some((side, preview)) = side.zip(Preview::of(table)) {
+        table.side = None;
+        return preview.draw(frame, side, &app.theme);
     }
     table.side = side.and_then(|_| table.detail()).map(|current| {
         let before = table.side.take();
@@ -257,11 +270,15 @@ fn title(app: &App, table: &TableScreen, freshness: &Freshness) -> String {
     let mut title = noun(app, table);
     // a list that was not read has no count
     let is_counted = table.unfiltered() > 0 || freshness.has_rows();
-    let incidents = match table.view {
+    let counts = match table.view {
         TableId::Incidents if table.filter.text.is_empty() => overview::counted(app),
+        TableId::Findings if table.group_at(0).is_some() => Some(format!(
+            " · {}",
+            counted(app.source().findings.len(), "finding")
+        )),
         _ => None,
     };
-    if let Some(counts) = incidents {
+    if let Some(counts) = counts {
         title.push_str(&counts);
     } else if is_counted {
         title.push_str(&format!(" · {}", table.len()));
@@ -275,7 +292,7 @@ fn title(app: &App, table: &TableScreen, freshness: &Freshness) -> String {
     }
     match table.view {
         TableId::Alerts => title.push_str(&alerts::status::counts(app)),
-        TableId::Findings => title.push_str(&policy::counts(app)),
+        TableId::Findings if table.scope.is_empty() => title.push_str(&policy::counts(app)),
         _ => {}
     }
     if let Some(namespace) = namespace(app, table) {
@@ -327,6 +344,9 @@ fn empty(app: &App, table: &TableScreen, freshness: &Freshness) -> String {
     }
     if table.view == TableId::Alerts {
         return alerts::status::empty_message(app);
+    }
+    if table.view == TableId::Findings && !table.scope.is_empty() && app.policy_results.is_some() {
+        return "This rule has no findings.".into();
     }
     if table.view == TableId::Findings && freshness.has_rows() {
         return policy::empty_message(app);

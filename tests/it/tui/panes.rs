@@ -10,7 +10,7 @@ use proptest::prelude::*;
 use redbutton::{
     config::profile,
     domain::{Object, Pod, Time},
-    insight::policy::{Extras, Question, judge},
+    insight::policy::{Extras, Judgement, Question, judge},
     inventory::{ObjectChange, SourceId, SourceState, SourceStatus, Update},
     tui::{Effect, Msg, update},
 };
@@ -51,16 +51,51 @@ fn every_pane_at_three_sizes() {
     }
 }
 
-#[test]
-fn policy_findings_have_a_table_and_a_detail_page_with_a_patch() {
-    let found = judge(&Question {
+fn findings() -> Judgement {
+    judge(&Question {
         inventory: &dump().inventory,
         extras: &Extras::default(),
         profile: &profile("seed-lab").unwrap(),
         suppressions: &[],
         namespace: None,
         now: now(),
-    });
+    })
+}
+
+#[test]
+fn a_rule_is_one_row_that_opens_its_findings() {
+    let mut found = findings();
+    let count = |id: &str| found.findings.iter().filter(|it| it.id == id).count();
+    let counts = found
+        .findings
+        .iter()
+        .map(|it| (count(&it.id), it.id.clone()));
+    let (count, rule) = counts.max().unwrap();
+    found.findings.retain(|it| it.id == rule);
+    let mut app = app(true);
+    press(&mut app, "P");
+    update(&mut app, Msg::Judged(Box::new(found), None));
+    let rules = drawn(&mut app, 120, 24);
+    let rows = rules
+        .lines()
+        .filter(|line| line.starts_with('│') && !line.starts_with("│ "));
+    assert_eq!(rows.count(), 1, "{rules}");
+    // No key acts on one of the objects in place of the group.
+    press(&mut app, "x");
+    assert!(!drawn(&mut app, 120, 24).contains("esc cancel"));
+    press(&mut app, "<enter>");
+    let listed = drawn(&mut app, 120, 24);
+    assert!(
+        listed.contains(&format!("policy · {count} · of rule/{rule}")),
+        "{listed}"
+    );
+    press(&mut app, "<esc>");
+    assert!(drawn(&mut app, 120, 24).contains(&format!("policy · {count} findings")));
+}
+
+#[test]
+fn policy_findings_have_a_table_and_a_detail_page_with_a_patch() {
+    let found = findings();
     for (name, keys) in [("policy", ""), ("finding", "/homer<enter><enter>")] {
         for (width, height) in SIZES {
             let mut app = app(true);

@@ -211,3 +211,34 @@ fn an_expired_login_is_named_when_an_interrupted_change_is_checked() {
     next.send("r");
     next.wait("pod/media/web could not be read: cred");
 }
+
+#[test]
+fn the_journal_is_a_table_and_progress_is_offered_once() {
+    let mut session = Session::open("");
+    std::fs::write(session.file_path("PROGRESS.md"), "# Progress\n").unwrap();
+    session.screen.break_glass("it hung");
+    session.act("deploy", "homer", "restart the rollout", "W adds it");
+    session.act(
+        "deploy",
+        "prowlarr",
+        "restart the rollout",
+        "done: deploy/media/prowlarr",
+    );
+    let screen = &mut session.screen;
+    let text = screen.text();
+    let (_, second) = text.split_once("done: deploy/media/prowlarr").unwrap();
+    let second = second.split("done: ").next().unwrap();
+    assert!(!second.contains("PROGRESS.md"), "{text}");
+
+    screen.send(":journal\r");
+    screen.wait("╭ journal · 3 ");
+    screen.send("/homer\r");
+    screen.wait("journal · 1 of 3");
+    screen.send("\r");
+    screen.wait("╭ journal · 20");
+    screen.wait("reason    it hung");
+    screen.close("╭ journal · 20");
+    screen.send("y");
+    screen.wait("journal · newest first");
+    screen.wait("rollout restart");
+}
