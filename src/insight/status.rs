@@ -258,6 +258,9 @@ pub(crate) fn summary(object: &Custom) -> String {
         .conditions
         .iter()
         .find(|condition| POSITIVE.contains(&&*condition.kind));
+    // One part that works does not speak for an object that has failed.
+    let main =
+        main.filter(|condition| condition.status != ConditionStatus::True || !has_failed(object));
     let by_condition =
         main.map(|condition| format!("{} {}", condition.kind, condition.status.as_str()));
     by_condition

@@ -117,13 +117,13 @@ fn diagnosis_tells_its_symptoms_from_other_alerts() {
     let mut app = app_with_alerts();
     press(&mut app, ":alerts\n/Replicas\nd");
     let screen = drawn(&mut app, 160, 50);
-    for expected in [
-        "Alerts · 1",
-        "Other alerts about it · 1",
-        "Replicas are missing.",
-    ] {
+    for expected in ["Alerts · 1", "Other alerts about it · 1"] {
         assert!(screen.contains(expected), "{expected}: {screen}");
     }
+    // The text of a symptom restates the cause, so it waits for the pane's focus.
+    assert!(!screen.contains("Replicas are missing."), "{screen}");
+    apply(&mut app, Event::Key(KeyCode::Tab.into()));
+    assert!(drawn(&mut app, 160, 50).contains("Replicas are missing."));
 }
 
 #[test]

@@ -18,8 +18,14 @@ const MAX_BESIDE_DIAGNOSIS: usize = 4;
 /// Maximum number of alerts in the view of their own incident.
 const MAX_ALONE: usize = 50;
 
-/// Renders the alerts of the subject's incident, then the other alerts about the subject.
-pub(crate) fn sections(app: &App, subject: &ObjectRef, width: usize) -> Vec<Line<'static>> {
+/// Renders the alerts of the subject's incident, then the other alerts about the subject. The
+/// text of the former restates the cause, and is shown only `in_full`.
+pub(crate) fn sections(
+    app: &App,
+    subject: &ObjectRef,
+    in_full: bool,
+    width: usize,
+) -> Vec<Line<'static>> {
     let Some(alerts) = &app.derived.alerts else {
         return Vec::new();
     };
@@ -30,9 +36,19 @@ pub(crate) fn sections(app: &App, subject: &ObjectRef, width: usize) -> Vec<Line
     let mut others = alerts.about(&app.inventory, subject);
     others.retain(|linked| !joined.contains(linked));
     let mut lines = Vec::new();
-    for (title, alerts) in [("Alerts", joined), ("Other alerts about it", others)] {
+    for (title, alerts, has_text) in [
+        ("Alerts", joined, in_full),
+        ("Other alerts about it", others, true),
+    ] {
         if !alerts.is_empty() {
-            lines.extend(section(app, title, &alerts, MAX_BESIDE_DIAGNOSIS, width));
+            lines.extend(section(
+                app,
+                title,
+                &alerts,
+                MAX_BESIDE_DIAGNOSIS,
+                has_text,
+                width,
+            ));
         }
     }
     lines
@@ -61,7 +77,7 @@ pub(crate) fn stand_alone(app: &App, subject: &ObjectRef, width: usize) -> Vec<L
     };
     let verdict = format!("Cause unknown: an alert is only a symptom. {advice}");
     lines.extend(paragraph(&verdict, theme.dim(), width));
-    lines.extend(section(app, "Firing", &alerts, MAX_ALONE, width));
+    lines.extend(section(app, "Firing", &alerts, MAX_ALONE, true, width));
     lines
 }
 
@@ -70,6 +86,7 @@ fn section(
     title: &str,
     alerts: &[&LinkedAlert],
     limit: usize,
+    has_text: bool,
     width: usize,
 ) -> Vec<Line<'static>> {
     let theme = &app.theme;
@@ -82,6 +99,9 @@ fn section(
     let mut runbooks = Vec::new();
     for linked in alerts.iter().take(limit) {
         lines.push(headline(app, linked, width));
+        if !has_text {
+            continue;
+        }
         let alert = &linked.alert;
         let runbook = alert.runbook_url().filter(|url| !runbooks.contains(url));
         runbooks.extend(runbook);

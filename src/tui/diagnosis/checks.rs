@@ -12,7 +12,7 @@ use crate::{
         diagnosis::{CheckResult, Diagnosis},
         storage_path, stuck_path,
     },
-    text::{clean, fit, width as cells, wrap, wrap_within},
+    text::{clean, fit, fit_name, width as cells, wrap, wrap_within},
     tui::{app::App, keymap::action::Act},
 };
 
@@ -60,8 +60,10 @@ pub(super) fn checks(
         };
         let passed = check.result == CheckResult::Pass;
         let title_style = if passed { theme.dim() } else { theme.text() };
-        let title = clean(&check.title);
-        let detail = clean(&check.detail);
+        let [title, detail] = [&check.title, &check.detail].map(|text| match disclosure {
+            Disclosure::All => clean(text).into_owned(),
+            _ => fit_words(&clean(text), width.saturating_sub(6)),
+        });
         let fits_inline = cells(&title) + cells(&detail) + 6 <= width;
         let mut titles = wrap(&title, width.saturating_sub(4)).into_iter();
         let mut spans = vec![
@@ -89,6 +91,11 @@ pub(super) fn checks(
         ]));
     }
     lines
+}
+
+/// Shortens each name that wrapping would break.
+fn fit_words(text: &str, width: usize) -> String {
+    Vec::from_iter(text.split(' ').map(|word| fit_name(word, width))).join(" ")
 }
 
 fn stage_style(app: &App, status: StageStatus) -> Style {

@@ -13,7 +13,7 @@ use crate::{
         incidents::{Incident, life::is_settled},
     },
     text::{clean, wrap},
-    tui::{app::App, kinds::incident_level, theme::Theme, widgets::panel},
+    tui::{app::App, keymap::action::Act, kinds::incident_level, theme::Theme, widgets::panel},
 };
 
 /// Draws the view for an object that is unknown or not yet diagnosed.
@@ -87,5 +87,5 @@ pub(crate) fn draw_healthy(
         push_text(&format!("  {}", cause.why), theme.text());
     }
     lines.extend(check_sections(app, diagnosis, Disclosure::All, width));
-    draw_pane(frame, area, app, title, lines, Some(offset))
+    draw_pane(frame, area, app, title, lines, Some(offset), Act::Down)
 }

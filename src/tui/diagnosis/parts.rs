@@ -24,6 +24,7 @@ pub(super) fn draw_pane(
     title: &str,
     lines: Vec<Line<'static>>,
     offset: Option<&mut usize>,
+    scrolls_with: Act,
 ) -> usize {
     let focused = offset.is_some();
     let inner = panel(frame, area, &app.theme, title, "", focused);
@@ -36,7 +37,7 @@ pub(super) fn draw_pane(
     let shown: Vec<Line<'static>> = lines.into_iter().skip(above).collect();
     frame.render_widget(Paragraph::new(shown), inner);
     if below > 0 {
-        let act = if focused { Act::Right } else { Act::NextPane };
+        let act = if focused { scrolls_with } else { Act::NextPane };
         let hint = more_lines(below, app.keys.key(act));
         on_border(frame, inner, &hint, app.theme.dim());
     }
@@ -60,7 +61,12 @@ pub(super) fn check_sections(
     disclosure: Disclosure,
     width: usize,
 ) -> Vec<Line<'static>> {
-    let mut lines = alerts::view::sections(app, &diagnosis.subject, width);
+    let mut lines = alerts::view::sections(
+        app,
+        &diagnosis.subject,
+        disclosure == Disclosure::All,
+        width,
+    );
     let steps = match disclosure {
         Disclosure::All => provisioning_steps(app, diagnosis, width),
         Disclosure::Problems | Disclosure::ShortProblems => Vec::new(),

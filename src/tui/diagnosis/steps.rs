@@ -114,10 +114,11 @@ pub(crate) fn perform(app: &mut App, act: Act) -> bool {
     };
     let (steps, chosen) = (all(app, guide), selected(app, guide));
     let at = steps.iter().position(|step| Some(*step) == chosen);
-    let has_one_cause = guide
-        .diagnosis
-        .as_ref()
-        .is_some_and(|it| it.causes.len() == 1);
+    let arrows_select = !guide.checks_focused
+        && guide
+            .diagnosis
+            .as_ref()
+            .is_some_and(|it| it.causes.len() == 1);
     let next = steps.get(at.map_or(0, |at| at + 1));
     let step = match act {
         Act::Side => {
@@ -126,8 +127,8 @@ pub(crate) fn perform(app: &mut App, act: Act) -> bool {
         }
         Act::Open => chosen.as_ref(),
         Act::SearchNext => next.or(steps.first()),
-        Act::Down if has_one_cause => next,
-        Act::Up if has_one_cause => at.and_then(|at| steps.get(at.checked_sub(1)?)),
+        Act::Down if arrows_select => next,
+        Act::Up if arrows_select => at.and_then(|at| steps.get(at.checked_sub(1)?)),
         _ => None,
     };
     let (Some(&step), Some(Screen::Guide(guide))) = (step, app.stack.last_mut()) else {

@@ -42,7 +42,15 @@ pub(crate) fn draw(frame: &mut Frame<'_>, area: Rect, app: &App, guide: &mut Gui
     if is_alert(&guide.subject) {
         let lines = alerts::view::stand_alone(app, &guide.subject, inside(area).0);
         let title = format!("alert {}", clean(&guide.subject.key.name));
-        guide.scrolls = draw_pane(frame, area, app, &title, lines, Some(&mut guide.offset)) > 0;
+        guide.scrolls = draw_pane(
+            frame,
+            area,
+            app,
+            &title,
+            lines,
+            Some(&mut guide.offset),
+            Act::Down,
+        ) > 0;
         return;
     }
     let Some(diagnosis) = guide.diagnosis.as_deref().filter(|_| !guide.unknown) else {
@@ -75,9 +83,10 @@ fn draw_faulty(
     let mut lines = vec![headline(app, guide, diagnosis, usize::from(head.width))];
     lines.extend(stages);
     frame.render_widget(Paragraph::new(lines), head);
-    let area = match diagnosis.causes.len() {
-        0 | 1 => area,
-        _ => draw_causes(frame, area, app, guide, diagnosis),
+    // Among several causes, up and down select one.
+    let (area, scrolls_with) = match diagnosis.causes.len() {
+        0 | 1 => (area, Act::Down),
+        _ => (draw_causes(frame, area, app, guide, diagnosis), Act::Right),
     };
     let draw_cause = |frame: &mut Frame<'_>, area: Rect, mut offset: Option<&mut usize>| {
         let (title, lines) = cause::pane(app, guide, diagnosis, inside(area));
@@ -90,11 +99,19 @@ fn draw_faulty(
             // The lower half has room for the result of a check.
             *offset = step.saturating_sub(inside(area).1 / 2);
         }
-        draw_pane(frame, area, app, &title, lines, offset)
+        draw_pane(frame, area, app, &title, lines, offset, scrolls_with)
     };
     let draw_checks = |frame: &mut Frame<'_>, area: Rect, offset: Option<&mut usize>| {
         let lines = checks_pane(app, guide, diagnosis, inside(area));
-        draw_pane(frame, area, app, "Impact and checks", lines, offset)
+        draw_pane(
+            frame,
+            area,
+            app,
+            "Impact and checks",
+            lines,
+            offset,
+            scrolls_with,
+        )
     };
     let [left, right] = Layout::horizontal([Constraint::Fill(3), Constraint::Fill(2)]).areas(area);
     match (area.width >= TWO_COLUMN_WIDTH, guide.checks_focused) {

@@ -44,7 +44,7 @@ pub(super) fn propose(input: &FixInput<'_>, cause: &Cause) -> Result<Proposal, N
     let mut proposal = target.propose(summary, reason, vec![edit])?;
     proposal.notes.extend([
         "The server's version was not read: check that it is TrueNAS 25 or later.".into(),
-        format!("{TAG} is a development tag that moves. Once it works, pin its digest, and give the node plugin the same image."),
+        format!("The tag {TAG} is for development, and moves. Once it works, pin its digest, and give the node plugin the same image."),
     ]);
     Ok(proposal)
 }
