@@ -11,7 +11,7 @@ use unicode_segmentation::UnicodeSegmentation;
 use unicode_width::{UnicodeWidthChar, UnicodeWidthStr};
 
 use crate::domain::Time;
-pub use crate::domain::bytes;
+pub use crate::domain::{bytes, seconds};
 pub(crate) use name::{fit_name, is_generated};
 
 /// Maximum number of bytes of a server's text to draw. Longer values can be read in the YAML view.
@@ -292,17 +292,6 @@ pub(crate) fn age(since: Option<Time>, now: Time) -> String {
         return "-".into();
     };
     seconds(now.duration_since(since).as_secs().max(0).unsigned_abs())
-}
-
-/// Formats a duration in one unit.
-#[must_use]
-pub fn seconds(seconds: u64) -> String {
-    match seconds {
-        0..120 => format!("{seconds}s"),
-        120..7200 => format!("{}m", seconds / 60),
-        7200..172_800 => format!("{}h", seconds / 3600),
-        _ => format!("{}d", seconds / 86_400),
-    }
 }
 
 /// Formats a fraction as a percentage, right-aligned in four cells, or as `-` if it is unknown.

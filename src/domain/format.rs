@@ -38,13 +38,27 @@ pub fn join_truncated<S: AsRef<str>>(names: &[S], limit: usize) -> String {
     }
 }
 
-/// Formats the time elapsed since `at`, such as `5 min ago`.
+/// Formats a duration in one unit.
+#[must_use]
+pub fn seconds(seconds: u64) -> String {
+    match seconds {
+        0..120 => format!("{seconds}s"),
+        120..7200 => format!("{}m", seconds / 60),
+        7200..172_800 => format!("{}h", seconds / 3600),
+        _ => format!("{}d", seconds / 86_400),
+    }
+}
+
+/// Formats the time elapsed since `at`, such as `5m ago`.
 pub(crate) fn ago(at: Time, now: Time) -> String {
-    let minutes = now.duration_since(at).as_mins().max(0);
-    match minutes {
-        0..120 => format!("{minutes} min ago"),
-        120..2880 => format!("{} h ago", minutes / 60),
-        _ => format!("{} days ago", minutes / 1440),
+    format!("{} ago", elapsed(at, now))
+}
+
+/// Formats a period in whole minutes or more, so that a dialog does not change every second.
+pub(crate) fn elapsed(from: Time, to: Time) -> String {
+    match to.duration_since(from).as_mins().max(0).unsigned_abs() {
+        minutes @ 0..2 => format!("{minutes}m"),
+        minutes => seconds(minutes * 60),
     }
 }
 
@@ -64,7 +78,7 @@ mod tests {
     #[test]
     fn ago_picks_a_suitable_unit() {
         let at = |second| Time::from_second(second).unwrap();
-        assert_eq!(ago(at(0), at(3600)), "60 min ago");
-        assert_eq!(ago(at(0), at(86_400 * 3)), "3 days ago");
+        assert_eq!(ago(at(0), at(3600)), "60m ago");
+        assert_eq!(ago(at(0), at(86_400 * 3)), "3d ago");
     }
 }

@@ -366,7 +366,7 @@ fn full_volumes(inventory: &Inventory, profile: &Profile, found: &mut Vec<Sympto
             bounds.storage_critical,
         );
         if level > Level::Ok {
-            let what = format!("{:.0} % full", usage.share().unwrap_or_default() * 100.0);
+            let what = format!("{:.0}% full", usage.share().unwrap_or_default() * 100.0);
             // only the time of the measurement is known, not when the volume filled up
             found.push(symptom(level, Kind::Claim.at(claim), what));
         }

@@ -54,7 +54,7 @@ fn the_overview_shows_every_system() {
     let mut screen = Screen::open(&["--demo"], home.path());
     for expected in [
         "6 critical",
-        "3/3 nodes",
+        "3/3 blades",
         "lvms-vg1",
         "Degraded",
         "rhel9-idm",

@@ -66,7 +66,7 @@ impl Fill {
 
     /// Such as `94 % full`.
     pub(crate) fn percent_full(self) -> String {
-        format!("{:.0} % full", self.share() * 100.0)
+        format!("{:.0}% full", self.share() * 100.0)
     }
 
     /// Such as `94 % full: 434 Gi of 460 Gi`.

@@ -66,9 +66,9 @@ impl Answer {
         };
         let percent = share * 100.0;
         if percent < 1.0 {
-            format!("less than 1 % of the cluster's {resource}")
+            format!("less than 1% of the cluster's {resource}")
         } else {
-            format!("{percent:.0} % of the cluster's {resource}")
+            format!("{percent:.0}% of the cluster's {resource}")
         }
     }
 

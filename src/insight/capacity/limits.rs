@@ -30,7 +30,7 @@ pub(super) fn check_limits(
         if level > Level::Ok {
             let percent = |share: Option<f64>| share.unwrap_or_default() * 100.0;
             let text = format!(
-                "{:.0} % of the cluster's {resource} would be requested, {:.0} % now",
+                "{:.0}% of the cluster's {resource} would be requested, {:.0}% now",
                 percent(share),
                 percent(before.requested_share()),
             );
@@ -45,7 +45,7 @@ pub(super) fn check_limits(
             let share = |share: Option<f64>| share.unwrap_or_default() * 100.0;
             let (cpu, memory) = (&placement.after.cpu, &placement.after.memory);
             format!(
-                "{} would have {:.0} % of its CPU and {:.0} % of its memory requested",
+                "{} would have {:.0}% of its CPU and {:.0}% of its memory requested",
                 placement.after.label,
                 share(cpu.requested_share()),
                 share(memory.requested_share())
@@ -98,7 +98,7 @@ fn check_storage(
         let level = Level::of(share, limits.storage_warning, limits.storage_critical);
         if level > Level::Ok {
             let percent = share.unwrap_or_default() * 100.0;
-            answer.add_reason(level, format!("{name} would be {percent:.0} % allocated"));
+            answer.add_reason(level, format!("{name} would be {percent:.0}% allocated"));
         }
     }
     let local = profile

@@ -178,7 +178,7 @@ impl NodeCapacity {
     pub fn asked_words(&self) -> String {
         let percent = |share: Option<f64>| share.unwrap_or_default() * 100.0;
         format!(
-            "{:.0} % cpu, {:.0} % memory requested",
+            "{:.0}% cpu, {:.0}% memory requested",
             percent(self.cpu.requested_share()),
             percent(self.memory.requested_share())
         )

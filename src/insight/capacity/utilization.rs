@@ -148,9 +148,9 @@ impl Utilization {
 /// Formats a share. Only one that is zero reads `0 %`.
 pub(crate) fn format_share(share: f64) -> String {
     if share > 0.0 && share < 0.01 {
-        "<1 %".into()
+        "<1%".into()
     } else {
-        format!("{:.0} %", share * 100.0)
+        format!("{:.0}%", share * 100.0)
     }
 }
 

@@ -112,7 +112,7 @@ fn storages(state: &PveState, host: &Text, profile: &Profile, found: &mut Vec<Sy
             .map(|(used, total)| used as f64 / total as f64);
         let level = Level::of(share, bounds.storage_warning, bounds.storage_critical);
         if level > Level::Ok {
-            let what = format!("{:.0} % full", share.unwrap_or_default() * 100.0);
+            let what = format!("{:.0}% full", share.unwrap_or_default() * 100.0);
             found.push(symptom(
                 level,
                 ObjectRef::new("storage", host, &storage.name),

@@ -202,7 +202,7 @@ fn health_line(frame: &mut Frame<'_>, area: Rect, app: &App) {
     let key = app.keys.key(Act::Glass);
     if lock == GLASS_CLOSED && !key.is_empty() {
         let meaning = format!("({key} allows risky changes) ");
-        if length(&parts) + cells(&meaning) <= room {
+        if length(&parts) + cells(&meaning) <= room + 2 {
             lock.push_str(&meaning);
         }
     }
@@ -307,8 +307,10 @@ fn shares(app: &App) -> (Vec<Part>, Vec<Part>) {
     let guests = inventory.proxmox.values().flat_map(|state| &state.guests);
     let guests = guests.filter(|guest| !guest.template);
     let guests = guests.map(|guest| &*guest.status == "running");
+    let nodes = app.profile.nodes_noun();
+    let nodes_ready = format!("{nodes} ready");
     let counts = [
-        (app.derived.totals.cluster.ready, "nodes", "nodes ready"),
+        (app.derived.totals.cluster.ready, &*nodes, &*nodes_ready),
         (count_healthy(pvcs), "PVCs", "PVCs bound"),
         (count_healthy(apps.map(is_healthy)), "apps", "apps healthy"),
         (count_healthy(vms), "VMs", "VMs running"),

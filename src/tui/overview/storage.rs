@@ -33,8 +33,7 @@ use crate::{
 const BAR: u16 = 10;
 /// Minimum width of a useful bar.
 const MIN_BAR: usize = 5;
-/// Width of the access modes with the gap after them.
-const MODES: usize = 5;
+
 /// Number of kept volumes without a PVC that are listed by name.
 const RELEASED: usize = 5;
 
@@ -123,8 +122,9 @@ impl Columns {
             room @ MIN_BAR.. if bars => (room.min(BAR.into()), amounts + GAP),
             _ => (0, amounts),
         };
-        let has_modes = room >= MODES + bar + amount - amounts;
-        let modes = if has_modes { MODES } else { 0 };
+        let modes = column(classes.iter().map(|class_use| &*class_use.modes), 3, 16) + GAP;
+        let has_modes = room >= modes + bar + amount - amounts;
+        let modes = if has_modes { modes } else { 0 };
         let bar = u16::try_from(bar).unwrap_or(BAR);
         Self {
             names,
@@ -376,6 +376,7 @@ fn backups(app: &App, width: usize) -> Option<PaneLine> {
     let missing = match (gaps.without.len(), gaps.unproven.len()) {
         (0, 0) => None,
         (0, unproven) => Some(format!("? {} unproven", counted(unproven, "PVC"))),
+        (without @ 1.., _) if width < 48 => Some(format!("▲ {} without", counted(without, "PVC"))),
         (without, 0) => Some(format!("▲ {} not backed up", counted(without, "PVC"))),
         (without, unproven) => Some(format!("▲ {without} not backed up, {unproven} unproven")),
     };

@@ -293,7 +293,7 @@ fn vzdump_leads_back_to_a_rollback_without_the_override() {
     screen.show_details();
     screen.wait_in_dialog("vzdump 220 --storage truenas-nfs --mode snapshot --remove 0");
     screen.proceed();
-    screen.wait_in_dialog("its last backup is 0 min old");
+    screen.wait_in_dialog("its last backup is 0m old");
     assert!(!screen.text().contains("lose the data of"));
     let outcome = records(&session, "outcome").remove(0);
     assert!(

@@ -46,7 +46,7 @@ fn a_backup_at_the_retention_limit_is_protected_and_leads_back_to_the_named_snap
     screen.wait_in_dialog("--protected 1");
     shows(screen, "has reached the retention");
     screen.proceed();
-    screen.wait_in_dialog("its last backup is 0 min old");
+    screen.wait_in_dialog("its last backup is 0m old");
     screen.wait("pct rollback 211 beta");
     assert!(!screen.text().contains("lose the data of"));
     screen.close("pct rollback 211 beta");

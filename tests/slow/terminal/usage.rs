@@ -115,12 +115,12 @@ fn shares_are_sorted_and_tell_no_limit_no_request_and_no_metrics_apart() {
     screen.send(":pods\rvomem/lim\r");
     // CPU, its share of the limit and of the request, and the same for memory
     let pods = [
-        ("migrated", "50m 25 % 25 % 190 Mi 95 % 190 %"),
-        ("meshed", "100m 25 % 25 % 150 Mi 60 % 100 %"),
-        ("pooled", "50m no limit no request 100 Mi 25 % 50 %"),
-        ("starting", "20 Mi <1 % <1 %"),
+        ("migrated", "50m 25% 25% 190 Mi 95% 190%"),
+        ("meshed", "100m 25% 25% 150 Mi 60% 100%"),
+        ("pooled", "50m no limit no request 100 Mi 25% 50%"),
+        ("starting", "20 Mi <1% <1%"),
         ("bare", "30 Mi no limit no request"),
-        ("leaky", "80 Mi no limit 80 %"),
+        ("leaky", "80 Mi no limit 80%"),
         ("fresh", "- - - - - -"),
         ("halfway", "- - - - - -"),
     ];
@@ -128,18 +128,18 @@ fn shares_are_sorted_and_tell_no_limit_no_request_and_no_metrics_apart() {
 
     screen.send(":containers\romem/lim\r");
     let containers = [
-        ("meshed proxy", "49 Mi 98 % 98 %"),
-        ("migrated app", "190 Mi 95 % 190 %"),
-        ("pooled app", "100 Mi 25 % no request"),
-        ("leaky app", "20 Mi 10 % 20 %"),
+        ("meshed proxy", "49 Mi 98% 98%"),
+        ("migrated app", "190 Mi 95% 190%"),
+        ("pooled app", "100 Mi 25% no request"),
+        ("leaky app", "20 Mi 10% 20%"),
         ("leaky shipper", "60 Mi no limit no request"),
         ("halfway late", "- - - - - -"),
     ];
     wait_rows(screen, &containers);
     assert!(!screen.text().contains("wait "), "{}", screen.text());
     screen.send("\r");
-    screen.wait("150 Mi · 60 % of limit 250 Mi · 100 % of request 150 Mi");
-    screen.wait("memory 49 Mi · 98 % of limit 50 Mi");
+    screen.wait("150 Mi · 60% of limit 250 Mi · 100% of request 150 Mi");
+    screen.wait("memory 49 Mi · 98% of limit 50 Mi");
 
     screen.send(":namespaces\r");
     wait_rows(screen, &[("shop", "1600m 450m 8.7 Gi 580 Mi")]);

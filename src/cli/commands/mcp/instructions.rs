@@ -67,7 +67,7 @@ fn storage(profile: &Profile) -> Vec<String> {
 fn placement(profile: &Profile) -> Vec<String> {
     let limits = &profile.thresholds;
     let mut rules = vec![format!(
-        "Keep requests below {:.0} % of a node and {:.0} % of the cluster; check with `capacity`.",
+        "Keep requests below {:.0}% of a node and {:.0}% of the cluster; check with `capacity`.",
         limits.blade_warning * 100.0,
         limits.cluster_warning * 100.0
     )];

@@ -134,7 +134,7 @@ fn node_text(node: &NodeLine, width: usize, uncounted_pods: Option<&str>) -> Str
         return format!("{symbol} {name:width$}  requests not known: pods {reason}");
     }
     format!(
-        "{symbol} {:width$}  cpu {:5.1}/{:5.1} {:3.0} %  mem {:6.1}/{:6.1} Gi {:3.0} %  pods {:3}/{}",
+        "{symbol} {:width$}  cpu {:5.1}/{:5.1} {:3.0}%  mem {:6.1}/{:6.1} Gi {:3.0}%  pods {:3}/{}",
         clean(&node.name),
         node.cpu_requested,
         node.cpu_allocatable,

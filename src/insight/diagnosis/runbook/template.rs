@@ -105,13 +105,13 @@ mod tests {
 
     #[test]
     fn title_omits_parts_with_unknown_facts() {
-        let title = "[{claim} is full ({share} %)|the volume of {name} is full][, ×{times}]";
+        let title = "[{claim} is full ({share}%)|the volume of {name} is full][, ×{times}]";
         let mut facts = Facts::from([("name".into(), "plex".into())]);
         assert_eq!(fill_title(title, &facts), "the volume of plex is full");
         facts.insert("claim".into(), "plex-data".into());
         facts.insert("share".into(), "97".into());
         facts.insert("times".into(), "3".into());
-        assert_eq!(fill_title(title, &facts), "plex-data is full (97 %), ×3");
+        assert_eq!(fill_title(title, &facts), "plex-data is full (97%), ×3");
         assert_eq!(fill_title("open [ end", &facts), "open [ end");
     }
 

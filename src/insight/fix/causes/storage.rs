@@ -116,7 +116,7 @@ pub(super) fn expand(input: &FixInput<'_>, cause: &Cause) -> Result<Proposal, No
     let new = Quantity::whole(gibibytes * GIB).in_manifest();
     let usage = input.inventory.volume_usage.get(&claim.meta.key);
     let state = match usage.and_then(|usage| usage.share()) {
-        Some(share) => format!("{:.0} % full", share * 100.0),
+        Some(share) => format!("{:.0}% full", share * 100.0),
         None if cause.id == causes::VOLUME_FILLING_UP => "filling up".to_owned(),
         None => "full".to_owned(),
     };

@@ -99,7 +99,7 @@ fn over_threshold(cx: &PolicyContext<'_>) -> Vec<Finding> {
             .filter_map(|(name, share)| {
                 let requested = share.requested_share()?;
                 (requested > cx.profile.policy.requested)
-                    .then(|| (name, format!("{:.0} % requested", requested * 100.0)))
+                    .then(|| (name, format!("{:.0}% requested", requested * 100.0)))
             })
             .collect()
     };

@@ -159,9 +159,9 @@ fn out_of_sync(cx: &PolicyContext<'_>, app: &App) -> Option<Finding> {
     }
     let hours = elapsed.as_hours();
     let quote = match (drifted, failing_since) {
-        (Some(_), _) => format!("OutOfSync for {hours} h, since {since}"),
-        (_, Some(_)) => format!("OutOfSync, with a sync error for {hours} h, since {since}"),
-        _ => format!("OutOfSync, last synced {hours} h ago; when it drifted is not recorded"),
+        (Some(_), _) => format!("OutOfSync for {hours}h, since {since}"),
+        (_, Some(_)) => format!("OutOfSync, with a sync error for {hours}h, since {since}"),
+        _ => format!("OutOfSync, last synced {hours}h ago; when it drifted is not recorded"),
     };
     Some(
         finding(cx, "app-out-of-sync-long", Severity::Medium, app)

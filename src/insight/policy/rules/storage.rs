@@ -305,7 +305,7 @@ fn nearly_full(cx: &PolicyContext<'_>, usage: &VolumeUsage) -> Option<Finding> {
         }
     };
     let quote = format!(
-        "{:.0} % used: {} of {}",
+        "{:.0}% used: {} of {}",
         share * 100.0,
         bytes(usage.used),
         bytes(usage.capacity)

@@ -103,7 +103,7 @@ fn throttling_explains_timeouts_and_slow_starts_and_its_fix_raises_the_limit() {
             .map(|one| (&one.root, one.title.clone()))
             .collect();
         let title = format!(
-            "shop: web/app is throttled 87 % of the time by its CPU limit of 300m, so {effect}"
+            "shop: web/app is throttled 87% of the time by its CPU limit of 300m, so {effect}"
         );
         assert_eq!(found, [(&deployment(), title)]);
         let fix = cluster.fix(&deployment(), &Peak::NotAsked).unwrap();

@@ -81,15 +81,11 @@ impl CopyHistory {
     }
 }
 
-/// Formats an expiry, such as `expires in 29 days (2027-01-28 03:48 UTC)`.
+/// Formats an expiry, such as `expires in 29d (2027-01-28 03:48 UTC)`.
 pub(super) fn expiry(at: Time, now: Time) -> String {
-    let seconds = at.duration_since(now).as_secs();
-    let when = match seconds {
-        ..0 => format!("expired {}", ago(at, now)),
-        0..120 => format!("expires in {seconds} s"),
-        120..7200 => format!("expires in {} min", seconds / 60),
-        7200..172_800 => format!("expires in {} h", seconds / 3600),
-        _ => format!("expires in {} days", seconds / 86_400),
+    let when = match u64::try_from(at.duration_since(now).as_secs()) {
+        Ok(left) => format!("expires in {}", crate::domain::seconds(left)),
+        Err(_) => format!("expired {}", ago(at, now)),
     };
     format!("{when} ({} UTC)", at.strftime("%F %R"))
 }

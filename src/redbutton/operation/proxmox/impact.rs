@@ -1,7 +1,9 @@
 //! The impact of an action on a Proxmox VE guest.
 
 use crate::{
-    domain::{Archive, Guest, GuestBackup, GuestState, HaState, Snapshot, Time, join_truncated},
+    domain::{
+        Archive, Guest, GuestBackup, GuestState, HaState, Snapshot, Time, elapsed, join_truncated,
+    },
     inventory::Inventory,
     redbutton::{ImpactLevel, ImpactLine, OperationPlan, operation::GuestOperation},
 };
@@ -41,16 +43,6 @@ impl GuestChange<'_> {
     }
 }
 
-/// Formats the time from `since` to `now` in minutes, hours or days.
-pub(super) fn age(since: Time, now: Time) -> String {
-    let span = now.duration_since(since);
-    match span.as_hours() {
-        0 => format!("{} min", span.as_mins()),
-        hours @ 1..=72 => format!("{hours} h"),
-        hours => format!("{} days", hours / 24),
-    }
-}
-
 /// Adds the impact of a change to its plan.
 pub(super) fn add_impact(
     plan: &mut OperationPlan,
@@ -69,7 +61,7 @@ pub(super) fn add_impact(
             plan.undo = Some(match at > taken {
                 true => format!(
                     "restore its backup from {} ago. Anything newer stays lost",
-                    age(at, now)
+                    elapsed(at, now)
                 ),
                 false => "this cannot be undone: its last backup is older than the snapshot".into(),
             });
@@ -104,7 +96,7 @@ fn direct_effect(change: &GuestChange<'_>, now: Time) -> ImpactLine {
     let (guest, state) = (change.guest.title(), change.guest.state());
     let snapshot = change.snapshot_name();
     let taken = change.snapshot.and_then(|snapshot| snapshot.at);
-    let age = age(taken.unwrap_or(now), now);
+    let age = elapsed(taken.unwrap_or(now), now);
     let (weight, text, plural) = match change.operation {
         GuestOperation::Rollback(_) => (
             ImpactLevel::Loss,
@@ -259,7 +251,7 @@ fn lost_services(plan: &mut OperationPlan, inventory: &Inventory, guest: &Guest)
 fn backup(guest: &Guest, now: Time) -> ImpactLine {
     match guest.backup_status() {
         GuestBackup::Usable(at) => {
-            let text = format!("its last backup is {} old", age(at, now));
+            let text = format!("its last backup is {} old", elapsed(at, now));
             ImpactLine::new(ImpactLevel::Plain, text).with_plural("have a backup")
         }
         GuestBackup::Missing(defect) => {

@@ -10,7 +10,7 @@ use reqwest::Method;
 
 use super::spec::{Drift, Spec};
 use crate::{
-    domain::{Guest, GuestKind, GuestState, ObjectRef, Snapshot, Time},
+    domain::{Guest, GuestKind, GuestState, ObjectRef, Snapshot, Time, elapsed},
     redbutton::{
         Tier,
         exec::proxmox::request::{AnyOf, GuestResult, LiveSnapshot, PveCall},
@@ -18,7 +18,7 @@ use crate::{
     },
     text::shell_word,
 };
-use impact::{GuestChange, age};
+use impact::GuestChange;
 use terms::{GuestTerms, ON_HOST};
 
 const GUESTS: &[&str] = &["lxc", "qemu"];
@@ -189,7 +189,7 @@ impl GuestOperation {
 
     /// The label of a rollback to this snapshot, or of its deletion, with its age.
     pub(crate) fn label_for_snapshot(self, snapshot: &Snapshot, now: Time) -> String {
-        let age = age(snapshot.at.unwrap_or(now), now);
+        let age = elapsed(snapshot.at.unwrap_or(now), now);
         format!("{} ({age} ago)", self.label_with_name(&snapshot.name))
     }
 

@@ -80,14 +80,14 @@ fn expiring(at: &str) -> Objects {
 #[test]
 fn the_dialog_gives_the_age_and_the_expiry_of_the_copy() {
     let month = expiring("2026-12-19T12:00:00Z");
-    let text = "expires in 29 days (2026-12-19 12:00 UTC); later writes are lost";
+    let text = "expires in 29d (2026-12-19 12:00 UTC); later writes are lost";
     assert_explained(&month, DELETE_MEDIA, false, text);
-    assert_explained(&month, DELETE_MEDIA, false, "the copy was taken 9 h ago");
+    assert_explained(&month, DELETE_MEDIA, false, "the copy was taken 9h ago");
     let hours = expiring("2026-11-20T17:00:00Z");
     assert_explained(&hours, DELETE_MEDIA, false, "within a day");
     let seconds = expiring("2026-11-20T12:00:10Z");
-    assert_explained(&seconds, DELETE_MEDIA, true, "expires in 10 s");
-    let text = "taken 3 h ago and has no expiry";
+    assert_explained(&seconds, DELETE_MEDIA, true, "expires in 10s");
+    let text = "taken 3h ago and has no expiry";
     assert_explained(&taken(csi_volume(), "Delete"), DELETE_DB, false, text);
 }
 
@@ -123,7 +123,7 @@ fn the_dialog_says_whether_the_backup_was_ever_restored() {
         restore("nightly").add("velero.io/v1", "PodVolumeRestore", "velero/r1-x", fields)
     };
     for (namespace, phase, needs_override, text) in [
-        ("media", "Completed", false, "it was restored 3 h ago"),
+        ("media", "Completed", false, "it was restored 3h ago"),
         ("media", "InProgress", false, "has not finished"),
         ("media", "Failed", true, "its last restore failed"),
         ("other", "Completed", false, "no restore of this volume"),

@@ -91,7 +91,7 @@ fn replicas_are_spread_and_included_in_the_totals() {
         (answer.verdict(), placement_counts(&answer)),
         ("GO", vec![1, 1, 1])
     );
-    assert_eq!(answer.consumes(), "10 % of the cluster's memory");
+    assert_eq!(answer.consumes(), "10% of the cluster's memory");
     assert_eq!(answer.after.cpu.requested.to_string(), "4");
     // A fourth replica goes to the node with the lowest requests.
     let answer = simulate(&cluster, &neutral, "4 x 1/1Gi");
@@ -107,17 +107,17 @@ fn the_verdict_follows_the_thresholds() {
         (
             "2 x 1/3Gi",
             "CAUTION",
-            "this will take 30 % of the cluster's memory",
+            "this will take 30% of the cluster's memory",
         ),
         (
             "2 x 1/8500Mi",
             "CAUTION",
-            "n1 would have 10 % of its CPU and 83 % of its memory",
+            "n1 would have 10% of its CPU and 83% of its memory",
         ),
         (
             "2 x 1/9Gi",
             "NO-GO",
-            "90 % of the cluster's memory would be requested, 0 % now",
+            "90% of the cluster's memory would be requested, 0% now",
         ),
         (
             "2 x 1/11Gi",

@@ -126,5 +126,5 @@ async fn the_gate_and_policy_agree_on_the_backups_that_do_not_count() {
         assert_eq!(guest(&inventory, id).last_backup, Some(None));
     }
     let stop = planned(&inventory, Action::Stop, vm(100)).unwrap();
-    assert!(has_impact(&stop, "its last backup is 2 h old"));
+    assert!(has_impact(&stop, "its last backup is 2h old"));
 }

@@ -79,7 +79,7 @@ fn check_forecasts(report: &Value, now: Timestamp) {
 async fn check_throttling(cluster: &Cluster) {
     let diagnose = async |pod| text(&redbutton(cluster, "admin", &["diagnose", pod]).await);
     let slow = flat(&diagnose("pod/default/slow").await);
-    assert!(slow.contains("throttled in 80 %"), "{slow}");
+    assert!(slow.contains("throttled in 80%"), "{slow}");
     let idle = diagnose("pod/default/idle").await;
     assert!(!idle.contains("throttled"), "{idle}");
 }

@@ -154,14 +154,11 @@ async fn look_alikes_are_no_incidents_and_no_gaps() {
     let host = seen.diagnose("pve-node", "wow-prox1");
     assert_eq!(check(&host, CheckResult::Pass, "ZFS pool rpool"), "ONLINE");
     assert_has(check(&host, CheckResult::Pass, "/dev/sdb"), "PASSED");
-    assert_has(check(&host, CheckResult::Pass, "pve/data"), "metadata 4 %");
+    assert_has(check(&host, CheckResult::Pass, "pve/data"), "metadata 4%");
     let container = seen.diagnose("lxc", "210");
     assert!(!container.fault);
-    assert_has(check(&container, CheckResult::Pass, "memory"), "60 % full");
-    assert_has(
-        check(&container, CheckResult::Pass, "root disk"),
-        "9 % full",
-    );
+    assert_has(check(&container, CheckResult::Pass, "memory"), "60% full");
+    assert_has(check(&container, CheckResult::Pass, "root disk"), "9% full");
     // It need not run, but its own diagnosis says why it does not.
     let idle = seen.diagnose("qemu", "220");
     assert_eq!(idle.causes[0].id, "guest-start-failed");
@@ -245,7 +242,7 @@ async fn each_fault_of_a_host_is_an_incident_also_in_a_capture() {
         "DEGRADED (/dev/sdb3 FAULTED)"
     );
     let thin = seen.diagnose("storage", "local-lvm");
-    assert_has(&thin.causes[0].title, "data 35 % full, metadata 96 % full");
+    assert_has(&thin.causes[0].title, "data 35% full, metadata 96% full");
 
     // Without Sys.Audit, neither the hardware nor the owner of a lock is known.
     let narrow = Seen::of(&lab, PveAccount::Narrow).await;

@@ -149,7 +149,7 @@ fn meter(page: &mut Page, label: &str, share: &Share, amounts: String, level: Le
     page.put(
         "span",
         "",
-        &format!("{amounts} · {:.0} %", requested * 100.0),
+        &format!("{amounts} · {:.0}%", requested * 100.0),
     );
     page.close("div");
     let used = share
@@ -184,7 +184,7 @@ fn storage(page: &mut Page, overview: &Overview<'_>) {
         let level = Level::of(Some(share), limits.storage_warning, limits.storage_critical);
         let percent = share * 100.0;
         let text = format!(
-            "{} {claim}: {percent:.0} % of {} full",
+            "{} {claim}: {percent:.0}% of {} full",
             mark(level),
             bytes(size)
         );

@@ -42,8 +42,8 @@ pub(crate) fn examine(cx: &mut Context<'_>, node: &Node, object: &ObjectRef) -> 
     let requests = load.asked_words();
     cx.expect(
         healthy,
-        format!("requests are below {percent} % of allocatable"),
-        format!("requests are {percent} % of allocatable or more"),
+        format!("requests are below {percent}% of allocatable"),
+        format!("requests are {percent}% of allocatable or more"),
         requests.clone(),
     );
     if healthy {

@@ -79,7 +79,7 @@ fn report(
     let (object, name) = (pod.reference(), &container.name);
     let (limit, percent) = (limit.to_string(), format!("{:.0}", share * 100.0));
     let measured = format!(
-        "{name} was throttled in {percent} % of its CPU periods in the last {THROTTLING_MINUTES} min"
+        "{name} was throttled in {percent}% of its CPU periods in the last {THROTTLING_MINUTES} min"
     );
     let path = format!("spec.containers[{name}].resources.limits.cpu");
     let evidence = vec![

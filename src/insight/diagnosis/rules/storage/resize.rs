@@ -36,7 +36,7 @@ pub(crate) fn full(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef) {
         share < thresholds.storage_critical,
         "the volume has free space",
         "the volume is full or nearly full",
-        format!("{:.0} % used", share * 100.0),
+        format!("{:.0}% used", share * 100.0),
     );
     if share >= thresholds.storage_critical {
         let text = format!("{} of {} used", bytes(usage.used), bytes(usage.capacity));
