@@ -22,14 +22,14 @@ pub(super) struct ChangeResult<'r> {
 pub(super) fn record(record: &Record, result: &ChangeResult<'_>) -> String {
     let kind = match record.kind {
         EntryKind::Intent | EntryKind::Outcome => "change",
-        EntryKind::Glass => "glass",
+        EntryKind::Glass => "glass broken",
         EntryKind::Note => "note",
     };
     let by = match (&*record.who, &*record.context) {
         ("", "") => String::new(),
-        ("", context) => format!(" on {context}"),
+        ("", context) => format!(" in context {context}"),
         (who, "") => format!(" by {who}"),
-        (who, context) => format!(" by {who} on {context}"),
+        (who, context) => format!(" by {who} in context {context}"),
     };
     let mut page = format!("{}  {kind}{by}\n", record.moment());
     push_field(&mut page, "", std::slice::from_ref(&record.command));
@@ -108,7 +108,7 @@ mod tests {
         };
         assert_eq!(
             record(&intent, &end),
-            "2026-01-02 03:04:05 UTC  change by sre on lab\n  \
+            "2026-01-02 03:04:05 UTC  change by sre in context lab\n  \
              oc scale deploy/sonarr --replicas=0\n  \
              done: deploy/media/sonarr wants 0 replicas (after 2s)\n  \
              reason    too loud\n  \
