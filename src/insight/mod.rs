@@ -1,4 +1,37 @@
 //! Pure functions of the inventory: no I/O, no clock, no globals; time is an argument.
+//!
+//! `symptoms` lists the objects that look wrong, and `diagnosis` finds the cause for one object.
+//! `incidents` groups equal causes and follows them over time, and `fix` turns a cause into edits.
+//! The relations between objects come from `graph`.
+//!
+//! # Where a new rule belongs
+//!
+//! | The rule | Its place |
+//! |---|---|
+//! | Recognizes a fault by a message | A runbook in `assets/runbooks`; no code |
+//! | Finds a fault in the fields of objects | `diagnosis/rules`, under the kind that fails |
+//! | Checks something that a program's error mentions | `diagnosis/rules/resolve` |
+//! | Finds a deeper cause behind a finding | `diagnosis/rules/follow` |
+//! | Makes an object that looks healthy an incident | `symptoms` |
+//! | Reports a risk, although nothing fails yet | `policy/rules` |
+//! | Predicts that the server refuses a pod or a manifest | `admission`, `push` |
+//! | Chooses the value that repairs a cause | `fix/causes` |
+//!
+//! `ARCHITECTURE.md` has the steps for adding a rule, a fix or a policy rule.
+//!
+//! # Lookup, compare, resolve and follow
+//!
+//! These four parts of `diagnosis` differ in what they start from. The first two are helpers, which
+//! cannot call a rule. The last two are rules, and may go on to diagnose another object.
+//!
+//! - `lookup` starts from an object and finds facts about it, such as a container's mounts or the
+//!   lines that its controller logs.
+//! - `compare` starts from something that fails and something that works, such as two revisions. It
+//!   returns their differences, and a rule decides whether they matter.
+//! - `rules/resolve` starts from the text of an error, and checks what it mentions: the volume
+//!   behind a path, or the Service behind an address.
+//! - `rules/follow` starts from a finding, after the other rules have run. For example, it goes from
+//!   a missing Secret to the sync that pruned it.
 
 pub(crate) mod addresses;
 pub(crate) mod admission;

@@ -1,4 +1,5 @@
-//! Read-only helpers that the rules share. They never descend into another object.
+//! Helpers that find facts about an object for the rules. Some match what they find against the
+//! runbooks, but none diagnoses another object.
 
 pub(crate) mod conditions;
 pub(crate) mod controller_logs;
