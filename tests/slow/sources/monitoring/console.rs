@@ -14,6 +14,12 @@ use crate::{
     },
 };
 
+fn is_firing(screen: &str) -> bool {
+    screen
+        .lines()
+        .any(|line| line.contains("DiskFailing") && !line.contains("not checked"))
+}
+
 fn open(home: &Home) -> Screen {
     let options = ["--request-timeout", "20"];
     Screen::with_kubeconfig(&options, home.path(), Some(&home.path().join("kubeconfig")))
@@ -32,9 +38,10 @@ async fn alerts_leave_and_return_with_their_context() {
             text.contains("redbutton viewer") && !text.contains("switching to context");
         is_switched && text.contains("Ingress forgejo")
     });
-    assert!(!screen.text().contains("DiskFailing"), "{}", screen.text());
+    // Both contexts share the cluster's history, in which the alert's incident is still open.
+    screen.wait_until("no firing alert", |text| !is_firing(text));
     screen.send(":ctx admin\r");
-    screen.wait("DiskFailing");
+    screen.wait_until("the firing alert", is_firing);
 }
 
 #[tokio::test(flavor = "multi_thread")]
