@@ -22,7 +22,7 @@ use crate::{
         snapshot::{Snapshot, start_sources},
     },
     sources::{
-        kube::{ConnectError, KubeReader, KubeSource, ListSource, Preview},
+        kube::{ConnectError, KubeReader, KubeSource, Preview, ReadMode},
         monitoring::Connector,
     },
     tui::{ContextSwitch, Event, EventSender},
@@ -80,7 +80,7 @@ impl Session {
     pub(super) fn open(ctx: &Ctx) -> Result<(Self, mpsc::Receiver<Update>), ConnectError> {
         let (tx, updates) = mpsc::channel(QUEUE);
         crate::runtime::subprocess::remove_credentials(ctx);
-        let (kube, tasks) = start_sources(ctx, &tx, Preview::PodTable, ListSource::WatchCache)?;
+        let (kube, tasks) = start_sources(ctx, &tx, Preview::PodTable, ReadMode::Watch)?;
         let session = Self {
             kube,
             tasks,

@@ -25,7 +25,7 @@ use crate::{
     inventory::{Inventory, NO_CLUSTER, Part},
     sources::{
         config_data::SecretAccess,
-        kube::{ConnectError, KubeReader, KubeSettings, KubeSource, ListSource, Preview},
+        kube::{ConnectError, KubeReader, KubeSettings, KubeSource, ListSource, Preview, ReadMode},
         proxmox::HostReads,
     },
 };
@@ -197,7 +197,7 @@ async fn read_live(
 ) -> Result<Snapshot, ConnectError> {
     let (tx, mut rx) = mpsc::channel(256);
     // the other backends are watched until this function returns
-    let (source, _others) = start_sources(ctx, &tx, Preview::Nothing, lists)?;
+    let (source, _others) = start_sources(ctx, &tx, Preview::Nothing, ReadMode::list_once(lists))?;
     drop(tx);
     // the time that the user takes to log in does not count against the lists
     if let Some(source) = &source {

@@ -9,8 +9,8 @@ use crate::{
     domain::{Kind, Text},
     inventory::Update,
     sources::kube::{
-        ConnectError, KubeReader, KubeSettings, KubeSource, KubeconfigRef, ListSource, LogQuery,
-        Logins, Preview, ReaderError, follow_with,
+        ConnectError, KubeReader, KubeSettings, KubeSource, KubeconfigRef, LogQuery, Logins,
+        Preview, ReadMode, ReaderError, follow_with,
     },
 };
 
@@ -32,7 +32,7 @@ pub fn follow(
         &Logins::default(),
         tx,
         Preview::PodTable,
-        ListSource::WatchCache,
+        ReadMode::Watch,
     )
 }
 

@@ -16,7 +16,7 @@ use crate::{
     runtime::{context::Ctx, exit::Exit, keeping, monitoring, wait_line::WaitLine},
     sources::{
         config_data::SecretAccess,
-        kube::{KubeReader, KubeSource, ListSource, Preview},
+        kube::{KubeReader, KubeSource, Preview, ReadMode},
     },
 };
 
@@ -57,7 +57,7 @@ impl Follower {
             (follower.logs, follower.now) = (dump.logs, Some(dump.now));
         } else {
             let (tx, rx) = mpsc::channel(256);
-            let started = start_sources(ctx, &tx, Preview::Nothing, ListSource::WatchCache);
+            let started = start_sources(ctx, &tx, Preview::Nothing, ReadMode::Watch);
             (follower.cluster, follower.tasks) = started.map_err(super::print_error)?;
             let following = follow(ctx.clone(), follower.reader(), rx, publisher);
             follower.tasks.spawn(following);

@@ -7,7 +7,7 @@ use crate::{
     domain::{Freshness, Kind},
     inventory::Update,
     runtime::{backends, context::Ctx},
-    sources::kube::{self, ConnectError, KubeSource, ListSource, Preview},
+    sources::kube::{self, ConnectError, KubeSource, Preview, ReadMode},
 };
 
 /// Whether a missing kubeconfig is no error, because the user has Proxmox VE and names no context.
@@ -24,10 +24,10 @@ pub(crate) fn start_sources(
     ctx: &Ctx,
     tx: &mpsc::Sender<Update>,
     preview: Preview,
-    lists: ListSource,
+    mode: ReadMode,
 ) -> Result<(Option<KubeSource>, JoinSet<()>), ConnectError> {
     let cluster =
-        match kube::follow_with(kube_settings(ctx), ctx.logins(), tx.clone(), preview, lists) {
+        match kube::follow_with(kube_settings(ctx), ctx.logins(), tx.clone(), preview, mode) {
             Ok(source) => Some(source),
             Err(ConnectError::NoKubeconfig) if needs_no_cluster(ctx) => {
                 for kind in Kind::ALL.iter().copied() {

@@ -33,7 +33,7 @@ pub(in crate::sources) use decode::crd::Json;
 pub(crate) use decode::manifest::{Manifest, ManifestReader, SplitList, each_manifest};
 pub use decode::read_list;
 pub(crate) use decode::single::{decode_migration, decode_pv, decode_pvc, decode_vm, decode_vmi};
-pub(crate) use driver::ListSource;
+pub(crate) use driver::{ListSource, ReadMode};
 pub(crate) use fresh::FreshReadError;
 pub(crate) use metrics::kubelet_summary::summary_update;
 pub(crate) use metrics::{MetricsListError, usage_updates};

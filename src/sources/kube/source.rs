@@ -19,7 +19,7 @@ use super::{
         permissions::{PermissionReader, Permissions},
         refresh::{self, AuthState},
     },
-    driver::ListSource,
+    driver::ReadMode,
     metrics,
     other_kinds::OtherKinds,
     reader::KubeReader,
@@ -76,7 +76,7 @@ pub(crate) fn follow_with(
     logins: &Logins,
     tx: mpsc::Sender<Update>,
     preview: Preview,
-    first_list: ListSource,
+    mode: ReadMode,
 ) -> Result<KubeSource, ConnectError> {
     let connection = kubeconfig::context(&settings)?;
     let log = StateLog::new(&SourceId::Kube);
@@ -130,7 +130,7 @@ pub(crate) fn follow_with(
     tasks.spawn(health_checker.run(log).boxed());
     let cluster = ClusterTasks {
         settings,
-        first_list,
+        mode,
         connection,
         getter,
         tx,
@@ -154,7 +154,7 @@ pub(crate) fn follow_with(
 
 struct ClusterTasks {
     settings: KubeSettings,
-    first_list: ListSource,
+    mode: ReadMode,
     connection: Context,
     getter: Getter,
     tx: mpsc::Sender<Update>,
@@ -200,6 +200,7 @@ impl ClusterTasks {
             self.health.clone(),
             self.translator.clone(),
             self.apis_changed.clone(),
+            self.mode.clone(),
         );
         others.announce().await;
         tasks.spawn(self.clone().usage().boxed());
@@ -387,7 +388,7 @@ impl ClusterTasks {
             kind,
             path,
             namespace,
-            first_list: self.first_list,
+            mode: self.mode.clone(),
             tx: self.tx.clone(),
             health: self.health.clone(),
             partial,

@@ -1,7 +1,8 @@
 //! Assembles the HTTP client of a context.
 //!
 //! The default client of the `kube` crate lets each connection's read buffer grow to 400 kB and
-//! keep that size, and the console holds a connection for each of some 60 watches.
+//! keep that size, and the console holds a connection for each of some 60 watches. HTTP/2 would
+//! need fewer buffers, but makes lists slower.
 
 use std::time::Duration;
 

@@ -9,6 +9,7 @@
 mod batching;
 mod endpoint;
 mod frames;
+mod mode;
 mod page;
 mod retry;
 mod retry_log;
@@ -26,6 +27,7 @@ use super::client::{
 pub(crate) use endpoint::ListSource;
 pub(super) use endpoint::{Endpoint, Pages};
 pub(super) use frames::{MAX_FRAME_BYTES, ObjectEvent};
+pub(crate) use mode::ReadMode;
 pub(super) use page::PageBody;
 pub(super) use retry::Priority;
 use retry::{Outcome, RetryPolicy};
@@ -38,6 +40,7 @@ pub(super) use subscriber::Subscriber;
 pub(super) struct Driver<S> {
     getter: Getter,
     health: watch::Receiver<Health>,
+    mode: ReadMode,
     endpoint: Endpoint,
     subscriber: S,
     /// The resource version that a watch resumes from. Empty until a list is complete.
@@ -48,11 +51,17 @@ pub(super) struct Driver<S> {
 }
 
 impl<S: Subscriber> Driver<S> {
-    pub(super) fn new(getter: Getter, health: watch::Receiver<Health>, subscriber: S) -> Self {
+    pub(super) fn new(
+        getter: Getter,
+        health: watch::Receiver<Health>,
+        mode: ReadMode,
+        subscriber: S,
+    ) -> Self {
         let (kind, namespace) = subscriber.name();
         Self {
             getter,
             health,
+            mode,
             endpoint: subscriber.endpoint(),
             subscriber,
             version: String::new(),
@@ -62,9 +71,10 @@ impl<S: Subscriber> Driver<S> {
         }
     }
 
-    /// Tries streaming lists. Without them, the first list comes from `fallback`.
-    pub(super) const fn with_streaming_lists(mut self, fallback: ListSource) -> Self {
-        self.retry.use_streaming_lists(fallback);
+    /// Begins in the way that is fastest for a large resource: with a streaming list if a watch follows.
+    pub(super) const fn with_fast_start(mut self) -> Self {
+        self.retry
+            .begin_with(self.mode.watches(), self.mode.first_list());
         self
     }
 
@@ -90,6 +100,10 @@ impl<S: Subscriber> Driver<S> {
                 Outcome::Shutdown => break,
             }
             let wish = self.subscriber.refresh().await;
+            if self.is_listed && !self.mode.watches() {
+                // A caller would take the end of this task for a reason to start another.
+                return std::future::pending().await;
+            }
             step = self.retry.next_step(&outcome, wish);
         }
         None
@@ -123,6 +137,7 @@ impl<S: Subscriber> Driver<S> {
     }
 
     async fn list(&mut self, source: ListSource) -> Result<(), Interruption> {
+        let _turn = self.mode.turn(self.getter.timeout().get()).await;
         let accept = self.endpoint.list_accept;
         let mut pages = self.endpoint.pages(source);
         let mut listing = S::Listing::default();

@@ -98,9 +98,9 @@ impl RetryPolicy {
         }
     }
 
-    /// Tries streaming lists. Without them, the first list comes from `fallback`.
-    pub(super) const fn use_streaming_lists(&mut self, fallback: ListSource) {
-        (self.streams, self.list_source) = (true, fallback);
+    /// Sets whether to try streaming lists. Without them, the first list comes from `source`.
+    pub(super) const fn begin_with(&mut self, streams: bool, source: ListSource) {
+        (self.streams, self.list_source) = (streams, source);
     }
 
     pub(super) const fn list(&self) -> ReadRequest {

@@ -27,6 +27,7 @@ use super::{
         health::{self, Health},
         http::Getter,
     },
+    driver::ReadMode,
     translate::SharedTranslator,
 };
 use crate::{
@@ -75,9 +76,10 @@ impl OtherKinds {
         health: watch::Receiver<Health>,
         translator: SharedTranslator,
         apis_changed: Arc<Notify>,
+        mode: ReadMode,
     ) -> Self {
         Self {
-            shared: Shared::new(getter, tx, health, translator, apis_changed),
+            shared: Shared::new(getter, tx, health, translator, apis_changed, mode),
         }
     }
 

@@ -9,6 +9,7 @@ use crate::{
     inventory::{ObjectChange, Update},
     sources::kube::{
         client::{health::Health, http::Getter},
+        driver::ReadMode,
         translate::SharedTranslator,
     },
 };
@@ -24,6 +25,7 @@ pub(super) struct Shared {
     pub tx: mpsc::Sender<Update>,
     pub health: watch::Receiver<Health>,
     pub translator: SharedTranslator,
+    pub mode: ReadMode,
     pub requests: Arc<Semaphore>,
     pub watches: Arc<Semaphore>,
     /// Notified when an APIService changes, for example when the first CRD of a group is installed,
@@ -38,12 +40,14 @@ impl Shared {
         health: watch::Receiver<Health>,
         translator: SharedTranslator,
         apis_changed: Arc<Notify>,
+        mode: ReadMode,
     ) -> Arc<Self> {
         Arc::new(Self {
             getter,
             tx,
             health,
             translator,
+            mode,
             requests: Arc::new(Semaphore::new(MAX_REQUESTS)),
             watches: Arc::new(Semaphore::new(MAX_WATCHES)),
             apis_changed,

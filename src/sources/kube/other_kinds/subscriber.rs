@@ -35,13 +35,14 @@ const POLL_INTERVAL: Duration = Duration::from_secs(30);
 /// Lists and watches until the receiver is dropped.
 pub(super) async fn follow(store: Arc<KindStore>) {
     let (getter, health) = (store.shared.getter.clone(), store.shared.health.clone());
+    let mode = store.shared.mode.clone();
     let subscriber = KindSubscriber {
         store,
         events: Vec::new(),
         permit: None,
         is_live: false,
     };
-    Driver::new(getter, health, subscriber).run().await;
+    Driver::new(getter, health, mode, subscriber).run().await;
 }
 
 struct KindSubscriber {

@@ -18,8 +18,8 @@ use crate::{
             http::{Getter, ReadError, url_encode},
         },
         driver::{
-            Driver, Endpoint, Interruption, ObjectEvent, PageBody, Priority, ReadRequest, Refresh,
-            Subscriber,
+            Driver, Endpoint, Interruption, ObjectEvent, PageBody, Priority, ReadMode, ReadRequest,
+            Refresh, Subscriber,
         },
         other_kinds::unreadable,
         wire::ListMeta,
@@ -65,7 +65,12 @@ pub(super) async fn follow(
         is_changed: false,
     };
     subscriber.send().await;
-    let driver = Driver::new(reader.getter.clone(), reader.health.clone(), subscriber);
+    let driver = Driver::new(
+        reader.getter.clone(),
+        reader.health.clone(),
+        ReadMode::Watch,
+        subscriber,
+    );
     driver.run().await;
 }
 

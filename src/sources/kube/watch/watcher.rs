@@ -16,7 +16,7 @@ use crate::{
             },
             decode,
             driver::{
-                Driver, Endpoint, Interruption, ListSource, ObjectEvent, PageBody, Priority,
+                Driver, Endpoint, Interruption, ObjectEvent, PageBody, Priority, ReadMode,
                 ReadRequest, Subscriber,
             },
             translate::{SharedTranslator, Translator},
@@ -42,7 +42,7 @@ pub(in crate::sources::kube) struct Watcher {
     pub path: String,
     /// Namespace, or `None` for all namespaces.
     pub namespace: Option<Text>,
-    pub first_list: ListSource,
+    pub mode: ReadMode,
     pub tx: mpsc::Sender<Update>,
     pub health: watch::Receiver<Health>,
     /// Set if `namespace` is one of several that are watched.
@@ -56,7 +56,7 @@ impl Watcher {
     /// (that error).
     pub(in crate::sources::kube) async fn run(self) -> Option<ReadError> {
         let (getter, health) = (self.getter.clone(), self.health.clone());
-        let first_list = self.first_list;
+        let mode = self.mode.clone();
         let subscriber = BuiltinSubscriber {
             watcher: self,
             changes: Vec::new(),
@@ -66,8 +66,8 @@ impl Watcher {
             live_at: None,
             is_live: false,
         };
-        let driver = Driver::new(getter, health, subscriber);
-        driver.with_streaming_lists(first_list).run().await
+        let driver = Driver::new(getter, health, mode, subscriber);
+        driver.with_fast_start().run().await
     }
 }
 
