@@ -161,7 +161,7 @@ fn has_field(value: &Value, path: &str) -> bool {
 fn released_subcommands_and_flags_exist() {
     let mut parser = Cli::command();
     parser.build();
-    let top_level_only = ["--all-namespaces", "--theme", "-V", "--version"];
+    let top_level_only = ["-A", "--all-namespaces", "--theme", "-V", "--version"];
     let is_global = |flag: &&String| !top_level_only.contains(&flag.as_str());
     let mut missing = Vec::new();
     for release in RELEASES {
@@ -210,8 +210,9 @@ fn released_metrics_exist() {
 
 #[test]
 fn released_key_and_action_names_exist() {
-    let home = Home::of("d292bc2b");
-    for (command, names) in sections("d292bc2b/names.txt") {
+    // These include the names of the earlier releases.
+    let home = Home::of("4a5a646c");
+    for (command, names) in sections("4a5a646c/names.txt") {
         let (table, value) = match command.as_str() {
             "keys" => ("keys", "f9"),
             _ => ("tiers", "catastrophe"),
@@ -287,6 +288,7 @@ fn the_journal_and_progress_log_of_each_release_are_read_and_extended() {
         ("79b49c70", 5, "prod-ledger"),
         ("9ca12480", 9, "plex-config"),
         ("d292bc2b", 35, "journalled"),
+        ("4a5a646c", 57, "journalled"),
     ] {
         let home = Home::of(release);
         let has_entries = |count| home.text("journal verify").contains(&format!(": {count} "));
@@ -315,6 +317,7 @@ fn the_capture_of_each_release_opens_whole() {
         ("79b49c70", [17, 25], 9),
         ("9ca12480", [16, 24], 92),
         ("d292bc2b", [17, 25], 92),
+        ("4a5a646c", [16, 24], 92),
     ] {
         let report = Home::of(release).json("report -o json");
         let counts = json!({
