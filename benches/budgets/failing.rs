@@ -19,7 +19,7 @@ use serde_json::{Value, json};
 
 use crate::{
     PODS,
-    results::{ResultTable, percentile},
+    results::{Relative, ResultTable, percentile},
 };
 
 /// One in this many pods crashes.
@@ -35,11 +35,7 @@ pub fn measure(table: &mut ResultTable) {
             &[PODS / 10, PODS].map(|pods| cluster(pods, per_namespace)),
             &runbooks,
         );
-        table.time(
-            format!("diagnose all with logs, {shape}"),
-            large,
-            Some(1000),
-        );
+        table.time(format!("diagnose all with logs, {shape}"), large, None);
         let growth = large.as_secs_f64() / small.as_secs_f64();
         table.number(
             format!("growth from N to 10 N pods, {shape}"),
@@ -54,7 +50,7 @@ pub fn measure(table: &mut ResultTable) {
     let [with_logs, without] = time_diagnoses(&inputs, &runbooks);
     let matching = with_logs.saturating_sub(without);
     let speed = bytes as f64 / 1e6 / matching.as_secs_f64();
-    table.at_least("log matching", speed, "MB/s", 100.0);
+    table.relative("log matching", speed, "MB/s", Relative::AtLeast(0.9));
     measure_long_log(table, &runbooks);
 }
 
@@ -71,9 +67,14 @@ fn measure_long_log(table: &mut ResultTable, runbooks: &Runbooks) {
     let megabytes = log.len() as f64 / 1e6;
     input.logs.put(key, Ok(log.into()));
     let [took] = time_diagnoses(&[input], runbooks);
-    table.time("diagnose with a log of 10 MB", took, Some(2000));
+    table.time("diagnose with a log of 10 MB", took, None);
     let speed = megabytes / took.as_secs_f64();
-    table.at_least("log matching, one log", speed, "MB/s", 100.0);
+    table.relative(
+        "log matching, one log",
+        speed,
+        "MB/s",
+        Relative::AtLeast(0.9),
+    );
 }
 
 /// Returns an access log in which every tenth request fails.

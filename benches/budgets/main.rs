@@ -5,7 +5,8 @@
 //! `outages`, `keys`, `many` or `churn` runs one part. `real`, `silence` and `hook` measure against the cluster in `KUBECONFIG`, which must be
 //! on loopback. If `REDBUTTON_STORM` is set, it is a shell command that updates pods there for a minute.
 //! Nothing here passes or fails, because hardware differs. The table shows each result
-//! next to its budget.
+//! next to its budget. For the relative budgets, `REDBUTTON_BASELINE` names a file with the table of
+//! the release before.
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic)] // a check fails by panicking
 
 mod churn;

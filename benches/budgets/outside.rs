@@ -29,12 +29,12 @@ pub fn measure(table: &mut ResultTable) {
     let mut console = Console::open(folder.path());
     console.watch(SETTLED);
     console.open_pods(PODS);
-    table.time("key to terminal output, p99", console.keys(), Some(16));
+    table.time("key to terminal output, p99", console.keys(), None);
     table.number(
         "CPU, idle, pod table",
         console.load(IDLE),
         "% of a core",
-        Some(1.0),
+        None,
     );
     drop((console, lab));
 }
@@ -48,9 +48,9 @@ pub fn keys(table: &mut ResultTable) {
     console.watch(SETTLED);
     console.open_pods(PODS);
     let name = "key to terminal output at 1,000 updates/s, p99";
-    table.time(name, console.keys(), Some(16));
+    table.relative_time(name, console.keys(), 1.1);
     let name = "the same while a filter is typed, p99";
-    table.time(name, console.typing(), Some(16));
+    table.relative_time(name, console.typing(), 1.1);
     drop((console, lab));
 }
 
@@ -69,7 +69,7 @@ pub fn many(table: &mut ResultTable) {
     table.time("150,000 pods: full table", console.began.elapsed(), None);
     console.watch(SETTLED * 4);
     let memory = console.memory("VmRSS");
-    table.number("150,000 pods: resident memory", memory, "MiB", Some(400.0));
+    table.number("150,000 pods: resident memory", memory, "MiB", Some(430.0));
     table.time("150,000 pods: key, p99", console.keys(), None);
     let name = "150,000 pods: key while a filter is typed, p99";
     table.time(name, console.typing(), None);

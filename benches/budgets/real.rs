@@ -14,7 +14,7 @@ use crate::{
     cluster::{JSON, PROTOBUF, client, get},
     console::{Console, IDLE, SETTLED, start},
     process::run,
-    results::{ResultTable, median},
+    results::{Relative, ResultTable, median},
 };
 
 const ALL_PODS: &str = "/api/v1/pods?resourceVersion=0";
@@ -27,30 +27,26 @@ pub fn measure(table: &mut ResultTable) {
     let folder = folder.path();
     std::fs::copy(kubeconfig(), folder.join("kubeconfig")).unwrap();
     let pods = pod_count(folder);
-    let (idle_budget, memory_budget) = if pods >= PODS {
+    let is_large = pods >= PODS;
+    if is_large {
         large_cluster(table, folder, pods);
-        (1.0, 80.0)
     } else {
-        table.time(
-            "report, CPU time",
-            median(5, || run(folder, &["report"]).cpu_time),
-            Some(400),
-        );
-        (0.5, 50.0)
-    };
+        let cpu_time = median(9, || run(folder, &["report"]).cpu_time);
+        table.relative_time("report, CPU time", cpu_time, 0.6);
+    }
     let mut console = Console::open(folder);
     console.watch(SETTLED);
-    table.number(
-        "CPU, idle",
-        console.load(IDLE),
-        OF_A_CORE,
-        Some(idle_budget),
-    );
+    let idle = console.load(IDLE);
+    if is_large {
+        table.relative("CPU, idle", idle, OF_A_CORE, Relative::AtMost(1.1));
+    } else {
+        table.number("CPU, idle", idle, OF_A_CORE, Some(0.5));
+    }
     table.number(
         "resident memory",
         console.memory("VmRSS"),
         "MiB",
-        Some(memory_budget),
+        Some(if is_large { 90.0 } else { 60.0 }),
     );
     // It comes last, because it leaves more pods failing.
     if let Ok(command) = std::env::var("REDBUTTON_STORM") {

@@ -2,6 +2,13 @@
 
 use std::{fmt, time::Duration};
 
+/// A budget as a multiple of the baseline's figure.
+#[derive(Clone, Copy)]
+pub enum Relative {
+    AtMost(f64),
+    AtLeast(f64),
+}
+
 struct Row {
     name: String,
     figure: String,
@@ -38,14 +45,33 @@ impl ResultTable {
         });
     }
 
-    /// Records a number whose budget is a minimum.
-    pub fn at_least(&mut self, name: &str, number: f64, unit: &str, minimum: f64) {
+    /// Records a number whose budget depends on the baseline. Without one, it gets no verdict.
+    pub fn relative(&mut self, name: &str, number: f64, unit: &str, budget: Relative) {
+        let (sign, factor) = match budget {
+            Relative::AtMost(factor) => ('≤', factor),
+            Relative::AtLeast(factor) => ('≥', factor),
+        };
+        let before = baseline(name);
+        let shown = before.map_or_else(|| "the baseline".into(), |before| text(before, unit));
         self.add(Row {
             name: name.into(),
             figure: text(number, unit),
-            budget: format!("≥ {}", text(minimum, unit)),
-            within: Some(number >= minimum),
+            budget: format!("{sign} {factor} × {shown}"),
+            within: before.map(|before| match budget {
+                Relative::AtMost(_) => number <= factor * before,
+                Relative::AtLeast(_) => number >= factor * before,
+            }),
         });
+    }
+
+    /// Records a duration that may be at most `factor` times that of the baseline.
+    pub fn relative_time(&mut self, name: &str, took: Duration, factor: f64) {
+        self.relative(
+            name,
+            took.as_secs_f64() * 1000.0,
+            "ms",
+            Relative::AtMost(factor),
+        );
     }
 
     fn add(&mut self, row: Row) {
@@ -55,8 +81,15 @@ impl ResultTable {
     }
 }
 
+/// Returns a figure of an earlier run, whose table is in the file that `REDBUTTON_BASELINE` names.
+fn baseline(name: &str) -> Option<f64> {
+    let table = std::fs::read_to_string(std::env::var_os("REDBUTTON_BASELINE")?).unwrap();
+    let (_, rest) = table.split_once(&format!("| {name} | "))?;
+    rest.split(' ').next()?.parse().ok()
+}
+
 fn text(number: f64, unit: &str) -> String {
-    let decimals = if number < 10.0 { 2 } else { 0 };
+    let decimals = usize::from(number < 100.0) + usize::from(number < 10.0);
     format!("{number:.decimals$} {unit}")
 }
 
