@@ -11,6 +11,7 @@ use crate::{
     domain::{Profile, Text, Time},
     insight::{
         Level, capacity,
+        diagnosis::is_large,
         symptoms::{Symptom, symptoms},
         trends::{self, FillForecast},
         volumes::{backup::CachedGaps, keeping::describe_choice},
@@ -21,6 +22,8 @@ use crate::{
 /// Seconds after which the totals are computed again even without a change, because some symptoms
 /// depend only on elapsed time.
 const EXPIRE_AFTER_SECS: i64 = 10;
+/// The same in a large cluster, where they are costly. Its idle scans have this interval too.
+const LARGE_EXPIRE_AFTER_SECS: i64 = 30;
 
 /// The totals of one version of the inventory.
 #[derive(Default)]
@@ -55,9 +58,14 @@ impl Totals {
 
     /// Whether computing them again may give another result.
     pub(super) fn is_outdated(&self, inventory: &Inventory, now: Time) -> bool {
+        let lifetime = if is_large(inventory) {
+            LARGE_EXPIRE_AFTER_SECS
+        } else {
+            EXPIRE_AFTER_SECS
+        };
         self.inputs.is_none_or(|(version, at)| {
             version != inventory.version_without_repeats()
-                || now.duration_since(at).as_secs() >= EXPIRE_AFTER_SECS
+                || now.duration_since(at).as_secs() >= lifetime
         })
     }
 

@@ -196,7 +196,9 @@ impl ErrorText {
 /// Whether a text has a word or phrase that is not part of a longer name, number or path.
 pub(crate) fn has_word(text: &str, word: &str) -> bool {
     let is_part = |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | '-');
+    // `contains` rejects a text much faster than a search for positions starts.
     !word.is_empty()
+        && text.contains(word)
         && text.match_indices(word).any(|(at, _)| {
             let (before, after) = (&text[..at], &text[at + word.len()..]);
             let continues = after.strip_prefix('.').unwrap_or(after);

@@ -35,8 +35,8 @@ pub(crate) fn is_driver(spec: &PodSpec) -> bool {
     provisions(spec)
         || spec.containers.iter().any(|container| {
             container.name.split('-').any(|segment| segment == "csi")
-// The node plugin of LVMS
-|| container.name == "vg-manager"
+                // The node plugin of LVMS
+                || container.name == "vg-manager"
                 || container.name.contains("driver-registrar")
                 || container.image.contains("node-driver-registrar")
                 || container

@@ -46,6 +46,8 @@ pub(super) struct Driver<S> {
     /// The resource version that a watch resumes from. Empty until a list is complete.
     version: String,
     is_listed: bool,
+    /// Whether a watch has been given up for its silence.
+    is_quiet: bool,
     retry: RetryPolicy,
     log: RetryLog,
 }
@@ -66,6 +68,7 @@ impl<S: Subscriber> Driver<S> {
             subscriber,
             version: String::new(),
             is_listed: false,
+            is_quiet: false,
             retry: RetryPolicy::new(S::PRIORITY),
             log: RetryLog::new(kind, namespace),
         }

@@ -20,6 +20,9 @@ use crate::sources::{
 
 /// Server-side timeout of a watch, in seconds. It varies so that the watches do not end together.
 const WATCH_SECONDS: std::ops::Range<u64> = 290..350;
+/// The same for a resource that sends no bookmarks. The server ends its watch before [`MAX_SILENCE`], which
+/// shows that the connection is alive and saves a new handshake.
+const QUIET_WATCH_SECONDS: std::ops::Range<u64> = 75..85;
 /// Server-side timeout of a short watch.
 const SHORT_WATCH_DURATION: Duration = Duration::from_secs(1);
 /// A resumed watch counts as live after this long without an event. An error inside the stream
@@ -53,6 +56,9 @@ impl<S: Subscriber> Driver<S> {
     ) -> Result<WatchStream, Interruption> {
         let duration = match request {
             ReadRequest::ShortWatch => SHORT_WATCH_DURATION,
+            ReadRequest::Watch if self.is_quiet => {
+                Duration::from_secs(fastrand::u64(QUIET_WATCH_SECONDS))
+            }
             _ => Duration::from_secs(fastrand::u64(WATCH_SECONDS)),
         };
         let (phase, version) = match request {
@@ -112,7 +118,10 @@ impl<S: Subscriber> Driver<S> {
                 () = sleep(limit), if is_list => {
                     return Err(ReadError::from(NoResponse(limit)).into());
                 }
-                () = &mut silent, if !is_list => return Err(Interruption::InDoubt),
+                () = &mut silent, if !is_list => {
+                    self.is_quiet = true;
+                    return Err(Interruption::InDoubt);
+                }
             }
         }
         if stream.frames.has_partial_frame() {
