@@ -8,6 +8,7 @@ mod sources;
 
 use std::{sync::Mutex, time::Duration};
 
+use futures::FutureExt;
 use tokio::sync::mpsc;
 
 use super::{
@@ -326,7 +327,11 @@ impl Snapshot {
             .details
             .retain(|key| self.inventory.details().get(key).is_none());
         let what = batch.describe();
-        let fetching = fetcher::fetch(&reader, &self.secrets, batch, self.request_timeout);
+        let (secrets, timeout) = (self.secrets.clone(), self.request_timeout);
+        // On the thread of the connections, each chunk of a log is passed on without waking this one.
+        let (task, fetching) =
+            async move { fetcher::fetch(&reader, &secrets, batch, timeout).await }.remote_handle();
+        tokio::spawn(task.boxed());
         let answers = self.wait_line().during(&what, fetching).await;
         let is_any_added = !(answers.logs.is_empty() && answers.details.is_empty());
         for (key, _, log) in answers.logs {
