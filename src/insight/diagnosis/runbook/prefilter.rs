@@ -68,12 +68,14 @@ impl Prefilter {
         };
         // An automaton that ignores case itself takes much longer to build.
         let text = text.to_ascii_lowercase();
-        let matches = built.literals.find_overlapping_iter(&text);
-        let mut found: Vec<usize> = matches.map(|found| found.pattern().as_usize()).collect();
-        found.sort_unstable();
-        found.dedup();
-        let triggered = found.iter().flat_map(|id| &built.triggered[*id]);
-        let mut passing: Vec<usize> = triggered.chain(&built.unconditional).copied().collect();
+        let mut found = vec![false; built.triggered.len()];
+        let mut passing = built.unconditional.clone();
+        for literal in built.literals.find_overlapping_iter(&text) {
+            let id = literal.pattern().as_usize();
+            if !std::mem::replace(&mut found[id], true) {
+                passing.extend(&built.triggered[id]);
+            }
+        }
         passing.sort_unstable();
         passing.dedup();
         passing.retain(|nth| built.requirements[*nth].is_met(&found));
@@ -115,11 +117,11 @@ impl LiteralIndex {
 }
 
 impl Requirement {
-    /// Whether these literals, sorted by id, are enough.
-    fn is_met(&self, found: &[usize]) -> bool {
+    /// Whether the literals in a text are enough. `found` is indexed by their IDs.
+    fn is_met(&self, found: &[bool]) -> bool {
         match self {
             Self::Nothing => true,
-            Self::Literal { id, .. } => found.binary_search(id).is_ok(),
+            Self::Literal { id, .. } => found[*id],
             Self::All(parts) => parts.iter().all(|part| part.is_met(found)),
             Self::Any(parts) => parts.iter().any(|part| part.is_met(found)),
         }
