@@ -33,29 +33,38 @@ struct NoWatchFixture {
     fixture: KubeconfigFixture,
 }
 
+/// Starts that proxy. Returns its kubeconfig, and the queries that it records.
+async fn start_proxy(
+    fixture: &KubeconfigFixture,
+    watch: fn() -> Response,
+) -> (PathBuf, Arc<Mutex<Vec<String>>>) {
+    let authority = tls_proxy::Authority::new("servers");
+    let pod_queries = Arc::<Mutex<Vec<String>>>::default();
+    let recorded = pod_queries.clone();
+    let (address, pem) = fixture.server_and_ca();
+    let proxy = tls_proxy::auth_proxy(address, &pem, fixture.token.clone(), None);
+    let proxy = proxy.layer(from_fn(move |request: Request, next: Next| {
+        let query = request.uri().query().unwrap_or_default();
+        if request.uri().path() == "/api/v1/pods" {
+            recorded.lock().unwrap().push(query.into());
+        }
+        let is_watch = query.contains("watch=1");
+        async move {
+            if is_watch {
+                return watch();
+            }
+            next.run(request).await
+        }
+    }));
+    let port = tls_proxy::serve(&authority, None, proxy).await;
+    let kubeconfig = fixture.for_port(port, &authority, "token: any");
+    (kubeconfig, pod_queries)
+}
+
 impl NoWatchFixture {
     async fn open(watch: fn() -> Response) -> Self {
         let fixture = KubeconfigFixture::start().await;
-        let authority = tls_proxy::Authority::new("servers");
-        let pod_queries = Arc::<Mutex<Vec<String>>>::default();
-        let recorded = pod_queries.clone();
-        let (address, pem) = fixture.server_and_ca();
-        let proxy = tls_proxy::auth_proxy(address, &pem, fixture.token.clone(), None);
-        let proxy = proxy.layer(from_fn(move |request: Request, next: Next| {
-            let query = request.uri().query().unwrap_or_default();
-            if request.uri().path() == "/api/v1/pods" {
-                recorded.lock().unwrap().push(query.into());
-            }
-            let is_watch = query.contains("watch=1");
-            async move {
-                if is_watch {
-                    return watch();
-                }
-                next.run(request).await
-            }
-        }));
-        let port = tls_proxy::serve(&authority, None, proxy).await;
-        let kubeconfig = fixture.for_port(port, &authority, "token: any");
+        let (kubeconfig, pod_queries) = start_proxy(&fixture, watch).await;
         let settings = KubeSettings {
             kubeconfig: Some(kubeconfig.clone()),
             ..KubeSettings::default()
@@ -177,6 +186,25 @@ async fn the_check_before_a_deletion_reads_consistently() {
     let output = command.output().await.unwrap();
     let lists = lab.take_lists();
     assert!(!lists.is_empty() && !lists.contains(&true), "{output:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_command_lists_once_and_opens_no_watch() {
+    let fixture = KubeconfigFixture::start().await;
+    let (kubeconfig, queries) =
+        start_proxy(&fixture, || StatusCode::FORBIDDEN.into_response()).await;
+    let mut command = tokio::process::Command::new(env!("CARGO_BIN_EXE_redbutton"));
+    command
+        .args(["report", "--request-timeout", "120"])
+        .env_clear()
+        .env("HOME", fixture.folder.path())
+        .env("KUBECONFIG", kubeconfig);
+    let output = command.output().await.unwrap();
+    assert_eq!(
+        *queries.lock().unwrap(),
+        ["limit=1000&resourceVersion=0"],
+        "{output:?}"
+    );
 }
 
 /// Asserts that polling replaces short-lived watches, and that the number of requests stays
