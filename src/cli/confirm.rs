@@ -8,14 +8,14 @@ use std::{
 use crate::{
     domain::{Time, redacted},
     redbutton::{
-        Authorized, Change, Confirmation, DryRun, GateError, OperationPlan, Origin, Outcome,
-        PlanInputs, Rules, Section, Stop, Summary, Tier, Topic, WorkKind,
+        Authorized, Change, Confirmation, DryRun, Executed, GateError, OperationPlan, Origin,
+        Outcome, Rules, Section, Stop, Summary, Tier, Topic, WorkKind, Writer,
     },
     runtime::{
         context::Ctx,
         exit::Exit,
         print::{complain, say},
-        replan::{self, ReplanError},
+        replan::{self, ReplanError, ServerPlanner},
         snapshot::Snapshot,
         terminal::{at_terminal, user},
         writer::{WriteConnection, executor},
@@ -140,14 +140,8 @@ pub(super) async fn ask_and_plan_again<W: WorkKind>(
     )?;
     // without a question, the snapshot has only just been read
     if let Some(snapshot) = snapshot.filter(|_| change.needs().confirmation) {
-        let inputs = PlanInputs {
-            inventory: snapshot.inventory.clone(),
-            profile: ctx.profile.clone(),
-            rules: rules.clone(),
-            now: ctx.now(),
-        };
-        let current =
-            replan::plan_again(ctx, snapshot.reader(), inputs, &change.work().to_work()).await?;
+        let ServerPlanner { reader, inputs, .. } = ServerPlanner::of(ctx, snapshot, rules);
+        let current = replan::plan_again(ctx, reader, inputs, &change.work().to_work()).await?;
         if let Some(current) = change.superseded_by(current) {
             return Ok(Reviewed::Superseded(current));
         }
@@ -229,6 +223,14 @@ fn prompt<W>(change: &Change<W>) -> Result<(), ConfirmError> {
     }
 }
 
+fn not_done(reason: &dyn std::fmt::Display, exit: Exit) -> Exit {
+    complain!(
+        "redbutton: nothing was done: {}",
+        clean(&reason.to_string())
+    );
+    exit
+}
+
 /// Takes an operation from its dry run to its outcome, and prints both.
 pub(super) async fn make_operation(
     ctx: &Ctx,
@@ -236,13 +238,6 @@ pub(super) async fn make_operation(
     mut plan: OperationPlan,
     yes: bool,
 ) -> Exit {
-    let not_done = |reason: &dyn std::fmt::Display, exit| {
-        complain!(
-            "redbutton: nothing was done: {}",
-            clean(&reason.to_string())
-        );
-        exit
-    };
     if let Some(reason) = ctx.read_only(&plan.context) {
         return not_done(&format!("read-only: {reason}"), Exit::Critical);
     }
@@ -256,9 +251,10 @@ pub(super) async fn make_operation(
         Err(err) => return not_done(&err, Exit::Unreadable),
     };
     let writer = connection.writer();
-    let authorized = loop {
+    let planner = ServerPlanner::of(ctx, snapshot, &rules);
+    loop {
         replan::warn_of_concurrent(ctx, &mut plan);
-        let dry_run = writer.preflight(&mut plan).await;
+        let dry_run = writer.preflight(&mut plan, Some(&planner)).await;
         let change = plan.into_change(dry_run);
         print(change.summary());
         match &change.summary().dry_run {
@@ -268,12 +264,44 @@ pub(super) async fn make_operation(
             }
             DryRun::Passed | DryRun::Partly(_) | DryRun::None => {}
         }
-        match ask_and_plan_again(ctx, Some(snapshot), &rules, change, "", yes).await {
-            Ok(Reviewed::Confirmed(authorized)) => break *authorized,
-            Ok(Reviewed::Superseded(current)) => plan = current,
-            Err(err) => return not_done(&err, err.exit()),
+        let authorized =
+            match ask_and_plan_again(ctx, Some(snapshot), &rules, change, "", yes).await {
+                Ok(Reviewed::Confirmed(authorized)) => *authorized,
+                Ok(Reviewed::Superseded(current)) => {
+                    plan = current;
+                    continue;
+                }
+                Err(err) => return not_done(&err, err.exit()),
+            };
+        let Executed { outcome, successor } =
+            match execute(writer, authorized, &planner, stop.clone()).await {
+                Ok(executed) => executed,
+                Err(exit) => return exit,
+            };
+        say!("{}", clean(&outcome.describe()));
+        match successor {
+            Some(current) if at_terminal() => plan = current,
+            _ => return exit_of(&outcome),
         }
-    };
+    }
+}
+
+const fn exit_of(outcome: &Outcome) -> Exit {
+    match outcome {
+        Outcome::Done(_) => Exit::Healthy,
+        Outcome::Waiting(_) | Outcome::Stopped(_) => Exit::Warnings,
+        Outcome::Failed(_) => Exit::Critical,
+        Outcome::Unknown(_) => Exit::Unreadable,
+    }
+}
+
+/// Executes a confirmed operation, and prints its progress.
+async fn execute(
+    writer: Writer<'_>,
+    authorized: Authorized<OperationPlan>,
+    planner: &ServerPlanner<'_>,
+    stop: Stop,
+) -> Result<Executed, Exit> {
     let last = std::sync::Mutex::new(String::new());
     let on_progress = |message: String| {
         if let Ok(mut last) = last.lock()
@@ -283,29 +311,17 @@ pub(super) async fn make_operation(
             *last = message;
         }
     };
-    let executor = executor(ctx, &user());
+    let executor = executor(planner.ctx, &user());
     // after ctrl-c it ends its present request, and reports and journals how far it got
     let interrupts = stop_on_interrupt(stop);
-    let execution = writer.execute(authorized, &executor, &on_progress);
-    let outcome = tokio::select! {
+    let execution = writer.execute(authorized, &executor, Some(planner), &on_progress);
+    tokio::select! {
         biased;
         () = interrupts => {
             complain!("redbutton: interrupted twice, so the outcome is unknown: see `redbutton volumes`");
-            return Exit::Unreadable;
+            Err(Exit::Unreadable)
         }
-        outcome = execution => outcome,
-    };
-    match outcome {
-        Ok(outcome) => {
-            say!("{}", clean(&outcome.describe()));
-            match outcome {
-                Outcome::Done(_) => Exit::Healthy,
-                Outcome::Waiting(_) | Outcome::Stopped(_) => Exit::Warnings,
-                Outcome::Failed(_) => Exit::Critical,
-                Outcome::Unknown(_) => Exit::Unreadable,
-            }
-        }
-        Err(err) => not_done(&err, Exit::Unreadable),
+        executed = execution => executed.map_err(|err| not_done(&err, Exit::Unreadable)),
     }
 }
 

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use super::keeping::ShownChoice;
 use crate::{
-    redbutton::{Authorized, DryRun, OperationPlan, Outcome, PlanInputs, Stop, Work, Writer},
+    redbutton::{Authorized, DryRun, Executed, OperationPlan, PlanInputs, Stop, Work, Writer},
     runtime::{
         context::Ctx,
-        replan,
+        replan::{self, ServerPlanner},
         writer::{WriteConnection, WriterError, executor},
     },
     sources::{kube::KubeReader, monitoring::Connector},
@@ -27,9 +27,15 @@ pub(super) struct OperationWorker {
 impl OperationWorker {
     /// Checks a plan, and adds the other changes in progress on the same objects.
     pub(super) async fn dry_run(self, mut plan: Box<OperationPlan>, inputs: Box<PlanInputs>) {
+        let planner = self.planner((*inputs).clone());
         replan::before_dialog(&self.ctx, self.reader.clone(), *inputs, &mut plan).await;
         let dry_run = match self.connect(&plan, Stop::default()).await {
-            Ok(connection) => connection.writer().preflight(&mut plan).await,
+            Ok(connection) => {
+                connection
+                    .writer()
+                    .preflight(&mut plan, Some(&planner))
+                    .await
+            }
             Err(err) => DryRun::Unknown(err.to_string()),
         };
         if plan.is_for_alertmanager() && matches!(dry_run, DryRun::Refused(_)) {
@@ -47,6 +53,14 @@ impl OperationWorker {
         self.ui.send(reply).await.ok();
     }
 
+    fn planner(&self, inputs: PlanInputs) -> ServerPlanner<'_> {
+        ServerPlanner {
+            ctx: &self.ctx,
+            reader: self.reader.clone(),
+            inputs,
+        }
+    }
+
     async fn connect(
         &self,
         plan: &OperationPlan,
@@ -58,20 +72,28 @@ impl OperationWorker {
     pub(super) async fn execute(
         self,
         confirmed: Box<Authorized<OperationPlan>>,
+        inputs: Box<PlanInputs>,
         who: String,
         stop: Stop,
     ) {
-        let outcome = self.outcome(*confirmed, &who, stop).await;
+        let (outcome, successor) = match self.run(*confirmed, *inputs, &who, stop).await {
+            Ok(Executed { outcome, successor }) => (Ok(outcome), successor),
+            Err(reason) => (Err(reason), None),
+        };
         self.keeping.refresh(&self.ui).await;
         self.ui.send(Event::Outcome(self.id, outcome)).await.ok();
+        if let Some(plan) = successor {
+            self.ui.send(Event::Superseded(Box::new(plan))).await.ok();
+        }
     }
 
-    async fn outcome(
+    async fn run(
         &self,
         confirmed: Authorized<OperationPlan>,
+        inputs: PlanInputs,
         who: &str,
         stop: Stop,
-    ) -> Result<Outcome, String> {
+    ) -> Result<Executed, String> {
         let connection = self
             .connect(confirmed.work(), stop)
             .await
@@ -80,13 +102,16 @@ impl OperationWorker {
         let on_progress = move |message: String| ui.send_progress(Event::Progress(id, message));
         let executor = executor(&self.ctx, who);
         let writer = connection.writer();
-        let outcome = writer.execute(confirmed, &executor, &on_progress).await;
+        let planner = self.planner(inputs);
+        let executed = writer
+            .execute(confirmed, &executor, Some(&planner), &on_progress)
+            .await;
         match writer {
             Writer::Kubernetes(_) | Writer::ArgoCd(_) => {}
             Writer::Proxmox(_) => self.ctx.guests_changed.send_replace(()),
             Writer::Alertmanager(_) => self.refresh_alerts(),
         }
-        outcome.map_err(|err| err.describe())
+        executed.map_err(|err| err.describe())
     }
 
     fn refresh_alerts(&self) {

@@ -199,11 +199,16 @@ impl Worker {
                 let work = self.operation_worker(id).dry_run(plan, inputs);
                 self.session.read(work);
             }
-            Job::Execute { id, confirmed, who } => {
+            Job::Execute {
+                id,
+                confirmed,
+                inputs,
+                who,
+            } => {
                 let stop = Stop::default();
                 let work = self
                     .operation_worker(id)
-                    .execute(confirmed, who, stop.clone());
+                    .execute(confirmed, inputs, who, stop.clone());
                 self.spawn_change(id, stop, work);
             }
             Job::StopChange(id) => {

@@ -22,6 +22,7 @@ pub use crate::compat::redbutton::{
 };
 pub(crate) use exec::alertmanager::SilenceWriter;
 pub use exec::argocd::ArgoWriter;
+pub(crate) use exec::conflict::{Planner, PlannerError};
 pub(crate) use exec::executor::{Executor, NotStarted, Running};
 pub(crate) use exec::keeper::Keeper;
 pub use exec::kube::KubeWriter;
@@ -29,7 +30,7 @@ pub(crate) use exec::kube::apply_dry_run::{ApplyDryRun, ApplyMethod, ManifestCha
 pub use exec::proxmox::PveWriter;
 pub(crate) use exec::recover::recover_within;
 pub use exec::recover::{Readers, Settled};
-pub(crate) use exec::writer::Writer;
+pub(crate) use exec::writer::{Executed, Writer};
 pub use gate::confirm::GateError;
 pub use gate::glass::{Glass, GlassError, ReadOnly};
 pub use gate::tier_overrides::Rules;

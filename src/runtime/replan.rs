@@ -1,10 +1,19 @@
 //! Plans a change again from the server, for the console and for the subcommands.
 
-use super::{check::assess_push, context::Ctx, fix::Fixer, journal, snapshot::kube_settings};
+use futures::future::BoxFuture;
+
+use super::{
+    check::assess_push,
+    context::Ctx,
+    fix::Fixer,
+    journal,
+    snapshot::{Snapshot, kube_settings},
+};
 use crate::{
     config::ConfigError,
+    domain::Kind,
     inventory::{Basis, Inventory},
-    redbutton::{NotPlanned, OperationPlan, PlanInputs, Work},
+    redbutton::{NotPlanned, OperationPlan, PlanInputs, Planner, PlannerError, Rules, Work},
     sources::kube::{FreshReadError, KubeReader, KubeSettings},
 };
 
@@ -66,6 +75,51 @@ pub(crate) async fn plan_again(
         _ => {}
     }
     Ok(current)
+}
+
+/// Plans an operation again after its request has met a conflict.
+pub(crate) struct ServerPlanner<'a> {
+    pub ctx: &'a Ctx,
+    pub reader: Option<KubeReader>,
+    pub inputs: PlanInputs,
+}
+
+impl<'a> ServerPlanner<'a> {
+    /// The planner of a subcommand.
+    pub(crate) fn of(ctx: &'a Ctx, snapshot: &Snapshot, rules: &Rules) -> Self {
+        let inputs = PlanInputs {
+            inventory: snapshot.inventory.clone(),
+            profile: ctx.profile.clone(),
+            rules: rules.clone(),
+            now: ctx.now(),
+        };
+        Self {
+            ctx,
+            reader: snapshot.reader(),
+            inputs,
+        }
+    }
+}
+
+impl Planner for ServerPlanner<'_> {
+    fn plan_again<'a>(
+        &'a self,
+        shown: &'a OperationPlan,
+    ) -> BoxFuture<'a, Result<OperationPlan, PlannerError>> {
+        Box::pin(async move {
+            let mut inputs = self.inputs.clone();
+            inputs.now = self.ctx.now();
+            let mut basis = shown.basis(&inputs.inventory);
+            // A busy target would change again while the lists are read. The executor reads an Application.
+            if let [target] = shown.targets.as_slice()
+                && target.object.kind != Kind::App.as_str()
+            {
+                basis.objects = [target.object.clone()].into();
+            }
+            refresh(self.ctx, self.reader.clone(), &mut inputs.inventory, basis).await?;
+            Ok(shown.plan_again(&inputs)?)
+        })
+    }
 }
 
 /// Prepares a plan for its dialog. One that stops pods is made again from the server, which alone

@@ -93,6 +93,8 @@ pub(crate) enum Job {
         /// The ID under which progress and outcome are delivered.
         id: u64,
         confirmed: Box<Authorized<OperationPlan>>,
+        /// What it is planned from again after a conflict.
+        inputs: Box<PlanInputs>,
         /// The user who confirmed the plan.
         who: String,
     },
@@ -299,6 +301,8 @@ pub(crate) enum Event {
     PushPlanned(u64, Option<Assessment>),
     /// The second plan of a change, or the reason why it must not be sent.
     PlannedAgain(u64, Result<Work, String>),
+    /// The new plan of a change whose target was edited after the second one.
+    Superseded(Box<OperationPlan>),
     Evidence(Result<Box<EvidenceBundle>, String>),
     /// The capacity report, and the time it took.
     Capacity(Result<Arc<CapacityReport>, String>, Duration),
@@ -403,6 +407,7 @@ impl Event {
             | Self::GitWays(..)
             | Self::PushPlanned(..)
             | Self::PlannedAgain(..)
+            | Self::Superseded(_)
             | Self::Evidence(_)
             | Self::Capacity(..)
             | Self::UrlNotOpened(..)

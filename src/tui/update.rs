@@ -142,6 +142,7 @@ pub(super) fn on_event(app: &mut App, event: Event) {
         Event::Fix(reply) => fix::update::on_reply(app, reply),
         Event::GitWays(id, found) => confirm::on_git_ways(app, id, found),
         Event::PlannedAgain(id, current) => modal::confirm::replan::on_planned(app, id, current),
+        Event::Superseded(plan) => modal::confirm::replan::on_superseded(app, *plan),
         Event::PushPlanned(id, found) => command::on_push_planned(app, id, found),
         Event::Evidence(result) => super::diagnosis::copy::on_reply(app, result),
         Event::Capacity(result, took) => capacity::refresh::on_report(app, &result, took),

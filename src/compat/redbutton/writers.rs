@@ -110,7 +110,7 @@ impl PveWriter {
 
 async fn preflight(writer: Writer<'_>, plan: Plan) -> (Plan, DryRun) {
     let mut checked = plan.to_operation();
-    let dry_run = writer.preflight(&mut checked).await;
+    let dry_run = writer.preflight(&mut checked, None).await;
     (Plan::of(plan.verb, checked), dry_run)
 }
 
@@ -122,8 +122,8 @@ async fn execute(
     on_progress: &(dyn Fn(String) + Send + Sync),
 ) -> Result<Outcome, String> {
     let executor = Executor::new(journal.clone(), user);
-    let outcome = writer.execute(confirmed.authorized, &executor, on_progress);
-    outcome.await.map_err(|err| err.describe())
+    let execution = writer.execute(confirmed.authorized, &executor, None, on_progress);
+    Ok(execution.await.map_err(|err| err.describe())?.outcome)
 }
 
 /// Reads the objects of an intent and journals their state as its outcome. If one cannot be read, the intent

@@ -129,13 +129,25 @@ pub(super) fn effect_of(job: Job) -> Result<Effect, Box<Job>> {
             Some(released) => Effect::Preflight(Box::new(released)),
             None => return Err(Box::new(Job::DryRun(id, plan, inputs))),
         },
-        Job::Execute { id, confirmed, who } => match Confirmed::try_of(confirmed) {
+        Job::Execute {
+            id,
+            confirmed,
+            who,
+            inputs,
+        } => match Confirmed::try_of(confirmed) {
             Ok(confirmed) => Effect::Execute {
                 id,
                 confirmed: Box::new(confirmed),
                 who,
             },
-            Err(confirmed) => return Err(Box::new(Job::Execute { id, confirmed, who })),
+            Err(confirmed) => {
+                return Err(Box::new(Job::Execute {
+                    id,
+                    confirmed,
+                    who,
+                    inputs,
+                }));
+            }
         },
         Job::Run { id, cleared, who } => Effect::Run {
             id,

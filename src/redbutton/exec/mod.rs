@@ -3,6 +3,7 @@
 pub(super) mod alertmanager;
 pub(super) mod argocd;
 mod batch;
+pub(super) mod conflict;
 pub(super) mod executor;
 mod http;
 pub(super) mod keeper;

@@ -2,6 +2,7 @@
 
 use super::{
     batch::{CallRunner, run_calls},
+    conflict::{KubeCalls, OTHER_SERVER, Planner},
     executor::NotStarted,
     kube::{
         drain::{dry_run_evictions, evict_pods},
@@ -22,7 +23,15 @@ use crate::{
     },
 };
 
-const OTHER_SERVER: &str = "the request is for another kind of server";
+/// The maximum number of new plans for a target that is edited during its dry runs.
+const MAX_NEW_PLANS: usize = 3;
+
+/// The end of a confirmed plan.
+pub(crate) struct Executed {
+    pub outcome: Outcome,
+    /// The plan to ask about instead, if its only target changed after the confirmation.
+    pub successor: Option<OperationPlan>,
+}
 
 /// The client for the server that has the targets of a plan.
 #[derive(Clone, Copy)]
@@ -34,9 +43,31 @@ pub(crate) enum Writer<'a> {
 }
 
 impl<'a> Writer<'a> {
-    /// Checks a plan before its dialog opens, and adds what only the server knows. A plan that turns
-    /// out to be outdated is refused: see [`OperationPlan::revised`].
-    pub(crate) async fn preflight(self, plan: &mut OperationPlan) -> DryRun {
+    /// Checks a plan before its dialog opens, and adds what only the server knows. With a planner, an
+    /// outdated plan is replaced. One for Argo CD is refused: see [`OperationPlan::revised`].
+    pub(crate) async fn preflight(
+        self,
+        plan: &mut OperationPlan,
+        planner: Option<&dyn Planner>,
+    ) -> DryRun {
+        let mut new_plans = 0;
+        loop {
+            let kube_calls = KubeCalls::new(planner);
+            let dry_run = self.preflight_once(plan, &kube_calls).await;
+            if kube_calls.into_successor().is_some()
+                && new_plans < MAX_NEW_PLANS
+                && let Some(planner) = planner
+                && let Ok(current) = planner.plan_again(plan).await
+            {
+                *plan = current;
+                new_plans += 1;
+            } else {
+                return dry_run;
+            }
+        }
+    }
+
+    async fn preflight_once(self, plan: &mut OperationPlan, kube_calls: &KubeCalls<'_>) -> DryRun {
         let completed = match self {
             Self::Kubernetes(writer) => writer.complete(plan).await,
             Self::ArgoCd(writer) => writer.complete(plan).await,
@@ -46,19 +77,26 @@ impl<'a> Writer<'a> {
         if let Err(objection) = completed {
             return objection;
         }
-        let (dry_run, fields) = tokio::join!(self.dry_run(plan), self.changed_fields(plan));
+        let (dry_run, fields) = tokio::join!(
+            self.check_calls(plan, kube_calls),
+            self.changed_fields(plan)
+        );
         plan.fields = fields;
         dry_run
     }
 
     /// Checks each request without changing anything, and returns the first failure.
     pub(crate) async fn dry_run(self, plan: &OperationPlan) -> DryRun {
+        self.check_calls(plan, &KubeCalls::new(None)).await
+    }
+
+    async fn check_calls(self, plan: &OperationPlan, kube_calls: &KubeCalls<'_>) -> DryRun {
         if matches!(self, Self::Kubernetes(_)) && !KubeWriter::can_dry_run(plan) {
             return DryRun::None;
         }
         let mut result = DryRun::Passed;
         for planned in plan.calls() {
-            match self.check_call(plan, &planned).await {
+            match self.check_call(plan, &planned, kube_calls).await {
                 DryRun::Passed => {}
                 incomplete @ (DryRun::None | DryRun::Partly(_)) => result = incomplete,
                 failure @ (DryRun::Refused(_) | DryRun::Unknown(_)) => return failure,
@@ -72,17 +110,17 @@ impl<'a> Writer<'a> {
         }
     }
 
-    async fn check_call(self, plan: &OperationPlan, planned: &PlannedCall) -> DryRun {
+    async fn check_call(
+        self,
+        plan: &OperationPlan,
+        planned: &PlannedCall,
+        kube_calls: &KubeCalls<'_>,
+    ) -> DryRun {
         match (self, &planned.call) {
-            (Self::Kubernetes(writer), Call::Kubernetes(procedure)) => {
-                let checked = procedure.check(&Session::dry_run(writer)).await;
-                checked.err().unwrap_or(DryRun::Passed)
-            }
-            (Self::Kubernetes(writer), Call::ArgoCd(operation)) => {
-                let checked = Session::dry_run(writer)
-                    .check_app(*operation, plan, planned.index)
-                    .await;
-                checked.err().unwrap_or(DryRun::Passed)
+            (Self::Kubernetes(writer), _) => {
+                kube_calls
+                    .check(&Session::dry_run(writer), plan, planned)
+                    .await
             }
             // the API has no dry run, and `complete` has made the checks that it allows
             (Self::ArgoCd(_), Call::ArgoCd(_)) if plan.operation.starts_sync() => DryRun::Passed,
@@ -137,11 +175,13 @@ impl<'a> Writer<'a> {
         self,
         authorized: Authorized<OperationPlan>,
         executor: &Executor,
+        planner: Option<&dyn Planner>,
         on_progress: &(dyn Fn(String) + Send + Sync),
-    ) -> Result<Outcome, NotStarted> {
+    ) -> Result<Executed, NotStarted> {
         let running = executor.begin(authorized.authorization()).await?;
         let execution = Execution {
             writer: self,
+            kube_calls: KubeCalls::new(planner),
             journal: executor.journal(),
             intent: &running.intent().clone(),
         };
@@ -153,7 +193,11 @@ impl<'a> Writer<'a> {
         {
             tracing::warn!(%err, "an interrupted rebind stays open in the journal");
         }
-        Ok(outcome)
+        let successor = match authorized.work().targets.len() {
+            1 => execution.kube_calls.into_successor(),
+            _ => None,
+        };
+        Ok(Executed { outcome, successor })
     }
 
     const fn stop(self) -> &'a Stop {
@@ -169,6 +213,7 @@ impl<'a> Writer<'a> {
 /// A writer whose change is confirmed, and has its intent in the journal.
 struct Execution<'a> {
     writer: Writer<'a>,
+    kube_calls: KubeCalls<'a>,
     journal: &'a Journal,
     intent: &'a Record,
 }
@@ -206,17 +251,10 @@ impl CallRunner for Execution<'_> {
         planned: &PlannedCall,
         on_progress: ProgressFn<'_>,
     ) -> WaitResult {
-        let session = |writer| Session::confirmed(writer, self.journal, self.intent, on_progress);
         match (self.writer, &planned.call) {
-            (Writer::Kubernetes(writer), Call::Kubernetes(procedure)) => {
-                procedure.run(&session(writer)).await.into()
-            }
-            (Writer::Kubernetes(writer), Call::ArgoCd(operation)) => {
-                let session = session(writer);
-                session
-                    .run_app(*operation, plan, planned.index)
-                    .await
-                    .into()
+            (Writer::Kubernetes(writer), _) => {
+                let session = Session::confirmed(writer, self.journal, self.intent, on_progress);
+                self.kube_calls.run(&session, plan, planned).await
             }
             (Writer::ArgoCd(writer), Call::ArgoCd(operation)) => {
                 writer

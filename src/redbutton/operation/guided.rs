@@ -57,6 +57,13 @@ impl fmt::Debug for GuidedRequest {
 }
 
 impl GuidedRequest {
+    /// Leaves out the other objects, if this is one of them.
+    pub(in crate::redbutton) fn narrow_to(&mut self, object: &ObjectRef) {
+        if self.objects.contains(object) {
+            self.objects = vec![object.clone()];
+        }
+    }
+
     /// Plans the way that was chosen.
     pub(in crate::redbutton) fn plan_again(
         &self,

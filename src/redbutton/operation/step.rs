@@ -104,6 +104,7 @@ impl Call {
 }
 
 /// A call with its place in a plan.
+#[derive(Clone)]
 pub(in crate::redbutton) struct PlannedCall {
     pub index: usize,
     pub target: Target,

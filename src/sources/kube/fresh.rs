@@ -77,6 +77,17 @@ impl KubeReader {
             }
         }
 
+        let required = stream::iter(basis.required)
+            .map(|object: ObjectRef| async move { (self.exists(stored, &object).await, object) });
+        let mut required = required.buffered(CONCURRENT);
+        while let Some((answer, object)) = required.next().await {
+            match answer {
+                Ok(answer) => inventory.set_checked(object, answer),
+                Err(err) => return failed(object.short(), err.into()),
+            }
+        }
+
+        // last, because their versions become the preconditions of a write
         let objects = stream::iter(basis.objects)
             .map(|object: ObjectRef| async move { (self.fetch_object(&object).await, object) });
         let mut objects = objects.buffered(CONCURRENT);
@@ -87,16 +98,6 @@ impl KubeReader {
                 // the write still has its preconditions
                 Err(err) if err.denial().is_some() => {}
                 Err(err) => return failed(object.short(), err),
-            }
-        }
-
-        let required = stream::iter(basis.required)
-            .map(|object: ObjectRef| async move { (self.exists(stored, &object).await, object) });
-        let mut required = required.buffered(CONCURRENT);
-        while let Some((answer, object)) = required.next().await {
-            match answer {
-                Ok(answer) => inventory.set_checked(object, answer),
-                Err(err) => return failed(object.short(), err.into()),
             }
         }
         Ok(inventory)

@@ -153,23 +153,14 @@ fn a_change_of_status_stops_nothing() {
     session.screen.wait_tray("A new pod is running");
 
     session.screen.row("deploy", "radio");
-    // The controller may write the status once more between the second plan and the request.
-    let is_restarted = (1..=3).any(|attempt| {
-        session.screen.wait_absent(" failed: ");
-        session.screen.choose("restart the rollout");
-        session.screen.make_ready();
-        session.patch(
-            &format!("{DEPLOYMENTS}/radio/status"),
-            &json!({"status": {"collisionCount": attempt}}),
-        );
-        session.screen.send("y");
-        let is_done = |text: &str| flat(text).contains("was restarted");
-        session.screen.wait_until("an outcome", |text| {
-            is_done(text) || text.contains(" failed: ")
-        });
-        is_done(&session.screen.text())
-    });
-    assert!(is_restarted, "{}", session.screen.text());
+    session.screen.choose("restart the rollout");
+    session.screen.make_ready();
+    session.patch(
+        &format!("{DEPLOYMENTS}/radio/status"),
+        &json!({"status": {"collisionCount": 1}}),
+    );
+    session.screen.send("y");
+    session.screen.wait_tray("was restarted");
 }
 
 #[test]

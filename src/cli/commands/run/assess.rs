@@ -11,7 +11,7 @@ use crate::{
         context::Ctx,
         git_way,
         print::complain,
-        replan,
+        replan::{self, ServerPlanner},
         snapshot::{Snapshot, gather},
         writer::{DryRunError, WriteConnection},
     },
@@ -60,7 +60,9 @@ pub(super) async fn assess(
     let mut git_ways = Vec::new();
     let assessment = match (found, &snapshot) {
         (Assessment::Planned(plan), Some(snapshot)) if !is_final => {
-            let plan = refreshed(ctx, inventory, *plan).await?.with_rules(rules);
+            let plan = refreshed(ctx, snapshot, rules, *plan)
+                .await?
+                .with_rules(rules);
             git_ways = git_way::look_up(ctx, snapshot.reader(), inventory, &plan.git_ways()).await;
             Assessment::Planned(Box::new(plan))
         }
@@ -113,7 +115,8 @@ pub(super) fn change_of(
 /// that of a guest with what its preflight found.
 async fn refreshed(
     ctx: &Ctx,
-    inventory: &Inventory,
+    snapshot: &Snapshot,
+    rules: &Rules,
     mut plan: OperationPlan,
 ) -> Result<OperationPlan, DryRunError> {
     let has_guests = plan.targets.iter().any(|target| target.object.is_guest());
@@ -121,9 +124,16 @@ async fn refreshed(
         return Ok(plan);
     }
     let connection = WriteConnection::of(ctx, &plan, None, Stop::default()).await?;
+    let planner = ServerPlanner::of(ctx, snapshot, rules);
     loop {
-        let result = connection.writer().preflight(&mut plan).await;
-        match (plan.revised(inventory, &ctx.profile, ctx.now()), result) {
+        let result = connection
+            .writer()
+            .preflight(&mut plan, Some(&planner))
+            .await;
+        match (
+            plan.revised(&snapshot.inventory, &ctx.profile, ctx.now()),
+            result,
+        ) {
             (Some(revised), _) => plan = revised,
             (None, result @ (DryRun::Refused(_) | DryRun::Unknown(_))) => {
                 return Err(DryRunError::Failed(result));

@@ -13,9 +13,15 @@ use crate::{
     },
     gitops::merge_key,
     insight::admission::{scc::Account, template::service_account},
-    redbutton::{KubeWriter, exec::response::Response},
+    redbutton::{
+        KubeWriter,
+        exec::{conflict::MAX_ATTEMPTS, response::Response},
+    },
     sources::kube::url_encode,
 };
+
+/// The API server's words for an outdated `resourceVersion`.
+const MODIFIED: &str = "the object has been modified";
 
 /// Phrases with which the API server refuses to change a field of an existing object.
 const IMMUTABLE: [&str; 6] = [
@@ -31,7 +37,7 @@ const IMMUTABLE: [&str; 6] = [
 const NOT_ABOUT_THE_MANIFEST: [&str; 7] = [
     "cannot get resource",
     "cannot update resource",
-    "the object has been modified",
+    MODIFIED,
     "attempting to grant RBAC permissions",
     "cannot patch resource",
     "cannot create resource",
@@ -82,6 +88,17 @@ pub(crate) enum ApplyDryRun {
 impl KubeWriter {
     /// Sends a change as a server-side dry run. No Secret is read for it, and none is returned.
     pub(crate) async fn dry_run_apply(&self, change: &ManifestChange) -> ApplyDryRun {
+        // A replacement names the version that it has read, which a write to the status outdates.
+        for _ in 1..MAX_ATTEMPTS {
+            match self.try_apply(change).await {
+                ApplyDryRun::NotRun(message) if message.contains(MODIFIED) => {}
+                result => return result,
+            }
+        }
+        self.try_apply(change).await
+    }
+
+    async fn try_apply(&self, change: &ManifestChange) -> ApplyDryRun {
         let ManifestChange {
             kind,
             before,

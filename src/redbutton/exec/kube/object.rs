@@ -78,7 +78,7 @@ impl<'a> ObjectSession<'a> {
             .read(&self.target().object)
             .await
             .into_result()?;
-        self.target().check_version(&found)?;
+        self.session.check_version(self.target(), &found)?;
         Ok(found)
     }
 

@@ -15,6 +15,8 @@ pub(in crate::redbutton) const MERGE_PATCH: &str = "application/merge-patch+json
 /// The content type of a JSON patch (RFC 6902).
 pub(in crate::redbutton) const JSON_PATCH: &str = "application/json-patch+json";
 
+const VERSION: &str = "/metadata/resourceVersion";
+
 /// One request: method, path, content type, body.
 pub(in crate::redbutton) struct KubeCall {
     pub method: &'static str,
@@ -37,11 +39,20 @@ impl KubeCall {
         }
     }
 
+    /// Whether the server answers it with 409 if the object has another `resourceVersion`.
+    pub(super) fn requires_version(&self) -> bool {
+        match &self.body {
+            Value::Array(steps) => steps.iter().any(|step| step["path"] == VERSION),
+            body => ["metadata", "preconditions"]
+                .iter()
+                .any(|part| body[part]["resourceVersion"].is_string()),
+        }
+    }
+
     /// The `resourceVersion` that a JSON patch has as its precondition.
     pub(super) fn tested_version(&self) -> Option<&Value> {
         let mut steps = self.body.as_array()?.iter();
-        let test = steps
-            .find(|step| step["op"] == "test" && step["path"] == "/metadata/resourceVersion")?;
+        let test = steps.find(|step| step["op"] == "test" && step["path"] == VERSION)?;
         Some(&test["value"])
     }
 }

@@ -2,11 +2,14 @@
 
 use serde_json::{Map, Value, json};
 
-use super::request::{JSON_PATCH, KubeCall};
+use super::{
+    request::{JSON_PATCH, KubeCall},
+    session::{Conflict, Session},
+};
 use crate::{
     domain::edit::FieldPath,
     insight::revisions::{diff, stored_template},
-    redbutton::{DryRun, KubeWriter, operation::Rollback},
+    redbutton::{DryRun, operation::Rollback},
 };
 
 /// The annotations that a Deployment keeps. It gets all others from the ReplicaSet.
@@ -22,7 +25,7 @@ const KEPT_ANNOTATIONS: [&str; 6] = [
 /// The fields of a workload that a rollback replaces, with their new values.
 pub(super) struct RestoredFields(Vec<([&'static str; 2], Value)>);
 
-impl KubeWriter {
+impl Session<'_> {
     /// Reads the revision that was shown, and returns what it restores in `workload`.
     pub(super) async fn restored_fields(
         &self,
@@ -31,9 +34,15 @@ impl KubeWriter {
     ) -> Result<RestoredFields, DryRun> {
         let (source, number) = (&rollback.source, rollback.undo.number);
         let refused = |reason: &str| DryRun::Refused(format!("revision {number}: {reason}"));
-        let revision = self.read(&source.object).await.into_result()?;
-        if let Err(DryRun::Refused(reason)) = source.check_version(&revision) {
+        let revision = self.writer.read(&source.object).await.into_result()?;
+        if let Err(DryRun::Refused(reason)) = source.check_identity(&revision) {
             return Err(refused(&reason));
+        }
+        if revision["metadata"]["generation"].as_i64().unwrap_or(0) != rollback.source_generation {
+            self.report_conflict(Conflict::Plan(format!(
+                "revision {number} was scaled or edited"
+            )));
+            return Err(refused("it changed since it was shown"));
         }
         let template = stored_template(&revision);
         let template = template.ok_or_else(|| refused("it has no pod template"))?;

@@ -18,8 +18,6 @@ use crate::{
     },
 };
 
-const OUTDATED: &str = "it changed right after it was checked: try again";
-
 impl KubeWriter {
     /// Reads an object.
     pub(in crate::redbutton) async fn read(&self, object: &ObjectRef) -> Response {
@@ -39,25 +37,16 @@ impl KubeWriter {
     /// Sends a request once, as a dry run if `dry` is set.
     pub(super) async fn send(&self, call: &KubeCall, dry: bool) -> Response {
         let log = RequestLog::new(call.method, &call.path, dry);
-        match self.exchange(call, dry).await.logged(&log) {
-            Response::Rejected(422, message) if self.is_outdated(call).await => {
-                Response::Rejected(422, format!("{OUTDATED}. The server says: {message}"))
-            }
-            response => response,
-        }
+        self.exchange(call, dry).await.logged(&log)
     }
 
     /// Whether the object no longer has the version that a JSON patch tests. The API server does not say
     /// which step of such a patch failed.
-    async fn is_outdated(&self, call: &KubeCall) -> bool {
+    pub(super) async fn is_outdated(&self, call: &KubeCall) -> bool {
         let Some(tested) = call.tested_version() else {
             return false;
         };
-        let log = RequestLog::new("GET", &call.path, false);
-        let current = self
-            .exchange(&get(call.path.clone()), false)
-            .await
-            .logged(&log);
+        let current = self.send(&get(call.path.clone()), false).await;
         matches!(current, Response::Ok(object) if object["metadata"]["resourceVersion"] != *tested)
     }
 

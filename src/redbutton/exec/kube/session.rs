@@ -1,6 +1,10 @@
 //! The requests of one step to a cluster. Until the change is confirmed, every write is a dry run.
 
-use std::{io, time::Duration};
+use std::{
+    io,
+    sync::{Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
 
 use futures::TryFutureExt as _;
 use serde_json::{Value, json};
@@ -10,8 +14,9 @@ use crate::{
     domain::{Key, Time},
     journal::{EntryKind, Journal, Record},
     redbutton::{
-        DryRun, KubeWriter,
+        DryRun, KubeWriter, Target,
         exec::{
+            conflict::MAX_ATTEMPTS,
             response::Response,
             wait::{Progress, WaitEnd},
         },
@@ -20,6 +25,8 @@ use crate::{
 };
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+const OUTDATED: &str = "it changed right after it was checked: try again";
 
 /// The reason why a request did not succeed.
 #[derive(Debug, thiserror::Error)]
@@ -53,12 +60,28 @@ impl From<RequestError> for WaitResult {
     }
 }
 
-/// Reads and writes by API path. Nothing is sent twice.
+/// A failure that a new plan can overcome.
+#[derive(Debug, PartialEq, Eq)]
+pub(in crate::redbutton) enum Conflict {
+    /// The target has another `resourceVersion`.
+    Version,
+    /// The dialog no longer holds, with the difference.
+    Plan(String),
+}
+
+#[derive(Default)]
+struct SessionState {
+    conflict: Option<Conflict>,
+    may_have_written: bool,
+}
+
+/// Reads and writes by API path. No write that may have been applied is sent twice.
 pub(in crate::redbutton) struct Session<'a> {
     pub(super) writer: &'a KubeWriter,
     /// The journal and the intent of the confirmed change. Without them, every write is a dry run.
     confirmed: Option<(&'a Journal, &'a Record)>,
     pub(super) on_progress: ProgressFn<'a>,
+    state: Mutex<SessionState>,
 }
 
 impl<'a> Session<'a> {
@@ -68,11 +91,12 @@ impl<'a> Session<'a> {
             writer,
             confirmed: None,
             on_progress: &|_| {},
+            state: Mutex::default(),
         }
     }
 
     /// A session for the confirmed change with this intent.
-    pub(in crate::redbutton::exec) const fn confirmed(
+    pub(in crate::redbutton::exec) fn confirmed(
         writer: &'a KubeWriter,
         journal: &'a Journal,
         intent: &'a Record,
@@ -82,6 +106,59 @@ impl<'a> Session<'a> {
             writer,
             confirmed: Some((journal, intent)),
             on_progress,
+            state: Mutex::default(),
+        }
+    }
+
+    fn state(&self) -> MutexGuard<'_, SessionState> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Records why the step is about to fail.
+    pub(in crate::redbutton) fn report_conflict(&self, conflict: Conflict) {
+        self.state().conflict = Some(conflict);
+    }
+
+    pub(in crate::redbutton) fn take_conflict(&self) -> Option<Conflict> {
+        self.state().conflict.take()
+    }
+
+    /// Whether a write was accepted, or got no response.
+    pub(in crate::redbutton::exec) fn may_have_written(&self) -> bool {
+        self.state().may_have_written
+    }
+
+    pub(in crate::redbutton::exec) fn is_stopped(&self) -> bool {
+        self.writer.stop.is_requested()
+    }
+
+    /// Refuses an object that is not the target, or has changed since.
+    pub(in crate::redbutton) fn check_version(
+        &self,
+        target: &Target,
+        found: &Value,
+    ) -> Result<(), DryRun> {
+        target.check_identity(found)?;
+        target
+            .check_version(found)
+            .inspect_err(|_| self.report_conflict(Conflict::Version))
+    }
+
+    /// Repeats an update that another writer has overtaken. It must read and check its object itself.
+    pub(in crate::redbutton) async fn repeat_on_conflict<T, E, F>(
+        &self,
+        update: impl Fn() -> F,
+    ) -> Result<T, E>
+    where
+        F: Future<Output = Result<T, E>>,
+    {
+        let mut attempts = 1;
+        loop {
+            let result = update().await;
+            if self.take_conflict().is_none() || attempts == MAX_ATTEMPTS {
+                return result;
+            }
+            attempts += 1;
         }
     }
 
@@ -181,13 +258,29 @@ impl<'a> Session<'a> {
 
     /// Sends a request, even if the user has asked to stop.
     pub(in crate::redbutton) async fn exchange(&self, call: &KubeCall) -> Response {
-        let is_dry_run = call.method != "GET" && self.confirmed.is_none();
-        self.writer.send(call, is_dry_run).await
+        if call.method == "GET" {
+            return self.writer.send(call, false).await;
+        }
+        let mut response = self.writer.send(call, self.confirmed.is_none()).await;
+        let is_conflict = match &mut response {
+            Response::Rejected(409, _) => call.requires_version(),
+            Response::Rejected(422, message) if self.writer.is_outdated(call).await => {
+                *message = format!("{OUTDATED}. The server says: {message}");
+                true
+            }
+            Response::Rejected(..) => false,
+            Response::Ok(_) | Response::Unknown(_) => {
+                self.state().may_have_written = self.confirmed.is_some();
+                false
+            }
+        };
+        self.state().conflict = is_conflict.then_some(Conflict::Version);
+        response
     }
 
     async fn send(&self, call: KubeCall) -> Result<Value, RequestError> {
         let writes = call.method != "GET";
-        if writes && self.writer.stop.is_requested() {
+        if writes && self.is_stopped() {
             return Err(RequestError::Stopped);
         }
         match self.exchange(&call).await {
@@ -256,7 +349,7 @@ impl<'a> Session<'a> {
         Err(match unfinished.end {
             WaitEnd::Failed => WaitResult::Failed(state),
             WaitEnd::Blocked => WaitResult::Blocked(state),
-            _ if self.writer.stop.is_requested() => {
+            _ if self.is_stopped() => {
                 WaitResult::Stopped(format!("no longer waiting. Now {state}"))
             }
             _ => WaitResult::Unknown(state),

@@ -41,7 +41,7 @@ impl Procedure for KubeWrite {
 
     fn check<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<(), DryRun>> {
         Box::pin(async move {
-            let call = session.writer.prepare_write(self).await?;
+            let call = session.writer.prepare_write(self, session).await?;
             session.exchange(&call).await.into_result().map(drop)
         })
     }
@@ -49,7 +49,10 @@ impl Procedure for KubeWrite {
     fn run<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<String, WaitResult>> {
         Box::pin(async move {
             let writer = session.writer;
-            let call = writer.prepare_write(self).await.map_err(not_sent)?;
+            let call = writer
+                .prepare_write(self, session)
+                .await
+                .map_err(not_sent)?;
             let result = match session.exchange(&call).await {
                 Response::Ok(written) => writer.follow_written(self, &written, session).await,
                 Response::Rejected(code, message) => {
@@ -74,14 +77,20 @@ impl KubeWriter {
         rollback: &Rollback,
     ) -> Result<Vec<String>, DryRun> {
         let workload = self.read(&target.object).await.into_result()?;
-        target.check_version(&workload)?;
-        let restored = self.restored_fields(rollback, &workload).await?;
+        target.check_identity(&workload)?;
+        let restored = Session::dry_run(self)
+            .restored_fields(rollback, &workload)
+            .await?;
         Ok(restored.changes(&workload))
     }
 
     /// Returns the request, unless the target was deleted or replaced since it was shown. A target
     /// that is patched must not have changed either.
-    async fn prepare_write(&self, write: &KubeWrite) -> Result<KubeCall, DryRun> {
+    async fn prepare_write(
+        &self,
+        write: &KubeWrite,
+        session: &Session<'_>,
+    ) -> Result<KubeCall, DryRun> {
         let (target, path) = (&write.target, write.path.clone());
         let found = if write.creates() {
             let found = self.read(&target.object).await.into_result()?;
@@ -89,7 +98,7 @@ impl KubeWriter {
             found
         } else {
             let found = self.send(&get(path.clone()), false).await.into_result()?;
-            target.check_version(&found)?;
+            session.check_version(target, &found)?;
             found
         };
         Ok(match &write.body {
@@ -100,7 +109,7 @@ impl KubeWriter {
                 body: body.clone(),
             },
             Body::Rollback(rollback) => {
-                let restored = self.restored_fields(rollback, &found).await?;
+                let restored = session.restored_fields(rollback, &found).await?;
                 restored.patch(path, &found)
             }
         })

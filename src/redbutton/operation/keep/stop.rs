@@ -187,7 +187,9 @@ impl Procedure for Unkeep {
     fn check<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<(), DryRun>> {
         Box::pin(async move {
             for volume in &self.volumes {
-                volume.unkeep(session).await?;
+                session
+                    .repeat_on_conflict(|| volume.unkeep(session))
+                    .await?;
             }
             Ok(())
         })
@@ -201,7 +203,8 @@ impl Procedure for Unkeep {
             })?;
             let mut restored = 0_usize;
             for volume in &self.volumes {
-                let is_restored = match volume.unkeep(session).await {
+                let is_restored = match session.repeat_on_conflict(|| volume.unkeep(session)).await
+                {
                     Ok(is_restored) => is_restored,
                     Err(err) => {
                         let name = &volume.pv.object.key.name;

@@ -53,8 +53,9 @@ const MAX_REVISIONS: usize = 5;
 #[derive(Clone, Debug)]
 pub(crate) struct Rollback {
     pub undo: Undo,
-    /// The revision as it was shown. It must not have changed.
+    /// The revision as it was shown. Only its status may have changed.
     pub(in crate::redbutton) source: Target,
+    pub(in crate::redbutton) source_generation: i64,
     /// The main differences from the current pod template.
     pub summary: String,
     pub app: Option<ManagingApp>,
@@ -175,6 +176,7 @@ fn call(
             number: revision.number,
         },
         source,
+        source_generation: meta.generation,
         summary: match differences.as_slice() {
             [] => "the same images, variables, resources and volumes".into(),
             some => difference::summary(some),

@@ -1,12 +1,15 @@
 //! Compares the plan that was confirmed with the second one.
 
 use crate::{
-    domain::{Object, ObjectRef},
+    domain::{Meta, Object, ObjectRef},
     redbutton::{
-        DryRun, ImpactLevel, ImpactLine, OperationPlan, Tier, Work, command::TypedCommand,
-        model::data_effect::DataEffect,
+        DryRun, ImpactLevel, ImpactLine, OperationPlan, Tier, Work, WorkKind,
+        command::TypedCommand, model::data_effect::DataEffect,
     },
 };
+
+/// The Deployment controller sets this annotation through the status.
+const REVISION: &str = "deployment.kubernetes.io/revision";
 
 impl Work {
     /// Returns what `current` does beyond this. Less is no difference, nor is another status.
@@ -89,6 +92,11 @@ fn losses(plan: &OperationPlan) -> impl Iterator<Item = &ImpactLine> {
 }
 
 impl OperationPlan {
+    /// See [`Work::growth`].
+    pub(in crate::redbutton) fn growth(&self, current: &Self) -> Vec<String> {
+        self.to_work().growth(&current.to_work())
+    }
+
     /// The targets of which more than the status has changed.
     fn edited_targets(&self, current: &Self) -> impl Iterator<Item = ObjectRef> {
         let is_edited = |now: &&Object| {
@@ -115,30 +123,103 @@ impl OperationPlan {
                 is_renewed = true;
             }
         }
-        if is_renewed && self.commands == current.commands {
-            self.steps.clone_from(&current.steps);
+        if !is_renewed {
+            return;
+        }
+        for step in &mut self.steps {
+            if let Some(now) = current.steps.iter().find(|now| now.command == step.command) {
+                step.clone_from(now);
+            }
         }
     }
 }
 
 fn is_edited(shown: &Object, current: &Object) -> bool {
     let (old, new) = (shown.meta(), current.meta());
+    if old.resource_version == new.resource_version {
+        return false;
+    }
+    // A finalizer is removed by its index.
+    if old.deleting.is_some() && old.finalizers != new.finalizers {
+        return true;
+    }
     let has_same_spec = match (shown, current) {
-        _ if old.resource_version == new.resource_version => return false,
         // Controllers keep writing to their metadata. What matters of them is in the plan.
         (Object::Pod(_) | Object::Node(_) | Object::App(_), _) => return false,
         (Object::Claim(old), Object::Claim(new)) => {
             (old.requested, &old.volume) == (new.requested, &new.volume)
         }
         (Object::Volume(old), Object::Volume(new)) => {
-            (&old.reclaim, &old.claim, &old.phase) == (&new.reclaim, &new.claim, &new.phase)
+            let was_bound_since = old.phase != "Bound" && new.phase == "Bound";
+            old.reclaim == new.reclaim && old.claim == new.claim && !was_bound_since
+        }
+        // A VMI has no status subresource, so every write raises its generation.
+        (Object::Vmi(old), Object::Vmi(new)) => old.spec == new.spec,
+        (Object::Quota(old), Object::Quota(new)) => old.hard == new.hard,
+        (Object::Namespace(_), _) => true,
+        (Object::Custom(old), Object::Custom(new)) if new.meta.generation == 0 => {
+            old.body["status"] != new.body["status"] && old.body["spec"] == new.body["spec"]
         }
         _ => old.generation > 0 && old.generation == new.generation,
     };
+    // The CSI sidecars remove their finalizers from a PV when it is detached or kept.
+    let has_same_finalizers =
+        matches!(shown, Object::Volume(_)) || old.finalizers == new.finalizers;
     !has_same_spec
         || old.labels != new.labels
-        || !old.annotations.iter().eq(new.annotations.iter())
-        || old.finalizers != new.finalizers
+        || !annotations(old).eq(annotations(new))
+        || !has_same_finalizers
         || old.owners != new.owners
         || old.deleting != new.deleting
+}
+
+/// The annotations that are no part of the status.
+fn annotations(meta: &Meta) -> impl Iterator<Item = (&str, &str)> {
+    let all = meta
+        .annotations
+        .iter()
+        .map(|(key, value)| (key.as_ref(), value.as_ref()));
+    all.filter(|(key, _)| *key != REVISION)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+    use crate::{domain::Kind, sources::kube::read_list};
+
+    fn is_edit(kind: Kind, before: Value, after: Value) -> bool {
+        let mut list = json!({"items": [before, after]});
+        for index in 0..2 {
+            let metadata = &mut list["items"][index]["metadata"];
+            metadata["name"] = "one".into();
+            metadata["resourceVersion"] = index.to_string().into();
+        }
+        let objects = read_list(kind, false, list.to_string().into()).unwrap();
+        is_edited(&objects[0], &objects[1])
+    }
+
+    #[test]
+    fn the_release_of_a_pv_is_no_edit_and_its_binding_is() {
+        let bound = json!({"metadata": {"finalizers": ["external-attacher/nfs"]}, "status": {"phase": "Bound"}});
+        let released = json!({"status": {"phase": "Released"}});
+        assert!(!is_edit(Kind::Volume, bound.clone(), released.clone()));
+        assert!(is_edit(Kind::Volume, released, bound));
+    }
+
+    #[test]
+    fn what_a_status_write_changes_in_the_metadata_is_no_edit() {
+        let object = |generation: u8, revision: &str| json!({"metadata": {"generation": generation, "annotations": {REVISION: revision}}});
+        assert!(!is_edit(Kind::Vmi, object(1, "1"), object(2, "1")));
+        assert!(!is_edit(Kind::Deployment, object(2, "1"), object(2, "2")));
+        assert!(is_edit(Kind::Deployment, object(1, "1"), object(2, "1")));
+    }
+
+    #[test]
+    fn other_finalizers_on_a_terminating_pod_are_an_edit() {
+        let pod = |finalizers: &[&str]| json!({"metadata": {"deletionTimestamp": "2026-01-01T00:00:00Z", "finalizers": finalizers}});
+        assert!(is_edit(Kind::Pod, pod(&["a", "b"]), pod(&["b"])));
+        assert!(!is_edit(Kind::Pod, pod(&["a"]), pod(&["a"])));
+    }
 }

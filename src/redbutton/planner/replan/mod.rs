@@ -5,7 +5,7 @@ mod compare;
 
 use super::{build, placeholder};
 use crate::{
-    domain::{Object, Profile, Time},
+    domain::{Object, ObjectRef, Profile, Time},
     inventory::{Inventory, Supplement},
     journal::Registry,
     redbutton::{
@@ -121,6 +121,23 @@ impl OperationPlan {
         };
         plan.differences.clone_from(&self.differences);
         Ok(plan)
+    }
+
+    /// Returns a copy that is planned again for one target alone.
+    pub(in crate::redbutton) fn narrowed_to(&self, object: &ObjectRef) -> Self {
+        let mut plan = self.clone();
+        if let Some(index) = self
+            .targets
+            .iter()
+            .position(|target| target.object == *object)
+        {
+            plan.targets = vec![self.targets[index].clone()];
+            plan.apps.shown = Vec::from_iter(self.apps.shown.get(index).cloned());
+        }
+        if let Some(request) = &mut plan.premises.guided {
+            request.narrow_to(object);
+        }
+        plan
     }
 
     fn check_identities(&self, inventory: &Inventory) -> Result<(), NotPlanned> {

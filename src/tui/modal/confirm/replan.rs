@@ -3,7 +3,7 @@
 use super::{ConfirmDialog, DialogState, command, confirm, open, plan_of};
 use crate::{
     inventory::Supplement,
-    redbutton::{PlanInputs, Work},
+    redbutton::{OperationPlan, PlanInputs, Work},
     tui::{
         app::App,
         channel::Job,
@@ -58,5 +58,12 @@ pub(crate) fn on_planned(app: &mut App, id: u64, current: Result<Work, String>) 
             refused.state = DialogState::Outdated;
             app.modal = Some(Modal::Confirm(refused));
         }
+    }
+}
+
+/// Asks about the new plan of a change that met a conflict, unless the user has begun something else.
+pub(crate) fn on_superseded(app: &mut App, plan: OperationPlan) {
+    if !app.has_overlay() && app.input.is_none() {
+        start_dry_run(app, plan, None);
     }
 }

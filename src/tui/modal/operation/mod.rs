@@ -169,6 +169,12 @@ pub(super) fn execute(app: &mut App, confirmed: Authorized<OperationPlan>, detou
         }
         show(app, Stage::Running(id), Some(detour));
     }
+    let inputs = super::confirm::replan::inputs(app, plan.supplement());
     let confirmed = Box::new(confirmed);
-    app.outbox.push(Job::Execute { id, confirmed, who });
+    app.outbox.push(Job::Execute {
+        id,
+        confirmed,
+        inputs,
+        who,
+    });
 }
