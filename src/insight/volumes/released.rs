@@ -3,7 +3,7 @@
 use std::{cmp::Reverse, sync::Arc};
 
 use crate::{
-    domain::{Claim, CompactSort, Key, Time, Vm, Volume, ago, counted},
+    domain::{Claim, CompactSort, Key, Kind, Lookup, Time, Vm, Volume, ago, counted},
     insight::volumes::{
         backup::restores::RESTORE_LABEL,
         keeping::{LeftAlone, is_kept, note::UseNote, why_left_alone},
@@ -26,6 +26,29 @@ pub(crate) fn former_pvc(volume: &Volume) -> Option<&Key> {
     let stays = is_kept(volume) && volume.meta.deleting.is_none();
     let (pvc, _) = volume.claim.as_ref().filter(|_| has_no_pvc && stays)?;
     Some(pvc)
+}
+
+/// Returns the deleted PVC of a volume that is still Bound. The PV controller has yet to release it, or
+/// the PVs were read before the PVCs.
+pub(crate) fn just_deleted_pvc<'a>(inventory: &Inventory, volume: &'a Volume) -> Option<&'a Key> {
+    if volume.phase != "Bound" || volume.meta.deleting.is_some() {
+        return None;
+    }
+    let (key, uid) = volume.claim.as_ref()?;
+    let is_deleted = match inventory.look_up(Kind::Claim, &inventory.claims, key) {
+        Lookup::Found(pvc) => !uid.is_empty() && pvc.meta.uid != *uid,
+        Lookup::Absent => true,
+        Lookup::NotRead(_) => false,
+    };
+    is_deleted.then_some(key)
+}
+
+/// Returns the volumes whose [`just_deleted_pvc`] had this name.
+pub(crate) fn awaiting_release<'a>(inventory: &'a Inventory, pvc: &Key) -> Vec<&'a Arc<Volume>> {
+    let volumes = inventory.volumes.iter();
+    volumes
+        .filter(|pv| just_deleted_pvc(inventory, pv) == Some(pvc))
+        .collect()
 }
 
 /// Whether a rebind has reserved the volume for a PVC that has not bound to it yet.

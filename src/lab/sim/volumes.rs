@@ -65,12 +65,15 @@ pub(super) fn reconcile(world: &World, at: Timestamp) {
         );
         let is_bound = claim.is_some_and(|claim| match reference["uid"].as_str() {
             Some(uid) => claim["metadata"]["uid"] == uid,
-            None => claim["spec"]["volumeName"] == name,
+            None => {
+                claim["spec"]["volumeName"] == name
+                    && claim["metadata"]["deletionTimestamp"].is_null()
+            }
         });
         if is_bound {
             continue;
         }
-        if reference["uid"].is_null() && volume["status"]["phase"] != "Bound" {
+        if reference["uid"].is_null() {
             world.edit(VOLUME, "", name, |stored| {
                 set_phase(stored, "Available", at)
             });

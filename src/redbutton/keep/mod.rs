@@ -118,10 +118,11 @@ pub(in crate::redbutton) fn target_of(pv: &Value) -> Target {
 }
 
 /// Sets Retain on a PV, notes its earlier policy and its PVC on it, and journals its manifest.
+/// Returns the PV as it is then.
 pub(in crate::redbutton) async fn keep_volume(
     session: &Session<'_>,
     pv: &Value,
-) -> Result<(), KeepError> {
+) -> Result<Value, KeepError> {
     keep_marked(session, pv, None).await
 }
 
@@ -130,7 +131,7 @@ pub(in crate::redbutton) async fn displace(
     session: &Session<'_>,
     pv: &Value,
 ) -> Result<(), KeepError> {
-    keep_marked(session, pv, Some(DISPLACED)).await
+    keep_marked(session, pv, Some(DISPLACED)).await.map(drop)
 }
 
 /// `mark` is an annotation that gets the UID of the PVC.
@@ -138,7 +139,7 @@ async fn keep_marked(
     session: &Session<'_>,
     pv: &Value,
     mark: Option<&str>,
-) -> Result<(), KeepError> {
+) -> Result<Value, KeepError> {
     let mut annotations = pvc_record::read(session, pv).await.unwrap_or(json!({}));
     let policy = &pv["spec"]["persistentVolumeReclaimPolicy"];
     if policy != RETAIN {
@@ -158,7 +159,8 @@ async fn keep_marked(
         name: name.into(),
         source,
     })?;
-    Ok(manifest::save(session, &kept)?)
+    manifest::save(session, &kept)?;
+    Ok(kept)
 }
 
 /// What it takes to keep the volumes of a cluster, by the lists of its API server.
@@ -230,7 +232,7 @@ impl Backlog {
         let mut kept = 0_usize;
         for pv in &self.to_keep {
             match keep_volume(session, pv).await {
-                Ok(()) => kept += 1,
+                Ok(_) => kept += 1,
                 // it was deleted since the list
                 Err(KeepError::Patch {
                     source: RequestError::Rejected { code: 404, .. },
@@ -243,7 +245,7 @@ impl Backlog {
             match keep_volume(session, pv).await {
                 // its data is safe without the note
                 Err(KeepError::Patch { .. }) => manifest::save(session, pv)?,
-                result => result?,
+                result => drop(result?),
             }
         }
         for pv in &self.to_save {

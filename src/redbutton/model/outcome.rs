@@ -11,7 +11,7 @@ use crate::redbutton::{DryRun, Target};
 pub(in crate::redbutton) type ProgressFn<'a> = &'a (dyn Fn(String) + Send + Sync);
 
 /// The result of waiting for one target, best first.
-#[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::redbutton) enum WaitResult {
     /// The wanted state was reached.
     Reached(String),

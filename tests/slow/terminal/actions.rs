@@ -171,13 +171,13 @@ fn workloads_pods_and_nodes() {
 
 /// Creates an unused PVC with its own PV and no backup.
 fn create_pvc_without_backup(session: &Session) {
-    session.create(
-        "/api/v1/persistentvolumes",
-        json!({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": "spare"}, "spec": {"capacity": {"storage": "1Gi"}, "persistentVolumeReclaimPolicy": "Delete", "storageClassName": "", "claimRef": {"kind": "PersistentVolumeClaim", "namespace": "homer", "name": "spare"}}, "status": {"phase": "Bound"}}),
-    );
-    session.create(
+    let pvc =     session.create(
         "/api/v1/namespaces/homer/persistentvolumeclaims",
         json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "spare", "namespace": "homer"}, "spec": {"accessModes": ["ReadWriteOnce"], "storageClassName": "", "volumeName": "spare", "resources": {"requests": {"storage": "1Gi"}}}, "status": {"phase": "Bound", "capacity": {"storage": "1Gi"}}}),
+    );
+    session.create(
+        "/api/v1/persistentvolumes",
+        json!({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": "spare"}, "spec": {"capacity": {"storage": "1Gi"}, "persistentVolumeReclaimPolicy": "Delete", "storageClassName": "", "claimRef": {"kind": "PersistentVolumeClaim", "namespace": "homer", "name": "spare", "uid": pvc["metadata"]["uid"]}}, "status": {"phase": "Bound"}}),
     );
 }
 

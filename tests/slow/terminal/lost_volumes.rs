@@ -257,23 +257,6 @@ fn a_snapshot_is_swapped_in_under_self_heal_and_the_displaced_volume_is_never_ch
         &["already has its data", &damaged],
     );
     session.delete(&path(pvc));
-    // The command lists PVs and PVCs at different moments, so the deletion has to settle first.
-    session.until(
-        "the PV is Released or in use",
-        &format!("{PVS}/{restored}"),
-        |pv| {
-            let pods = session.get("/api/v1/namespaces/media/pods").unwrap();
-            let is_held = pods["items"].as_array().unwrap().iter().any(|pod| {
-                pod["metadata"]["name"]
-                    .as_str()
-                    .unwrap()
-                    .starts_with("sonarr-")
-                    && pod["metadata"]["deletionTimestamp"].is_null()
-                    && pod["spec"]["nodeName"].is_string()
-            });
-            is_held || pv.unwrap()["status"]["phase"] == "Released"
-        },
-    );
     session.expect(
         &format!("volumes rebind {pvc}"),
         true,

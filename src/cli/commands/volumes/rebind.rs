@@ -13,7 +13,10 @@ use crate::{
     domain::{Key, Kind, ObjectRef, Volume},
     insight::volumes::{
         keeping::former_temporary_use,
-        released::{REBOUND, describe_release, former_pvc, is_displaced, released_volumes},
+        released::{
+            REBOUND, awaiting_release, describe_release, former_pvc, is_displaced,
+            just_deleted_pvc, released_volumes,
+        },
     },
     redbutton::{
         keep::SavedVolume,
@@ -81,11 +84,13 @@ fn only_volume_of(
     let inventory = &snapshot.inventory;
     let released = released_volumes(inventory).into_iter().cloned();
     let all = released.chain(deleted_volumes(inventory, saved));
-    let (own, mut others): (Vec<_>, Vec<_>) = all.partition(|pv| former_pvc(pv) == Some(key));
+    let (mut own, mut others): (Vec<_>, Vec<_>) = all.partition(|pv| former_pvc(pv) == Some(key));
+    own.extend(awaiting_release(inventory, key).into_iter().cloned());
     let (displaced, mut candidates): (Vec<_>, Vec<_>) =
         own.into_iter().partition(|pv| is_displaced(pv));
     let pvc = inventory.claims.get(key);
     let present = pvc.and_then(|pvc| inventory.volumes.find("", &pvc.volume));
+    let present = present.filter(|pv| just_deleted_pvc(inventory, pv).is_none());
     let is_leaving = pvc.is_some_and(|pvc| gives_up_volume(inventory, pvc, to.unwrap_or(key)));
     candidates.extend(
         present

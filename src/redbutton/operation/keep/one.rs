@@ -96,7 +96,10 @@ struct Retain(Shown);
 
 impl Procedure for Retain {
     fn check<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<(), DryRun>> {
-        Box::pin(async move { Ok(keep_volume(session, &self.0.check(session).await?).await?) })
+        Box::pin(async move {
+            keep_volume(session, &self.0.check(session).await?).await?;
+            Ok(())
+        })
     }
 
     fn run<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<String, WaitResult>> {
@@ -104,8 +107,8 @@ impl Procedure for Retain {
             let pv = self.0.check(session).await.map_err(not_sent)?;
             let name = &self.0.target.object.key.name;
             match keep_volume(session, &pv).await {
-                Ok(()) if pv["status"]["phase"] == "Bound" => Ok(format!("PV {name} is kept")),
-                Ok(()) => Err(WaitResult::Unknown(format!(
+                Ok(kept) if kept["status"]["phase"] == "Bound" => Ok(format!("PV {name} is kept")),
+                Ok(_) => Err(WaitResult::Unknown(format!(
                     "PV {name} has Retain now, but its PVC was already gone: its data may be deleted"
                 ))),
                 Err(KeepError::Patch { source, .. }) => {

@@ -7,7 +7,7 @@ use crate::{
     domain::{Key, Time, Volume},
     insight::volumes::{
         keeping::temporary_use,
-        released::{is_displaced, is_reserved, predecessors, replacement},
+        released::{awaiting_release, is_displaced, is_reserved, predecessors, replacement},
         terminating::mounted_with,
     },
     inventory::Inventory,
@@ -57,7 +57,7 @@ fn lost_volumes<'a>(inventory: &'a Inventory, key: &Key) -> Vec<&'a Arc<Volume>>
         return vec![reserved];
     }
     match inventory.claims.get(key) {
-        Some(pvc) if temporary_use(pvc).is_some() => former.clear(),
+        Some(pvc) if temporary_use(pvc).is_some() => return Vec::new(),
         Some(pvc) if pvc.meta.deleting.is_some() => {
             return Vec::from_iter(inventory.volumes.find("", &pvc.volume));
         }
@@ -66,6 +66,8 @@ fn lost_volumes<'a>(inventory: &'a Inventory, key: &Key) -> Vec<&'a Arc<Volume>>
         }
         _ => {}
     }
+    let unreleased = awaiting_release(inventory, key).into_iter();
+    former.extend(unreleased.filter(|pv| !is_displaced(pv)));
     former
 }
 
@@ -76,7 +78,7 @@ fn belongs_with(inventory: &Inventory, first: &Rebind, pv: &Volume, key: &Key) -
             .is_some_and(|(one, other)| one.duration_since(other).as_secs().abs() <= TOGETHER)
     };
     let created = |key: &Key| inventory.claims.get(key)?.meta.created.time();
-    let were_lost_together = first.volume.phase != "Bound"
+    let were_lost_together = (first.volume.phase != "Bound" || first.awaits_release)
         && !is_displaced(&first.volume)
         && (are_close(first.volume.phase_since, pv.phase_since)
             || are_close(created(&first.to.pvc), created(key)));

@@ -29,7 +29,7 @@ use crate::{
     insight::volumes::{
         backup::restores::RESTORE_LABEL,
         keeping::bound_pvc,
-        released::{REBOUND, RESTORED_FROM, former_pvc, vm_of},
+        released::{REBOUND, RESTORED_FROM, former_pvc, just_deleted_pvc, vm_of},
     },
     inventory::Inventory,
     redbutton::{
@@ -72,6 +72,8 @@ struct Rebind {
     saved: Option<Value>,
     /// The PVC of another name that still has the volume.
     holder: Option<Occupant>,
+    /// Whether the volume is still Bound to a PVC that is gone.
+    awaits_release: bool,
     to: Destination,
 }
 
@@ -164,7 +166,10 @@ fn rebind(inputs: &Inputs<'_>, object: &ObjectRef, to: Option<&Key>) -> Result<R
         volume.meta.deleting.is_none()
             && gives_up_volume(inventory, pvc, to.unwrap_or(&pvc.meta.key))
     });
-    let former = former_pvc(&volume).or(leaving.map(|pvc| &pvc.meta.key));
+    let just_deleted = just_deleted_pvc(inventory, &volume);
+    let former = former_pvc(&volume)
+        .or(just_deleted)
+        .or(leaving.map(|pvc| &pvc.meta.key));
     let to = to.unwrap_or(former.ok_or_else(|| why_not_released(&volume))?);
     let holder = leaving.filter(|pvc| pvc.meta.key != *to);
     let holder = holder.map(|pvc| Occupant::of(inventory, pvc)).transpose()?;
@@ -173,6 +178,7 @@ fn rebind(inputs: &Inputs<'_>, object: &ObjectRef, to: Option<&Key>) -> Result<R
     }
     let to = Destination::plan(inputs, to, Some(&volume))?;
     Ok(Rebind {
+        awaits_release: just_deleted.is_some(),
         volume,
         saved,
         holder,
@@ -180,8 +186,8 @@ fn rebind(inputs: &Inputs<'_>, object: &ObjectRef, to: Option<&Key>) -> Result<R
     })
 }
 
-/// Whether a bound PVC may lose its volume to a PVC with the name `to`: it is Terminating, or it is a
-/// restored copy that nothing has taken over.
+/// Whether a bound PVC may lose its volume to a PVC with the name `to`: it or its namespace is
+/// Terminating, or it is a restored copy that nothing has taken over.
 pub(crate) fn gives_up_volume(inventory: &Inventory, pvc: &Claim, to: &Key) -> bool {
     let meta = &pvc.meta;
     let is_copy = meta.annotations.has(RESTORED_FROM) || meta.labels.has(RESTORE_LABEL);
@@ -191,7 +197,10 @@ pub(crate) fn gives_up_volume(inventory: &Inventory, pvc: &Claim, to: &Key) -> b
         || !inventory
             .apps_managing(Kind::Claim.as_str(), meta)
             .is_empty();
-    meta.deleting.is_some() || (is_copy && meta.key != *to && !is_taken_over)
+    let namespace = inventory.namespaces.find("", meta.namespace());
+    meta.deleting.is_some()
+        || namespace.is_some_and(|namespace| namespace.meta.deleting.is_some())
+        || (is_copy && meta.key != *to && !is_taken_over)
 }
 
 /// Returns a PV, with its saved manifest if the object was deleted.

@@ -102,14 +102,10 @@ impl Procedure for Rebinds {
     fn check<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<(), DryRun>> {
         Box::pin(async move {
             for rebind in &self.0 {
-                let (live, trail) = (rebind.read_first(session).await?, &mut Trail::default());
-                live.prepare(session, trail).await?;
-                live.reserve(session, trail).await?;
-                let occupants = Vec::from_iter(rebind.holder.iter().chain(live.replaced));
-                remove(session, &occupants, trail).await?;
-                if live.namespace == NamespaceState::Exists && live.pvc.is_none() {
-                    live.create_pvc(session).await?;
-                }
+                rebind
+                    .check(session)
+                    .await
+                    .inspect_err(|halt| halt.report_to(session))?;
             }
             Ok(())
         })
@@ -118,7 +114,16 @@ impl Procedure for Rebinds {
     fn run<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<String, WaitResult>> {
         Box::pin(async move {
             let mut trail = Trail::default();
-            match execute(session, &self.0, &mut trail).await {
+            let result = execute(session, &self.0, &mut trail).await;
+            match &result {
+                // the trail would say that no volume was deleted
+                Err(halt @ Halt::ReleasedUnkept(_)) => {
+                    return Err(WaitResult::Failed(halt.to_string()));
+                }
+                Err(halt) => halt.report_to(session),
+                Ok(_) => {}
+            }
+            match result.map_err(WaitResult::from) {
                 Ok(state) => Ok(state),
                 Err(WaitResult::Failed(reason) | WaitResult::Unknown(reason))
                     if trail.has_sent_nothing() =>
@@ -168,15 +173,16 @@ pub(in crate::redbutton::operation) async fn swap_in(
             volume,
             saved: None,
             holder,
+            awaits_release: false,
             to: to.clone(),
         });
     }
     let mut trail = Trail::default();
     execute(session, &rebinds, &mut trail)
         .await
-        .map_err(|result| {
+        .map_err(|halt| {
             trail.explain(
-                result,
+                halt.into(),
                 "the copy waits for its rebind",
                 &dialog::command(&rebinds),
             )
@@ -203,12 +209,15 @@ async fn execute(
     session: &Session<'_>,
     rebinds: &[Rebind],
     trail: &mut Trail,
-) -> Result<String, WaitResult> {
+) -> Result<String, Halt> {
     for rebind in rebinds {
-        let live = rebind.read_first(session).await?;
+        let live = rebind.read(session).await?;
         if phase(&live.pv) == "Bound" {
             let state = format!("PV {} is kept", rebind.pv());
-            trail.step(state, keep_volume(session, &live.pv)).await?;
+            let kept = trail.step(state, keep_volume(session, &live.pv)).await?;
+            if phase(&kept) != "Bound" && !decode_pv(&live.pv).is_some_and(|pv| is_kept(&pv)) {
+                return Err(Halt::ReleasedUnkept(rebind.pv().into()));
+            }
         }
     }
     let holders = Vec::from_iter(rebinds.iter().flat_map(|it| &it.holder));
@@ -286,15 +295,8 @@ impl Live<'_> {
             let reserved = manifest::reserved_pv(&self.pv, key, waiting);
             trail.step(state, session.create(VOLUMES, reserved)).await?;
         } else {
-            let metadata = json!({
-                "uid": uid(&self.pv),
-                "resourceVersion": self.pv["metadata"]["resourceVersion"],
-                "annotations": {REBOUND: key.to_string(), DISPLACED: null},
-            });
-            let patch = json!({"metadata": metadata, "spec": manifest::reservation(key, waiting)});
-            trail
-                .step(state, session.patch(&volume_path(pv), patch))
-                .await?;
+            let patch = || self.rebind.patch_reservation(session, waiting);
+            trail.step(state, session.repeat_on_conflict(patch)).await?;
         }
         Ok(())
     }
@@ -306,7 +308,7 @@ impl Live<'_> {
     }
 
     /// Creates the PVC once its name is free, and waits until it has the volume.
-    async fn bind(&self, session: &Session<'_>, trail: &mut Trail) -> Result<String, WaitResult> {
+    async fn bind(&self, session: &Session<'_>, trail: &mut Trail) -> Result<String, Halt> {
         let (rebind, title) = (self.rebind, format!("PVC {}", self.rebind.to.pvc));
         if let Some(replaced) = self.replaced {
             replaced.wait_until_gone(session).await?;
@@ -321,7 +323,7 @@ impl Live<'_> {
         }
         if self.replaced.is_some() || self.pvc.is_none() {
             trail
-                .step(format!("{title} was created"), self.create_pvc(session))
+                .step(format!("{title} exists again"), self.create_pvc(session))
                 .await?;
         }
         if rebind.to.has_data_volume {
@@ -329,7 +331,12 @@ impl Live<'_> {
             rebind.read(session).await?.reserve(session, trail).await?;
         }
         let read = || rebind.binding(session);
-        let mut bound = session.wait_for(&title, BINDING_TIMEOUT, read).await?;
+        let mut bound = match session.wait_for(&title, BINDING_TIMEOUT, read).await {
+            Err(WaitResult::Failed(_)) if rebind.has_other_volume(session).await? => {
+                return Err(Halt::Changed(format!("the volume of {title}")));
+            }
+            result => result?,
+        };
         // The records of the volume still name its former PVC.
         if !rebind.is_to_former_pvc()
             && let Ok(Some(pv)) = session.get(&rebind.pv_path()).await
@@ -357,15 +364,58 @@ impl Rebind {
         path(Kind::Claim, &self.to.pvc)
     }
 
+    async fn check(&self, session: &Session<'_>) -> Result<(), Halt> {
+        let live = self.read(session).await?;
+        let trail = &mut Trail::default();
+        live.prepare(session, trail).await?;
+        live.reserve(session, trail).await?;
+        let occupants = Vec::from_iter(self.holder.iter().chain(live.replaced));
+        remove(session, &occupants, trail).await?;
+        if live.namespace == NamespaceState::Exists && live.pvc.is_none() {
+            live.create_pvc(session).await?;
+        }
+        Ok(())
+    }
+
+    /// Reads the PV, or returns its saved manifest.
+    async fn read_pv(&self, session: &Session<'_>) -> Result<Value, Halt> {
+        match (session.get(&self.pv_path()).await?, &self.saved) {
+            (None, Some(saved)) => Ok(saved.clone()),
+            (Some(pv), None) if self.is_as_shown(&pv) => Ok(pv),
+            (None, None) => Err(Halt::Gone(self.pv().into())),
+            _ => Err(Halt::Changed(format!("PV {}", self.pv()))),
+        }
+    }
+
+    /// Reserves the PV for the name of the PVC, or for the PVC with the UID `waiting`.
+    async fn patch_reservation(
+        &self,
+        session: &Session<'_>,
+        waiting: Option<&str>,
+    ) -> Result<Value, Halt> {
+        let pv = self.read_pv(session).await?;
+        let key = &self.to.pvc;
+        let metadata = json!({
+            "uid": uid(&pv),
+            "resourceVersion": pv["metadata"]["resourceVersion"],
+            "annotations": {REBOUND: key.to_string(), DISPLACED: null},
+        });
+        let patch = json!({"metadata": metadata, "spec": manifest::reservation(key, waiting)});
+        Ok(session.patch(&self.pv_path(), patch).await?)
+    }
+
     /// Reads the objects, and refuses them if the rebind would do more than was shown.
     async fn read(&self, session: &Session<'_>) -> Result<Live<'_>, Halt> {
         let (to, key) = (&self.to, &self.to.pvc);
-        let pv = match (session.get(&self.pv_path()).await?, &self.saved) {
-            (None, Some(saved)) => saved.clone(),
-            (Some(pv), None) if self.is_as_shown(&pv) => pv,
-            (None, None) => return Err(Halt::Gone(self.pv().into())),
-            _ => return Err(Halt::Changed(format!("PV {}", self.pv()))),
-        };
+        let pv = self.read_pv(session).await?;
+        // A PVC that is newer than the list of PVCs only seems to be gone.
+        if self.awaits_release
+            && let Some((former, former_uid)) = &self.volume.claim
+            && let Some(pvc) = session.get(&path(Kind::Claim, former)).await?
+            && former_uid == uid(&pvc)
+        {
+            return Err(Halt::Changed(format!("PVC {former}")));
+        }
         let namespace = match session.get(&self.namespace_path()).await? {
             Some(found) if is_deleted(&found) => NamespaceState::Terminating,
             Some(_) => NamespaceState::Exists,
@@ -409,17 +459,6 @@ impl Rebind {
         })
     }
 
-    /// Like [`Self::read`], before the first write. Only a bound PV may have changed by then, because the
-    /// gate keeps it.
-    async fn read_first(&self, session: &Session<'_>) -> Result<Live<'_>, Halt> {
-        let (live, shown) = (self.read(session).await?, &self.volume);
-        let version = text_at(&live.pv, "/metadata/resourceVersion");
-        match shown.phase == "Bound" || shown.meta.resource_version == version {
-            true => Ok(live),
-            false => Err(Halt::Changed(format!("PV {}", self.pv()))),
-        }
-    }
-
     /// Its version is not compared, because keeping and releasing it are part of the rebind.
     fn is_as_shown(&self, pv: &Value) -> bool {
         decode_pv(pv).is_some_and(|pv| {
@@ -450,8 +489,13 @@ impl Rebind {
     ) -> Result<(), WaitResult> {
         let read = || async {
             let pv = session.get(&self.pv_path()).await?;
+            let is_reserved = pv
+                .as_ref()
+                .is_some_and(|pv| text_at(pv, "/spec/claimRef/uid").is_empty());
             Ok(match pv.as_ref().map(phase) {
                 None => Progress::Failed("was deleted".into()),
+                // that phase is from before the reservation
+                Some("Bound") if is_reserved => Progress::Running("is still Bound".into()),
                 Some(phase) if wanted.contains(&phase) => Progress::Done(format!("is {phase}")),
                 Some(phase) => Progress::Running(format!("is still {phase}")),
             })
@@ -481,6 +525,12 @@ impl Rebind {
             Some(found) if is_deleted(&found) => Progress::Running("is still Terminating".into()),
             _ => Progress::Done("is gone".into()),
         })
+    }
+
+    /// Whether the PVC was made again and got a new volume, before the reservation took effect.
+    async fn has_other_volume(&self, session: &Session<'_>) -> Result<bool, RequestError> {
+        let pvc = session.get(&self.pvc_path()).await?;
+        Ok(pvc.is_some_and(|pvc| !["", self.pv()].contains(&volume_name(&pvc))))
     }
 
     async fn binding(&self, session: &Session<'_>) -> Result<Progress, RequestError> {

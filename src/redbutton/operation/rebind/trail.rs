@@ -1,8 +1,8 @@
 //! Says how far a rebind got, and why it stopped.
 
 use crate::redbutton::{
-    DryRun,
-    exec::kube::session::RequestError,
+    DryRun, Outcome,
+    exec::kube::session::{Conflict, RequestError, Session},
     keep::KeepError,
     model::outcome::{WaitResult, with_sentence, with_state},
 };
@@ -16,16 +16,38 @@ pub(super) enum Halt {
     Changed(String),
     #[error("PV {0} does not exist")]
     Gone(String),
+    #[error("PV {0} was released before it was kept, so its provisioner may be deleting its data")]
+    ReleasedUnkept(String),
+    /// A wait did not reach its goal.
+    #[error("{}", Outcome::from(.0.clone()).describe())]
+    Wait(WaitResult),
     #[error(transparent)]
     Request(#[from] RequestError),
     #[error(transparent)]
     Keep(#[from] KeepError),
 }
 
+impl Halt {
+    /// Asks for a new plan if the deletion of a PVC, or its return, has overtaken this one.
+    pub(super) fn report_to(&self, session: &Session<'_>) {
+        if let Self::Changed(what) = self {
+            session.report_conflict(Conflict::Plan(format!("{what} has changed")));
+        }
+    }
+}
+
+impl From<WaitResult> for Halt {
+    fn from(result: WaitResult) -> Self {
+        Self::Wait(result)
+    }
+}
+
 impl From<Halt> for DryRun {
     fn from(halt: Halt) -> Self {
         match halt {
-            Halt::Changed(_) | Halt::Gone(_) => Self::Refused(halt.to_string()),
+            Halt::Changed(_) | Halt::Gone(_) | Halt::ReleasedUnkept(_) | Halt::Wait(_) => {
+                Self::Refused(halt.to_string())
+            }
             Halt::Request(err) => err.into(),
             Halt::Keep(err) => err.into(),
         }
@@ -35,7 +57,10 @@ impl From<Halt> for DryRun {
 impl From<Halt> for WaitResult {
     fn from(halt: Halt) -> Self {
         match halt {
-            Halt::Changed(_) | Halt::Gone(_) => Self::Failed(halt.to_string()),
+            Halt::Changed(_) | Halt::Gone(_) | Halt::ReleasedUnkept(_) => {
+                Self::Failed(halt.to_string())
+            }
+            Halt::Wait(result) => result,
             Halt::Request(err) => err.into(),
             Halt::Keep(err) => err.into(),
         }

@@ -89,7 +89,12 @@ impl OperationPlan {
                 Operation::Pod(_) | Operation::Workload(_) | Operation::Node(_)
             )
             || self.operation.deploys();
-        if deletes_more || self.may_stop_pods() {
+        // its PVC may have come back since, with pods of its own
+        let is_rebind = self.operation == Operation::REBIND_VOLUME;
+        if is_rebind {
+            kinds.push(Kind::Namespace.as_str());
+        }
+        if deletes_more || is_rebind || self.may_stop_pods() {
             kinds.extend(PODS_AND_VOLUMES.map(Kind::as_str));
             let mut pods = self
                 .stopped
