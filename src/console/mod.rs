@@ -115,7 +115,8 @@ pub(crate) async fn run(
     }
     let named = view.map(|view| view.name.as_str());
     let first_view = named.or(sections.console.first_view.as_deref());
-    let (app, writer) = views::restore(app, args, first_view, ctx, session.context());
+    let (mut app, writer) = views::restore(app, args, first_view, ctx, session.context());
+    app.enable_type_ahead();
     login::lend_terminal(ctx.logins(), ui.clone());
     let listener = requests::listen(ctx, &ui).await;
     let worker =

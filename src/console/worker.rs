@@ -452,7 +452,10 @@ impl Worker {
             Err(err) => {
                 // the error is not logged: it may quote the kubeconfig
                 tracing::warn!(from, to = context, "context switch failed");
-                self.ui.send(Event::Notice(err.to_string())).await.ok();
+                self.ui
+                    .send(Event::ContextNotSwitched(err.to_string()))
+                    .await
+                    .ok();
             }
         }
     }

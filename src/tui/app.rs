@@ -34,6 +34,7 @@ use super::{
     terminal::handover::Handover,
     theme::Theme,
     totals::{Totals, TotalsJob},
+    type_ahead::TypeAhead,
 };
 use crate::{
     domain::{CompactSort, ObjectRef, Profile, Text, Time},
@@ -90,6 +91,7 @@ pub struct App {
     pub(super) namespace_watch: NamespaceWatch,
     pub(super) pending_table: Option<PendingTable>,
     pub(super) input: Option<Input>,
+    pub(super) type_ahead: TypeAhead,
     /// Command-bar history, oldest first.
     pub(super) history: Vec<String>,
     /// The open picker, drawn over the screen.
@@ -219,6 +221,7 @@ impl App {
             namespace_watch: NamespaceWatch::default(),
             pending_table: None,
             input: None,
+            type_ahead: TypeAhead::default(),
             history: Vec::new(),
             picker: None,
             contexts: Vec::new(),

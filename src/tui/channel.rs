@@ -289,6 +289,8 @@ pub(crate) enum Event {
     /// The sources have restarted on another context. Of the earlier requests, only the outcomes of
     /// changes are still delivered.
     ContextSwitched(Box<ContextSwitch>),
+    /// The console stays on its context, with the reason.
+    ContextNotSwitched(String),
     /// The configured colour of the context.
     ContextColour(Color),
     /// A process needs the terminal.
@@ -402,6 +404,7 @@ impl Event {
             | Self::Rechecked(_)
             | Self::ToolFound(_)
             | Self::ContextSwitched(_)
+            | Self::ContextNotSwitched(_)
             | Self::ContextColour(_)
             | Self::Assistant(..)
             | Self::GitWays(..)

@@ -33,6 +33,7 @@ mod table;
 mod terminal;
 mod theme;
 mod totals;
+mod type_ahead;
 mod update;
 mod urls;
 mod user_commands;

@@ -136,6 +136,10 @@ pub(super) fn on_event(app: &mut App, event: Event) {
             app.notify(notice);
         }
         Event::ContextSwitched(next) => switch_context(app, *next),
+        Event::ContextNotSwitched(reason) => {
+            app.type_ahead.on_switch_failed();
+            app.notify(reason);
+        }
         Event::ContextColour(colour) => app.context_colour = Some(colour),
         Event::Handover(handover) => app.handover = Some(handover),
         Event::Assistant(id, reply) => assistant::update::on_reply(app, id, reply),
@@ -227,6 +231,7 @@ fn open_action_menu(app: &mut App) {
 /// delivered.
 fn switch_context(app: &mut App, next: ContextSwitch) {
     app.outbox.push(Job::AcknowledgeSwitch);
+    app.type_ahead.on_switched(app.now);
     app.inventory = Inventory::new();
     app.profile = next.profile;
     app.context_colour = None;

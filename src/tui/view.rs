@@ -93,6 +93,8 @@ fn draw(app: &mut App, frame: &mut Frame<'_>) {
         modal::backdrop::dim(frame, body, &app.theme);
     }
     footer::footer(frame, foot, app);
-    command_bar::draw(frame, foot, app);
+    if app.type_ahead.notice().is_none() {
+        command_bar::draw(frame, foot, app);
+    }
     picker::draw(frame, area, app);
 }

@@ -292,6 +292,11 @@ fn words() -> impl Iterator<Item = &'static str> {
     TableId::words().chain(COMMANDS).chain(kinds)
 }
 
+/// Whether a line with this first word runs a program.
+pub(crate) fn runs_program(app: &App, word: &str, rest: &str) -> bool {
+    word.starts_with('!') || (is_known_tool(word) && !is_table_line(app, word, rest))
+}
+
 /// Runs a command-bar line.
 pub(crate) fn command(app: &mut App, line: &str) {
     let (word, rest) = line.split_once(' ').unwrap_or((line, ""));
@@ -312,12 +317,7 @@ pub(crate) fn command(app: &mut App, line: &str) {
         ("ns" | "namespace", name) => picker::go_to_namespace(app, name),
         ("ctx" | "context", "") => picker::contexts(app),
         ("ctx" | "context", name) => picker::go_to_context(app, name.to_owned()),
-        (word, _)
-            if word.starts_with('!')
-                || (is_known_tool(word) && !is_table_line(app, word, rest)) =>
-        {
-            command::begin(app, line);
-        }
+        (word, _) if runs_program(app, word, rest) => command::begin(app, line),
         (word, _) => match aliases::command(word).filter(|_| !names::is_kind(app, word)) {
             Some(Command::Quit) => quit(app),
             Some(Command::Help) => help::open(app),

@@ -63,15 +63,18 @@ pub(crate) fn notice_height(app: &App, width: u16) -> u16 {
 }
 
 /// Returns the notice, unless it has expired.
-fn notice(app: &App) -> Option<&str> {
+fn notice(app: &App) -> Option<String> {
+    if let Some(waiting) = app.type_ahead.notice() {
+        return Some(waiting);
+    }
     let (text, at) = app.notice.as_ref()?;
-    (app.now.duration_since(*at).as_secs() < NOTICE_SECONDS).then_some(text)
+    (app.now.duration_since(*at).as_secs() < NOTICE_SECONDS).then(|| text.clone())
 }
 
 /// Returns the notice wrapped to `width`.
 fn notice_lines(app: &App, width: u16) -> Vec<Line<'static>> {
     let width = usize::from(width).saturating_sub(2);
-    let lines = notice(app).map(|text| wrap_within(&app.localize(&clean(text)), width, MAX_LINES));
+    let lines = notice(app).map(|text| wrap_within(&app.localize(&clean(&text)), width, MAX_LINES));
     let lines = lines.into_iter().flatten();
     lines
         .map(|line| Line::styled(format!(" {line}"), app.theme.warning()))

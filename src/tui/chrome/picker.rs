@@ -122,6 +122,7 @@ pub(crate) fn contexts(app: &mut App) {
 pub(crate) fn go_to_context(app: &mut App, name: String) {
     app.pending_table = None;
     app.notify(format!("switching to context {name}"));
+    app.type_ahead.on_switch_requested();
     app.outbox.push(Job::SwitchContext(name));
 }
 

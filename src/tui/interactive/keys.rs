@@ -8,7 +8,7 @@ use super::{
     target::{Containers, Target},
 };
 use crate::{
-    domain::{Freshness, GuestState, Kind, Object, ObjectRef, Text},
+    domain::{GuestState, Kind, Object, ObjectRef, Text},
     tui::{app::App, channel::Job, chrome::picker, keymap::action::Act, selection::current},
 };
 
@@ -30,19 +30,7 @@ pub(crate) fn open(app: &mut App, purpose: Purpose) {
     if let Some(reason) = app.glass.seal() {
         return app.notify(reason.to_string());
     }
-    let selected = current(app);
-    let target = selected
-        .as_ref()
-        .and_then(|object| Target::of(&app.inventory, object));
-    // The table of pods has its rows before their objects have arrived.
-    if let Some(pod) = selected.filter(|object| target.is_none() && &*object.kind == "Pod")
-        && matches!(
-            app.inventory.freshness(Kind::Pod),
-            Freshness::Waiting | Freshness::Loading(..)
-        )
-    {
-        return app.notify(format!("{} has not loaded yet", pod.short()));
-    }
+    let target = current(app).and_then(|object| Target::of(&app.inventory, &object));
     match (target, purpose) {
         (Some(Target::Containers(target)), _) => choose_container(app, purpose, target),
         (Some(Target::Node(node)), _) => find_tool(app, commands::debug_node(&node)),

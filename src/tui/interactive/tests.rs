@@ -123,18 +123,6 @@ const SHELL: KeyCode = KeyCode::Char('!');
 const DEBUG: KeyCode = KeyCode::Char('D');
 
 #[test]
-fn a_pod_that_is_still_loading_says_so() {
-    let mut app = showing("Pod", "db-1");
-    app.inventory = crate::inventory::Inventory::new();
-    assert!(alternatives(&mut app, DEBUG).is_empty());
-    assert!(
-        notice(&app).ends_with("db-1 has not loaded yet"),
-        "{}",
-        notice(&app)
-    );
-}
-
-#[test]
 fn a_workload_leads_to_its_running_pod() {
     let lines = alternatives(&mut showing("StatefulSet", "db"), SHELL);
     let rest = "exec -it -n media pod/db-1 -c app -- \

@@ -28,12 +28,14 @@ pub(crate) fn is_table_line(app: &App, name: &str, rest: &str) -> bool {
     TableId::named(name).is_some() || (has_only_flags && discovered_kind(app, name).is_some())
 }
 
+/// The context in the arguments of a table.
+pub(crate) fn named_context(rest: &str) -> Option<String> {
+    Arguments::parse(rest).ok()?.context
+}
+
 /// Opens the table with this name. `rest` holds flags, a namespace, labels, a filter or a context.
 pub(crate) fn open(app: &mut App, name: &str, rest: &str) {
-    let context = Arguments::parse(rest)
-        .ok()
-        .and_then(|parsed| parsed.context);
-    match context.filter(|context| **context != *app.inventory.identity.context) {
+    match named_context(rest).filter(|context| **context != *app.inventory.identity.context) {
         Some(context) => {
             go_to_context(app, context.clone());
             app.pending_table = Some(PendingTable {

@@ -91,7 +91,7 @@ impl Filter {
     }
 
     /// Whether a word had no literal match, so that the rows are those with a similar name.
-    pub(super) const fn is_fuzzy(&self) -> bool {
+    pub(in crate::tui) const fn is_fuzzy(&self) -> bool {
         !self.fuzzy.is_empty()
     }
 

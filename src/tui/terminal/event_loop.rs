@@ -32,6 +32,7 @@ use crate::{
         modal::state::Modal,
         queue::Link,
         theme::Theme,
+        type_ahead,
         update::apply,
         view::masked_view,
     },
@@ -119,6 +120,13 @@ pub(crate) async fn run_linked(
             announcer.update(&mut app);
             (dirty, at_once) = (false, false);
         }
+        if let Some(event) = type_ahead::release(&mut app) {
+            (pressed, dirty, at_once) = (Instant::now(), true, true);
+            if handle(&mut app, &link, event).is_break() {
+                return Ok(None);
+            }
+            continue;
+        }
         let quiet_after = app.modal.as_mut().and_then(Modal::quiet_after);
         let event = tokio::select! {
             biased;
@@ -160,12 +168,22 @@ pub(crate) async fn run_linked(
         let Some(event) = event else { continue };
         let is_idle_tick = matches!(event, Event::Tick(_)) && pressed.elapsed() > IDLE_AFTER;
         dirty |= !is_idle_tick || app.counts_down() || pace.drawn.elapsed() >= IDLE_FRAME;
-        apply(&mut app, event);
-        if app.outbox.iter().any(|job| matches!(job, Job::Quit)) {
+        if let Some(event) = type_ahead::admit(&mut app, event)
+            && handle(&mut app, &link, event).is_break()
+        {
             return Ok(None);
         }
-        dispatch::send(&mut app, &link);
     }
+}
+
+/// Applies an event and sends its jobs. Breaks if the user has quit.
+fn handle(app: &mut App, link: &Link, event: Event) -> ControlFlow<()> {
+    apply(app, event);
+    if app.outbox.iter().any(|job| matches!(job, Job::Quit)) {
+        return ControlFlow::Break(());
+    }
+    dispatch::send(app, link);
+    ControlFlow::Continue(())
 }
 
 /// Schedules frames and the jobs for the totals.

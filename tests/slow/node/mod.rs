@@ -163,11 +163,6 @@ impl Namespace<'_> {
     /// Opens the console on one row of a table.
     fn console(&self, table: &str, row: &str) -> Screen {
         let mut screen = self.node.console(&["-n", &self.name]);
-        // A row can show before its pod has been read, and a key on it then only gives a notice.
-        screen.wait_until("the first scan", |text| {
-            text.lines()
-                .any(|line| line.contains("Incidents · ") && line.contains(" since "))
-        });
         screen.row(table, row);
         screen
     }

@@ -274,8 +274,7 @@ fn closing_the_terminal_ends_the_program() {
             parser.process(&buffer[..count]);
         }
     };
-    // A command is bound to the context, which the first frame does not know yet.
-    wait_for("lab-admin");
+    wait_for("Incidents");
     std::io::Write::write_all(&mut writer, b":oc get pods -w\r").unwrap();
     wait_for("watching pods");
     // Like closing the window: nothing keeps the terminal open.
