@@ -76,7 +76,7 @@ print_failures() {
     while read -r name result _; do
         [ "$result" = FAILED ] || continue
         printf '\nThe failures of %s:\n' "$name"
-        { grep -A3 ' panicked at ' "$LOGS/$name.log" || tail -n 20 "$LOGS/$name.log"; } | cut -c1-400
+        { grep -A3 -e ' panicked at ' -e '^HUNG' "$LOGS/$name.log" || tail -n 20 "$LOGS/$name.log"; } | cut -c1-400
     done <"$RESULTS"
 }
 

@@ -13,6 +13,7 @@ mod ask;
 mod check;
 mod evidence;
 mod fix;
+mod hangs;
 mod lab;
 mod mcp;
 mod new;

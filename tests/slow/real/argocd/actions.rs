@@ -38,17 +38,27 @@ const RECREATE: Action = Action::Sync(SyncOptions {
 });
 
 #[tokio::test(flavor = "multi_thread")]
-async fn actions_through_the_api() {
-    all_actions(AppVia::Api).await;
+async fn new_commits_through_the_api() {
+    new_commits(AppVia::Api).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn actions_through_kubernetes() {
-    all_actions(AppVia::Kubernetes).await;
+async fn new_commits_through_kubernetes() {
+    new_commits(AppVia::Kubernetes).await;
 }
 
-/// One Argo CD serves all cases, each with an application of its own.
-async fn all_actions(via: AppVia) {
+#[tokio::test(flavor = "multi_thread")]
+async fn operations_through_the_api() {
+    operations(AppVia::Api).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn operations_through_kubernetes() {
+    operations(AppVia::Kubernetes).await;
+}
+
+/// One Argo CD serves several cases, each with an application of its own.
+async fn new_commits(via: AppVia) {
     let Some(argo) = ArgoCd::start().await else {
         return;
     };
@@ -72,6 +82,16 @@ async fn all_actions(via: AppVia) {
         ))
         .await,
         passes(auto_sync_is_not_turned_on_after_a_new_commit(user)).await,
+    ];
+    assert!(!results.contains(&false), "{results:?}");
+}
+
+async fn operations(via: AppVia) {
+    let Some(argo) = ArgoCd::start().await else {
+        return;
+    };
+    let user = &mut User::new(&argo, via).await;
+    let results = [
         passes(cancelling_keeps_a_failed_operation(user)).await,
         passes(cancelling_starts_no_auto_sync(user)).await,
         passes(a_sync_that_loses_a_race_says_so(user)).await,
