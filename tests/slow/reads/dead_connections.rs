@@ -73,6 +73,7 @@ fn each_source_opens_new_connections_when_the_old_ones_go_silent() {
 }
 
 #[test]
+#[ignore = "waits through a suspend and a time-out; `.ci/run soak` runs it"]
 fn each_source_opens_new_connections_after_a_suspend() {
     let log = recover_from(|screen, relays| {
         let id = Pid::from_raw(screen.child.process_id().unwrap().cast_signed()).unwrap();

@@ -15,6 +15,7 @@ use super::{
     proxy::{Fault, Proxied, Source},
     run,
 };
+use crate::support::soak;
 
 /// Number of runs at once, besides those that spend their time in the delay.
 const WORKERS: usize = 4;
@@ -305,11 +306,10 @@ fn jobs(fault: Fault) -> Vec<Job> {
         };
         jobs.push(Job::Command(Scenario(fault, sources), *row, true));
     }
-    jobs
+    soak::sample(&mut fastrand::Rng::with_seed(1), jobs, 5)
 }
 
 #[test]
-#[ignore = "starts 30 programs at once; `.ci/run matrix` runs it"]
 fn no_answer_takes_what_was_not_read_for_absent_or_healthy() {
     let rows = COMMANDS.map(|row| row.0.to_owned());
     assert_eq!(

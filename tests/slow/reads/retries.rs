@@ -10,7 +10,7 @@ use super::{
     proxy::{Proxied, Source},
     waiting::open,
 };
-use crate::support::wait;
+use crate::support::{soak, wait};
 
 /// No path gets more requests than this, plus one for each second.
 const BURST: u64 = 20;
@@ -54,7 +54,6 @@ fn a_health_check_that_begins_to_fail_causes_few_requests() {
 }
 
 #[test]
-#[ignore = "opens a console for each endpoint; `.ci/run matrix` runs it"]
 fn each_failing_endpoint_causes_few_requests() {
     let (runtime, lab) = (Runtime::new().unwrap(), HealthyLab::start());
     let proxies = || Proxied::new(&runtime, &lab, None, &Source::ALL);
@@ -69,6 +68,7 @@ fn each_failing_endpoint_causes_few_requests() {
         .collect();
     let paths: Vec<String> = by_endpoint.into_values().collect();
     assert!(paths.len() > 60, "{paths:?}");
+    let paths = soak::sample(&mut fastrand::Rng::with_seed(1), paths, 6);
     println!("{} endpoints", paths.len());
     std::thread::scope(|threads| {
         for share in paths.chunks(paths.len().div_ceil(6)) {

@@ -9,6 +9,7 @@ use crate::{
     real::random_cluster::{NAMESPACES, RandomCluster, shared_objects},
     real::redbutton,
     real::report,
+    support::soak,
 };
 
 const JSON: &str = "application/json";
@@ -50,7 +51,8 @@ async fn scheduler_places_every_pod_when_the_node_loss_forecast_fits() {
     let Some(assets) = assets(&["kube-scheduler"]) else {
         return;
     };
-    let seeds: u64 = std::env::var("REDBUTTON_SEEDS").map_or(40, |count| count.parse().unwrap());
+    let seeds: u64 =
+        std::env::var("REDBUTTON_SEEDS").map_or(soak::size(10, 40), |count| count.parse().unwrap());
     let cluster = Cluster::start(&assets).await.with_scheduler().await;
     for (path, object) in shared_objects() {
         cluster.create(&path, object).await;

@@ -19,4 +19,5 @@ pub mod relay;
 pub mod requests;
 pub mod secret_sources;
 pub mod shared_lab;
+pub mod soak;
 pub mod wait;

@@ -201,7 +201,7 @@ fn closed_glass_asks_for_a_reason_and_open_glass_can_be_extended_or_closed() {
 }
 
 #[test]
-#[ignore = "the glass stays open for at least a minute; `.ci/run matrix` runs it"]
+#[ignore = "the glass stays open for at least a minute; `.ci/run soak` runs it"]
 fn glass_expiring_during_the_dialog_blocks_the_change() {
     let mut session = Session::open("minutes = 1\n[tiers]\n\"workload.restart\" = \"destroy\"");
     session.screen.break_glass("not for long");

@@ -15,6 +15,7 @@ use super::{
 use crate::{
     common::pty::DELETE,
     node::{eventually, with_whole_node},
+    support::soak,
 };
 
 /// A step whose PVC has been deleted.
@@ -26,17 +27,11 @@ struct Lost<'a> {
     replacement: Option<Written>,
 }
 
-/// Like the property tests, it is repeatable. Set `REDBUTTON_SEED` to try another sequence.
-const SEED: u64 = 28426;
-
 /// It has the node to itself, because all volumes are kept.
 #[test]
 fn every_deleted_pvc_comes_back_with_the_same_bytes() {
     with_whole_node(|node| {
-        let seed = std::env::var("REDBUTTON_SEED");
-        let seed = seed.map_or(SEED, |seed| seed.parse().unwrap());
-        println!("REDBUTTON_SEED={seed}");
-        let steps = sequence::random(&mut Rng::with_seed(seed));
+        let steps = sequence::random(&mut Rng::with_seed(soak::seed(28426)));
         let stage = &Stage::new(node);
         assert_volumes_are_really_deleted(stage);
         User(stage).shell(&["volumes", "keep"]);

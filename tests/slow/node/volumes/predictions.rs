@@ -8,6 +8,7 @@ use super::stage::{Stage, workload};
 use crate::{
     common::pty::binary,
     node::{eventually, with_node},
+    support::soak,
 };
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -176,12 +177,9 @@ fn is_ready(pod: &Value) -> bool {
     pod["status"]["containerStatuses"][0]["ready"] == true
 }
 
-/// Set `REDBUTTON_SEED` to repeat a run.
 #[test]
 fn each_predicted_result_is_what_then_happens() {
-    let seed = std::env::var("REDBUTTON_SEED")
-        .map_or_else(|_| fastrand::u64(..), |it| it.parse().unwrap());
-    println!("REDBUTTON_SEED={seed}");
+    let seed = soak::seed(1);
     let mut rng = Rng::with_seed(seed);
     with_node(|node| {
         let stage = &Stage::new(node);
@@ -212,6 +210,7 @@ fn each_predicted_result_is_what_then_happens() {
                     .map(|is_restart| (*rng.choice(possible).unwrap(), missing, is_restart)),
             );
         }
+        let drawn = soak::sample(&mut rng, drawn, 5);
         let case = |(number, (owner, missing, is_restart))| Case {
             namespace: format!("{}-{number:02}", stage.name),
             owner,

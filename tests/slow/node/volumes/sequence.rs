@@ -1,6 +1,8 @@
-//! Seeded random sequences of steps. Each sequence has every way to lose a PVC, and every aftermath.
+//! Seeded random sequences of steps. Each has both aftermaths, and a long one has every way to lose a PVC.
 
 use fastrand::Rng;
+
+use crate::support::soak;
 
 /// A way to delete a PVC through the program.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -95,6 +97,7 @@ pub fn random(rng: &mut Rng) -> Vec<Step> {
         step.is_replaced |= step.loss == under_a_pod;
         step.is_replaced &= Some(step.loss) != without_namespace;
     }
+    let mut steps = soak::sample(rng, steps, 3);
     let freed = rng.choice([Loss::Alias, Loss::Push, Loss::Script]).unwrap();
     steps.push(Step {
         aftermath: Aftermath::Free,

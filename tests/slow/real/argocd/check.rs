@@ -10,6 +10,7 @@ use crate::{
     check::shop::{KUSTOMIZATION, WEB, WEB_FILE},
     common::{run::Run, system::search_path},
     real::cluster::until,
+    support::soak,
 };
 
 /// A file, a text in it, and what replaces that text. `NN` stands for the number of the round.
@@ -106,8 +107,9 @@ async fn argo_cd_agrees_with_the_hook_on_seeded_commits() {
         .code,
         0
     );
-    let (mut edits, mut counts) = (EDITS, [0; 3]);
-    fastrand::Rng::with_seed(74).shuffle(&mut edits);
+    // Some edits depend on earlier ones, so their order is fixed.
+    let edits = soak::sample(&mut fastrand::Rng::with_seed(74), EDITS, 7);
+    let mut counts = [0; 3];
     for (round, (file, old, new)) in edits.into_iter().enumerate() {
         let path = app.checkout().join(file);
         let times = if old == "---" { 1 } else { 2 };
@@ -160,5 +162,9 @@ async fn argo_cd_agrees_with_the_hook_on_seeded_commits() {
             .await
             .ok();
     }
-    assert_eq!(counts, [8, 2, 9], "passed, warned and stopped");
+    assert_eq!(
+        counts,
+        soak::size([3, 0, 4], [8, 2, 9]),
+        "passed, warned and stopped"
+    );
 }

@@ -159,7 +159,7 @@ async fn a_link_with_three_seconds_of_delay_is_slow_and_not_down() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-#[ignore = "waits for the default time-out; `.ci/run matrix` runs it"]
+#[ignore = "waits for the default time-out; `.ci/run soak` runs it"]
 async fn a_stalled_list_is_reported_and_read_again_and_a_later_silence_is_an_outage() {
     let fixture = KubeconfigFixture::start().await;
     // One stream never starts, and another one stops after its headers.

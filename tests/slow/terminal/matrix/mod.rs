@@ -1,6 +1,6 @@
 //! Tests every action against every obstacle, driven by keys, each in its own lab. The glass
 //! expires and requests time out in real time, so `cargo test-slow` leaves these tests out and `.ci/run`
-//! runs a slice of them. docs/development.md says how to run them all.
+//! runs a slice of them. `.ci/run soak` runs them all.
 
 mod attempt;
 mod faults;

@@ -20,13 +20,11 @@ use self::{
     user::Attempt,
     watch::{Observer, Pvc},
 };
+use crate::support::soak;
 
-/// Set `REDBUTTON_SEED` to repeat a run.
 #[tokio::test(flavor = "multi_thread")]
 async fn no_pvc_is_deleted_without_a_backup_or_the_override() {
-    let seed = std::env::var("REDBUTTON_SEED");
-    let seed = seed.map_or_else(|_| fastrand::u64(..), |seed| seed.parse().unwrap());
-    println!("REDBUTTON_SEED={seed}");
+    let seed = soak::seed(1);
     let mut rng = Rng::with_seed(seed);
     let steps = sequence::random(&mut rng);
     let Some(stage) = Stage::start(rng.bool()).await else {
@@ -95,7 +93,8 @@ fn assert_all_kinds_ran(
     deletions: &[(Change, Consent)],
     refusals: &[Interference],
 ) {
-    for change in Change::ALL {
+    let undisturbed = steps.iter().filter(|step| step.interference.is_none());
+    for change in undisturbed.map(|step| step.change) {
         let has_deleted = deletions.iter().any(|(by, _)| *by == change);
         assert!(has_deleted, "{change:?} deleted no PVC: {steps:#?}");
     }

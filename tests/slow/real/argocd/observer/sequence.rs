@@ -1,6 +1,8 @@
-//! Seeded random sequences of steps. Each sequence has every kind of change and of interference.
+//! Seeded random sequences of steps. Each has every kind of interference, and a long one every kind of change.
 
 use fastrand::Rng;
+
+use crate::support::soak;
 
 /// A way to make the program delete a PVC.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -75,16 +77,15 @@ impl Step {
 }
 
 pub fn random(rng: &mut Rng) -> Vec<Step> {
-    let mut steps = Vec::from(Change::ALL.map(|change| Step::new(rng, change)));
-    // A deleted namespace takes its snapshots along and always needs the override, so one step has to
-    // rely on a backup.
-    let backed_up = rng.choice(Change::OF_PVC).unwrap();
-    for step in &mut steps {
-        step.has_snapshot |= step.change == backed_up;
-    }
-
     let through_argocd = Change::ALL.into_iter();
     let through_argocd: Vec<_> = through_argocd.filter(|it| it.is_through_argocd()).collect();
+    let groups = [&Change::OF_PVC[..], &Change::OF_NAMESPACE, &through_argocd];
+    let changes = groups.map(|group| soak::sample(rng, group, 1)).concat();
+    let mut steps = Vec::from_iter(changes.into_iter().map(|change| Step::new(rng, *change)));
+    // A deleted namespace takes its snapshots along and always needs the override, so the first step,
+    // which deletes only a PVC, relies on a backup.
+    steps[0].has_snapshot = true;
+
     for (changes, interference) in [
         (&Change::OF_PVC[..], Interference::SnapshotDeleted),
         (&through_argocd[..], Interference::SnapshotDeleted),

@@ -15,6 +15,7 @@ use super::{
 use crate::{
     common::pty::{DELETE, Screen, is_answerable},
     real::{argocd::fix::start_the_pod_in, cluster::until},
+    support::soak,
 };
 
 const FILE: &str = "app/web.json";
@@ -51,8 +52,9 @@ pub async fn stop_their_pods(stage: &Stage, observer: &Observer<'_>, rng: &mut R
         Stop::Sync,
         Stop::Push,
     ];
-    let tenants = futures::future::join_all(all.map(|stop| prepare(stage, stop))).await;
-    for (stop, tenant) in all.into_iter().zip(tenants) {
+    let stops = soak::sample(rng, all, 2);
+    let tenants = futures::future::join_all(stops.iter().map(|stop| prepare(stage, *stop))).await;
+    for (stop, tenant) in stops.into_iter().zip(tenants) {
         let is_during_dialog = rng.bool() && !matches!(stop, Stop::ApprovedRestart | Stop::Push);
         println!("{stop:?}, deleted during the dialog: {is_during_dialog}");
         let dialog = attempt(stage, &tenant, stop, is_during_dialog).await;
