@@ -4,6 +4,7 @@
 mod console;
 mod faults;
 mod inside;
+mod restarts;
 mod velero;
 mod volumes;
 

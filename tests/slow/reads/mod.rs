@@ -1,5 +1,7 @@
-//! What the program says while a source is slow, stalled, refusing or absent.
+//! What the program says while a source is slow, stalled, refusing or absent, or changes between two
+//! requests.
 
+mod conflicts;
 mod dead_connections;
 mod idle;
 mod matrix;
@@ -40,11 +42,21 @@ impl HealthyLab {
 
     /// Sends a request to the lab's control endpoints, and returns the response.
     fn control(&self, method: &str, path: &str) -> String {
+        self.request(method, &format!("/lab/{path}"), String::new())
+    }
+
+    /// Sends a request to the API server as its administrator. A patch is a merge patch.
+    fn request(&self, method: &str, path: &str, body: String) -> String {
+        let content_type = match method {
+            "PATCH" => "application/merge-patch+json",
+            _ => "application/json",
+        };
         let kubeconfig = kube::config::Kubeconfig::from_yaml(&self.file("kubeconfig")).unwrap();
         let request = http::Request::builder()
             .method(method)
-            .uri(format!("/lab/{path}"))
-            .body(Vec::new())
+            .uri(path)
+            .header("content-type", content_type)
+            .body(body.into_bytes())
             .unwrap();
         tokio::runtime::Runtime::new().unwrap().block_on(async {
             let config = kube::Config::from_custom_kubeconfig(kubeconfig, &Default::default())

@@ -82,7 +82,18 @@ struct Traffic {
     targets: Vec<String>,
     /// The path that is answered with 503.
     failing: String,
+    hook: Option<Hook>,
 }
+
+/// The time at which a [`Hook`] is called.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Moment {
+    BeforeRequest,
+    AfterResponse,
+}
+
+/// Gets each request as `METHOD PATH?QUERY`, and holds it up until it returns.
+type Hook = Arc<dyn Fn(Moment, &str) + Send + Sync>;
 
 type Requests = Arc<Mutex<Traffic>>;
 
@@ -159,6 +170,10 @@ impl Proxied {
         self.requests.lock().unwrap().failing = path.into();
     }
 
+    pub(super) fn intercept(&self, hook: impl Fn(Moment, &str) + Send + Sync + 'static) {
+        self.requests.lock().unwrap().hook = Some(Arc::new(hook));
+    }
+
     pub(super) fn home(&self) -> &Path {
         self.home.path()
     }
@@ -191,6 +206,15 @@ impl Proxy {
         }
     }
 
+    async fn call_hook(&self, moment: Moment, line: String) {
+        let hook = self.requests.lock().unwrap().hook.clone();
+        if let Some(hook) = hook {
+            tokio::task::spawn_blocking(move || hook(moment, &line))
+                .await
+                .unwrap();
+        }
+    }
+
     async fn handle(self: Arc<Self>, request: Request) -> Response {
         let is_failing = {
             let mut traffic = self.requests.lock().unwrap();
@@ -211,6 +235,8 @@ impl Proxy {
                 return response.body(Body::from(status.to_string())).unwrap();
             }
         }
+        let line = format!("{} {}", request.method(), request.uri());
+        self.call_hook(Moment::BeforeRequest, line.clone()).await;
         let (mut head, body) = request.into_parts();
         head.headers.remove("host");
         let url = format!("{}{}", self.upstream, head.uri);
@@ -219,6 +245,7 @@ impl Proxy {
         let Ok(reply) = request.body(body).send().await else {
             return Response::builder().status(502).body(Body::empty()).unwrap();
         };
+        self.call_hook(Moment::AfterResponse, line).await;
         let mut response = Response::builder().status(reply.status());
         for name in ["content-type", "content-encoding"] {
             if let Some(value) = reply.headers().get(name) {

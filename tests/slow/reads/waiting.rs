@@ -1,12 +1,20 @@
 //! What a terminal shows while a source has not answered.
 
+use std::sync::{
+    Arc,
+    atomic::{AtomicBool, Ordering},
+};
+
 use tokio::runtime::Runtime;
 
 use super::{
     HealthyLab,
     proxy::{Fault, Proxied, Source},
 };
-use crate::common::pty::Screen;
+use crate::{
+    common::pty::{DELETE, Screen},
+    support::wait,
+};
 
 pub(super) fn open(proxied: &Proxied, arguments: &[&str]) -> Screen {
     let config = proxied.home().join("config.toml");
@@ -38,4 +46,28 @@ fn the_console_gives_no_all_clear_while_a_source_fails() {
     screen.send("q");
     let (_, raw) = screen.end();
     assert!(!raw.contains("No incidents"), "{raw}");
+}
+
+#[test]
+fn keys_wait_for_their_row_and_do_not_answer_its_dialog() {
+    let runtime = Runtime::new().unwrap();
+    let lab = HealthyLab::start();
+    let proxied = Proxied::new(&runtime, &lab, None, &[Source::Kubernetes]);
+    let may_answer = Arc::new(AtomicBool::new(false));
+    proxied.intercept({
+        let may_answer = may_answer.clone();
+        move |_, line| {
+            wait::until("the keys", || {
+                !line.contains("/pods") || may_answer.load(Ordering::SeqCst)
+            })
+        }
+    });
+    let mut screen = open(&proxied, &[]);
+    screen.wait("Incidents");
+    screen.send(&format!(":pods\r/sonarr-\r{DELETE}y"));
+    screen.wait("what you typed is waiting for pods");
+    may_answer.store(true, Ordering::SeqCst);
+    screen.wait_in_dialog("Delete pod media/sonarr-");
+    screen.close("Reason? ▏");
+    screen.wait("cancelled: nothing was changed");
 }

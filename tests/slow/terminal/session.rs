@@ -194,6 +194,7 @@ impl Session {
         });
         let text = self.screen.text();
         if text.contains(REFUSED) {
+            assert!(!flat(&text).contains("has been modified"), "{text}");
             self.screen.close(REFUSED);
             return false;
         }

@@ -39,22 +39,17 @@ impl User<'_> {
         output
     }
 
-    /// Opens a console on one row, starts a change with `keys`, and stays until it has ended. Tries again
-    /// if a controller has changed the target meanwhile.
+    /// Opens a console on one row, starts a change with `keys`, and stays until it has ended.
     pub fn console(self, namespace: &str, table: &str, row: &str, keys: impl Fn(&mut Screen)) {
-        eventually(|| {
-            let mut screen = self.start(&["overview", "-n", namespace]);
-            screen.wait("nodes ready");
-            screen.break_glass("a test");
-            screen.row(table, row);
-            let before = self.outcomes().len();
-            keys(&mut screen);
-            let end = eventually(|| match self.outcomes().get(before) {
-                Some(outcome) => Ok(outcome["result"].to_string()),
-                None => answer(&mut screen),
-            });
-            let is_outdated = end.contains(CHANGED) || end.contains("the object has been modified");
-            if is_outdated { Err(end) } else { Ok(()) }
+        let mut screen = self.start(&["overview", "-n", namespace]);
+        screen.wait("nodes ready");
+        screen.break_glass("a test");
+        screen.row(table, row);
+        let before = self.outcomes().len();
+        keys(&mut screen);
+        eventually(|| match self.outcomes().get(before) {
+            Some(_) => Ok(()),
+            None => Err(answer(&mut screen)),
         });
     }
 
@@ -66,22 +61,15 @@ impl User<'_> {
     }
 }
 
-/// Confirms the dialog, if one is open. Returns the screen, as an error unless the change is outdated.
-fn answer(screen: &mut Screen) -> Result<String, String> {
+/// Confirms the dialog, if one is open. Returns the screen.
+fn answer(screen: &mut Screen) -> String {
     let text = screen.latest();
-    if flat(&text).contains(CHANGED) {
-        return Ok(flat(&text));
-    }
-    if text.contains("▶ under its old name") {
-        // A rebind lists its one way if it was started before all objects were read.
-        screen.send("\r");
-        screen.wait_absent("▶ under its old name");
-    } else if is_answerable(&text) {
+    if is_answerable(&text) {
         screen.make_ready();
         screen.send("y");
         screen.wait_until("the end of the dialog", |text| {
             !text.contains("Proceed?") || flat(text).contains(CHANGED)
         });
     }
-    Err(text)
+    text
 }
