@@ -21,6 +21,7 @@ use crate::{
         memory,
         reveal::update::is_secret,
         table::{id::TableId, state::TableScreen},
+        type_ahead,
     },
 };
 
@@ -228,7 +229,10 @@ fn refuse(app: &mut App, id: u64, reason: String) {
                 table
             }
         },
-        (None, None) => return app.notify(reason),
+        (None, None) => {
+            type_ahead::on_table_closed(app);
+            return app.notify(reason);
+        }
     };
     table.set_filter(&refused.filter.text);
     table.selector = refused.selector;

@@ -155,6 +155,13 @@ pub(super) fn release(app: &mut App) -> Option<Event> {
     }
 }
 
+/// Drops the keys that wait for a table, which would otherwise act on the screen below it.
+pub(super) fn on_table_closed(app: &mut App) {
+    if app.input.is_none() {
+        app.type_ahead.clear();
+    }
+}
+
 fn cancel(app: &mut App, notice: &str) {
     app.type_ahead.clear();
     app.input = None;

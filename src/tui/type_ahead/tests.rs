@@ -8,8 +8,8 @@ use crate::{
     inventory::{Identity, ObjectChange, SourceId, SourceState, SourceStatus, Update},
     redbutton::Glass,
     tui::{
-        Background, Job, Keymap, StartMode, Theme, apply, modal::state::Modal,
-        queue::tests::switch_to,
+        Background, Job, Keymap, ResourceReply, ResourceRequest, StartMode, Theme, apply,
+        modal::state::Modal, queue::tests::switch_to,
     },
 };
 
@@ -162,6 +162,24 @@ fn a_key_never_acts_on_another_row_than_was_selected() {
             .0
             .ends_with("db is no longer selected")
     );
+}
+
+#[test]
+fn a_key_for_a_table_that_does_not_exist_is_dropped() {
+    let mut console = Console::start();
+    console.load_all_but(Kind::Event);
+    console.add_pod("web");
+    console.press(":pods\r:widgets\ry");
+    assert!(console.awaited().is_some());
+    let watch = console.0.outbox.iter().find_map(|job| match job {
+        Job::Resources(ResourceRequest::Watch { id, .. }) => Some(*id),
+        _ => None,
+    });
+    let refusal = ResourceReply::Refused(watch.unwrap(), "no such kind".into());
+    console.handle(Event::Resources(refusal));
+    assert_eq!(console.awaited(), None);
+    let is_yaml = |job: &Job| matches!(job, Job::FetchYaml(_));
+    assert!(!console.0.outbox.iter().any(is_yaml));
 }
 
 #[test]
