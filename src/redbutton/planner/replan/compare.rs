@@ -1,7 +1,7 @@
 //! Compares the plan that was confirmed with the second one.
 
 use crate::{
-    domain::{Meta, Object, ObjectRef},
+    domain::{Meta, Object, ObjectRef, Service},
     redbutton::{
         DryRun, ImpactLevel, ImpactLine, OperationPlan, Tier, Work, WorkKind,
         command::TypedCommand, model::data_effect::DataEffect,
@@ -155,6 +155,7 @@ fn is_edited(shown: &Object, current: &Object) -> bool {
         }
         // A VMI has no status subresource, so every write raises its generation.
         (Object::Vmi(old), Object::Vmi(new)) => old.spec == new.spec,
+        (Object::Service(old), Object::Service(new)) => has_only_new_addresses(old, new),
         (Object::Quota(old), Object::Quota(new)) => old.hard == new.hard,
         (Object::Namespace(_), _) => true,
         (Object::Custom(old), Object::Custom(new)) if new.meta.generation == 0 => {
@@ -171,6 +172,16 @@ fn is_edited(shown: &Object, current: &Object) -> bool {
         || !has_same_finalizers
         || old.owners != new.owners
         || old.deleting != new.deleting
+}
+
+/// A Service has no generation, and not all of its spec is read. Any other new version may be an edit.
+fn has_only_new_addresses(old: &Service, new: &Service) -> bool {
+    let with_new_status = Service {
+        meta: new.meta.clone(),
+        balancer: new.balancer.clone(),
+        ..old.clone()
+    };
+    old.balancer != new.balancer && with_new_status == *new
 }
 
 /// The annotations that are no part of the status.
@@ -206,6 +217,16 @@ mod tests {
         let released = json!({"status": {"phase": "Released"}});
         assert!(!is_edit(Kind::Volume, bound.clone(), released.clone()));
         assert!(is_edit(Kind::Volume, released, bound));
+    }
+
+    #[test]
+    fn the_address_of_a_load_balancer_is_no_edit_and_a_port_is() {
+        let pending = json!({"spec": {"type": "LoadBalancer", "ports": [{"port": 80}]}});
+        let mut current = pending.clone();
+        current["status"] = json!({"loadBalancer": {"ingress": [{"ip": "192.0.2.1"}]}});
+        assert!(!is_edit(Kind::Service, pending.clone(), current.clone()));
+        current["spec"]["ports"][0]["port"] = 81.into();
+        assert!(is_edit(Kind::Service, pending, current));
     }
 
     #[test]
