@@ -162,7 +162,11 @@ pub fn main() -> std::process::ExitCode {
         }
     };
     let serves_lab = cli.globals.demo || matches!(cli.command, Some(Command::Lab(_)));
-    let runtime = match tokio::runtime::Builder::new_multi_thread()
+    let mut builder = tokio::runtime::Builder::new_multi_thread();
+    if cli.command.is_none() {
+        builder.on_thread_start(crate::tui::block_suspend_signal);
+    }
+    let runtime = match builder
         .worker_threads(if serves_lab { LAB_THREADS } else { THREADS })
         .enable_all()
         .build()

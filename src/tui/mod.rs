@@ -71,6 +71,7 @@ pub use terminal::event_loop::{RunOptions, TerminalError, ThemePair};
 pub(crate) use terminal::{
     event_loop::run_linked,
     handover::{Handover, Pause, run_attached},
+    suspend::block_suspend_signal,
 };
 pub use theme::{Background, Theme, ThemeError};
 pub(crate) use update::apply;

@@ -12,4 +12,4 @@ mod input;
 mod lend;
 mod modes;
 mod signals;
-mod suspend;
+pub(super) mod suspend;

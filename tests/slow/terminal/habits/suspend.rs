@@ -1,22 +1,33 @@
 //! Ctrl-Z, under a shell with job control and without one.
 
-use std::path::Path;
+use std::{fs, path::Path};
 
 use crate::{
-    common::pty::{Screen, program},
+    common::{
+        pty::{Screen, program},
+        skip::is_installed,
+        system::write_script,
+    },
+    support::wait::until,
     terminal::{LEAVE_ALTERNATE_SCREEN, Session},
 };
 
 const CTRL_Z: &str = "\u{1a}";
 
-/// Starts the demo from an interactive shell, and suspends it while a command is being typed.
-fn suspended(state: &Path) -> Screen {
+/// Starts the demo from an interactive shell.
+fn in_a_shell(state: &Path) -> Screen {
     let mut command = program(&[], state, None);
     let binary = std::mem::replace(command.get_argv_mut(), vec!["sh".into(), "-i".into()]);
     command.env("CONSOLE", &binary[0]);
     let mut screen = Screen::spawn(command);
     screen.send("\"$CONSOLE\" --demo\r");
     screen.wait("blocks ");
+    screen
+}
+
+/// Suspends the demo while a command is being typed.
+fn suspended(state: &Path) -> Screen {
+    let mut screen = in_a_shell(state);
     screen.send(&format!(":dep{CTRL_Z}"));
     screen.wait("Stopped");
     assert!(!screen.text().contains("Incidents"));
@@ -39,6 +50,23 @@ fn fg_resumes_where_the_user_was_also_after_bg() {
         screen.send("q");
         assert_eq!(screen.end().0, 0);
     }
+}
+
+/// One that stopped before its `exec` would keep the console from stopping, and the terminal would hang.
+#[test]
+fn a_program_in_the_background_is_not_stopped() {
+    if !is_installed("git") {
+        return;
+    }
+    let state = tempfile::tempdir().unwrap();
+    let tools = state.path().join("bin");
+    fs::create_dir(&tools).unwrap();
+    // The console sets the variable, and the lab does not.
+    let script = r#"[ -z "$GIT_TERMINAL_PROMPT" ] || { kill -TSTP $$; : >"$HOME/went-on"; }
+PATH=${PATH#*:}; exec git "$@""#;
+    write_script(&tools.join("git"), script);
+    let _screen = in_a_shell(state.path());
+    until("git to go on", || state.path().join("went-on").exists());
 }
 
 #[test]
