@@ -5,6 +5,7 @@ use std::{path::Path, process::Command};
 use clap::CommandFactory;
 use redbutton::cli::Cli;
 use serde_json::Value;
+use tempfile::TempDir;
 
 use super::{
     Leaks, assert_shows,
@@ -15,6 +16,17 @@ use crate::common::run::Run;
 const POD: &str = "pod/homer/leaky";
 const APP: &str = "app/openshift-gitops/leaky";
 const PATCH: &str = r#"kubectl patch secret leaky -p '{"stringData":{"password":"CANARYr1"}}'"#;
+// Against servers, all subcommands take too long for one test. These two groups have their own.
+const REPORTS: [&str; 3] = ["report", "policy", "capacity"];
+const DIAGNOSES: [&str; 3] = ["diagnose", "evidence", "fix"];
+/// The text around one secret of each source.
+const MASKED_ON_SERVERS: [&str; 5] = [
+    "https://bob:***@git.example/r.git",
+    "amqp://app:***@mq",
+    "postgres://u:***@db:5432/x: connection refused",
+    "redis://:***@cache",
+    "mount -o password=***",
+];
 
 /// Returns the arguments of each run of a subcommand. One that needs arguments must be listed.
 fn runs(name: &str, command: &clap::Command) -> &'static [&'static [&'static str]] {
@@ -69,15 +81,20 @@ fn command_lines(path: &[String], command: &clap::Command) -> Vec<Vec<String>> {
     lines
 }
 
-/// Runs every command line with `home` as its only writable place. Returns all that was printed.
-fn run_all(home: &Path, options: &[(&str, &Path)], leaks: &mut Leaks) -> String {
+/// Runs command lines with `home` as their only writable place. Returns all that was printed.
+fn run_all(
+    lines: &[Vec<String>],
+    home: &Path,
+    options: &[(&str, &Path)],
+    leaks: &mut Leaks,
+) -> String {
     let mut printed = String::new();
-    for line in command_lines(&[], &Cli::command()) {
+    for line in lines {
         let mut command = Command::new(env!("CARGO_BIN_EXE_redbutton"));
         for (option, path) in options {
             command.arg(option).arg(path);
         }
-        command.args(&line).current_dir(home).env_clear();
+        command.args(line).current_dir(home).env_clear();
         let run = Run::of(command.env("HOME", home).env("REDBUTTON_LOG", "trace"));
         if line.iter().any(|word| word == "json") && !run.stdout.is_empty() {
             let parsed = serde_json::from_str::<Value>(&run.stdout);
@@ -96,7 +113,8 @@ fn no_subcommand_prints_a_secret_of_a_dump() {
     let [dump, home] = [(); 2].map(|()| tempfile::tempdir().unwrap());
     write_dump(dump.path());
     let mut leaks = Leaks::default();
-    let printed = run_all(home.path(), &[("--dump", dump.path())], &mut leaks);
+    let lines = command_lines(&[], &Cli::command());
+    let printed = run_all(&lines, home.path(), &[("--dump", dump.path())], &mut leaks);
     leaks.assert_none();
     let expected = [
         "postgres://u:***@db:5432/x: connection refused",
@@ -107,24 +125,42 @@ fn no_subcommand_prints_a_secret_of_a_dump() {
     assert_shows(&printed, &expected);
 }
 
-#[test]
-fn no_subcommand_prints_or_stores_a_secret_of_a_server() {
-    let (live, home) = (Live::open(), tempfile::tempdir().unwrap());
+/// Runs the selected subcommands against servers, and checks that they print and store no secret.
+/// Returns their home and all that they printed.
+fn run_on_servers(live: &Live, is_selected: impl Fn(&str) -> bool) -> (TempDir, String) {
+    let mut lines = command_lines(&[], &Cli::command());
+    lines.retain(|line| is_selected(&line[0]));
+    let home = tempfile::tempdir().unwrap();
     let file = |name| live.session.file_path(name);
     let (config, kubeconfig) = (file("config.toml"), file("kubeconfig"));
     let options = [("--config", &*config), ("--kubeconfig", &*kubeconfig)];
     let mut leaks = Leaks::default();
-    let printed = run_all(home.path(), &options, &mut leaks);
-    leaks.search_files(&file("PROGRESS.md"));
+    let printed = run_all(&lines, home.path(), &options, &mut leaks);
+    if file("PROGRESS.md").exists() {
+        leaks.search_files(&file("PROGRESS.md"));
+    }
     leaks.assert_none();
+    (home, printed)
+}
+
+#[test]
+fn no_report_prints_or_stores_a_secret_of_a_server() {
+    let (_, printed) = run_on_servers(&Live::open(), |name| REPORTS.contains(&name));
+    assert_shows(&printed, &MASKED_ON_SERVERS);
+}
+
+#[test]
+fn no_diagnosis_prints_or_stores_a_secret_of_a_server() {
+    let (_, printed) = run_on_servers(&Live::open(), |name| DIAGNOSES.contains(&name));
+    assert_shows(&printed, &MASKED_ON_SERVERS);
+}
+
+#[test]
+fn no_other_subcommand_prints_or_stores_a_secret_of_a_server() {
+    let live = Live::open();
+    let is_other = |name: &str| !REPORTS.contains(&name) && !DIAGNOSES.contains(&name);
+    let (home, printed) = run_on_servers(&live, is_other);
     assert!(home.path().join("capture/redbutton.json").exists());
-    let expected = [
-        "https://bob:***@git.example/r.git",
-        "amqp://app:***@mq",
-        "postgres://u:***@db:5432/x: connection refused",
-        "redis://:***@cache",
-        "mount -o password=***",
-        "with --password ***",
-    ];
-    assert_shows(&printed, &expected);
+    assert!(live.session.file_path("PROGRESS.md").exists());
+    assert_shows(&printed, &["amqp://app:***@mq", "with --password ***"]);
 }
