@@ -163,6 +163,7 @@ pub fn main() -> std::process::ExitCode {
     };
     let serves_lab = cli.globals.demo || matches!(cli.command, Some(Command::Lab(_)));
     let mut builder = tokio::runtime::Builder::new_multi_thread();
+    // only in the console: in a subcommand, these threads may start a login that uses the terminal
     if cli.command.is_none() {
         builder.on_thread_start(crate::tui::block_suspend_signal);
     }

@@ -52,7 +52,7 @@ fn fg_resumes_where_the_user_was_also_after_bg() {
     }
 }
 
-/// One that stopped before its `exec` would keep the console from stopping, and the terminal would hang.
+/// If Ctrl-Z stops a child before its `exec`, the console cannot stop and the terminal hangs.
 #[test]
 fn a_program_in_the_background_is_not_stopped() {
     if !is_installed("git") {
