@@ -38,10 +38,7 @@ impl<'a> GitOps<'a> {
             repo.git(&["remote", "get-url", "origin"]).trim()
         );
         repo.git(&["remote", "set-url", "origin", &url]);
-        let gitops = Self { stage, repo, url };
-        stage.apply("argocd", &[gitops.application("root")]);
-        gitops.until_synced("root");
-        gitops
+        Self { stage, repo, url }
     }
 
     fn application(&self, name: &str) -> Value {
@@ -361,8 +358,10 @@ fn the_same_bytes_come_back_after_a_prune_a_second_rebind_a_rename_and_damage() 
             return;
         };
         let (stage, runtime) = (Stage::new(node), tokio::runtime::Runtime::new().unwrap());
-        let _argocd = runtime.block_on(ArgoCd::start_for(assets, &node.kubeconfig));
+        let argocd = runtime.block_on(ArgoCd::start_for(assets, &node.kubeconfig));
         let git = &GitOps::new(&stage);
+        runtime.block_on(argocd.create_application(git.application("root")));
+        git.until_synced("root");
         take_back_a_setting(git);
         rescue_mounted_pvcs(git);
         patch_the_class(git);

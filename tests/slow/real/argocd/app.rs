@@ -136,7 +136,7 @@ impl<'a> TestApp<'a> {
         spec["destination"] =
             json!({"server": "https://kubernetes.default.svc", "namespace": name});
         let object = json!({"apiVersion": "argoproj.io/v1alpha1", "kind": "Application", "metadata": {"name": name}, "spec": spec});
-        cluster.create(APPS, object).await;
+        self.argo.create_application(object).await;
         self.deploy().await;
     }
 

@@ -72,7 +72,7 @@ async fn deploy(argo: &ArgoCd, home: &Home, name: &str) {
     let file = home.checkout().join(format!("argocd-apps/{name}.yaml"));
     let mut application = objects(&fs::read_to_string(file).unwrap()).remove(0);
     application["metadata"]["namespace"] = "argocd".into();
-    argo.cluster.create(APPS, application).await;
+    argo.create_application(application).await;
     until("the label", async || {
         let namespace = argo.get(&format!("/api/v1/namespaces/{name}")).await;
         let labels = &namespace.unwrap_or_default()["metadata"]["labels"];

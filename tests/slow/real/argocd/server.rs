@@ -150,6 +150,28 @@ impl ArgoCd {
         }
     }
 
+    /// Creates an Application, and waits until the controller has compared it with the cluster.
+    ///
+    /// The controller first reads the cluster for its first Application, and gives the API server 32
+    /// seconds to build the OpenAPI document. After a failure, only another comparison makes it try again.
+    pub async fn create_application(&self, application: Value) {
+        let created = self.cluster.create(APPS, application).await;
+        let path = format!("{APPS}/{}", created["metadata"]["name"].as_str().unwrap());
+        until("the first comparison", async || {
+            let app = self.get(&path).await.unwrap();
+            let status = &app["status"];
+            let conditions = status["conditions"].to_string();
+            let has_failed = conditions.contains("error synchronizing cache state");
+            if has_failed && app["metadata"]["annotations"][REFRESH].is_null() {
+                let refresh = json!({"metadata": {"annotations": {REFRESH: "normal"}}});
+                self.patch(&path, refresh).await;
+            }
+            let is_compared = status["sync"]["status"].is_string() && !has_failed;
+            is_compared.then_some(()).ok_or_else(|| status.to_string())
+        })
+        .await;
+    }
+
     /// Returns an object from the cluster, or `None` if it does not exist.
     pub async fn get(&self, path: &str) -> Option<Value> {
         let json = "application/json";
