@@ -160,13 +160,12 @@ impl ArgoCd {
         until("the first comparison", async || {
             let app = self.get(&path).await.unwrap();
             let status = &app["status"];
-            let conditions = status["conditions"].to_string();
-            let has_failed = conditions.contains("error synchronizing cache state");
-            if has_failed && app["metadata"]["annotations"][REFRESH].is_null() {
+            let sync = &status["sync"]["status"];
+            if sync == "Unknown" && app["metadata"]["annotations"][REFRESH].is_null() {
                 let refresh = json!({"metadata": {"annotations": {REFRESH: "normal"}}});
                 self.patch(&path, refresh).await;
             }
-            let is_compared = status["sync"]["status"].is_string() && !has_failed;
+            let is_compared = sync == "Synced" || sync == "OutOfSync";
             is_compared.then_some(()).ok_or_else(|| status.to_string())
         })
         .await;
