@@ -32,7 +32,7 @@ impl Fixer {
         let field = field.clone();
         let found = self.in_checkouts(live, move |checkouts, target| {
             let manifest = gitops::deployed_manifest(checkouts, target).ok().flatten();
-            let manifest = manifest.or_else(|| last_applied(target));
+            let manifest = manifest.or_else(|| last_applied(target, &field));
             Ok(manifest.map_or(InGit::NotRead, |it| value(target, &it, &field)))
         });
         found.await.unwrap_or_default()
@@ -56,8 +56,9 @@ fn value(target: &Target<'_>, manifest: &Value, field: &FieldPath) -> InGit {
     }
 }
 
-/// The manifest that Argo CD last applied. Only auto-sync keeps that as new as Git.
-fn last_applied(target: &Target<'_>) -> Option<Value> {
+/// The manifest that Argo CD last applied, if it has what Git has for a field. Auto-sync keeps it that
+/// new. Without, the last sync must be of the present commit, or nothing may differ.
+fn last_applied(target: &Target<'_>, field: &FieldPath) -> Option<Value> {
     let app = target.application?;
     let automated = &app["spec"]["syncPolicy"]["automated"];
     let applied = text(&target.live["metadata"]["annotations"][LAST_APPLIED]);
@@ -67,8 +68,18 @@ fn last_applied(target: &Target<'_>) -> Option<Value> {
         || meta["labels"][TRACKING_LABEL] == app["metadata"]["name"];
     // server-side apply leaves an old annotation behind
     let options = items(&app["spec"]["syncPolicy"]["syncOptions"]);
-    let is_current = automated.is_object()
-        && automated["enabled"] != false
+    let (compared, operation) = (&app["status"]["sync"], &app["status"]["operationState"]);
+    let has_synced_commit = operation["phase"] == "Succeeded"
+        && operation["operation"]["sync"]["resources"].is_null()
+        && operation["operation"]["sync"]["dryRun"] != true
+        && compared["revision"].is_string()
+        && operation["syncResult"]["revision"] == compared["revision"];
+    let is_unchanged = compared["status"] == "Synced"
+        && field
+            .get(&manifest)
+            .is_some_and(|value| Some(value) == field.get(target.live));
+    let is_automated = automated.is_object() && automated["enabled"] != false;
+    let is_current = (is_automated || has_synced_commit || is_unchanged)
         && options
             .iter()
             .all(|option| option != "ServerSideApply=true");
@@ -110,15 +121,22 @@ mod tests {
     use super::*;
 
     fn replicas(applied: &Value, spec: Value) -> InGit {
-        let live = json!({"metadata": {"annotations": {LAST_APPLIED: applied.to_string()}}});
+        replicas_with(applied, spec, Value::Null)
+    }
+
+    fn replicas_with(applied: &Value, spec: Value, status: Value) -> InGit {
+        let metadata = json!({"annotations": {LAST_APPLIED: applied.to_string()}});
+        let live = json!({"metadata": metadata, "spec": {"replicas": 1}});
         let target = Target {
             object: &ObjectRef::new("Deployment", "shop", "web"),
             live: &live,
-            application: Some(&json!({"metadata": {"name": "shop"}, "spec": spec})),
+            application: Some(
+                &json!({"metadata": {"name": "shop"}, "spec": spec, "status": status}),
+            ),
             parents: &[],
         };
         let field = FieldPath::of(&["spec", "replicas"]);
-        last_applied(&target).map_or(InGit::NotRead, |it| value(&target, &it, &field))
+        last_applied(&target, &field).map_or(InGit::NotRead, |it| value(&target, &it, &field))
     }
 
     fn tracked(spec: Value) -> Value {
@@ -134,6 +152,25 @@ mod tests {
         assert_eq!(replicas(&one, json!({})), InGit::NotRead);
         let by_hand = json!({"spec": {"replicas": 1}});
         assert_eq!(replicas(&by_hand, automated()), InGit::NotRead);
+    }
+
+    #[test]
+    fn a_pause_of_auto_sync_keeps_the_value_while_git_has_not_moved() {
+        let one = tracked(json!({"replicas": 1}));
+        for (sync, revision, expected) in [
+            ("OutOfSync", "a", InGit::Set(json!(1))),
+            ("Synced", "b", InGit::Set(json!(1))),
+            ("OutOfSync", "b", InGit::NotRead),
+        ] {
+            let last = json!({"phase": "Succeeded", "syncResult": {"revision": "a"}});
+            let status =
+                json!({"sync": {"status": sync, "revision": revision}, "operationState": last});
+            assert_eq!(
+                replicas_with(&one, json!({}), status),
+                expected,
+                "{sync} at {revision}"
+            );
+        }
     }
 
     #[test]
