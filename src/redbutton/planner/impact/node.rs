@@ -78,7 +78,14 @@ pub(in crate::redbutton) fn of_free_capacity(
     }
     let line = ImpactLine::new(weight, text).for_whole_change();
     plan.impact.push(if is_insufficient {
-        line.with_brief("the other nodes have too little CPU or memory for these pods")
+        let mut others = nodes.iter().filter(|node| !is_target(node)).peekable();
+        line.with_brief(if others.peek().is_none() {
+            "there is no other node"
+        } else if others.all(|node| node.cordoned || !node.ready) {
+            "no other node is ready and schedulable"
+        } else {
+            "the other nodes have too little CPU or memory for these pods"
+        })
     } else {
         line.in_details()
     });
