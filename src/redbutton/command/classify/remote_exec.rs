@@ -33,6 +33,13 @@ pub(super) fn classify_exec(classifier: &mut Classifier, name: &str, words: &[Wo
             flag,
         ));
     }
+    if let Some(flag) = pod_stopping_flag(rest).filter(|_| verb == "debug") {
+        classifier.report(needs_confirmation(
+            &joined(words),
+            "can stop the pod that it copies",
+            flag,
+        ));
+    }
     if matches!(verb, "compose" | "container" | "guest") {
         let group = after_flags(values, rest);
         match group.split_first() {
@@ -80,9 +87,19 @@ pub(super) fn classify_exec(classifier: &mut Classifier, name: &str, words: &[Wo
 
 /// `oc observe … --delete PROGRAM` runs programs besides the one after `--`.
 fn observe_program_flag(rest: &[Word]) -> Option<&str> {
+    own_flag(rest, &["--delete", "-d", "--names"])
+}
+
+/// `debug --replace` deletes the original. With its labels, the copy is one replica too many.
+fn pod_stopping_flag(rest: &[Word]) -> Option<&str> {
+    own_flag(rest, &["--replace", "--keep-labels"])
+}
+
+/// Returns the first of some flags that stands before `--`.
+fn own_flag<'w>(rest: &'w [Word], names: &[&str]) -> Option<&'w str> {
     let own_args = texts(rest).take_while(|text| *text != "--");
     let mut flags = own_args.map(|text| text.split('=').next().unwrap_or(text));
-    flags.find(|flag| matches!(*flag, "--delete" | "-d" | "--names"))
+    flags.find(|flag| names.contains(flag))
 }
 
 /// `docker run --help` and `kubectl run … --dry-run=client -- CMD` are left to the catalog.
