@@ -54,6 +54,11 @@ impl Checklist {
         say!("- {}", clean(finding));
     }
 
+    /// Prints a finding with its next step, without changing the exit code.
+    pub(super) fn advise(&mut self, mark: &str, finding: &str, advice: &str) {
+        self.add(mark, Exit::Healthy, finding, &[], advice);
+    }
+
     /// Prints a warning with a suggested fix.
     pub(super) fn warn(&mut self, finding: &str, advice: &str) {
         self.add("▲", Exit::Warnings, finding, &[], advice);

@@ -5,11 +5,13 @@ use std::{
     mem::take,
 };
 
+use super::volume_operation;
 use crate::{
-    domain::{Time, redacted},
+    domain::{Key, Kind, Time, redacted},
     redbutton::{
-        Authorized, Change, Confirmation, DryRun, Executed, GateError, OperationPlan, Origin,
-        Outcome, Rules, Section, Stop, Summary, Tier, Topic, WorkKind, Writer,
+        Authorized, Change, Confirmation, DryRun, Executed, GateError, KeepOffer, OperationPlan,
+        Origin, Outcome, Rules, Section, Stop, Summary, Topic, WorkKind, Writer,
+        operation::Operation,
     },
     runtime::{
         context::Ctx,
@@ -20,7 +22,7 @@ use crate::{
         terminal::{at_terminal, user},
         writer::{WriteConnection, executor},
     },
-    text::{capitalized, clean, width, wrap},
+    text::{capitalized, clean, shell_words, width, wrap},
 };
 
 /// The answer that confirms a change which needs no other text.
@@ -28,9 +30,22 @@ const YES: &str = "yes";
 /// The answer that prints the details, and asks again.
 const DETAILS: &str = "?";
 
-/// The way out of an override that is needed because a PVC's volume is not kept.
-pub(super) const KEEP_FIRST: &str =
-    "after `redbutton volumes keep`, the data of a deleted PVC stays and can be brought back";
+/// The answer that keeps the volumes of PVCs that are being deleted, and goes on.
+const KEEP: &str = "keep";
+
+/// Describes the way out of an override that is needed because volumes are not kept.
+pub(super) fn keep_first(offer: &KeepOffer) -> String {
+    match offer {
+        KeepOffer::Volumes(pvcs) => {
+            let pvcs: Vec<String> = pvcs.iter().map(ToString::to_string).collect();
+            let command = format!("redbutton volumes keep {}", shell_words(&pvcs));
+            format!("after `{}`, the data stays and can be brought back", clean(&command))
+        }
+        KeepOffer::All => {
+            "after `redbutton volumes keep`, the data of a deleted PVC stays and can be brought back".into()
+        }
+    }
+}
 
 /// The reason why a change was not confirmed.
 #[derive(Debug, thiserror::Error)]
@@ -39,6 +54,8 @@ pub(super) enum ConfirmError {
     NoTerminal(&'static str, &'static str),
     #[error("cannot read the confirmation: {0}")]
     Prompt(#[from] io::Error),
+    #[error("the volumes were not kept")]
+    NotKept(Exit),
     #[error("cancelled")]
     Cancelled,
     #[error("confirmed in less than {0} s; review the impact before you confirm")]
@@ -52,6 +69,7 @@ pub(super) enum ConfirmError {
 impl ConfirmError {
     pub(super) const fn exit(&self) -> Exit {
         match self {
+            Self::NotKept(exit) => *exit,
             Self::Replan(ReplanError::Read(_)) => Exit::Unreadable,
             Self::Replan(_) | Self::NoTerminal(..) => Exit::Critical,
             Self::Prompt(_) | Self::Cancelled | Self::TooFast(_) | Self::Gate(_) => Exit::Warnings,
@@ -61,13 +79,13 @@ impl ConfirmError {
 
 /// Prints the first view of a change.
 pub(super) fn print(change: &Summary) {
-    if change.tier >= Tier::Destroy {
+    if change.is_destructive() {
         complain!("▲ DESTRUCTIVE OPERATION DETECTED\n");
     }
     complain!("{}\n", clean(&change.title));
     print_sections(change.first_view());
-    if change.volumes.keeping.would_help {
-        complain!("Instead: {}.", capitalized(KEEP_FIRST));
+    if let Some(offer) = change.volumes.keep_offer() {
+        complain!("Instead: {}.", capitalized(&keep_first(&offer)));
     }
     // nobody can ask for them
     if !at_terminal() {
@@ -121,7 +139,7 @@ pub(super) fn ask<W>(
 /// The end of [`ask_and_plan_again`].
 pub(super) enum Reviewed<W> {
     Confirmed(Box<Authorized<W>>),
-    /// The second plan does more, and needs a confirmation of its own.
+    /// The second plan does more, or its volumes were kept first. It has needs of its own.
     Superseded(W),
 }
 
@@ -134,10 +152,25 @@ pub(super) async fn ask_and_plan_again<W: WorkKind>(
     reason: &str,
     is_flagged: bool,
 ) -> Result<Reviewed<W>, ConfirmError> {
-    let shown = answer(
-        &change,
-        is_flagged && change.summary().differences.is_empty(),
-    )?;
+    let is_flagged = is_flagged && change.summary().differences.is_empty();
+    let keepable = match (snapshot, change.summary().volumes.keep_offer()) {
+        (Some(snapshot), Some(KeepOffer::Volumes(pvcs))) if snapshot.reader().is_some() => {
+            Some((snapshot, pvcs))
+        }
+        _ => None,
+    };
+    let shown = Time::now();
+    if let (Reply::Keep, Some((snapshot, pvcs))) =
+        (reply(&change, is_flagged, keepable.is_some())?, keepable)
+    {
+        Box::pin(keep(ctx, &pvcs))
+            .await
+            .map_err(ConfirmError::NotKept)?;
+        let ServerPlanner { reader, inputs, .. } = ServerPlanner::of(ctx, snapshot, rules);
+        let mut work = change.into_work();
+        work.set(replan::plan_again(ctx, reader, inputs, &work.to_work()).await?);
+        return Ok(Reviewed::Superseded(work));
+    }
     // without a question, the snapshot has only just been read
     if let Some(snapshot) = snapshot.filter(|_| change.needs().confirmation) {
         let ServerPlanner { reader, inputs, .. } = ServerPlanner::of(ctx, snapshot, rules);
@@ -151,8 +184,34 @@ pub(super) async fn ask_and_plan_again<W: WorkKind>(
     ))
 }
 
+/// Keeps the volumes of some PVCs. The answer that asked for it was its confirmation.
+async fn keep(ctx: &Ctx, pvcs: &[Key]) -> Result<(), Exit> {
+    let pvcs: Vec<_> = pvcs.iter().map(|pvc| Kind::Claim.at(pvc)).collect();
+    let snapshot = volume_operation::read(ctx).await?;
+    let plan =
+        volume_operation::plan_ways(ctx, &snapshot, Operation::RETAIN_VOLUME, &pvcs)?.remove(0);
+    match make_operation(ctx, &snapshot, plan, true).await {
+        Exit::Healthy => Ok(()),
+        exit => Err(exit),
+    }
+}
+
 /// Gets the user's answer, and returns the time at which it was asked for.
 pub(super) fn answer<W>(change: &Change<W>, is_flagged: bool) -> Result<Time, ConfirmError> {
+    let shown = Time::now();
+    reply(change, is_flagged, false).map(|_| shown)
+}
+
+enum Reply {
+    Proceed,
+    Keep,
+}
+
+fn reply<W>(
+    change: &Change<W>,
+    is_flagged: bool,
+    offers_keeping: bool,
+) -> Result<Reply, ConfirmError> {
     let (needs, shown) = (change.needs(), Time::now());
     let has_text = !needs.typed.is_empty();
     if needs.confirmation && (has_text || !is_flagged) {
@@ -163,7 +222,9 @@ pub(super) fn answer<W>(change: &Change<W>, is_flagged: bool) -> Result<Time, Co
                 kind,
             ));
         }
-        prompt(change)?;
+        if let Reply::Keep = prompt(change, offers_keeping)? {
+            return Ok(Reply::Keep);
+        }
     }
     let answer = Confirmation {
         origin: Origin::Subcommand(""),
@@ -174,7 +235,7 @@ pub(super) fn answer<W>(change: &Change<W>, is_flagged: bool) -> Result<Time, Co
     match change.objection(answer) {
         Some(GateError::CoolDown(_)) => Err(ConfirmError::TooFast(needs.cool_down)),
         Some(other) => Err(ConfirmError::Gate(other)),
-        None => Ok(shown),
+        None => Ok(Reply::Proceed),
     }
 }
 
@@ -195,14 +256,18 @@ pub(super) fn authorize<W>(
         .map_err(|refused| ConfirmError::Gate(refused.1))
 }
 
-fn prompt<W>(change: &Change<W>) -> Result<(), ConfirmError> {
+fn prompt<W>(change: &Change<W>, offers_keeping: bool) -> Result<Reply, ConfirmError> {
     let needs = change.needs();
     let required = if needs.typed.is_empty() {
         YES
     } else {
         &needs.typed
     };
-    complain!("\nFor the details, answer {DETAILS}");
+    complain!("");
+    if offers_keeping {
+        complain!("To keep the data and go on, answer {KEEP}");
+    }
+    complain!("For the details, answer {DETAILS}");
     if needs.cool_down > 0 {
         complain!(
             "Read this first: it cannot be confirmed for {} s.",
@@ -216,8 +281,9 @@ fn prompt<W>(change: &Change<W>) -> Result<(), ConfirmError> {
         io::stdin().lock().read_line(&mut answer)?;
         match answer.trim() {
             DETAILS => print_sections(change.summary().details()),
-            "y" | YES if needs.typed.is_empty() => return Ok(()),
-            answer if !answer.is_empty() && needs.accepts(answer) => return Ok(()),
+            KEEP if offers_keeping => return Ok(Reply::Keep),
+            "y" | YES if needs.typed.is_empty() => return Ok(Reply::Proceed),
+            answer if !answer.is_empty() && needs.accepts(answer) => return Ok(Reply::Proceed),
             _ => return Err(ConfirmError::Cancelled),
         }
     }

@@ -4,6 +4,7 @@ mod arguments;
 mod checklist;
 mod commands;
 mod confirm;
+mod fix;
 mod help;
 mod home;
 mod journal_search;
@@ -31,7 +32,7 @@ use crate::{
 };
 use commands::{
     actions, advise, capacity, capture, check, completions, config, diagnose, doctor, evidence,
-    fix, init, journal, keys, lab, mcp, new, policy, report, run, runbooks, timeline, volumes,
+    init, journal, keys, lab, mcp, new, policy, report, run, runbooks, timeline, volumes,
 };
 
 /// A terminal console for SREs who run OpenShift, Argo CD, KubeVirt and Proxmox.

@@ -9,11 +9,12 @@ use crate::{
     insight::{
         capacity::NodeCapacity,
         diagnosis::{DiagnosisInput, diagnose},
+        volumes::released::{former_pvc, journal_only},
     },
     inventory::Inventory,
     runtime::{context::Ctx, exit::Exit, print::complain, runbooks, snapshot::Snapshot},
     sources::kube::{FetchError, KubeReader},
-    text::clean,
+    text::{clean, shell_word},
 };
 
 const NO_DISCOVERY: &str = "the API discovery of Kubernetes did not respond";
@@ -156,6 +157,7 @@ pub(super) async fn resolve(
             ),
             None => format!("no {likeliest} named {name} was found{place}{hint}"),
         }];
+        reasons.extend(journal_hint(inventory, &likeliest, name));
         reasons.extend(
             inventory
                 .dump_gap()
@@ -166,6 +168,21 @@ pub(super) async fn resolve(
             reasons,
         }
     })
+}
+
+/// Says how a missing PV or PVC comes back, if the journal has its volume.
+fn journal_hint(inventory: &Inventory, kind: &str, name: &str) -> Option<String> {
+    let volume = journal_only(inventory).find(|pv| match Kind::parse(kind) {
+        Some(Kind::Volume) => pv.meta.name() == name,
+        Some(Kind::Claim) => former_pvc(pv).is_some_and(|pvc| pvc.name == name),
+        _ => false,
+    })?;
+    let (pv, pvc) = (volume.meta.name(), former_pvc(volume)?);
+    let text = format!(
+        "the journal has PV {pv} of PVC {pvc}, which was kept: `redbutton volumes rebind {}` creates both again",
+        shell_word(pv)
+    );
+    Some(clean(&text).into_owned())
 }
 
 /// Finds a node by its name or its label.

@@ -3,20 +3,15 @@
 use super::{checklist::Checklist, confirm::make_operation, output::reads};
 use crate::{
     domain::{Kind, ObjectRef},
-    insight::{
-        Level,
-        volumes::keeping::{class::describe_classes, describe_choice},
-    },
+    insight::{Level, volumes::keeping::protection::Protection},
     inventory::{Inventory, KeepChoice},
     redbutton::{
         OperationPlan,
-        keep::SavedVolume,
         operation::{Inputs, Operation},
     },
     runtime::{
         context::Ctx,
         exit::Exit,
-        keeping,
         print::complain,
         snapshot::{Snapshot, gather_cluster},
     },
@@ -49,27 +44,19 @@ pub(super) fn check_answered(snapshot: &Snapshot) -> Result<(), Exit> {
     }
 }
 
-/// Reads the manifests of the cluster's kept PVs from the journal.
-pub(super) fn saved(ctx: &Ctx, snapshot: &Snapshot) -> Result<Vec<SavedVolume>, Exit> {
-    keeping::saved(ctx, &snapshot.inventory.identity.context).map_err(|err| {
-        complain!("redbutton: cannot read the journal: {err}");
-        Exit::Unreadable
-    })
+/// Fails if the journal could not be read, which may be all that knows of a kept volume.
+pub(super) fn check_journal(snapshot: &Snapshot) -> Result<(), Exit> {
+    match &snapshot.inventory.keeping().journal_error {
+        Some(reason) => {
+            complain!("redbutton: cannot read the journal: {}", clean(reason));
+            Err(Exit::Unreadable)
+        }
+        None => Ok(()),
+    }
 }
 
-pub(super) fn inputs<'a>(
-    ctx: &'a Ctx,
-    snapshot: &'a Snapshot,
-    saved: &'a [SavedVolume],
-) -> Inputs<'a> {
-    Inputs {
-        inventory: &snapshot.inventory,
-        profile: &ctx.profile,
-        now: snapshot.now,
-        missing_backups: None,
-        silence: None,
-        saved_volumes: saved,
-    }
+pub(super) fn inputs<'a>(ctx: &'a Ctx, snapshot: &'a Snapshot) -> Inputs<'a> {
+    Inputs::new(&snapshot.inventory, &ctx.profile, snapshot.now)
 }
 
 /// Prints why an operation is not possible, and returns the exit code.
@@ -91,42 +78,39 @@ pub(super) fn plan_ways(
         complain!("redbutton: nothing was done: {reason}");
         return Err(Exit::Critical);
     }
-    let saved = saved(ctx, snapshot)?;
-    let offers = operation.offers(&inputs(ctx, snapshot, &saved), objects, &ctx.rules()?);
+    check_journal(snapshot)?;
+    let offers = operation.offers(&inputs(ctx, snapshot), objects, &ctx.rules()?);
     if offers.plans.is_empty() {
         return Err(refuse(snapshot, &offers.obstacles.join("; ")));
     }
     Ok(offers.plans)
 }
 
-/// Performs an operation on one object in the best way.
+/// Performs an operation in the best way.
 pub(super) async fn make(
     ctx: &Ctx,
     operation: Operation,
-    object: impl FnOnce(&Inventory) -> ObjectRef,
+    objects: impl FnOnce(&Inventory) -> Vec<ObjectRef>,
     yes: bool,
 ) -> Result<Exit, Exit> {
     let snapshot = read(ctx).await?;
-    let objects = [object(&snapshot.inventory)];
+    let objects = objects(&snapshot.inventory);
     let plan = plan_ways(ctx, &snapshot, operation, &objects)?.remove(0);
     Ok(make_operation(ctx, &snapshot, plan, yes).await)
 }
 
-/// Says whether volumes outlive their PVCs. Not keeping them is a choice, and so only a note.
+/// Says whether a deleted PVC would come back, now and for new ones, with the steps that are missing.
+/// That changes the exit code only if the user has chosen to keep the volumes, and some are not.
 pub(super) fn report_keeping(inventory: &Inventory, checklist: &mut Checklist) {
-    let (level, state) = describe_choice(inventory);
-    match inventory.keeping().choice {
-        KeepChoice::On if level == Level::Ok => checklist.pass(&state),
-        KeepChoice::On => checklist.warn(&state, "a push that removes such a PVC deletes its data; run `redbutton volumes keep`"),
-        KeepChoice::Off => checklist.note(&format!(
-            "{state}; `redbutton volumes keep` lets the data outlive a deleted PVC"
-        )),
-        KeepChoice::Failing(_) => checklist.warn(
-            &state,
-            "it needs permission to list PVs and PVCs and to patch PVs; `redbutton volumes keep` tries again",
-        ),
-    }
-    for class in describe_classes(inventory) {
-        checklist.note(&class);
+    let Protection { present, new } = Protection::of(inventory);
+    let is_chosen = inventory.keeping().choice != KeepChoice::Off;
+    for (answer, is_fault) in [(present, is_chosen), (new, false)] {
+        let steps = answer.steps.join("\n");
+        match answer.level {
+            Level::Ok => checklist.pass(&answer.text),
+            Level::Off => checklist.advise("?", &answer.text, &steps),
+            _ if is_fault => checklist.warn(&answer.text, &steps),
+            _ => checklist.advise("▲", &answer.text, &steps),
+        }
     }
 }

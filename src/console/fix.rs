@@ -186,6 +186,10 @@ impl FixWorker {
                         .into(),
                 ));
             }
+            Problem::DeletingClass(class) => {
+                let proposal = fixer.propose_retain(inventory, &class).await?;
+                return self.prepare(&fixer, inventory, proposal).await;
+            }
             Problem::Undo(undo) => {
                 let proposal = fixer.propose_undo(inventory, &undo).await?;
                 return self.prepare(&fixer, inventory, proposal).await;

@@ -1,27 +1,28 @@
-//! Tells the UI whether the volumes of the cluster are kept.
+//! Tells the UI whether the volumes of the cluster are kept, and which ones the journal has.
 
 use std::sync::Arc;
 
 use tokio::sync::Mutex;
 
 use crate::{
-    inventory::Keeping,
-    runtime::keeping,
+    runtime::keeping::{self, KeepingWatch},
     tui::{Event, EventSender},
 };
 
 /// The stored choice as the UI last received it. The lock is held from a read until it is sent, so an
 /// older choice never follows a newer one.
 #[derive(Clone, Default)]
-pub(super) struct ShownChoice(Arc<Mutex<Keeping>>);
+pub(super) struct ShownChoice(Arc<Mutex<KeepingWatch>>);
 
 impl ShownChoice {
     /// Sends the first choice, and then each one that this or another process stores.
-    pub(super) async fn follow(self, first: Keeping, ui: EventSender) {
+    pub(super) async fn follow(self, first: KeepingWatch, ui: EventSender) {
         let mut shown = self.0.lock().await;
-        shown.clone_from(&first);
-        ui.send(Event::Keeping(first.into())).await.ok();
-        if shown.file.is_none() {
+        *shown = first;
+        ui.send(Event::Keeping(shown.current.clone().into()))
+            .await
+            .ok();
+        if !shown.is_live() {
             return;
         }
         drop(shown);
@@ -35,9 +36,10 @@ impl ShownChoice {
     /// outcome: otherwise the next dialog could still promise that the data stays.
     pub(super) async fn refresh(&self, ui: &EventSender) {
         let mut shown = self.0.lock().await;
-        if let Some(stored) = keeping::newer_than(&shown) {
-            shown.clone_from(&stored);
-            ui.send(Event::Keeping(stored.into())).await.ok();
+        if shown.refresh() {
+            ui.send(Event::Keeping(shown.current.clone().into()))
+                .await
+                .ok();
         }
     }
 }

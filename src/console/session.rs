@@ -327,10 +327,7 @@ password = { env = 'PATH' }
         let mut results = Vec::new();
         while results.len() < 3 {
             results.push(match link.recv().await.unwrap() {
-                Event::Update(_)
-                | Event::Monitoring(_)
-                | Event::Keeping(_)
-                | Event::SavedVolumes(_) => continue,
+                Event::Update(_) | Event::Monitoring(_) | Event::Keeping(_) => continue,
                 // the command's pane gets an end message, or it would keep waiting
                 Event::LogEnd(7, Some(failure)) => failure.reason,
                 Event::Actions(_) => "journal".into(),

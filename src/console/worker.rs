@@ -24,8 +24,8 @@ use crate::{
     journal::{Journal, ListedRecord, ProgressLog, ProgressLogError},
     redbutton::{Stop, command::broken_rules},
     runtime::{
-        approvals, context::Ctx, journal, keeping, monitoring, policy, runbooks::LazyRunbooks,
-        subprocess,
+        approvals, context::Ctx, journal, keeping::KeepingWatch, monitoring, policy,
+        runbooks::LazyRunbooks, subprocess,
     },
     sources::{config_data::SecretAccess, kube::LogQuery},
     tui::{
@@ -80,7 +80,6 @@ impl Worker {
     /// Runs jobs in their order until the queue is closed. A job for a previous context must not
     /// run against the current one, so it is refused.
     pub(super) async fn work(mut self, mut jobs: JobReceiver) {
-        self.read_saved_volumes();
         self.follow_monitoring();
         self.follow_keeping();
         self.send_command_rules().await;
@@ -135,20 +134,7 @@ impl Worker {
         ctx.globals.context = Some(self.session.context().into());
         let shown = self.session.keeping.clone();
         self.session
-            .read(shown.follow(keeping::of(&ctx), self.ui.clone()));
-    }
-
-    /// Tells the UI which PVs could be created again from the journal.
-    fn read_saved_volumes(&mut self) {
-        let (ctx, ui) = (self.ctx.clone(), self.ui.clone());
-        let context = self.session.context().to_owned();
-        self.session.read(async move {
-            let reading = tokio::task::spawn_blocking(move || keeping::saved(&ctx, &context));
-            // an unreadable journal is reported by the journal commands
-            if let Ok(Ok(saved)) = reading.await {
-                ui.send(Event::SavedVolumes(saved)).await.ok();
-            }
-        });
+            .read(shown.follow(KeepingWatch::of(&ctx), self.ui.clone()));
     }
 
     /// Runs a job, or starts the task that does.
@@ -256,7 +242,6 @@ impl Worker {
             Job::ReadActions => {
                 let actions = journal::actions(&ctx, self.session.context());
                 ui.send(Event::Actions(actions)).await.ok();
-                self.read_saved_volumes();
             }
             Job::ReadJournal { about, of } => {
                 let event = match journal::list(&ctx, of) {
@@ -443,7 +428,6 @@ impl Worker {
             Ok(ctx) => {
                 tracing::info!(from, to = context, "context switched");
                 self.ctx = ctx;
-                self.read_saved_volumes();
                 self.follow_monitoring();
                 self.follow_keeping();
                 self.send_command_rules().await;

@@ -10,14 +10,17 @@ use std::collections::BTreeSet;
 use self::types::symptom;
 use super::{
     Level, capacity, drift, node_update, superseded,
-    volumes::{released::is_reserved, terminating::is_at_risk},
+    volumes::{
+        released::is_reserved,
+        terminating::{is_at_risk, terminating_namespace},
+    },
 };
 use crate::{
     domain::{
         App, Claim, CompactSort, ConditionStatus, Conditions, ContainerState, Health, Kind,
         ObjectRef, Pod, Profile, SyncStatus, Time, Vm, counted,
     },
-    insight::volumes::released::{released_volumes, successor},
+    insight::volumes::released::{is_deleted_in_use, is_journal_only, released_volumes, successor},
     inventory::Inventory,
 };
 
@@ -56,6 +59,7 @@ pub fn symptoms(inventory: &Inventory, profile: &Profile, now: Time) -> Vec<Symp
     platform::all(inventory, now, &mut found);
     full_volumes(inventory, profile, &mut found);
     replaced_volumes(inventory, &mut found);
+    deleted_volumes(inventory, &mut found);
     guests::all(inventory, profile, &mut found);
     filling::all(inventory, now, &mut found);
     found.compact_sort_by(|a, b| {
@@ -207,6 +211,20 @@ fn last_warning(inventory: &Inventory, kind: &str, meta: &crate::domain::Meta) -
 
 fn claim_symptom(inventory: &Inventory, claim: &Claim, now: Time) -> Option<Symptom> {
     let key = &claim.meta.key;
+    if let Some(namespace) = terminating_namespace(inventory, claim)
+        && claim.meta.deleting.is_none()
+        && is_at_risk(inventory, claim)
+    {
+        return Some(Symptom {
+            why: "its volume is not kept".into(),
+            since: namespace.meta.deleting.time(),
+            ..symptom(
+                Level::Critical,
+                claim.reference(),
+                "in a Terminating namespace",
+            )
+        });
+    }
     if let Some(since) = claim.meta.deleting.time() {
         let level = if is_at_risk(inventory, claim) {
             Level::Critical
@@ -348,13 +366,32 @@ fn replaced_volumes(inventory: &Inventory, found: &mut Vec<Symptom>) {
         }
         let pvc = successor(inventory, volume);
         if let Some(pvc) = pvc.filter(|pvc| seen.insert(&pvc.meta.key)) {
+            let state = if is_journal_only(inventory, volume) {
+                "deleted"
+            } else {
+                &volume.phase
+            };
             found.push(Symptom {
-                why: format!("its former PV {} is {}", volume.meta.name(), volume.phase),
+                why: format!("its former PV {} is {state}", volume.meta.name()),
                 since: pvc.meta.created.time(),
                 ..symptom(Level::Warning, pvc.reference(), "on a new volume")
             });
         }
     }
+}
+
+fn deleted_volumes(inventory: &Inventory, found: &mut Vec<Symptom>) {
+    let deleted = inventory
+        .volumes
+        .iter()
+        .filter(|pv| is_deleted_in_use(inventory, pv));
+    found.extend(deleted.filter_map(|pv| {
+        let (pvc, _) = pv.claim.as_ref()?;
+        Some(Symptom {
+            since: pv.meta.deleting.time(),
+            ..symptom(Level::Warning, Kind::Claim.at(pvc), "PV Terminating")
+        })
+    }));
 }
 
 fn full_volumes(inventory: &Inventory, profile: &Profile, found: &mut Vec<Symptom>) {

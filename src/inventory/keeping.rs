@@ -1,17 +1,38 @@
-//! The user's choice to keep the volumes of a cluster. It is stored on this machine, not in the cluster.
+//! The user's choice to keep the volumes of a cluster, and the manifests of those that were kept. Both
+//! are stored on this machine, not in the cluster.
 
 use std::{path::PathBuf, sync::Arc};
 
+use serde_json::Value;
+
 use super::Inventory;
-use crate::domain::Kind;
+use crate::domain::{Kind, Time, Volume};
 
 /// Whether the gate keeps the newly bound volumes of a cluster, and which it leaves alone.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Keeping {
     /// The file that stores the choice. A dump has none.
     pub file: Option<PathBuf>,
     pub choice: KeepChoice,
     pub exclusions: Exclusions,
+    /// The kept PVs whose manifests are in the journal.
+    pub saved: Vec<SavedVolume>,
+    /// Why the journal could not be read.
+    pub journal_error: Option<String>,
+}
+
+/// The newest manifest of a kept PV.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct SavedVolume {
+    pub name: String,
+    pub uid: String,
+    pub saved: Time,
+    /// Its `apiVersion`, `kind`, name, labels, annotations and `spec`.
+    pub manifest: Value,
+    /// The fields that were left out, because they look like secrets.
+    pub masked: Vec<String>,
+    /// The PV as it would be if it were Released. `None` if the manifest is not that of a PV.
+    pub volume: Option<Arc<Volume>>,
 }
 
 /// The stored choice.

@@ -34,7 +34,7 @@ pub use crate::compat::inventory::*;
 pub(crate) use details::{Detail, DetailKey, Details};
 pub(crate) use dump_summary::{DumpSummary, SkippedFile};
 pub use index::{Index, Indexes, RequestTotals};
-pub(crate) use keeping::{Exclusions, KeepChoice, Keeping};
+pub(crate) use keeping::{Exclusions, KeepChoice, Keeping, SavedVolume};
 pub(crate) use messages::{MessageSubject, UNNAMED};
 pub(crate) use monitoring::{FiringAlerts, Monitoring, MonitoringServer, MonitoringUpdate};
 pub(crate) use reads::{Backend, NO_CLUSTER, Part, ReadRecord, ReadStage, Unanswered};

@@ -50,7 +50,8 @@ pub use model::outcome::Outcome;
 pub use model::target::Target;
 pub use model::tier::Tier;
 pub(crate) use model::{
-    drift::InGit,
+    data_effect::KeepOffer,
+    drift::{InGit, when_healed},
     git_way::{GitField, GitLookup, GitWay},
     plan::{OperationPlan, TargetDetails},
 };

@@ -132,7 +132,7 @@ pub(crate) fn executor(ctx: &Ctx, who: &str) -> Executor {
 /// Connects to the cluster of a context, if the user keeps its volumes.
 async fn keeper(mut ctx: Ctx, context: String) -> Option<Keeper> {
     ctx.globals.context = Some(context.clone());
-    let keeping = keeping::of(&ctx);
+    let keeping = keeping::choice_of(&ctx);
     if keeping.choice == KeepChoice::Off || ctx.read_only(&context).is_some() {
         return None;
     }

@@ -46,7 +46,7 @@ use crate::{
     inventory::Inventory,
     journal::{Record, Registry},
     mask::RowScanner,
-    redbutton::{Glass, OperationPlan, ReadOnly, Rules, keep::SavedVolume, reveal::Revealed},
+    redbutton::{Glass, OperationPlan, ReadOnly, Rules, reveal::Revealed},
 };
 
 /// The data source that the console was started with.
@@ -112,8 +112,6 @@ pub struct App {
     pub(super) derived: Derived,
     /// Changes recorded in the journal, for the timeline.
     pub(super) actions: Vec<TimedChange>,
-    /// The PVs of this context whose manifests are in the journal.
-    pub(super) saved_volumes: Vec<SavedVolume>,
     /// The open dialog.
     pub(super) modal: Option<Modal>,
     /// Confirmed changes that are in progress or have just finished.
@@ -236,7 +234,6 @@ impl App {
             actions: Vec::new(),
             modal: None,
             tray: Tray::default(),
-            saved_volumes: Vec::new(),
             notes: NoteQueue::default(),
             glass: Glass::locked(ReadOnly::Dump),
             registry: Registry::default(),

@@ -33,7 +33,6 @@ use crate::{
         Authorized, DryRun, GitLookup, GitWay, Glass, OperationPlan, Outcome, PlanInputs, Settled,
         Work,
         command::{Assessment, ClearedCommand, Judgement},
-        keep::SavedVolume,
         requests::Arrival,
     },
 };
@@ -322,8 +321,6 @@ pub(crate) enum Event {
     /// The stored incidents, and why they could not be written.
     StoredIncidents(Box<IncidentLog>, Option<String>),
     CommitSubjects(Vec<(Text, String)>),
-    /// The PVs whose manifests are in the journal.
-    SavedVolumes(Vec<SavedVolume>),
     /// An update from Prometheus or Alertmanager.
     Monitoring(MonitoringUpdate),
     /// The choice to keep the volumes of the cluster, at first and whenever it changes.
@@ -361,7 +358,6 @@ impl Event {
                 | Self::LogPart(..)
                 | Self::LogEnd(..)
                 | Self::Progress(..)
-                | Self::SavedVolumes(_)
                 | Self::StoredIncidents(..)
                 | Self::CommitSubjects(_)
                 | Self::Totals(_)
@@ -419,7 +415,6 @@ impl Event {
             | Self::Edit(..)
             | Self::LogRefused(..)
             | Self::Reveal(..)
-            | Self::SavedVolumes(_)
             | Self::StoredIncidents(..)
             | Self::CommitSubjects(_)
             | Self::Totals(_)

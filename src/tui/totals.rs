@@ -10,11 +10,11 @@ use super::{channel::Event, node_names::NodeNames, queue::EventSender};
 use crate::{
     domain::{Profile, Text, Time},
     insight::{
-        Level, capacity,
+        capacity,
         diagnosis::is_large,
         symptoms::{Symptom, symptoms},
         trends::{self, FillForecast},
-        volumes::{backup::CachedGaps, keeping::describe_choice},
+        volumes::{backup::CachedGaps, keeping::protection::Protection},
     },
     inventory::Inventory,
 };
@@ -43,7 +43,7 @@ pub(crate) struct Totals {
     /// The PVCs without a proven backup.
     pub backups: CachedGaps,
     /// Whether volumes outlive their PVCs, and how many do. `None` if that cannot be chosen.
-    pub keeping: Option<(Level, String)>,
+    pub keeping: Option<Protection>,
     /// The time it took to compute them.
     pub took: Duration,
     /// The version of the inventory and the time; `None` before the first computation.
@@ -123,7 +123,7 @@ impl TotalsJob {
             symptoms: symptoms(inventory, profile, now),
             classes: capacity::classes(inventory, profile),
             forecasts: trends::forecasts(inventory, now),
-            keeping: can_keep.then(|| describe_choice(inventory)),
+            keeping: can_keep.then(|| Protection::of(inventory)),
             backups: self.backups,
             inputs: Some((inventory.version_without_repeats(), now)),
             took: began.elapsed(),

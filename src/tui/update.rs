@@ -158,7 +158,6 @@ pub(super) fn on_event(app: &mut App, event: Event) {
         Event::Reveal(id, reply) => reveal::update::on_reply(app, id, reply),
         Event::LogRefused(id, reason) => pager::logs::on_end(app, id, Some(reason)),
         Event::Interactive(reply) => interactive::on_reply(app, reply),
-        Event::SavedVolumes(saved) => app.saved_volumes = saved,
         Event::StoredIncidents(log, failure) => tracker::on_stored(app, *log, failure),
         Event::CommitSubjects(subjects) => app.commit_subjects.extend(subjects),
         Event::Totals(totals) => app.set_totals(*totals),

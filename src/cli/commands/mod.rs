@@ -10,7 +10,6 @@ pub(super) mod config;
 pub(super) mod diagnose;
 pub(super) mod doctor;
 pub(super) mod evidence;
-pub(super) mod fix;
 pub(super) mod init;
 pub(super) mod journal;
 pub(super) mod keys;

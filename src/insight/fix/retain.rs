@@ -14,7 +14,7 @@ use crate::{
     },
     insight::volumes::keeping::{
         RETAIN,
-        class::{deletes_volumes, is_of_lvms, operator_of, remedy},
+        class::{LVMS_COPY_CAVEAT, copy_name, deletes_volumes, is_of_lvms, operator_of, remedy},
     },
     inventory::Inventory,
     text::shell_word,
@@ -35,7 +35,7 @@ pub(crate) fn for_class(
         return copy_of(inventory, manifest, object);
     }
     if let Some(class) = class.filter(|class| operator_of(class).is_some()) {
-        let remedy = remedy(class);
+        let remedy = remedy(inventory, class);
         return Err(NoFix::Undecided(format!(
             "StorageClass {name} is not patched, because {remedy}"
         )));
@@ -66,7 +66,7 @@ fn copy_of(
     class: &ObjectRef,
 ) -> Result<Proposal, NoFix> {
     let original = &class.key.name;
-    let name = format!("{original}-retain");
+    let name = copy_name(original);
     if inventory.classes.find("", &name).is_some() {
         return Err(NoFix::Undecided(format!(
             "StorageClass {name} exists: name it in new PVCs"
@@ -95,6 +95,9 @@ fn copy_of(
         notes: vec![
             format!(
                 "New PVCs must name {name} as their storageClassName. Do not change it in an existing PVC: that field is immutable."
+            ),
+            format!(
+                "{LVMS_COPY_CAVEAT}. Give the LVMCluster the sync options Prune=false,Delete=false."
             ),
             SCOPE.into(),
         ],

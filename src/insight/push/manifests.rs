@@ -14,6 +14,7 @@ use crate::{
     insight::{
         admission::{template::pod_of, validation::new_violation},
         diagnosis::causes,
+        volumes::operators::{Destruction, Storage, Transition, destructions},
     },
     inventory::Inventory,
 };
@@ -423,4 +424,39 @@ pub(crate) fn removed_data(syncs: &Syncs) -> Vec<ObjectResult> {
         })
     });
     results.collect()
+}
+
+/// Finds what storage operators destroy, where no cluster tells which volumes they have.
+pub(crate) fn destroyed_storage(syncs: &Syncs) -> Vec<ObjectResult> {
+    let mut results = Vec::new();
+    for change in syncs.changed().chain(syncs.removed()) {
+        let is_applied = !change.after.is_null();
+        let automated = &change.sync.app["spec"]["syncPolicy"]["automated"];
+        let is_automatic = if is_applied {
+            automated.is_object() && automated["enabled"] != false
+        } else {
+            change.sync.prunes
+                && !annotation(change.before, "argocd.argoproj.io/sync-options")
+                    .contains("Prune=confirm")
+        };
+        let destroyed = destructions(Transition {
+            object: &change.object(),
+            before: change.before,
+            after: change.after,
+        });
+        // only a PV of that name says that such an object holds data
+        for Destruction { effect, .. } in destroyed
+            .iter()
+            .filter(|found| found.storage != Storage::Volume)
+        {
+            let reason = format!(
+                "after the sync, {effect}. Keeping does not protect against that, and no backup was checked"
+            );
+            results.push(ObjectResult {
+                severity: super::Severity::critical_if(is_automatic),
+                ..change.refused(CheckKind::Data, reason)
+            });
+        }
+    }
+    results
 }

@@ -2,6 +2,7 @@
 
 pub mod backup;
 pub(crate) mod keeping;
+pub(crate) mod operators;
 pub(crate) mod released;
 pub(super) mod storage_path;
 pub(crate) mod terminating;

@@ -3,10 +3,15 @@
 use std::{cmp::Reverse, sync::Arc};
 
 use crate::{
-    domain::{Claim, CompactSort, Key, Kind, Lookup, Time, Vm, Volume, ago, counted},
+    domain::{
+        Backend, Claim, CompactSort, Key, Kind, Lookup, Text, Time, Vm, Volume, ago, counted,
+    },
     insight::volumes::{
         backup::restores::RESTORE_LABEL,
-        keeping::{LeftAlone, is_kept, note::UseNote, why_left_alone},
+        keeping::{
+            LeftAlone, bound_pvc, former_temporary_use, is_kept, note::UseNote, why_left_alone,
+        },
+        terminating::is_being_deleted,
     },
     inventory::Inventory,
 };
@@ -23,15 +28,17 @@ pub(crate) const RESTORED_FROM: &str = "redbutton.io/restored-from";
 /// has not ended.
 pub(crate) fn former_pvc(volume: &Volume) -> Option<&Key> {
     let has_no_pvc = matches!(&*volume.phase, "Released" | "Failed") || is_reserved(volume);
-    let stays = is_kept(volume) && volume.meta.deleting.is_none();
-    let (pvc, _) = volume.claim.as_ref().filter(|_| has_no_pvc && stays)?;
+    let (pvc, _) = volume
+        .claim
+        .as_ref()
+        .filter(|_| has_no_pvc && is_kept(volume))?;
     Some(pvc)
 }
 
 /// Returns the deleted PVC of a volume that is still Bound. The PV controller has yet to release it, or
 /// the PVs were read before the PVCs.
 pub(crate) fn just_deleted_pvc<'a>(inventory: &Inventory, volume: &'a Volume) -> Option<&'a Key> {
-    if volume.phase != "Bound" || volume.meta.deleting.is_some() {
+    if volume.phase != "Bound" {
         return None;
     }
     let (key, uid) = volume.claim.as_ref()?;
@@ -110,9 +117,54 @@ pub(crate) fn vm_of<'a>(inventory: &'a Inventory, pvc: &Key) -> Option<&'a Arc<V
     })
 }
 
-/// Returns the kept volumes whose PVC is gone, the most recent loss first.
+/// Returns the kept volumes whose PV was deleted, so that only the journal has them. Each is as it would
+/// be if it were Released. Whether the storage still has its data is not known.
+pub(crate) fn journal_only(inventory: &Inventory) -> impl Iterator<Item = &Arc<Volume>> {
+    let saved = inventory.keeping().saved.iter();
+    saved
+        .filter_map(|saved| saved.volume.as_ref())
+        .filter(|pv| {
+            let found = inventory.look_up(Kind::Volume, &inventory.volumes, &pv.meta.key);
+            found.is_absent()
+                && with_same_storage(inventory, pv).is_none()
+                && former_temporary_use(inventory, pv).is_none()
+        })
+}
+
+/// Whether one of the [`released_volumes`] has no PV in the cluster.
+pub(crate) fn is_journal_only(inventory: &Inventory, volume: &Volume) -> bool {
+    inventory.volumes.get(&volume.meta.key).is_none()
+}
+
+/// Returns the PV that has the CSI volume of a deleted one by now.
+pub(crate) fn with_same_storage<'a>(
+    inventory: &'a Inventory,
+    deleted: &Volume,
+) -> Option<&'a Arc<Volume>> {
+    fn storage(volume: &Volume) -> Option<(&Text, &Text)> {
+        match &volume.backend {
+            Backend::Csi { driver, handle, .. } => Some((driver, handle)),
+            _ => None,
+        }
+    }
+    let own = storage(deleted)?;
+    inventory
+        .volumes
+        .iter()
+        .find(|other| storage(other) == Some(own))
+}
+
+/// Whether a kept PV is Terminating, and waits only for a PVC that is not being deleted.
+pub(crate) fn is_deleted_in_use(inventory: &Inventory, volume: &Volume) -> bool {
+    volume.meta.deleting.is_some()
+        && is_kept(volume)
+        && bound_pvc(inventory, volume).is_some_and(|pvc| !is_being_deleted(inventory, pvc))
+}
+
+/// Returns the kept volumes whose PVC is gone, the most recent loss first. Those that only the journal
+/// has come last.
 pub(crate) fn released_volumes(inventory: &Inventory) -> Vec<&Arc<Volume>> {
-    let volumes = inventory.volumes.iter();
+    let volumes = inventory.volumes.iter().chain(journal_only(inventory));
     let mut released: Vec<_> = volumes.filter(|pv| former_pvc(pv).is_some()).collect();
     released.compact_sort_by_key(|pv| Reverse(pv.phase_since));
     released

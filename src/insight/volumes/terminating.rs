@@ -1,10 +1,13 @@
-//! PVCs that were deleted while in use. Their data lasts until their last pod stops.
+//! PVCs that are being deleted, by themselves or with their namespace. Their data lasts until their last
+//! pod stops.
 
 use std::collections::BTreeSet;
 
 use super::keeping::{is_kept, temporary_use};
 use crate::{
-    domain::{Claim, Key, Kind, Meta, Object, ObjectRef, Pod, PodSpec, Text, WorkloadKind},
+    domain::{
+        Claim, Key, Kind, Meta, Namespace, Object, ObjectRef, Pod, PodSpec, Text, WorkloadKind,
+    },
     insight::graph::spec_of,
     inventory::Inventory,
 };
@@ -95,11 +98,41 @@ pub(crate) fn is_still_wanted(inventory: &Inventory, pvc: &Claim) -> bool {
         && holders(inventory, pvc).any(wants)
 }
 
-/// Like [`is_still_wanted`], and its volume is not known to be kept.
-pub(crate) fn is_at_risk(inventory: &Inventory, pvc: &Claim) -> bool {
-    is_still_wanted(inventory, pvc)
+/// Returns the namespace of a PVC if it is Terminating. Its controller deletes the pods first, so the
+/// PVC has no deletionTimestamp of its own until they are gone.
+pub(crate) fn terminating_namespace<'a>(
+    inventory: &'a Inventory,
+    pvc: &Claim,
+) -> Option<&'a Namespace> {
+    let namespace = inventory.namespaces.find("", pvc.meta.namespace())?;
+    namespace.meta.deleting.is_some().then_some(&**namespace)
+}
+
+/// Whether a PVC or its namespace is Terminating.
+pub(crate) fn is_being_deleted(inventory: &Inventory, pvc: &Claim) -> bool {
+    pvc.meta.deleting.is_some() || terminating_namespace(inventory, pvc).is_some()
+}
+
+/// Whether a PVC is being deleted, and has lasting data on a volume that is not known to be kept.
+pub(crate) fn is_losing_data(inventory: &Inventory, pvc: &Claim) -> bool {
+    is_being_deleted(inventory, pvc)
+        && !pvc.volume.is_empty()
+        && temporary_use(pvc).is_none()
         && !inventory
             .volumes
             .find("", &pvc.volume)
             .is_some_and(|pv| is_kept(pv))
+}
+
+/// Whether a PVC [is losing its data](is_losing_data) in a way that calls for an incident at once: it
+/// is still wanted, or it goes with its namespace.
+pub(crate) fn is_at_risk(inventory: &Inventory, pvc: &Claim) -> bool {
+    is_losing_data(inventory, pvc)
+        && (is_still_wanted(inventory, pvc) || terminating_namespace(inventory, pvc).is_some())
+}
+
+/// The PVCs of a namespace that are [at risk](is_at_risk).
+pub(crate) fn at_risk_in<'a>(inventory: &'a Inventory, namespace: &'a str) -> Vec<&'a Claim> {
+    let pvcs = inventory.claims.in_namespace(namespace).map(|pvc| &**pvc);
+    pvcs.filter(|pvc| is_at_risk(inventory, pvc)).collect()
 }

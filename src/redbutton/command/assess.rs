@@ -8,10 +8,11 @@ use super::{
         extent::reached_by,
         of_refused, plan_command, plan_remaining,
         unplanned::{Approval, UNCHECKED_DATA, Unknown, may_delete_unlisted_pvcs},
+        write_scope::{self, LineScopes},
     },
 };
 use crate::{
-    domain::{CompactSort, Kind, Profile, Time},
+    domain::{CompactSort, Freshness, Kind, Profile, Time},
     inventory::Inventory,
     redbutton::{
         DataAtRisk, DryRun, ImpactLevel, ImpactLine, OperationPlan, Refusal, Rules, Tier,
@@ -21,6 +22,9 @@ use crate::{
         planner::impact::reach::{has_exposed_volume, plan_reach},
     },
 };
+
+const UNREAD_PVCS: &str =
+    "whether it stops the last pod of a PVC that is being deleted: not all PVCs were read";
 
 /// What is known about the effect of a command.
 #[derive(Clone, Debug)]
@@ -50,6 +54,12 @@ impl Assessment {
         let (nothing, profile) = (Inventory::new(), Profile::default());
         plan_command(judgement, &nothing, &profile, Time::UNIX_EPOCH).is_some()
             || reached_by(judgement, &nothing, Context::Any).depends_on_cluster()
+    }
+
+    /// Whether a command may stop pods, and so depends on whether a PVC is being deleted.
+    pub(crate) fn may_stop_pods(judgement: &Judgement) -> bool {
+        let scopes = write_scope::of_line(judgement, &Inventory::new(), Context::Any);
+        !scopes.all.is_empty()
     }
 
     /// The assessment of a command about which nothing is known but its verdict.
@@ -149,6 +159,11 @@ impl Assessment {
         &self.effect().impact
     }
 
+    /// The line that says that the PVCs in its scope were not read, if it has one.
+    pub(crate) fn unread_pvcs(&self) -> Option<&ImpactLine> {
+        self.impact().iter().find(|line| line.text == UNREAD_PVCS)
+    }
+
     /// Why a command that usually has a plan has none.
     pub(crate) fn refusal(&self) -> Option<&Refusal> {
         match self {
@@ -232,13 +247,23 @@ impl Reach {
             }
         }
         let plans = parts.clone();
-        let mut effect = plan_reach(parts, &reached.here, inventory, profile, now);
+        let scopes = write_scope::of_line(judgement, inventory, Context::of(inventory));
+        let mut effect = plan_reach(parts, &reached.here, &scopes.all, inventory, profile, now);
         if reached.anywhere {
             effect.require_override(DataAtRisk::Lost);
             effect.add_impact(ImpactLevel::Unknown, UNCHECKED_DATA);
         }
+        // as an action, that is never made without a confirmation
+        let removes_finalizers = plans.iter().any(|plan| plan.operation.removes_finalizers());
+        let approvals = [
+            add_unknown(&mut effect, &reached.unknown, inventory),
+            add_unread_pvcs(&mut effect, &scopes, inventory),
+        ];
         Self {
-            approval: add_unknown(&mut effect, &reached.unknown, inventory),
+            approval: approvals
+                .into_iter()
+                .chain(removes_finalizers.then_some(Approval::Ignored))
+                .fold(Approval::Possible, Approval::max),
             parts: plans,
             ..Self::new(effect)
         }
@@ -269,6 +294,26 @@ fn add_unknown(effect: &mut OperationPlan, unknown: &[Unknown], inventory: &Inve
     effect.keeping.would_help |=
         is_exposed && approval > Approval::Possible && inventory.can_start_keeping();
     approval
+}
+
+/// Says if it is not known whether a PVC in a command's scope is being deleted, and returns what an
+/// approval can do then. A script or `ssh` stays approved, because it may be what repairs the cluster.
+fn add_unread_pvcs(
+    effect: &mut OperationPlan,
+    scopes: &LineScopes,
+    inventory: &Inventory,
+) -> Approval {
+    let freshness = inventory.freshness(Kind::Claim);
+    if scopes.all.is_empty() || freshness.is_complete() || !inventory.has_cluster() {
+        return Approval::Possible;
+    }
+    effect.add_impact(ImpactLevel::Unknown, UNREAD_PVCS);
+    let is_denied = matches!(freshness, Freshness::Forbidden(_) | Freshness::Partial(..));
+    if scopes.has_client && !is_denied && !inventory.is_dump() {
+        Approval::Ignored
+    } else {
+        Approval::Possible
+    }
 }
 
 fn typed_push(judgement: &Judgement) -> Option<TypedPush> {

@@ -6,6 +6,7 @@ use super::title::title;
 use crate::redbutton::{
     AffectedObject, DryRun, ImpactLine, OperationPlan, Target, Tier,
     model::{data_effect::DataEffect, stakes::Stakes},
+    operation::Operation,
 };
 
 /// A change of any kind, as it is shown and journalled.
@@ -142,6 +143,20 @@ impl Summary {
             former_word: String::new(),
             cool_down_seconds: 0,
         }
+    }
+
+    /// Whether it is shown as destructive. A rebind deletes PVCs and pods only to bring data back.
+    pub(crate) fn is_destructive(&self) -> bool {
+        self.volumes.needs_override() || (self.tier >= Tier::Destroy && !self.is_rescue())
+    }
+
+    pub(crate) fn is_rescue(&self) -> bool {
+        self.name == Operation::REBIND_VOLUME.name()
+    }
+
+    /// Whether Git is known to hold nothing that Argo CD would set back.
+    pub(crate) fn is_left_alone_by_argocd(&self) -> bool {
+        self.impact.iter().any(ImpactLine::denies_drift)
     }
 
     /// Describes a plan with its dry run.

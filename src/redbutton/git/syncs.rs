@@ -167,7 +167,7 @@ pub(crate) fn unchecked_losses(objects: impl Iterator<Item = ObjectRef>) -> Oper
     } = ClusterState::unread();
     let mut planner = PushPlanner::new(&inventory, &profile, now, Unknowns::AreLeftOut);
     for object in objects {
-        let reason = format!("Argo CD prunes {object}, and the cluster was not read");
+        let reason = format!("Argo CD prunes or changes {object}, and the cluster was not read");
         planner.add_unchecked(object, &reason);
     }
     planner.into_plan()

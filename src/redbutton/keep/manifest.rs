@@ -10,27 +10,16 @@ use serde_json::{Value, json};
 
 use super::{choice::server_id, metadata, target_of};
 use crate::{
-    domain::Time,
+    inventory::SavedVolume,
     journal::{EntryKind, Journal, Record},
     mask::{Masked, mask_fields},
     redbutton::{Target, exec::kube::session::Session},
+    sources::kube::decode_pv,
 };
 
 /// The texts by which the notes are found again.
 const SAVED: &str = "manifest of a kept PV";
 const FORGOTTEN: &str = "the PV is no longer kept";
-
-/// The newest manifest of a kept PV.
-#[derive(Clone, Debug, PartialEq)]
-pub(crate) struct SavedVolume {
-    pub name: String,
-    pub uid: String,
-    pub saved: Time,
-    /// Its `apiVersion`, `kind`, name, labels, annotations and `spec`.
-    pub manifest: Value,
-    /// The fields that were left out, because they look like secrets.
-    pub masked: Vec<String>,
-}
 
 /// The objects of a note: the PV, and its cluster.
 fn objects(pv: &Target, server: &str) -> Vec<String> {
@@ -98,16 +87,22 @@ pub(crate) fn saved_volumes(
 
 fn read_note(note: &Record) -> Option<SavedVolume> {
     let (manifest, masked) = parse(&note.plan);
+    let (_, uid) = note.objects.first()?.rsplit_once(" uid ")?;
+    let mut released = manifest.clone();
+    released["metadata"]["uid"] = uid.into();
+    released["status"] = json!({"phase": "Released"});
     Some(SavedVolume {
         name: manifest["metadata"]["name"].as_str()?.into(),
-        uid: note.objects.first()?.rsplit_once(" uid ")?.1.into(),
+        uid: uid.into(),
+        volume: decode_pv(&released),
         saved: note.at.parse().ok()?,
         manifest,
         masked,
     })
 }
 
-fn lines_of(pv: &Value) -> Vec<String> {
+/// Returns what it takes to create a PV again.
+pub(in crate::redbutton) fn manifest_of(pv: &Value) -> Value {
     let mut manifest = json!({"metadata": {"name": pv["metadata"]["name"]}, "spec": pv["spec"]});
     for field in ["labels", "annotations"] {
         if let Some(pairs) = pv["metadata"][field].as_object() {
@@ -116,6 +111,11 @@ fn lines_of(pv: &Value) -> Vec<String> {
             manifest["metadata"][field] = pairs.into();
         }
     }
+    manifest
+}
+
+fn lines_of(pv: &Value) -> Vec<String> {
+    let manifest = manifest_of(pv);
     let mut masked = manifest.clone();
     mask_fields(&mut masked);
     let mut lines = Vec::new();

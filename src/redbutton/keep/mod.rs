@@ -27,8 +27,8 @@ use crate::{
     sources::kube::read_list,
 };
 
-pub(in crate::redbutton) use manifest::forget;
-pub(crate) use manifest::{SavedVolume, saved_volumes};
+pub(crate) use manifest::saved_volumes;
+pub(in crate::redbutton) use manifest::{forget, manifest_of};
 pub(in crate::redbutton) use pvc_record::KEPT_PVC;
 
 pub(in crate::redbutton) const VOLUMES: &str = "/api/v1/persistentvolumes";

@@ -29,6 +29,8 @@ pub(in crate::redbutton) enum PushedChange {
     Expansion,
     /// Its manifest does not name a PVC that it mounts now.
     Unmounts,
+    /// Only labels and annotations without a prefix differ, on which no controller of a workload acts.
+    PlainKeys,
 }
 
 /// Flags of a typed command that its `Operation` cannot express.

@@ -18,6 +18,43 @@ pub(crate) struct DeletedPvc {
     pub backup: Coverage,
     /// Whether its namespace is deleted too.
     pub with_namespace: bool,
+    pub by: DeletedBy,
+}
+
+/// What deletes the data of a PVC.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum DeletedBy {
+    Change,
+    /// A deletion that is under way, and that the change may complete.
+    EarlierDeletion {
+        /// Whether Retain would stay on its PV.
+        can_be_kept: bool,
+    },
+    /// An operator, whatever the reclaim policy is.
+    Operator,
+    /// A command in a container, which leaves the volume in place.
+    FileRemoval,
+    /// A later deletion of the PVC, because the change takes Retain from its PV.
+    ReclaimPolicy,
+}
+
+impl DeletedBy {
+    /// Whether keeping the volume first would not save its data.
+    pub(in crate::redbutton) const fn ignores_keeping(self) -> bool {
+        matches!(
+            self,
+            Self::Operator | Self::FileRemoval | Self::ReclaimPolicy
+        )
+    }
+}
+
+/// The way out of the override that keeping gives.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum KeepOffer {
+    /// Keeping the volumes of these PVCs, which are being deleted.
+    Volumes(Vec<Key>),
+    /// Keeping all volumes from now on.
+    All,
 }
 
 impl DeletedPvc {
@@ -86,7 +123,11 @@ pub(crate) struct DataEffect {
 
 impl DataEffect {
     pub(crate) fn of(plan: &OperationPlan) -> Self {
-        let pvcs = plan.deleted_pvcs();
+        // the last record of a PVC counts, and none may say that keeping saves it if another denies that
+        let (despite_keeping, others): (Vec<_>, Vec<_>) = plan
+            .deleted_pvcs()
+            .partition(|pvc| pvc.by.ignores_keeping());
+        let pvcs = others.into_iter().chain(despite_keeping);
         Self {
             pvcs: pvcs.map(|pvc| (pvc.pvc.clone(), pvc.clone())).collect(),
             unsaved: plan.unsaved,
@@ -116,6 +157,19 @@ impl DataEffect {
 
     pub(crate) fn reaches_data(&self) -> bool {
         self.needs_override() || !self.pvcs.is_empty()
+    }
+
+    /// Returns the least that has to be kept to spare PVCs the override.
+    pub(crate) fn keep_offer(&self) -> Option<KeepOffer> {
+        let (being_deleted, others): (Vec<_>, Vec<_>) = self
+            .pvcs()
+            .filter(|pvc| pvc.is_unsaved())
+            .partition(|pvc| pvc.by == DeletedBy::EarlierDeletion { can_be_kept: true });
+        if being_deleted.is_empty() || (self.keeping.would_help && !others.is_empty()) {
+            return self.keeping.would_help.then_some(KeepOffer::All);
+        }
+        let keys = being_deleted.into_iter().map(|pvc| pvc.pvc.clone());
+        Some(KeepOffer::Volumes(keys.collect()))
     }
 
     /// Describes what the current effect loses beyond this one, which was shown.
@@ -156,6 +210,7 @@ mod tests {
                 data: DataAtRisk::Lost,
                 backup: Coverage::new(BackupStatus::Proven, "a snapshot"),
                 with_namespace: false,
+                by: DeletedBy::Change,
             });
         }
         plan

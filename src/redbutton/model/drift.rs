@@ -31,7 +31,7 @@ pub(in crate::redbutton) struct FieldDrift {
 }
 
 /// When an Application undoes a change by hand. Three minutes is Argo CD's default interval.
-fn when_healed(app: &App) -> &'static str {
+pub(crate) fn when_healed(app: &App) -> &'static str {
     match app.auto_sync {
         Some(auto) if auto.self_heal => "within 3 minutes",
         _ => "at the next sync",
@@ -100,4 +100,16 @@ pub(in crate::redbutton) fn managed_by(
     )
     .with_plural(format!("are managed by Argo CD, which {reaction}"))
     .with_brief(format!("Argo CD {reaction}"))
+}
+
+impl ImpactLine {
+    /// Whether it is about Argo CD's reaction to a field that is changed by hand.
+    pub(in crate::redbutton) const fn is_about_drift(&self) -> bool {
+        self.drift.is_some()
+    }
+
+    /// Whether it says that Argo CD will not undo the change.
+    pub(in crate::redbutton) fn denies_drift(&self) -> bool {
+        self.is_about_drift() && self.weight == ImpactLevel::Plain
+    }
 }

@@ -5,13 +5,13 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 use super::{
     api_resource::ApiResource,
     batch::{self, ObjectImpact},
-    data_effect::{DeletedPvc, KeepingUse},
+    data_effect::{DeletedBy, DeletedPvc, KeepingUse},
     git_way::{GitField, GitWay},
     prediction::{Predicted, Prediction},
     stakes::Loss,
 };
 use crate::{
-    domain::{CompactSort, Key, Kind, Object, ObjectRef},
+    domain::{CompactSort, Key, Kind, Object, ObjectRef, Text},
     inventory::Supplement,
     redbutton::{
         AffectedObject, AppPart, ImpactLevel, ImpactLine, Rules, Target, Tier,
@@ -60,6 +60,10 @@ pub(crate) struct OperationPlan {
     predictions: Vec<Predicted>,
     /// The pods that it stops.
     pub(in crate::redbutton) stopped: BTreeSet<Key>,
+    /// Where it may stop other pods.
+    pub(in crate::redbutton) scopes: BTreeSet<WriteScope>,
+    /// What operators destroy because of it, each with the object that they act on.
+    pub(in crate::redbutton) destructions: Vec<(ObjectRef, String)>,
     /// What it was planned from.
     pub(in crate::redbutton) premises: Premises,
     /// How it differs from a plan that was confirmed, and not sent.
@@ -124,6 +128,15 @@ pub(in crate::redbutton) struct PushFacts {
     pub failures: Vec<String>,
 }
 
+/// The pods that a write may stop, as far as its target tells.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::redbutton) enum WriteScope {
+    Namespace(Text),
+    /// The node with this name or address.
+    Node(Text),
+    Cluster,
+}
+
 /// How well it is known that a change deletes a PVC, best first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::redbutton) enum Certainty {
@@ -155,6 +168,8 @@ impl OperationPlan {
             undo: None,
             predictions: Vec::new(),
             stopped: BTreeSet::new(),
+            scopes: BTreeSet::new(),
+            destructions: Vec::new(),
             premises: Premises::default(),
             differences: Vec::new(),
             affected: Vec::new(),
@@ -231,6 +246,16 @@ impl OperationPlan {
         self.volumes.push(volume);
     }
 
+    /// Says what deletes the data of a PVC that was recorded. Nothing takes the place of a cause
+    /// against which keeping does not help.
+    pub(in crate::redbutton) fn set_deleted_by(&mut self, pvc: &Key, by: DeletedBy) {
+        for volume in &mut self.volumes {
+            if volume.pvc == *pvc && !volume.by.ignores_keeping() {
+                volume.by = by;
+            }
+        }
+    }
+
     /// Records a PVC that is temporary, or kept and only within reach.
     pub(in crate::redbutton) fn add_spared(&mut self, volume: DeletedPvc) {
         if self.spared.iter().all(|known| known.pvc != volume.pvc) {
@@ -261,6 +286,7 @@ impl OperationPlan {
             .required
             .extend(caused.premises.required.iter().cloned());
         self.premises.unread.extend(&caused.premises.unread);
+        self.destructions.extend(caused.destructions);
         self.volumes.extend_from_slice(&caused.volumes);
         self.spared.extend_from_slice(&caused.spared);
         self.keeping.is_relied_on |= caused.keeping.is_relied_on;
@@ -348,10 +374,11 @@ impl OperationPlan {
     }
 
     /// Whether all targets are changed concurrently. Destructive and guided operations run one by one,
-    /// except evictions, which PDBs pace.
+    /// except evictions, which PDBs pace, and keeping volumes, where one failure must not cost the others.
     pub(in crate::redbutton) fn runs_concurrently(&self) -> bool {
         let operation = self.operation;
         operation.batch() == Batch::Evictions
+            || operation == Operation::RETAIN_VOLUME
             || operation.built_in_tier() < Tier::Destroy
                 && !operation.deletes_target()
                 && !operation.is_guided()

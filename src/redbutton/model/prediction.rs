@@ -23,6 +23,8 @@ pub(crate) enum Prediction {
     Replaced,
     /// A pod has finished, so its controller may already have replaced it.
     Finished,
+    /// The new pods of a restart begin with empty emptyDir volumes.
+    StartsEmpty,
     /// The scheduler may find no room for the new pod, for this reason.
     MayStayPending(String),
     /// No other node takes a VM, for this reason.
@@ -97,6 +99,7 @@ impl Prediction {
         match self {
             Self::Replaced
             | Self::Finished
+            | Self::StartsEmpty
             | Self::MayStayPending(_)
             | Self::NotMigrated(_)
             | Self::RolloutHangs(_)
@@ -124,7 +127,7 @@ impl Prediction {
             Self::Grows => {
                 "there is none, because a PVC cannot shrink. Do not revert the size in Git: that sync would fail"
             }
-            Self::LosesScratch(_) => "those files do not come back",
+            Self::StartsEmpty | Self::LosesScratch(_) => "those files do not come back",
             Self::StaysDown(_) => {
                 "a stopped pod cannot be brought back. First fix what blocks the new one"
             }
@@ -159,7 +162,7 @@ impl Predicted {
             Prediction::NotMigrated(reason) => (Caution, format!("the migration will not start: {reason}"), ""),
             Prediction::RolloutHangs(blocker) => (Caution, format!("the rollout hangs, and the old pods stay. A new pod {blocker}"), ""),
             Prediction::Grows => (Caution, format!("{name} is expanded"), ""),
-            Prediction::LosesScratch(Scratch::EmptyDir) => (Caution, "the files in its emptyDir volumes are lost".into(), "pods lose their emptyDir files"),
+            Prediction::StartsEmpty | Prediction::LosesScratch(Scratch::EmptyDir) => (Caution, "the files in its emptyDir volumes are lost".into(), "pods lose their emptyDir files"),
             Prediction::LosesScratch(Scratch::EphemeralPvcs(names)) => {
                 let text = match names.as_slice() {
                     [name] => format!("its ephemeral PVC {name} is deleted"),

@@ -158,6 +158,20 @@ impl Operation {
             )
     }
 
+    /// Whether it saves data or brings it back. Such a change stops no pod but those that its plan
+    /// names, and nothing may deter from it.
+    pub(in crate::redbutton) fn protects_data(self) -> bool {
+        [
+            Self::BACK_UP_PVC,
+            Self::SNAPSHOT_VM,
+            Self::RESTORE,
+            Self::REBIND_VOLUME,
+            Self::RETAIN_VOLUME,
+            Self::KEEP_VOLUMES,
+        ]
+        .contains(&self)
+    }
+
     /// Whether its target no longer exists afterwards.
     pub(crate) const fn deletes_target(self) -> bool {
         matches!(self.spec().drift, Drift::Missing(_))

@@ -12,7 +12,10 @@ use crate::{
     inventory::Inventory,
     redbutton::{
         DataAtRisk, ImpactLevel, ImpactLine, NotPlanned, OperationPlan, PlanInputs, Rules, Tier,
-        keep::SavedVolume,
+        planner::{
+            caused,
+            impact::{gitops, write_scope},
+        },
     },
 };
 
@@ -45,7 +48,6 @@ pub(super) type WaysFn = Arc<dyn Fn(&Inputs<'_>, &ObjectRef) -> Ways + Send + Sy
 pub(in crate::redbutton) struct GuidedRequest {
     ways: WaysFn,
     objects: Vec<ObjectRef>,
-    saved_volumes: Vec<SavedVolume>,
     /// The names of new objects have this time in them.
     now: Time,
 }
@@ -70,10 +72,7 @@ impl GuidedRequest {
         shown: &OperationPlan,
         current: &PlanInputs,
     ) -> Result<OperationPlan, NotPlanned> {
-        let inputs = Inputs {
-            saved_volumes: &self.saved_volumes,
-            ..Inputs::new(&current.inventory, &current.profile, self.now)
-        };
+        let inputs = Inputs::new(&current.inventory, &current.profile, self.now);
         let Offers { plans, obstacles } =
             shown
                 .operation
@@ -150,10 +149,14 @@ impl Operation {
             plan.premises.guided = (!adds_only).then(|| GuidedRequest {
                 ways: ways.clone(),
                 objects: objects.to_vec(),
-                saved_volumes: inputs.saved_volumes.to_vec(),
                 now: inputs.now,
             });
             plan.note_left_out(objects);
+            for target in plan.premises.objects.clone() {
+                write_scope::add_target(plan, inputs.inventory, &target);
+                gitops::note_self_heal(plan, inputs.inventory, &target);
+            }
+            caused::add_scoped_pvcs(inputs, plan);
         }
         offers
     }

@@ -18,7 +18,6 @@ use crate::{
             kube::{object::PlannedObject, session::Session},
             wait::Progress,
         },
-        keep::SavedVolume,
         model::outcome::WaitResult,
     },
     text::shell_word,
@@ -36,23 +35,16 @@ pub(crate) struct Inputs<'a> {
     pub missing_backups: Option<&'a MissingBackups>,
     /// The silence that the user has drafted, and the time at which it starts.
     pub silence: Option<(&'a SilenceDraft, Time)>,
-    /// The PVs whose manifests are in the journal.
-    pub saved_volumes: &'a [SavedVolume],
 }
 
 impl<'a> Inputs<'a> {
-    pub(in crate::redbutton) const fn new(
-        inventory: &'a Inventory,
-        profile: &'a Profile,
-        now: Time,
-    ) -> Self {
+    pub(crate) const fn new(inventory: &'a Inventory, profile: &'a Profile, now: Time) -> Self {
         Self {
             inventory,
             profile,
             now,
             missing_backups: None,
             silence: None,
-            saved_volumes: &[],
         }
     }
 

@@ -13,7 +13,7 @@ use crate::{
     insight::{graph::Graph, volumes::backup::Backups},
     inventory::{Inventory, ObjectChange, Update},
     redbutton::{
-        OperationPlan, Tier,
+        DataAtRisk, OperationPlan, Tier,
         operation::{Inputs, Operation},
     },
 };
@@ -81,6 +81,20 @@ pub(super) fn of_stopped(
         plan.clone_from(joined);
         stopping::of_terminating(plan, cx);
     })
+}
+
+/// Adds to a plan the PVCs in its scopes that are being deleted.
+pub(in crate::redbutton) fn add_scoped_pvcs(inputs: &Inputs<'_>, scoped: &mut OperationPlan) {
+    if scoped.scopes.is_empty() {
+        return;
+    }
+    *scoped = plan(inputs, &backups(inputs), |plan, cx| {
+        plan.clone_from(scoped);
+        impact::write_scope::add_pvcs(plan, cx);
+        if plan.unsaved == DataAtRisk::Lost {
+            plan.raise_tier(Tier::Catastrophe);
+        }
+    });
 }
 
 fn backups<'a>(inputs: &Inputs<'a>) -> Backups<'a> {

@@ -216,6 +216,7 @@ fn build(
     }
     out.add_object_impacts(impacts);
     impact::last_copy::of(&mut out, &cx);
+    impact::write_scope::add_pvcs(&mut out, &cx);
     let scope = scope(&out.targets);
     Ok(out.finish(scope))
 }

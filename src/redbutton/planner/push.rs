@@ -23,6 +23,10 @@ use crate::{
         Build,
         comparison::{AppDiff, Built},
     },
+    insight::volumes::{
+        keeping::RETAIN,
+        operators::{Transition, destructions, has_destructive_spec, live_fields},
+    },
     inventory::Inventory,
     redbutton::{
         DataAtRisk, ImpactLevel, OperationPlan, SyncOptions, Target, Tier,
@@ -30,7 +34,7 @@ use crate::{
         git::app_set_of,
         model::{
             app_preview::{FORCE, Preview, PushedChange},
-            data_effect::{DataEffect, DeletedPvc},
+            data_effect::{DataEffect, DeletedBy, DeletedPvc},
         },
         operation::{AppOperation, Operation},
     },
@@ -273,6 +277,10 @@ impl<'a> PushPlanner<'a> {
             ..app.clone()
         };
         self.add_sync(compared, prune, preview);
+        let extents = destructive_fields(self.inventory, app, before, after);
+        if !extents.is_empty() {
+            self.add_reach(app.reference(), &extents);
+        }
     }
 
     /// Adds an ApplicationSet that may drop or redefine its Applications.
@@ -283,12 +291,18 @@ impl<'a> PushPlanner<'a> {
         let name = set.key.name.to_string();
         let text = format!("whether ApplicationSet {name} drops an Application: {reason}");
         let extents = [(Extent::AppSets, vec![name])];
-        let reach = plan_reach(Vec::new(), &extents, self.inventory, self.profile, self.now);
         self.plan.add_impact(ImpactLevel::Unknown, text);
         self.may_prune_unlisted();
+        self.add_reach(set, &extents);
+    }
+
+    /// Adds the data within some extents, which the sync of an Application or an ApplicationSet reaches.
+    fn add_reach(&mut self, owner: ObjectRef, extents: &[(Extent, Vec<String>)]) {
+        let (inventory, profile) = (self.inventory, self.profile);
+        let reach = plan_reach(Vec::new(), extents, &[], inventory, profile, self.now);
         if reach.deletes_data() {
             self.plan.raise_tier(Tier::Destroy);
-            self.add_target(set, reach.unsaved);
+            self.add_target(owner, reach.unsaved);
         }
         self.plan.include(reach);
     }
@@ -460,21 +474,34 @@ impl OperationPlan {
                 .get(&it.pvc)
                 .map(|pvc| format!(" ({})", pvc.requested.in_manifest()))
                 .unwrap_or_default();
-            let fate = if it.is_kept() {
-                ". Its volume is kept".into()
-            } else {
-                format!(" with its data. Backup: {}", it.backup.reason)
+            let (pvc, backup) = (format!("PVC {}{size}", it.pvc), &it.backup.reason);
+            let text = match it.by {
+                _ if it.is_kept() => format!("Argo CD would delete {pvc}. Its volume is kept"),
+                DeletedBy::Change => {
+                    format!("Argo CD would delete {pvc} with its data. Backup: {backup}")
+                }
+                DeletedBy::EarlierDeletion { .. } => format!(
+                    "{pvc} is being deleted, and loses its data if the sync stops its last pod. Backup: {backup}"
+                ),
+                DeletedBy::Operator | DeletedBy::FileRemoval => {
+                    format!("{pvc} would lose its data, kept or not. Backup: {backup}")
+                }
+                DeletedBy::ReclaimPolicy => {
+                    format!("the volume of {pvc} would no longer be kept. Backup: {backup}")
+                }
             };
-            (
-                Kind::Claim.at(&it.pvc),
-                it.is_unsaved(),
-                format!("Argo CD would delete PVC {}{size}{fate}", it.pvc),
-            )
+            (Kind::Claim.at(&it.pvc), it.is_unsaved(), text)
         };
-        let mut losses: Vec<_> = data.pvcs().map(describe).collect();
-        if let Some(target) = self.targets.first().filter(|_| {
-            self.unsaved == DataAtRisk::Lost && !data.pvcs().any(DeletedPvc::is_unsaved)
-        }) {
+        let is_lost = self.unsaved == DataAtRisk::Lost;
+        let destructions = distinct(self.destructions.iter().cloned());
+        let mut losses: Vec<_> = destructions
+            .map(|(object, effect)| (object, is_lost, effect))
+            .chain(data.pvcs().map(describe))
+            .collect();
+        if let Some(target) = self.targets.first()
+            && is_lost
+            && losses.iter().all(|(_, is_unsaved, _)| !is_unsaved)
+        {
             let lines: Vec<&str> = self
                 .impact
                 .iter()
@@ -556,6 +583,61 @@ fn compared_with(app: &App, before: &[Value], after: &[Value]) -> Vec<AppResourc
     resources
 }
 
+/// Returns what the fields of the new manifests destroy: they take Retain from a PV, or have an operator
+/// remove or wipe its storage.
+fn destructive_fields(
+    inventory: &Inventory,
+    app: &App,
+    before: &[Value],
+    after: &[Value],
+) -> Vec<(Extent, Vec<String>)> {
+    let mut extents = Vec::new();
+    for manifest in after.iter().filter(|_| app.deploys_beside_itself()) {
+        let resource = resource_of(app, manifest);
+        let object = &resource.reference();
+        let policy = manifest["spec"]["persistentVolumeReclaimPolicy"].as_str();
+        let is_kept =
+            matches!(inventory.object(object), Some(Object::Volume(pv)) if pv.reclaim == RETAIN);
+        if is_kept && policy.is_some_and(|policy| policy != RETAIN) {
+            extents.push((Extent::ReclaimPolicy, vec![resource.name.to_string()]));
+        }
+        if !has_destructive_spec(&object.kind) {
+            continue;
+        }
+        let earlier = manifest_of(app, &resource, before).cloned();
+        let live = inventory
+            .object(object)
+            .map(|_| live_fields(inventory, object));
+        let destroyed = destructions(Transition {
+            object,
+            before: &live.or(earlier).unwrap_or_default(),
+            after: manifest,
+        });
+        extents.extend(
+            destroyed
+                .into_iter()
+                .map(|found| (Extent::Destroyed(found), Vec::new())),
+        );
+    }
+    extents
+}
+
+/// Returns a manifest without its own labels and annotations that have no prefix.
+fn without_plain_keys(manifest: &Value) -> Value {
+    let mut rest = manifest.clone();
+    for field in ["labels", "annotations"] {
+        let mut keys = manifest["metadata"][field]
+            .as_object()
+            .cloned()
+            .unwrap_or_default();
+        keys.retain(|key, _| key.contains('/'));
+        if let Some(metadata) = rest.get_mut("metadata").and_then(Value::as_object_mut) {
+            metadata.insert(field.into(), keys.into());
+        }
+    }
+    rest
+}
+
 /// Returns what the new manifests do to the pods and the PVCs of an Application.
 fn pushed_changes(
     inventory: &Inventory,
@@ -569,8 +651,8 @@ fn pushed_changes(
         let Some(live) = inventory.object(&resource.reference()) else {
             continue;
         };
-        let old = manifest_of(app, &resource, before).map_or(&Value::Null, |old| &old["spec"]);
-        let new = &manifest["spec"];
+        let earlier = manifest_of(app, &resource, before).unwrap_or(&Value::Null);
+        let (old, new) = (&earlier["spec"], &manifest["spec"]);
         let differs = |field: &str| old[field] != new[field];
         let mut add = |change| all.push((live.reference(), change));
         let mut listed = app.resources.iter().filter(|it| is_same(it, &resource));
@@ -604,6 +686,9 @@ fn pushed_changes(
                 };
                 if !workload.template.claims().all(is_mounted) {
                     add(PushedChange::Unmounts);
+                }
+                if !may_stop && without_plain_keys(earlier) == without_plain_keys(manifest) {
+                    add(PushedChange::PlainKeys);
                 }
             }
             _ => may_stop |= old != new,

@@ -100,7 +100,8 @@ impl Checker {
             self.add_losses(&plan, &diff, &syncs, &mut report);
             return Ok((report, plan));
         }
-        let removed = manifests::removed_data(&syncs);
+        let mut removed = manifests::removed_data(&syncs);
+        removed.extend(manifests::destroyed_storage(&syncs));
         add_results(&removed, &diff, &mut report);
         let lost = removed
             .iter()

@@ -13,7 +13,7 @@ use crate::{
     domain::{LogBook, Time},
     gitops::CacheMode,
     inventory::{Inventory, Update},
-    runtime::{context::Ctx, exit::Exit, keeping, monitoring, wait_line::WaitLine},
+    runtime::{context::Ctx, exit::Exit, keeping::KeepingWatch, monitoring, wait_line::WaitLine},
     sources::{
         config_data::SecretAccess,
         kube::{KubeReader, KubeSource, Preview, ReadMode},
@@ -102,7 +102,7 @@ async fn follow(
     let reader = reader.as_ref();
     let inventory =
         initial_sync::receive(&mut updates, &ctx, reader, true, WaitLine::new(false)).await;
-    let mut choice = inventory.keeping().clone();
+    let mut keeping = KeepingWatch::of(&ctx);
     publisher.send_replace(Some(inventory));
     let (tx, mut polled) = mpsc::channel(16);
     let poll = async {
@@ -121,8 +121,8 @@ async fn follow(
     };
     let follow_choice = async {
         loop {
-            choice = keeping::changed(&choice).await;
-            change(&publisher, |all| all.set_keeping(choice.clone()));
+            change(&publisher, |all| all.set_keeping(keeping.current.clone()));
+            keeping.changed().await;
         }
     };
     tokio::join!(poll, apply, follow_choice);

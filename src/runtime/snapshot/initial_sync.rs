@@ -12,7 +12,7 @@ use super::awaited::{self, Limits, SourceActivity};
 use crate::{
     domain::{Freshness, Kind, Time},
     inventory::{Inventory, SourceId, SourceState, SourceStatus, Update},
-    runtime::{context::Ctx, keeping, monitoring, wait_line::WaitLine},
+    runtime::{context::Ctx, keeping::KeepingWatch, monitoring, wait_line::WaitLine},
     sources::kube::KubeReader,
 };
 
@@ -70,7 +70,7 @@ pub(super) async fn receive(
 /// Returns an inventory in which every configured source is connecting.
 fn expecting(ctx: &Ctx, reader: Option<&KubeReader>) -> Inventory {
     let mut inventory = Inventory::new();
-    inventory.set_keeping(keeping::of(ctx));
+    inventory.set_keeping(KeepingWatch::of(ctx).current);
     let argocd = ctx.config.argocd.iter();
     let argocd = argocd.map(|argocd| SourceId::Argo(argocd.name.as_str().into()));
     let proxmox = ctx.config.proxmox.iter();

@@ -1,15 +1,17 @@
-//! The key that takes the next step for a deleted PVC: keeping its volume, then bringing it back.
+//! The key that takes the next step for a volume: keeping it, then bringing it back.
 
 use crate::{
-    domain::{Object, ObjectRef},
+    domain::{Claim, Kind, Object, ObjectRef, Volume},
     insight::{
         diagnosis::{Cause, causes},
         volumes::{
-            keeping::{bound_pvc, is_kept},
-            terminating::{is_at_risk, mounted_with},
+            keeping::{BoundVolumes, bound_pvc, former_temporary_use, is_kept},
+            released::{former_pvc, is_deleted_in_use, is_displaced, journal_only},
+            terminating::{at_risk_in, is_at_risk, is_being_deleted},
         },
     },
-    redbutton::operation::Operation,
+    inventory::Inventory,
+    redbutton::operation::{Operation, keep::cluster},
     tui::{
         app::{App, Screen},
         modal::operation,
@@ -17,87 +19,134 @@ use crate::{
     },
 };
 
-/// An operation that is the first step of a cause.
+/// The runbooks whose first step is to keep a volume, or to bring back the PV in their evidence.
+const RUNBOOKS: [&str; 10] = [
+    causes::NAMESPACE_DELETES_PVCS,
+    causes::PVC_MISSING_PV_DELETED,
+    causes::PVC_MISSING_VOLUME_KEPT,
+    causes::PVC_TERMINATING_DATA_AT_RISK,
+    causes::PVC_TERMINATING_VOLUME_KEPT,
+    causes::PV_LOST_IN_JOURNAL,
+    causes::PV_TERMINATING_VOLUME_KEPT,
+    causes::REBIND_UNFINISHED,
+    causes::VOLUME_REPLACED,
+    causes::VOLUME_REPLACED_PV_DELETED,
+];
+
+/// An operation that is the next step for a volume.
 pub(in crate::tui) struct Rescue {
     operation: Operation,
     pub pv: ObjectRef,
+    objects: Vec<ObjectRef>,
 }
 
 impl Rescue {
     pub(in crate::tui) fn of(app: &App, cause: &Cause) -> Option<Self> {
-        let runbooks = [
-            causes::PVC_TERMINATING_DATA_AT_RISK,
-            causes::PVC_TERMINATING_VOLUME_KEPT,
-            causes::REBIND_UNFINISHED,
-        ];
-        if !runbooks.contains(&cause.runbook.as_str()) {
+        if !RUNBOOKS.contains(&cause.runbook.as_str()) {
             return None;
         }
         let inventory = &app.inventory;
-        let mut objects = [&cause.object]
-            .into_iter()
-            .chain(cause.evidence.iter().map(|it| &it.object));
-        let pv = objects.find_map(|object| match inventory.object(object)? {
-            Object::Volume(pv) => Some(pv),
-            Object::Claim(pvc) if pvc.meta.deleting.is_some() => {
-                inventory.volumes.find("", &pvc.volume).cloned()
-            }
-            _ => None,
-        })?;
+        let evidence = cause.evidence.iter().map(|evidence| &evidence.object);
+        let mut objects = [&cause.object].into_iter().chain(evidence);
         // the diagnosis may be a moment behind the PV
-        let operation = if is_kept(&pv) {
-            Operation::REBIND_VOLUME
-        } else {
-            Operation::RETAIN_VOLUME
+        objects.find_map(|object| Self::of_volume(inventory, volume_of(inventory, object)?))
+    }
+
+    /// The step for a PVC or a PV by itself, which need not have an incident.
+    fn of_object(app: &App, object: &ObjectRef) -> Option<Self> {
+        let inventory = &app.inventory;
+        let pv = volume_of(inventory, object)?;
+        if is_displaced(pv) || former_temporary_use(inventory, pv).is_some() {
+            return None;
+        }
+        Self::of_volume(inventory, pv).or_else(|| {
+            let bound = BoundVolumes::of(inventory);
+            let is_exposed = bound.exposed().any(|pvc| pvc.volume == *pv.meta.name());
+            is_exposed.then(|| Self {
+                operation: Operation::KEEP_VOLUMES,
+                pv: pv.reference(),
+                objects: vec![cluster(inventory)],
+            })
+        })
+    }
+
+    fn of_volume(inventory: &Inventory, pv: &Volume) -> Option<Self> {
+        let leaving = bound_pvc(inventory, pv).filter(|pvc| is_being_deleted(inventory, pvc));
+        let (operation, objects) = match leaving {
+            Some(pvc) if !is_kept(pv) => {
+                (Operation::RETAIN_VOLUME, with_neighbours(inventory, pvc))
+            }
+            None if former_pvc(pv).is_none() && !is_deleted_in_use(inventory, pv) => return None,
+            _ => (Operation::REBIND_VOLUME, vec![pv.reference()]),
         };
         Some(Self {
             operation,
             pv: pv.reference(),
+            objects,
         })
     }
 
-    /// The step for the cause on the screen, or for that of the selected incident.
+    /// The step for the cause on the screen, or for the selected incident or volume.
     pub(in crate::tui) fn selected(app: &App) -> Option<Self> {
-        let cause = match app.stack.last() {
-            Some(Screen::Guide(guide)) => guide.current()?,
-            _ => app
-                .scans
-                .found
-                .as_ref()?
-                .diagnoses
-                .get(&current(app)?)?
-                .causes
-                .first()?,
-        };
-        Self::of(app, cause)
+        if let Some(Screen::Guide(guide)) = app.stack.last() {
+            return match guide.current() {
+                Some(cause) => Self::of(app, cause),
+                None => Self::of_object(app, &guide.subject),
+            };
+        }
+        let object = current(app)?;
+        let diagnosis = app
+            .scans
+            .found
+            .as_ref()
+            .and_then(|scan| scan.diagnoses.get(&object));
+        let cause = diagnosis.and_then(|diagnosis| diagnosis.causes.first());
+        let is_at_risk = matches!(app.inventory.object(&object), Some(Object::Claim(pvc)) if is_at_risk(&app.inventory, &pvc));
+        match cause {
+            Some(cause) if !is_at_risk => Self::of(app, cause),
+            _ => Self::of_object(app, &object),
+        }
     }
 
     pub(in crate::tui) fn label(&self) -> &'static str {
-        if self.operation == Operation::RETAIN_VOLUME {
+        if self.operation == Operation::REBIND_VOLUME {
+            "bring the PVC back"
+        } else if self.operation == Operation::RETAIN_VOLUME && self.objects.len() == 1 {
             "keep the volume"
         } else {
-            "bring the PVC back"
+            "keep the volumes"
         }
     }
 
     pub(in crate::tui) fn begin(self, app: &mut App) {
-        let inventory = &app.inventory;
-        let pvc = inventory
-            .volumes
-            .get(&self.pv.key)
-            .and_then(|pv| bound_pvc(inventory, pv));
-        let objects = match pvc.filter(|_| self.operation == Operation::RETAIN_VOLUME) {
-            // the pod's other deleted PVCs would go at the same moment
-            Some(pvc) => {
-                let others = mounted_with(inventory, &pvc.meta.key);
-                let others = others.iter().filter_map(|key| inventory.claims.get(key));
-                let others = others
-                    .filter(|it| is_at_risk(inventory, it))
-                    .map(|it| it.reference());
-                [pvc.reference()].into_iter().chain(others).collect()
-            }
-            None => vec![self.pv],
-        };
-        operation::begin(app, self.operation, &objects);
+        operation::begin(app, self.operation, &self.objects);
     }
+}
+
+/// Returns a PV, also one that only the journal has, or that of a PVC which is being deleted.
+fn volume_of<'a>(inventory: &'a Inventory, object: &ObjectRef) -> Option<&'a Volume> {
+    let pv = match Kind::parse(&object.kind)? {
+        Kind::Volume => {
+            let present = inventory.volumes.get(&object.key);
+            present.or_else(|| journal_only(inventory).find(|pv| pv.meta.key == object.key))
+        }
+        Kind::Claim => {
+            let pvc = inventory.claims.get(&object.key)?;
+            let pv = inventory.volumes.find("", &pvc.volume);
+            pv.filter(|_| is_being_deleted(inventory, pvc))
+        }
+        _ => None,
+    };
+    pv.map(|pv| &**pv)
+}
+
+/// Returns a PVC with the others of its namespace whose data is at risk, which may go at the same moment.
+fn with_neighbours(inventory: &Inventory, pvc: &Claim) -> Vec<ObjectRef> {
+    let others = at_risk_in(inventory, pvc.meta.namespace()).into_iter();
+    let others = others.filter(|other| other.meta.key != pvc.meta.key);
+    [pvc]
+        .into_iter()
+        .chain(others)
+        .map(Claim::reference)
+        .collect()
 }

@@ -23,6 +23,8 @@ pub(crate) enum Problem {
     Values(ObjectRef, Vec<FieldValue>, String),
     /// Whatever the edits that a model suggests are meant to fix.
     Suggested(Box<Proposal>),
+    /// A StorageClass that deletes its volumes.
+    DeletingClass(ObjectRef),
     /// A rollout that is undone in Git.
     Undo(Undo),
     /// Whatever the user has changed in the file of an object.
@@ -40,7 +42,7 @@ impl Problem {
                     .clone()
             }
             Self::Finding(finding) => finding.object.object(),
-            Self::Values(object, ..) => object.clone(),
+            Self::Values(object, ..) | Self::DeletingClass(object) => object.clone(),
             Self::Suggested(proposal) => proposal.object.clone(),
             Self::Undo(undo) => undo.workload.clone(),
             Self::Edited(file, _) => file.object.clone(),

@@ -34,7 +34,7 @@ pub(super) fn steps(app: &App, fix: &Fix) -> [FixStep; 4] {
         | Problem::Suggested(_)
         | Problem::Undo(_)
         | Problem::Edited(..) => "Incident",
-        Problem::Finding(_) => "Finding",
+        Problem::Finding(_) | Problem::DeletingClass(_) => "Finding",
     };
     [
         ("Commit", commit(app, fix)),
@@ -125,6 +125,7 @@ fn problem(fix: &Fix) -> (Mark, String) {
         {
             (Mark::Done, "resolved")
         }
+        Problem::DeletingClass(_) if fix.is_resolved => (Mark::Done, "a class keeps new volumes"),
         Problem::Finding(_) if fix.is_resolved => {
             (Mark::Done, "the policy checks do not report it")
         }
@@ -150,7 +151,7 @@ pub(super) fn result(fix: &Fix) -> Option<String> {
             | Problem::Edited(..),
             true,
         ) => "incident resolved",
-        (Problem::Finding(_), true) => "finding gone",
+        (Problem::Finding(_) | Problem::DeletingClass(_), true) => "finding gone",
         (_, false) => "not verified",
     };
     let commit = short_revision(fix.pushed()?);

@@ -7,9 +7,12 @@ use super::{
     steps, watch,
 };
 use crate::{
-    domain::edit::Proposal,
+    domain::{Kind, ObjectRef, edit::Proposal},
     gitops::{Location, ManifestFile},
-    insight::{diagnosis::Conclusion, incidents::Incident, revisions::Undo},
+    insight::{
+        diagnosis::Conclusion, incidents::Incident, revisions::Undo,
+        volumes::keeping::class::lacks_retain,
+    },
     redbutton::{
         self, Authorized, Outcome,
         git::{GitChange, GitOutcome, GitPlan},
@@ -112,12 +115,26 @@ fn selected(app: &App) -> Option<Fix> {
         let title = format!("{}: {}", finding.object.object().short(), finding.title);
         return Some(Fix::new(title, Problem::Finding(finding), None));
     }
+    if let Some(class) = current(app).filter(|object| is_deleting_class(app, object)) {
+        let title = format!("keep the new volumes of StorageClass {}", class.key.name);
+        return Some(Fix::new(title, Problem::DeletingClass(class), None));
+    }
     let scan = app.scans.found.as_ref()?;
     let (diagnosis, index) = match app.stack.last() {
         Some(Screen::Guide(guide)) => (guide.diagnosis.as_ref()?, guide.cause),
         _ => (&**scan.diagnoses.get(&current(app)?)?, 0),
     };
     of_cause(app, diagnosis, index)
+}
+
+/// Whether an object of a list is a StorageClass whose only fault is that it deletes its volumes.
+pub(crate) fn is_deleting_class(app: &App, object: &ObjectRef) -> bool {
+    let class = app.inventory.classes.get(&object.key);
+    let scan = app.scans.found.as_ref();
+    object.kind == Kind::StorageClass.as_str()
+        && !matches!(app.stack.last(), Some(Screen::Guide(_)))
+        && scan.is_none_or(|scan| scan.diagnoses.get(object).is_none())
+        && class.is_some_and(|class| lacks_retain(&app.inventory, class))
 }
 
 /// Returns the fix for one cause of a diagnosis.

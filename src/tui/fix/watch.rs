@@ -7,6 +7,7 @@ use super::{
 use crate::{
     domain::{App as Application, Phase, SyncStatus, short_revision},
     insight::policy::Finding,
+    insight::volumes::keeping::class::lacks_retain,
     tui::{app::App, incidents::tracker},
 };
 
@@ -48,6 +49,10 @@ pub(super) fn observe(fix: &mut Fix, app: &App) {
         | Problem::Undo(_)
         | Problem::Edited(..) => tracker::is_resolved(fix.incident.as_ref(), app),
         Problem::Finding(finding) => is_finding_gone(finding, app),
+        Problem::DeletingClass(class) => {
+            let class = app.inventory.classes.get(&class.key);
+            class.map(|class| !lacks_retain(&app.inventory, class))
+        }
     };
     fix.is_resolved = is_resolved.unwrap_or(fix.is_resolved);
 }

@@ -12,6 +12,7 @@ use crate::{
         volumes::{
             backup::{BackupStatus, Backups, Coverage},
             released::{describe_release, former_pvc},
+            terminating::is_at_risk,
         },
     },
     inventory::Inventory,
@@ -43,6 +44,7 @@ pub(crate) fn claim_status(claim: &Claim) -> &str {
 /// Returns the level of a PVC. A PVC that waits for its first consumer is `Off`.
 pub(crate) fn claim_level(inventory: &Inventory, claim: &Claim) -> Level {
     match &*claim.phase {
+        _ if is_at_risk(inventory, claim) => Level::Critical,
         "Bound" if claim.meta.deleting.is_none() => Level::Ok,
         "Pending" => {
             let class = claim
@@ -62,7 +64,6 @@ pub(crate) fn claim_level(inventory: &Inventory, claim: &Claim) -> Level {
             }
         }
         "Lost" => Level::Critical,
-        _ if crate::insight::volumes::terminating::is_at_risk(inventory, claim) => Level::Critical,
         _ => Level::Warning,
     }
 }

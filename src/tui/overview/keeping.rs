@@ -1,30 +1,61 @@
-//! The lines of the storage pane that say whether volumes outlive their PVCs.
+//! The lines of the storage pane that say whether a deleted PVC would come back.
 
 use ratatui::text::Span;
 
 use super::{content::PaneLine, format::spread};
-use crate::{domain::Kind, insight::Level, text::clean, tui::app::App};
+use crate::{
+    insight::{Level, volumes::keeping::protection::Answer},
+    text::clean,
+    tui::{app::App, keymap::action::Act},
+};
 
-/// The line is about a PV, whose menu keeps all volumes or stops that.
+/// The first line is about a PV, whose menu keeps all volumes or stops that. The fix key takes the step
+/// that a line lacks.
 pub(super) fn lines(app: &App, width: usize) -> Vec<PaneLine> {
-    let theme = &app.theme;
-    let keeping = app.derived.totals.keeping.as_ref();
-    let Some(((level, state), pv)) = keeping.zip(app.inventory.volumes.iter().next()) else {
+    let Some(protection) = &app.derived.totals.keeping else {
         return Vec::new();
     };
+    if app.inventory.volumes.is_empty() && app.inventory.classes.is_empty() {
+        return Vec::new();
+    }
+    vec![
+        line(app, &protection.present, "keeps", width),
+        line(app, &protection.new, "fixes", width),
+    ]
+}
 
-    let (symbol, style) = theme.symbol(*level);
+fn line(app: &App, answer: &Answer, step: &str, width: usize) -> PaneLine {
+    let theme = &app.theme;
+    let (symbol, style) = match answer.level {
+        Level::Off => ("?", theme.dim()),
+        level => theme.symbol(level),
+    };
     let left = vec![
         Span::styled(format!(" {symbol} "), style),
-        Span::styled(clean(state).into_owned(), theme.name(*level)),
+        Span::styled(clean(&answer.text).into_owned(), theme.name(answer.level)),
     ];
-    let line = spread(left, Vec::new(), width);
-    vec![PaneLine::about(line, Kind::Volume.at(&pv.meta.key)).at(*level)]
+    let hint = if answer.can_act {
+        format!("{} {step}", app.keys.key(Act::Fix))
+    } else {
+        "see doctor".into()
+    };
+    let right = (answer.level == Level::Warning).then(|| Span::styled(hint, theme.dim()));
+    let line = spread(left, Vec::from_iter(right), width);
+    match &answer.object {
+        Some(object) => PaneLine::about(line, object.clone()),
+        None => PaneLine::plain(line),
+    }
+    .at(answer.level)
 }
 
 /// The warning for the folded pane, if there is one.
 pub(super) fn brief(app: &App) -> Option<Span<'static>> {
-    let (level, state) = app.derived.totals.keeping.as_ref()?;
-    let (symbol, style) = app.theme.symbol(*level);
-    (*level == Level::Warning).then(|| Span::styled(format!("{symbol} {}  ", clean(state)), style))
+    let protection = app.derived.totals.keeping.as_ref()?;
+    let text = match (protection.present.level, protection.new.level) {
+        (Level::Warning, _) => "PVCs not kept",
+        (_, Level::Warning) => "new PVCs not kept",
+        _ => return None,
+    };
+    let (symbol, style) = app.theme.symbol(Level::Warning);
+    Some(Span::styled(format!("{symbol} {text}  "), style))
 }

@@ -16,10 +16,13 @@ use crate::{
         capacity::{ClassUse, Level},
         volumes::{
             keeping::former_temporary_use,
-            released::{describe_release, former_pvc, is_displaced, is_reserved, released_volumes},
+            released::{
+                describe_release, former_pvc, is_displaced, is_journal_only, is_reserved,
+                released_volumes,
+            },
+            terminating::terminating_namespace,
         },
     },
-    redbutton::operation::rebind::deleted_volumes,
     text::{age, bytes, clean, fit_name, pad, percent, width as cells},
     tui::{
         app::App,
@@ -57,12 +60,12 @@ pub(super) fn pane(app: &App, width: u16, limit: usize) -> Pane {
                 .map(|class| class_line(app, class, &columns, width)),
         );
         lines.extend(backups(app, width));
-        lines.extend(super::keeping::lines(app, width));
         lines.splice(
             0..0,
             stuck(app).map(|claim| stuck_line(app, claim, width).at(claim_level(inventory, claim))),
         );
         lines.extend(released_lines(app, width));
+        lines.extend(super::keeping::lines(app, width));
         let forecasts = listed_forecasts(app);
         lines.extend(forecasts.iter().map(|one| forecast_line(app, one, width)));
 
@@ -77,8 +80,6 @@ pub(super) fn pane(app: &App, width: u16, limit: usize) -> Pane {
         lines.extend(fullest.into_iter().map(line));
         lines.sort_by_key(|line| std::cmp::Reverse(line.level.max(Level::Ok)));
         let required = lines.len();
-        lines.extend(deleted_lines(app, width));
-
         lines.extend(others.into_iter().take(limit).map(line));
         spare = lines.len() - required;
     }
@@ -232,10 +233,14 @@ fn stuck_line(app: &App, claim: &Claim, width: usize) -> PaneLine {
     let class = claim
         .class_name()
         .map_or("default StorageClass", |class| class);
+    let status = match terminating_namespace(&app.inventory, claim) {
+        Some(_) => "namespace Terminating",
+        None => claim_status(claim),
+    };
     let left = vec![
         Span::styled(format!(" {symbol} "), style),
         Span::styled(format!("{} ", claim.meta.key), theme.text()),
-        Span::styled(format!("{} {class}", claim_status(claim)), theme.dim()),
+        Span::styled(format!("{status} {class}"), theme.dim()),
     ];
     PaneLine::about(
         spread(
@@ -256,6 +261,8 @@ fn released_lines(app: &App, width: usize) -> Vec<PaneLine> {
     let listed = volumes.iter().take(RELEASED);
     let describe = |pv: &&Arc<Volume>| {
         let (level, state) = match (is_reserved(pv), is_displaced(pv)) {
+            // its data may no longer exist
+            _ if is_journal_only(&app.inventory, pv) => (Level::Off, "PV deleted, journalled"),
             (true, _) => (Level::Warning, "kept, rebind unfinished"),
             (_, true) => (Level::Off, "kept, displaced"),
             _ if is_temporary(pv) => (Level::Off, "kept, temporary"),
@@ -281,13 +288,6 @@ fn released_lines(app: &App, width: usize) -> Vec<PaneLine> {
         lines.push(PaneLine::about(line, next.reference()));
     }
     lines
-}
-
-/// Lists the kept volumes whose PV object is gone too. Their data may no longer exist.
-fn deleted_lines(app: &App, width: usize) -> impl Iterator<Item = PaneLine> {
-    let deleted = deleted_volumes(&app.inventory, &app.saved_volumes);
-    let shown = deleted.filter(move |pv| is_shown(app, pv)).take(RELEASED);
-    shown.map(move |pv| released_line(app, &pv, (Level::Off, "PV deleted, journalled"), width))
 }
 
 fn is_shown(app: &App, volume: &Volume) -> bool {

@@ -16,7 +16,6 @@ pub(crate) fn keep_view(app: &mut App) {
     app.namespace = None;
     app.namespace_watch = NamespaceWatch::default();
     app.cursors = Default::default();
-    app.saved_volumes.clear();
     policy::recheck(app);
     let shows_journal =
         matches!(app.stack.last(), Some(Screen::Text(view)) if journal::is_journal(&view.about));

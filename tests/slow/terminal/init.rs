@@ -325,11 +325,9 @@ fn an_interrupted_setup_continues_and_a_finished_one_changes_nothing() {
             ("Token ID", token_id),
             ("Where is the token's secret?", ""),
             ("Name of the variable", ""),
-            ("Keep them?", "yes"),
+            ("Keep them?", ""),
         ],
     );
-    screen.wait("anything else to cancel");
-    screen.send("yes\r");
     answer(&mut screen, &[("Install the pre-push hook?", "")]);
     let (code, second) = screen.end();
     assert_eq!(code, 0, "{second}");

@@ -1,13 +1,11 @@
-//! The Kubernetes part: the context, the permissions, the sources of usage, and keeping volumes.
+//! The Kubernetes part: the context, the permissions, and the sources of usage.
 
 use toml_edit::value;
 
 use super::{InitError, Setup, entry, heading, steps, unless_skipped};
 use crate::{
-    cli::volume_operation::{make, report_keeping},
     domain::{Freshness, Kind, join_truncated},
     inventory::{Inventory, SourceId, SourceState},
-    redbutton::operation::{Operation, keep::cluster},
     runtime::{
         exit::Exit,
         snapshot::{gather, kube_settings},
@@ -148,33 +146,4 @@ fn switch_off(setup: &Setup, finding: &str, key: &str) -> Result<(), InitError> 
             entry::replace(table, key, value(true));
         }
     })
-}
-
-/// Offers `volumes keep`, which shows its change and asks for the confirmation itself.
-pub(super) async fn offer_keeping(setup: &mut Setup) -> Result<(), InitError> {
-    let is_read = |inventory: &&Inventory| {
-        [Kind::Volume, Kind::Claim]
-            .into_iter()
-            .all(|kind| inventory.freshness(kind).is_complete())
-    };
-    let Some(inventory) = &setup.inventory().filter(is_read).cloned() else {
-        return Ok(());
-    };
-    heading("Volumes");
-    report_keeping(inventory, &mut setup.checklist);
-    let is_possible =
-        inventory.can_start_keeping() && setup.ctx.read_only(&inventory.identity.context).is_none();
-    if is_possible
-        && setup
-            .prompter
-            .confirm("Keep them? You see the change first.", false)?
-    {
-        let ctx = setup.ctx.without_backends();
-        let (Ok(exit) | Err(exit)) = make(&ctx, Operation::KEEP_VOLUMES, cluster, false).await;
-        // declining the change is no failure
-        if exit > Exit::Warnings {
-            setup.exit = setup.exit.max(exit);
-        }
-    }
-    Ok(())
 }

@@ -13,6 +13,7 @@ mod secret;
 mod server;
 mod steps;
 mod trial;
+mod volumes;
 
 use std::{
     collections::BTreeSet,
@@ -147,7 +148,7 @@ impl Setup {
         server::monitoring(self, MonitoringServer::Alertmanager).await?;
         server::proxmox(self).await?;
         unless_skipped(checkout::choose_for_ansible(self))?;
-        unless_skipped(cluster::offer_keeping(self).await)?;
+        unless_skipped(volumes::offer(self).await)?;
         unless_skipped(checkout::offer_hook(self))?;
         steps::print(&self.steps);
         if self.prompter.can_ask {

@@ -12,7 +12,8 @@ use crate::{
         git_way,
         print::complain,
         replan::{self, ServerPlanner},
-        snapshot::{Snapshot, gather},
+        snapshot::{Snapshot, gather, gather_cluster},
+        subprocess::resolve_context,
         writer::{DryRunError, WriteConnection},
     },
     sources::kube::FreshReadError,
@@ -29,7 +30,14 @@ pub(super) enum AssessError {
     Unread(#[from] FreshReadError),
 }
 
-/// Computes the impact. The cluster is read only for a command that has a plan or can reach data.
+/// Whether the cluster is read for a command: it has a plan, can reach data, or may stop a pod there.
+pub(super) fn reads_cluster(ctx: &Ctx, judgement: &Judgement) -> bool {
+    let has_cluster =
+        || ctx.globals.dump.is_some() || matches!(resolve_context(ctx, None), Ok(Some(_)));
+    Assessment::reads_cluster(judgement) || (Assessment::may_stop_pods(judgement) && has_cluster())
+}
+
+/// Computes the impact.
 ///
 /// # Errors
 /// The reason why the command must not run.
@@ -38,10 +46,14 @@ pub(super) async fn assess(
     rules: &Rules,
     judgement: &Judgement,
 ) -> Result<(Change<TypedCommand>, Option<Snapshot>), AssessError> {
-    let reads_cluster = Assessment::reads_cluster(judgement);
+    let reads_cluster = reads_cluster(ctx, judgement);
     let mut snapshot = if reads_cluster {
         complain!("redbutton: reading the cluster to assess the impact …");
-        gather(ctx).await.ok()
+        if Assessment::reads_cluster(judgement) {
+            gather(ctx).await.ok()
+        } else {
+            gather_cluster(ctx).await.ok()
+        }
     } else {
         None
     };

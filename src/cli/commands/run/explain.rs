@@ -9,7 +9,7 @@ use crate::{
     insight::volumes::backup::BackupStatus,
     inventory::Inventory,
     redbutton::{
-        ImpactLevel, ImpactLine, Refusal,
+        ImpactLevel, ImpactLine, KeepOffer, Refusal,
         command::{Assessment, BrokenRule, Judgement, Verdict, plan_command},
     },
     runtime::{
@@ -36,7 +36,7 @@ pub(super) struct Impact {
     #[serde(skip)]
     pub why_asked: Option<String>,
     #[serde(skip)]
-    offers_keeping: bool,
+    keep_offer: Option<KeepOffer>,
 }
 
 /// A PVC that the command would or may delete.
@@ -71,7 +71,7 @@ impl Impact {
     /// succeeded; only a command without a plan may do without a cluster.
     pub(super) async fn read(ctx: &Ctx, judgement: &Judgement) -> (Self, Exit) {
         let empty = Inventory::new();
-        if !Assessment::reads_cluster(judgement) {
+        if !super::assess::reads_cluster(ctx, judgement) {
             let assessment = Assessment::of(judgement, &empty, &ctx.profile, ctx.now());
             return (Self::of(judgement, &assessment, true), Exit::Healthy);
         }
@@ -141,7 +141,7 @@ impl Impact {
             volumes: volumes.collect(),
             not_read: Vec::new(),
             why_asked: needs.confirmation.then(|| super::why_asked(assessment)),
-            offers_keeping: data.keeping.would_help,
+            keep_offer: data.keep_offer(),
         }
     }
 }
@@ -189,8 +189,8 @@ pub(super) fn print_text(
     if impact.override_required {
         say!("Confirming needs the typed override: not all data has a proven backup.");
     }
-    if impact.offers_keeping {
-        say!("Instead: {}.", crate::cli::confirm::KEEP_FIRST);
+    if let Some(offer) = &impact.keep_offer {
+        say!("Instead: {}.", crate::cli::confirm::keep_first(offer));
     }
 }
 

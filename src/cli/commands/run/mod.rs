@@ -9,7 +9,7 @@ use crate::{
     cli::confirm::{self, Reviewed},
     journal::Registry,
     redbutton::{
-        ImpactLevel, OperationPlan, Rules, Tier,
+        ImpactLevel, KeepOffer, OperationPlan, Rules, Tier,
         command::{
             Assessment, BrokenRule, ClearedCommand, Judgement, Verdict, broken_rules, guard_shell,
             is_asked, judge_line, judge_words, terminal_use,
@@ -161,6 +161,9 @@ async fn authorize(
             confirm::print(change.summary());
         } else {
             name_rules();
+            if let Some(line) = change.work().assessment.unread_pvcs() {
+                complain!("redbutton: it is not known {}", line.text);
+            }
             for line in change
                 .work()
                 .assessment
@@ -199,7 +202,17 @@ async fn authorize(
 fn why_asked(assessment: &Assessment) -> String {
     match assessment.push().map(OperationPlan::failures) {
         Some(failures @ [_, ..]) => format!("it fails the check: {}", clean(&failures.join("; "))),
-        _ => REACHES_DATA.into(),
+        _ => match assessment.data().keep_offer() {
+            Some(offer @ KeepOffer::Volumes(_)) => format!(
+                "it may stop the last pod of a PVC that is being deleted; {}",
+                confirm::keep_first(&offer)
+            ),
+            _ if assessment.data().reaches_data() => REACHES_DATA.into(),
+            _ => assessment.unread_pvcs().map_or_else(
+                || REACHES_DATA.into(),
+                |line| format!("it is not known {}", line.text),
+            ),
+        },
     }
 }
 

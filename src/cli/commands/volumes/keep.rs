@@ -13,9 +13,9 @@ use crate::{
 /// Options of `volumes keep`.
 #[derive(Debug, Args)]
 pub(super) struct KeepArgs {
-    /// Keep only the volume of this PVC, such as one that is Terminating
+    /// Keep only the volumes of these PVCs, such as those that are Terminating
     #[arg(value_name = "NAMESPACE/PVC", value_parser = parse_key)]
-    pvc: Option<Key>,
+    pvcs: Vec<Key>,
 
     /// Do not ask for the confirmation
     #[arg(short, long)]
@@ -23,16 +23,15 @@ pub(super) struct KeepArgs {
 }
 
 pub(super) async fn run(args: &KeepArgs, ctx: &Ctx) -> Result<Exit, Exit> {
-    match &args.pvc {
-        Some(pvc) => {
-            make(
-                ctx,
-                Operation::RETAIN_VOLUME,
-                |_| Kind::Claim.at(pvc),
-                args.yes,
-            )
-            .await
-        }
-        None => make(ctx, Operation::KEEP_VOLUMES, cluster, args.yes).await,
+    if args.pvcs.is_empty() {
+        return make(
+            ctx,
+            Operation::KEEP_VOLUMES,
+            |inventory| vec![cluster(inventory)],
+            args.yes,
+        )
+        .await;
     }
+    let pvcs = args.pvcs.iter().map(|pvc| Kind::Claim.at(pvc)).collect();
+    make(ctx, Operation::RETAIN_VOLUME, |_| pvcs, args.yes).await
 }

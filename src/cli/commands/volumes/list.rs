@@ -7,14 +7,16 @@ use serde_json::json;
 use crate::{
     cli::{
         output::{format::OutputFormat, reads, table::Grid},
-        volume_operation::read,
+        volume_operation::{check_journal, read},
     },
     domain::{CompactSort, Time, Volume},
     insight::{
         Level,
         volumes::{
-            keeping::{bound_pvc, describe_choice, former_temporary_use, is_kept, why_left_alone},
-            released::{describe_release, is_reserved},
+            keeping::{
+                bound_pvc, former_temporary_use, is_kept, protection::Protection, why_left_alone,
+            },
+            released::{describe_release, is_journal_only, is_reserved, journal_only},
         },
     },
     inventory::{Inventory, KeepChoice},
@@ -45,7 +47,13 @@ struct Row {
 impl Row {
     fn of(inventory: &Inventory, pv: &Volume, now: Time) -> Self {
         let keeping = inventory.keeping();
+        let is_deleted = is_journal_only(inventory, pv);
+        let rebind = format!("`redbutton volumes rebind {}`", pv.meta.name());
         let note = match bound_pvc(inventory, pv).filter(|_| !is_kept(pv)) {
+            _ if is_deleted => format!("only the journal has its PV: {rebind} creates it again"),
+            _ if pv.meta.deleting.is_some() && is_kept(pv) => {
+                format!("its PV is being deleted: {rebind} creates it again")
+            }
             Some(pvc) => match why_left_alone(pv, pvc, &keeping.exclusions) {
                 Some(reason) => format!("left alone: {reason}"),
                 None if keeping.choice == KeepChoice::On => {
@@ -64,7 +72,11 @@ impl Row {
             pv: pv.meta.name().to_string(),
             pvc: pv.claim.as_ref().map(|(key, _)| key.to_string()),
             size: pv.capacity.bytes(),
-            phase: pv.phase.to_string(),
+            phase: if is_deleted {
+                "Deleted".into()
+            } else {
+                pv.phase.to_string()
+            },
             reclaim_policy: pv.reclaim.to_string(),
             kept: is_kept(pv),
             note,
@@ -75,10 +87,14 @@ impl Row {
 pub(super) async fn run(args: &ListArgs, ctx: &Ctx) -> Result<Exit, Exit> {
     let snapshot = read(ctx).await?;
     let (inventory, namespace) = (&snapshot.inventory, ctx.globals.namespace.as_deref());
-    let volumes = inventory.volumes.iter().filter(|pv| {
-        let pvc = pv.claim.as_ref();
-        namespace.is_none_or(|wanted| pvc.is_some_and(|(key, _)| *key.namespace == *wanted))
-    });
+    let volumes = inventory
+        .volumes
+        .iter()
+        .chain(journal_only(inventory))
+        .filter(|pv| {
+            let pvc = pv.claim.as_ref();
+            namespace.is_none_or(|wanted| pvc.is_some_and(|(key, _)| *key.namespace == *wanted))
+        });
     let mut rows: Vec<Row> = volumes
         .map(|pv| Row::of(inventory, pv, snapshot.now))
         .collect();
@@ -96,17 +112,24 @@ pub(super) async fn run(args: &ListArgs, ctx: &Ctx) -> Result<Exit, Exit> {
             say!("{:#}", reads::with_unanswered(output, inventory));
         }
     }
+    check_journal(&snapshot)?;
     Ok(snapshot.exit(Exit::Healthy))
 }
 
 fn summary(inventory: &Inventory) -> String {
-    let (level, state) = describe_choice(inventory);
-    let state = clean(&state);
-    match level {
-        Level::Off if !inventory.is_dump() => format!("{state}: see `redbutton volumes keep`"),
-        Level::Warning => format!("▲ {state}"),
-        _ => state.into_owned(),
-    }
+    let Protection { present, new } = Protection::of(inventory);
+    let lines = [present, new].map(|answer| {
+        let mark = match answer.level {
+            Level::Ok => "●",
+            Level::Off => "?",
+            Level::Warning | Level::Critical => "▲",
+        };
+        // the steps of a dump would be taken in another cluster
+        let steps = answer.steps.iter().filter(|_| !inventory.is_dump());
+        let steps: String = steps.map(|step| format!("\n  → {}", clean(step))).collect();
+        format!("{mark} {}{steps}", clean(&answer.text))
+    });
+    lines.join("\n")
 }
 
 fn grid(rows: Vec<Row>) -> Grid {

@@ -8,7 +8,7 @@ use super::parse_key;
 use crate::{
     cli::{
         confirm::make_operation,
-        volume_operation::{inputs, read, refuse, saved},
+        volume_operation::{check_journal, inputs, read, refuse},
     },
     domain::{Key, Kind, ObjectRef, Volume},
     insight::volumes::{
@@ -18,10 +18,7 @@ use crate::{
             just_deleted_pvc, released_volumes,
         },
     },
-    redbutton::{
-        keep::SavedVolume,
-        operation::rebind::{self, Obstacle, deleted_volumes, gives_up_volume},
-    },
+    redbutton::operation::rebind::{self, Obstacle, gives_up_volume},
     runtime::{context::Ctx, exit::Exit, git_way, print::complain, snapshot::Snapshot},
     text::clean,
 };
@@ -49,19 +46,17 @@ pub(super) async fn run(args: &RebindArgs, ctx: &Ctx) -> Result<Exit, Exit> {
         return Err(Exit::Usage);
     }
     let snapshot = read(ctx).await?;
-    let saved = saved(ctx, &snapshot)?;
+    check_journal(&snapshot)?;
     let mut wanted = Vec::new();
     for (index, volume) in args.volumes.iter().enumerate() {
         let to = args.to.get(index);
         let pv = match volume.split_once('/') {
-            Some((namespace, name)) => {
-                only_volume_of(&snapshot, &saved, &Key::new(namespace, name), to)?
-            }
+            Some((namespace, name)) => only_volume_of(&snapshot, &Key::new(namespace, name), to)?,
             None => ObjectRef::new(Kind::Volume.as_str(), "", volume),
         };
         wanted.push((pv, to.cloned()));
     }
-    let inputs = inputs(ctx, &snapshot, &saved);
+    let inputs = inputs(ctx, &snapshot);
     let reason = match rebind::plan(&inputs, wanted, &ctx.rules()?) {
         Ok(plan) => return Ok(make_operation(ctx, &snapshot, plan, args.yes).await),
         Err(Obstacle::Plain(reason)) => reason,
@@ -75,15 +70,9 @@ pub(super) async fn run(args: &RebindArgs, ctx: &Ctx) -> Result<Exit, Exit> {
 
 /// Returns the volume that a PVC had, but never one that a rebind displaced. If there are several, the
 /// user must choose.
-fn only_volume_of(
-    snapshot: &Snapshot,
-    saved: &[SavedVolume],
-    key: &Key,
-    to: Option<&Key>,
-) -> Result<ObjectRef, Exit> {
+fn only_volume_of(snapshot: &Snapshot, key: &Key, to: Option<&Key>) -> Result<ObjectRef, Exit> {
     let inventory = &snapshot.inventory;
-    let released = released_volumes(inventory).into_iter().cloned();
-    let all = released.chain(deleted_volumes(inventory, saved));
+    let all = released_volumes(inventory).into_iter().cloned();
     let (mut own, mut others): (Vec<_>, Vec<_>) = all.partition(|pv| former_pvc(pv) == Some(key));
     own.extend(awaiting_release(inventory, key).into_iter().cloned());
     let (displaced, mut candidates): (Vec<_>, Vec<_>) =
@@ -91,7 +80,8 @@ fn only_volume_of(
     let pvc = inventory.claims.get(key);
     let present = pvc.and_then(|pvc| inventory.volumes.find("", &pvc.volume));
     let present = present.filter(|pv| just_deleted_pvc(inventory, pv).is_none());
-    let is_leaving = pvc.is_some_and(|pvc| gives_up_volume(inventory, pvc, to.unwrap_or(key)));
+    let is_leaving = pvc.is_some_and(|pvc| gives_up_volume(inventory, pvc, to.unwrap_or(key)))
+        || present.is_some_and(|pv| pv.meta.deleting.is_some());
     candidates.extend(
         present
             .filter(|pv| is_leaving && pv.phase == "Bound" && !is_displaced(pv))

@@ -6,7 +6,7 @@ use super::parse_key;
 use crate::{
     cli::{
         confirm::make_operation,
-        volume_operation::{check_answered, inputs, read, saved},
+        volume_operation::{check_answered, check_journal, inputs, read},
     },
     domain::{Key, Kind, ObjectRef, Text, is_dns_label},
     insight::volumes::backup::{self, copies::CONTENT},
@@ -90,8 +90,8 @@ pub(super) async fn run(args: &RestoreArgs, ctx: &Ctx) -> Result<Exit, Exit> {
     };
     let pvc = args.pvc.as_ref().map(|key| Kind::Claim.at(key));
     let object = pvc.or_else(|| options.copy.clone()).ok_or(Exit::Usage)?;
-    let saved = saved(ctx, &snapshot)?;
-    let inputs = inputs(ctx, &snapshot, &saved);
+    check_journal(&snapshot)?;
+    let inputs = inputs(ctx, &snapshot);
     let mut offers = restore::offers(&inputs, &object, &options, &rules);
     if offers.plans.is_empty() {
         check_answered(&snapshot)?;

@@ -17,5 +17,11 @@ pub(super) struct UnkeepArgs {
 }
 
 pub(super) async fn run(args: &UnkeepArgs, ctx: &Ctx) -> Result<Exit, Exit> {
-    make(ctx, Operation::UNKEEP_VOLUMES, cluster, args.yes).await
+    make(
+        ctx,
+        Operation::UNKEEP_VOLUMES,
+        |inventory| vec![cluster(inventory)],
+        args.yes,
+    )
+    .await
 }

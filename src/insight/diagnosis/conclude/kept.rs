@@ -1,15 +1,18 @@
-//! Gives a finding about a missing or Terminating PVC the text that fits the state of its volume.
+//! Gives a finding about a missing, Lost or Terminating PVC the text that fits the state of its volume.
+
+use std::sync::Arc;
 
 use crate::{
-    domain::Key,
+    domain::{Key, Volume},
     insight::{
         diagnosis::{
             causes,
             engine::{context::Context, findings::Finding, signal::field},
+            rules::storage::predecessor::journal_record,
         },
         volumes::{
             keeping::is_kept,
-            released::{describe_release, is_displaced, is_reserved},
+            released::{describe_release, is_displaced, is_journal_only, is_reserved},
             terminating::is_at_risk,
         },
     },
@@ -22,7 +25,13 @@ pub(super) fn look_up(cx: &Context<'_>, finding: &mut Finding) {
     let own = (&*finding.object.key.namespace, name.as_str());
     let (namespace, name) = name.split_once('/').unwrap_or(own);
     let (inventory, key) = (cx.inventory(), Key::new(namespace, name));
-    if ![causes::PVC_MISSING, causes::PVC_PROTECTION_IN_USE].contains(&&*finding.cause) {
+    if ![
+        causes::PVC_MISSING,
+        causes::PVC_PROTECTION_IN_USE,
+        causes::PV_LOST,
+    ]
+    .contains(&&*finding.cause)
+    {
         return;
     }
     let released = cx.memo.released_volumes(inventory);
@@ -34,9 +43,17 @@ pub(super) fn look_up(cx: &Context<'_>, finding: &mut Finding) {
         finding.object = pv.reference();
         (causes::REBIND_UNFINISHED, Some(pv))
     } else if &*finding.cause == causes::PVC_MISSING {
+        match former().find(|pv| !is_displaced(pv)) {
+            Some(pv) if is_journal_only(inventory, pv) => {
+                (causes::PVC_MISSING_PV_DELETED, Some(pv))
+            }
+            pv => (causes::PVC_MISSING_VOLUME_KEPT, pv),
+        }
+    } else if &*finding.cause == causes::PV_LOST {
+        let is_own = |pv: &&Arc<Volume>| pvc.is_some_and(|pvc| pvc.volume == *pv.meta.name());
         (
-            causes::PVC_MISSING_VOLUME_KEPT,
-            former().find(|pv| !is_displaced(pv)),
+            causes::PV_LOST_IN_JOURNAL,
+            former().find(|pv| is_own(pv) && is_journal_only(inventory, pv)),
         )
     } else if pvc.is_some_and(|pvc| is_at_risk(inventory, pvc)) {
         (causes::PVC_TERMINATING_DATA_AT_RISK, present)
@@ -48,14 +65,18 @@ pub(super) fn look_up(cx: &Context<'_>, finding: &mut Finding) {
     };
     let Some(pv) = pv else { return };
     finding.runbook = runbook.into();
-    finding.quote([
-        field(&pv.reference(), "spec.claimRef", key.to_string()),
-        field(
-            &pv.reference(),
-            "spec.persistentVolumeReclaimPolicy",
-            &*pv.reclaim,
-        ),
-    ]);
+    if is_journal_only(inventory, pv) {
+        finding.quote([journal_record(pv)]);
+    } else {
+        finding.quote([
+            field(&pv.reference(), "spec.claimRef", key.to_string()),
+            field(
+                &pv.reference(),
+                "spec.persistentVolumeReclaimPolicy",
+                &*pv.reclaim,
+            ),
+        ]);
+    }
     finding.facts.extend([
         ("pvc".into(), key.to_string()),
         ("former".into(), pv.meta.name().to_string()),

@@ -29,10 +29,13 @@ pub(crate) mod workload;
 
 use crate::{
     domain::{Meta, Object, ObjectRef},
-    insight::diagnosis::{
-        Evidence, causes, confidence,
-        engine::{comparison::Comparison, context::Context, signal::field},
-        lookup::conditions,
+    insight::{
+        diagnosis::{
+            Evidence, causes, confidence,
+            engine::{comparison::Comparison, context::Context, signal::field},
+            lookup::conditions,
+        },
+        volumes::released::is_deleted_in_use,
     },
 };
 use kubevirt::{data_volume, migration, vm};
@@ -60,6 +63,9 @@ pub(crate) fn examine(cx: &mut Context<'_>, object: &Object) -> bool {
         Object::Claim(claim) => return pvc::examine(cx, claim),
         Object::App(app) => return argocd::examine(cx, app),
         Object::Namespace(namespace) => return namespace::examine(cx, namespace),
+        Object::Volume(volume) if is_deleted_in_use(cx.inventory(), volume) => {
+            return pv::deleted_in_use(cx, volume);
+        }
         Object::Workload(workload) => workload::examine(cx, workload),
         Object::Job(job) => workload::job(cx, job),
         Object::CronJob(cron) => workload::cron_job(cx, cron),

@@ -1,4 +1,4 @@
-//! Namespaces that are stuck terminating.
+//! Namespaces that are being deleted with data, or are stuck terminating.
 
 use std::sync::Arc;
 
@@ -17,6 +17,10 @@ const DELETION_GRACE: i64 = 90;
 
 /// Examines a namespace. Returns whether it is failing.
 pub(crate) fn examine(cx: &mut Context<'_>, namespace: &Arc<Namespace>) -> bool {
+    // its pods are still stopping, and the data matters more than the wait
+    if rules::storage::terminating::of_namespace(cx, namespace) {
+        return true;
+    }
     let terminating = cx.is_terminating_for(&namespace.meta, DELETION_GRACE);
     let name = namespace.meta.name();
     cx.expect(

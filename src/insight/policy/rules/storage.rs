@@ -259,7 +259,10 @@ fn not_kept(cx: &PolicyContext<'_>) -> Vec<Finding> {
     let classes = classes.map(|class| {
         let kind = Kind::StorageClass.as_str();
         cx.finding("storage-class-not-retain", Severity::Low, kind, &class.meta)
-            .with_evidence("reclaimPolicy", format!("Delete; {}", remedy(class)))
+            .with_evidence(
+                "reclaimPolicy",
+                format!("Delete; {}", remedy(cx.inventory, class)),
+            )
     });
     pvcs.chain(classes).collect()
 }

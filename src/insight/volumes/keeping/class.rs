@@ -3,12 +3,18 @@
 
 use super::RETAIN;
 use crate::{
-    domain::StorageClass, insight::policy::wildcard::glob_matches, inventory::Inventory,
+    domain::{Kind, StorageClass},
+    insight::policy::wildcard::glob_matches,
+    inventory::Inventory,
     text::shell_word,
 };
 
 /// The provisioner of a class whose PVs are made by hand, each with its own policy.
 pub(crate) const NO_PROVISIONER: &str = "kubernetes.io/no-provisioner";
+
+/// Up to 4.21, the operator waits for every LogicalVolume before it tears down an LVMCluster. Since then,
+/// it looks only for the PVCs and PVs of its own classes.
+pub(crate) const LVMS_COPY_CAVEAT: &str = "From LVM Storage 4.22, PVCs of the copy do not hold back a deletion of the LVMCluster, as those of its own class do";
 
 pub(crate) fn deletes_volumes(class: &StorageClass) -> bool {
     class.reclaim != RETAIN && class.provisioner != NO_PROVISIONER
@@ -49,16 +55,17 @@ pub(crate) fn operator_of(class: &StorageClass) -> Option<String> {
 }
 
 /// Says how the new volumes of a class come to be kept.
-pub(crate) fn remedy(class: &StorageClass) -> String {
+pub(crate) fn remedy(inventory: &Inventory, class: &StorageClass) -> String {
     let subject = format!("sc/{}", class.meta.name());
     match operator_of(class) {
         _ if is_of_lvms(class) => format!(
-            "LVM Storage cannot change that, so `redbutton fix {}` adds a copy of the class with Retain to Git. New PVCs must name the copy",
+            "LVM Storage cannot change that, so `redbutton fix {}` adds a copy of the class with Retain to Git. New PVCs must name the copy. {LVMS_COPY_CAVEAT}",
             shell_word(&subject)
         ),
         Some(operator) => format!(
             "an operator owns it ({operator}): set Retain in the operator's settings, or add a copy of the class with Retain to Git"
         ),
+        None if !has_patch(inventory, class) => "no Argo CD app is known to manage it: create it again with `reclaimPolicy: Retain`, which does not affect its volumes".into(),
         None => {
             format!(
                 "`redbutton fix {}` sets Retain in Git",
@@ -68,10 +75,34 @@ pub(crate) fn remedy(class: &StorageClass) -> String {
     }
 }
 
+/// The name of the copy with Retain that stands in for a class which cannot be changed.
+pub(crate) fn copy_name(class: &str) -> String {
+    format!("{class}-retain")
+}
+
+pub(crate) fn has_retaining_copy(inventory: &Inventory, class: &StorageClass) -> bool {
+    let copy = inventory.classes.find("", &copy_name(class.meta.name()));
+    copy.is_some_and(|copy| !deletes_volumes(copy))
+}
+
+/// Whether a class deletes its volumes, and has no copy that keeps them.
+pub(crate) fn lacks_retain(inventory: &Inventory, class: &StorageClass) -> bool {
+    deletes_volumes(class) && !has_retaining_copy(inventory, class)
+}
+
+/// Whether Git can give a class Retain, or can get a copy of it.
+pub(crate) fn has_patch(inventory: &Inventory, class: &StorageClass) -> bool {
+    let apps = inventory.apps_managing(Kind::StorageClass.as_str(), &class.meta);
+    match operator_of(class) {
+        Some(_) => is_of_lvms(class) && !inventory.apps.is_empty(),
+        None => !apps.is_empty(),
+    }
+}
+
 /// Describes each class that deletes volumes, with its remedy.
 pub(crate) fn describe_classes(inventory: &Inventory) -> impl Iterator<Item = String> {
-    deleting_classes(inventory).map(|class| {
-        let (name, remedy) = (class.meta.name(), remedy(class));
+    deleting_classes(inventory).map(move |class| {
+        let (name, remedy) = (class.meta.name(), remedy(inventory, class));
         format!("StorageClass {name} gives new volumes the policy Delete; {remedy}")
     })
 }

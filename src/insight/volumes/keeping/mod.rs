@@ -2,20 +2,18 @@
 
 pub(crate) mod class;
 pub(crate) mod note;
+pub(crate) mod protection;
 mod temporary;
 
 use std::fmt;
 
 use crate::{
-    domain::{
-        Claim, CompactSort, Key, Kind, Meta, Object, Profile, Time, Volume, counted, join_truncated,
-    },
+    domain::{Claim, CompactSort, Key, Kind, Meta, Object, Profile, Time, Volume},
     insight::{
-        Level,
         policy::wildcard::glob_matches,
         volumes::backup::{BackupStatus, Backups, Coverage},
     },
-    inventory::{Exclusions, Inventory, KeepChoice, Supplement},
+    inventory::{Exclusions, Inventory, Supplement},
 };
 
 pub(crate) use temporary::{former_temporary_use, temporary_use};
@@ -139,48 +137,6 @@ impl<'a> BoundVolumes<'a> {
         let in_git = left_alone.filter(|(.., reason)| matches!(reason, LeftAlone::InGit(_)));
         let to_keep = self.to_keep.iter().map(|(_, pvc)| *pvc);
         to_keep.chain(in_git.map(|(_, pvc, _)| *pvc))
-    }
-}
-
-/// Describes how many of the bound volumes are kept, and whether new ones will be. The level is `Off`
-/// unless the user has chosen to keep them.
-pub(crate) fn describe_choice(inventory: &Inventory) -> (Level, String) {
-    let bound = BoundVolumes::of(inventory);
-    let kept = bound.kept.len();
-    let all = counted(
-        kept + bound.to_keep.len() + bound.left_alone.len(),
-        "bound volume",
-    );
-    let count = format!("{kept} of {all} kept");
-    let exposed: Vec<String> = bound
-        .exposed()
-        .map(|pvc| pvc.meta.key.to_string())
-        .collect();
-    match &inventory.keeping().choice {
-        KeepChoice::Off => (
-            Level::Off,
-            format!(
-                "{} with reclaimPolicy Delete",
-                counted(bound.to_keep.len() + bound.left_alone.len(), "PV")
-            ),
-        ),
-        KeepChoice::Failing(reason) => {
-            (Level::Warning, format!("{count}; keeping failed: {reason}"))
-        }
-        KeepChoice::On if !exposed.is_empty() => (
-            Level::Warning,
-            format!("not kept: {}; {count}", join_truncated(&exposed, 3)),
-        ),
-        KeepChoice::On => {
-            let new = match class::deleting_classes(inventory).next() {
-                Some(_) => "; new ones may not be",
-                None if inventory.is_listed(Kind::StorageClass.as_str()) => {
-                    "; new ones will be too"
-                }
-                None => "",
-            };
-            (Level::Ok, count + new)
-        }
     }
 }
 

@@ -29,6 +29,9 @@ pub(crate) struct Tool {
     pub short_help: bool,
     /// The reason shown after the verb for a call of tier `Nudge`; may be empty.
     pub nudges: String,
+    /// Whether it is a client of a Kubernetes cluster, whose writes may stop pods.
+    pub cluster: bool,
+    stops_no_pod: Vec<String>,
     observe: Vec<String>,
     nudge: Vec<String>,
     disrupt: Vec<String>,
@@ -38,6 +41,14 @@ pub(crate) struct Tool {
     dry_flags: Vec<String>,
     disrupt_flags: Vec<String>,
     destroy_flags: Vec<String>,
+}
+
+fn starts_with_any(words: &[&str], verbs: &[String]) -> bool {
+    let call = words.join(" ");
+    verbs.iter().any(|verb| {
+        call.strip_prefix(verb.as_str())
+            .is_some_and(|rest| rest.is_empty() || rest.starts_with(' '))
+    })
 }
 
 impl Tool {
@@ -62,11 +73,12 @@ impl Tool {
     /// Whether this call needs a confirmation even if the whole tool is approved.
     #[must_use]
     pub(crate) fn always_confirms(&self, words: &[&str]) -> bool {
-        let call = words.join(" ");
-        self.firm.iter().any(|item| {
-            call.strip_prefix(item.as_str())
-                .is_some_and(|rest| rest.is_empty() || rest.starts_with(' '))
-        })
+        starts_with_any(words, &self.firm)
+    }
+
+    /// Whether this call is known to stop no pod, whatever its arguments.
+    pub(crate) fn stops_no_pod(&self, words: &[&str]) -> bool {
+        starts_with_any(words, &self.stops_no_pod)
     }
 
     /// Whether a flag takes the next word as its value for this verb.

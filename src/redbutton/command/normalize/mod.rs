@@ -119,6 +119,14 @@ impl Command {
         self.tool == "kubectl"
     }
 
+    /// Whether the catalog does not know its tool, or its verb.
+    pub(super) fn is_unknown(&self) -> bool {
+        let words = [Word::plain(&self.tool)]
+            .into_iter()
+            .chain(self.arguments.clone());
+        is_unknown(&words.collect::<Vec<_>>())
+    }
+
     /// Its verb, positional arguments and flags, if its tool is in the catalog.
     pub(super) fn call(&self) -> Option<Call<'_>> {
         let tool = find_tool(&self.tool)?;
@@ -204,6 +212,48 @@ pub(super) fn execs(judgement: &Judgement, context: Context<'_>) -> Vec<(Command
         is_exec.then_some((command, inner))
     };
     statements.iter().enumerate().filter_map(exec).collect()
+}
+
+/// Returns the calls of cluster clients that are judged by the command which they carry, as `exec` and
+/// `debug` are, without that command.
+pub(super) fn carriers(judgement: &Judgement, context: Context<'_>) -> Vec<Command> {
+    let Some(worst) = judgement.parts.iter().max_by_key(|part| part.tier) else {
+        return Vec::new();
+    };
+    let mut parts: Vec<&Part> = judgement.parts.iter().collect();
+    let statements = statements(judgement);
+    let own_parts: Vec<_> = statements
+        .iter()
+        .map(|it| take_part(&mut parts, it))
+        .collect();
+    let carrier = |(index, statement): (usize, &Statement)| {
+        let own = statement.words.split(|word| word.text == "--").next()?;
+        let mut command = Command::new(own, worst, context, statement.has_shell)?;
+        command.is_here &= line::state_before(&statements, &own_parts, index).keeps_context;
+        (own_parts[index].is_none() && command.call()?.tool.cluster).then_some(command)
+    };
+    statements.iter().enumerate().filter_map(carrier).collect()
+}
+
+/// Returns the words that may name the hosts on which a line changes something through `ssh`.
+pub(super) fn remote_hosts(judgement: &Judgement) -> Vec<String> {
+    let mut hosts = Vec::new();
+    if judgement.tier <= Tier::Nudge {
+        return hosts;
+    }
+    for statement in statements(judgement) {
+        let words = texts(&statement.words);
+        let mut words =
+            words.skip_while(|word| !matches!(base_name(word), "ssh" | "autossh" | "mosh"));
+        if words.next().is_some() {
+            hosts.extend(
+                words
+                    .filter_map(|word| word.rsplit('@').next())
+                    .map(str::to_owned),
+            );
+        }
+    }
+    hosts
 }
 
 /// Removes the parts that belong to a statement, and returns the most severe.

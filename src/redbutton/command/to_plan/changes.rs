@@ -6,6 +6,7 @@ use serde_json::Value;
 use super::{
     extent::scope,
     manifests::Reader,
+    patch::{self, CLAIM_REF, FINALIZERS, RECLAIM_POLICY, guards_of},
     unplanned::{Unknown, is_stateless},
 };
 use crate::{
@@ -13,9 +14,14 @@ use crate::{
         Kind, Object, ObjectRef, Workload, WorkloadKind,
         json::{items, text},
     },
+    insight::volumes::{
+        keeping::{RETAIN, bound_pvc},
+        operators::{Transition, destructions, has_destructive_spec, live_fields},
+    },
     inventory::Inventory,
     redbutton::{
         command::{catalog::invocation::Call, normalize::Command},
+        operation::{ObjectOperation, Operation},
         planner::impact::{
             ownership::{CRD, EVERY_NAME},
             reach::{APP_SET, Extent},
@@ -77,32 +83,6 @@ impl Fields {
             && (set.drops_claims || !self.may_set_policy())
     }
 
-    /// Whether a PV may no longer be reserved for the same name. Removing only the UID keeps it so.
-    fn may_drop_claim_ref(&self, replaces: bool) -> bool {
-        let drops = |patch: &Value| match (patch, patch["spec"].get("claimRef")) {
-            (Value::Array(operations), _) => operations.iter().any(|operation| {
-                let paths = [
-                    "/spec",
-                    "/spec/claimRef",
-                    "/spec/claimRef/name",
-                    "/spec/claimRef/namespace",
-                ];
-                operation["op"] != "test" && paths.contains(&text(&operation["path"]))
-            }),
-            (_, Some(Value::Object(fields))) => ["name", "namespace", "$patch"]
-                .iter()
-                .any(|it| fields.contains_key(*it)),
-            (_, reference) => reference.is_some(),
-        };
-        match self {
-            Self::Any => false,
-            Self::Patch(patches) => items(patches).iter().any(drops),
-            Self::Manifest(manifest) => manifest["spec"]
-                .get("claimRef")
-                .map_or(replaces, Value::is_null),
-        }
-    }
-
     /// Whether it may set `whenScaled: Delete`.
     fn may_set_policy(&self) -> bool {
         match self {
@@ -122,6 +102,8 @@ pub(super) struct ObjectEdit {
     only_creates: bool,
     /// Whether the object loses all fields that its manifest lacks.
     replaces: bool,
+    /// Whether a patch that is an object is a strategic merge patch.
+    is_strategic: bool,
 }
 
 /// Returns what a call creates or changes, or `None` if that cannot be read here.
@@ -129,7 +111,7 @@ pub(super) fn of(command: &Command, call: &Call, inventory: &Inventory) -> Optio
     let (scope, mut reader) = (scope(call), Reader::new(command));
     let fields = match call.verb.as_str() {
         "edit" => Some(Fields::Any),
-        "patch" => Some(patch(call, &mut reader)),
+        "patch" => Some(patches(call, &mut reader)),
         _ => None,
     };
     let change = |object, fields| ObjectEdit {
@@ -137,6 +119,10 @@ pub(super) fn of(command: &Command, call: &Call, inventory: &Inventory) -> Optio
         fields,
         only_creates: call.verb == "create",
         replaces: call.verb == "replace",
+        is_strategic: call
+            .values("--type", "--type")
+            .last()
+            .is_none_or(|name| name == "strategic"),
     };
     if let (Some(fields), [_, words @ ..]) = (&fields, call.words.as_slice())
         && let Some(kind) = words.first()
@@ -164,7 +150,7 @@ pub(super) fn of(command: &Command, call: &Call, inventory: &Inventory) -> Optio
     changes.collect()
 }
 
-fn patch(call: &Call, reader: &mut Reader<'_>) -> Fields {
+fn patches(call: &Call, reader: &mut Reader<'_>) -> Fields {
     let inline = call.values("--patch", "--patch");
     let mut patches: Vec<_> = inline.map(|text| reader.inline(text)).collect();
     let files = call.values("--patch-file", "--patch-file");
@@ -180,6 +166,136 @@ fn patch(call: &Call, reader: &mut Reader<'_>) -> Fields {
 }
 
 impl ObjectEdit {
+    pub(super) const fn object(&self) -> &ObjectRef {
+        &self.object
+    }
+
+    /// Returns the object after the change, as far as the field at `pointer` goes. `None` if that cannot
+    /// be computed.
+    fn result(&self, before: &Value, pointer: &str) -> Option<Value> {
+        match &self.fields {
+            Fields::Any => None,
+            Fields::Manifest(manifest) if self.replaces || self.only_creates => {
+                Some(manifest.clone())
+            }
+            Fields::Manifest(manifest) => patch::apply(before.clone(), pointer, manifest, false),
+            Fields::Patch(patches) => items(patches)
+                .iter()
+                .try_fold(before.clone(), |object, patch| {
+                    patch::apply(object, pointer, patch, self.is_strategic)
+                }),
+        }
+    }
+
+    /// Returns the finalizers of a PVC or a PV that it removes, by their positions.
+    fn removed_finalizers(&self, live: Option<&Object>) -> Vec<usize> {
+        let before = guards_of(live);
+        let after = self.result(&before, FINALIZERS).unwrap_or_default();
+        let staying = items(&after["metadata"]["finalizers"]);
+        let all = items(&before["metadata"]["finalizers"]).iter().enumerate();
+        all.filter(|(_, name)| !staying.contains(name))
+            .map(|(at, _)| at)
+            .collect()
+    }
+
+    /// Whether it may take a finalizer from a PVC. `apply` removes those that it has set before.
+    pub(super) fn may_release_pvc(&self) -> bool {
+        self.object.kind == Kind::Claim.as_str()
+            && !self.only_creates
+            && (matches!(self.fields, Fields::Manifest(_))
+                || !self.removed_finalizers(None).is_empty())
+    }
+
+    /// Returns the action that it amounts to, if it takes finalizers from a PVC or a PV that is being deleted.
+    pub(super) fn finalizer_removal(
+        &self,
+        inventory: &Inventory,
+    ) -> Option<(Operation, Vec<ObjectRef>)> {
+        let live = inventory.object(&self.object)?;
+        let is_guarded = match live {
+            // an editor may do that, but so may any write that stops its pod
+            Object::Claim(_) => !matches!(self.fields, Fields::Any),
+            Object::Volume(_) => true,
+            _ => false,
+        };
+        if !is_guarded || self.only_creates || live.meta().deleting.is_none() {
+            return None;
+        }
+        let index = match self.removed_finalizers(Some(&live))[..] {
+            [] => return None,
+            [index] if live.meta().finalizers.len() > 1 => Some(index),
+            _ => None,
+        };
+        let operation = Operation::Object(ObjectOperation::RemoveFinalizers(index));
+        Some((operation, vec![self.object.clone()]))
+    }
+
+    /// Returns what the result of the change reaches, if its object is a PVC or a PV.
+    fn volume_extents(&self, inventory: &Inventory) -> Vec<Extent> {
+        let Some(kind @ (Kind::Claim | Kind::Volume)) = Kind::parse(&self.object.kind) else {
+            return Vec::new();
+        };
+        let live = inventory.object(&self.object);
+        let is_readable = !matches!(self.fields, Fields::Any);
+        let mut extents = Vec::new();
+        // it was not read, so it may be waiting only for its finalizers
+        if live.is_none() && is_readable && !self.removed_finalizers(None).is_empty() {
+            extents.push(Extent::Deleted(vec![self.object.clone()]));
+        }
+        if kind == Kind::Claim {
+            return extents;
+        }
+        let before = guards_of(live.as_ref());
+        // the API server gives a PV without a policy Retain
+        let is_kept = |after: Value| {
+            after
+                .pointer(RECLAIM_POLICY)
+                .is_none_or(|policy| policy.is_null() || policy == RETAIN)
+        };
+        if !self.result(&before, RECLAIM_POLICY).is_some_and(is_kept) {
+            extents.push(Extent::ReclaimPolicy);
+        }
+        if !is_readable {
+            return extents;
+        }
+        let after = self.result(&before, CLAIM_REF).unwrap_or_default();
+        let (old, new) = (&before["spec"]["claimRef"], &after["spec"]["claimRef"]);
+        // the manifest of a PV that was not read may only repeat its claimRef
+        let is_compared = live.is_some() || matches!(self.fields, Fields::Patch(_));
+        let differs =
+            |field: &&str| new[field].is_null() || (is_compared && old[field] != new[field]);
+        if ["namespace", "name"].iter().any(differs) {
+            extents.push(Extent::ClaimRef);
+        } else if !text(&new["uid"]).is_empty()
+            && old["uid"] != new["uid"]
+            && let Some(Object::Volume(pv)) = &live
+            && let Some(pvc) = bound_pvc(inventory, pv)
+        {
+            // the PV controller takes its PVC for deleted, and reclaims the volume
+            extents.push(Extent::Deleted(vec![pvc.reference()]));
+        }
+        extents
+    }
+
+    /// Returns what a storage operator destroys after the change.
+    fn operator_extents(&self, inventory: &Inventory) -> Vec<Extent> {
+        let object = &self.object;
+        if !has_destructive_spec(&object.kind) || matches!(self.fields, Fields::Any) {
+            return Vec::new();
+        }
+        let before = &live_fields(inventory, object);
+        let Some(after) = &self.result(before, "/spec") else {
+            return vec![Extent::Deleted(vec![object.clone()])];
+        };
+        let destroyed = destructions(Transition {
+            object,
+            before,
+            after,
+        })
+        .into_iter();
+        destroyed.map(Extent::Destroyed).collect()
+    }
+
     /// Whether it can make a later deletion take more with it.
     pub(super) fn may_widen_deletions(&self) -> bool {
         !is_stateless(&self.object.kind) || self.may_be_collected()
@@ -219,8 +335,10 @@ impl ObjectEdit {
     ) -> Vec<(Extent, Vec<String>)> {
         let (object, fields) = (&self.object, &self.fields);
         let scaled = self.scaled_set(inventory, is_current);
+        let destroyed = self.operator_extents(inventory).into_iter();
+        let destroyed = destroyed.map(|extent| (extent, Vec::new()));
         if self.only_creates || self.is_new(inventory) {
-            return Vec::from_iter(scaled);
+            return destroyed.chain(scaled).collect();
         }
         let dependents = || Extent::Dependents(object.clone());
         let found = inventory.object(object).filter(|_| is_current);
@@ -243,8 +361,6 @@ impl ObjectEdit {
                         may_set_policy,
                     })
             }
-            (Some(Kind::Volume), _) => (fields.may_set("Delete") || fields.may_set("Recycle"))
-                .then_some(Extent::ReclaimPolicy),
             (Some(Kind::Vm), _) => fields.may_change("dataVolumeTemplates").then(dependents),
             // Velero deletes a Backup when it expires
             (Some(Kind::Backup), _) => fields.may_set("expiration").then_some(Extent::Backups),
@@ -262,8 +378,6 @@ impl ObjectEdit {
             (None, _) => fields.may_set("spec").then(dependents),
         };
         let name = Some(object.key.name.to_string()).filter(|name| name != EVERY_NAME);
-        let is_unreserved =
-            object.kind == Kind::Volume.as_str() && fields.may_drop_claim_ref(self.replaces);
         let runs_pods = matches!(
             Kind::parse(&object.kind),
             Some(
@@ -278,10 +392,11 @@ impl ObjectEdit {
         let extents = of_kind
             .into_iter()
             .chain((runs_pods && fields.may_change("spec")).then(|| Extent::Pods(object.clone())))
-            .chain(is_unreserved.then_some(Extent::ClaimRef))
+            .chain(self.volume_extents(inventory))
             .chain(self.may_be_collected().then(dependents));
         extents
             .map(|extent| (extent, Vec::from_iter(name.clone())))
+            .chain(destroyed)
             .chain(scaled)
             .collect()
     }
@@ -338,7 +453,9 @@ impl ObjectEdit {
                     Unknown::confirmed(format!("the new {name} may adopt existing PVCs, and its retention policy may delete them"))
                 })
             }
-            Some(Kind::Claim | Kind::Namespace) if matches!(self.fields, Fields::Any) => {
+            Some(Kind::Claim | Kind::Namespace | Kind::LvmCluster)
+                if matches!(self.fields, Fields::Any) =>
+            {
                 Some(Unknown::shown(format!("it may set any field of {name}")))
             }
             None if !is_stateless(&object.kind) && &*object.kind != CRD => Some(Unknown::shown(

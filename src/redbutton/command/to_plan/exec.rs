@@ -1,16 +1,17 @@
-//! Finds the files that `oc exec` and `oc rsh` remove in a container.
+//! Finds the files that `oc exec`, `oc rsh` and `oc rsync --delete` remove in a container.
 
 use std::path::{Path, PathBuf};
 
-use super::extent::{Reached, scope};
+use super::extent::{Reached, has_flag, scope};
 use crate::{
     domain::{Kind, ObjectRef},
     inventory::Inventory,
     redbutton::{
         command::{
             Judgement, Word,
+            catalog::invocation::Call,
             classify::simple_commands,
-            normalize::{Context, Stdin, execs},
+            normalize::{Command, Context, Stdin, execs},
             words::{base_name, texts},
         },
         planner::impact::{files::RemovedFiles, ownership::EVERY_NAME, reach::Extent},
@@ -53,6 +54,31 @@ pub(super) fn add_removed_files(
             }));
         }
     }
+}
+
+/// Returns the files that `oc rsync --delete` removes from the directory that it copies into.
+pub(super) fn synced_files(
+    command: &Command,
+    call: &Call,
+    inventory: &Inventory,
+) -> Option<Extent> {
+    let ["rsync", _, destination] = call.words[..] else {
+        return None;
+    };
+    let (pod, path) = destination
+        .split_once(':')
+        .filter(|_| has_flag(call, &["--delete"]))?;
+    let name = pod.rsplit('/').next().unwrap_or(pod);
+    let object = if command.is_literal {
+        scope(call).object(Kind::Pod.as_str(), name, inventory)
+    } else {
+        ObjectRef::new(Kind::Pod.as_str(), "", EVERY_NAME)
+    };
+    Some(Extent::Files(RemovedFiles {
+        object,
+        container: call.values("-c", "--container").last().map(Into::into),
+        paths: vec![known_part(Path::new(""), path)],
+    }))
 }
 
 /// Returns the paths that commands remove or empty. One that is not known is `/`.

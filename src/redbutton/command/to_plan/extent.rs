@@ -1,4 +1,5 @@
-//! Finds what the commands of a line can reach, where the line as a whole has no plan.
+//! Finds what the commands of a line can delete, where the line as a whole has no plan. Whatever this
+//! finds, each command also has its [scope](super::write_scope).
 
 use super::{
     kubectl_reach,
@@ -52,6 +53,8 @@ pub(in crate::redbutton::command) struct Reached {
     pub(super) relabels: bool,
     /// Whether it changes objects in a way that can make a later deletion take more with it.
     pub(super) widens_deletions: bool,
+    /// Whether it changes a PV, whose present fields decide what that does.
+    pub(super) edits_pv: bool,
 }
 
 impl Reached {
@@ -62,7 +65,8 @@ impl Reached {
     /// Whether the objects of the cluster decide what the line needs.
     pub(crate) fn depends_on_cluster(&self) -> bool {
         let mut unknown = self.unknown.iter();
-        !self.actions.is_empty()
+        self.edits_pv
+            || !self.actions.is_empty()
             || !self.here.is_empty()
             || unknown.any(|it| it.approval == Approval::Ignored)
     }
@@ -120,6 +124,7 @@ pub(in crate::redbutton::command) fn reached_by(
         line.actions.append(&mut own.actions);
         line.here.append(&mut own.here);
         line.unknown.append(&mut own.unknown);
+        line.edits_pv |= own.edits_pv && command.is_here;
         line.relabels |= own.relabels;
         line.widens_deletions |= own.widens_deletions;
     }
@@ -136,6 +141,7 @@ fn of_command(command: &Command, call: &Call, inventory: &Inventory, earlier: &R
         "helm" => of_helm(&mut own, call, &names, inventory),
         "argocd" => of_argocd(&mut own, call, &joined(&command.arguments)),
         "velero" => of_velero(call),
+        // its scope is all that is known
         _ => return own,
     };
     // the arguments of `argocd appset create` are files

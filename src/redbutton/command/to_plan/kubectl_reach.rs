@@ -1,5 +1,5 @@
 //! Finds what one `kubectl` or `virtctl` command can reach, as a part of a line or with flags that have no
-//! plan.
+//! plan. The pods that it may stop besides are the job of [`super::write_scope`].
 
 use super::{
     changes::{self, ARGOCD_KEYS, ObjectEdit},
@@ -22,7 +22,7 @@ use crate::{
     },
 };
 
-const FILES: [&str; 2] = ["--filename", "--kustomize"];
+pub(super) const FILES: [&str; 2] = ["--filename", "--kustomize"];
 
 /// `earlier` is the reach of the commands before it in its line.
 pub(super) fn of(
@@ -76,8 +76,13 @@ pub(super) fn of(
                 own.add(Extent::Pods(workload));
             }
         }
+        ["rsync", ..] => {
+            let files = super::exec::synced_files(command, call, inventory);
+            own.here.extend(files.map(|extent| (extent, Vec::new())));
+        }
         // a plugin
         _ if deletes_data(command, call) => own.add(any_object()),
+        // its scope is all that is known
         _ => {}
     }
     let typed = KubectlCommand::parse(&command.words()).filter(|_| is_known);
@@ -93,7 +98,7 @@ pub(super) fn of(
 }
 
 /// Whether an argument sets or removes a key: `a=b`, `a-`.
-fn is_assignment(word: &str) -> bool {
+pub(super) fn is_assignment(word: &str) -> bool {
     word.contains('=') || word.ends_with('-')
 }
 
@@ -106,7 +111,7 @@ fn any_object() -> Extent {
 }
 
 /// The objects of `-f` and `-k`. `None` if there are none, or if they cannot be read here.
-fn objects_in_files(
+pub(super) fn objects_in_files(
     command: &Command,
     call: &Call,
     inventory: &Inventory,
@@ -228,9 +233,11 @@ fn of_changes(
     };
     own.widens_deletions = changes.iter().any(ObjectEdit::may_widen_deletions);
     for change in &changes {
+        own.edits_pv |= change.object().kind == Kind::Volume.as_str();
         own.here
             .extend(change.extents(inventory, earlier.is_empty()));
         own.unknown.extend(change.unknown(inventory));
+        own.actions.extend(change.finalizer_removal(inventory));
     }
 }
 

@@ -9,9 +9,11 @@ mod kubectl_args;
 mod kubectl_reach;
 mod kustomization;
 mod manifests;
+mod patch;
 mod proxmox;
 mod resources;
 pub(super) mod unplanned;
+pub(super) mod write_scope;
 
 use super::{
     Judgement, judge_line,
@@ -21,7 +23,9 @@ use crate::{
     domain::{ObjectRef, Profile, Time},
     inventory::Inventory,
     journal::Registry,
-    redbutton::{ImpactLevel, ImpactLine, OperationPlan, Refusal, Tier},
+    redbutton::{
+        ImpactLevel, ImpactLine, OperationPlan, Refusal, Tier, operation::Inputs, planner::caused,
+    },
 };
 
 pub(super) use kubectl::plan_remaining;
@@ -55,6 +59,12 @@ pub(crate) fn plan_command(
         let call = command.as_ref().and_then(|it| it.call());
         plan.premises.has_all_namespaces =
             call.is_some_and(|call| extent::scope(&call).all_namespaces);
+        // a selector also matches the pods that are already terminating, which have no plan
+        if plan.operation.deletes_target() && command.is_some_and(|command| command.is_kubectl()) {
+            let scopes = write_scope::of_line(judgement, inventory, Context::of(inventory));
+            plan.scopes.extend(scopes.all);
+            caused::add_scoped_pvcs(&Inputs::new(inventory, profile, now), &mut plan);
+        }
         // the catalog cannot know that a pod comes back by itself
         let is_replaced = plan.operation.deletes_target() && plan.is_routine();
         if !is_replaced || judgement.tier > Tier::Destroy {

@@ -39,6 +39,23 @@ pub(super) struct Scope<'a> {
 impl Scope<'_> {
     /// Reads `KIND[,KIND…] NAME…`, `KIND/NAME…`, or kinds alone with a selector or `--all`.
     pub(super) fn objects(&self, words: &[&str], inventory: &Inventory) -> Option<Vec<ObjectRef>> {
+        match words {
+            [kinds] if !kinds.contains('/') => {
+                let kinds = kinds
+                    .split(',')
+                    .flat_map(|word| self::kinds(word, EVERY_NAME, inventory));
+                self.selects_many.then(|| {
+                    kinds
+                        .flat_map(|kind| self.selected_objects(&kind, inventory))
+                        .collect()
+                })
+            }
+            _ => self.named(words, inventory),
+        }
+    }
+
+    /// Like [`Self::objects`], but a kind without a name stands for any object of it.
+    pub(super) fn named(&self, words: &[&str], inventory: &Inventory) -> Option<Vec<ObjectRef>> {
         let (first, names) = words.split_first()?;
         let pairs: Vec<(&str, &str)> = if first.contains('/') {
             words
@@ -46,14 +63,7 @@ impl Scope<'_> {
                 .map(|word| word.split_once('/'))
                 .collect::<Option<_>>()?
         } else if names.is_empty() {
-            let kinds = first
-                .split(',')
-                .flat_map(|word| kinds(word, EVERY_NAME, inventory));
-            return self.selects_many.then(|| {
-                kinds
-                    .flat_map(|kind| self.selected_objects(&kind, inventory))
-                    .collect()
-            });
+            first.split(',').map(|word| (word, EVERY_NAME)).collect()
         } else {
             first
                 .split(',')

@@ -1,4 +1,5 @@
-//! `volume.free`: has the storage delete the data of a kept volume whose PVC is gone.
+//! `volume.free`: has the storage delete the data of a kept volume whose PVC is gone. If its PV is gone
+//! too, the journal only forgets it.
 
 use std::{sync::Arc, time::Duration};
 
@@ -10,7 +11,7 @@ use crate::{
     insight::volumes::{
         backup::BackupStatus,
         keeping::{PROVISIONED_BY, former_backup, former_temporary_use, is_kept, managing_app},
-        released::describe_release,
+        released::{describe_release, journal_only},
     },
     redbutton::{
         DataAtRisk, DryRun, ImpactLevel, ImpactLine, Refusal, Target, Tier,
@@ -52,6 +53,9 @@ fn ways(inputs: &Inputs<'_>, object: &ObjectRef) -> Ways {
 
 fn step(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Step, String> {
     let inventory = inputs.inventory;
+    if let Some(pv) = journal_only(inventory).find(|pv| pv.meta.key == object.key) {
+        return Ok(forgetting(pv));
+    }
     let found = inventory.object(object);
     let Some(found @ Object::Volume(pv)) = &found else {
         return Err(match inventory.why_not_read(Kind::Volume, "") {
@@ -127,6 +131,49 @@ fn impact(inputs: &Inputs<'_>, pv: &Volume) -> (Vec<ImpactLine>, DataAtRisk) {
         lines.push(ImpactLine::new(ImpactLevel::Caution, text));
     }
     (lines, at_risk)
+}
+
+fn forgetting(pv: &Volume) -> Step {
+    let target = Target::new(pv.reference(), &*pv.meta.uid, "");
+    let name = pv.meta.name();
+    let texts = [
+        (
+            ImpactLevel::Loss,
+            format!("PV {name} is gone, and redbutton no longer offers to bring it back"),
+        ),
+        (
+            ImpactLevel::Caution,
+            "nothing is deleted in the storage: remove its data there by hand".into(),
+        ),
+    ];
+    Step {
+        way: "forget its manifest".into(),
+        command: format!("redbutton volumes free {}", shell_word(name)),
+        impact: texts
+            .map(|(level, text)| ImpactLine::new(level, text))
+            .into(),
+        at_risk: DataAtRisk::Nothing,
+        call: Call::Kubernetes(Arc::new(Forget(target.clone()))),
+        target,
+    }
+}
+
+#[derive(Debug)]
+struct Forget(Target);
+
+impl Procedure for Forget {
+    fn check<'a>(&'a self, _: &'a Session<'a>) -> BoxFuture<'a, Result<(), DryRun>> {
+        Box::pin(async { Ok(()) })
+    }
+
+    fn run<'a>(&'a self, session: &'a Session<'a>) -> BoxFuture<'a, Result<String, WaitResult>> {
+        Box::pin(async move {
+            forget(session, &self.0).map_err(|err| {
+                WaitResult::Failed(format!("the journal cannot be written: {err}"))
+            })?;
+            Ok(format!("{} is forgotten", self.0.title))
+        })
+    }
 }
 
 #[derive(Debug)]

@@ -6,7 +6,10 @@ use futures::future::BoxFuture;
 
 use crate::{
     domain::{Claim, Key, Kind, Object, ObjectRef, Volume},
-    insight::volumes::keeping::{bound_pvc, is_kept, managing_app},
+    insight::volumes::{
+        keeping::{bound_pvc, is_kept, managing_app},
+        terminating::is_being_deleted,
+    },
     inventory::Inventory,
     redbutton::{
         DataAtRisk, DryRun, ImpactLevel, ImpactLine, Tier,
@@ -67,12 +70,11 @@ fn step(inputs: &Inputs<'_>, object: &ObjectRef) -> Result<Step, String> {
         "the data of PVC {} will outlive it. No pod restarts",
         pvc.meta.key
     );
-    let mut impact = vec![ImpactLine::new(Plain, text)];
-    if pvc.meta.deleting.is_some() {
-        impact.push(ImpactLine::new(
-            Plain,
-            "the PVC stays Terminating: bring it back next",
-        ));
+    let several = "no pod restarts, and the data of these PVCs will outlive them";
+    let mut impact = vec![ImpactLine::new(Plain, text).listed(several, &pvc.meta.key)];
+    if is_being_deleted(inputs.inventory, pvc) {
+        let text = "the deletion goes on, and cannot be cancelled: bring the PVC back next";
+        impact.push(ImpactLine::new(Plain, text));
     }
     if let Some(app) = managing_app(&pv.meta).filter(|_| pv.meta.deleting.is_none()) {
         let text = format!(

@@ -63,6 +63,10 @@ pub(super) fn impact(inputs: &Inputs<'_>, rebind: &Rebind, is_alone: bool) -> Ve
         );
         add(Unknown, "whether the storage still has its data".into());
     }
+    if rebind.lets_pv_go() {
+        let text = "the PV is being deleted, which cannot be cancelled: it is let go and created again. Its data stays";
+        add(Caution, text.into());
+    }
     if let Some(holder) = &rebind.holder {
         add(
             Caution,
@@ -125,7 +129,10 @@ impl Destination {
             (Some(replaced), _) => lines.extend(replacement(inventory, replaced, pv)),
             (None, Some(pvc)) => lines.push(ImpactLine::new(
                 Plain,
-                format!("the present PVC is {}, and binds to it", pvc.phase),
+                match &*pvc.phase {
+                    "Bound" => "the PVC and its pods stay".to_owned(),
+                    phase => format!("the present PVC is {phase}, and binds to it"),
+                },
             )),
             (None, None) => lines.push(ImpactLine::new(Plain, "it creates the PVC")),
         }
@@ -214,6 +221,10 @@ pub(super) fn command(all: &[Rebind]) -> String {
 
 fn by_hand(inputs: &Inputs<'_>, rebind: &Rebind) -> String {
     let (tool, to, key) = (inputs.tool(), &rebind.to, &rebind.to.pvc);
+    if rebind.lets_pv_go() {
+        return "set Retain on the PV, save its manifest, and create it again once it is gone"
+            .into();
+    }
     let patch = |object: &str, patch: Value| {
         format!(
             "{tool} patch {} -p {}",

@@ -1,7 +1,5 @@
 //! The objects that a rebind creates.
 
-use std::sync::Arc;
-
 use serde_json::{Value, json};
 
 use super::{Rebind, destination::POPULATED_FOR};
@@ -9,13 +7,9 @@ use crate::{
     domain::{Key, Volume},
     insight::volumes::released::REBOUND,
     redbutton::{
-        keep::{
-            SavedVolume,
-            pvc_record::{self, PRUNING_LABELS, TRACKING_ID, filtered},
-        },
+        keep::pvc_record::{self, PRUNING_LABELS, TRACKING_ID, filtered},
         operation::requests::is_deleted,
     },
-    sources::kube::decode_pv,
 };
 
 /// The annotations that Kubernetes writes while it provisions and binds one PVC.
@@ -124,12 +118,4 @@ pub(super) fn reserved_pv(saved: &Value, key: &Key, pvc_uid: Option<&str>) -> Va
         pv["spec"]["claimRef"]["uid"] = uid.into();
     }
     pv
-}
-
-/// Returns a saved PV as it would be if it were Released.
-pub(super) fn as_released(saved: &SavedVolume) -> Option<Arc<Volume>> {
-    let mut pv = saved.manifest.clone();
-    pv["metadata"]["uid"] = json!(saved.uid);
-    pv["status"] = json!({"phase": "Released"});
-    decode_pv(&pv)
 }

@@ -12,6 +12,7 @@ mod namespace;
 mod obstacle;
 mod procedure;
 mod removal;
+mod terminating_pv;
 mod trail;
 
 use std::sync::Arc;
@@ -25,16 +26,17 @@ use super::{
     step::{Call, Inputs, Step, Ways},
 };
 use crate::{
-    domain::{Backend, Claim, Key, Kind, Lookup, ObjectRef, Volume},
+    domain::{Claim, Key, Kind, Lookup, ObjectRef, Volume},
     insight::volumes::{
         backup::restores::RESTORE_LABEL,
         keeping::bound_pvc,
-        released::{REBOUND, RESTORED_FROM, former_pvc, just_deleted_pvc, vm_of},
+        released::{
+            REBOUND, RESTORED_FROM, former_pvc, just_deleted_pvc, vm_of, with_same_storage,
+        },
     },
-    inventory::Inventory,
+    inventory::{Inventory, SavedVolume},
     redbutton::{
         DataAtRisk, OperationPlan, Refusal, Rules, Target, Tier,
-        keep::SavedVolume,
         model::stakes::{SWAP_BACK, Stakes},
     },
 };
@@ -65,7 +67,7 @@ pub(in crate::redbutton::operation) const DEFINITION: Guided = Guided {
 };
 
 /// A rebind as its dialog shows it.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct Rebind {
     volume: Arc<Volume>,
     /// The manifest to create the PV from, if the object was deleted.
@@ -163,8 +165,9 @@ fn rebind(inputs: &Inputs<'_>, object: &ObjectRef, to: Option<&Key>) -> Result<R
     let (volume, saved) = find_volume(inputs, object)?;
     let bound = bound_pvc(inventory, &volume).and_then(|pvc| inventory.claims.get(&pvc.meta.key));
     let leaving = bound.filter(|pvc| {
-        volume.meta.deleting.is_none()
-            && gives_up_volume(inventory, pvc, to.unwrap_or(&pvc.meta.key))
+        let to = to.unwrap_or(&pvc.meta.key);
+        gives_up_volume(inventory, pvc, to)
+            || (volume.meta.deleting.is_some() && *to == pvc.meta.key)
     });
     let just_deleted = just_deleted_pvc(inventory, &volume);
     let former = former_pvc(&volume)
@@ -177,13 +180,15 @@ fn rebind(inputs: &Inputs<'_>, object: &ObjectRef, to: Option<&Key>) -> Result<R
         obstacle::check_pods(inventory, holder)?;
     }
     let to = Destination::plan(inputs, to, Some(&volume))?;
-    Ok(Rebind {
+    let rebind = Rebind {
         awaits_release: just_deleted.is_some(),
         volume,
         saved,
         holder,
         to,
-    })
+    };
+    terminating_pv::check(inventory, &rebind)?;
+    Ok(rebind)
 }
 
 /// Whether a bound PVC may lose its volume to a PVC with the name `to`: it or its namespace is
@@ -213,29 +218,12 @@ fn find_volume(
         Lookup::Found(volume) => Ok((volume.clone(), None)),
         Lookup::NotRead(reason) => Err(format!("PVs were not read ({reason})")),
         Lookup::Absent => {
-            let mut all = inputs.saved_volumes.iter();
+            let mut all = inventory.keeping().saved.iter();
             let saved = all.find(|saved| object.key.name == *saved.name);
             let saved = saved.ok_or_else(|| Refusal::Gone(object.clone()).to_string())?;
             Ok((deleted(inventory, saved)?, Some(saved.manifest.clone())))
         }
     }
-}
-
-/// Returns the saved PVs that no longer exist, each as it would be if it were Released.
-pub(crate) fn deleted_volumes<'a>(
-    inventory: &'a Inventory,
-    saved: &'a [SavedVolume],
-) -> impl Iterator<Item = Arc<Volume>> + 'a {
-    let is_gone = move |saved: &&SavedVolume| {
-        let key = Key::new("", &saved.name);
-        inventory
-            .look_up(Kind::Volume, &inventory.volumes, &key)
-            .is_absent()
-    };
-    saved
-        .iter()
-        .filter(is_gone)
-        .filter_map(manifest::as_released)
 }
 
 /// Returns a PV that the journal has saved, as it would be if the object had not been deleted.
@@ -245,14 +233,9 @@ fn deleted(inventory: &Inventory, saved: &SavedVolume) -> Result<Arc<Volume>, St
             "its PV was deleted, and the journal lacks {field}, which looked like a secret"
         ));
     }
-    let volume =
-        manifest::as_released(saved).ok_or("its manifest in the journal is not that of a PV")?;
-    let csi = &saved.manifest["spec"]["csi"];
-    let has_same_storage = |other: &&Arc<Volume>| {
-        matches!(&other.backend, Backend::Csi { driver, handle, .. }
-            if csi["driver"] == **driver && csi["volumeHandle"] == **handle)
-    };
-    match inventory.volumes.iter().find(has_same_storage) {
+    let volume = saved.volume.clone();
+    let volume = volume.ok_or("its manifest in the journal is not that of a PV")?;
+    match with_same_storage(inventory, &volume) {
         Some(other) => Err(format!("PV {} has its storage now", other.meta.name())),
         None => Ok(volume),
     }
@@ -263,7 +246,6 @@ fn why_not_released(volume: &Volume) -> String {
         return "it does not name a former PVC".into();
     };
     match &*volume.phase {
-        _ if volume.meta.deleting.is_some() => "it is being deleted".into(),
         "Bound" => format!("it is bound to PVC {key}"),
         "Released" | "Failed" => format!(
             "it is not kept: with the reclaim policy {} its data is being deleted",
@@ -277,6 +259,7 @@ fn is_rebound(inventory: &Inventory, pv: &ObjectRef) -> bool {
     inventory.volumes.get(&pv.key).is_some_and(|pv| {
         bound_pvc(inventory, pv).is_some_and(|pvc| {
             pvc.meta.deleting.is_none()
+                && pv.meta.deleting.is_none()
                 && pv.meta.annotations.is(REBOUND, &pvc.meta.key.to_string())
         })
     })

@@ -5,10 +5,12 @@
 
 use serde_json::{Value, json};
 
-use super::deleted_volumes;
 use crate::{
     domain::{Key, Kind, Lookup, Text, Volume},
-    insight::volumes::keeping::note::{Ranges, UID_RANGE, UseNote, ranges_of},
+    insight::volumes::{
+        keeping::note::{Ranges, UID_RANGE, UseNote, ranges_of},
+        released::journal_only,
+    },
     redbutton::{ImpactLevel, ImpactLine, operation::Inputs},
 };
 
@@ -125,10 +127,10 @@ fn was_in(pv: &Volume, namespace: &str) -> bool {
 }
 
 fn earliest_ranges(inputs: &Inputs<'_>, namespace: &str) -> Option<Ranges> {
-    let deleted = deleted_volumes(inputs.inventory, inputs.saved_volumes);
-    let volumes = inputs.inventory.volumes.iter().cloned().chain(deleted);
+    let inventory = inputs.inventory;
+    let volumes = inventory.volumes.iter().chain(journal_only(inventory));
     let notes = volumes
         .filter(|pv| was_in(pv, namespace))
-        .filter_map(|pv| UseNote::of(&pv));
+        .filter_map(|pv| UseNote::of(pv));
     Some(notes.min_by(|a, b| a.since.cmp(&b.since))?.namespace)
 }

@@ -220,6 +220,14 @@ async fn execute(
             }
         }
     }
+    let mut present = Vec::new();
+    for rebind in rebinds {
+        present.push(match rebind.lets_pv_go() {
+            true => rebind.let_pv_go(session, trail).await?,
+            false => rebind.clone(),
+        });
+    }
+    let rebinds = &present;
     let holders = Vec::from_iter(rebinds.iter().flat_map(|it| &it.holder));
     remove(session, &holders, trail).await?;
     let mut all = Vec::new();
@@ -356,7 +364,7 @@ impl Rebind {
         format!("{NAMESPACES}/{}", self.to.pvc.namespace)
     }
 
-    fn pv_path(&self) -> String {
+    pub(super) fn pv_path(&self) -> String {
         volume_path(self.pv())
     }
 
@@ -378,17 +386,19 @@ impl Rebind {
     }
 
     /// Reads the PV, or returns its saved manifest.
-    async fn read_pv(&self, session: &Session<'_>) -> Result<Value, Halt> {
+    pub(super) async fn read_pv(&self, session: &Session<'_>) -> Result<Value, Halt> {
         match (session.get(&self.pv_path()).await?, &self.saved) {
             (None, Some(saved)) => Ok(saved.clone()),
             (Some(pv), None) if self.is_as_shown(&pv) => Ok(pv),
+            // the journal has it, if it was kept
+            (None, None) if self.lets_pv_go() => Err(Halt::Changed(format!("PV {}", self.pv()))),
             (None, None) => Err(Halt::Gone(self.pv().into())),
             _ => Err(Halt::Changed(format!("PV {}", self.pv()))),
         }
     }
 
     /// Reserves the PV for the name of the PVC, or for the PVC with the UID `waiting`.
-    async fn patch_reservation(
+    pub(super) async fn patch_reservation(
         &self,
         session: &Session<'_>,
         waiting: Option<&str>,
@@ -463,7 +473,7 @@ impl Rebind {
     fn is_as_shown(&self, pv: &Value) -> bool {
         decode_pv(pv).is_some_and(|pv| {
             (&pv.meta.uid, &pv.claim) == (&self.volume.meta.uid, &self.volume.claim)
-                && pv.meta.deleting.is_none()
+                && pv.meta.deleting.is_some() == self.volume.meta.deleting.is_some()
                 && (is_kept(&pv) || pv.phase == "Bound")
         })
     }
@@ -472,7 +482,9 @@ impl Rebind {
     async fn wait_until_free(&self, session: &Session<'_>) -> Result<(), WaitResult> {
         if let Some(holder) = &self.holder {
             holder.wait_until_gone(session).await?;
-            self.wait_for_phase(session, &["Released"]).await?;
+            if self.saved.is_none() {
+                self.wait_for_phase(session, &["Released"]).await?;
+            }
         }
         if self.to.namespace.state == NamespaceState::Terminating {
             let title = format!("namespace {}", self.to.pvc.namespace);

@@ -6,7 +6,10 @@ use crate::{
     insight::volumes::backup::{BackupStatus, Coverage, phase},
     redbutton::{
         DataAtRisk, ImpactLevel, ImpactLine, OperationPlan,
-        model::{data_effect::DeletedPvc, plan::Certainty},
+        model::{
+            data_effect::{DeletedBy, DeletedPvc},
+            plan::Certainty,
+        },
         operation::{Operation, StorageOperation},
     },
 };
@@ -21,6 +24,17 @@ pub(super) fn of_backup(
     let backup = cx
         .backups
         .check_after(pvc, &|key| cx.deletion.includes_snapshot(key));
+    of_coverage(plan, cx, pvc, unsaved, backup);
+}
+
+/// Like [`of_backup`], with the backup that outlives the change.
+pub(super) fn of_coverage(
+    plan: &mut OperationPlan,
+    cx: &ImpactContext<'_>,
+    pvc: &Claim,
+    unsaved: DataAtRisk,
+    backup: Coverage,
+) {
     let (weight, head, plural) = match backup.status {
         BackupStatus::Proven => (
             ImpactLevel::Plain,
@@ -136,6 +150,7 @@ fn deleted(pvc: &Claim, data: DataAtRisk, backup: Coverage) -> DeletedPvc {
         data,
         backup,
         with_namespace: false,
+        by: DeletedBy::Change,
     }
 }
 

@@ -6,7 +6,7 @@ use super::{
     definition,
     endpoints::lost_endpoints,
     format::{names, singular_or_plural},
-    kept, last_copy,
+    kept, last_copy, operators,
     ownership::{CRD, Cause, Deletion, root_of},
     pvc::{self, of_data},
     references, stopping, vm,
@@ -158,7 +158,7 @@ fn of_root(plan: &mut OperationPlan, cx: &ImpactContext<'_>, root: &ObjectRef) {
     let inventory = cx.inventory;
     let found = inventory.object(root);
     let is_operators = inventory.is_operator_kind(&root.kind);
-    definition::of_backing_volume(plan, cx, root);
+    operators::of_deletion(plan, cx, root);
     let holds_data = match (&found, Kind::parse(&root.kind)) {
         (Some(Object::Volume(pv)), _)
             if plan.operation != Operation::Storage(StorageOperation::DeletePv)

@@ -1,9 +1,9 @@
-//! The impact of deleting a CRD, or a storage operator's record of a volume.
+//! The impact of deleting a CRD.
 
-use super::{backup::of_backup, context::ImpactContext, format::names, ownership::CRD};
+use super::{context::ImpactContext, format::names, operators, ownership::CRD};
 use crate::{
     domain::{ObjectRef, counted},
-    redbutton::{DataAtRisk, ImpactLevel, OperationPlan, Tier, model::prediction::Prediction},
+    redbutton::{ImpactLevel, OperationPlan, Tier, model::prediction::Prediction},
 };
 
 /// Adds the objects that are deleted with the CRD of this name.
@@ -40,40 +40,6 @@ pub(super) fn of_crd(plan: &mut OperationPlan, cx: &ImpactContext<'_>, crd: &str
         ),
     }
     for object in &objects {
-        of_backing_volume(plan, cx, object);
-    }
-}
-
-/// Adds the data behind an object such as Longhorn's Volume or TopoLVM's LogicalVolume, which is named
-/// after its PV. The operator removes the data with it, whatever the PV's reclaim policy is.
-pub(super) fn of_backing_volume(
-    plan: &mut OperationPlan,
-    cx: &ImpactContext<'_>,
-    object: &ObjectRef,
-) {
-    let inventory = cx.inventory;
-    let kind = object.kind.split('.').next().unwrap_or_default();
-    if !kind.ends_with("Volume") || !inventory.is_operator_kind(&object.kind) {
-        return;
-    }
-    let Some(pv) = inventory.volumes.find("", &object.key.name) else {
-        return;
-    };
-    plan.raise_tier(Tier::Catastrophe);
-    let (size, name) = (pv.capacity.bytes(), pv.meta.name());
-    let text =
-        format!("{kind} {name} backs the PV of that name: its operator deletes the data ({size})");
-    plan.add_impact(ImpactLevel::Loss, text);
-    let pvc = pv
-        .claim
-        .as_ref()
-        .and_then(|(key, _)| inventory.claims.get(key));
-    match pvc.filter(|pvc| pvc.volume == *name) {
-        Some(pvc) => of_backup(plan, cx, pvc, DataAtRisk::Lost),
-        None => {
-            plan.require_override(DataAtRisk::Lost);
-            let text = format!("no backup: PV {name} has no PVC, and backups are looked up by PVC");
-            plan.add_impact(ImpactLevel::Loss, text);
-        }
+        operators::of_named(plan, cx, object);
     }
 }

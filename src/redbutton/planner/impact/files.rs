@@ -9,7 +9,10 @@ use super::{backup::of_backup, cascade, context::ImpactContext, ownership::Delet
 use crate::{
     domain::{Container, Key, Kind, Object, ObjectRef, Pod, Text, VolumeSource},
     insight::{policy::wildcard::glob_matches, volumes::keeping::temporary_use},
-    redbutton::{DataAtRisk, OperationPlan, model::prediction::Prediction},
+    redbutton::{
+        DataAtRisk, OperationPlan,
+        model::{data_effect::DeletedBy, prediction::Prediction},
+    },
 };
 
 /// The files that a command removes or overwrites in a container.
@@ -45,6 +48,7 @@ impl RemovedFiles {
                 Some(pvc) => {
                     plan.predict(Kind::Claim.at(&key), Prediction::LosesFiles);
                     of_backup(plan, cx, pvc, DataAtRisk::Lost);
+                    plan.set_deleted_by(&key, DeletedBy::FileRemoval);
                 }
                 None => cascade::of_unread(plan, &format!("PVC {key} was not read")),
             }

@@ -4,8 +4,9 @@ use serde_json::Value;
 
 use super::context::ImpactContext;
 use crate::{
-    domain::{App, AppSource, Kind, Meta, ObjectRef, Profile, edit::FieldPath, redacted},
+    domain::{App, AppSource, Kind, Meta, Object, ObjectRef, Profile, edit::FieldPath, redacted},
     insight::vm_fate::{VmRequest, strategy_after},
+    inventory::Inventory,
     redbutton::{
         GitField, GitWay, ImpactLevel, ImpactLine, OperationPlan,
         model::{
@@ -78,6 +79,22 @@ pub(super) fn of_git(plan: &mut OperationPlan, cx: &ImpactContext<'_>, kind: &st
     let new = new_value(plan.operation);
     plan.impact
         .extend(of_drift(cx.profile, app, object, drift, new));
+}
+
+/// Notes the Application whose self-heal reverts what a guided operation does to its target.
+pub(in crate::redbutton) fn note_self_heal(
+    plan: &mut OperationPlan,
+    inventory: &Inventory,
+    target: &Object,
+) {
+    let apps = inventory.apps_managing(target.kind(), target.meta());
+    if let Some(app) = apps.into_iter().find(|app| self_heals(app))
+        && plan.impact.iter().any(ImpactLine::is_about_drift)
+    {
+        plan.details
+            .self_heal_apps
+            .insert(target.reference(), app.reference());
+    }
 }
 
 /// Returns an Application's reaction to a change of its object, and the same change in Git. With the `new`

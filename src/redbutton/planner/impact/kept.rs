@@ -12,13 +12,17 @@ use crate::{
     domain::{Claim, Volume, counted},
     insight::volumes::{
         backup::{BackupStatus, Coverage},
-        keeping::{bound_pvc, is_kept, temporary_use, why_left_alone},
+        keeping::{bound_pvc, is_kept, managing_app, temporary_use, why_left_alone},
         released::describe_use,
+        terminating::is_being_deleted,
     },
     inventory::Inventory,
     redbutton::{
         DataAtRisk, ImpactLevel, ImpactLine, OperationPlan, Tier,
-        model::{data_effect::DeletedPvc, plan::Certainty},
+        model::{
+            data_effect::{DeletedBy, DeletedPvc},
+            plan::Certainty,
+        },
     },
 };
 
@@ -43,9 +47,16 @@ fn has_kept_volume(plan: &mut OperationPlan, inventory: &Inventory, pvc: &Claim)
 
 /// Notes whether keeping would spare a PVC the override.
 pub(super) fn offer_for(plan: &mut OperationPlan, inventory: &Inventory, pvc: &Claim) {
-    let is_unsaved = |it: &DeletedPvc| it.pvc == pvc.meta.key && it.is_unsaved();
+    let is_unsaved =
+        |it: &DeletedPvc| it.pvc == pvc.meta.key && it.is_unsaved() && !it.by.ignores_keeping();
     let is_unsaved = plan.deleted_pvcs().any(is_unsaved);
     let pv = inventory.volumes.find("", &pvc.volume);
+    if is_being_deleted(inventory, pvc) {
+        let can_be_kept = pv.is_some_and(|pv| {
+            bound_pvc(inventory, pv).is_some() && managing_app(&pv.meta).is_none()
+        });
+        plan.set_deleted_by(&pvc.meta.key, DeletedBy::EarlierDeletion { can_be_kept });
+    }
     plan.keeping.would_help |= is_unsaved
         && inventory.can_start_keeping()
         && pv.is_some_and(|pv| can_be_kept(inventory, pv));
@@ -63,6 +74,7 @@ fn record(cx: &ImpactContext<'_>, pvc: &Claim, data: DataAtRisk) -> DeletedPvc {
             DataAtRisk::Nothing | DataAtRisk::Stays => cx.backups.check(pvc),
         },
         with_namespace: cx.deletion.includes_namespace(pvc.meta.namespace()),
+        by: DeletedBy::Change,
     }
 }
 
@@ -201,6 +213,7 @@ pub(super) fn of_retain_removed(
             let text = format!("without Retain on PV {name}, its data is deleted with PVC {key}");
             plan.add_impact(ImpactLevel::Loss, text);
             of_backup(plan, cx, pvc, DataAtRisk::Lost);
+            plan.set_deleted_by(key, DeletedBy::ReclaimPolicy);
         }
     }
 }

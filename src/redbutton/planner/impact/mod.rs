@@ -14,6 +14,7 @@ pub(in crate::redbutton) mod gitops;
 pub(in crate::redbutton) mod kept;
 pub(super) mod last_copy;
 pub(in crate::redbutton) mod node;
+mod operators;
 pub(in crate::redbutton) mod ownership;
 mod placement;
 pub(in crate::redbutton) mod pod;
@@ -25,6 +26,7 @@ pub(in crate::redbutton) mod release;
 pub(in crate::redbutton) mod stopping;
 pub(in crate::redbutton) mod vm;
 pub(in crate::redbutton) mod workload;
+pub(in crate::redbutton) mod write_scope;
 
 use super::no_op;
 use crate::{
@@ -49,6 +51,7 @@ pub(super) fn of_consequences(plan: &mut OperationPlan, cx: &ImpactContext<'_>, 
     if let Operation::Object(ObjectOperation::RemoveFinalizers(index)) = plan.operation {
         of_finalizers(plan, cx, object, index);
     }
+    write_scope::add_target(plan, cx.inventory, object);
 }
 
 /// Adds the data that is lost when a controller deletes these objects.

@@ -9,10 +9,11 @@ use super::{
     context::ImpactContext,
     files::RemovedFiles,
     format::names,
-    kept,
+    kept, operators,
     ownership::Deletion,
     release::{Release, ReleaseChange},
     stopping::{self, Template},
+    write_scope,
 };
 use crate::{
     domain::{
@@ -24,11 +25,14 @@ use crate::{
         volumes::{
             backup::{self, BackupStatus, Backups},
             keeping::temporary_use,
+            operators::Destruction,
         },
     },
     inventory::Inventory,
     redbutton::{
-        DataAtRisk, ImpactLevel, OperationPlan, model::plan::Certainty, operation::Operation,
+        DataAtRisk, ImpactLevel, OperationPlan,
+        model::plan::{Certainty, WriteScope},
+        operation::Operation,
     },
 };
 
@@ -76,6 +80,8 @@ pub(in crate::redbutton) enum Extent {
     ClaimRef,
     /// Velero Backups.
     Backups,
+    /// What a storage operator destroys after a change to its object.
+    Destroyed(Destruction),
 }
 
 impl Extent {
@@ -94,6 +100,7 @@ impl Extent {
 pub(in crate::redbutton) fn plan_reach(
     parts: Vec<OperationPlan>,
     extents: &[(Extent, Vec<String>)],
+    scopes: &[WriteScope],
     inventory: &Inventory,
     profile: &Profile,
     now: Time,
@@ -130,6 +137,8 @@ pub(in crate::redbutton) fn plan_reach(
         of_joint_deletion(&mut out, cx, &deleted);
     }
     stopping::of_terminating(&mut out, cx);
+    out.scopes.extend(scopes.iter().cloned());
+    write_scope::add_pvcs(&mut out, cx);
     kept::name_spared(&mut out);
     out.sort();
     out
@@ -194,8 +203,14 @@ fn of_extent(
     match extent {
         Extent::Deleted(objects) => {
             let reason = "which objects it deletes cannot be computed";
-            argocd::of_possible(plan, reason, |plan| cascade::of_deleted(plan, cx, objects));
+            argocd::of_possible(plan, reason, |plan| {
+                for object in objects {
+                    operators::of_named(plan, cx, object);
+                }
+                cascade::of_deleted(plan, cx, objects);
+            });
         }
+        Extent::Destroyed(destruction) => operators::add(plan, cx, destruction),
         Extent::Release { namespace, change } => {
             let release = Release::find(cx.inventory, namespace.as_deref(), arguments);
             of_release(plan, cx, &release, *change);

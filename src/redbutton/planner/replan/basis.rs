@@ -17,7 +17,8 @@ use crate::{
 };
 
 /// The kinds that decide which pods stop, what goes with them, and whether new ones can come.
-const PODS_AND_VOLUMES: [Kind; 9] = [
+const PODS_AND_VOLUMES: [Kind; 10] = [
+    Kind::Namespace,
     Kind::Pod,
     Kind::Claim,
     Kind::Volume,
@@ -28,6 +29,8 @@ const PODS_AND_VOLUMES: [Kind; 9] = [
     Kind::DaemonSet,
     Kind::Job,
 ];
+/// The kinds that decide whether a PVC is being deleted with its data.
+const DELETIONS: [Kind; 3] = [Kind::Namespace, Kind::Claim, Kind::Volume];
 const VMS: [Kind; 3] = [Kind::Vm, Kind::Vmi, Kind::DataVolume];
 const BACKUPS: [&str; 8] = [
     "Backup",
@@ -67,10 +70,20 @@ impl Assessment {
     pub(crate) fn basis(&self, judgement: &Judgement, inventory: &Inventory) -> Basis {
         match self.plan() {
             Some(plan) => plan.basis(inventory),
-            None if Self::may_reach_data(judgement) => Basis {
+            None if Self::may_reach_data(judgement) || self.effect().deletes_data() => Basis {
                 required: self.effect().premises.required.clone(),
                 ..whole_cluster(inventory)
             },
+            // while the cluster is down, its dialog says so, and a script may still repair it
+            None if Self::may_stop_pods(judgement) && inventory.is_listed(Kind::Claim.as_str()) => {
+                let kinds = DELETIONS.iter();
+                Basis {
+                    lists: kinds
+                        .flat_map(|kind| lists(inventory, kind.as_str(), ""))
+                        .collect(),
+                    ..Basis::default()
+                }
+            }
             None => Basis::default(),
         }
     }
@@ -91,8 +104,8 @@ impl OperationPlan {
             || self.operation.deploys();
         // its PVC may have come back since, with pods of its own
         let is_rebind = self.operation == Operation::REBIND_VOLUME;
-        if is_rebind {
-            kinds.push(Kind::Namespace.as_str());
+        if !self.scopes.is_empty() {
+            kinds.extend(DELETIONS.map(Kind::as_str));
         }
         if deletes_more || is_rebind || self.may_stop_pods() {
             kinds.extend(PODS_AND_VOLUMES.map(Kind::as_str));

@@ -20,13 +20,16 @@ use crate::{
     domain::Time,
     redbutton::{
         AuthorizedWork, Change, Confirmation, DryRun, GateError, GitLookup, OperationPlan, Origin,
-        Work,
+        Work, operation::backup::MissingBackups,
     },
     tui::{
         app::App,
         channel::Job,
         fix,
-        modal::operation::{pause, state::LeftChange},
+        modal::operation::{
+            pause::{self, PauseOffer},
+            state::LeftChange,
+        },
         widgets::{debounce::Debounce, text_area::Draft},
     },
 };
@@ -49,6 +52,9 @@ pub(crate) struct ConfirmDialog {
     state: DialogState,
     /// The pattern that approves this and similar commands, and whether the user chose to.
     approval: Option<(String, bool)>,
+    /// The backups that it offers to make first.
+    backups: Option<MissingBackups>,
+    pause: Option<PauseOffer>,
 }
 
 /// What a dialog was opened for.
@@ -81,6 +87,8 @@ impl ConfirmDialog {
             shown: app.now,
             state: DialogState::Asking,
             approval: None,
+            backups: None,
+            pause: None,
         })
     }
 
@@ -140,6 +148,12 @@ impl ConfirmDialog {
         true
     }
 
+    /// Returns its offer to pause auto-sync, unless Argo CD is known to leave the change alone.
+    fn pause_offer(&self) -> Option<&PauseOffer> {
+        let is_needed = !self.change.summary().is_left_alone_by_argocd();
+        self.pause.as_ref().filter(|_| is_needed)
+    }
+
     fn needs_typed_text(&self) -> bool {
         let needs = self.change.needs();
         needs.confirmation && !needs.typed.is_empty() && !self.change.is_refused()
@@ -164,11 +178,13 @@ pub(crate) fn open(app: &mut App, change: Change, opener: Opener) {
 /// Shows a new dialog, and looks up the files for its lines about Git.
 fn show(app: &mut App, mut dialog: Box<ConfirmDialog>) {
     dialog.follow_glass(app);
+    dialog.backups = backup::missing(app, &dialog.change);
     let ways = plan_of(dialog.change.work()).map(|plan| plan.git_ways());
     if let Some(ways) = ways.filter(|ways| !ways.is_empty()) {
         let inventory = Box::new(app.inventory.clone());
         app.outbox.push(Job::GitWays(dialog.id, inventory, ways));
     }
+    dialog.pause = PauseOffer::of(app, &dialog.change);
     app.modal = Some(Modal::Confirm(dialog));
 }
 
@@ -196,10 +212,13 @@ pub(super) fn on_preflighted(
 
 /// Shows the files that were looked up for the dialog with this ID, if it is still open.
 pub(crate) fn on_git_ways(app: &mut App, id: u64, found: Vec<GitLookup>) {
-    if let Some(Modal::Confirm(dialog)) = &mut app.modal
-        && dialog.id == id
-        && dialog.state == DialogState::Asking
-    {
+    let Some(Modal::Confirm(dialog)) = &mut app.modal else {
+        return;
+    };
+    if let Some(pause) = &mut dialog.pause {
+        pause.on_git_ways(id, &found);
+    }
+    if dialog.id == id && dialog.state == DialogState::Asking {
         dialog.change.complete_git_ways(found);
     }
 }
@@ -228,19 +247,21 @@ pub(super) fn key(app: &mut App, key: KeyEvent, mut dialog: Box<ConfirmDialog>) 
         return;
     }
     if backup::is_key(key)
-        && let Some(missing) = backup::missing(app, &dialog.change)
+        && let Some(missing) = dialog.backups.take()
     {
         backup::leave(app, dialog.change.into_work(), missing);
         return;
     }
     if (key.code, key.modifiers) == (KeyCode::Char('p'), KeyModifiers::CONTROL)
-        && let Some(application) = pause::application(app, &dialog.change)
+        && let Some(offer) = dialog.pause_offer()
     {
+        let application = offer.application.clone();
         return pause::begin(app, application, LeftChange::of(dialog.change.into_work()));
     }
-    if keep::is_key(key, &dialog.change) {
-        keep::leave(app, dialog.change.into_work());
-        return;
+    if keep::is_key(key)
+        && let Some(offer) = keep::offer(app, &dialog.change)
+    {
+        return keep::leave(app, dialog.change.into_work(), offer);
     }
     if dialog.asks_reason {
         return reason_key(app, key, dialog);

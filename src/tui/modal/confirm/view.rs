@@ -12,13 +12,8 @@ use super::{
     prompt,
 };
 use crate::{
-    redbutton::{ImpactLevel, Section, Statement, Tier, Topic, Work},
-    tui::{
-        app::App,
-        masked_frame::as_typed,
-        modal::operation::{backup, keep, pause},
-        requests,
-    },
+    redbutton::{ImpactLevel, KeepOffer, Section, Statement, Tier, Topic, Work},
+    tui::{app::App, masked_frame::as_typed, modal::operation::keep, requests},
 };
 
 /// Draws the dialog over the screen.
@@ -63,18 +58,20 @@ fn content(app: &App, dialog: &ConfirmDialog) -> Content {
         if is_undo && let Some(text) = protection(app, dialog) {
             first_view.push(DialogSection {
                 head: "Safer",
-                lines: vec![(None, text.into(), app.theme.accent())],
+                lines: vec![(None, text, app.theme.accent())],
             });
         }
     }
-    first_view.extend(pause::offer(app, &dialog.change).map(|text| DialogSection {
+    first_view.extend(dialog.pause_offer().map(|offer| DialogSection {
         head: "To hold",
-        lines: vec![(None, text, app.theme.accent())],
+        lines: vec![(None, offer.describe(app), app.theme.accent())],
     }));
     let details = dialog.shows_details.then(|| change.details());
     Content {
         // The override of the backup rule has to be typed, whatever the tier.
-        tier: if dialog.needs_typed_text() {
+        tier: if change.is_rescue() && !change.is_destructive() {
+            change.tier.min(Tier::Disrupt)
+        } else if dialog.needs_typed_text() {
             change.tier.max(Tier::Destroy)
         } else {
             change.tier
@@ -88,14 +85,15 @@ fn content(app: &App, dialog: &ConfirmDialog) -> Content {
 }
 
 /// Names the keys that protect the data before the change.
-fn protection(app: &App, dialog: &ConfirmDialog) -> Option<&'static str> {
-    let can_back_up = backup::missing(app, &dialog.change).is_some();
-    match (can_back_up, keep::is_offered(&dialog.change)) {
-        (true, true) => Some("Press ctrl-n to back up now, or ctrl-k to keep the data."),
-        (true, false) => Some("Press ctrl-n to back up now."),
-        (false, true) => Some("Press ctrl-k to keep the data."),
-        (false, false) => None,
-    }
+fn protection(app: &App, dialog: &ConfirmDialog) -> Option<String> {
+    let keep = keep::offer(app, &dialog.change).map(|offer| match offer {
+        KeepOffer::Volumes(pvcs) if pvcs.len() == 1 => "ctrl-k to keep the volume and go on",
+        KeepOffer::Volumes(_) => "ctrl-k to keep the volumes and go on",
+        KeepOffer::All => "ctrl-k to keep the data",
+    });
+    let back_up = dialog.backups.as_ref().map(|_| "ctrl-n to back up now");
+    let keys: Vec<&str> = keep.into_iter().chain(back_up).collect();
+    (!keys.is_empty()).then(|| format!("Press {}.", keys.join(", or ")))
 }
 
 fn line(app: &App, dialog: &ConfirmDialog, topic: Topic, statement: &Statement) -> MarkedLine {

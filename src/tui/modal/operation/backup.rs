@@ -4,14 +4,14 @@
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
 use super::{
-    offer,
-    state::{Detour, LeftChange, Stage},
+    keep, offer,
+    state::{Awaited, Detour, LeftChange, Stage},
 };
 use crate::{
     redbutton::{
         Change, Outcome, Work,
         command::{Assessment, judge_line},
-        operation::backup::MissingBackups,
+        operation::{Inputs, backup::MissingBackups},
     },
     tui::{
         app::App,
@@ -32,15 +32,22 @@ pub(in crate::tui::modal) fn is_key(key: KeyEvent) -> bool {
     key.code == KeyCode::Char('n') && key.modifiers == KeyModifiers::CONTROL
 }
 
-/// Returns the backups for whose lack a change needs the override.
+/// Returns the backups for whose lack a change needs the override, if there is a way to make one.
 pub(in crate::tui::modal) fn missing(app: &App, change: &Change) -> Option<MissingBackups> {
-    match (change.work(), plan_of(change.work())) {
-        _ if change.is_refused() => None,
+    let missing = match (change.work(), plan_of(change.work())) {
+        _ if change.is_refused() || app.glass.seal().is_some() => None,
         (_, Some(plan)) => MissingBackups::of_plan(plan, &app.inventory),
         (Work::Command(command), None) => MissingBackups::of_command(&command.assessment),
-
         _ => None,
-    }
+    }?;
+    let inputs = Inputs {
+        missing_backups: Some(&missing),
+        ..Inputs::new(&app.inventory, &app.profile, app.now)
+    };
+    let offers = missing
+        .operation
+        .offers(&inputs, &missing.objects, &app.rules);
+    (!offers.plans.is_empty()).then_some(missing)
 }
 
 /// Leaves a change to offer the backups that it lacks.
@@ -49,17 +56,8 @@ pub(in crate::tui::modal) fn leave(app: &mut App, work: Work, missing: MissingBa
         return;
     };
     let (operation, objects) = (missing.operation, missing.objects.clone());
-    let missing = Some(missing);
-    offer(
-        app,
-        operation,
-        &objects,
-        Some(Detour {
-            change,
-            missing,
-            pauses: None,
-        }),
-    );
+    let awaited = Awaited::Backups(missing);
+    offer(app, operation, &objects, Some(Detour { change, awaited }));
 }
 
 /// Plans the change again and opens its confirmation. It never runs without one.
@@ -115,20 +113,15 @@ pub(crate) fn await_proof(app: &mut App) {
     let (&Stage::Proving(ended, _), Some(detour)) = (&dialog.stage, &dialog.detour) else {
         return;
     };
-    let unproven = match &detour.missing {
-        Some(missing) => missing.first_unproven(&app.inventory, &app.profile, app.now),
-        None if detour.pauses.is_some() => {
-            let mut apps = detour
-                .pauses
-                .iter()
-                .filter_map(|it| app.inventory.apps.get(&it.key));
-            apps.any(|it| it.auto_sync.is_some())
+    let unproven = match &detour.awaited {
+        Awaited::Backups(missing) => missing.first_unproven(&app.inventory, &app.profile, app.now),
+        Awaited::Pause(paused) => {
+            let paused = app.inventory.apps.get(&paused.key);
+            paused
+                .is_some_and(|paused| paused.auto_sync.is_some())
                 .then(|| "auto-sync is on".to_owned())
         }
-        None => {
-            let is_on = app.inventory.keeps_volumes();
-            (!is_on).then(|| "the console has not seen the choice".to_owned())
-        }
+        Awaited::Kept(offer) => keep::first_unkept(&app.inventory, offer),
     };
     if let Some(reason) = unproven {
         dialog.stage = if app.now.duration_since(ended).as_secs() < PROOF_SECONDS {
@@ -140,7 +133,10 @@ pub(crate) fn await_proof(app: &mut App) {
     }
     let detour = dialog.detour.take();
     app.modal = None;
-    if let Some(detour) = detour {
-        return_to(app, detour.change);
+    match detour.map(|detour| (detour.change, detour.awaited)) {
+        // the user chose to keep the volumes and go on, so an approved command runs
+        Some((LeftChange::Command(line), Awaited::Kept(_))) => command::ask(app, &line),
+        Some((change, _)) => return_to(app, change),
+        None => {}
     }
 }

@@ -2,42 +2,63 @@
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 
-use super::{
-    offer,
-    state::{Detour, LeftChange},
-};
+use super::state::{Awaited, Detour, LeftChange};
 use crate::{
-    inventory::{KeepChoice, Keeping},
+    domain::Kind,
+    insight::volumes::keeping::is_kept,
+    inventory::{Inventory, KeepChoice, Keeping},
     redbutton::{
-        Change, Work,
+        Change, KeepOffer, Work,
         operation::{Operation, keep::cluster},
     },
     tui::app::App,
 };
 
-/// Whether it is the key that keeps the volumes, and the dialog of this change offers it.
-pub(in crate::tui::modal) fn is_key(key: KeyEvent, change: &Change) -> bool {
-    (key.code, key.modifiers) == (KeyCode::Char('k'), KeyModifiers::CONTROL) && is_offered(change)
+pub(in crate::tui::modal) fn is_key(key: KeyEvent) -> bool {
+    (key.code, key.modifiers) == (KeyCode::Char('k'), KeyModifiers::CONTROL)
 }
 
-pub(in crate::tui::modal) fn is_offered(change: &Change) -> bool {
-    change.summary().volumes.keeping.would_help && !change.is_refused()
+/// Returns what the dialog of a change offers to keep.
+pub(in crate::tui::modal) fn offer(app: &App, change: &Change) -> Option<KeepOffer> {
+    if change.is_refused() || app.glass.seal().is_some() {
+        return None;
+    }
+    change.summary().volumes.keep_offer()
 }
 
 /// Leaves a change for the confirmation of keeping the volumes.
-pub(in crate::tui::modal) fn leave(app: &mut App, work: Work) {
-    let detour = LeftChange::of(work).map(|change| Detour {
-        change,
-        missing: None,
-        pauses: None,
-    });
-    let objects = [cluster(&app.inventory)];
-    offer(app, Operation::KEEP_VOLUMES, &objects, detour);
+pub(in crate::tui::modal) fn leave(app: &mut App, work: Work, offer: KeepOffer) {
+    let (operation, objects) = match &offer {
+        KeepOffer::Volumes(pvcs) => (
+            Operation::RETAIN_VOLUME,
+            pvcs.iter().map(|pvc| Kind::Claim.at(pvc)).collect(),
+        ),
+        KeepOffer::All => (Operation::KEEP_VOLUMES, vec![cluster(&app.inventory)]),
+    };
+    let awaited = Awaited::Kept(offer);
+    let detour = LeftChange::of(work).map(|change| Detour { change, awaited });
+    super::offer(app, operation, &objects, detour);
+}
+
+/// Says what the console has yet to see of an offer that was taken.
+pub(super) fn first_unkept(inventory: &Inventory, offer: &KeepOffer) -> Option<String> {
+    let KeepOffer::Volumes(pvcs) = offer else {
+        return (!inventory.keeps_volumes()).then(|| "the console has not seen the choice".into());
+    };
+    let pvcs = pvcs.iter().filter_map(|pvc| inventory.claims.get(pvc));
+    let mut pvs = pvcs.filter_map(|pvc| inventory.volumes.find("", &pvc.volume));
+    let unkept = pvs.find(|pv| !is_kept(pv))?;
+    Some(format!(
+        "the console has not seen Retain on PV {}",
+        unkept.meta.name()
+    ))
 }
 
 /// Takes over the stored choice, and reports a failure of the gate to follow it.
 pub(crate) fn on_choice(app: &mut App, keeping: Keeping) {
-    if let KeepChoice::Failing(reason) = &keeping.choice {
+    if let KeepChoice::Failing(reason) = &keeping.choice
+        && keeping.choice != app.inventory.keeping().choice
+    {
         app.notify(format!("volumes could not be kept: {reason}"));
     }
     app.inventory.set_keeping(keeping);

@@ -19,7 +19,7 @@ use crate::{
     },
     tui::{app::App, channel::Job, fix, requests},
 };
-use state::{Choice, Detour, Entry, OperationDialog, Stage};
+use state::{Awaited, Choice, Detour, Entry, OperationDialog, Stage};
 
 fn show(app: &mut App, stage: Stage, detour: Option<Detour>) {
     app.modal = Some(Modal::Operation(Box::new(OperationDialog {
@@ -57,14 +57,16 @@ fn offers(
     objects: &[ObjectRef],
     detour: Option<&Detour>,
 ) -> Offers {
-    let missing = detour.and_then(|detour| detour.missing.as_ref());
+    let missing = match detour.map(|detour| &detour.awaited) {
+        Some(Awaited::Backups(missing)) => Some(missing),
+        _ => None,
+    };
     let inputs = Inputs {
         inventory: &app.inventory,
         profile: &app.profile,
         now: app.now,
         missing_backups: missing,
         silence: None,
-        saved_volumes: &app.saved_volumes,
     };
     operation.offers(&inputs, objects, &app.rules)
 }
@@ -163,7 +165,7 @@ pub(super) fn execute(app: &mut App, confirmed: Authorized<OperationPlan>, detou
     };
     if let Some(mut detour) = detour {
         // the way may not be possible for all of them
-        if let Some(missing) = &mut detour.missing {
+        if let Awaited::Backups(missing) = &mut detour.awaited {
             let targets = plan.targets.iter();
             missing.objects = targets.map(|target| target.object.clone()).collect();
         }

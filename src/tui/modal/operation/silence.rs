@@ -104,7 +104,6 @@ pub(super) fn key(app: &mut App, key: KeyEvent, mut form: SilenceForm) {
                 now: app.now,
                 missing_backups: None,
                 silence: Some((&form.draft, app.now)),
-                saved_volumes: &[],
             };
             let subject = std::slice::from_ref(&form.draft.subject);
             let mut offers = Operation::SILENCE.offers(&inputs, subject, &app.rules);

@@ -4,7 +4,7 @@ use super::silence::SilenceForm;
 use crate::{
     domain::{AppResource, ObjectRef, Text, Time},
     redbutton::{
-        OperationPlan, Work,
+        KeepOffer, OperationPlan, Work,
         operation::{Offers, Operation, Rollback, backup::MissingBackups},
     },
 };
@@ -74,13 +74,18 @@ impl Entry<'_> {
     }
 }
 
-/// A change that was left to make the backups that it lacks, or to keep its volumes.
+/// A change that was left for another, which protects it.
 pub(crate) struct Detour {
     pub(in crate::tui::modal) change: LeftChange,
-    /// `None` if it was left to keep the volumes.
-    pub(super) missing: Option<MissingBackups>,
-    /// The Application whose auto-sync is paused first.
-    pub(super) pauses: Option<ObjectRef>,
+    pub(super) awaited: Awaited,
+}
+
+/// What the inventory must show before a change is planned again.
+pub(super) enum Awaited {
+    Backups(MissingBackups),
+    Kept(KeepOffer),
+    /// That auto-sync of this Application is paused.
+    Pause(ObjectRef),
 }
 
 /// What is needed to plan a change again.

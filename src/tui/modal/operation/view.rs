@@ -4,7 +4,7 @@ use ratatui::{style::Style, text::Line};
 
 use super::{
     silence,
-    state::{Choice, OperationDialog, Stage},
+    state::{Awaited, Choice, OperationDialog, Stage},
 };
 use crate::{
     mask::Masked,
@@ -21,18 +21,18 @@ pub(in crate::tui::modal) fn lines(
     height: usize,
 ) -> (String, Vec<Line<'static>>) {
     let detour = dialog.detour.as_ref();
-    let (waiting, failed, returns) = match detour.is_some_and(|detour| detour.missing.is_none()) {
-        _ if detour.is_some_and(|detour| detour.pauses.is_some()) => (
+    let (waiting, failed, returns) = match detour.map(|detour| &detour.awaited) {
+        Some(Awaited::Pause(_)) => (
             "pausing auto-sync",
             "auto-sync was not paused",
             "Once auto-sync is paused, the change is planned again for you to confirm.",
         ),
-        true => (
+        Some(Awaited::Kept(_)) => (
             "keeping the volumes",
             "the volumes were not kept",
-            "Once the volumes are kept, the change is planned again for you to confirm.",
+            "Once the volumes are kept, the change goes on.",
         ),
-        false => (
+        Some(Awaited::Backups(_)) | None => (
             "waiting for the backup",
             "the backup did not succeed",
             "Once the backup is proven, the change is planned again for you to confirm.",

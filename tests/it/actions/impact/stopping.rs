@@ -34,7 +34,7 @@ pub(super) fn with_web(objects: Objects) -> Objects {
         .add("v1", "Pod", "db/web-1-a", pod)
 }
 
-fn web() -> Objects {
+pub(super) fn web() -> Objects {
     with_web(Objects(claim("data").into()))
 }
 
@@ -46,7 +46,7 @@ pub(super) fn terminating(objects: Objects) -> Objects {
 }
 
 #[track_caller]
-fn assert_loses_data(objects: &Objects, line: &str, is_lost: bool) {
+pub(super) fn assert_loses_data(objects: &Objects, line: &str, is_lost: bool) {
     let explained = objects.explain(line);
     let found = [
         explained["override_required"] == true,
@@ -85,11 +85,17 @@ fn every_way_to_stop_the_last_pod_of_a_terminating_pvc_needs_the_override() {
 }
 
 #[test]
-fn a_shared_pvc_goes_only_with_all_of_its_pods() {
+fn a_shared_pvc_is_within_reach_of_each_pod_and_goes_with_all_of_them() {
     let mut other = template();
     other["spec"]["nodeName"] = "node".into();
     let objects = terminating(web()).add("v1", "Pod", "db/other", other);
-    assert_loses_data(&objects, "oc delete pod other -n db", false);
+    let line = "oc delete pod other -n db";
+    assert_loses_data(&objects, line, true);
+    assert_says(
+        &objects.explain(line),
+        "if this stops its last pod",
+        "does not cancel",
+    );
     assert_loses_data(
         &objects,
         "oc delete pod other -n db && oc scale deploy/web -n db --replicas=0",
@@ -207,4 +213,12 @@ fn a_restart_that_deletes_an_ephemeral_pvc_has_the_tier_of_deleting_its_pod() {
             );
         }
     }
+}
+
+#[test]
+fn a_restart_names_the_files_of_an_empty_dir() {
+    let volumes = json!({"spec": {"volumes": [{"name": "data", "emptyDir": {}}]}});
+    let objects = web().patch("Pod", volumes);
+    let explained = objects.explain("oc rollout restart deploy/web -n db");
+    assert_says(&explained, "emptyDir", "Nothing needs undoing");
 }

@@ -76,7 +76,7 @@ async fn init_leads_to_a_passing_doctor_and_a_patch() {
                 ("Token ID", token_id),
                 ("Where is the token's secret?", ""),
                 ("Name of the variable", ""),
-                ("Keep them?", ""),
+                ("Keep them?", "no"),
                 ("Install the pre-push hook?", ""),
             ],
         );

@@ -5,12 +5,15 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use crate::{
-    domain::{Backend, CompactSort, Custom, Kind, NodeTerm, Volume},
-    insight::diagnosis::{
-        cause_groups,
-        engine::{context::Context, findings::Finding},
-        logs::csi,
-        lookup::{conditions, controller_logs},
+    domain::{CompactSort, Custom, Kind, Volume},
+    insight::{
+        diagnosis::{
+            cause_groups,
+            engine::{context::Context, findings::Finding},
+            logs::csi,
+            lookup::{conditions, controller_logs},
+        },
+        volumes::operators::{is_of_topolvm, may_be_on},
     },
     inventory::Inventory,
 };
@@ -95,38 +98,21 @@ fn volumes_on<'a>(
     inventory: &'a Inventory,
     nodes: &'a BTreeSet<String>,
 ) -> impl Iterator<Item = &'a Volume> {
-    let selects = |term: &NodeTerm, name: &str| {
-        let mut values = term
-            .labels
-            .iter()
-            .chain(&term.fields)
-            .flat_map(|requirement| requirement.values.iter());
-        values.any(|value| **value == *name)
-            || inventory
-                .nodes
-                .find("", name)
-                .is_some_and(|node| term.accepts(node))
-    };
-    inventory
-        .volumes
-        .iter()
-        .map(|volume| &**volume)
-        .filter(move |volume| {
-            let terms = &volume.node_affinity;
-            matches!(&volume.backend, Backend::Csi { driver, .. } if driver.contains("topolvm"))
-                && (nodes.is_empty()
-                    || terms.is_empty()
-                    || terms
-                        .iter()
-                        .any(|term| nodes.iter().any(|node| selects(term, node))))
-        })
+    let volumes = inventory.volumes.iter().map(|volume| &**volume);
+    volumes.filter(move |volume| {
+        is_of_topolvm(volume)
+            && (nodes.is_empty() || nodes.iter().any(|node| may_be_on(inventory, volume, node)))
+    })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::{
-        domain::{Freshness, Key, LogBook, Object, ObjectRef, Profile, Requirement, Time},
+        domain::{
+            Backend, Freshness, Key, LogBook, NodeTerm, Object, ObjectRef, Profile, Requirement,
+            Time,
+        },
         insight::diagnosis::{DiagnosisInput, Runbooks},
         inventory::Update,
     };

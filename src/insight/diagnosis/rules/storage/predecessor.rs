@@ -4,11 +4,13 @@ use crate::{
     domain::{Key, Object, Volume},
     insight::{
         diagnosis::{
-            causes, confidence,
+            Evidence, causes, confidence,
             engine::{comparison::Comparison, context::Context, signal::field},
             lookup::workloads,
         },
-        volumes::released::{describe_release, former_pvc, is_reserved, successor},
+        volumes::released::{
+            describe_release, former_pvc, is_journal_only, is_reserved, successor,
+        },
     },
 };
 
@@ -40,16 +42,32 @@ fn report(cx: &mut Context<'_>, volume: &Volume) {
     let Some(pvc) = successor(cx.inventory(), volume) else {
         return;
     };
-    let (object, key, name) = (volume.reference(), &pvc.meta.key, volume.meta.name());
+    let (key, name) = (&pvc.meta.key, volume.meta.name());
+    let (runbook, object, state, mut evidence) = if is_journal_only(cx.inventory(), volume) {
+        let evidence = vec![journal_record(volume)];
+        (
+            causes::VOLUME_REPLACED_PV_DELETED,
+            pvc.reference(),
+            "deleted",
+            evidence,
+        )
+    } else {
+        let evidence = vec![
+            field(&volume.reference(), "status.phase", &*volume.phase),
+            field(&volume.reference(), "spec.claimRef", key.to_string()),
+        ];
+        (
+            causes::VOLUME_REPLACED,
+            volume.reference(),
+            &*volume.phase,
+            evidence,
+        )
+    };
     cx.fail(
         format!("PVC {key} is bound to a new volume"),
-        format!("its former PV {name} is {}", volume.phase),
+        format!("its former PV {name} is {state}"),
     );
-    let evidence = vec![
-        field(&object, "status.phase", &*volume.phase),
-        field(&object, "spec.claimRef", key.to_string()),
-        field(&pvc.reference(), "spec.volumeName", &*pvc.volume),
-    ];
+    evidence.push(field(&pvc.reference(), "spec.volumeName", &*pvc.volume));
     let facts = [
         ("pvc", &*key.to_string()),
         ("former", name.as_str()),
@@ -58,7 +76,14 @@ fn report(cx: &mut Context<'_>, volume: &Volume) {
     ];
     // The objects do not say whether the new start was intended.
     let level = confidence::STRONG;
-    cx.report(causes::VOLUME_REPLACED, &object, level, evidence, &facts);
+    cx.report(runbook, &object, level, evidence, &facts);
+}
+
+/// Quotes what the journal has of a kept PV that was deleted.
+pub(crate) fn journal_record(volume: &Volume) -> Evidence {
+    let pvc = volume.claim.as_ref().map(|(key, _)| key.to_string());
+    let quote = format!("kept, with the claimRef {}", pvc.unwrap_or_default());
+    field(&volume.reference(), "the journal's manifest", quote)
 }
 
 pub(super) fn pvcs_of(cx: &mut Context<'_>, subject: &Object) -> Vec<Key> {

@@ -1,4 +1,5 @@
-//! Rules for a PV: one that shares its handle, and one that its driver does not delete.
+//! Rules for a PV: one that shares its handle, one that its driver does not delete, and a kept one that
+//! was deleted while in use.
 
 use super::{controller, driver_log::Request, pv_spec};
 use crate::{
@@ -11,7 +12,7 @@ use crate::{
         },
         logs::csi::{self, Operation},
         lookup::csi_drivers,
-        rules::warnings,
+        rules::{self, warnings},
     },
 };
 
@@ -46,6 +47,29 @@ pub(crate) fn examine(cx: &mut Context<'_>, volume: &Volume) -> bool {
         || is_stuck
         || pv_spec::shared_handle(cx, volume, None)
         || warnings::examine(cx, &object, &volume.meta, false)
+}
+
+/// Reports a kept PV that is Terminating while its PVC stays. That is always a fault.
+pub(crate) fn deleted_in_use(cx: &mut Context<'_>, volume: &Volume) -> bool {
+    let object = volume.reference();
+    let pvc = volume
+        .claim
+        .as_ref()
+        .map(|(key, _)| key.to_string())
+        .unwrap_or_default();
+    cx.fail(
+        format!("PV {} is Terminating", volume.meta.name()),
+        format!("PVC {pvc} is bound to it"),
+    );
+    cx.confirm(
+        rules::held_by_finalizers(&object, &volume.meta),
+        causes::PV_TERMINATING_VOLUME_KEPT,
+        &object,
+        confidence::CERTAIN,
+        vec![field(&object, "spec.claimRef", &pvc)],
+        &[("pvc", &pvc), ("former", volume.meta.name())],
+    );
+    true
 }
 
 /// Examines why a released volume is not deleted. Returns whether something blocks that.

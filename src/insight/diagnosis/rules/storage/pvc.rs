@@ -15,6 +15,7 @@ use crate::{
             },
         },
     },
+    insight::volumes::released::is_deleted_in_use,
 };
 
 /// Title of the check that is skipped when no provisioner is involved.
@@ -22,8 +23,15 @@ const PROVISIONER: &str = "the provisioner was not checked";
 
 /// Examines a PVC. Returns whether it has a fault.
 pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim) -> bool {
+    if super::terminating::with_namespace(cx, claim) {
+        return true;
+    }
     if let Some(since) = claim.meta.deleting.time() {
         return super::terminating::examine(cx, claim, since);
+    }
+    let volume = cx.inventory().volumes.find("", &claim.volume);
+    if let Some(volume) = volume.filter(|pv| is_deleted_in_use(cx.inventory(), pv)) {
+        return super::pv::deleted_in_use(cx, volume);
     }
     match &*claim.phase {
         "Bound" => bound(cx, claim),
@@ -112,7 +120,10 @@ fn lost(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef) {
         Lookup::NotRead(_) => {}
     }
     let values = Comparison::differs(field(object, "status.phase", "Lost"), "Bound");
-    let (cause, facts) = (causes::PV_LOST, [("volume", &*claim.volume)]);
+    let (cause, facts) = (
+        causes::PV_LOST,
+        [("volume", &*claim.volume), ("claim", claim.meta.name())],
+    );
     cx.confirm(values, cause, object, confidence::CERTAIN, evidence, &facts);
 }
 

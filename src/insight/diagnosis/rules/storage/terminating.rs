@@ -1,10 +1,13 @@
-//! The rule for a Terminating PVC: what holds it, what deleted it, and whether its data goes.
+//! The rules for a PVC that is being deleted: what holds it, what deleted it, and whether its data goes.
 
 use std::sync::Arc;
 
 use super::{data_source, predecessor};
 use crate::{
-    domain::{App, Claim, Key, Kind, Object, ObjectRef, Pod, Time, counted, short_revision},
+    domain::{
+        App, Claim, Key, Kind, Namespace, Object, ObjectRef, Pod, Time, counted, join_truncated,
+        short_revision,
+    },
     insight::{
         diagnosis::{
             Evidence, causes, confidence,
@@ -15,7 +18,12 @@ use crate::{
             },
             rules,
         },
-        volumes::terminating::{holders, is_at_risk, is_still_wanted},
+        volumes::{
+            keeping::RETAIN,
+            terminating::{
+                at_risk_in, holders, is_at_risk, is_still_wanted, terminating_namespace,
+            },
+        },
     },
     inventory::Inventory,
     text::shell_words,
@@ -41,6 +49,74 @@ pub(super) fn examine(cx: &mut Context<'_>, pvc: &Claim, since: Time) -> bool {
         report(cx, pvc);
     }
     !is_normal
+}
+
+/// Examines a PVC that goes with its namespace. Returns whether its data is at risk for that reason.
+pub(super) fn with_namespace(cx: &mut Context<'_>, pvc: &Claim) -> bool {
+    let namespace = terminating_namespace(cx.inventory(), pvc);
+    namespace.is_some_and(|namespace| {
+        is_at_risk(cx.inventory(), pvc) && !is_stuck(cx, pvc) && of_namespace(cx, namespace)
+    })
+}
+
+/// What holds such a PVC says more than its namespace.
+fn is_stuck(cx: &Context<'_>, pvc: &Claim) -> bool {
+    cx.is_terminating_for(&pvc.meta, DELETION_GRACE)
+}
+
+/// Reports the PVCs that lose their data with a Terminating namespace. Returns whether there are any.
+pub(crate) fn of_namespace(cx: &mut Context<'_>, namespace: &Namespace) -> bool {
+    let (inventory, name) = (cx.inventory(), namespace.meta.name());
+    let Some(since) = namespace.meta.deleting.time() else {
+        return false;
+    };
+    let pvcs = at_risk_in(inventory, name);
+    if pvcs.iter().all(|pvc| is_stuck(cx, pvc)) {
+        return false;
+    }
+    let object = namespace.reference();
+    let deleted = field(&object, "metadata.deletionTimestamp", since.to_string());
+    let pvs = pvcs
+        .iter()
+        .filter_map(|pvc| inventory.volumes.find("", &pvc.volume));
+    let mut policies: Vec<Evidence> = pvs
+        .map(|pv| {
+            field(
+                &pv.reference(),
+                "spec.persistentVolumeReclaimPolicy",
+                &*pv.reclaim,
+            )
+        })
+        .collect();
+    // without its PV, it is not known that a volume is deleted
+    let values = policies
+        .pop()
+        .and_then(|policy| Comparison::differs(policy, RETAIN));
+    let names: Vec<&str> = pvcs.iter().map(|pvc| pvc.meta.name().as_str()).collect();
+    let keys: Vec<String> = pvcs.iter().map(|pvc| pvc.meta.key.to_string()).collect();
+    cx.fail(
+        format!(
+            "Namespace {name} is being deleted with {}",
+            counted(pvcs.len(), "PVC")
+        ),
+        names.join(", "),
+    );
+    let facts = [
+        ("namespace", name.as_str()),
+        ("count", &counted(pvcs.len(), "PVC")),
+        ("pvcs", &join_truncated(&names, 4)),
+        ("each", &shell_words(&keys)),
+    ];
+    let evidence = [vec![deleted], policies].concat();
+    cx.confirm(
+        values,
+        causes::NAMESPACE_DELETES_PVCS,
+        &object,
+        confidence::CERTAIN,
+        evidence,
+        &facts,
+    );
+    true
 }
 
 /// Examines the PVCs whose data goes when a pod or a workload restarts. Returns whether there is one.

@@ -15,6 +15,7 @@ use crate::{
                 context::ImpactContext,
                 kept,
                 ownership::{CRD, deletes_resources},
+                write_scope,
             },
         },
     },
@@ -99,6 +100,10 @@ pub(super) fn of_resources<'a>(
     }
     if app.deploys_beside_itself() {
         cascade::of_deleted(plan, cx, &objects);
+        for object in &objects {
+            plan.scopes
+                .extend(write_scope::of_resource(cx.inventory, object));
+        }
     }
 }
 

@@ -19,6 +19,7 @@ use crate::{
             prediction::{Predicted, Prediction, Scratch},
             stakes::Loss,
         },
+        operation::{Operation, WorkloadOperation},
     },
 };
 
@@ -75,10 +76,12 @@ pub(in crate::redbutton) fn of_rollout(
         _ if workload.strategy == "OnDelete" => return true,
         Template::Known(spec) => spec,
         Template::Changed if stops_all => {
+            of_empty_dirs(plan, workload, &pods);
             of_volumes(plan, cx, &pods);
             return true;
         }
         Template::Changed => {
+            of_empty_dirs(plan, workload, &pods);
             volumes::of_owned(plan, cx, &pods);
             of_unknown_change(plan, cx, &workload.reference());
             return true;
@@ -101,6 +104,7 @@ pub(in crate::redbutton) fn of_rollout(
     } else {
         of_volumes(plan, cx, &pods);
     }
+    of_empty_dirs(plan, workload, &pods);
     if let Some(scratch) = ephemeral_pvcs(&pods) {
         plan.predict(workload.reference(), Prediction::LosesScratch(scratch));
     }
@@ -120,9 +124,32 @@ pub(super) fn of_scale_down(
         pods.retain(|pod| ordinal(pod).is_none_or(|it| !workload.ordinals(left).contains(&it)));
     } else if left > 0 {
         // The controller chooses, and keeps the pods that run.
+        of_empty_dirs(plan, workload, &pods);
         return volumes::of_owned(plan, cx, &pods);
     }
+    of_empty_dirs(plan, workload, &pods);
     of_volumes(plan, cx, &pods);
+}
+
+/// Names the loss of emptyDir volumes. It raises no tier, because any rollout has it. Only a restart takes
+/// its way back from it: other changes have their own.
+fn of_empty_dirs(plan: &mut OperationPlan, workload: &Workload, pods: &[&Pod]) {
+    if !pods
+        .iter()
+        .any(|pod| pod.has_scratch() && pod.node.is_some())
+    {
+        return;
+    }
+    let predicted = Predicted {
+        object: workload.reference(),
+        result: Prediction::StartsEmpty,
+    };
+    let line = if plan.operation == Operation::Workload(WorkloadOperation::Restart) {
+        plan.record(predicted)
+    } else {
+        predicted.line()
+    };
+    plan.impact.push(line);
 }
 
 /// Adds the pods of a VM that is shut down.

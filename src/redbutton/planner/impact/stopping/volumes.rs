@@ -2,7 +2,7 @@
 
 use crate::{
     domain::{Claim, Kind, ObjectRef, Pod},
-    insight::volumes::terminating::holders,
+    insight::volumes::terminating::{holders, is_being_deleted},
     redbutton::{
         ImpactLevel, OperationPlan,
         planner::impact::{
@@ -32,8 +32,9 @@ pub(in crate::redbutton::planner) fn of_pods(
 }
 
 pub(super) fn terminating<'a>(cx: &ImpactContext<'a>) -> impl Iterator<Item = &'a Claim> + use<'a> {
-    let pvcs = cx.inventory.claims.iter().map(|pvc| &**pvc);
-    pvcs.filter(|pvc| pvc.meta.deleting.is_some())
+    let inventory = cx.inventory;
+    let pvcs = inventory.claims.iter().map(|pvc| &**pvc);
+    pvcs.filter(move |pvc| is_being_deleted(inventory, pvc))
 }
 
 /// Adds the Terminating PVCs that no running pod holds once the plan has stopped its pods.
@@ -50,8 +51,12 @@ pub(in crate::redbutton::planner) fn of_terminating(
             && holders(cx.inventory, pvc).any(is_stopped)
             && holders(cx.inventory, pvc).all(goes)
         {
+            let state = match pvc.meta.deleting.time() {
+                Some(_) => "is Terminating",
+                None => "is in a Terminating namespace",
+            };
             let text = format!(
-                "PVC {} is Terminating, and is deleted with its last pod",
+                "PVC {} {state}, and is deleted with its last pod",
                 pvc.meta.key
             );
             plan.add_impact(ImpactLevel::Loss, text);

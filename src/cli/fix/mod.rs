@@ -1,4 +1,5 @@
-//! `redbutton fix`: prints, writes, commits or pushes the patch that fixes an object's problem.
+//! `redbutton fix`: prints, writes, commits or pushes the patch that fixes an object's problem. `init` runs it
+//! too, for StorageClasses.
 
 mod change;
 mod print;
@@ -35,7 +36,7 @@ use print::Report;
 use problem::ProblemError;
 
 /// Options of `fix`.
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 pub(crate) struct FixArgs {
     /// Object to fix: deploy/NAME, svc/NAME, pod/NAME, app/NAME or kind/namespace/name
     subject: String,
@@ -83,10 +84,23 @@ pub(crate) struct FixArgs {
     replace: Option<String>,
 }
 
+impl FixArgs {
+    /// The options that print the patch of a StorageClass, and then commit or push it.
+    pub(in crate::cli) fn of_class(name: &str, change: Option<GitChange>) -> Self {
+        Self {
+            subject: format!("sc/{name}"),
+            commit: change == Some(GitChange::Commit),
+            push: change == Some(GitChange::Push),
+            ..Self::default()
+        }
+    }
+}
+
 /// Output format of the patch.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 enum Format {
     /// A unified diff that `git apply` accepts
+    #[default]
     Diff,
     /// Machine-readable JSON
     Json,

@@ -1,0 +1,163 @@
+//! Whether a deleted PVC would come back, and the steps that are missing for that.
+
+use super::{
+    BoundVolumes, LeftAlone,
+    class::{deleting_classes, has_patch, has_retaining_copy, remedy},
+};
+use crate::{
+    domain::{Kind, ObjectRef, counted, join_truncated},
+    insight::Level,
+    inventory::{Inventory, KeepChoice},
+};
+
+/// The number of PVCs or StorageClasses that an answer names.
+const MAX_NAMES: usize = 3;
+const KEEP: &str =
+    "run `redbutton volumes keep`: until then, a push that removes such a PVC deletes its data";
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Protection {
+    /// For the PVCs that exist.
+    pub present: Answer,
+    /// For a PVC that comes and goes while redbutton makes no change.
+    pub new: Answer,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Answer {
+    /// `Off` if it is not known.
+    pub level: Level,
+    pub text: String,
+    pub steps: Vec<String>,
+    /// The PV or the StorageClass that the first step is about.
+    pub object: Option<ObjectRef>,
+    /// Whether redbutton can take that step.
+    pub can_act: bool,
+}
+
+impl Answer {
+    fn new(level: Level, text: impl Into<String>) -> Self {
+        Self {
+            level,
+            text: text.into(),
+            steps: Vec::new(),
+            object: None,
+            can_act: false,
+        }
+    }
+}
+
+impl Protection {
+    pub(crate) fn of(inventory: &Inventory) -> Self {
+        Self {
+            present: of_present(inventory),
+            new: of_new(inventory),
+        }
+    }
+}
+
+fn of_present(inventory: &Inventory) -> Answer {
+    for (kind, label) in [(Kind::Volume, "PVs"), (Kind::Claim, "PVCs")] {
+        if !inventory.is_listed(kind.as_str()) {
+            let text =
+                format!("not known whether a deleted PVC would come back: {label} were not read");
+            return Answer::new(Level::Off, text);
+        }
+    }
+    let bound = BoundVolumes::of(inventory);
+    let exposed: Vec<_> = bound.exposed().collect();
+    let choice = &inventory.keeping().choice;
+    let mut answer = if exposed.is_empty() {
+        all_kept(&bound)
+    } else {
+        let names: Vec<String> = exposed.iter().map(|pvc| pvc.meta.key.to_string()).collect();
+        let all = counted(exposed.len() + bound.kept.len(), "PVC");
+        let text = format!(
+            "{} of {all} would not come back if deleted: {}",
+            exposed.len(),
+            join_truncated(&names, MAX_NAMES)
+        );
+        Answer::new(Level::Warning, text)
+    };
+    if let KeepChoice::Failing(reason) = choice {
+        answer.level = Level::Warning;
+        answer.text = format!("keeping failed: {reason}; {}", answer.text);
+        answer.steps.push("it needs permission to list PVs and PVCs and to patch PVs; `redbutton volumes keep` tries again".into());
+    } else if !bound.to_keep.is_empty() {
+        answer.steps.push(KEEP.into());
+    }
+    for (pv, _, reason) in &bound.left_alone {
+        if let LeftAlone::InGit(app) = reason {
+            let name = pv.meta.name();
+            answer.steps.push(format!(
+                "set Retain on PV {name} in Git, because Argo CD app {app} manages it"
+            ));
+        }
+    }
+    answer.can_act = !bound.to_keep.is_empty();
+    let pv = exposed
+        .first()
+        .and_then(|pvc| inventory.volumes.find("", &pvc.volume));
+    answer.object = pv
+        .or_else(|| inventory.volumes.iter().next())
+        .map(|pv| pv.reference());
+    answer
+}
+
+fn all_kept(bound: &BoundVolumes<'_>) -> Answer {
+    let text = match (bound.kept.len(), bound.left_alone.len()) {
+        (0, 0) => "no PVC has a volume yet".into(),
+        (kept, 0) => format!(
+            "a deleted PVC would come back: {} kept",
+            counted(kept, "volume")
+        ),
+        (0, others) => format!("no volume is kept: {others} temporary or excluded"),
+        (kept, others) => format!(
+            "{} would come back if deleted; {others} temporary or excluded would not",
+            counted(kept, "PVC")
+        ),
+    };
+    Answer::new(Level::Ok, text)
+}
+
+fn of_new(inventory: &Inventory) -> Answer {
+    if !inventory.is_listed(Kind::StorageClass.as_str()) {
+        let text = "not known whether a new PVC would come back: StorageClasses were not read";
+        return Answer::new(Level::Off, text);
+    }
+    let (copied, deleting): (Vec<_>, Vec<_>) =
+        deleting_classes(inventory).partition(|class| has_retaining_copy(inventory, class));
+    if let Some(first) = deleting.first() {
+        let names: Vec<&str> = deleting
+            .iter()
+            .map(|class| class.meta.name().as_str())
+            .collect();
+        let text = format!(
+            "a new PVC would not come back, in StorageClass {}",
+            join_truncated(&names, MAX_NAMES)
+        );
+        let patchable = deleting.iter().find(|class| has_patch(inventory, class));
+        let steps = deleting
+            .iter()
+            .map(|class| format!("{}: {}", class.meta.name(), remedy(inventory, class)));
+        return Answer {
+            steps: steps.collect(),
+            object: Some(Kind::StorageClass.at(&patchable.unwrap_or(first).meta.key)),
+            can_act: patchable.is_some(),
+            ..Answer::new(Level::Warning, text)
+        };
+    }
+    let exclusions = &inventory.keeping().exclusions;
+    let text = match copied.first() {
+        Some(class) => format!(
+            "a new PVC would come back, unless it names StorageClass {}",
+            class.meta.name()
+        ),
+        None if !exclusions.classes.is_empty() => {
+            "a new PVC would come back, unless its StorageClass is excluded".into()
+        }
+        None if inventory.classes.is_empty() => "no StorageClass makes new volumes".into(),
+        None => "a new PVC would come back too: no StorageClass deletes its volumes".into(),
+    };
+    Answer::new(Level::Ok, text)
+}

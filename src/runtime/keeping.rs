@@ -1,0 +1,110 @@
+//! Finds out, without a request, whether the user keeps the volumes of the selected cluster, and which
+//! ones the journal has.
+
+use std::{fs, time::Duration};
+
+use super::{context::Ctx, journal, snapshot::kube_settings};
+use crate::{
+    inventory::{Exclusions, Keeping},
+    journal::Journal,
+    redbutton::keep::{choice, saved_volumes},
+    sources::kube,
+};
+
+/// The time after which a change by another process is seen.
+pub(crate) const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+/// Reads the choice and the configured exclusions. If the context or the configuration cannot be read,
+/// no PV may be written to, and so nothing counts as kept.
+pub(crate) fn choice_of(ctx: &Ctx) -> Keeping {
+    let read = || {
+        let context = kube::context(&kube_settings(ctx)).ok()?;
+        let file = choice::file(&ctx.paths.state, &context.server);
+        let volumes = ctx.sections().ok()?.volumes;
+        Some(Keeping {
+            exclusions: Exclusions {
+                pvcs: volumes.exclude,
+                classes: volumes.exclude_classes,
+            },
+            choice: choice::read(&file),
+            file: Some(file),
+            ..Keeping::default()
+        })
+    };
+    let is_live = ctx.globals.dump.is_none();
+    is_live.then(read).flatten().unwrap_or_default()
+}
+
+/// The stored choice and the journal's volumes, as they were last read.
+#[derive(Default)]
+pub(crate) struct KeepingWatch {
+    pub current: Keeping,
+    /// A dump has none.
+    journal: Option<ClusterJournal>,
+}
+
+struct ClusterJournal {
+    journal: Journal,
+    context: String,
+    server: String,
+    /// Its size when it was last read. It is only appended to.
+    bytes: Option<u64>,
+}
+
+impl KeepingWatch {
+    pub(crate) fn of(ctx: &Ctx) -> Self {
+        let context = kube::context(&kube_settings(ctx)).ok();
+        let context = context.filter(|_| ctx.globals.dump.is_none());
+        let mut watch = Self {
+            current: choice_of(ctx),
+            journal: context.map(|context| ClusterJournal {
+                journal: journal::of(ctx),
+                context: context.name,
+                server: context.server,
+                bytes: None,
+            }),
+        };
+        watch.refresh();
+        watch
+    }
+
+    /// Whether anything is stored that can change.
+    pub(crate) const fn is_live(&self) -> bool {
+        self.journal.is_some()
+    }
+
+    /// Reads again what has changed. Returns whether the result differs.
+    pub(crate) fn refresh(&mut self) -> bool {
+        let current = &mut self.current;
+        let mut differs = false;
+        if let Some(choice) = current.file.as_deref().map(choice::read) {
+            differs = choice != current.choice;
+            current.choice = choice;
+        }
+        let Some(source) = &mut self.journal else {
+            return differs;
+        };
+        let bytes = fs::metadata(source.journal.path()).map_or(0, |file| file.len());
+        if source.bytes.replace(bytes) == Some(bytes) {
+            return differs;
+        }
+        let (saved, error) = match saved_volumes(&source.journal, &source.context, &source.server) {
+            Ok(saved) => (saved, None),
+            Err(err) => (Vec::new(), Some(err.to_string())),
+        };
+        differs |= saved != current.saved || error != current.journal_error;
+        current.saved = saved;
+        current.journal_error = error;
+        differs
+    }
+
+    /// Waits until something has changed.
+    pub(crate) async fn changed(&mut self) {
+        if !self.is_live() {
+            return std::future::pending().await;
+        }
+        while !self.refresh() {
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+    }
+}
