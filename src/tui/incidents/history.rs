@@ -72,14 +72,14 @@ fn describe(app: &App, episode: &Episode) -> String {
             } else {
                 format!("within {} ", period(app, [episode.seen, end]))
             };
-            (
-                "●",
-                times(app, episode),
-                format!(
-                    "resolved {unseen}{}",
-                    ending(episode.ended_after.as_deref())
-                ),
-            )
+            let resolved = format!(
+                "resolved {unseen}{}",
+                ending(episode.ended_after.as_deref())
+            );
+            match episode.loss() {
+                Some(loss) => ("✖", times(app, episode), loss),
+                None => ("●", times(app, episode), resolved),
+            }
         }
         (_, Some(snooze)) => ("z", since, format!("snoozed, {}", snooze.reason)),
         _ => (

@@ -102,19 +102,22 @@ pub(crate) fn on_tick(app: &mut App) {
     {
         tracker.log.watch([now; 2]);
     }
-    let resolved = app
-        .scans
-        .found
-        .as_ref()
-        .and_then(|scan| and_more(&tracker.log.resolve(scan, inventory, &app.actions, now)));
-    if resolved.is_some()
+    let scan = app.scans.found.as_ref();
+    let ended = scan.map_or_else(Vec::new, |scan| {
+        tracker.log.resolve(scan, inventory, &app.actions, now)
+    });
+    if !ended.is_empty()
         || tracker
             .stored
             .is_none_or(|at| now.duration_since(at).as_secs() >= STORE_SECS)
     {
         store(app);
     }
-    if let Some(titles) = resolved {
+    let losses: Vec<String> = ended.iter().filter_map(Episode::loss).collect();
+    let titles: Vec<String> = ended.into_iter().map(|episode| episode.title).collect();
+    if let Some(losses) = and_more(&losses) {
+        app.notify(format!("✖ {losses}"));
+    } else if let Some(titles) = and_more(&titles) {
         app.notify(format!("● resolved: {titles}"));
     }
 }

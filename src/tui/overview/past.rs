@@ -99,14 +99,15 @@ pub(super) fn lines(app: &App, width: usize) -> Vec<PaneLine> {
         .filter(is_shown)
         .take(MAX_ROWS)
         .map(|it| {
-            let remark = log.recurrence(it).map_or_else(
-                || "resolved".into(),
-                |(count, _)| format!("{count} times in 7 days"),
-            );
+            let (level, remark) = match (it.loss(), log.recurrence(it)) {
+                (Some(_), _) => (Level::Critical, "data deleted".into()),
+                (None, Some((count, _))) => (Level::Ok, format!("{count} times in 7 days")),
+                (None, None) => (Level::Ok, "resolved".into()),
+            };
             (
                 it.ended,
                 line(
-                    theme.symbol(Level::Ok),
+                    theme.symbol(level),
                     &format!("{}  {}", history::times(app, it), it.title),
                     &remark,
                     history::reference(),

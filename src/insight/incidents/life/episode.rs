@@ -1,12 +1,18 @@
 //! One occurrence of an incident.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    domain::{ObjectRef, Time, distinct},
+    domain::{Key, Kind, Lookup, ObjectRef, Time, distinct, join_truncated},
     insight::{
         diagnosis::causes,
         incidents::types::{Incident, Severity},
+        volumes::{
+            keeping::{is_bound, is_kept},
+            terminating::is_at_risk,
+        },
     },
     inventory::Inventory,
     mask::Masked,
@@ -14,10 +20,12 @@ use crate::{
 };
 
 const MAX_TEXT: usize = 300;
-const DATA_AT_RISK: [&str; 9] = [
+const MAX_NAMES: usize = 8;
+const DATA_AT_RISK: [&str; 10] = [
     causes::DB_DATA_CORRUPT,
     causes::FILESYSTEM_CORRUPT,
     causes::LVM_THIN_POOL_FULL,
+    causes::NAMESPACE_DELETES_PVCS,
     causes::PVC_PROTECTION_IN_USE,
     causes::PVE_DISK_FAILING,
     causes::PVE_THIN_POOL_FULL,
@@ -33,6 +41,17 @@ pub(crate) fn is_data_at_risk(cause: &str) -> bool {
 
 pub(super) fn stored_text(text: &str) -> String {
     fit(&Masked::message(text), MAX_TEXT)
+}
+
+fn volumes_at_risk(incident: &Incident, inventory: &Inventory) -> BTreeMap<String, String> {
+    let objects = [&incident.root, &incident.subject]
+        .into_iter()
+        .chain(incident.held_up());
+    let pvcs = objects.filter(|object| object.kind == Kind::Claim.as_str());
+    pvcs.filter_map(|pvc| inventory.claims.get(&pvc.key))
+        .filter(|pvc| is_at_risk(inventory, pvc))
+        .map(|pvc| (pvc.meta.key.to_string(), pvc.volume.to_string()))
+        .collect()
 }
 
 /// The user's decision to accept an incident as it was.
@@ -70,6 +89,10 @@ pub(crate) struct Episode {
     pub merged: bool,
     /// When a console last saw it. If that is long before `ended`, it ended in between.
     pub seen: Time,
+    /// The PVCs whose data it has put at risk, each with its PV. Once it has ended, only those whose data
+    /// was deleted.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) volumes: BTreeMap<String, String>,
     /// Since when the scans have not found it.
     #[serde(skip)]
     pub absent: Option<Time>,
@@ -97,6 +120,7 @@ impl Episode {
             began: incident.since.map_or(now, |since| since.min(now)),
             noticed: now,
             seen: now,
+            volumes: volumes_at_risk(incident, inventory),
             is_vague: incident.known_cause().is_none(),
             blocked: incident
                 .held_up()
@@ -140,6 +164,7 @@ impl Episode {
                 false,
             );
         }
+        current.volumes.append(&mut self.volumes);
         let alerts = distinct(self.alerts.drain(..).chain(current.alerts.clone())).collect();
         *self = Self {
             began: self.began,
@@ -149,6 +174,28 @@ impl Episode {
             alerts,
             ..current
         };
+    }
+
+    /// Forgets the volumes that have outlived it. One that was not read is not known to be deleted.
+    pub(super) fn settle_volumes(&mut self, inventory: &Inventory) {
+        self.volumes.retain(|_, name| {
+            match inventory.look_up(Kind::Volume, &inventory.volumes, &Key::new("", name)) {
+                Lookup::Found(pv) => !is_kept(pv) && !is_bound(pv),
+                Lookup::Absent => inventory
+                    .keeping()
+                    .saved
+                    .iter()
+                    .all(|saved| saved.name != *name),
+                Lookup::NotRead(_) => false,
+            }
+        });
+    }
+
+    /// Names the PVCs whose data was deleted, if it has ended that way.
+    pub(crate) fn loss(&self) -> Option<String> {
+        let pvcs = Vec::from_iter(self.volumes.keys());
+        (self.ended.is_some() && !pvcs.is_empty())
+            .then(|| format!("data deleted: {}", join_truncated(&pvcs, MAX_NAMES)))
     }
 
     pub(crate) fn snoozed(&self, now: Time) -> Option<&Snooze> {

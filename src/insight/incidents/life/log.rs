@@ -180,15 +180,15 @@ impl IncidentLog {
         current
     }
 
-    /// Resolves what has been absent for long enough while it could have been seen. Returns those titles.
+    /// Resolves what has been absent for long enough while it could have been seen, and returns that.
     pub(crate) fn resolve(
         &mut self,
         scan: &SharedScan,
         inventory: &Inventory,
         actions: &[TimedChange],
         now: Time,
-    ) -> Vec<String> {
-        let mut titles = Vec::new();
+    ) -> Vec<Episode> {
+        let mut ended = Vec::new();
         for episode in self.episodes.iter_mut().filter(|it| it.ended.is_none()) {
             let Some(since) = episode.absent else {
                 continue;
@@ -198,10 +198,11 @@ impl IncidentLog {
             } else if is_settled(since, now) && !is_changing(inventory, scan, episode, now) {
                 (episode.ended, episode.ended_after) =
                     (Some(since), last_change(inventory, actions, episode));
-                titles.push(episode.title.clone());
+                episode.settle_volumes(inventory);
+                ended.push(episode.clone());
             }
         }
-        titles
+        ended
     }
 
     /// Returns the snooze that holds for an incident, also without a console that follows it.
