@@ -31,6 +31,19 @@ pub(crate) type Hint = (Act, &'static str);
 
 /// Returns the hints for the current screen, most useful first. The last one is always shown.
 pub(crate) fn hints(app: &App) -> Vec<Hint> {
+    let mut hints = applicable(app);
+    let is_list = match app.stack.last() {
+        Some(Screen::Table(table)) => table.view != TableId::Findings,
+        screen => screen.is_none(),
+    };
+    if let Some(rescue) = is_list.then(|| Rescue::selected(app)).flatten() {
+        hints.retain(|(act, _)| *act != Act::Fix);
+        hints.insert(0, (Act::Fix, rescue.label()));
+    }
+    hints
+}
+
+fn applicable(app: &App) -> Vec<Hint> {
     let all = of_screen(app.stack.last()).iter().copied();
     match app.stack.last() {
         None => all
@@ -146,14 +159,17 @@ pub(super) fn key_label(key: &str) -> &str {
     }
 }
 
-/// Whether the last scan found a cause for an object that a patch or a rescue may end.
+/// Whether the last scan found a cause for an object that a patch may end.
 fn has_cause(app: &App, object: &ObjectRef) -> bool {
+    if fix::update::is_deleting_class(app, object) {
+        return true;
+    }
     let scan = app.scans.found.as_ref();
     let diagnosis = scan.and_then(|scan| scan.diagnoses.get(object));
     diagnosis.is_some_and(|diagnosis| {
         diagnosis
             .first()
-            .is_some_and(|cause| cause.fix.via == Via::Git || Rescue::of(app, cause).is_some())
+            .is_some_and(|cause| cause.fix.via == Via::Git)
     }) && app.incidents.recovering(object).is_none()
 }
 
