@@ -16,10 +16,10 @@ const QUESTION: &str = "anything else to cancel";
 const COOLS_DOWN: &str = "it cannot be confirmed for";
 
 impl Screen {
-    /// Asks for the details and answers the question, if there is one. Returns the exit code and the output.
-    pub fn answer_and_end(&mut self) -> (u32, String) {
+    /// Waits until the subcommand asks or ends. Returns its output if it asks.
+    pub fn question(&mut self) -> Option<String> {
         let deadline = Instant::now() + TIMEOUT;
-        let question = loop {
+        loop {
             let text = flat(&self.latest());
             match self.child.try_wait().unwrap() {
                 Some(_) => break None,
@@ -30,8 +30,12 @@ impl Screen {
                 ),
             }
             std::thread::sleep(POLL);
-        };
-        if let Some(question) = question {
+        }
+    }
+
+    /// Asks for the details and answers the question, if there is one. Returns the exit code and the output.
+    pub fn answer_and_end(&mut self) -> (u32, String) {
+        if let Some(question) = self.question() {
             // A subcommand rejects an answer during the cool-down, and does not show its end.
             if question.contains(COOLS_DOWN) {
                 std::thread::sleep(Duration::from_secs(COOL_DOWN_SECONDS));

@@ -73,14 +73,7 @@ fn assert_volumes_are_really_deleted(stage: &Stage<'_>) {
     let control = Tenant::new(stage, 99, Loss::DeletePvc);
     let written = stage.fill(&control.name, control.pvc());
     stage.run(&format!("kubectl delete pvc data -n {}", control.name));
-    wait_until_deleted(&written);
-}
-
-fn wait_until_deleted(written: &Written) {
-    eventually(|| match written.file.exists() {
-        true => Err(format!("{written:?} still exists")),
-        false => Ok(()),
-    });
+    written.wait_until_deleted();
 }
 
 /// Fills the tenant's volume, and has the program delete its PVC.
@@ -153,7 +146,7 @@ fn settle(
         Aftermath::Free => {
             let dialog = user.shell(&["volumes", "free", pv]);
             assert!(dialog.contains("lose the data of"), "{dialog}");
-            return wait_until_deleted(original);
+            return original.wait_until_deleted();
         }
         Aftermath::Rebind(Prompt::Shell) => {
             user.shell(&["volumes", "rebind", &format!("{name}/{}", tenant.pvc())]);

@@ -37,6 +37,13 @@ impl Written {
     pub fn is_intact(&self) -> bool {
         fs::read(&self.file).is_ok_and(|bytes| checksum(&bytes) == self.checksum)
     }
+
+    pub fn wait_until_deleted(&self) {
+        eventually(|| match self.file.exists() {
+            true => Err(format!("{self:?} still exists")),
+            false => Ok(()),
+        });
+    }
 }
 
 fn checksum(bytes: &[u8]) -> String {
