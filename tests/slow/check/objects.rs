@@ -219,3 +219,28 @@ fn no_value_of_a_secret_is_printed() {
         );
     }
 }
+
+#[test]
+fn removing_an_lvm_cluster_or_forcing_a_wipe_stops_the_push() {
+    let spec =
+        "spec: {storage: {deviceClasses: [{name: vg1, deviceSelector: {paths: [/dev/sdb]}}]}}";
+    let cluster = object("lvm.topolvm.io/v1alpha1", "LVMCluster", "disks", spec);
+    let Some(repository) = shop(&(cluster.clone() + &object("v1", "ConfigMap", "more", ""))) else {
+        return;
+    };
+    let wipe = "[/dev/sdb], forceWipeDevicesAndDestroyAllData: true";
+    for (old, new, part) in [
+        (
+            &*cluster,
+            "",
+            "removes the volume groups of LVMCluster disks",
+        ),
+        ("name: vg1", "name: vg2", "device class vg1"),
+        ("[/dev/sdb]", wipe, "wipes /dev/sdb"),
+    ] {
+        replace(&repository, MORE, old, new);
+        assert_first(&repository, "critical", part);
+    }
+    replace(&repository, MORE, "[/dev/sdb]", "[/dev/sdb, /dev/sdc]");
+    assert_passes(&repository);
+}

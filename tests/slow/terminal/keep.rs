@@ -265,3 +265,35 @@ fn unkeeping_needs_the_override_and_spares_released_volumes() {
     let listed = succeeds(&session, &["volumes", "-o", "json"]);
     assert!(listed.contains(r#""keeping": "off""#), "{listed}");
 }
+
+#[test]
+fn a_restart_beside_a_terminating_pvc_keeps_its_volume_and_goes_on() {
+    let mut session = Session::open("");
+    let path = "/api/v1/namespaces/media/persistentvolumeclaims/plex-config";
+    let unproven = json!({"metadata": {"labels": {"velero.io/exclude-from-backup": "true"}}});
+    session.patch(path, &unproven);
+    let pv = format!(
+        "{PVS}/{}",
+        session.get(path).unwrap()["spec"]["volumeName"]
+            .as_str()
+            .unwrap()
+    );
+    session.delete(path);
+    let screen = &mut session.screen;
+    screen.break_glass("a test");
+    screen.row("pvc", "plex-config");
+    screen.wait("Terminating");
+    screen.row("deploy", "plex");
+    screen.choose("restart");
+    shows(screen, "ctrl-k to keep the volume and go on");
+    screen.send(KEEP);
+    shows(screen, "Retain");
+    screen.proceed();
+    shows(screen, "rollout restart");
+    assert!(
+        !screen.text().contains("lose the data"),
+        "{}",
+        screen.text()
+    );
+    assert_eq!(policy(&session, &pv), "Retain");
+}

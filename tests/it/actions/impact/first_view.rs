@@ -226,3 +226,20 @@ fn a_pod_that_comes_back_takes_y_without_the_glass() {
     let (_, forced) = cluster.ask(&format!("{DELETE_POD} --force"));
     assert!(forced.contains("Reason?"), "{forced}");
 }
+
+#[test]
+fn a_drain_of_the_only_node_does_not_blame_the_others() {
+    let status = json!({"allocatable": {"cpu": "2", "memory": "4Gi", "pods": "10"}, "conditions": [{"type": "Ready", "status": "True"}]});
+    let containers = json!([{"name": "app", "resources": {"requests": {"cpu": "1"}}}]);
+    let objects = super::stopping::web()
+        .patch("Pod", json!({"spec": {"containers": containers}}))
+        .add("v1", "Node", "/node", json!({"status": status}));
+    let read = dump::read(objects.write().path()).unwrap();
+    let mut app = screen::app_on(read, screen::theme("dark")).with_glass(Glass::default(), 15);
+    assert!(!type_command(&mut app, "oc adm drain node"));
+    let shown = dialog::text(&drawn(&mut app, 120, 60));
+    assert!(
+        shown.contains("There is no other node") && !shown.contains("other nodes"),
+        "{shown}"
+    );
+}

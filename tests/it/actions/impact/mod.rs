@@ -12,10 +12,12 @@ mod everyday;
 mod explain;
 mod first_view;
 mod openshift;
+mod operators;
 mod pushes;
 mod reach;
 mod stopping;
 mod vms;
+mod write_scope;
 
 use std::time::Duration;
 

@@ -190,3 +190,36 @@ fn an_interrupted_rebind_is_one_incident_that_names_the_volume_with_the_data() {
         assert_eq!(cluster.diagnose(PVC, "data").causes[0].id, cause.id);
     }
 }
+
+#[test]
+fn a_terminating_namespace_is_a_critical_incident_at_once_unless_its_volumes_are_kept() {
+    let deleted = json!({"metadata": {"namespace": null, "deletionTimestamp": ago(1)}, "status": {"phase": "Terminating"}});
+    let kept = || {
+        replaced()
+            .without(PV, "old")
+            .add("v1", "Namespace", "shop", deleted.clone())
+    };
+    kept().assert_no_incidents();
+    let cluster = kept().patch(
+        PV,
+        "new",
+        json!({"spec": {"persistentVolumeReclaimPolicy": "Delete"}}),
+    );
+    let cause = cluster.assert_one_incident("namespace-deletes-pvcs", "Namespace/shop");
+    assert!(
+        cause.fix.summary.contains("volumes keep shop/data"),
+        "{cause:#?}"
+    );
+    assert_eq!(cluster.scan().incidents[0].severity, Severity::Critical);
+}
+
+#[test]
+fn a_kept_pv_that_is_deleted_in_use_leads_with_the_rebind() {
+    let deleted = json!({"metadata": {"deletionTimestamp": ago(1), "finalizers": ["kubernetes.io/pv-protection"]}});
+    let cluster = replaced().without(PV, "old").patch(PV, "new", deleted);
+    let cause = cluster.assert_one_incident("finalizer-stuck", "PersistentVolume/new");
+    assert!(
+        cause.fix.summary.contains("volumes rebind new"),
+        "{cause:#?}"
+    );
+}
