@@ -16,7 +16,11 @@ use crate::{
     redbutton::{
         AffectedObject, AppPart, ImpactLevel, ImpactLine, Rules, Target, Tier,
         operation::{
-            Operation, guided::GuidedRequest, proxmox::terms::GuestTerms, spec::Batch, step::Step,
+            Operation,
+            guided::GuidedRequest,
+            proxmox::terms::GuestTerms,
+            spec::{Batch, Drift},
+            step::Step,
         },
     },
 };
@@ -446,10 +450,14 @@ impl OperationPlan {
 impl OperationPlan {
     /// Returns an Application whose self-heal reverts a changed field.
     pub(crate) fn self_healing_app(&self) -> Option<&ObjectRef> {
+        let drifts = !matches!(
+            self.operation.spec().drift,
+            Drift::None | Drift::RestartAnnotation
+        ) || self.impact.iter().any(ImpactLine::is_about_drift);
         self.details
             .self_heal_apps
             .values()
             .next()
-            .filter(|_| !self.operation.deletes_target())
+            .filter(|_| drifts && !self.operation.deletes_target())
     }
 }

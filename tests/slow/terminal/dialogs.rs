@@ -228,6 +228,10 @@ fn dialogs_of_the_demo() {
         screen.wait_until("the file in Git", |text| {
             !text.contains("In Git") || text.contains(".yaml:")
         });
+        screen.wait_until("what Git has for the parent", |text| {
+            let text = dialog::text(text);
+            !text.contains("ctrl-p to pause") || text.contains("parent root")
+        });
         assert_snapshot(&mut screen, action, filter);
         screen.close("ctrl-o details");
     }

@@ -157,23 +157,3 @@ fn a_check_shows_its_result_in_the_diagnosis() {
     screen.wait("│ [exit status: 0]");
     assert!(screen.text().contains("Impact and checks"));
 }
-
-#[test]
-fn a_pause_is_offered_where_it_helps_and_says_what_the_parent_does() {
-    let mut session = Session::open("");
-    let screen = &mut session.screen;
-    screen.resize(60, 200);
-    screen.break_glass("a test");
-    for (vm, entry) in [("technitium", "stop"), ("rhel9-idm", "force a stop")] {
-        screen.row("vms", vm);
-        screen.choose(entry);
-        screen.wait("ctrl-p to pause auto-sync of");
-        screen.wait("Its parent root ");
-        assert!(!screen.text().contains("if Git sets"), "{}", screen.text());
-        screen.close("ctrl-p");
-    }
-    screen.row("apps", "forgejo");
-    screen.choose("switch auto-sync off");
-    screen.wait("Argo CD will not undo this");
-    assert!(!screen.text().contains("To hold"), "{}", screen.text());
-}
