@@ -14,7 +14,10 @@ use crate::{
     },
     insight::volumes::keeping::{
         RETAIN,
-        class::{LVMS_COPY_CAVEAT, copy_name, deletes_volumes, is_of_lvms, operator_of, remedy},
+        class::{
+            LVMS_COPY_CAVEAT, copy_name, deletes_volumes, is_of_lvms, neighbour_in_git,
+            operator_of, remedy,
+        },
     },
     inventory::Inventory,
     text::shell_word,
@@ -76,16 +79,8 @@ fn copy_of(
     // with the operator's labels, the operator would delete it
     copy["metadata"] = json!({"name": name});
     copy["reclaimPolicy"] = RETAIN.into();
-    let is_in_git = |object: &ObjectRef| {
-        inventory
-            .object(object)
-            .is_some_and(|it| !inventory.apps_managing(it.kind(), it.meta()).is_empty())
-    };
-    let mut neighbours = ["LVMCluster", "StorageClass"]
-        .into_iter()
-        .flat_map(|kind| inventory.objects_of_kind(kind));
     Ok(Proposal {
-        object: neighbours.find(is_in_git).unwrap_or_else(|| class.clone()),
+        object: neighbour_in_git(inventory).unwrap_or_else(|| class.clone()),
         summary: format!("Add StorageClass {name}, which keeps its volumes"),
         reason: format!(
             "LVM Storage cannot change the reclaim policy of {original}, and with Delete a push that removes a PVC deletes its data."

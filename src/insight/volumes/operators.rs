@@ -141,7 +141,7 @@ impl Transition<'_> {
 
     /// Returns the device classes in one version of an LVMCluster, each with its name. An
     /// LVMVolumeGroup is one device class.
-    fn device_classes<'v>(self, version: &'v Value) -> Vec<(String, &'v Value)> {
+    fn device_classes(self, version: &Value) -> Vec<(String, &Value)> {
         if version.is_null() {
             return Vec::new();
         }

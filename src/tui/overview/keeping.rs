@@ -51,11 +51,13 @@ fn line(app: &App, answer: &Answer, step: &str, width: usize) -> PaneLine {
 /// The warning for the folded pane, if there is one.
 pub(super) fn brief(app: &App) -> Option<Span<'static>> {
     let protection = app.derived.totals.keeping.as_ref()?;
-    let text = match (protection.present.level, protection.new.level) {
-        (Level::Warning, _) => "PVCs not kept",
-        (_, Level::Warning) => "new PVCs not kept",
-        _ => return None,
-    };
+    let text = clean(
+        protection
+            .present
+            .brief
+            .as_ref()
+            .or(protection.new.brief.as_ref())?,
+    );
     let (symbol, style) = app.theme.symbol(Level::Warning);
     Some(Span::styled(format!("{symbol} {text}  "), style))
 }

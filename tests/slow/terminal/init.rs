@@ -441,3 +441,48 @@ fn the_account_of_an_argocd_that_an_operator_manages_goes_into_its_resource() {
     }
     assert!(!printed.contains("argocd-cm"), "{printed}");
 }
+
+#[test]
+fn enter_keeps_the_volumes_and_shows_the_patch_of_a_class_without_writing_it() {
+    let user = User::new();
+    let url = user.clone_repository();
+    let source = json!({"repoURL": url, "path": "storage", "targetRevision": "HEAD"});
+    let destination = json!({"server": "https://kubernetes.default.svc"});
+    let app = json!({"metadata": {"name": "storage"}, "spec": {"project": "default", "source": source, "destination": destination}});
+    let tracking =
+        json!({"argocd.argoproj.io/tracking-id": "storage:storage.k8s.io/StorageClass:/fast"});
+    let class = json!({"metadata": {"name": "fast", "annotations": tracking}, "provisioner": "csi.example", "reclaimPolicy": "Delete"});
+    for (path, object) in [
+        (
+            "/apis/argoproj.io/v1alpha1/namespaces/openshift-gitops/applications",
+            app,
+        ),
+        ("/apis/storage.k8s.io/v1/storageclasses", class),
+    ] {
+        user.runtime.block_on(user.world.create(path, object));
+    }
+    let manifest = "apiVersion: storage.k8s.io/v1\nkind: StorageClass\nmetadata:\n  name: fast\nprovisioner: csi.example\nreclaimPolicy: Delete\n";
+    let file = user.home.path().join("storage/fast.yaml");
+    fs::create_dir(user.home.path().join("storage")).unwrap();
+    fs::write(&file, manifest).unwrap();
+
+    let mut screen = user.init(&[]);
+    wait_for_question(&mut screen, "");
+    while !screen.text().contains("Keep them?") {
+        answer(&mut screen, &[("", "skip")]);
+        wait_for_question(&mut screen, "");
+    }
+    screen.wait("takes space until you free it");
+    answer(
+        &mut screen,
+        &[("Keep them?", ""), ("StorageClass fast?", "")],
+    );
+    screen.wait("+reclaimPolicy: Retain");
+    answer(
+        &mut screen,
+        &[("Apply it?", ""), ("Install the pre-push hook?", "no")],
+    );
+    let (_, printed) = screen.end();
+    assert!(printed.contains("set Retain on "), "{printed}");
+    assert_eq!(fs::read_to_string(&file).unwrap(), manifest);
+}

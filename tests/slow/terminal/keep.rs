@@ -96,7 +96,7 @@ fn nothing_is_written_to_a_pv_before_the_choice() {
     let session = Session::open("");
     session.tool("oc");
     let before = session.list(PVS);
-    assert!(succeeds(&session, &["volumes"]).contains("see `redbutton volumes keep`"));
+    assert!(succeeds(&session, &["volumes"]).contains("run `redbutton volumes keep`"));
     let (_, doctor) = session.command(&["doctor"]).end();
     assert!(doctor.contains("`redbutton volumes keep`"), "{doctor}");
     let mut run = session.command(&["run", "--", "oc", "delete", "ns", "forgejo"]);
@@ -287,7 +287,7 @@ fn a_restart_beside_a_terminating_pvc_keeps_its_volume_and_goes_on() {
     screen.choose("restart");
     shows(screen, "ctrl-k to keep the volume and go on");
     screen.send(KEEP);
-    shows(screen, "Retain");
+    shows(screen, "will outlive it");
     screen.proceed();
     shows(screen, "rollout restart");
     assert!(

@@ -110,7 +110,7 @@ fn a_new_volume_is_a_warning_until_it_is_kept_and_temporary_ones_are_freed_toget
     ];
     let dialog = session.expect("volumes keep", true, &named);
     assert!(!dialog.contains("StorageClass lasting"), "{dialog}");
-    session.expect("volumes", true, &["new ones may not be"]);
+    session.expect("volumes", true, &["a new PVC would not come back"]);
 
     session.add_pvc("homer/notes", "lvms-vg1", json!({}));
     session.screen.resize(60, 130);
@@ -292,8 +292,8 @@ fn a_zfs_snapshot_is_neither_offered_nor_counted_and_goes_with_its_volume() {
     screen.wait("proven: ");
     screen.send(DELETE);
     screen.wait("lose the data of orders");
-    screen.send("\u{e}");
-    screen.wait("no VolumeSnapshot: a new one does not outlive its volume");
+    assert!(!screen.text().contains("ctrl-n"), "{}", screen.text());
+    screen.wait_in_dialog("destroys with its snapshots");
     session.remove(&path("homer/orders"));
     session.until("the PV is gone", &format!("{PVS}/{pv}"), |pv| pv.is_none());
     let mut restore = session.command(&["volumes", "restore", "homer/orders", "--yes"]);

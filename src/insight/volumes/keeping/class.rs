@@ -3,7 +3,7 @@
 
 use super::RETAIN;
 use crate::{
-    domain::{Kind, StorageClass},
+    domain::{Kind, ObjectRef, StorageClass},
     insight::policy::wildcard::glob_matches,
     inventory::Inventory,
     text::shell_word,
@@ -65,7 +65,10 @@ pub(crate) fn remedy(inventory: &Inventory, class: &StorageClass) -> String {
         Some(operator) => format!(
             "an operator owns it ({operator}): set Retain in the operator's settings, or add a copy of the class with Retain to Git"
         ),
-        None if !has_patch(inventory, class) => "no Argo CD app is known to manage it: create it again with `reclaimPolicy: Retain`, which does not affect its volumes".into(),
+        None if !has_patch(inventory, class) => format!(
+            "`redbutton fix {}` sets Retain, if your checkout has the class. If not, create it again with `reclaimPolicy: Retain`",
+            shell_word(&subject)
+        ),
         None => {
             format!(
                 "`redbutton fix {}` sets Retain in Git",
@@ -90,11 +93,24 @@ pub(crate) fn lacks_retain(inventory: &Inventory, class: &StorageClass) -> bool 
     deletes_volumes(class) && !has_retaining_copy(inventory, class)
 }
 
+/// Returns the LVMCluster or a class that is in Git. The copy of a class goes beside it.
+pub(crate) fn neighbour_in_git(inventory: &Inventory) -> Option<ObjectRef> {
+    let is_in_git = |object: &ObjectRef| {
+        inventory
+            .object(object)
+            .is_some_and(|it| !inventory.apps_managing(it.kind(), it.meta()).is_empty())
+    };
+    [Kind::LvmCluster, Kind::StorageClass]
+        .into_iter()
+        .flat_map(|kind| inventory.objects_of_kind(kind.as_str()))
+        .find(is_in_git)
+}
+
 /// Whether Git can give a class Retain, or can get a copy of it.
 pub(crate) fn has_patch(inventory: &Inventory, class: &StorageClass) -> bool {
     let apps = inventory.apps_managing(Kind::StorageClass.as_str(), &class.meta);
     match operator_of(class) {
-        Some(_) => is_of_lvms(class) && !inventory.apps.is_empty(),
+        Some(_) => is_of_lvms(class) && neighbour_in_git(inventory).is_some(),
         None => !apps.is_empty(),
     }
 }

@@ -28,6 +28,8 @@ pub(crate) struct Answer {
     /// `Off` if it is not known.
     pub level: Level,
     pub text: String,
+    /// The warning in a few words.
+    pub brief: Option<String>,
     pub steps: Vec<String>,
     /// The PV or the StorageClass that the first step is about.
     pub object: Option<ObjectRef>,
@@ -40,6 +42,7 @@ impl Answer {
         Self {
             level,
             text: text.into(),
+            brief: None,
             steps: Vec::new(),
             object: None,
             can_act: false,
@@ -73,14 +76,18 @@ fn of_present(inventory: &Inventory) -> Answer {
         let names: Vec<String> = exposed.iter().map(|pvc| pvc.meta.key.to_string()).collect();
         let all = counted(exposed.len() + bound.kept.len(), "PVC");
         let text = format!(
-            "{} of {all} would not come back if deleted: {}",
-            exposed.len(),
-            join_truncated(&names, MAX_NAMES)
+            "not kept: {}; {} of {all} would not come back if deleted",
+            join_truncated(&names, MAX_NAMES),
+            exposed.len()
         );
-        Answer::new(Level::Warning, text)
+        Answer {
+            brief: Some(format!("not kept: {}", join_truncated(&names, 1))),
+            ..Answer::new(Level::Warning, text)
+        }
     };
     if let KeepChoice::Failing(reason) = choice {
         answer.level = Level::Warning;
+        answer.brief = Some("keeping failed".into());
         answer.text = format!("keeping failed: {reason}; {}", answer.text);
         answer.steps.push("it needs permission to list PVs and PVCs and to patch PVs; `redbutton volumes keep` tries again".into());
     } else if !bound.to_keep.is_empty() {
@@ -141,6 +148,7 @@ fn of_new(inventory: &Inventory) -> Answer {
             .iter()
             .map(|class| format!("{}: {}", class.meta.name(), remedy(inventory, class)));
         return Answer {
+            brief: Some("new PVCs not kept".into()),
             steps: steps.collect(),
             object: Some(Kind::StorageClass.at(&patchable.unwrap_or(first).meta.key)),
             can_act: patchable.is_some(),
