@@ -133,7 +133,7 @@ pub(crate) fn is_deleting_class(app: &App, object: &ObjectRef) -> bool {
     let scan = app.scans.found.as_ref();
     object.kind == Kind::StorageClass.as_str()
         && !matches!(app.stack.last(), Some(Screen::Guide(_)))
-        && scan.is_none_or(|scan| scan.diagnoses.get(object).is_none())
+        && scan.is_none_or(|scan| !scan.diagnoses.contains_key(object))
         && class.is_some_and(|class| lacks_retain(&app.inventory, class))
 }
 
