@@ -480,7 +480,11 @@ fn enter_keeps_the_volumes_and_shows_the_patch_of_a_class_without_writing_it() {
     screen.wait("+reclaimPolicy: Retain");
     answer(
         &mut screen,
-        &[("Apply it?", ""), ("Install the pre-push hook?", "no")],
+        &[
+            ("Apply it?", ""),
+            ("StorageClass lvms-vg1?", "no"),
+            ("Install the pre-push hook?", "no"),
+        ],
     );
     let (_, printed) = screen.end();
     assert!(printed.contains("set Retain on "), "{printed}");
