@@ -177,7 +177,8 @@ fn journal_hint(inventory: &Inventory, kind: &str, name: &str) -> Option<String>
         Some(Kind::Claim) => former_pvc(pv).is_some_and(|pvc| pvc.name == name),
         _ => false,
     })?;
-    let (pv, pvc) = (volume.meta.name(), former_pvc(volume)?);
+    let pv = volume.meta.name();
+    let pvc = former_pvc(volume)?;
     let text = format!(
         "the journal has PV {pv} of PVC {pvc}, which was kept: `redbutton volumes rebind {}` creates both again",
         shell_word(pv)

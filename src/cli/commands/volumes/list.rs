@@ -125,8 +125,15 @@ fn summary(inventory: &Inventory) -> String {
             Level::Warning | Level::Critical => "▲",
         };
         // the steps of a dump would be taken in another cluster
-        let steps = answer.steps.iter().filter(|_| !inventory.is_dump());
-        let steps: String = steps.map(|step| format!("\n  → {}", clean(step))).collect();
+        let steps = if inventory.is_dump() {
+            Vec::new()
+        } else {
+            answer.steps
+        };
+        let steps: String = steps
+            .iter()
+            .map(|step| format!("\n  → {}", clean(step)))
+            .collect();
         format!("{mark} {}{steps}", clean(&answer.text))
     });
     lines.join("\n")

@@ -47,8 +47,10 @@ pub(super) fn look_up(cx: &Context<'_>, finding: &mut Finding) {
 /// Names the object that may have been meant in place of a missing one.
 pub(super) fn name_intended(inventory: &Inventory, finding: &mut Finding) {
     // a kept volume of that name shows that the name was right
+    if finding.facts.contains_key("former") {
+        return;
+    }
     let meant = missing_object(inventory, finding)
-        .filter(|_| !finding.facts.contains_key("former"))
         .and_then(|missing| intended::instead_of(inventory, &missing));
     finding
         .facts

@@ -98,7 +98,7 @@ pub(crate) fn neighbour_in_git(inventory: &Inventory) -> Option<ObjectRef> {
     let is_in_git = |object: &ObjectRef| {
         inventory
             .object(object)
-            .is_some_and(|it| !inventory.apps_managing(it.kind(), it.meta()).is_empty())
+            .is_some_and(|live| !inventory.apps_managing(live.kind(), live.meta()).is_empty())
     };
     [Kind::LvmCluster, Kind::StorageClass]
         .into_iter()
@@ -118,7 +118,8 @@ pub(crate) fn has_patch(inventory: &Inventory, class: &StorageClass) -> bool {
 /// Describes each class that deletes volumes, with its remedy.
 pub(crate) fn describe_classes(inventory: &Inventory) -> impl Iterator<Item = String> {
     deleting_classes(inventory).map(move |class| {
-        let (name, remedy) = (class.meta.name(), remedy(inventory, class));
+        let name = class.meta.name();
+        let remedy = remedy(inventory, class);
         format!("StorageClass {name} gives new volumes the policy Delete; {remedy}")
     })
 }

@@ -38,11 +38,15 @@ pub(super) fn of_deletion(plan: &mut OperationPlan, cx: &ImpactContext<'_>, root
 
 /// Adds what is destroyed with an object that a change names, and may delete.
 pub(super) fn of_named(plan: &mut OperationPlan, cx: &ImpactContext<'_>, object: &ObjectRef) {
-    let known = match &*object.key.name {
-        EVERY_NAME => cx.inventory.objects_of_kind(&object.kind),
-        _ => Vec::new(),
-    };
-    for object in known.iter().chain(known.is_empty().then_some(object)) {
+    let mut objects = Vec::new();
+    if object.key.name == EVERY_NAME {
+        objects = cx.inventory.objects_of_kind(&object.kind);
+    }
+    // a wildcard that matches nothing known is judged as it stands
+    if objects.is_empty() {
+        objects.push(object.clone());
+    }
+    for object in &objects {
         for destruction in deleted_with(cx, object) {
             add(plan, cx, &destruction);
         }

@@ -42,7 +42,8 @@ fn report(cx: &mut Context<'_>, volume: &Volume) {
     let Some(pvc) = successor(cx.inventory(), volume) else {
         return;
     };
-    let (key, name) = (&pvc.meta.key, volume.meta.name());
+    let key = &pvc.meta.key;
+    let name = volume.meta.name();
     let (runbook, object, state, mut evidence) = if is_journal_only(cx.inventory(), volume) {
         let evidence = vec![journal_record(volume)];
         (

@@ -120,10 +120,8 @@ fn lost(cx: &mut Context<'_>, claim: &Claim, object: &ObjectRef) {
         Lookup::NotRead(_) => {}
     }
     let values = Comparison::differs(field(object, "status.phase", "Lost"), "Bound");
-    let (cause, facts) = (
-        causes::PV_LOST,
-        [("volume", &*claim.volume), ("claim", claim.meta.name())],
-    );
+    let cause = causes::PV_LOST;
+    let facts = [("volume", &*claim.volume), ("claim", claim.meta.name())];
     cx.confirm(values, cause, object, confidence::CERTAIN, evidence, &facts);
 }
 

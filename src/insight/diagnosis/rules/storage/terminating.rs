@@ -66,7 +66,8 @@ fn is_stuck(cx: &Context<'_>, pvc: &Claim) -> bool {
 
 /// Reports the PVCs that lose their data with a Terminating namespace. Returns whether there are any.
 pub(crate) fn of_namespace(cx: &mut Context<'_>, namespace: &Namespace) -> bool {
-    let (inventory, name) = (cx.inventory(), namespace.meta.name());
+    let inventory = cx.inventory();
+    let name = namespace.meta.name();
     let Some(since) = namespace.meta.deleting.time() else {
         return false;
     };
