@@ -52,6 +52,7 @@ pub(crate) fn apply(app: &mut App, event: Event) {
         pager::logs::sync(app);
         capacity::refresh::refresh_if_due(app);
         operation::refresh_choice(app);
+        confirm::refresh_backup_offer(app);
         fix::lookup::request(app);
         operation::backup::await_proof(app);
     }

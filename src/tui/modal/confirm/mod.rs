@@ -188,6 +188,17 @@ fn show(app: &mut App, mut dialog: Box<ConfirmDialog>) {
     app.modal = Some(Modal::Confirm(dialog));
 }
 
+/// Updates an open dialog's offer to back up, which depends on objects that may be read after it opened.
+pub(crate) fn refresh_backup_offer(app: &mut App) {
+    let Some(Modal::Confirm(dialog)) = &app.modal else {
+        return;
+    };
+    let backups = backup::missing(app, &dialog.change);
+    if let Some(Modal::Confirm(dialog)) = &mut app.modal {
+        dialog.backups = backups;
+    }
+}
+
 pub(super) fn plan_of(work: &Work) -> Option<&OperationPlan> {
     match work {
         Work::Operation(plan) => Some(plan),

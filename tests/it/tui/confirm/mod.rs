@@ -9,7 +9,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 use crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use redbutton::{
-    domain::{Custom, Key, Object, Pod},
+    domain::{Custom, Freshness, Key, Kind, Object, Pod},
     inventory::{Identity, ObjectChange, Update},
     redbutton::{DryRun, Glass, Plan, Rules},
     tui::{App, Effect, Msg, update},
@@ -161,6 +161,33 @@ fn put(app: &mut App, kind: &str, (namespace, name): (&str, &str), body: Value) 
     custom.meta.key = Key::new(namespace, name);
     let change = ObjectChange::Put(Object::Custom(custom.into()));
     update(app, Msg::Update(Box::new(Update::Changes(vec![change]))));
+}
+
+#[test]
+fn the_offer_to_back_up_follows_what_is_read_while_the_dialog_is_open() {
+    let set_snapshots = |app: &mut App, freshness: Freshness| {
+        let change = Update::Freshness(Kind::VolumeSnapshot, freshness);
+        update(app, Msg::Update(Box::new(change)));
+        update(app, Msg::Tick(now()));
+    };
+    let offers_backup = |app: &mut App| drawn(app, 120, 40).contains("ctrl-n to back up now");
+    let mut app = armed(Rules::default());
+    set_snapshots(&mut app, Freshness::Waiting);
+    open_dialog(&mut app, PVC, 2, DryRun::Passed);
+    assert!(!offers_backup(&mut app));
+
+    let class = json!({"driver": "topolvm.io", "deletionPolicy": "Delete"});
+    put(&mut app, "VolumeSnapshotClass", ("", "thin"), class);
+    set_snapshots(&mut app, Freshness::Live(now()));
+    assert!(offers_backup(&mut app));
+
+    set_snapshots(&mut app, Freshness::NotInstalled);
+    assert!(!offers_backup(&mut app));
+
+    set_snapshots(&mut app, Freshness::Live(now()));
+    control(&mut app, 'n');
+    let shown = drawn(&mut app, 120, 40);
+    assert!(shown.contains("▶ VolumeSnapshot"), "{shown}");
 }
 
 #[test]
