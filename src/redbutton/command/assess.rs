@@ -5,7 +5,7 @@ use super::{
     Judgement, Needs, TypedCommand,
     normalize::Context,
     to_plan::{
-        extent::reached_by,
+        extent::{Reached, reached_by},
         of_refused, plan_command, plan_remaining,
         unplanned::{Approval, UNCHECKED_DATA, Unknown, may_delete_unlisted_pvcs},
         write_scope::{self, LineScopes},
@@ -19,7 +19,7 @@ use crate::{
         git::{ClusterState, TypedPush},
         model::data_effect::DataEffect,
         operation::Operation,
-        planner::impact::reach::{has_exposed_volume, plan_reach},
+        planner::impact::reach::{Exposure, plan_reach, worst_exposure},
     },
 };
 
@@ -238,12 +238,12 @@ impl Reach {
     fn of(judgement: &Judgement, inventory: &Inventory, profile: &Profile, now: Time) -> Self {
         let mut reached = reached_by(judgement, inventory, Context::of(inventory));
         let mut parts = Vec::new();
-        for (operation, objects) in reached.actions {
-            match plan_remaining(inventory, profile, operation, objects.clone(), now) {
+        for (operation, objects) in &reached.actions {
+            match plan_remaining(inventory, profile, *operation, objects.clone(), now) {
                 Ok(plan) => parts.push(plan),
                 Err(_) => reached
                     .here
-                    .extend(of_refused(operation, objects, inventory)),
+                    .extend(of_refused(*operation, objects.clone(), inventory)),
             }
         }
         let plans = parts.clone();
@@ -256,7 +256,7 @@ impl Reach {
         // as an action, that is never made without a confirmation
         let removes_finalizers = plans.iter().any(|plan| plan.operation.removes_finalizers());
         let approvals = [
-            add_unknown(&mut effect, &reached.unknown, inventory),
+            add_unknown(&mut effect, &reached, inventory),
             add_unread_pvcs(&mut effect, &scopes, inventory),
         ];
         Self {
@@ -271,18 +271,27 @@ impl Reach {
 }
 
 /// Says what is not known about a command's effect, and returns what an approval can do for it.
-fn add_unknown(effect: &mut OperationPlan, unknown: &[Unknown], inventory: &Inventory) -> Approval {
+fn add_unknown(effect: &mut OperationPlan, reached: &Reached, inventory: &Inventory) -> Approval {
     const MAX_LINES: usize = 3;
-    if unknown.is_empty() {
+    if reached.unknown.is_empty() {
         return Approval::Possible;
     }
-    let is_exposed = has_exposed_volume(effect, inventory);
+    let exposure = worst_exposure(inventory);
+    let is_exposed = exposure == Exposure::Exposed;
     let is_safe = !is_exposed && inventory.is_listed(Kind::Claim.as_str());
-    let mut unknown: Vec<&Unknown> = unknown.iter().collect();
+    // If nothing suggests a deletion, a failure to keep volumes does not stop it: it may be the repair.
+    effect.keeping.is_relied_on |= exposure == Exposure::KeptFirst && reached.depends_on_cluster();
+    let shown = if !is_safe || inventory.claims.is_empty() {
+        Exposure::Exposed
+    } else if effect.keeping.is_relied_on {
+        Exposure::Kept
+    } else {
+        exposure
+    };
+    let mut unknown: Vec<&Unknown> = reached.unknown.iter().collect();
     unknown.compact_sort_by_key(|unknown| std::cmp::Reverse(unknown.approval));
     for unknown in unknown.iter().take(MAX_LINES) {
-        let text = unknown.describe(is_safe && !inventory.claims.is_empty());
-        effect.add_impact(ImpactLevel::Unknown, text);
+        effect.add_impact(ImpactLevel::Unknown, unknown.describe(shown));
     }
     effect.sort();
     let approvals = unknown.iter().map(|unknown| match unknown.approval {

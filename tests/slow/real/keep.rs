@@ -9,7 +9,7 @@ use super::{
     cluster::{Cluster, assets, until},
     container, populate, redbutton, report, text,
 };
-use crate::common::pty::Screen;
+use crate::common::{lines::flat, pty::Screen};
 
 const JSON: &str = "application/json";
 const PVS: &str = "/api/v1/persistentvolumes";
@@ -120,6 +120,11 @@ async fn a_volume_bound_after_the_choice_outlives_a_script() {
     let (code, printed) = in_terminal("reader", &run, "Proceed?", "yes");
     assert!(
         code == 0 && printed.contains("volumes could not be kept"),
+        "{printed}"
+    );
+    let dialog = flat(&printed);
+    assert!(
+        dialog.contains("it also runs if that fails") && !dialog.contains("their data stays"),
         "{printed}"
     );
     let deletion = "kubectl delete pvc new -n media";

@@ -4,10 +4,13 @@ use super::{extent::has_flag, plan_command};
 use crate::{
     domain::{Kind, Profile, Time},
     inventory::Inventory,
-    redbutton::command::{
-        Judgement,
-        catalog::invocation::Call,
-        normalize::{Command, Context, commands},
+    redbutton::{
+        command::{
+            Judgement,
+            catalog::invocation::Call,
+            normalize::{Command, Context, commands},
+        },
+        planner::impact::reach::Exposure,
     },
 };
 
@@ -64,11 +67,14 @@ impl Unknown {
         Self::new(reason, Approval::Ignored)
     }
 
-    /// Its impact line. `are_kept` says that every volume of the cluster that is read is kept.
-    pub(crate) fn describe(&self, are_kept: bool) -> String {
-        let advice = match (self.is_here, are_kept) {
-            (true, true) => "the volumes are kept, so their data stays",
-            (true, false) => "`redbutton volumes keep` protects them",
+    /// Its impact line, given the exposure of the volumes in the cluster that is read.
+    pub(in crate::redbutton::command) fn describe(&self, exposure: Exposure) -> String {
+        let advice = match (self.is_here, exposure) {
+            (true, Exposure::Kept) => "the volumes are kept, so their data stays",
+            (true, Exposure::KeptFirst) => {
+                "new volumes are kept first, but it also runs if that fails"
+            }
+            (true, Exposure::Exposed) => "`redbutton volumes keep` protects them",
             (false, _) => "`redbutton volumes keep` protects them in the cluster that it goes to",
         };
         format!(

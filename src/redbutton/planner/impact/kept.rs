@@ -32,10 +32,15 @@ fn can_be_kept(inventory: &Inventory, pv: &Volume) -> bool {
     bound_pvc(inventory, pv).is_some_and(|pvc| why_left_alone(pv, pvc, exclusions).is_none())
 }
 
+/// Whether a PV lacks Retain, and gets it before the next change.
+pub(super) fn is_kept_first(inventory: &Inventory, pv: &Volume) -> bool {
+    !is_kept(pv) && inventory.keeps_volumes() && can_be_kept(inventory, pv)
+}
+
 /// Whether a PV has Retain by the time that the change is sent. If that is the gate's doing, the plan
 /// relies on it.
 pub(super) fn will_be_kept(plan: &mut OperationPlan, inventory: &Inventory, pv: &Volume) -> bool {
-    let is_new = !is_kept(pv) && inventory.keeps_volumes() && can_be_kept(inventory, pv);
+    let is_new = is_kept_first(inventory, pv);
     plan.keeping.is_relied_on |= is_new;
     is_new || is_kept(pv)
 }

@@ -24,7 +24,7 @@ use crate::{
         graph::Graph,
         volumes::{
             backup::{self, BackupStatus, Backups},
-            keeping::temporary_use,
+            keeping::{is_kept, temporary_use},
             operators::Destruction,
         },
     },
@@ -144,17 +144,25 @@ pub(in crate::redbutton) fn plan_reach(
     out
 }
 
-/// Whether a bound PVC would lose its data to a deletion that is not predicted.
-pub(in crate::redbutton) fn has_exposed_volume(
-    plan: &mut OperationPlan,
-    inventory: &Inventory,
-) -> bool {
+/// What a deletion that is not predicted would do to the data of a bound PVC.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(in crate::redbutton) enum Exposure {
+    Kept,
+    /// The data stays if the keeping before the change succeeds.
+    KeptFirst,
+    Exposed,
+}
+
+/// Returns the exposure of the PVC that is protected least.
+pub(in crate::redbutton) fn worst_exposure(inventory: &Inventory) -> Exposure {
     let pvcs = inventory.claims.iter();
-    let mut lasting = pvcs.filter(|pvc| !pvc.volume.is_empty() && temporary_use(pvc).is_none());
-    lasting.any(|pvc| {
-        let pv = inventory.volumes.find("", &pvc.volume);
-        !pv.is_some_and(|pv| kept::will_be_kept(plan, inventory, pv))
-    })
+    let lasting = pvcs.filter(|pvc| !pvc.volume.is_empty() && temporary_use(pvc).is_none());
+    let exposures = lasting.map(|pvc| match inventory.volumes.find("", &pvc.volume) {
+        Some(pv) if is_kept(pv) => Exposure::Kept,
+        Some(pv) if kept::is_kept_first(inventory, pv) => Exposure::KeptFirst,
+        Some(_) | None => Exposure::Exposed,
+    });
+    exposures.max().unwrap_or(Exposure::Kept)
 }
 
 fn include_part(plan: &mut OperationPlan, mut part: OperationPlan) {
