@@ -105,7 +105,8 @@ fn a_new_volume_is_a_warning_until_it_is_kept_and_temporary_ones_are_freed_toget
     let clone = session.add_pvc("vms/cloned-root", "lasting", cron.clone());
     let named = [
         "`redbutton fix sc/truenas-nfs`",
-        "`redbutton fix sc/lvms-vg1` adds a copy",
+        // no Application deploys the LVMCluster or a class, so `fix` has no place for the copy
+        "LVM Storage cannot change that, so add a copy",
         "fedora-00000000000a (it is a boot image",
     ];
     let dialog = session.expect("volumes keep", true, &named);

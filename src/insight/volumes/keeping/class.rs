@@ -58,6 +58,9 @@ pub(crate) fn operator_of(class: &StorageClass) -> Option<String> {
 pub(crate) fn remedy(inventory: &Inventory, class: &StorageClass) -> String {
     let subject = format!("sc/{}", class.meta.name());
     match operator_of(class) {
+        _ if is_of_lvms(class) && !has_patch(inventory, class) => format!(
+            "LVM Storage cannot change that, so add a copy of the class with Retain to Git. New PVCs must name the copy. {LVMS_COPY_CAVEAT}"
+        ),
         _ if is_of_lvms(class) => format!(
             "LVM Storage cannot change that, so `redbutton fix {}` adds a copy of the class with Retain to Git. New PVCs must name the copy. {LVMS_COPY_CAVEAT}",
             shell_word(&subject)
