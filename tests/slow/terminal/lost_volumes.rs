@@ -136,6 +136,37 @@ fn a_new_volume_is_a_warning_until_it_is_kept_and_temporary_ones_are_freed_toget
 }
 
 #[test]
+fn a_copy_with_retain_is_good_news_only_if_its_original_is_not_the_default() {
+    const CLASSES: &str = "/apis/storage.k8s.io/v1/storageclasses";
+    let session = Session::open("");
+    for class in session.list(CLASSES) {
+        session.delete(&format!(
+            "{CLASSES}/{}",
+            class["metadata"]["name"].as_str().unwrap()
+        ));
+    }
+    let add_with_copy = |name: &str, is_default: bool| {
+        let annotations =
+            json!({"storageclass.kubernetes.io/is-default-class": is_default.to_string()});
+        let original = json!({"metadata": {"name": name, "annotations": annotations}, "provisioner": "csi.example", "reclaimPolicy": "Delete"});
+        let copy = json!({"metadata": {"name": format!("{name}-retain")}, "provisioner": "csi.example", "reclaimPolicy": "Retain"});
+        session.create(CLASSES, original);
+        session.create(CLASSES, copy);
+    };
+    add_with_copy("fast", false);
+    add_with_copy("slow", false);
+    let exception = "● a new PVC would come back, unless it names StorageClass fast, slow";
+    session.expect("volumes", true, &[exception]);
+
+    add_with_copy("usual", true);
+    let warning = [
+        "▲ a new PVC that names no class would not come back",
+        "make usual-retain the default",
+    ];
+    session.expect("volumes", true, &warning);
+}
+
+#[test]
 fn a_namespace_gets_its_uid_range_back_under_any_name_of_the_context() {
     let session = Session::with_working_nas();
     let ranges = json!({UID_RANGE: "1000770000/10000", "openshift.io/sa.scc.mcs": "s0:c28,c7"});

@@ -2,7 +2,7 @@
 
 use super::{
     BoundVolumes, LeftAlone,
-    class::{deleting_classes, has_patch, has_retaining_copy, remedy},
+    class::{copy_name, deleting_classes, has_patch, has_retaining_copy, remedy},
 };
 use crate::{
     domain::{Kind, ObjectRef, counted, join_truncated},
@@ -155,17 +155,36 @@ fn of_new(inventory: &Inventory) -> Answer {
             ..Answer::new(Level::Warning, text)
         };
     }
-    let exclusions = &inventory.keeping().exclusions;
-    let text = match copied.first() {
-        Some(class) => format!(
+    if let Some(default) = copied.iter().find(|class| class.is_default()) {
+        let name = default.meta.name();
+        let copy = copy_name(name);
+        let text = format!(
+            "a new PVC that names no class would not come back: the default is StorageClass {name}"
+        );
+        return Answer {
+            brief: Some("new PVCs not kept".into()),
+            steps: vec![format!(
+                "make {copy} the default instead, or name it in each new PVC"
+            )],
+            object: Some(Kind::StorageClass.at(&default.meta.key)),
+            ..Answer::new(Level::Warning, text)
+        };
+    }
+    let names: Vec<&str> = copied
+        .iter()
+        .map(|class| class.meta.name().as_str())
+        .collect();
+    let text = if !names.is_empty() {
+        format!(
             "a new PVC would come back, unless it names StorageClass {}",
-            class.meta.name()
-        ),
-        None if !exclusions.classes.is_empty() => {
-            "a new PVC would come back, unless its StorageClass is excluded".into()
-        }
-        None if inventory.classes.is_empty() => "no StorageClass makes new volumes".into(),
-        None => "a new PVC would come back too: no StorageClass deletes its volumes".into(),
+            join_truncated(&names, MAX_NAMES)
+        )
+    } else if !inventory.keeping().exclusions.classes.is_empty() {
+        "a new PVC would come back, unless its StorageClass is excluded".into()
+    } else if inventory.classes.is_empty() {
+        "no StorageClass makes new volumes".into()
+    } else {
+        "a new PVC would come back too: no StorageClass deletes its volumes".into()
     };
     Answer::new(Level::Ok, text)
 }
