@@ -53,8 +53,11 @@ struct ClusterJournal {
 
 impl KeepingWatch {
     pub(crate) fn of(ctx: &Ctx) -> Self {
-        let context = kube::context(&kube_settings(ctx)).ok();
-        let context = context.filter(|_| ctx.globals.dump.is_none());
+        let context = if ctx.globals.dump.is_none() {
+            kube::context(&kube_settings(ctx)).ok()
+        } else {
+            None
+        };
         let mut watch = Self {
             current: choice_of(ctx),
             journal: context.map(|context| ClusterJournal {

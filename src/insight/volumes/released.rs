@@ -28,10 +28,10 @@ pub(crate) const RESTORED_FROM: &str = "redbutton.io/restored-from";
 /// has not ended.
 pub(crate) fn former_pvc(volume: &Volume) -> Option<&Key> {
     let has_no_pvc = matches!(&*volume.phase, "Released" | "Failed") || is_reserved(volume);
-    let (pvc, _) = volume
-        .claim
-        .as_ref()
-        .filter(|_| has_no_pvc && is_kept(volume))?;
+    if !has_no_pvc || !is_kept(volume) {
+        return None;
+    }
+    let (pvc, _) = volume.claim.as_ref()?;
     Some(pvc)
 }
 

@@ -454,10 +454,9 @@ impl OperationPlan {
             self.operation.spec().drift,
             Drift::None | Drift::RestartAnnotation
         ) || self.impact.iter().any(ImpactLine::is_about_drift);
-        self.details
-            .self_heal_apps
-            .values()
-            .next()
-            .filter(|_| drifts && !self.operation.deletes_target())
+        if !drifts || self.operation.deletes_target() {
+            return None;
+        }
+        self.details.self_heal_apps.values().next()
     }
 }

@@ -298,8 +298,14 @@ impl<'a> PushPlanner<'a> {
 
     /// Adds the data within some extents, which the sync of an Application or an ApplicationSet reaches.
     fn add_reach(&mut self, owner: ObjectRef, extents: &[(Extent, Vec<String>)]) {
-        let (inventory, profile) = (self.inventory, self.profile);
-        let reach = plan_reach(Vec::new(), extents, &[], inventory, profile, self.now);
+        let reach = plan_reach(
+            Vec::new(),
+            extents,
+            &[],
+            self.inventory,
+            self.profile,
+            self.now,
+        );
         if reach.deletes_data() {
             self.plan.raise_tier(Tier::Destroy);
             self.add_target(owner, reach.unsaved);
@@ -468,15 +474,16 @@ impl OperationPlan {
     /// Describes the data that it deletes: the object, whether it is lost for good, and a sentence.
     pub(crate) fn describe_losses(&self, inventory: &Inventory) -> Vec<(ObjectRef, bool, String)> {
         let data = DataEffect::of(self);
-        let describe = |it: &DeletedPvc| {
+        let describe = |deleted: &DeletedPvc| {
             let size = inventory
                 .claims
-                .get(&it.pvc)
+                .get(&deleted.pvc)
                 .map(|pvc| format!(" ({})", pvc.requested.in_manifest()))
                 .unwrap_or_default();
-            let (pvc, backup) = (format!("PVC {}{size}", it.pvc), &it.backup.reason);
-            let text = match it.by {
-                _ if it.is_kept() => format!("Argo CD would delete {pvc}. Its volume is kept"),
+            let pvc = format!("PVC {}{size}", deleted.pvc);
+            let backup = &deleted.backup.reason;
+            let text = match deleted.by {
+                _ if deleted.is_kept() => format!("Argo CD would delete {pvc}. Its volume is kept"),
                 DeletedBy::Change => {
                     format!("Argo CD would delete {pvc} with its data. Backup: {backup}")
                 }
@@ -490,7 +497,7 @@ impl OperationPlan {
                     format!("the volume of {pvc} would no longer be kept. Backup: {backup}")
                 }
             };
-            (Kind::Claim.at(&it.pvc), it.is_unsaved(), text)
+            (Kind::Claim.at(&deleted.pvc), deleted.is_unsaved(), text)
         };
         let is_lost = self.unsaved == DataAtRisk::Lost;
         let destructions = distinct(self.destructions.iter().cloned());
@@ -591,8 +598,11 @@ fn destructive_fields(
     before: &[Value],
     after: &[Value],
 ) -> Vec<(Extent, Vec<String>)> {
+    if !app.deploys_beside_itself() {
+        return Vec::new();
+    }
     let mut extents = Vec::new();
-    for manifest in after.iter().filter(|_| app.deploys_beside_itself()) {
+    for manifest in after {
         let resource = resource_of(app, manifest);
         let object = &resource.reference();
         let policy = manifest["spec"]["persistentVolumeReclaimPolicy"].as_str();
@@ -652,7 +662,8 @@ fn pushed_changes(
             continue;
         };
         let earlier = manifest_of(app, &resource, before).unwrap_or(&Value::Null);
-        let (old, new) = (&earlier["spec"], &manifest["spec"]);
+        let old = &earlier["spec"];
+        let new = &manifest["spec"];
         let differs = |field: &str| old[field] != new[field];
         let mut add = |change| all.push((live.reference(), change));
         let mut listed = app.resources.iter().filter(|it| is_same(it, &resource));

@@ -68,7 +68,8 @@ fn last_applied(target: &Target<'_>, field: &FieldPath) -> Option<Value> {
         || meta["labels"][TRACKING_LABEL] == app["metadata"]["name"];
     // server-side apply leaves an old annotation behind
     let options = items(&app["spec"]["syncPolicy"]["syncOptions"]);
-    let (compared, operation) = (&app["status"]["sync"], &app["status"]["operationState"]);
+    let compared = &app["status"]["sync"];
+    let operation = &app["status"]["operationState"];
     let has_synced_commit = operation["phase"] == "Succeeded"
         && operation["operation"]["sync"]["resources"].is_null()
         && operation["operation"]["sync"]["dryRun"] != true
@@ -136,7 +137,8 @@ mod tests {
             parents: &[],
         };
         let field = FieldPath::of(&["spec", "replicas"]);
-        last_applied(&target, &field).map_or(InGit::NotRead, |it| value(&target, &it, &field))
+        last_applied(&target, &field)
+            .map_or(InGit::NotRead, |manifest| value(&target, &manifest, &field))
     }
 
     fn tracked(spec: Value) -> Value {

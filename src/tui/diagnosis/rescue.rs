@@ -132,8 +132,10 @@ fn volume_of<'a>(inventory: &'a Inventory, object: &ObjectRef) -> Option<&'a Vol
         }
         Kind::Claim => {
             let pvc = inventory.claims.get(&object.key)?;
-            let pv = inventory.volumes.find("", &pvc.volume);
-            pv.filter(|_| is_being_deleted(inventory, pvc))
+            if !is_being_deleted(inventory, pvc) {
+                return None;
+            }
+            inventory.volumes.find("", &pvc.volume)
         }
         _ => None,
     };

@@ -33,7 +33,9 @@ pub(super) fn classify_exec(classifier: &mut Classifier, name: &str, words: &[Wo
             flag,
         ));
     }
-    if let Some(flag) = pod_stopping_flag(rest).filter(|_| verb == "debug") {
+    if verb == "debug"
+        && let Some(flag) = pod_stopping_flag(rest)
+    {
         classifier.report(needs_confirmation(
             &joined(words),
             "can stop the pod that it copies",

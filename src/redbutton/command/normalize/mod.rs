@@ -224,7 +224,7 @@ pub(super) fn carriers(judgement: &Judgement, context: Context<'_>) -> Vec<Comma
     let statements = statements(judgement);
     let own_parts: Vec<_> = statements
         .iter()
-        .map(|it| take_part(&mut parts, it))
+        .map(|statement| take_part(&mut parts, statement))
         .collect();
     let carrier = |(index, statement): (usize, &Statement)| {
         let own = statement.words.split(|word| word.text == "--").next()?;

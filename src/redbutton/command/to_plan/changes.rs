@@ -259,7 +259,8 @@ impl ObjectEdit {
             return extents;
         }
         let after = self.result(&before, CLAIM_REF).unwrap_or_default();
-        let (old, new) = (&before["spec"]["claimRef"], &after["spec"]["claimRef"]);
+        let old = &before["spec"]["claimRef"];
+        let new = &after["spec"]["claimRef"];
         // the manifest of a PV that was not read may only repeat its claimRef
         let is_compared = live.is_some() || matches!(self.fields, Fields::Patch(_));
         let differs =

@@ -65,9 +65,10 @@ pub(super) fn synced_files(
     let ["rsync", _, destination] = call.words[..] else {
         return None;
     };
-    let (pod, path) = destination
-        .split_once(':')
-        .filter(|_| has_flag(call, &["--delete"]))?;
+    if !has_flag(call, &["--delete"]) {
+        return None;
+    }
+    let (pod, path) = destination.split_once(':')?;
     let name = pod.rsplit('/').next().unwrap_or(pod);
     let object = if command.is_literal {
         scope(call).object(Kind::Pod.as_str(), name, inventory)

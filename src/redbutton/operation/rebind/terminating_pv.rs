@@ -39,7 +39,8 @@ impl Rebind {
         session: &Session<'_>,
         trail: &mut Trail,
     ) -> Result<Self, Halt> {
-        let (name, path) = (self.pv(), self.pv_path());
+        let name = self.pv();
+        let path = self.pv_path();
         let present = self.read_pv(session).await?;
         // from here on, an interrupted rebind goes on from the journal
         let state = format!("the journal has the manifest of PV {name}");

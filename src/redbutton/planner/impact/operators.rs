@@ -62,7 +62,8 @@ fn deleted_with(cx: &ImpactContext<'_>, object: &ObjectRef) -> Vec<Destruction> 
 }
 
 pub(super) fn add(plan: &mut OperationPlan, cx: &ImpactContext<'_>, destruction: &Destruction) {
-    let (inventory, storage) = (cx.inventory, &destruction.storage);
+    let inventory = cx.inventory;
+    let storage = &destruction.storage;
     let mut pvs = destruction.volumes(inventory);
     pvs.retain(|pv| match bound_pvc(inventory, pv) {
         Some(pvc) => temporary_use(pvc).is_none(),
@@ -99,7 +100,8 @@ pub(super) fn add(plan: &mut OperationPlan, cx: &ImpactContext<'_>, destruction:
 }
 
 fn describe(cx: &ImpactContext<'_>, pv: &Volume) -> String {
-    let (name, size) = (pv.meta.name(), pv.capacity.bytes());
+    let name = pv.meta.name();
+    let size = pv.capacity.bytes();
     match (bound_pvc(cx.inventory, pv), &pv.claim) {
         (Some(pvc), _) => format!("PVC {} ({size})", pvc.meta.key),
         (None, Some((former, _))) => format!("PV {name} ({size}, of the former PVC {former})"),

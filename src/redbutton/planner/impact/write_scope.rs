@@ -87,7 +87,8 @@ pub(in crate::redbutton) fn of_object(
     inventory: &Inventory,
     object: &ObjectRef,
 ) -> Vec<WriteScope> {
-    let (namespace, name) = (&object.key.namespace, &object.key.name);
+    let namespace = &object.key.namespace;
+    let name = &object.key.name;
     let is_named = name != EVERY_NAME;
     vec![match Kind::parse(&object.kind) {
         _ if is_inert(&object.kind) => return Vec::new(),
@@ -210,7 +211,8 @@ fn is_host_of(inventory: &Inventory, host: &str, node: &Text) -> bool {
 }
 
 fn add_pvc(plan: &mut OperationPlan, cx: &ImpactContext<'_>, pvc: &Claim) {
-    let (inventory, key) = (cx.inventory, &pvc.meta.key);
+    let inventory = cx.inventory;
+    let key = &pvc.meta.key;
     let listed = plan.deleted_pvcs().find(|listed| listed.pvc == *key);
     if let Some(is_unsaved) = listed.map(|listed| listed.is_unsaved()) {
         if is_unsaved {

@@ -150,8 +150,10 @@ impl ConfirmDialog {
 
     /// Returns its offer to pause auto-sync, unless Argo CD is known to leave the change alone.
     fn pause_offer(&self) -> Option<&PauseOffer> {
-        let is_needed = !self.change.summary().is_left_alone_by_argocd();
-        self.pause.as_ref().filter(|_| is_needed)
+        if self.change.summary().is_left_alone_by_argocd() {
+            return None;
+        }
+        self.pause.as_ref()
     }
 
     fn needs_typed_text(&self) -> bool {

@@ -245,7 +245,9 @@ impl<'a> Deploy<'a> {
             if self.may_change(resource) {
                 self.add_scale_down(plan, cx, resource);
                 let object = resource.reference();
-                let stops_no_pod = self.pushed(&object).any(|it| it == PushedChange::PlainKeys);
+                let stops_no_pod = self
+                    .pushed(&object)
+                    .any(|change| change == PushedChange::PlainKeys);
                 if app.deploys_beside_itself() && !stops_no_pod {
                     plan.scopes
                         .extend(write_scope::of_resource(cx.inventory, &object));
@@ -262,8 +264,10 @@ impl<'a> Deploy<'a> {
         let reason = "with force, a resource is deleted and recreated if its patch fails";
         deletion::of_possible(plan, reason, |plan| {
             deletion::of_resources(plan, cx, app, forced.iter().copied());
-            for resource in forced.iter().filter(|_| app.deploys_beside_itself()) {
-                operators::of_named(plan, cx, &resource.reference());
+            if app.deploys_beside_itself() {
+                for resource in &forced {
+                    operators::of_named(plan, cx, &resource.reference());
+                }
             }
         });
         if let Some(reason) = self.unknown_manifests() {
