@@ -207,13 +207,15 @@ impl Followed<'_> {
 impl KubeWriter {
     async fn state(&self, target: &Target, found: &Value) -> String {
         let state = status::state(&target.object.kind, found);
-        // only the VMI knows the node
+        let printed = &found["status"]["printableStatus"];
+        // Only the VMI knows the node. It also shows the end of a migration before the VM does.
         if &*target.object.kind == Kind::Vm.as_str()
-            && found["status"]["printableStatus"] == "Running"
+            && (printed == "Running" || printed == "Migrating")
             && found["metadata"]["deletionTimestamp"].is_null()
-            && let Response::Ok(found) = self.read(&vmi_of(&target.object)).await
+            && let Response::Ok(vmi) = self.read(&vmi_of(&target.object)).await
+            && (printed == "Running" || vmi["status"]["migrationState"]["endTimestamp"].is_string())
         {
-            return status::vmi_state(&found);
+            return status::vmi_state(&vmi);
         }
         state
     }
