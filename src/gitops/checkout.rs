@@ -1,14 +1,22 @@
 //! A local Git checkout.
 
-use std::path::{Path, PathBuf};
+use std::{
+    fs, io,
+    path::{Path, PathBuf},
+    sync::Arc,
+};
 
-use super::git::{self, GitError};
+use super::{
+    git::{self, GitError},
+    version::{FileKind, VersionFiles},
+};
 use crate::text::git_url::{same_repository, without_credentials};
 
-/// The working tree of a Git repository.
+/// The working tree of a Git repository, or one version of its files.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Checkout {
     root: PathBuf,
+    version: Option<Arc<VersionFiles>>,
 }
 
 impl Checkout {
@@ -17,8 +25,7 @@ impl Checkout {
         match git::run(dir, &["rev-parse", "--show-toplevel"]) {
             Ok(output) => {
                 let root = PathBuf::from(output.trim_end_matches(['\r', '\n']));
-                let root = root.canonicalize().unwrap_or(root);
-                Ok(Self { root })
+                Ok(Self::at(&root.canonicalize().unwrap_or(root)))
             }
             Err(GitError::Failed { message, .. }) if message.contains("not a git repository") => {
                 Err(GitError::NotACheckout(dir.into()))
@@ -29,7 +36,80 @@ impl Checkout {
 
     /// Takes a directory as the root, for reading files without git.
     pub(super) fn at(root: &Path) -> Self {
-        Self { root: root.into() }
+        Self {
+            root: root.into(),
+            version: None,
+        }
+    }
+
+    /// Shows the files of a version in place of those on the disk.
+    pub(super) fn showing(root: &Path, version: VersionFiles) -> Self {
+        Self {
+            root: root.into(),
+            version: Some(version.into()),
+        }
+    }
+
+    pub(super) fn version(&self) -> Option<&VersionFiles> {
+        self.version.as_deref()
+    }
+
+    pub(super) fn version_mut(&mut self) -> Option<&mut VersionFiles> {
+        self.version.as_mut().map(Arc::make_mut)
+    }
+
+    /// Returns the version that has a path. An absolute one is in the chart cache.
+    fn version_with(&self, path: &str) -> Option<&VersionFiles> {
+        if path.starts_with('/') {
+            None
+        } else {
+            self.version()
+        }
+    }
+
+    /// Returns what a path is, without following a link at its end.
+    pub(super) fn kind(&self, path: &str) -> Option<FileKind> {
+        match self.version_with(path) {
+            Some(version) => version.kind(path),
+            None => FileKind::on_disk(&self.root.join(path)),
+        }
+    }
+
+    /// Returns what a path leads to.
+    pub(super) fn target_kind(&self, path: &str) -> Option<FileKind> {
+        match self.version_with(path) {
+            Some(version) => version.kind(&version.follow(path).ok()??),
+            None => FileKind::on_disk(&self.root.join(path).canonicalize().ok()?),
+        }
+    }
+
+    /// Returns the path that a link leads to, or `None` if that is outside.
+    pub(super) fn follow(&self, link: &str) -> io::Result<Option<String>> {
+        if let Some(version) = self.version_with(link) {
+            return version.follow(link);
+        }
+        let target = self.root.join(link).canonicalize()?;
+        let inside = target.strip_prefix(&self.root).ok();
+        Ok(inside.and_then(Path::to_str).map(String::from))
+    }
+
+    pub(super) fn contents(&self, file: &str) -> io::Result<Vec<u8>> {
+        match self.version_with(file) {
+            Some(version) => {
+                version.contents(&version.follow(file)?.ok_or(io::ErrorKind::NotFound)?)
+            }
+            None => fs::read(self.root.join(file)),
+        }
+    }
+
+    pub(super) fn names_in(&self, dir: &str) -> io::Result<Vec<String>> {
+        if let Some(version) = self.version_with(dir) {
+            return Ok(version.names_in(&version.follow(dir)?.ok_or(io::ErrorKind::NotFound)?));
+        }
+        let entries = fs::read_dir(self.root.join(dir))?;
+        Ok(entries
+            .filter_map(|entry| entry.ok()?.file_name().into_string().ok())
+            .collect())
     }
 
     /// The top directory, without symbolic links.

@@ -1,12 +1,6 @@
 //! The files of a checkout, with changes that are kept in memory.
 
-use std::{
-    cell::RefCell,
-    collections::BTreeMap,
-    fs,
-    path::{Path, PathBuf},
-    sync::Arc,
-};
+use std::{cell::RefCell, collections::BTreeMap, io, sync::Arc};
 
 use serde_json::Value;
 
@@ -18,6 +12,7 @@ use super::{
     git,
     patch::FileChange,
     place::Place,
+    version::FileKind,
 };
 use crate::{
     domain::{
@@ -61,8 +56,13 @@ impl Draft {
         }
     }
 
-    pub(super) fn on_disk(&self, path: &str) -> PathBuf {
-        self.checkout.root().join(path)
+    pub(super) fn is_link(&self, path: &str) -> bool {
+        self.checkout.kind(path) == Some(FileKind::Link)
+    }
+
+    /// Whether a path from `dir` names anything in the checkout.
+    pub(super) fn has(&self, dir: &str, relative: &str) -> bool {
+        self.checkout.target_kind(&child(dir, relative)).is_some()
     }
 
     /// Returns the path of `relative` from `dir`, without `..` and symbolic links. It need not
@@ -82,16 +82,15 @@ impl Draft {
                 ".." => path = parent(&path).into(),
                 _ => path = child(&path, part),
             }
-            if self.on_disk(&path).is_symlink() {
-                let target = self.on_disk(&path).canonicalize();
+            if self.is_link(&path) {
+                let target = self.checkout.follow(&path);
                 let target = target.map_err(|source| SourceError::Read {
                     file: path.clone(),
                     source,
                 })?;
-                let target = target.strip_prefix(self.checkout.root()).ok();
-                let target = target.and_then(Path::to_str).ok_or_else(outside)?;
-                self.links.borrow_mut().insert(path, target.into());
-                path = target.into();
+                let target = target.ok_or_else(outside)?;
+                self.links.borrow_mut().insert(path, target.clone());
+                path = target;
             }
         }
         let in_git_dir = path
@@ -105,11 +104,12 @@ impl Draft {
     }
 
     pub(super) fn is_dir(&self, path: &str) -> bool {
-        self.on_disk(path).is_dir() || self.new_files().any(|file| inside(path, file).is_some())
+        self.checkout.target_kind(path) == Some(FileKind::Directory)
+            || self.new_files().any(|file| inside(path, file).is_some())
     }
 
     pub(super) fn is_file(&self, path: &str) -> bool {
-        self.change(path).is_some() || self.on_disk(path).is_file()
+        self.change(path).is_some() || self.checkout.target_kind(path) == Some(FileKind::File)
     }
 
     /// Returns the names in a directory, sorted.
@@ -118,12 +118,10 @@ impl Draft {
         let mut names: Vec<String> = new
             .filter_map(|rest| rest.split('/').next().map(str::to_owned))
             .collect();
-        match fs::read_dir(self.on_disk(dir)) {
-            Ok(entries) => {
-                names.extend(entries.filter_map(|one| one.ok()?.file_name().into_string().ok()));
-            }
+        match self.checkout.names_in(dir) {
+            Ok(entries) => names.extend(entries),
             // The directory is new.
-            Err(err) if err.kind() == std::io::ErrorKind::NotFound && !names.is_empty() => {}
+            Err(err) if err.kind() == io::ErrorKind::NotFound && !names.is_empty() => {}
             Err(source) => {
                 let file = dir.into();
                 return Err(SourceError::Read { file, source });
@@ -159,10 +157,14 @@ impl Draft {
     pub(super) fn read(&self, file: &str) -> Result<String, SourceError> {
         match self.change(file) {
             Some(change) => Ok(change.after.clone()),
-            None => fs::read_to_string(self.on_disk(file)).map_err(|source| SourceError::Read {
-                file: file.into(),
-                source,
-            }),
+            None => self
+                .checkout
+                .contents(file)
+                .and_then(|bytes| io::read_to_string(&bytes[..]))
+                .map_err(|source| SourceError::Read {
+                    file: file.into(),
+                    source,
+                }),
         }
     }
 

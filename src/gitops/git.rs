@@ -10,6 +10,16 @@ use std::{
 
 use crate::text::git_url::without_credentials;
 
+/// The environment in which Git asks for nothing.
+pub(super) const NO_QUESTIONS: [(&str, &str); 5] = [
+    ("GIT_TERMINAL_PROMPT", "0"),
+    ("GIT_ASKPASS", ""),
+    ("GCM_INTERACTIVE", "never"),
+    // Without these, SSH opens the terminal for a passphrase or an unknown host key.
+    ("SSH_ASKPASS", "false"),
+    ("SSH_ASKPASS_REQUIRE", "force"),
+];
+
 /// A failure to run `git`, or an error that it reported.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum GitError {
@@ -55,15 +65,8 @@ pub(crate) async fn run_remote(
     variables: &[(&str, String)],
     timeout: Duration,
 ) -> Result<String, GitError> {
-    let mut command = tokio::process::Command::from(command("git", dir, args)?);
-    command
-        .envs(variables.iter().cloned())
-        .env("GIT_ASKPASS", "")
-        .env("GCM_INTERACTIVE", "never")
-        // Without these, SSH opens the terminal for a passphrase or an unknown host key.
-        .env("SSH_ASKPASS", "false")
-        .env("SSH_ASKPASS_REQUIRE", "force")
-        .kill_on_drop(true);
+    let mut command = tokio::process::Command::from(unattended(dir, args)?);
+    command.envs(variables.iter().cloned()).kill_on_drop(true);
     match tokio::time::timeout(timeout, command.output()).await {
         Ok(output) => stdout_of(output, dir, args),
         Err(_) => Err(GitError::TimedOut {
@@ -71,6 +74,13 @@ pub(crate) async fn run_remote(
             seconds: timeout.as_secs(),
         }),
     }
+}
+
+/// Returns a `git` that fails where SSH or a credential helper would ask the user.
+pub(super) fn unattended(dir: &Path, args: &[impl AsRef<OsStr>]) -> Result<Command, GitError> {
+    let mut command = command("git", dir, args)?;
+    command.envs(NO_QUESTIONS);
+    Ok(command)
 }
 
 fn command(program: &str, dir: &Path, args: &[impl AsRef<OsStr>]) -> Result<Command, GitError> {

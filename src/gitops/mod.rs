@@ -41,6 +41,7 @@ mod tests;
 mod tool;
 mod traced;
 mod verify;
+mod version;
 
 pub(crate) use application::{Plugin, PluginTool};
 pub(crate) use build::{deployed_manifest, locate, patch};

@@ -45,7 +45,7 @@ impl Branch {
         {
             let local = sources
                 .iter()
-                .filter(|source| tree.root().join(source.path()).is_dir());
+                .filter(|source| tree.has_directory(source.path()));
             self.urls
                 .extend(most_frequent(local.map(AppSource::repository).collect()));
         }

@@ -66,7 +66,7 @@ fn found(new: Value, file: &str, presence: Presence) -> AppDiff {
 pub(super) fn in_files(tree: &Tree) -> Vec<AppDiff> {
     let mut all: Vec<(&Declared, AppDiff)> = Vec::new();
     for object in tree
-        .declared()
+        .applications()
         .iter()
         .filter(|object| is_application(&object.manifest))
     {
@@ -244,7 +244,7 @@ pub(crate) struct DeployedPaths {
 impl DeployedPaths {
     /// Returns `None` if no Application deploys from the directory, or if not all their paths are known.
     pub(crate) fn of(dir: &Path, checkouts: &Checkouts) -> Option<Self> {
-        let tree = &Tree::at(dir.into());
+        let tree = &Tree::at(dir);
         let branch = &Branch {
             urls: vec![dir.display().to_string()],
             name: "HEAD".into(),

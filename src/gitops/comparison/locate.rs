@@ -27,6 +27,7 @@ use crate::{
     },
 };
 use serde_json::Value;
+use std::collections::BTreeSet;
 
 impl RepoDiff {
     /// Returns the file and the line of a field of an Application's object. For an object that the change
@@ -52,7 +53,7 @@ impl RepoDiff {
         let declared = || {
             self.trees.iter().rev().find_map(|tree| {
                 let written = || {
-                    tree.declared()
+                    tree.applications()
                         .iter()
                         .find(|it| it.kind() == kind(app.manifest()) && it.name == app.name())
                         .map(|it| &it.path)
@@ -146,9 +147,9 @@ impl RepoDiff {
 
     /// Returns a path that an Application reads, and that only the working tree has.
     pub(crate) fn untracked_input(&self, app: &AppDiff) -> Option<String> {
-        self.inputs(app).into_iter().find(|path| {
-            !self.trees[1].root().join(path).exists() && self.revisions.root.join(path).exists()
-        })
+        self.inputs(app)
+            .into_iter()
+            .find(|path| !self.trees[1].has(path) && self.revisions.root.join(path).exists())
     }
 
     /// Returns the new manifests beside a kustomization of an Application that no kustomization lists.
@@ -160,10 +161,7 @@ impl RepoDiff {
                 .any(|input| kustomize::is_file(input) && parent(input) == parent(file))
         };
         let new = self.changed.iter().filter(|file| {
-            is_manifest_file(file)
-                && !inputs.contains(file)
-                && is_beside(file)
-                && !base.root().join(file).exists()
+            is_manifest_file(file) && !inputs.contains(file) && is_beside(file) && !base.has(file)
         });
         new.filter(|file| {
             read_objects(&head.draft(), file).is_ok_and(|objects| !objects.is_empty())
@@ -177,7 +175,7 @@ impl RepoDiff {
             source.chart().is_none()
                 && !matches!(source.path(), "" | "." | "./")
                 && !self.revisions.branch.is_in(&source.repository())
-                && self.trees[1].root().join(source.path()).is_dir()
+                && self.trees[1].has_directory(source.path())
         };
         AppSource::all(app)
             .into_iter()
@@ -187,13 +185,10 @@ impl RepoDiff {
 
     /// Whether a file sets a build option for Argo CD. With `is_new`, only the changed files count.
     pub(crate) fn sets_option(&self, option: BuildOption, is_new: bool) -> bool {
-        let files = self.trees[1].files().iter().filter(|file| {
-            (is_manifest_file(file) || file.ends_with(".tf"))
-                && (!is_new || self.changed.contains(file))
-        });
-        files
-            .map(|file| self.trees[1].read(file))
-            .any(|text| option.is_in(&text) && text.to_lowercase().contains("buildoptions"))
+        let head = &self.trees[1];
+        let mut files = head.search(&["buildOptions", "BuildOptions", "buildoptions"]);
+        files.retain(|file| !is_new || self.changed.contains(file));
+        files.iter().any(|file| option.is_in(&head.read(file)))
     }
 
     /// Whether a kustomization needed a build option before the change.
@@ -211,18 +206,21 @@ impl RepoDiff {
 
     /// Returns what the Applications that were not rendered deploy, as far as the files tell.
     pub(crate) fn other_objects(&self) -> Vec<(&AppDiff, Value)> {
-        let others = self
+        let others: Vec<&AppDiff> = self
             .apps
             .iter()
-            .filter(|app| app.builds.is_none() && app.presence == Presence::Declared);
-        let objects = others.flat_map(|app| {
+            .filter(|app| app.builds.is_none() && app.presence == Presence::Declared)
+            .collect();
+        let inputs: BTreeSet<String> = others.iter().flat_map(|app| self.inputs(app)).collect();
+        let all = self.trees[1].declared_in(&|file| inputs.contains(file));
+        let mut objects = Vec::new();
+        for app in others {
             let dirs = declared::directories(&app.new);
-            let own = self.trees[1]
-                .declared()
+            let own = all
                 .iter()
-                .filter(move |object| object.trail.first().is_some_and(|dir| dirs.contains(dir)));
-            own.map(move |object| (app, declared::placed(object)))
-        });
-        objects.collect()
+                .filter(|object| object.trail.first().is_some_and(|dir| dirs.contains(dir)));
+            objects.extend(own.map(|object| (app, declared::placed(object))));
+        }
+        objects
     }
 }

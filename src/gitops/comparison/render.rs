@@ -20,7 +20,6 @@ use crate::{
     },
     gitops::{
         application::AppSource,
-        checkout::Checkout,
         checkouts::Checkouts,
         defects::{Defect, defect_in},
         draft::file_name,
@@ -43,7 +42,7 @@ pub(super) struct TreeRenderer<'a> {
 impl TreeRenderer<'_> {
     pub(super) fn open(&self, app: &Value, source: &AppSource) -> Result<Origin, SourceError> {
         let checkouts = Checkouts {
-            only: Some(Checkout::at(self.tree.root())),
+            only: Some(self.tree.checkout.clone()),
             ..self.checkouts.clone()
         };
         origin::open(&checkouts, app, source)
@@ -118,7 +117,7 @@ impl TreeRenderer<'_> {
 
     fn build_source(&self, app: &Value, source: &AppSource) -> Result<Build, SourceError> {
         let path = source.path();
-        if source.chart().is_none() && !self.tree.root().join(path).is_dir() {
+        if source.chart().is_none() && !self.tree.has_directory(path) {
             let message = format!("its path {path} does not exist");
             return Err(SourceError::Defect(Defect {
                 message,
@@ -165,9 +164,10 @@ impl TreeRenderer<'_> {
             SourceError::Untraceable { reason, .. } => return BuildError::Unknown(reason),
             other => return BuildError::Unknown(other.to_string()),
         };
-        let suspects = self.changed.iter().filter(|file| {
-            inputs.iter().any(|path| is_within(path, file)) && self.tree.root().join(file).exists()
-        });
+        let suspects = self
+            .changed
+            .iter()
+            .filter(|file| inputs.iter().any(|path| is_within(path, file)) && self.tree.has(file));
         let Some(file) = suspects.max_by_key(|file| {
             (
                 message.contains(*file),

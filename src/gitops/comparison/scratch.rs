@@ -1,6 +1,6 @@
-//! A copy of the working tree, in which changes are tried out.
+//! The working tree, with changes that are tried out in memory.
 
-use std::{fs, path::Path};
+use std::path::Path;
 
 use serde_json::Value;
 
@@ -19,7 +19,7 @@ use crate::{
     gitops::{
         application::AppSource,
         checkouts::Checkouts,
-        draft::{parent, yaml_error},
+        draft::yaml_error,
         error::SourceError,
         patch::FileChange,
         source::write_all,
@@ -52,7 +52,7 @@ impl<'a> Scratch<'a> {
         checkouts: &'a Checkouts,
     ) -> Result<Self, SourceError> {
         Ok(Self {
-            tree: Tree::of(root, &Version::WorkingTree(Vec::new()))?,
+            tree: Tree::open(root, &Version::WorkingTree(Vec::new()))?,
             branch,
             checkouts,
             changes: Vec::new(),
@@ -75,17 +75,12 @@ impl<'a> Scratch<'a> {
     /// Sets the contents of a file. Empty contents remove it.
     pub(super) fn write(&mut self, file: &str, after: String) -> Result<(), SourceError> {
         let file = self.tree.draft().resolve("", file)?;
-        let (path, current) = (self.tree.root().join(&file), self.read(&file));
+        let current = self.read(&file);
         if current == after {
             return Ok(());
         }
-        let before = path.exists().then_some(current);
-        let written = match after.is_empty() {
-            true => fs::remove_file(path),
-            false => fs::create_dir_all(self.tree.root().join(parent(&file)))
-                .and_then(|()| fs::write(path, &after)),
-        };
-        written.map_err(SourceError::Copy)?;
+        let before = self.tree.has(&file).then_some(current);
+        self.tree.set(&file, (!after.is_empty()).then_some(&after));
         match self.changes.iter_mut().find(|change| change.file == file) {
             Some(change) => change.after = after,
             None => self.changes.push(FileChange {

@@ -1,26 +1,30 @@
-//! The files of one version of a repository, in a directory.
+//! The files of one version of a repository, and what they declare.
+
+use std::{collections::BTreeSet, path::Path, sync::OnceLock};
 
 use crate::{
     domain::declared::Declared,
     gitops::{
         checkout::Checkout,
-        draft::{Draft, parent},
+        draft::Draft,
         error::SourceError,
-        git,
+        git, kustomize,
+        manifests::is_manifest_file,
         patch::FileChange,
         survey::{declared_in, list_files},
-        tool,
+        version::{FileKind, VersionFiles},
     },
 };
-use std::{
-    collections::BTreeSet,
-    ffi::OsStr,
-    fs, io,
-    os::unix::fs::symlink,
-    path::{Path, PathBuf},
-    sync::OnceLock,
-};
-use tempfile::TempDir;
+
+/// A file without any of these neither declares nor patches an Application, nor has the values for one.
+const APPLICATION_WORDS: [&str; 6] = [
+    "argoproj.io/v1alpha1",
+    "kind: Application",
+    "repoURL",
+    "/spec/source",
+    "/spec/destination",
+    "/spec/syncPolicy",
+];
 
 /// A version of a repository.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -67,45 +71,66 @@ impl Version {
 }
 
 pub(super) struct Tree {
-    root: PathBuf,
-    _copy: Option<TempDir>,
+    pub checkout: Checkout,
+    /// Its commit, in which Git can search.
+    commit: Option<String>,
     files: OnceLock<BTreeSet<String>>,
-    declared: OnceLock<Vec<Declared>>,
+    application_files: OnceLock<BTreeSet<String>>,
+    applications: OnceLock<Vec<Declared>>,
 }
 
 impl Tree {
-    /// Takes a directory as it is.
-    pub(super) fn at(root: PathBuf) -> Self {
+    fn new(checkout: Checkout) -> Self {
         Self {
-            root,
-            _copy: None,
+            checkout,
+            commit: None,
             files: OnceLock::new(),
-            declared: OnceLock::new(),
+            application_files: OnceLock::new(),
+            applications: OnceLock::new(),
         }
     }
 
-    /// Makes a temporary copy of a version.
-    pub(super) fn of(checkout: &Path, version: &Version) -> Result<Self, SourceError> {
-        let copy = match version {
-            Version::Commit(commit) => check_out(checkout, commit)?,
-            Version::Empty | Version::WorkingTree(_) => tool::private_dir()?,
-        };
-        if let Version::WorkingTree(changes) = version {
-            copy_files(checkout, changes, copy.path()).map_err(SourceError::Copy)?;
-        }
-        let tree = Self::at(copy.path().canonicalize().map_err(SourceError::Copy)?);
-        Ok(Self {
-            _copy: Some(copy),
-            ..tree
+    /// Takes a directory as it is.
+    pub(super) fn at(root: &Path) -> Self {
+        Self::new(Checkout::at(root))
+    }
+
+    pub(super) fn open(root: &Path, version: &Version) -> Result<Self, SourceError> {
+        let tree = |files| Self::new(Checkout::showing(root, files));
+        Ok(match version {
+            Version::Empty => tree(VersionFiles::empty(root)),
+            Version::Commit(commit) => Self {
+                commit: Some(commit.clone()),
+                ..tree(VersionFiles::in_commit(root, commit)?)
+            },
+            Version::WorkingTree(changes) => {
+                let mut files = VersionFiles::in_working_tree(root)?;
+                for change in changes {
+                    files.set(&change.file, change.contents());
+                }
+                tree(files)
+            }
         })
     }
 
-    pub(super) fn root(&self) -> &Path {
-        &self.root
+    /// Sets the contents of a file in memory, or removes it.
+    pub(super) fn set(&mut self, file: &str, contents: Option<&str>) {
+        if let Some(version) = self.checkout.version_mut() {
+            version.set(file, contents);
+        }
+        *self = Self::new(self.checkout.clone());
     }
 
     pub(super) fn draft(&self) -> Draft {
-        Draft::new(Checkout::at(&self.root), None)
+        Draft::new(self.checkout.clone(), None)
+    }
+
+    pub(super) fn has(&self, path: &str) -> bool {
+        self.checkout.target_kind(path).is_some()
+    }
+
+    pub(super) fn has_directory(&self, path: &str) -> bool {
+        self.checkout.target_kind(path) == Some(FileKind::Directory)
     }
 
     /// Returns the text of a file, or an empty one.
@@ -118,50 +143,82 @@ impl Tree {
     }
 
     pub(super) fn files(&self) -> &BTreeSet<String> {
-        self.files.get_or_init(|| list_files(&self.root))
+        self.files.get_or_init(|| match self.checkout.version() {
+            Some(version) => version.paths().cloned().collect(),
+            None => list_files(self.checkout.root()),
+        })
     }
 
-    /// Returns the objects that its files declare, without rendering anything.
-    pub(super) fn declared(&self) -> &[Declared] {
-        self.declared.get_or_init(|| declared_in(&self.root))
+    /// Returns the YAML, JSON and Terraform files that have one of some words.
+    pub(super) fn search(&self, words: &[&str]) -> BTreeSet<String> {
+        self.search_in_git(words).unwrap_or_else(|| {
+            let has_word = |file: &&String| {
+                let text = self.read(file);
+                words.iter().any(|word| text.contains(word))
+            };
+            let files = self.files().iter();
+            files
+                .filter(|file| is_manifest_file(file) || file.ends_with(".tf"))
+                .filter(has_word)
+                .cloned()
+                .collect()
+        })
     }
-}
 
-/// Links come last, so that nothing is written through one.
-fn copy_files(from: &Path, changes: &[FileChange], to: &Path) -> io::Result<()> {
-    let place = |file: &str| fs::create_dir_all(to.join(parent(file))).map(|()| to.join(file));
-    for change in changes.iter().filter(|change| change.contents().is_some()) {
-        fs::write(place(&change.file)?, &change.after)?;
+    fn search_in_git(&self, words: &[&str]) -> Option<BTreeSet<String>> {
+        let commit = self.commit.as_deref()?;
+        let mut args = vec![
+            "grep",
+            "-lzF",
+            "--threads=1",
+            "--no-color",
+            "--no-recurse-submodules",
+        ];
+        args.extend(words.iter().flat_map(|word| ["-e", word]));
+        args.extend([commit, "--", "*.yaml", "*.yml", "*.json", "*.tf"]);
+        let listing = git::query(self.checkout.root(), &args)
+            .ok()?
+            .unwrap_or_default();
+        let found = listing.split_terminator('\0');
+        Some(
+            found
+                .filter_map(|entry| Some(entry.split_once(':')?.1.into()))
+                .collect(),
+        )
     }
-    let mut links = Vec::new();
-    for file in list_files(from).iter().filter(|file| {
-        !to.join(file).exists() && changes.iter().all(|change| change.file != **file)
-    }) {
-        let source = from.join(file);
-        match source.read_link() {
-            Ok(target) => links.push((target, place(file)?)),
-            Err(_) if source.is_file() => drop(fs::copy(source, place(file)?)?),
-            Err(_) => {}
-        }
-    }
-    links
-        .into_iter()
-        .try_for_each(|(target, link)| symlink(target, link))
-}
 
-/// Checks out a commit in a temporary clone, without hooks and without downloading LFS files.
-fn check_out(root: &Path, commit: &str) -> Result<TempDir, SourceError> {
-    let copy = tool::private_dir()?;
-    let clone = ["clone", "--quiet", "--shared", "--no-checkout", "--", "."].map(OsStr::new);
-    git::run(root, &[&clone[..], &[copy.path().as_os_str()]].concat())?;
-    let settings = [
-        "core.hooksPath=/dev/null",
-        "filter.lfs.process=",
-        "filter.lfs.smudge=",
-        "filter.lfs.required=false",
-    ];
-    let mut args: Vec<&str> = settings.into_iter().flat_map(|set| ["-c", set]).collect();
-    args.extend(["checkout", "--quiet", "--force", "--detach", commit, "--"]);
-    git::run(copy.path(), &args)?;
-    Ok(copy)
+    /// Returns the files that may have a part of an Application.
+    pub(super) fn application_files(&self) -> &BTreeSet<String> {
+        self.application_files
+            .get_or_init(|| self.search(&APPLICATION_WORDS))
+    }
+
+    /// Spares a second search, in a tree that differs from another only in some files.
+    pub(super) fn take_search_from(&self, other: &Self, changed: &[String]) {
+        self.application_files.get_or_init(|| {
+            let mut files = other.application_files().clone();
+            for file in changed.iter().filter(|file| is_manifest_file(file)) {
+                let text = self.read(file);
+                if APPLICATION_WORDS.iter().any(|word| text.contains(word)) {
+                    files.insert(file.clone());
+                } else {
+                    files.remove(file);
+                }
+            }
+            files
+        });
+    }
+
+    /// Returns the objects in the files of Applications, without rendering anything.
+    pub(super) fn applications(&self) -> &[Declared] {
+        self.applications
+            .get_or_init(|| self.declared_in(&|_| false))
+    }
+
+    /// Like [`Self::applications`], with the objects of further files.
+    pub(super) fn declared_in(&self, is_wanted: &dyn Fn(&str) -> bool) -> Vec<Declared> {
+        declared_in(&self.checkout, self.files(), &|file| {
+            kustomize::is_file(file) || self.application_files().contains(file) || is_wanted(file)
+        })
+    }
 }

@@ -82,7 +82,7 @@ impl RepoDiff {
         };
         let mut diff = Self {
             changed: head.changed_since(base, root)?,
-            trees: [Tree::of(root, base)?, Tree::of(root, head)?],
+            trees: [Tree::open(root, base)?, Tree::open(root, head)?],
             apps: live.into_iter().map(unchanged).collect(),
             revisions,
             checkouts,
@@ -178,12 +178,9 @@ impl RepoDiff {
     }
 
     fn removes_directory(&self) -> bool {
-        self.changed.iter().any(|file| {
-            !self.trees[1]
-                .root()
-                .join(crate::gitops::draft::parent(file))
-                .exists()
-        })
+        self.changed
+            .iter()
+            .any(|file| !self.trees[1].has(crate::gitops::draft::parent(file)))
     }
 
     fn builds_of(&self, app: &AppDiff) -> Option<[Built; 2]> {
@@ -370,7 +367,7 @@ impl RepoDiff {
         }
         let tree = match trees.entry(synced) {
             Entry::Occupied(entry) => entry.into_mut(),
-            Entry::Vacant(entry) => entry.insert(Tree::of(root, &compared)?),
+            Entry::Vacant(entry) => entry.insert(Tree::open(root, &compared)?),
         };
         Ok(Some([self.renderer(tree).build(&app.old), after()]))
     }

@@ -112,7 +112,7 @@ impl Chart {
         for (inside, file) in &contents {
             let bytes = match home.read(file) {
                 Ok(text) => text.into_bytes(),
-                Err(_) => fs::read(home.on_disk(file)).map_err(SourceError::Copy)?,
+                Err(_) => home.checkout.contents(file).map_err(SourceError::Copy)?,
             };
             if !(inside.ends_with("values.schema.json") && has_remote_reference(&bytes)) {
                 write(root, &child("chart", inside), bytes)?;

@@ -49,7 +49,7 @@ fn build(
     }
     let parents = [parents, &[dir]].concat();
     let local = |entry: &str| {
-        let is_local = !is_remote(entry) || draft.on_disk(dir).join(entry).exists();
+        let is_local = !is_remote(entry) || draft.has(dir, entry);
         is_local.then(|| draft.resolve(dir, entry)).transpose()
     };
     for (entry, place) in kustomization

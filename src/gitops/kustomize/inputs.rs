@@ -141,7 +141,7 @@ impl Inputs {
                 let mut configuration = entry.to_owned();
                 if entry.contains('\n') || entry.starts_with('{') {
                     // It is inline.
-                } else if is_remote(entry) && !draft.on_disk(dir).join(entry).exists() {
+                } else if is_remote(entry) && !draft.has(dir, entry) {
                     self.unread
                         .push(format!("the remote {} is never fetched", redacted(entry)));
                     continue;

@@ -12,6 +12,7 @@ use crate::{
         error::SourceError,
         rendering::{Build, Renderer, Rendering},
         tool,
+        version::FileKind,
     },
 };
 
@@ -186,7 +187,7 @@ fn fill(
     }
     while let Some(dir) = dirs.pop() {
         for path in draft.entries(&dir)?.iter().map(|name| child(&dir, name)) {
-            if draft.on_disk(&path).is_symlink() {
+            if draft.is_link(&path) {
                 continue;
             }
             if draft.is_dir(&path) {
@@ -202,8 +203,11 @@ fn fill(
             .and_then(|()| write(&root.join(file)))
             .map_err(SourceError::Copy)
     };
-    for file in files.iter().filter(|file| draft.on_disk(file).is_file()) {
-        create(file, &|to| fs::write(to, fs::read(draft.on_disk(file))?))?;
+    for file in files
+        .iter()
+        .filter(|file| draft.checkout.target_kind(file) == Some(FileKind::File))
+    {
+        create(file, &|to| fs::write(to, draft.checkout.contents(file)?))?;
     }
     for change in &draft.changes {
         create(&change.file, &|to| fs::write(to, &change.after))?;

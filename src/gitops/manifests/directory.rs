@@ -90,7 +90,7 @@ fn list(
         let path = child(&dir, &name);
         if draft.is_file(&path) {
             files.push(child(relative, &name));
-        } else if recurse && draft.is_dir(&path) && !draft.on_disk(&path).is_symlink() {
+        } else if recurse && draft.is_dir(&path) && !draft.is_link(&path) {
             files.extend(list(draft, root, &child(relative, &name), recurse)?);
         }
     }

@@ -47,7 +47,7 @@ pub(super) fn add(
         file: file.clone(),
         problem,
     };
-    if draft.on_disk(&file).exists() {
+    if draft.has("", &file) {
         return Err(invalid(format!(
             "the new {} would go here, but the file exists",
             kind(&manifest)

@@ -170,7 +170,13 @@ fn search(checkouts: &Checkouts, id: &Identity) -> Result<Origin, SourceError> {
             let place = place.unwrap_or_else(|| found.draft.describe(&found.object.manifest));
             match checkouts.len() {
                 1 => place,
-                _ => found.draft.on_disk(&place).display().to_string(),
+                _ => found
+                    .draft
+                    .checkout
+                    .root()
+                    .join(&place)
+                    .display()
+                    .to_string(),
             }
         };
         return Err(SourceError::Ambiguous {

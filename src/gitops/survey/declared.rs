@@ -1,6 +1,6 @@
 //! Lists the objects that a directory declares.
 
-use std::path::Path;
+use std::{collections::BTreeSet, path::Path};
 
 use super::{files, placement};
 use crate::{
@@ -45,7 +45,11 @@ pub(crate) fn survey(directory: &Path) -> Survey {
     }
 }
 
-/// Like [`survey`], with a directory as the top of the repository.
-pub(in crate::gitops) fn declared_in(root: &Path) -> Vec<Declared> {
-    placement::place(&files::read(root, root.join(".git").exists()).documents, "")
+/// Like [`survey`], for the wanted ones among all `paths` of a repository.
+pub(in crate::gitops) fn declared_in(
+    checkout: &Checkout,
+    paths: &BTreeSet<String>,
+    is_wanted: &dyn Fn(&str) -> bool,
+) -> Vec<Declared> {
+    placement::place(&files::parse(checkout, paths, is_wanted).documents, "")
 }

@@ -11,11 +11,13 @@ use serde_json::Value;
 use crate::{
     domain::{Documents, application_set::parameter_files, repo_path::inside},
     gitops::{
+        checkout::Checkout,
         deployed::without_schemas,
         draft::{child, file_name, parent},
         git,
         kustomize::is_file as is_kustomization,
         target::kind,
+        version::FileKind,
     },
     yaml,
 };
@@ -35,21 +37,37 @@ pub(super) struct Files {
 
 /// Lists the files that Git does not ignore, and parses the manifests outside Helm charts.
 pub(super) fn read(root: &Path, is_checkout: bool) -> Files {
-    let mut files = Files::default();
+    let mut is_partial = false;
     let paths = is_checkout.then(|| tracked(root)).flatten();
-    let paths = paths.unwrap_or_else(|| walk(root, &mut files.is_partial));
+    let paths = paths.unwrap_or_else(|| walk(root, &mut is_partial));
+    Files {
+        is_partial,
+        ..parse(&Checkout::at(root), &paths, &|_| true)
+    }
+}
+
+/// Parses the wanted manifests among some paths, and the files with the parameters of ApplicationSets.
+pub(super) fn parse(
+    checkout: &Checkout,
+    paths: &BTreeSet<String>,
+    is_wanted: &dyn Fn(&str) -> bool,
+) -> Files {
+    let mut files = Files::default();
     let charts = paths.iter().filter(|path| file_name(path) == "Chart.yaml");
     let of_charts: Vec<String> = charts
         .flat_map(|path| ["crds", "templates"].map(|dir| child(parent(path), dir)))
         .collect();
-    for path in &paths {
+    for path in paths {
         files.documents.insert(path.clone(), Vec::new());
         let is_manifest =
             EXTENSIONS.iter().any(|end| path.ends_with(end)) || is_kustomization(path);
-        if !is_manifest || of_charts.iter().any(|dir| inside(dir, path).is_some()) {
+        if !is_manifest
+            || !is_wanted(path)
+            || of_charts.iter().any(|dir| inside(dir, path).is_some())
+        {
             continue;
         }
-        let Some(text) = contents(root, path, &mut files.unread) else {
+        let Some(text) = contents(checkout, path, &mut files.unread) else {
             continue;
         };
         let is_object = text.contains("apiVersion") || is_kustomization(path);
@@ -62,12 +80,12 @@ pub(super) fn read(root: &Path, is_checkout: bool) -> Files {
             files.documents.insert(path.clone(), documents.collect());
         }
     }
-    read_parameters(root, &mut files);
+    read_parameters(checkout, &mut files);
     files
 }
 
 /// Parses the files that ApplicationSets take parameters from.
-fn read_parameters(root: &Path, files: &mut Files) {
+fn read_parameters(checkout: &Checkout, files: &mut Files) {
     let sets = files.documents.values().flatten();
     let sets = sets.filter(|manifest| kind(manifest) == "ApplicationSet");
     let paths = sets.flat_map(|set| parameter_files(set, &files.documents));
@@ -75,7 +93,7 @@ fn read_parameters(root: &Path, files: &mut Files) {
     for path in paths {
         if files.documents.get(&path).is_some_and(Vec::is_empty)
             && !files.unread.contains(&path)
-            && let Some(text) = contents(root, &path, &mut files.unread)
+            && let Some(text) = contents(checkout, &path, &mut files.unread)
         {
             files.documents.insert(path, yaml::documents(&text).0);
         }
@@ -83,11 +101,14 @@ fn read_parameters(root: &Path, files: &mut Files) {
 }
 
 /// Returns the text of a regular file, or adds the file to `unread`.
-fn contents(root: &Path, path: &str, unread: &mut Vec<String>) -> Option<String> {
+fn contents(checkout: &Checkout, path: &str, unread: &mut Vec<String>) -> Option<String> {
     // A symbolic link can lead out of the checkout.
-    let metadata = root.join(path).symlink_metadata().ok();
-    let metadata = metadata.filter(fs::Metadata::is_file)?;
-    let bytes = (metadata.len() <= MAX_FILE_BYTES).then(|| fs::read(root.join(path)).ok());
+    if checkout.kind(path) != Some(FileKind::File) {
+        return None;
+    }
+    let on_disk = checkout.root().join(path).metadata();
+    let is_large = on_disk.is_ok_and(|metadata| metadata.len() > MAX_FILE_BYTES);
+    let bytes = (!is_large).then(|| checkout.contents(path).ok());
     let Some(bytes) = bytes.flatten() else {
         unread.push(path.to_owned());
         return None;

@@ -119,7 +119,8 @@ impl<'a> Walk<'a> {
             let recurses = source.spec["directory"]["recurse"] == true;
             let documents = self.documents;
             self.trail.push(dir.clone());
-            for file in documents.keys() {
+            let later = documents.range(dir.clone()..).map(|(file, _)| file);
+            for file in later.take_while(|file| file.starts_with(&dir)) {
                 if inside(&dir, file).is_some_and(|rest| recurses || !rest.contains('/')) {
                     self.visit(file, &layers);
                 }

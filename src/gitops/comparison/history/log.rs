@@ -199,7 +199,7 @@ impl AppHistory {
 
     /// Returns the commits that changed its files, newest first, and why older ones may be missing.
     pub(crate) fn commits(&self) -> Result<(Vec<LoggedCommit>, Option<String>), SourceError> {
-        let paths = self.pathspecs(&Tree::at(self.checkout.root().into()));
+        let paths = self.pathspecs(&Tree::at(self.checkout.root()));
         let mut all = self.log(
             &["--first-parent", &format!("-{MAX_COMMITS}"), &self.head],
             &paths,
@@ -264,7 +264,7 @@ impl AppHistory {
                 &format!("-{MAX_COMMITS}"),
                 &range,
             ],
-            &self.pathspecs(&Tree::at(self.checkout.root().into())),
+            &self.pathspecs(&Tree::at(self.checkout.root())),
         )
     }
 
@@ -272,7 +272,7 @@ impl AppHistory {
         if let Some(built) = self.builds.get(commit) {
             return Ok(built.clone());
         }
-        let tree = Tree::of(self.checkout.root(), &Version::Commit(commit.into()))?;
+        let tree = Tree::open(self.checkout.root(), &Version::Commit(commit.into()))?;
         let built = Arc::new(self.renderer(&tree).build(&self.app));
         self.builds.insert(commit.into(), built.clone());
         Ok(built)

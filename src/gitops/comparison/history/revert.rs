@@ -155,8 +155,8 @@ impl AppHistory {
     ) -> Result<ChangedFiles, SourceError> {
         let root = self.checkout.root();
         let (before, after) = (
-            Tree::of(root, &Version::Commit(parent.clone()))?,
-            Tree::of(root, &Version::Commit(commit.clone()))?,
+            Tree::open(root, &Version::Commit(parent.clone()))?,
+            Tree::open(root, &Version::Commit(commit.clone()))?,
         );
         let list = [
             "diff",
