@@ -9,6 +9,7 @@ pub(crate) mod cidr;
 mod command_rule;
 pub(crate) mod declared;
 pub(crate) mod edit;
+pub(crate) mod fate;
 mod format;
 mod freshness;
 mod iter;

@@ -57,11 +57,6 @@ pub(crate) fn hook(manifest: &Value) -> &str {
     }
 }
 
-/// Whether no sync applies it, as with the tests of a chart.
-pub(crate) fn is_skipped(manifest: &Value) -> bool {
-    hook(manifest) == "Skip" || hook(manifest).starts_with("test")
-}
-
 /// Returns its phase and its wave, by which a sync is ordered.
 pub(crate) fn sync_order(manifest: &Value) -> (i8, i32) {
     let phase = match hook(manifest) {

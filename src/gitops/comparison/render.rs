@@ -13,9 +13,10 @@ use super::{
 use crate::{
     domain::{
         declared::{
-            manifest::{destination_namespace, is_custom, is_skipped, kind, namespace},
+            manifest::{destination_namespace, is_custom, kind, namespace},
             repo_path::{is_within, join},
         },
+        fate::is_skipped,
         json::{items, text},
     },
     gitops::{

@@ -7,8 +7,8 @@ use serde_json::{Value, json};
 use super::overlays::Overlays;
 use crate::{
     domain::{
-        declared::manifest::is_skipped,
         edit::{FieldPath, PathStep},
+        fate::is_skipped,
         json::name,
     },
     gitops::{

@@ -1,6 +1,7 @@
 //! The parts of the check of a push that need no I/O. `runtime::check` renders the manifests, asks the
 //! server, and calls these.
 
+mod argocd_version;
 pub(crate) mod capacity;
 pub(crate) mod defaults;
 pub(crate) mod future;
@@ -11,6 +12,7 @@ mod result;
 mod sync;
 
 pub(crate) use self::{
+    argocd_version::is_recent_argocd,
     result::{CheckKind, ObjectResult, Severity, label},
     sync::{AppSync, Changed, Syncs},
 };

@@ -3,10 +3,9 @@
 use crate::domain::{
     declared::manifest::annotation,
     edit::{EditOp, FieldEdit, FieldPath},
+    fate::SYNC_OPTIONS,
 };
 use serde_json::Value;
-
-const SYNC_OPTIONS: &str = "argocd.argoproj.io/sync-options";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Repair {

@@ -1,6 +1,8 @@
 //! Details of an Argo CD action that the Application's status does not show.
 
-use crate::domain::{App, AppResource, ObjectRef, Text};
+use std::collections::BTreeMap;
+
+use crate::domain::{App, AppResource, ObjectRef, Text, fate::Fate};
 
 /// The data that a plan for one application depends on, besides its status.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -9,6 +11,8 @@ pub(in crate::redbutton) struct Preview {
     pub manifests: Manifests,
     /// For the sync that a push causes: what its commits do to workloads and PVCs.
     pub pushed: Option<Vec<(ObjectRef, PushedChange)>>,
+    /// For that sync: the fates that the check has found, from the live objects and the manifests.
+    pub fates: BTreeMap<ObjectRef, Fate>,
     /// Hash of the Application's whole spec, once the preflight has read it.
     pub spec: Option<u64>,
     /// The flags that the preflight appended to the command to pin its revision.
@@ -91,12 +95,5 @@ impl Hazard {
     }
 }
 
-/// The annotation with a resource's own sync options.
-pub(in crate::redbutton) const SYNC_OPTIONS: &str = "argocd.argoproj.io/sync-options";
 pub(in crate::redbutton) const FORCE: &str = "Force=true";
 pub(in crate::redbutton) const REPLACE: &str = "Replace=true";
-
-/// Whether a comma-separated annotation value has an option.
-pub(in crate::redbutton) fn lists_option(annotation: &str, option: &str) -> bool {
-    annotation.split(',').any(|listed| listed.trim() == option)
-}

@@ -17,7 +17,7 @@ use serde_json::Value;
 use super::dump_input::with_progress;
 use crate::{
     config::chart_cache,
-    domain::{declared::manifest::is_skipped, edit::FieldPath},
+    domain::{edit::FieldPath, fate::is_skipped},
     gitops::{
         CacheMode, ChartCache, Checkouts, Defect, Overlays, comparison::DeployedPaths,
         header_defect, mistyped_in, without_schemas,

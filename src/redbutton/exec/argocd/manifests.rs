@@ -5,10 +5,8 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use crate::{
-    domain::{CompactSort, json::text},
-    redbutton::model::app_preview::{
-        FORCE, Hazard, HazardKind, Manifests, REPLACE, SYNC_OPTIONS, lists_option,
-    },
+    domain::{CompactSort, fate::ObjectOptions, json::text},
+    redbutton::model::app_preview::{Hazard, HazardKind, Manifests},
 };
 
 /// Each manifest as JSON text.
@@ -76,10 +74,10 @@ impl Rendered {
 }
 
 fn effects(object: &Value, forced: bool) -> impl Iterator<Item = HazardKind> + use<> {
-    let options = text(&object["metadata"]["annotations"][SYNC_OPTIONS]);
-    let force = lists_option(options, FORCE);
+    let options = ObjectOptions::from_manifest(object);
+    let force = options.option("Force") == Some("true");
     // without force, a replace is an update
-    let replace = lists_option(options, REPLACE) && (force || forced);
+    let replace = options.option("Replace") == Some("true") && (force || forced);
     let spec = &object["spec"];
     let number = |value: &Value| i32::try_from(value.as_i64()?).ok();
     let scales = object["kind"] == "StatefulSet"
@@ -101,6 +99,7 @@ fn effects(object: &Value, forced: bool) -> impl Iterator<Item = HazardKind> + u
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::domain::fate::SYNC_OPTIONS;
     use serde_json::json;
 
     fn effects_of(object: &Value, forced: bool) -> Vec<HazardKind> {

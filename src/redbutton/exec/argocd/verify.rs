@@ -20,7 +20,7 @@ use crate::{
         DryRun, ImpactLevel, ImpactLine, OperationPlan,
         exec::response::Response,
         model::{
-            app_preview::{FORCE, Manifests, Preview},
+            app_preview::{Manifests, Preview},
             app_snapshot::changed_since_shown,
             batch::{self, ObjectImpact},
         },
@@ -362,10 +362,7 @@ async fn read_manifests(
         Some(_) if is_rollback && !have_same_sources(entry, &object["spec"]) => {
             Manifests::Unknown("that revision was deployed with other source settings".into())
         }
-        Some(Response::Ok(response)) => {
-            let forced = forced || app.sync_options.iter().any(|option| **option == *FORCE);
-            Rendered::from_response(&response).hazards(forced)
-        }
+        Some(Response::Ok(response)) => Rendered::from_response(&response).hazards(forced),
         Some(Response::Rejected(_, err) | Response::Unknown(err)) => {
             Manifests::Unknown(format!("the manifests could not be read ({err})"))
         }

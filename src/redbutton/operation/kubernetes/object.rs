@@ -5,7 +5,7 @@ use serde_json::json;
 
 use super::{CommandWords, KubeOperation};
 use crate::{
-    domain::{Kind, Meta, Object},
+    domain::{Kind, Meta, Object, fate::APP_FINALIZER},
     inventory::Inventory,
     redbutton::{
         DryRun, OperationPlan, Refusal, Target, Tier,
@@ -23,7 +23,7 @@ use crate::{
             stakes::{IRREVERSIBLE, RECREATE, Stakes},
         },
         operation::spec::{Drift, Spec},
-        planner::impact::{self, context::ImpactContext, ownership::APP_FINALIZER},
+        planner::impact::{self, context::ImpactContext},
     },
 };
 

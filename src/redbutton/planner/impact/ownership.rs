@@ -11,16 +11,16 @@ use std::{
 use crate::{
     domain::{
         ApiKind, App, Claim, Key, Kind, Meta, Object, ObjectRef, Owner, Text, WorkloadKind,
+        fate::{Desired, ObjectOptions, Step, SyncPolicy, cascades, fate},
         group_of,
     },
-    insight::volumes::backup::vm_snapshot_owner,
+    insight::{push::is_recent_argocd, volumes::backup::vm_snapshot_owner},
     inventory::Inventory,
 };
 
 /// A name that stands for every object of a kind that could not be listed.
 pub(in crate::redbutton) const EVERY_NAME: &str = "*";
 pub(crate) const CRD: &str = "CustomResourceDefinition";
-pub(in crate::redbutton) const APP_FINALIZER: &str = "resources-finalizer.argocd.argoproj.io";
 
 /// Why an object is deleted.
 #[derive(Clone, Debug)]
@@ -275,17 +275,11 @@ impl<'a> Deletion<'a> {
     }
 
     fn by_app(&self, kind: &str, meta: &Meta) -> Option<Cause> {
-        let options = meta.annotations.get("argocd.argoproj.io/sync-options");
-        if options.is_some_and(|options| {
-            options
-                .split(',')
-                .any(|option| option.trim() == "Delete=false")
-        }) {
-            return None;
-        }
+        let live = ObjectOptions::from_meta(kind, meta);
         let apps = self.inventory.apps_managing(kind, meta);
         apps.into_iter()
             .filter(|app| app.deploys_beside_itself())
+            .filter(|app| is_deleted_with(self.inventory, app, &live))
             .find_map(|app| self.app_cause(app))
     }
 
@@ -308,9 +302,14 @@ pub(in crate::redbutton::planner) fn root_of(inventory: &Inventory, target: &Obj
 
 /// Whether deleting an Application deletes what it manages.
 pub(in crate::redbutton) fn deletes_resources(app: &Meta) -> bool {
-    app.finalizers
-        .iter()
-        .any(|finalizer| finalizer.starts_with(APP_FINALIZER))
+    cascades(app.finalizers.iter().map(|finalizer| &**finalizer))
+}
+
+/// Whether the cascading deletion of an Application deletes one of its objects, or may.
+pub(super) fn is_deleted_with(inventory: &Inventory, app: &App, live: &ObjectOptions) -> bool {
+    let policy = SyncPolicy::for_app(app, Step::Deletion { cascades: true })
+        .on_argocd(|| is_recent_argocd(inventory));
+    fate(&policy, Some(live), Desired::Removed).may_delete_when_confirmed()
 }
 
 fn is_other_uid(a: &Text, b: &Text) -> bool {

@@ -1,20 +1,17 @@
 //! The backup rule for resources that Argo CD deletes.
 
 use crate::{
-    domain::{App, AppResource, AppVia, Kind, Object, ObjectRef, SyncStatus},
+    domain::{App, AppResource, AppVia, Kind, Object, ObjectRef, SyncStatus, fate::ObjectOptions},
     redbutton::{
         DataAtRisk, ImpactLevel, OperationPlan, Tier,
-        model::{
-            app_preview::{SYNC_OPTIONS, lists_option},
-            plan::Certainty,
-        },
+        model::plan::Certainty,
         planner::{
             argocd::names,
             impact::{
                 cascade,
                 context::ImpactContext,
                 kept,
-                ownership::{CRD, deletes_resources},
+                ownership::{CRD, deletes_resources, is_deleted_with},
                 write_scope,
             },
         },
@@ -64,11 +61,9 @@ pub(super) fn of_unlisted(plan: &mut OperationPlan, cx: &ImpactContext<'_>, app:
 
 /// The resources that a cascading deletion does not leave behind.
 fn deleted_with<'a>(cx: &ImpactContext<'_>, app: &'a App) -> impl Iterator<Item = &'a AppResource> {
-    app.resources.iter().filter(move |resource| {
-        let policy = annotation(cx, app, resource, "helm.sh/resource-policy");
-        &*resource.kind != CRD
-            && !has_option(cx, app, resource, "Delete=false")
-            && !lists_option(&policy, "keep")
+    let resources = app.resources.iter();
+    resources.filter(move |resource| {
+        is_deleted_with(cx.inventory, app, &live_options(cx, app, resource))
     })
 }
 
@@ -197,21 +192,14 @@ pub(super) fn live(cx: &ImpactContext<'_>, app: &App, resource: &AppResource) ->
     object.filter(|_| app.deploys_beside_itself())
 }
 
-/// An annotation of a resource's object; empty if there is none.
-fn annotation(cx: &ImpactContext<'_>, app: &App, resource: &AppResource, key: &str) -> String {
-    let object = live(cx, app, resource);
-    let value = object
-        .as_ref()
-        .and_then(|object| object.meta().annotations.get(key));
-    value.map(ToString::to_string).unwrap_or_default()
-}
-
-/// Whether a resource's object has a sync option in its annotation.
-pub(super) fn has_option(
+/// The options of a resource's object. One that was not read has none.
+pub(super) fn live_options(
     cx: &ImpactContext<'_>,
     app: &App,
     resource: &AppResource,
-    option: &str,
-) -> bool {
-    lists_option(&annotation(cx, app, resource, SYNC_OPTIONS), option)
+) -> ObjectOptions {
+    match live(cx, app, resource) {
+        Some(object) => ObjectOptions::from_meta(&resource.kind, object.meta()),
+        None => ObjectOptions::with_sync_options(&resource.kind, ""),
+    }
 }

@@ -3,10 +3,13 @@
 
 use std::{ops::Range, sync::Arc};
 
-use super::deletion::{self, has_option};
+use super::deletion::{self, live_options};
 use crate::{
-    domain::{App, AppResource, AppVia, Kind, Object, ObjectRef, SyncStatus, Workload},
-    insight::volumes::terminating::mounted_by,
+    domain::{
+        App, AppResource, AppVia, Kind, Object, ObjectRef, SyncStatus, Workload,
+        fate::{Desired, Fate, ObjectOptions, Recreation, Step, SyncFlags, SyncPolicy, fate},
+    },
+    insight::{push::is_recent_argocd, volumes::terminating::mounted_by},
     redbutton::{
         ImpactLevel, OperationPlan, Tier,
         model::{
@@ -27,15 +30,12 @@ use crate::{
 };
 
 /// A sync, a rollback, or the first automatic sync.
-#[allow(clippy::struct_excessive_bools)] // independent options of Argo CD
 pub(super) struct Deploy<'a> {
     pub app: &'a App,
     pub preview: &'a Preview,
     /// The resources that the deployment covers.
     pub resources: Vec<&'a AppResource>,
-    pub prune: bool,
-    pub force: bool,
-    pub replace: bool,
+    pub flags: SyncFlags,
     pub runs_hooks: bool,
     /// Whether the Application's status compares the cluster with exactly the manifests that are
     /// deployed.
@@ -50,15 +50,15 @@ fn has_failed_comparison(app: &App) -> bool {
     app.sync == SyncStatus::Unknown && app.error().is_some()
 }
 
-fn has_sync_option(app: &App, option: &str) -> bool {
+pub(super) fn has_sync_option(app: &App, option: &str) -> bool {
     app.sync_options
         .iter()
         .any(|set_option| **set_option == *option)
 }
 
-/// Argo CD updates these in place even with Replace, because all their contents would be deleted.
+/// Whether a manifest of this kind cannot have the object recreated.
 fn is_never_replaced(resource: &AppResource) -> bool {
-    matches!(&*resource.kind, "Namespace" | "CustomResourceDefinition")
+    ObjectOptions::with_sync_options(&resource.kind, "").has_contents()
 }
 
 impl<'a> Deploy<'a> {
@@ -68,9 +68,7 @@ impl<'a> Deploy<'a> {
             app,
             preview,
             resources: app.resources.iter().collect(),
-            prune: false,
-            force: has_sync_option(app, FORCE),
-            replace: has_sync_option(app, REPLACE),
+            flags: SyncFlags::default(),
             runs_hooks: false,
             is_compared: !preview.typed.other_manifests && !has_failed_comparison(app),
         }
@@ -91,9 +89,36 @@ impl<'a> Deploy<'a> {
             .filter(|resource| !resource.prune || !self.is_compared)
     }
 
+    /// Returns the fate of a resource. For a push, the check has found it.
+    fn fate(
+        &self,
+        cx: &ImpactContext<'_>,
+        resource: &AppResource,
+        flags: SyncFlags,
+        desired: Desired<'_>,
+    ) -> Fate {
+        if let Some(found) = self.preview.fates.get(&resource.reference()) {
+            return *found;
+        }
+        let policy = SyncPolicy::for_app(self.app, Step::Sync(flags))
+            .on_argocd(|| is_recent_argocd(cx.inventory));
+        fate(
+            &policy,
+            Some(&live_options(cx, self.app, resource)),
+            desired,
+        )
+    }
+
+    /// The resources that a prune deletes if Git does not have them.
     fn prunable(&self, cx: &ImpactContext<'_>) -> impl Iterator<Item = &'a AppResource> {
-        self.without_hooks()
-            .filter(move |resource| !has_option(cx, self.app, resource, "Prune=false"))
+        let flags = SyncFlags {
+            prune: true,
+            ..self.flags
+        };
+        self.without_hooks().filter(move |resource| {
+            self.fate(cx, resource, flags, Desired::Removed)
+                .may_delete_when_confirmed()
+        })
     }
 
     /// The resources that are no longer in Git and that a prune deletes.
@@ -114,16 +139,21 @@ impl<'a> Deploy<'a> {
         matching.map(|hazard| hazard.effect)
     }
 
-    /// Whether a resource is applied with force, and whether with replace.
-    fn options(&self, cx: &ImpactContext<'_>, resource: &AppResource) -> (bool, bool) {
-        let has = |option: &str, effect: HazardKind| {
-            has_option(cx, self.app, resource, option)
-                || self.effects(resource).any(|found| found == effect)
+    /// Returns the fate of a resource that Git has.
+    pub(super) fn fate_when_applied(&self, cx: &ImpactContext<'_>, resource: &AppResource) -> Fate {
+        let options = self.effects(resource).filter_map(|effect| match effect {
+            HazardKind::Force => Some(FORCE),
+            HazardKind::Replace => Some(REPLACE),
+            HazardKind::KeepsOrdinals { .. } => None,
+        });
+        let manifest =
+            ObjectOptions::with_sync_options(&resource.kind, &Vec::from_iter(options).join(","));
+        let desired = if self.may_change(resource) {
+            Desired::Changed(&manifest)
+        } else {
+            Desired::Same(&manifest)
         };
-        (
-            self.force || has(FORCE, HazardKind::Force),
-            self.replace || has(REPLACE, HazardKind::Replace),
-        )
+        self.fate(cx, resource, self.flags, desired)
     }
 
     /// Returns the reason why the manifests are not known, if they are not.
@@ -219,9 +249,9 @@ impl<'a> Deploy<'a> {
     /// Adds the data that is deleted, or may be, and applies the backup rule to it.
     pub(super) fn add_deletions(&self, plan: &mut OperationPlan, cx: &ImpactContext<'_>) {
         let app = self.app;
-        if self.prune && self.is_compared {
+        if self.flags.prune && self.is_compared {
             deletion::of_resources(plan, cx, app, self.to_prune(cx));
-        } else if self.prune {
+        } else if self.flags.prune {
             plan.raise_tier(Tier::Destroy);
             let text = "which resources are pruned: no comparison with these manifests exists";
             plan.add_impact(ImpactLevel::Unknown, text);
@@ -232,15 +262,20 @@ impl<'a> Deploy<'a> {
         let (mut recreated, mut forced, mut others) = (Vec::new(), Vec::new(), Vec::new());
         for resource in self.applied() {
             self.add_applied(plan, cx, resource);
-            let is_applied = self.may_change(resource) || !self.applies_only_differing();
-            match self.options(cx, resource) {
-                (_, true) if is_never_replaced(resource) => {}
-                (true, true) if is_applied => recreated.push(resource),
-                (true, false) if self.may_change(resource) => forced.push(resource),
-                _ if self.may_change(resource) && !is_never_replaced(resource) => {
-                    others.push(resource);
+            match self.fate_when_applied(cx, resource) {
+                Fate::Recreated(Recreation::Replaced | Recreation::Hook) => {
+                    recreated.push(resource)
                 }
-                _ => {}
+                Fate::Recreated(Recreation::IfPatchFails) => forced.push(resource),
+                Fate::Applied if self.may_change(resource) && !is_never_replaced(resource) => {
+                    others.push(resource)
+                }
+                Fate::Applied
+                | Fate::Left(_)
+                | Fate::Pruned
+                | Fate::Cascaded
+                | Fate::AwaitingConfirmation(_)
+                | Fate::Unknown => {}
             }
             if self.may_change(resource) {
                 self.add_scale_down(plan, cx, resource);

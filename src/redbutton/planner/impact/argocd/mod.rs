@@ -6,12 +6,10 @@ pub(in crate::redbutton) mod sync;
 
 use super::context::ImpactContext;
 use crate::{
-    domain::{App, AppResource, AppVia, Deployed, SyncStatus, short_revision},
+    domain::{App, AppResource, AppVia, Deployed, SyncStatus, fate::SyncFlags, short_revision},
     redbutton::{
-        ImpactLevel, ImpactLine, OperationPlan, Tier,
-        model::app_preview::{FORCE, Preview},
-        model::stakes::Loss,
-        planner::argocd::names,
+        ImpactLevel, ImpactLine, OperationPlan, Tier, model::app_preview::Preview,
+        model::stakes::Loss, planner::argocd::names,
     },
 };
 pub(super) use deletion::of_possible;
@@ -81,17 +79,16 @@ pub(super) fn of_unknown_change(plan: &mut OperationPlan, cx: &ImpactContext<'_>
 /// Whether a sync of the manifests that Argo CD last compared may delete a resource: one is to be pruned,
 /// is recreated, or differs.
 pub(super) fn sync_may_delete(cx: &ImpactContext<'_>, app: &App) -> bool {
-    let recreates = |option: &str| {
-        let mut resources = app.resources.iter();
-        app.sync_options.iter().any(|own| **own == *option)
-            || resources.any(|resource| deletion::has_option(cx, app, resource, option))
-    };
+    let preview = Preview::default();
+    let deploy = Deploy::new(app, &preview);
     let is_pending =
         |resource: &AppResource| resource.prune || (resource.hook && &*resource.kind != "Job");
     app.sync != SyncStatus::Synced
         || !app.deploys_beside_itself()
         || app.resources.iter().any(is_pending)
-        || recreates(FORCE)
+        || deploy
+            .applied()
+            .any(|resource| deploy.fate_when_applied(cx, resource).may_delete())
 }
 
 pub(in crate::redbutton) fn of_refresh(plan: &mut OperationPlan, app: &App) {
@@ -181,7 +178,10 @@ pub(in crate::redbutton) fn of_rollback(
     let text = "changes that newer versions made to their data are not undone";
     plan.add_impact(ImpactLevel::Unknown, text);
     Deploy {
-        prune: preview.typed.prune,
+        flags: SyncFlags {
+            prune: preview.typed.prune,
+            ..SyncFlags::default()
+        },
         is_compared: false,
         ..Deploy::new(app, preview)
     }
@@ -224,7 +224,10 @@ pub(in crate::redbutton) fn of_auto_sync_on(
     let kept = app.auto_sync.or(resting);
     let auto = kept.unwrap_or_default();
     let deploy = Deploy {
-        prune: auto.prune || preview.typed.prune,
+        flags: SyncFlags {
+            prune: auto.prune || preview.typed.prune,
+            ..SyncFlags::default()
+        },
         runs_hooks: true,
         ..Deploy::new(app, preview)
     };
@@ -241,13 +244,13 @@ pub(in crate::redbutton) fn of_auto_sync_on(
         let text = "self-heal is set: it reverts changes made in the cluster";
         plan.add_impact(ImpactLevel::Plain, text);
     }
-    if deploy.prune && deploy.to_prune(cx).next().is_some() {
+    if deploy.flags.prune && deploy.to_prune(cx).next().is_some() {
         plan.raise_tier(Tier::Destroy);
         let names = names(deploy.to_prune(cx));
         let text =
             format!("prune is set: resources no longer in Git are deleted immediately: {names}");
         plan.add_impact(ImpactLevel::Loss, text);
-    } else if deploy.prune {
+    } else if deploy.flags.prune {
         let text = "prune is set: whatever is removed from Git is deleted";
         plan.add_impact(ImpactLevel::Plain, text);
     }

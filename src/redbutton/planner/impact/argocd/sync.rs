@@ -2,14 +2,14 @@
 
 use super::{
     deletion::{MAY_BE_PRUNED, of_listed, of_possible, of_resources},
-    deploy::{Deploy, differs},
+    deploy::{Deploy, differs, has_sync_option},
 };
 use crate::{
-    domain::{App, AppResource, SyncStatus, counted},
+    domain::{App, AppResource, SyncStatus, counted, fate::SyncFlags},
     redbutton::{
         ImpactLevel, ImpactLine, OperationPlan, SyncOptions, Tier,
         model::{
-            app_preview::{FORCE, Preview, REPLACE},
+            app_preview::{Preview, REPLACE},
             stakes::Loss,
         },
         planner::{
@@ -31,9 +31,11 @@ pub(in crate::redbutton) fn of(
     deploy
         .resources
         .retain(|resource| is_selected(&plan.apps.resources, resource));
-    deploy.prune = options.prune;
-    deploy.force |= options.force;
-    deploy.replace |= options.replace;
+    deploy.flags = SyncFlags {
+        prune: options.prune,
+        force: options.force,
+        replace: options.replace,
+    };
     deploy.runs_hooks = is_whole;
     if deploy.is_compared {
         let line = ImpactLine::new(ImpactLevel::Plain, describe_applied(&deploy));
@@ -60,7 +62,7 @@ pub(in crate::redbutton) fn of(
     }
     of_options(plan, app, options);
     deploy.add_deletions(plan, cx);
-    plan.may_recreate |= deploy.force || deploy.replace;
+    plan.may_recreate |= options.force || options.replace || has_sync_option(app, REPLACE);
     let is_idle = deploy.is_compared
         && app.sync == SyncStatus::Synced
         && !plan.may_recreate
@@ -93,12 +95,8 @@ fn of_options(plan: &mut OperationPlan, app: &App, options: SyncOptions) {
         let text = "objects are replaced: fields that were set only in the cluster are lost";
         plan.add_impact(ImpactLevel::Loss, text);
     }
-    let app_options = app.sync_options.iter().map(|option| &**option);
-    let app_options: Vec<&str> = app_options
-        .filter(|option| [FORCE, REPLACE].contains(option))
-        .collect();
-    if !app_options.is_empty() {
-        let text = format!("the application itself sets {}", app_options.join(", "));
+    if has_sync_option(app, REPLACE) {
+        let text = format!("the application itself sets {REPLACE}");
         plan.add_impact(ImpactLevel::Caution, text);
         plan.raise_tier(Tier::Destroy);
     }
@@ -141,8 +139,8 @@ fn of_pruning(
     let is = if count == 1 { "is" } else { "are" };
     let extra = format!("no longer in Git: {}", names(deploy.to_prune(cx)));
     let prunes_itself = deploy.app.auto_sync.is_some_and(|auto| auto.prune);
-    plan.prunes_nothing |= deploy.prune && count == 0;
-    let (weight, text) = match (deploy.prune, count) {
+    plan.prunes_nothing |= deploy.flags.prune && count == 0;
+    let (weight, text) = match (deploy.flags.prune, count) {
         (true, 0) if deploy.preview.pushed.is_none() => {
             (ImpactLevel::Plain, "there is nothing to prune".to_owned())
         }
@@ -168,7 +166,10 @@ fn of_pruning(
 pub(super) fn of_approved_prune(plan: &mut OperationPlan, cx: &ImpactContext<'_>, app: &App) {
     let preview = Preview::default();
     let deploy = Deploy {
-        prune: true,
+        flags: SyncFlags {
+            prune: true,
+            ..SyncFlags::default()
+        },
         ..Deploy::new(app, &preview)
     };
     // the status compares with the newest commit, which need not be the one that waits
