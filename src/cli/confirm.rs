@@ -185,7 +185,7 @@ pub(super) async fn ask_and_plan_again<W: WorkKind>(
 }
 
 /// Keeps the volumes of some PVCs. The answer that asked for it was its confirmation.
-async fn keep(ctx: &Ctx, pvcs: &[Key]) -> Result<(), Exit> {
+pub(super) async fn keep(ctx: &Ctx, pvcs: &[Key]) -> Result<(), Exit> {
     let pvcs: Vec<_> = pvcs.iter().map(|pvc| Kind::Claim.at(pvc)).collect();
     let snapshot = volume_operation::read(ctx).await?;
     let plan =
@@ -202,12 +202,13 @@ pub(super) fn answer<W>(change: &Change<W>, is_flagged: bool) -> Result<Time, Co
     reply(change, is_flagged, false).map(|_| shown)
 }
 
-enum Reply {
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Reply {
     Proceed,
     Keep,
 }
 
-fn reply<W>(
+pub(super) fn reply<W>(
     change: &Change<W>,
     is_flagged: bool,
     offers_keeping: bool,

@@ -6,6 +6,7 @@ use crate::{
     domain::{
         edit::{FieldPath, PathStep},
         json::{items, text},
+        repo_path::join,
     },
     text::git_url::without_credentials,
 };
@@ -64,6 +65,15 @@ impl AppSource {
             });
         }
         sources
+    }
+
+    /// Returns the directories of an Application's sources.
+    pub(super) fn directories(application: &Value) -> Vec<String> {
+        let sources = Self::all(application);
+        let with_path = sources.iter().filter(|source| !source.path().is_empty());
+        with_path
+            .filter_map(|source| join("", source.path()))
+            .collect()
     }
 
     /// The repository's URL, without credentials.

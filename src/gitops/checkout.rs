@@ -35,7 +35,7 @@ impl Checkout {
     }
 
     /// Takes a directory as the root, for reading files without git.
-    pub(super) fn at(root: &Path) -> Self {
+    pub(crate) fn at(root: &Path) -> Self {
         Self {
             root: root.into(),
             version: None,
@@ -196,5 +196,53 @@ impl Checkout {
         let status = git::run(&self.root, &args)?;
         let entries = status.split('\0').filter_map(|entry| entry.get(3..));
         Ok(entries.map(str::to_owned).collect())
+    }
+}
+
+/// What the checkout knows of its remotes, as of the last fetch.
+impl Checkout {
+    /// Returns the commit that a revision names.
+    pub(crate) fn commit(&self, revision: &str) -> Option<String> {
+        let commit = format!("{revision}^{{commit}}");
+        git::query(
+            &self.root,
+            &[
+                "rev-parse",
+                "--verify",
+                "--quiet",
+                "--end-of-options",
+                &commit,
+            ],
+        )
+        .ok()?
+    }
+
+    pub(crate) fn default_branch(&self, remote: &str) -> Option<String> {
+        let prefix = format!("refs/remotes/{remote}/");
+        let named = git::query(
+            &self.root,
+            &["symbolic-ref", "--quiet", &format!("{prefix}HEAD")],
+        );
+        let named = named
+            .ok()
+            .flatten()
+            .and_then(|name| name.strip_prefix(&prefix).map(String::from));
+        named.or_else(|| {
+            let mut usual = ["main", "master"].into_iter().map(String::from);
+            usual.find(|name| self.commit(&format!("{prefix}{name}")).is_some())
+        })
+    }
+
+    /// Returns the commit of a remote's branch. `HEAD` is its default branch.
+    pub(crate) fn remote_commit(&self, remote: &str, branch: &str) -> Option<String> {
+        let branch = match branch {
+            "HEAD" => self.default_branch(remote)?,
+            branch => branch.into(),
+        };
+        self.commit(&format!("refs/remotes/{remote}/{branch}"))
+    }
+
+    pub(crate) fn merge_base(&self, one: &str, other: &str) -> Option<String> {
+        git::query(&self.root, &["merge-base", one, other]).ok()?
     }
 }

@@ -12,7 +12,7 @@ use super::{
     error::SourceError,
     git::GitError,
 };
-use crate::text::git_url::same_repository;
+use crate::{domain::edit::FieldPath, text::git_url::same_repository};
 
 /// The checkouts that the user named, and what else is needed to render them.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -25,10 +25,14 @@ pub(crate) struct Checkouts {
     pub current: Option<PathBuf>,
     /// A directory that stands for every repository. It need not be in Git.
     pub only: Option<Checkout>,
+    /// The sources for which `only` does not stand, by their fields. Each has its files, or why it has none.
+    pub other_sources: Vec<(FieldPath, Result<Checkout, String>)>,
     pub charts: ChartCache,
     pub plugins: Vec<Plugin>,
     /// The APIs that a chart is told of, such as `apps/v1` and `apps/v1/Deployment`.
     pub api_versions: Arc<[String]>,
+    /// The version of Kubernetes that a chart is told of, or `""`.
+    pub kube_version: String,
 }
 
 impl Checkouts {
@@ -37,6 +41,7 @@ impl Checkouts {
         let mut draft = Draft::new(checkout, Some(application));
         draft.helm = Workspace::new(&self.charts);
         draft.helm.api_versions = self.api_versions.clone();
+        draft.helm.kube_version.clone_from(&self.kube_version);
         draft
     }
 
@@ -47,6 +52,17 @@ impl Checkouts {
         source: &AppSource,
         sources: &[AppSource],
     ) -> Result<(Checkout, Option<String>), SourceError> {
+        if let Some((_, files)) = self
+            .other_sources
+            .iter()
+            .find(|(field, _)| *field == source.field)
+        {
+            let checkout = files.clone().map_err(|reason| SourceError::Untraceable {
+                what: source.describe(),
+                reason,
+            })?;
+            return Ok((checkout, None));
+        }
         if let Some(checkout) = &self.only {
             return Ok((checkout.clone(), None));
         }

@@ -1,6 +1,9 @@
 //! Finds out why a file that is meant to hold manifests does not.
 
-use super::target::{group, kind};
+use super::{
+    draft::Draft,
+    target::{group, kind},
+};
 use crate::{
     domain::{Kind, edit::FieldPath},
     yaml::{self, edit::Lines},
@@ -26,6 +29,19 @@ pub(super) fn defect_in(file: &str, text: &str) -> Option<Defect> {
 /// Like [`defect_in`], for a caller that reports ordinary syntax errors itself.
 pub(crate) fn mistyped_in(file: &str, text: &str) -> Option<Defect> {
     find(file, text, false)
+}
+
+/// Returns the syntax error of any YAML file, such as one with values for a chart.
+pub(super) fn syntax_error_in(draft: &Draft, file: &str) -> Option<Defect> {
+    let err = yaml::documents(draft.read(file).ok()?.trim_start_matches('\u{feff}')).1?;
+    let line = err
+        .location()
+        .and_then(|place| usize::try_from(place.line()).ok());
+    Some(Defect {
+        file: file.into(),
+        line: line.unwrap_or(1),
+        message: format!("invalid YAML: {err}"),
+    })
 }
 
 fn find(file: &str, text: &str, with_syntax: bool) -> Option<Defect> {
@@ -89,10 +105,22 @@ pub(crate) fn header_defect(manifest: &Value) -> Option<(&'static str, String)> 
         return Some((field, format!("expected the field {field}")));
     }
     let written = kind(manifest);
+    let letters = written.replace(|c: char| !c.is_ascii_alphanumeric(), "");
     let mut kinds = Kind::ALL.iter().map(|known| known.resource());
-    let meant = kinds
-        .find(|known| known.kind.eq_ignore_ascii_case(written) && known.group == group(manifest))?
-        .kind;
+    let Some(meant) = kinds
+        .find(|known| known.kind.eq_ignore_ascii_case(&letters) && known.group == group(manifest))
+    else {
+        let is_name = written
+            .chars()
+            .all(|c| c.is_ascii_alphanumeric() || c == '-');
+        return (!is_name).then(|| {
+            (
+                "kind",
+                format!("expected a kind of letters and digits, but found {written}"),
+            )
+        });
+    };
+    let meant = meant.kind;
     if meant != written {
         return Some((
             "kind",

@@ -47,7 +47,12 @@ pub(crate) enum SourceError {
     )]
     InRegistry(String),
     #[error("helm cannot pull the chart {chart}: {message}")]
-    ChartNotPulled { chart: String, message: String },
+    ChartNotPulled {
+        chart: String,
+        message: String,
+        /// Whether the repository has answered that it lacks the chart or the version.
+        is_absent: bool,
+    },
     #[error("{source}. The likely change, not checked: {}", .advice.join("; "))]
     Unrendered {
         source: Box<SourceError>,
@@ -91,7 +96,7 @@ pub(crate) enum SourceError {
     Invalid { file: String, problem: String },
     #[error("the edit does not fit the manifest in Git: {0}")]
     Edit(#[from] EditError),
-    #[error("cannot make a temporary copy of the checkout: {0}")]
+    #[error("cannot make a temporary copy of the files: {0}")]
     Copy(#[source] io::Error),
     #[error("{0} is a Secret, and Secrets are never patched: change it where its value is kept")]
     Secret(ObjectRef),

@@ -60,5 +60,6 @@ pub(crate) use patch::{FileChange, Location, Patch, PatchCheck};
 pub(crate) use rendering::{Build, BuildOption};
 pub(crate) use survey::{Addition, Reach, Survey, survey};
 pub(crate) use target::Target;
+pub(crate) use tool::CheckRun;
 
 pub(crate) use crate::text::git_url::{same_repository, without_credentials};

@@ -1,5 +1,10 @@
 //! The manifests that a source renders.
 
+use std::{
+    collections::BTreeSet,
+    hash::{DefaultHasher, Hash, Hasher},
+};
+
 use serde_json::Value;
 
 use super::{defects::Defect, error::SourceError, target::Identity};
@@ -36,10 +41,33 @@ pub(crate) struct Build {
     pub(super) templates: Vec<(ObjectRef, String)>,
     /// Why Argo CD may render more, or something else.
     pub approximation: Option<String>,
+    /// A hash of what decides the part that was not rendered.
+    pub(super) unrendered_inputs: u64,
+    /// The sources whose own files were read, each with the objects of those files.
+    pub(super) sources: Vec<(String, BTreeSet<ObjectRef>)>,
+    /// The objects of a kustomization that come from its own files, if others come from elsewhere.
+    pub(super) own: Option<BTreeSet<(String, String)>>,
+    /// The manifests with `hook: Skip`, which are neither applied nor pruned.
+    pub skipped: Vec<Value>,
     /// The build options without which kustomize refuses it.
     pub needs: Vec<(BuildOption, Defect)>,
     /// The files that look like manifests, and that Argo CD passes over.
     pub ignored: Vec<Defect>,
+}
+
+impl Build {
+    /// Records a part that was not rendered, with all that decides its objects.
+    pub(super) fn add_unrendered(&mut self, reason: String, inputs: impl Hash) {
+        self.approximation.get_or_insert(reason);
+        let mut hasher = DefaultHasher::new();
+        (self.unrendered_inputs, inputs).hash(&mut hasher);
+        self.unrendered_inputs = hasher.finish();
+    }
+
+    /// Whether what was not rendered is the same in both.
+    pub(crate) const fn hides_the_same_as(&self, other: &Self) -> bool {
+        self.unrendered_inputs == other.unrendered_inputs
+    }
 }
 
 /// An option of kustomize that Argo CD does not pass by default.

@@ -3,30 +3,115 @@
 use std::{
     fs, io,
     os::unix::fs::PermissionsExt,
-    path::Path,
-    process::{Command, Stdio},
+    path::{Path, PathBuf},
+    process::{Command, Output, Stdio},
+    sync::mpsc,
+    thread,
+    time::{Duration, Instant},
 };
 
+use nix::{
+    sys::signal::{Signal, kill},
+    unistd::Pid,
+};
 use serde_json::Value;
 use tempfile::TempDir;
 
-use super::{error::SourceError, secret_lines::secret_lines};
+use super::{error::SourceError, git, secret_lines::secret_lines};
 use crate::{text, yaml};
 
 /// Longest error message of a program that is shown, in cells.
 const MAX_MESSAGE: usize = 300;
 
-/// Creates a directory for a copy of the checkout, which may hold secrets.
-pub(super) fn private_dir() -> Result<TempDir, SourceError> {
-    let private = fs::Permissions::from_mode(0o700);
-    let dir = tempfile::Builder::new().permissions(private).tempdir();
+/// The time for all downloads of one check, or else for one download.
+const DOWNLOAD_LIMIT: Duration = Duration::from_secs(60);
+
+/// What Git may use for a download. Its other transports run commands.
+const GIT_PROTOCOLS: &str = "https:http:ssh:git:file";
+
+/// The temporary directory and the time limit that everything in one check shares.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct CheckRun {
+    pub(super) dir: PathBuf,
+    deadline: Instant,
+}
+
+impl CheckRun {
+    /// The caller removes the directory.
+    pub(crate) fn starting_now(dir: &Path) -> Self {
+        Self {
+            dir: dir.into(),
+            deadline: Instant::now() + DOWNLOAD_LIMIT,
+        }
+    }
+}
+
+/// Creates a directory for a copy of some files, which may hold secrets.
+pub(super) fn private_dir(run: Option<&CheckRun>) -> Result<TempDir, SourceError> {
+    let mut builder = tempfile::Builder::new();
+    builder.permissions(fs::Permissions::from_mode(0o700));
+    let dir = match run {
+        Some(run) => builder.tempdir_in(&run.dir),
+        None => builder.tempdir(),
+    };
     dir.map_err(SourceError::Copy)
 }
 
 /// Renders the copy of `dir` below `root`. Returns the output or the error message, or `None` if
 /// the program is not installed.
 pub(super) fn run(command: &mut Command, root: &Path, dir: &str) -> Option<Result<String, String>> {
-    let output = match command.stdin(Stdio::null()).output() {
+    result_of(command.stdin(Stdio::null()).output(), root, dir)
+}
+
+/// Like [`run`], for a program that uses the network. It is ended at the time limit.
+pub(super) fn download(
+    command: &mut Command,
+    root: &Path,
+    dir: &str,
+    run: Option<&CheckRun>,
+) -> Option<Result<String, String>> {
+    let limit = run.map_or(DOWNLOAD_LIMIT, |run| {
+        run.deadline.saturating_duration_since(Instant::now())
+    });
+    command
+        .envs(git::NO_QUESTIONS)
+        .env("GIT_ALLOW_PROTOCOL", GIT_PROTOCOLS);
+    // In a hook, these name the user's repository.
+    for variable in ["GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE"] {
+        command.env_remove(variable);
+    }
+    if let Some(run) = run {
+        command.env("TMPDIR", &run.dir);
+    }
+    result_of(output_within(command, limit), root, dir)
+}
+
+fn output_within(command: &mut Command, limit: Duration) -> io::Result<Output> {
+    let timed_out = || {
+        io::Error::other(format!(
+            "the download did not end within {} s",
+            DOWNLOAD_LIMIT.as_secs()
+        ))
+    };
+    if limit.is_zero() {
+        return Err(timed_out());
+    }
+    let child = command
+        .stdin(Stdio::null())
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped())
+        .spawn()?;
+    let id = i32::try_from(child.id()).map_err(io::Error::other)?;
+    let (sender, ended) = mpsc::channel();
+    thread::spawn(move || sender.send(child.wait_with_output()));
+    ended.recv_timeout(limit).unwrap_or_else(|_| {
+        kill(Pid::from_raw(id), Signal::SIGKILL).ok();
+        Err(timed_out())
+    })
+}
+
+fn result_of(output: io::Result<Output>, root: &Path, dir: &str) -> Option<Result<String, String>> {
+    let output = match output {
         Ok(output) => output,
         Err(err) if err.kind() == io::ErrorKind::NotFound => return None,
         Err(err) => return Some(Err(err.to_string())),
@@ -62,7 +147,9 @@ pub(super) fn run(command: &mut Command, root: &Path, dir: &str) -> Option<Resul
         || message.contains("literal source")
         || secret_lines(message).contains(&true)
     {
-        return Some(Err(format!("run it in {dir} to see why")));
+        return Some(Err(format!(
+            "the error may quote a secret: build {dir} by hand to see why"
+        )));
     }
     let message = message.replace(&format!("{}/", root.display()), "");
     Some(Err(text::fit_middle(&text::clean(&message), MAX_MESSAGE)))
@@ -70,7 +157,7 @@ pub(super) fn run(command: &mut Command, root: &Path, dir: &str) -> Option<Resul
 
 /// Parses the output of a program.
 pub(super) fn objects(output: &str) -> Result<Vec<Value>, String> {
-    match yaml::documents(output) {
+    match yaml::manifests(output) {
         (objects, None) => Ok(objects),
         (_, Some(err)) => Err(format!("its output is not YAML: {err}")),
     }
@@ -91,5 +178,17 @@ fn innermost(message: &str) -> &str {
     {
         Some((of_file, _)) => of_file,
         None => inner,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_download_that_does_not_end_is_stopped() {
+        let mut command = Command::new("sleep");
+        let err = output_within(command.arg("600"), Duration::from_millis(1)).unwrap_err();
+        assert!(err.to_string().contains("did not end"), "{err}");
     }
 }

@@ -108,6 +108,20 @@ impl Inventory {
         discovered.or_else(|| Kind::parse(name).map(ApiKind::of))
     }
 
+    /// Whether discovery has shown that the cluster does not serve a kind, and so has no such object.
+    pub(crate) fn lacks_kind(&self, kind: &str, group: &str) -> bool {
+        let mut is_discovered = false;
+        for (known, _) in self.discovered_kinds() {
+            is_discovered |= known.kind == Kind::Pod.as_str();
+            if known.group == group
+                && (known.kind == kind || ApiKind::names_stale_group(&known.name))
+            {
+                return false;
+            }
+        }
+        is_discovered
+    }
+
     /// Whether a kind outside [`Kind::ALL`] has no namespaces, by discovery or else by its objects.
     pub(crate) fn has_cluster_scoped(&self, kind: &str) -> bool {
         match self.api_kind(kind) {

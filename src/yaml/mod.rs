@@ -50,6 +50,19 @@ pub(crate) fn from_str<T: DeserializeOwned + Send>(text: &str) -> Result<T, Erro
 /// Parses the documents of a stream up to the first error, which is returned with them. Empty
 /// documents are left out.
 pub(crate) fn documents(text: &str) -> (Vec<Value>, Option<Error>) {
+    documents_with(text, options)
+}
+
+/// Like [`documents`], with the booleans of YAML 1.1. Argo CD and Kubernetes read `yes` and `off` so.
+pub(crate) fn manifests(text: &str) -> (Vec<Value>, Option<Error>) {
+    documents_with(text, |depth| {
+        let mut options = options(depth);
+        options.strict_booleans = false;
+        options
+    })
+}
+
+fn documents_with(text: &str, options: fn(usize) -> Options) -> (Vec<Value>, Option<Error>) {
     let mut documents = Vec::new();
     let read = |depth| {
         let mut bytes = text.as_bytes();

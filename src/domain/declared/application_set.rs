@@ -6,7 +6,10 @@ use glob::{MatchOptions, Pattern};
 use serde_json::Value;
 
 use super::{Documents, parameters::Parameters, repo_path::split};
-use crate::domain::json::{items, text};
+use crate::domain::{
+    edit::FieldPath,
+    json::{items, text},
+};
 
 /// The fields that decide what an Application deploys, and where.
 const DECIDING: [&str; 5] = [
@@ -22,6 +25,8 @@ pub(crate) struct Generated {
     pub manifest: Value,
     pub parameter_file: Option<String>,
     pub unknown: Option<String>,
+    /// All that decides the parts which were not expanded.
+    pub inputs: String,
 }
 
 /// One result of a generator.
@@ -30,6 +35,8 @@ struct Row {
     parameters: Parameters,
     parameter_file: Option<String>,
     unknown: Option<String>,
+    /// The settings of the generators that were not run.
+    unknown_settings: String,
 }
 
 impl Row {
@@ -39,6 +46,7 @@ impl Row {
         row.parameters.extend(&other.parameters);
         row.parameter_file = other.parameter_file.clone().or(row.parameter_file);
         row.unknown = row.unknown.or_else(|| other.unknown.clone());
+        row.unknown_settings += &other.unknown_settings;
         row
     }
 }
@@ -56,13 +64,27 @@ pub(crate) fn generate(set: &Value, files: &[&Documents]) -> Vec<Generated> {
             let is_open = |at: &&str| manifest.pointer(at).is_some_and(Value::is_null);
             let open = DECIDING.into_iter().find(is_open);
             let open = open.map(|at| format!("the value of {}", at[1..].replace('/', ".")));
-            let patch = spec
-                .get("templatePatch")
-                .map(|_| "its templatePatch".into());
+            // A patch that names none of these sets only labels and annotations.
+            let patch = text(&spec["templatePatch"]);
+            let may_patch = ["spec", "finalizers", "name:", "toYaml", "toJson"]
+                .iter()
+                .any(|word| patch.contains(word));
+            let unexpanded: Vec<_> = FieldPath::leaves(&manifest)
+                .into_iter()
+                .filter(|(_, value)| value.is_null())
+                .filter_map(|(path, _)| path.get(&template))
+                .collect();
             all.push(Generated {
+                inputs: format!(
+                    "{:?} {unexpanded:?} {} {patch}",
+                    row.parameters, row.unknown_settings
+                ),
                 manifest,
                 parameter_file: row.parameter_file,
-                unknown: row.unknown.or(open).or(patch),
+                unknown: row
+                    .unknown
+                    .or(open)
+                    .or_else(|| may_patch.then(|| "its templatePatch".into())),
             });
         }
     }
@@ -113,6 +135,7 @@ fn rows(generator: &Value, files: &[&Documents]) -> Vec<Row> {
         }
         _ => vec![Row {
             unknown: Some(format!("its {kind} generator")),
+            unknown_settings: generator.to_string(),
             ..Row::default()
         }],
     };

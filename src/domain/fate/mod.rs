@@ -135,6 +135,23 @@ pub(crate) fn fate(
     }
 }
 
+/// Returns the fate under several policies, any of which may act first. A deletion wins over the last one's result.
+pub(crate) fn fate_under(
+    policies: &[SyncPolicy],
+    live: Option<&ObjectOptions>,
+    desired: Desired<'_>,
+) -> Fate {
+    let fates: Vec<Fate> = policies
+        .iter()
+        .map(|policy| fate(policy, live, desired))
+        .collect();
+    let certain = fates.iter().find(|fate| fate.is_deletion());
+    let worst = certain
+        .or_else(|| fates.iter().find(|fate| fate.may_delete()))
+        .or(fates.last());
+    worst.copied().unwrap_or(Fate::Left(LeftBecause::NoCascade))
+}
+
 const fn without_live_object(desired: Desired<'_>) -> Fate {
     match desired {
         Desired::Changed(manifest) | Desired::Same(manifest) => match manifest.role {

@@ -54,6 +54,17 @@ impl SyncPolicy {
         }
     }
 
+    /// A sync that prunes, by an Application of which no more is known.
+    pub(crate) fn pruning() -> Self {
+        Self::new(
+            Step::Sync(SyncFlags {
+                prune: true,
+                ..SyncFlags::default()
+            }),
+            [],
+        )
+    }
+
     pub(crate) fn for_app(app: &App, step: Step) -> Self {
         Self::new(step, app.sync_options.iter().map(|option| &**option))
     }
@@ -98,6 +109,10 @@ impl SyncPolicy {
             self.honors_defaults = is_recent();
         }
         self
+    }
+
+    pub(crate) const fn prunes(&self) -> bool {
+        matches!(self.step, Step::Sync(SyncFlags { prune: true, .. }))
     }
 
     pub(super) fn option(&self, name: &str) -> Option<&str> {

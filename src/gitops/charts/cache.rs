@@ -9,7 +9,10 @@ use std::{
 use sha2::{Digest, Sha256};
 
 use crate::{
-    gitops::{error::SourceError, tool},
+    gitops::{
+        error::SourceError,
+        tool::{self, CheckRun},
+    },
     text::git_url::without_credentials,
 };
 
@@ -91,6 +94,8 @@ impl fmt::Display for Remote {
 pub(crate) struct ChartCache {
     pub dir: Option<PathBuf>,
     pub mode: CacheMode,
+    /// Set for the check of a push, which also fetches from Git.
+    pub run: Option<CheckRun>,
 }
 
 /// Which charts a cache provides.
@@ -106,6 +111,15 @@ pub(crate) enum CacheMode {
 }
 
 impl ChartCache {
+    /// Returns the check that may fetch remote bases and Git sources.
+    pub(in crate::gitops) fn fetching_run(&self) -> Option<&CheckRun> {
+        if self.mode == CacheMode::Fetch {
+            self.run.as_ref()
+        } else {
+            None
+        }
+    }
+
     /// Returns the directory that has the chart once it is pulled.
     pub(in crate::gitops) fn path(&self, chart: &Remote) -> PathBuf {
         let id = format!("{}\n{}\n{}", chart.repository, chart.name, chart.version);
@@ -133,7 +147,8 @@ impl ChartCache {
         let mut command = Command::new("helm");
         command.args(["pull", "--untar"]).args(arguments);
         command.current_dir(staging.path());
-        tool::run(&mut command, staging.path(), "a shell").ok_or("helm is not installed")??;
+        tool::download(&mut command, staging.path(), "it", self.run.as_ref())
+            .ok_or("helm is not installed")??;
 
         let entries = fs::read_dir(staging.path()).map_err(in_cache)?;
         let mut dirs = entries.flatten().map(|entry| entry.path());
@@ -155,6 +170,8 @@ pub(in crate::gitops) fn not_pulled(chart: &Remote, message: &str) -> SourceErro
         return SourceError::InRegistry(format!("{}/{}", chart.repository, chart.name));
     }
     SourceError::ChartNotPulled {
+        // Helm says so after it has read the repository's index.
+        is_absent: message.contains("not found in") && message.ends_with("repository"),
         chart: chart.to_string(),
         message: without_credentials(message),
     }

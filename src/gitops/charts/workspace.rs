@@ -22,6 +22,8 @@ pub(in crate::gitops) struct Workspace {
     pub(in crate::gitops) cache: ChartCache,
     /// The APIs of the cluster, as far as they are known.
     pub(in crate::gitops) api_versions: Arc<[String]>,
+    /// The version of its Kubernetes, or `""`.
+    pub(in crate::gitops) kube_version: String,
     runs: Arc<Mutex<Runs>>,
 }
 

@@ -1,12 +1,15 @@
 //! What a change means for one Application or ApplicationSet.
 
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 
 use serde_json::Value;
 
+use super::{sets, tree::Tree};
 use crate::{
     domain::{
-        declared::manifest::{auto_prune, kind},
+        ObjectRef,
+        declared::manifest::{auto_prune, is_rendered_as, kind, object_of},
+        fate::SyncPolicy,
         json::name,
     },
     gitops::{application::AppSource, defects::Defect, rendering::Build, traced::Traced},
@@ -38,6 +41,14 @@ pub(crate) enum Presence {
     Directory,
 }
 
+/// A PVC as it is written in a file, perhaps with a template for its name.
+#[derive(Clone, Debug)]
+pub(crate) struct DroppedPvc {
+    pub manifest: Value,
+    pub(super) file: String,
+    pub(super) line: usize,
+}
+
 #[derive(Clone, Debug, Default)]
 pub(crate) struct AppDiff {
     /// Its manifest; null if the change adds it.
@@ -45,16 +56,26 @@ pub(crate) struct AppDiff {
     /// Null if the change removes it.
     pub new: Value,
     pub presence: Presence,
-    /// What it renders before and after; `None` if the change does not reach it.
+    /// What it last rendered, and what it renders after the change; `None` if the change does not reach it.
     pub builds: Option<[Built; 2]>,
-    /// What Argo CD last compared and what it will apply, if that is not the same as `builds`.
-    pub backlog: Option<[Built; 2]>,
-    /// Whether its removal deletes its objects without anyone syncing.
-    pub cascades: bool,
+    /// Whether it failed to build before the change, so that `builds` begins with an earlier commit.
+    pub was_broken: bool,
+    /// Whether its build fails after the change for a reason that it had before.
+    pub still_fails: bool,
+    /// The PVCs whose manifests the change removes from a source that was not rendered.
+    pub dropped_pvcs: Vec<DroppedPvc>,
+    /// Whether it is deleted without anyone syncing. With a `new`, something creates it again.
+    pub is_deleted: bool,
+    /// Whether the change may alter a field that its ApplicationSet fills in, and that was not expanded.
+    pub has_unknown_change: bool,
+    /// The position of the one that renders it.
+    pub parent: Option<usize>,
+    /// The files of that earlier commit.
+    pub(super) earlier: Option<Arc<Tree>>,
     /// The file that declares it, if it was found without rendering.
     pub(super) file: String,
-    /// The position of the one that renders it.
-    pub(super) parent: Option<usize>,
+    /// The files from which Helm has rendered it, if no Application does.
+    pub(super) declared_in: Vec<String>,
     pub(super) traces: [OnceLock<Vec<Traced>>; 2],
 }
 
@@ -80,49 +101,89 @@ impl AppDiff {
         self.old["spec"] != self.new["spec"]
     }
 
-    /// Returns whether it prunes by itself, or `None` without auto-sync. It may sync before or after its
-    /// parent has changed its policy.
-    pub(crate) fn auto_prune(&self) -> Option<bool> {
-        if self.new.is_null() {
-            return self.cascades.then_some(true);
-        }
-        if self.is_set() {
-            let policy = self.new["spec"]["syncPolicy"]["applicationsSync"].as_str();
-            return Some(!matches!(policy, Some("create-only" | "create-update")));
-        }
-        auto_prune(&self.old).max(auto_prune(&self.new))
+    /// Whether something happens to its objects without anyone syncing.
+    pub(crate) fn is_automatic(&self) -> bool {
+        self.is_deleted
+            || !self.new.is_null()
+                && (self.is_set() || self.versions().any(|app| auto_prune(app).is_some()))
     }
 
-    /// Returns the error that the change causes. One that was there before may be that of a local tool.
+    /// Returns its manifests that may sync the new commit. It may sync before its parent has changed its policy.
+    fn versions(&self) -> impl Iterator<Item = &Value> {
+        let has_same_sources = ["source", "sources", "destination", "generators", "template"]
+            .iter()
+            .all(|field| self.old["spec"][field] == self.new["spec"][field]);
+        has_same_sources
+            .then_some(&self.old)
+            .into_iter()
+            .chain([&self.new])
+    }
+
+    /// Returns all that may happen to it, in order.
+    pub(crate) fn policies(&self) -> Vec<SyncPolicy> {
+        let mut policies = Vec::new();
+        if self.is_deleted {
+            policies.push(SyncPolicy::deletion(&self.old));
+        }
+        if !self.new.is_null() {
+            let is_empty = matches!(&self.builds, Some([_, Ok(after)]) if after.objects.is_empty() && after.skipped.is_empty() && after.approximation.is_none());
+            policies.extend(
+                self.versions()
+                    .map(|app| SyncPolicy::automatic(app, !is_empty)),
+            );
+        }
+        policies
+    }
+
+    pub(crate) fn begins_to_prune(&self) -> bool {
+        !self.old.is_null()
+            && auto_prune(&self.old) != Some(true)
+            && auto_prune(&self.new) == Some(true)
+    }
+
+    /// Returns why its ApplicationSet does not tell all of its fields.
+    pub(crate) fn unexpanded(&self) -> Option<&str> {
+        sets::doubt(self.manifest())
+    }
+
+    /// Returns the error that the change causes.
     pub(crate) fn new_failure(&self) -> Option<&Defect> {
-        let gist = |defect: &Defect| defect.message.replace(char::is_numeric, "");
         match self.builds.as_ref()? {
-            [Err(BuildError::Fails(old)), Err(BuildError::Fails(new))]
-                if gist(old) == gist(new) =>
-            {
-                None
-            }
-            [_, Err(BuildError::Fails(new))] => Some(new),
+            [_, Err(BuildError::Fails(defect))] if !self.still_fails => Some(defect),
             _ => None,
         }
     }
 
     /// Whether Argo CD is sure to sync nothing. A plugin may build what its declared tool does not.
     pub(crate) fn cannot_sync(&self) -> bool {
-        self.new_failure().is_some()
+        matches!(self.builds, Some([_, Err(BuildError::Fails(_))]))
             && AppSource::all(&self.new)
                 .iter()
                 .all(|source| !source.spec["plugin"].is_object())
     }
 
-    /// Whether an object that is no longer rendered here is known to be gone.
-    pub(crate) fn shows_removals(&self) -> bool {
-        let Some([before, Ok(after)]) = &self.builds else {
+    /// Whether the part that was not rendered is the same before and after the change.
+    pub(crate) fn hides_no_change(&self) -> bool {
+        matches!(&self.builds, Some([Ok(before), Ok(after)]) if after.hides_the_same_as(before))
+            && !self.has_unknown_change
+    }
+
+    /// Whether the last build has an object.
+    pub(crate) fn had_rendered(&self, object: &ObjectRef) -> bool {
+        let is_it = |manifest| is_rendered_as(object, &object_of(manifest));
+        matches!(&self.builds, Some([Ok(before), _]) if before.objects.iter().any(is_it))
+    }
+
+    /// Whether an object that was rendered before, and is not now, has left Git.
+    pub(crate) fn shows_removal(&self, manifest: &Value) -> bool {
+        let Some([Ok(before), Ok(after)]) = &self.builds else {
             return false;
         };
-        after.approximation.is_none()
-            || before
-                .as_ref()
-                .is_ok_and(|before| before.approximation == after.approximation)
+        let object = object_of(manifest);
+        let is_from_read_source = before.sources.iter().any(|(source, objects)| {
+            objects.iter().any(|own| is_rendered_as(&object, own))
+                && after.sources.iter().any(|(other, _)| other == source)
+        });
+        after.approximation.is_none() || after.hides_the_same_as(before) || is_from_read_source
     }
 }

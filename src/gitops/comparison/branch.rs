@@ -1,7 +1,13 @@
 //! The branch that a change moves, and the sources that follow it.
 
+use std::collections::BTreeMap;
+
 use super::tree::Tree;
-use crate::{gitops::application::AppSource, text::git_url::same_repository};
+use crate::domain::{declared::application_set::git_generators, json::text};
+use crate::{
+    gitops::{application::AppSource, checkout::Checkout},
+    text::git_url::same_repository,
+};
 use serde_json::Value;
 
 /// A branch of a remote repository.
@@ -35,36 +41,76 @@ impl Branch {
         source.chart().is_none() && self.is_followed_by(&source.repository(), source.revision())
     }
 
+    /// Whether an Application reads the repository.
+    pub(super) fn is_read_by(&self, apps: &[&Value]) -> bool {
+        git_sources(apps)
+            .iter()
+            .any(|source| self.is_in(&source.repository()))
+    }
+
+    /// Whether an Application or a generator follows the branch.
+    pub(super) fn has_follower(&self, apps: &[&Value]) -> bool {
+        let mut generators = apps.iter().flat_map(|app| git_generators(&app["spec"]));
+        git_sources(apps).iter().any(|source| self.has(source))
+            || generators
+                .any(|git| self.is_followed_by(text(&git["repoURL"]), text(&git["revision"])))
+    }
+
     /// The checkout may be a mirror, or have no remote. If no Application names it, it is taken for the
     /// repository whose paths it has.
     pub(super) fn adopt_url(&mut self, apps: &[&Value], tree: &Tree) {
         let sources = git_sources(apps);
-        if !sources
+        let local = sources
             .iter()
-            .any(|source| self.is_in(&source.repository()))
-        {
-            let local = sources
-                .iter()
-                .filter(|source| tree.has_directory(source.path()));
-            self.urls
-                .extend(most_frequent(local.map(AppSource::repository).collect()));
-        }
+            .filter(|source| tree.has_directory(source.path()));
+        self.urls
+            .extend(most_frequent(local.map(AppSource::repository).collect()));
     }
 
-    /// Becomes the branch that most Applications follow, if none follows this one.
-    pub(super) fn adopt_name(&mut self, apps: &[&Value]) {
+    /// Becomes the revision that most Applications follow. Returns whether there is one.
+    pub(super) fn adopt_name(
+        &mut self,
+        apps: &[&Value],
+        is_eligible: impl Fn(&str) -> bool,
+    ) -> bool {
         let mut sources = git_sources(apps);
-        sources.retain(|source| self.is_in(&source.repository()));
-        if !sources.is_empty() && !sources.iter().any(|source| self.has(source)) {
-            let named = sources
-                .iter()
-                .map(|source| source.revision().trim_start_matches("refs/heads/"));
-            self.name = most_frequent(named.filter(|name| *name != "HEAD").collect())
-                .unwrap_or("HEAD")
-                .into();
-            self.is_default = true;
+        sources.retain(|source| self.is_in(&source.repository()) && is_eligible(source.revision()));
+        if sources.is_empty() {
+            return false;
         }
+        let named = sources
+            .iter()
+            .map(|source| source.revision().trim_start_matches("refs/heads/"));
+        self.name = most_frequent(named.filter(|name| *name != "HEAD").collect())
+            .unwrap_or("HEAD")
+            .into();
+        self.is_default = true;
+        true
     }
+
+    /// Returns the ranges of tags that Applications follow in the repository.
+    pub(super) fn tag_ranges(&self, apps: &[&Value]) -> Vec<String> {
+        let mut sources = git_sources(apps);
+        sources.retain(|source| self.is_in(&source.repository()) && is_range(source.revision()));
+        sources
+            .iter()
+            .map(|source| source.revision().into())
+            .collect()
+    }
+}
+
+pub(super) fn is_commit_id(revision: &str) -> bool {
+    revision.len() >= 7 && revision.bytes().all(|byte| byte.is_ascii_hexdigit())
+}
+
+fn is_range(revision: &str) -> bool {
+    revision.contains(['*', '^', '~', '<', '>', '=']) || revision.ends_with(".x")
+}
+
+/// Whether a revision can be a branch, as far as the checkout knows.
+pub(super) fn may_be_branch(checkout: &Checkout, revision: &str) -> bool {
+    let tag = format!("refs/tags/{}", revision.trim_start_matches("refs/tags/"));
+    !is_commit_id(revision) && !is_range(revision) && checkout.commit(&tag).is_none()
 }
 
 fn git_sources(apps: &[&Value]) -> Vec<AppSource> {
@@ -74,8 +120,10 @@ fn git_sources(apps: &[&Value]) -> Vec<AppSource> {
         .collect()
 }
 
-fn most_frequent<T: PartialEq + Clone>(all: Vec<T>) -> Option<T> {
-    all.iter()
-        .max_by_key(|one| all.iter().filter(|other| other == one).count())
-        .cloned()
+fn most_frequent<T: Ord>(all: Vec<T>) -> Option<T> {
+    let mut counts = BTreeMap::new();
+    for value in all {
+        *counts.entry(value).or_insert(0_usize) += 1;
+    }
+    Some(counts.into_iter().max_by_key(|(_, count)| *count)?.0)
 }

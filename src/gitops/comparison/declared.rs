@@ -7,30 +7,29 @@ use serde_json::{Value, json};
 use super::{
     app_diff::{AppDiff, Presence},
     branch::Branch,
-    render::TreeRenderer,
+    render::{TreeRenderer, is_among},
     sets,
     tree::Tree,
 };
 use crate::{
     domain::{
-        declared::{
-            Declared,
-            manifest::{is_application, kind},
-            repo_path::{is_within, join},
-        },
+        declared::{Declared, manifest::is_application, repo_path::is_within},
         edit::{EditOp, FieldEdit},
         json::name,
     },
     gitops::{
         application::AppSource,
         checkouts::Checkouts,
-        draft::{child, parent},
-        kustomize::{self, Inputs},
+        defects::{Defect, defect_in},
+        draft::{file_name, parent},
+        kustomize,
     },
 };
 
 /// Limits charts that render ever new Applications.
 const MAX_APPS: usize = 2000;
+/// If a checkout shows no Application, this many of its charts are rendered in search of some.
+const MAX_GUESSES: usize = 10;
 
 /// Returns the manifest of a declared object with the name and the namespace that it gets.
 pub(super) fn placed(object: &Declared) -> Value {
@@ -43,14 +42,6 @@ pub(super) fn placed(object: &Declared) -> Value {
         metadata["namespace"] = object.namespace.as_str().into();
     }
     manifest
-}
-
-pub(super) fn directories(app: &Value) -> Vec<String> {
-    AppSource::all(app)
-        .iter()
-        .filter(|source| !source.path().is_empty())
-        .filter_map(|source| join("", source.path()))
-        .collect()
 }
 
 fn found(new: Value, file: &str, presence: Presence) -> AppDiff {
@@ -81,7 +72,7 @@ pub(super) fn in_files(tree: &Tree) -> Vec<AppDiff> {
     }
     let sources: BTreeSet<String> = all
         .iter()
-        .flat_map(|(_, app)| directories(&app.new))
+        .flat_map(|(_, app)| AppSource::directories(&app.new))
         .collect();
     let listing: BTreeSet<&String> = all
         .iter()
@@ -96,7 +87,7 @@ pub(super) fn in_files(tree: &Tree) -> Vec<AppDiff> {
             .is_some_and(|dir| listing.contains(dir));
         let is_root = app.is_set()
             || object.kind() == "ApplicationSet"
-            || directories(&app.new)
+            || AppSource::directories(&app.new)
                 .iter()
                 .any(|dir| listing.contains(dir));
         if !(listing.is_empty() || is_listed || is_root) {
@@ -120,27 +111,18 @@ fn with_generated(app: AppDiff, tree: &Tree) -> Vec<AppDiff> {
     } else {
         Vec::new()
     };
-    let generated = generated
+    let named = generated
         .into_iter()
-        .filter(|one| kind(&one.manifest) == "Application")
-        .map(|mut one| {
-            let presence = if sets::doubt(&one).is_some() {
-                Presence::Unlisted
-            } else {
-                app.presence
-            };
-            if name(&one.manifest).is_empty() {
-                one.manifest["metadata"]["name"] = directories(&one.manifest).concat().into();
-            }
-            found(one.manifest, &app.file, presence)
-        });
-    let mut all: Vec<AppDiff> = generated.collect();
+        .filter(|manifest| !name(manifest).is_empty());
+    let mut all: Vec<AppDiff> = named
+        .map(|manifest| found(manifest, &app.file, app.presence))
+        .collect();
     all.push(app);
     all
 }
 
 /// Returns an Application that only renders a directory.
-fn for_directory(dir: &str, branch: &Branch) -> AppDiff {
+pub(super) fn for_directory(dir: &str, branch: &Branch) -> AppDiff {
     let dir = if dir.is_empty() { "." } else { dir };
     let source =
         json!({"repoURL": branch.urls.first(), "targetRevision": branch.name, "path": dir});
@@ -151,86 +133,117 @@ fn for_directory(dir: &str, branch: &Branch) -> AppDiff {
     )
 }
 
-/// Adds the Applications that charts render. A chart that no Application names is rendered with its own values.
-pub(super) fn add_from_charts(apps: &mut Vec<AppDiff>, renderer: &TreeRenderer<'_>) {
+/// Returns the directories that Helm renders: kustomizations with `helmCharts` first, then charts.
+fn helm_directories(tree: &Tree) -> Vec<&str> {
+    let with_charts = tree.search(&["helmCharts"]);
+    let files = || tree.files().iter();
+    let kustomizations =
+        files().filter(|file| kustomize::is_file(file) && with_charts.contains(*file));
+    let charts = files().filter(|file| file_name(file) == "Chart.yaml");
+    kustomizations
+        .chain(charts)
+        .map(|file| parent(file))
+        .collect()
+}
+
+/// Adds the Applications that Helm renders, for an Application or from a directory that none names.
+pub(super) fn add_rendered(apps: &mut Vec<AppDiff>, renderer: &TreeRenderer<'_>) {
     let tree = renderer.tree;
-    let templates = tree
-        .files()
-        .iter()
-        .filter_map(|file| Some((file.split_once("templates/")?.0.trim_end_matches('/'), file)));
-    let with_apps = templates.filter(|(chart, file)| {
-        tree.files().contains(&child(chart, "Chart.yaml"))
-            && tree.read(file).contains("kind: Application")
-    });
-    let charts: BTreeSet<&str> = with_apps.map(|(chart, _)| chart).collect();
-    let (mut next, mut unnamed) = (0, charts.clone());
+    let helm_dirs = helm_directories(tree);
+    let has_applications = |inputs: &[String]| {
+        let marked = tree.application_files();
+        inputs.iter().any(|file| {
+            marked.contains(file)
+                && !tree
+                    .applications()
+                    .iter()
+                    .any(|object| object.path == *file)
+        })
+    };
+    let has_other_roots = !apps.is_empty();
+    let mut guesses = if has_other_roots { 0 } else { MAX_GUESSES };
+    let mut unnamed = helm_dirs.iter();
+    let mut read: BTreeSet<String> = BTreeSet::new();
+    let mut next = 0;
     while next < MAX_APPS {
-        let (parent, presence) = match apps.get(next) {
-            Some(app) => (app.new.clone(), app.presence),
+        let (root, presence) = match apps.get(next) {
+            Some(app) => {
+                next += 1;
+                (app.new.clone(), app.presence)
+            }
             None => {
-                let Some(chart) = unnamed.first() else { return };
-                let mut root = for_directory(chart, renderer.branch).new;
+                let Some(dir) = unnamed.find(|dir| !read.contains(**dir)) else {
+                    return;
+                };
+                let mut root = for_directory(dir, renderer.branch).new;
                 root["metadata"]["name"] = "root".into();
-                (root, Presence::Unlisted)
+                // Beside other Applications, the values with which it is deployed are probably elsewhere.
+                (
+                    root,
+                    if has_other_roots {
+                        Presence::Unlisted
+                    } else {
+                        Presence::Declared
+                    },
+                )
             }
         };
-        next = apps.len().min(next + 1);
-        let Some(chart) = directories(&parent)
-            .into_iter()
-            .find(|dir| charts.contains(dir.as_str()))
-        else {
+        let sources = AppSource::all(&root);
+        if helm_dirs.is_empty() && sources.iter().all(|source| source.chart().is_none()) {
             continue;
-        };
-        unnamed.remove(chart.as_str());
-        for object in renderer
-            .build(&parent)
-            .unwrap_or_default()
-            .objects
-            .into_iter()
-            .filter(is_application)
-        {
-            if !apps.iter().any(|known| {
+        }
+        let inputs = renderer.inputs(&root);
+        read.extend(inputs.iter().cloned());
+        let uses_helm = sources.iter().any(|source| source.chart().is_some())
+            || helm_dirs
+                .iter()
+                .any(|dir| inputs.iter().any(|path| path == dir));
+        let has_inline = sources
+            .iter()
+            .any(|source| source.spec["helm"].to_string().contains("repoURL"));
+        let is_guess = apps.is_empty() && guesses > 0;
+        if !(uses_helm && (has_inline || has_applications(&inputs) || is_guess)) {
+            continue;
+        }
+        guesses = guesses.saturating_sub(1);
+        let file = inputs
+            .iter()
+            .find(|file| kustomize::is_file(file) || file_name(file) == "Chart.yaml")
+            .cloned()
+            .unwrap_or_default();
+        let rendered = renderer.build_parts(&root).unwrap_or_default().objects;
+        for object in rendered.into_iter().filter(is_application) {
+            let is_known = apps.iter().any(|known| {
                 known.name() == name(&object)
                     && (presence == Presence::Unlisted || known.new["spec"] == object["spec"])
-            }) {
-                apps.extend(with_generated(
-                    found(object, &child(&chart, "Chart.yaml"), presence),
-                    tree,
-                ));
+            });
+            if !is_known {
+                let mut app = found(object, &file, presence);
+                app.declared_in.clone_from(&inputs);
+                apps.extend(with_generated(app, tree));
             }
         }
     }
 }
 
-/// Returns each kustomization that can be built alone, with its inputs.
-pub(super) fn kustomizations(tree: &Tree) -> Vec<(&str, Inputs)> {
-    let draft = tree.draft();
-    let files = tree
+/// Returns the files that look like an Application, and from which none could be read.
+pub(super) fn mistyped(tree: &Tree) -> Vec<Defect> {
+    let charts: Vec<String> = tree
         .files()
         .iter()
-        .filter(|file| kustomize::is_file(file) && !kustomize::is_component(&draft, file));
+        .filter(|file| file_name(file) == "Chart.yaml")
+        .map(|file| parent(file).into())
+        .collect();
+    let files = tree.application_files().iter().filter(|file| {
+        !is_among(&charts, file)
+            && !tree
+                .applications()
+                .iter()
+                .any(|object| object.path == **file && is_application(&object.manifest))
+    });
     files
-        .map(|file| {
-            (
-                parent(file),
-                Inputs::of(&draft, parent(file), None).unwrap_or_default(),
-            )
-        })
+        .filter_map(|file| defect_in(file, &tree.read(file)))
         .collect()
-}
-
-/// Adds the kustomizations that none of the `known` directories is.
-pub(super) fn add_kustomizations(
-    apps: &mut Vec<AppDiff>,
-    known: &[String],
-    renderer: &TreeRenderer<'_>,
-) {
-    let named: Vec<String> = apps.iter().flat_map(|app| directories(&app.new)).collect();
-    let all = kustomizations(renderer.tree);
-    let others = all
-        .iter()
-        .filter(|(dir, _)| !named.iter().chain(known).any(|named| named == dir));
-    apps.extend(others.map(|(dir, _)| for_directory(dir, renderer.branch)));
 }
 
 /// What the Applications of a directory take from it.
@@ -277,7 +290,7 @@ impl DeployedPaths {
         };
         let mut apps = in_files(tree);
         apps.iter_mut().for_each(|app| localize(&mut app.new));
-        add_from_charts(&mut apps, &renderer);
+        add_rendered(&mut apps, &renderer);
         let mut paths = Self {
             sources: BTreeSet::new(),
             files: BTreeSet::new(),
@@ -291,7 +304,7 @@ impl DeployedPaths {
             {
                 return None;
             }
-            let dirs = directories(&app.new);
+            let dirs = AppSource::directories(&app.new);
             if sources
                 .iter()
                 .any(|source| source.spec["plugin"].is_object())

@@ -39,9 +39,17 @@ impl RepoDiff {
         path: &FieldPath,
     ) -> Option<(String, usize)> {
         let diff = self.apps.get(app)?;
+        let dropped = || {
+            let pvc = diff
+                .dropped_pvcs
+                .iter()
+                .find(|pvc| object_of(&pvc.manifest) == *object)?;
+            Some((pvc.file.clone(), pvc.line))
+        };
         [1, 0]
             .into_iter()
             .find_map(|side| self.locate_in(diff, side, object, path))
+            .or_else(dropped)
     }
 
     /// Returns the place of a field of the Application itself, or else a changed file that it reads.
@@ -98,7 +106,11 @@ impl RepoDiff {
         object: &ObjectRef,
         path: &FieldPath,
     ) -> Option<(String, usize)> {
-        let (tree, build) = (&self.trees[side], app.builds.as_ref()?[side].as_ref().ok()?);
+        let tree = match &app.earlier {
+            Some(earlier) if side == 0 => earlier,
+            _ => &self.trees[side],
+        };
+        let build = app.builds.as_ref()?[side].as_ref().ok()?;
         let wanted = &object.key;
         let is_it = |kind: &str, name: &str| {
             object.kind.split('.').next() == Some(kind)
@@ -194,14 +206,26 @@ impl RepoDiff {
     /// Whether a kustomization needed a build option before the change.
     pub(crate) fn used_option(&self, option: BuildOption) -> bool {
         let draft = self.trees[0].draft();
-        declared::kustomizations(&self.trees[0])
+        let mut files = self.trees[0]
+            .files()
             .iter()
-            .any(|(_, inputs)| {
-                inputs
-                    .needs(&draft)
-                    .iter()
-                    .any(|(needed, _)| *needed == option)
-            })
+            .filter(|file| kustomize::is_file(file));
+        files.any(|file| {
+            let inputs = kustomize::Inputs::of(&draft, parent(file), None).unwrap_or_default();
+            inputs
+                .needs(&draft)
+                .iter()
+                .any(|(needed, _)| *needed == option)
+        })
+    }
+
+    /// Returns a line of a file after the change.
+    pub(crate) fn line_at(&self, (file, line): &(String, usize)) -> String {
+        let text = self.trees[1].read(file);
+        text.lines()
+            .nth(line.saturating_sub(1))
+            .unwrap_or_default()
+            .into()
     }
 
     /// Returns what the Applications that were not rendered deploy, as far as the files tell.
@@ -215,7 +239,7 @@ impl RepoDiff {
         let all = self.trees[1].declared_in(&|file| inputs.contains(file));
         let mut objects = Vec::new();
         for app in others {
-            let dirs = declared::directories(&app.new);
+            let dirs = AppSource::directories(&app.new);
             let own = all
                 .iter()
                 .filter(|object| object.trail.first().is_some_and(|dir| dirs.contains(dir)));

@@ -5,20 +5,27 @@
 
 mod app_diff;
 mod branch;
+mod children;
 mod declared;
+mod destination;
 mod history;
 mod locate;
+mod overrides;
 mod render;
+mod revisions;
+mod running;
 mod scratch;
 mod sets;
 mod tree;
+mod unclaimed;
 mod walk;
 
 pub(crate) use self::{
     app_diff::{AppDiff, BuildError, Built, Presence},
     branch::Branch,
     declared::DeployedPaths,
+    destination::{Destination, IfUnfollowed, Revisions},
     history::{AppHistory, LoggedCommit},
     tree::Version,
-    walk::{AppScope, RepoDiff, Revisions},
+    walk::{AppScope, RepoDiff},
 };

@@ -1,28 +1,29 @@
 //! Renders an Application from one tree, and finds the paths that it reads.
 
-use std::{io, path::Path};
+use std::{collections::BTreeSet, io, path::Path};
 
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::{
     app_diff::{BuildError, Built},
     branch::Branch,
-    sets,
+    overrides, revisions, sets,
     tree::Tree,
 };
 use crate::{
     domain::{
         declared::{
-            manifest::{destination_namespace, is_custom, kind, namespace},
+            manifest::{destination_namespace, is_custom, kind, namespace, object_of},
             repo_path::{is_within, join},
         },
-        fate::is_skipped,
-        json::{items, text},
+        edit::FieldPath,
+        fate::{ObjectOptions, Role},
+        json::{items, name, text},
     },
     gitops::{
         application::AppSource,
         checkouts::Checkouts,
-        defects::{Defect, defect_in},
+        defects::{Defect, defect_in, syntax_error_in},
         draft::file_name,
         error::SourceError,
         kustomize::Inputs,
@@ -40,108 +41,164 @@ pub(super) struct TreeRenderer<'a> {
     pub changed: &'a [String],
 }
 
+/// Whether the file is one of the paths, is below one, or is a link or a submodule that leads to one.
+pub(super) fn is_among(paths: &[String], file: &str) -> bool {
+    paths
+        .iter()
+        .any(|path| is_within(path, file) || is_within(file, path))
+}
+
 impl TreeRenderer<'_> {
-    pub(super) fn open(&self, app: &Value, source: &AppSource) -> Result<Origin, SourceError> {
-        let checkouts = Checkouts {
+    /// Returns checkouts in which the tree stands for every source.
+    fn in_tree(&self) -> Checkouts {
+        Checkouts {
             only: Some(self.tree.checkout.clone()),
             ..self.checkouts.clone()
-        };
-        origin::open(&checkouts, app, source)
+        }
+    }
+
+    pub(super) fn open(&self, app: &Value, source: &AppSource) -> Result<Origin, SourceError> {
+        origin::open(&self.in_tree(), app, source)
     }
 
     /// Returns the files and directories that an Application reads, or would if they existed.
     pub(super) fn inputs(&self, app: &Value) -> Vec<String> {
-        let (sources, mut paths) = (AppSource::all(app), Vec::new());
+        let sources = AppSource::all(app);
         if !sources.iter().any(|source| self.branch.has(source)) {
-            return paths;
+            return Vec::new();
         }
-        for source in sources.iter().filter(|source| !source.is_reference_only()) {
-            let dir = join("", source.path()).filter(|_| self.branch.has(source));
-            paths.extend(values_files(source, dir.as_deref()));
-            let Some(dir) = dir else { continue };
-            let read = self
-                .open(app, source)
-                .ok()
-                .and_then(|Origin { draft, source, .. }| {
-                    Some([source.inputs(&draft)?, draft.links().into_keys().collect()].concat())
-                });
-            paths.extend(read.unwrap_or_else(|| Inputs::paths_so_far(&self.tree.draft(), &dir)));
-            paths.push(dir);
-        }
+        let rendering = sources.iter().filter(|source| !source.is_reference_only());
+        rendering
+            .flat_map(|source| self.source_inputs(app, source))
+            .collect()
+    }
+
+    fn source_inputs(&self, app: &Value, source: &AppSource) -> Vec<String> {
+        let has_path = !source.spec.get("path").is_some_and(Value::is_null);
+        let dir = if has_path && self.branch.has(source) {
+            join("", source.path())
+        } else {
+            None
+        };
+        let mut paths = values_files(source, dir.as_deref());
+        let Some(dir) = dir else { return paths };
+        let read = || {
+            let (app, source) = overrides::apply(&self.tree.draft(), app, source).ok()?;
+            let Origin { draft, source, .. } = self.open(&app, &source).ok()?;
+            Some([source.inputs(&draft)?, draft.links().into_keys().collect()].concat())
+        };
+        paths.extend(read().unwrap_or_else(|| Inputs::paths_so_far(&self.tree.draft(), &dir)));
+        paths.extend(overrides::files(app, &dir));
+        paths.push(dir);
         paths
     }
 
+    /// Like [`Self::build_parts`], where a source that cannot be rendered leaves the whole unknown.
     pub(super) fn build(&self, app: &Value) -> Built {
+        let build = self.build_parts(app)?;
+        let sources = AppSource::all(app);
+        let wanted = sources
+            .iter()
+            .filter(|source| !source.is_reference_only())
+            .count();
+        match &build.approximation {
+            Some(reason) if build.sources.len() < wanted => {
+                Err(BuildError::Unknown(reason.clone()))
+            }
+            _ => Ok(build),
+        }
+    }
+
+    /// Renders each source by itself.
+    pub(super) fn build_parts(&self, app: &Value) -> Built {
         if kind(app) == "ApplicationSet" {
-            return sets::build(app, self.tree, self.branch, self.changed);
+            return sets::build(app, self.tree, self.branch);
         }
         let sources = AppSource::all(app);
-        if let Some(other) = sources
+        let mut checkouts = self.in_tree();
+        for source in sources
             .iter()
-            .find(|source| source.chart().is_none() && !self.branch.has(source))
+            .filter(|source| source.chart().is_none() && !self.branch.has(source))
         {
-            return Err(BuildError::Unknown(format!(
-                "{} at {} is not on this branch",
-                other.describe(),
-                other.revision()
-            )));
+            let files = revisions::files_of(
+                source,
+                self.tree.checkout.root(),
+                self.branch,
+                self.checkouts,
+            );
+            checkouts.other_sources.push((source.field.clone(), files));
         }
         let mut all = Build::default();
         for source in sources.iter().filter(|source| !source.is_reference_only()) {
-            let build = self
-                .build_source(app, source)
-                .map_err(|err| self.explain(app, err))?;
-            all.objects.extend(
-                build
-                    .objects
-                    .into_iter()
-                    .flat_map(unlisted)
-                    .filter(|object| object["metadata"].is_object() && !is_skipped(object)),
-            );
-            all.templates.extend(build.templates);
-            all.needs.extend(build.needs);
-            all.ignored.extend(build.ignored);
-            all.approximation = all.approximation.or(build.approximation);
-        }
-        for object in &mut all.objects {
-            if namespace(object).is_empty() {
-                object["metadata"]["namespace"] = destination_namespace(app).into();
-            }
-            if !is_custom(object)
-                && let Some(spec) = object.get_mut("spec")
+            let place = || json!([name(app), app["spec"]["destination"], source.spec]).to_string();
+            match self
+                .build_source(&checkouts, app, source)
+                .map_err(|err| self.explain(app, source, err))
             {
-                parse_modes(spec);
+                Ok(mut build) => {
+                    if let Some(reason) = build.approximation.take() {
+                        all.add_unrendered(reason, (place(), build.unrendered_inputs));
+                    }
+                    add_source(&mut all, build, app, source);
+                }
+                Err(BuildError::Unknown(reason)) => {
+                    let inputs = self.source_inputs(app, source);
+                    let changed = self
+                        .changed
+                        .iter()
+                        .filter(|file| is_among(&inputs, file) && !file.ends_with(".md"));
+                    let texts: Vec<_> =
+                        changed.map(|file| self.tree.contents_or_id(file)).collect();
+                    all.add_unrendered(reason, (place(), texts));
+                }
+                Err(failure) => return Err(failure),
             }
         }
         Ok(all)
     }
 
-    fn build_source(&self, app: &Value, source: &AppSource) -> Result<Build, SourceError> {
-        let path = source.path();
-        if source.chart().is_none() && !self.tree.has_directory(path) {
-            let message = format!("its path {path} does not exist");
+    fn build_source(
+        &self,
+        checkouts: &Checkouts,
+        app: &Value,
+        source: &AppSource,
+    ) -> Result<Build, SourceError> {
+        let untraceable = |reason| SourceError::Untraceable {
+            what: source.describe(),
+            reason,
+        };
+        if let Some(reason) = sets::doubt(app)
+            && FieldPath::leaves(&source.spec)
+                .iter()
+                .any(|(_, value)| value.is_null())
+        {
+            return Err(untraceable(format!("its source depends on {reason}")));
+        }
+        if source.chart().is_some() {
+            let origin = origin::open(checkouts, app, source)?;
+            return origin.source.build(&origin.draft);
+        }
+        let draft = checkouts.draft(checkouts.choose(source, &[])?.0, app);
+        if !draft.is_dir(&draft.resolve("", source.path())?) {
+            let message = format!("its path {} does not exist", source.path());
             return Err(SourceError::Defect(Defect {
                 message,
                 ..Defect::default()
             }));
         }
-        let origin = self.open(app, source)?;
+        let (app, source) = overrides::apply(&draft, app, source)?;
+        let origin = origin::open(checkouts, &app, &source)?;
         let mut build = origin.source.build(&origin.draft)?;
         if source.spec["plugin"].is_object() {
             build.needs.clear();
-            build.approximation = Some("its plugin was not run".into());
-        } else if build.templates.is_empty() {
-            // Only charts are rendered with that file.
-            build.approximation = build
-                .approximation
-                .or_else(|| origin::parameter_file(&origin.draft, source));
+            build.add_unrendered("its plugin was not run".into(), ());
         }
         Ok(build)
     }
 
     /// Tells an error of the files from one of this machine, and finds its place.
-    fn explain(&self, app: &Value, err: SourceError) -> BuildError {
-        let inputs = self.inputs(app);
+    fn explain(&self, app: &Value, source: &AppSource, err: SourceError) -> BuildError {
+        let inputs = self.source_inputs(app, source);
         let modules = self.tree.read(".gitmodules");
         let mut modules = modules
             .lines()
@@ -153,6 +210,15 @@ impl TreeRenderer<'_> {
         }
         let message = match err {
             SourceError::Defect(defect) => return BuildError::Fails(defect),
+            // Without a cluster, Helm compares with a version of its own.
+            SourceError::ToolFailed { message, .. }
+                if self.checkouts.kube_version.is_empty()
+                    && message.contains("requires kubeVersion") =>
+            {
+                return BuildError::Unknown(
+                    "its chart needs the cluster's version of Kubernetes".into(),
+                );
+            }
             SourceError::ToolFailed { message, .. } => message,
             SourceError::Read { file, source }
                 if source.kind() == io::ErrorKind::NotFound && !Path::new(&file).is_absolute() =>
@@ -161,14 +227,19 @@ impl TreeRenderer<'_> {
             }
             SourceError::Yaml { .. }
             | SourceError::Invalid { .. }
-            | SourceError::Outside { .. } => err.to_string(),
-            SourceError::Untraceable { reason, .. } => return BuildError::Unknown(reason),
-            other => return BuildError::Unknown(other.to_string()),
+            | SourceError::Outside { .. }
+            | SourceError::ChartNotPulled {
+                is_absent: true, ..
+            } => err.to_string(),
+            SourceError::Untraceable { reason, .. } => {
+                return self.unless_values_fail(app, source, reason);
+            }
+            other => return self.unless_values_fail(app, source, other.to_string()),
         };
         let suspects = self
             .changed
             .iter()
-            .filter(|file| inputs.iter().any(|path| is_within(path, file)) && self.tree.has(file));
+            .filter(|file| is_among(&inputs, file) && self.tree.has(file));
         let Some(file) = suspects.max_by_key(|file| {
             (
                 message.contains(*file),
@@ -181,9 +252,13 @@ impl TreeRenderer<'_> {
                 ..Defect::default()
             });
         };
-        let (contents, mention) = (self.tree.read(file), message.split_once(file_name(file)));
-        let own =
-            defect_in(file, &contents).filter(|_| mention.is_some() && !contents.contains("{{"));
+        let contents = self.tree.read(file);
+        let is_named = message.contains(file_name(file)) && !contents.contains("{{");
+        let own = if is_named {
+            defect_in(file, &contents)
+        } else {
+            None
+        };
         let line = message
             .split(file_name(file))
             .skip(1)
@@ -195,6 +270,52 @@ impl TreeRenderer<'_> {
             message,
         }))
     }
+
+    /// Values that are no YAML fail every chart, so that needs no rendering.
+    fn unless_values_fail(&self, app: &Value, source: &AppSource, reason: String) -> BuildError {
+        let is_values = |file: &&String| {
+            source.spec["plugin"].is_null()
+                && (values_files(source, Some(source.path())).contains(file)
+                    || ["values.yaml", "Chart.yaml"].contains(&file_name(file)))
+        };
+        let inputs = self.source_inputs(app, source);
+        let mut changed = self
+            .changed
+            .iter()
+            .filter(|file| inputs.contains(file))
+            .filter(is_values);
+        let defect = changed.find_map(|file| syntax_error_in(&self.tree.draft(), file));
+        defect.map_or(BuildError::Unknown(reason), BuildError::Fails)
+    }
+}
+
+/// Adds the objects of one source as Argo CD applies them.
+fn add_source(all: &mut Build, build: Build, app: &Value, source: &AppSource) {
+    let mut own = BTreeSet::new();
+    let objects = build.objects.into_iter().flat_map(unlisted);
+    for mut object in objects.filter(|object| object["metadata"].is_object()) {
+        if namespace(&object).is_empty() {
+            object["metadata"]["namespace"] = destination_namespace(app).into();
+        }
+        if !is_custom(&object)
+            && let Some(spec) = object.get_mut("spec")
+        {
+            parse_modes(spec);
+        }
+        let id = (kind(&object).into(), name(&object).into());
+        if build.own.as_ref().is_none_or(|own| own.contains(&id)) {
+            own.insert(object_of(&object));
+        }
+        match ObjectOptions::from_manifest(&object).role {
+            Role::Resource | Role::Hook { .. } => all.objects.push(object),
+            Role::Skipped => all.skipped.push(object),
+            Role::Unused => {}
+        }
+    }
+    all.sources.push((source.describe(), own));
+    all.templates.extend(build.templates);
+    all.needs.extend(build.needs);
+    all.ignored.extend(build.ignored);
 }
 
 /// Reads `:12` or `… line 12` from what follows the name of a file.

@@ -13,50 +13,83 @@ use crate::{
             manifest::namespace,
         },
         edit::FieldPath,
+        fate::APP_FINALIZER,
         json::{name, text},
     },
-    gitops::rendering::Build,
+    gitops::{application::AppSource, rendering::Build},
     yaml,
 };
 use serde_json::{Value, json};
 
-/// The finalizer with which an Application takes its objects with it.
-pub(super) const FINALIZER: &str = "resources-finalizer.argocd.argoproj.io";
+/// The field of a generated manifest that says what was not expanded. No server is given such a manifest.
+pub(super) const UNEXPANDED: &str = "unexpanded";
 
-pub(super) fn generated(set: &Value, tree: &Tree) -> Vec<Generated> {
-    let mut files: Documents = tree
-        .files()
-        .iter()
-        .map(|file| (file.clone(), Vec::new()))
-        .collect();
+/// Returns why a generated Application is not known in full.
+pub(super) fn doubt(app: &Value) -> Option<&str> {
+    app[UNEXPANDED]["reason"].as_str()
+}
+
+/// Whether a generated Application has the paths of its sources in place of its name.
+pub(super) fn is_named_by_path(app: &Value) -> bool {
+    app[UNEXPANDED]["name"] == true
+}
+
+/// Returns the Applications of a set. One that has neither a known name nor a known path has no name.
+pub(super) fn generated(set: &Value, tree: &Tree) -> Vec<Value> {
+    let mut files = listed_files(tree);
     let parsed: Vec<_> = parameter_files(set, &files)
         .into_iter()
         .map(|file| (file.to_owned(), yaml::documents(&tree.read(file)).0))
         .collect();
     files.extend(parsed);
-    let mut all = generate(set, &[&files]);
-    for Generated { manifest, .. } in all
-        .iter_mut()
-        .filter(|app| app.manifest["metadata"].is_object())
+    let mut all: Vec<Value> = Vec::new();
+    for Generated {
+        mut manifest,
+        unknown,
+        inputs,
+        ..
+    } in generate(set, &[&files])
     {
+        if !manifest["metadata"].is_object() {
+            continue;
+        }
         manifest["apiVersion"] = "argoproj.io/v1alpha1".into();
         manifest["kind"] = "Application".into();
         manifest["metadata"]["namespace"] = namespace(set).into();
         if set["spec"]["syncPolicy"]["preserveResourcesOnDeletion"] != true {
-            manifest["metadata"]["finalizers"] = json!([FINALIZER]);
+            manifest["metadata"]["finalizers"] = json!([APP_FINALIZER]);
         }
+        let open = FieldPath::leaves(&manifest["spec"])
+            .into_iter()
+            .find(|(_, value)| value.is_null());
+        let open = open.map(|(path, _)| format!("the value of spec.{path}"));
+        if let Some(reason) = unknown.or(open) {
+            let lacks_name = name(&manifest).is_empty();
+            manifest[UNEXPANDED] = json!({"reason": reason, "inputs": inputs, "name": lacks_name});
+            if lacks_name {
+                let paths = AppSource::directories(&manifest).join("+");
+                let is_taken = all.iter().any(|other| name(other) == paths);
+                manifest["metadata"]["name"] = if is_taken { "" } else { &paths }.into();
+            }
+        }
+        all.push(manifest);
     }
     all
 }
 
-/// Returns why a generated Application is not known in full.
-pub(super) fn doubt(app: &Generated) -> Option<String> {
-    let open = FieldPath::leaves(&app.manifest["spec"])
+/// Returns the files from which a set takes parameters.
+pub(super) fn inputs(set: &Value, tree: &Tree) -> Vec<String> {
+    parameter_files(set, &listed_files(tree))
         .into_iter()
-        .find(|(_, value)| value.is_null());
-    app.unknown
-        .clone()
-        .or_else(|| open.map(|(path, _)| format!("the value of spec.{path}")))
+        .map(String::from)
+        .collect()
+}
+
+fn listed_files(tree: &Tree) -> Documents {
+    tree.files()
+        .iter()
+        .map(|file| (file.clone(), Vec::new()))
+        .collect()
 }
 
 /// Whether it has a generator that may read the branch.
@@ -78,7 +111,7 @@ pub(super) fn is_opaque(set: &Value) -> bool {
         })
 }
 
-pub(super) fn build(set: &Value, tree: &Tree, branch: &Branch, changed: &[String]) -> Built {
+pub(super) fn build(set: &Value, tree: &Tree, branch: &Branch) -> Built {
     if !git_generators(&set["spec"])
         .iter()
         .all(|git| branch.is_followed_by(text(&git["repoURL"]), text(&git["revision"])))
@@ -89,21 +122,15 @@ pub(super) fn build(set: &Value, tree: &Tree, branch: &Branch, changed: &[String
     }
     let mut build = Build::default();
     for app in generated(set, tree) {
-        if let Some(doubt) = doubt(&app).or_else(|| {
-            name(&app.manifest)
-                .is_empty()
-                .then(|| "its template".into())
-        }) {
-            let reason = format!("its Applications depend on {doubt}");
-            if app
-                .parameter_file
-                .is_some_and(|file| changed.contains(&file))
-            {
-                return Err(BuildError::Unknown(reason));
-            }
-            build.approximation = Some(reason);
+        if name(&app).is_empty() {
+            let reason = doubt(&app).unwrap_or("its template");
+            build.add_unrendered(
+                format!("its Applications depend on {reason}"),
+                app.to_string(),
+            );
+        } else {
+            build.objects.push(app);
         }
-        build.objects.push(app.manifest);
     }
     Ok(build)
 }

@@ -70,6 +70,7 @@ impl Version {
     }
 }
 
+#[derive(Debug)]
 pub(super) struct Tree {
     pub checkout: Checkout,
     /// Its commit, in which Git can search.
@@ -139,6 +140,16 @@ impl Tree {
         draft
             .resolve("", file)
             .and_then(|file| draft.read(&file))
+            .unwrap_or_default()
+    }
+
+    /// Returns what tells two versions of a file or of a submodule apart.
+    pub(super) fn contents_or_id(&self, file: &str) -> Vec<u8> {
+        let id = || self.checkout.version()?.id(file).map(Vec::from);
+        self.checkout
+            .contents(file)
+            .ok()
+            .or_else(id)
             .unwrap_or_default()
     }
 

@@ -250,30 +250,7 @@ impl Chart {
         let ReleaseDeclaration::Source(source, _) = &self.release else {
             return input.into();
         };
-        let application = &draft.application;
-        let short = |length| source.synced.get(..length).unwrap_or_default();
-        let repository = source.repository();
-        // A name comes before the names that it starts with.
-        let variables = [
-            (
-                "NAMESPACE",
-                text(&application["spec"]["destination"]["namespace"]),
-            ),
-            ("NAME", name(application)),
-            ("PROJECT_NAME", text(&application["spec"]["project"])),
-            ("REVISION_SHORT_8", short(8)),
-            ("REVISION_SHORT", short(7)),
-            ("REVISION", source.synced.as_str()),
-            ("SOURCE_PATH", source.path()),
-            ("SOURCE_REPO_URL", repository.as_str()),
-            ("SOURCE_TARGET_REVISION", source.revision()),
-        ];
-        variables
-            .iter()
-            .fold(input.to_owned(), |output, (name, value)| {
-                let output = output.replace(&format!("${{ARGOCD_APP_{name}}}"), value);
-                output.replace(&format!("$ARGOCD_APP_{name}"), value)
-            })
+        substitute_variables(&draft.application, source, input)
     }
 
     /// Returns the place that declares the release.
@@ -330,6 +307,37 @@ impl Chart {
             reason: reason.as_ref().into(),
         }
     }
+}
+
+/// Replaces the variables of the build environment of a source.
+pub(in crate::gitops) fn substitute_variables(
+    application: &Value,
+    source: &AppSource,
+    input: &str,
+) -> String {
+    let short = |length| source.synced.get(..length).unwrap_or_default();
+    let repository = source.repository();
+    // A name comes before the names that it starts with.
+    let variables = [
+        (
+            "NAMESPACE",
+            text(&application["spec"]["destination"]["namespace"]),
+        ),
+        ("NAME", name(application)),
+        ("PROJECT_NAME", text(&application["spec"]["project"])),
+        ("REVISION_SHORT_8", short(8)),
+        ("REVISION_SHORT", short(7)),
+        ("REVISION", source.synced.as_str()),
+        ("SOURCE_PATH", source.path()),
+        ("SOURCE_REPO_URL", repository.as_str()),
+        ("SOURCE_TARGET_REVISION", source.revision()),
+    ];
+    variables
+        .iter()
+        .fold(input.to_owned(), |output, (name, value)| {
+            let output = output.replace(&format!("${{ARGOCD_APP_{name}}}"), value);
+            output.replace(&format!("$ARGOCD_APP_{name}"), value)
+        })
 }
 
 /// Returns what the configuration says that a plugin passes to Helm.

@@ -33,7 +33,7 @@ use super::{
 use crate::domain::edit::{EditOp, FieldEdit, FieldPath};
 
 pub(super) use self::{
-    chart::{Chart, Opened},
+    chart::{Chart, Opened, substitute_variables},
     contents::local_dependencies,
 };
 

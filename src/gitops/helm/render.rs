@@ -105,7 +105,7 @@ impl Chart {
     }
 
     fn run(&self, draft: &Draft) -> Result<Output, SourceError> {
-        let copy = tool::private_dir()?;
+        let copy = tool::private_dir(draft.helm.cache.run.as_ref())?;
         let root = copy.path();
         let home = self.checkout.as_ref().unwrap_or(draft);
         let contents = self.contents(draft)?.files;
@@ -174,7 +174,7 @@ impl Chart {
                 "namespace",
                 text(&application["spec"]["destination"]["namespace"]),
             ),
-            ("kube-version", "kubeVersion", ""),
+            ("kube-version", "kubeVersion", &draft.helm.kube_version),
         ] {
             let (_, option) = self.option(draft, key)?;
             let value = [text(&option), default]

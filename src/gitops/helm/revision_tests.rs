@@ -8,7 +8,7 @@ use tempfile::TempDir;
 use crate::gitops::{
     Build, CacheMode, Checkouts,
     charts::{ChartCache, Remote},
-    comparison::{AppScope, Branch, BuildError, Built, RepoDiff, Revisions, Version},
+    comparison::{AppScope, Branch, BuildError, Built, IfUnfollowed, RepoDiff, Revisions, Version},
     tests::repo::{Repo, URL, is_installed},
 };
 
@@ -102,13 +102,14 @@ impl Layout {
         let charts = ChartCache {
             dir: cache.map(|dir| dir.path().into()),
             mode: CacheMode::Pinned,
+            run: None,
         };
         let revisions = Revisions {
             root: self.repo.root().into(),
             base: Version::Commit(synced),
             head: Version::Commit(head),
             branch,
-            may_be_merged: false,
+            if_unfollowed: IfUnfollowed::Unchanged,
         };
         RepoDiff::new(
             revisions,

@@ -24,6 +24,13 @@ use crate::{
 
 /// Fields whose entries are plugin configurations, inline or in files.
 const PLUGINS: [&str; 3] = ["generators", "transformers", "validators"];
+/// Fields whose files change no other object.
+const PLAIN: [&str; 4] = [
+    "resources",
+    "bases",
+    "configMapGenerator",
+    "secretGenerator",
+];
 /// Other fields whose entries name files or directories.
 const REFERRING: [&str; 12] = [
     "resources",
@@ -49,6 +56,12 @@ pub(in crate::gitops) struct Inputs {
     pub charts: Vec<Place>,
     /// What only the network could provide, as clauses.
     pub unread: Vec<String>,
+    /// The number of `unread` that kustomize itself can fetch.
+    pub remotes: usize,
+    /// The files that only add objects of their own: resources, and the data of generators.
+    pub plain: BTreeSet<String>,
+    /// Whether included kustomizations are only listed in `files`.
+    is_shallow: bool,
     /// The entries that name nothing.
     pub missing: Vec<(Place, String)>,
     /// The entries that name a file outside their kustomization's directory, which kustomize refuses by default.
@@ -71,6 +84,21 @@ impl Inputs {
         let mut inputs = Self::default();
         inputs.add(draft, dir, None).ok();
         inputs.files.into_iter().chain(inputs.dirs).collect()
+    }
+
+    /// Returns the paths that a kustomization itself names, up to its first error.
+    pub(in crate::gitops) fn direct(draft: &Draft, dir: &str) -> BTreeSet<String> {
+        let mut inputs = Self {
+            is_shallow: true,
+            ..Self::default()
+        };
+        inputs.add(draft, dir, None).ok();
+        for entry in &inputs.charts {
+            inputs
+                .files
+                .extend(Chart::of_entry(draft, entry).ok().and_then(Chart::own_dir));
+        }
+        inputs.files
     }
 
     /// Returns the entries that need an option of kustomize.
@@ -143,13 +171,21 @@ impl Inputs {
                     // It is inline.
                 } else if is_remote(entry) && !draft.has(dir, entry) {
                     self.unread
-                        .push(format!("the remote {} is never fetched", redacted(entry)));
+                        .push(format!("the remote {} was not fetched", redacted(entry)));
+                    self.remotes += 1;
                     continue;
                 } else {
                     let path = draft.resolve(dir, entry)?;
                     if draft.is_dir(&path) {
-                        self.add(draft, &path, None)?;
+                        if self.is_shallow {
+                            self.files.insert(path);
+                        } else {
+                            self.add(draft, &path, None)?;
+                        }
                         continue;
+                    }
+                    if PLAIN.contains(&key) {
+                        self.plain.insert(path.clone());
                     }
                     if !dir.is_empty() && !path.starts_with(&format!("{dir}/")) {
                         self.outside.push((place.clone(), entry.into()));

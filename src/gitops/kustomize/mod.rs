@@ -1,6 +1,7 @@
 //! Kustomizations. `kustomize build` does not say which file decides a field, so `evaluate` follows
 //! the same steps and records each. The real program checks the result.
 
+mod build;
 mod charts;
 mod evaluate;
 mod fields;
@@ -16,6 +17,7 @@ mod render;
 mod select;
 mod transformers;
 
+pub(super) use build::build;
 pub(super) use charts::inflate;
 pub(super) use evaluate::trace;
 pub(super) use file::{file_in, is_component, is_file};
@@ -25,4 +27,4 @@ pub(super) use inputs::{Inputs, notes};
 pub(super) use json_patch::apply as apply_operation;
 pub(super) use merge::merge;
 pub(super) use references::{context, rename_references};
-pub(super) use render::{RENDERERS, build, render};
+pub(super) use render::{RENDERERS, render};

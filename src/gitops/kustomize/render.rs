@@ -4,13 +4,17 @@ use std::{fs, io, os::unix::fs::symlink, path::Path, process::Command};
 
 use serde_json::{Value, json};
 
-use super::{charts::inflate, file::Kustomization, inputs::Inputs};
+use super::{
+    charts::inflate,
+    file::{Kustomization, is_remote},
+    inputs::Inputs,
+};
 use crate::{
-    domain::edit::FieldPath,
+    domain::{edit::FieldPath, json::text},
     gitops::{
         draft::{Draft, child, parent},
         error::SourceError,
-        rendering::{Build, Renderer, Rendering},
+        rendering::{Renderer, Rendering},
         tool,
         version::FileKind,
     },
@@ -40,6 +44,7 @@ pub(in crate::gitops) fn render(
         &Kustomization::load(draft, dir, overrides)?,
         &inputs,
         renderers,
+        Parts::Local,
     )?;
     let (objects, skipped) = match result {
         Ok(objects) => (objects, None),
@@ -52,61 +57,8 @@ pub(in crate::gitops) fn render(
     })
 }
 
-/// Builds a kustomization. If kustomize cannot be run, the objects come from reading the files.
-pub(in crate::gitops) fn build(
-    draft: &Draft,
-    dir: &str,
-    overrides: Option<&FieldPath>,
-) -> Result<Build, SourceError> {
-    let inputs = Inputs::of(draft, dir, overrides)?;
-    if let Some((place, entry)) = inputs.missing.first() {
-        return Err(SourceError::Defect(
-            draft.defect(place, format!("{entry} does not exist")),
-        ));
-    }
-    let (tool, result) = attempt(
-        draft,
-        &Kustomization::load(draft, dir, overrides)?,
-        &inputs,
-        &RENDERERS,
-    )?;
-    let (objects, approximation) = match result {
-        Ok(objects) => (objects, None),
-        Err(NotBuilt::Chart(err @ SourceError::ToolFailed { .. })) => return Err(err),
-        Err(NotBuilt::Failed(message)) if !message.contains(NEEDS_PLUGIN) => {
-            return Err(SourceError::ToolFailed {
-                what: dir.into(),
-                tool,
-                message,
-            });
-        }
-        Err(reason) => match super::evaluate::trace(draft, dir, overrides) {
-            Ok(traced) => (
-                traced.into_iter().map(|object| object.value).collect(),
-                Some(reason.to_string()),
-            ),
-            Err(err @ SourceError::Yaml { .. }) => return Err(err),
-            Err(_) => {
-                return Err(SourceError::Untraceable {
-                    what: dir.into(),
-                    reason: reason.to_string(),
-                });
-            }
-        },
-    };
-    Ok(Build {
-        objects,
-        approximation,
-        needs: inputs.needs(draft),
-        ..Build::default()
-    })
-}
-
-/// A part of the errors with which kustomize refuses to run a plugin, which Argo CD may have.
-const NEEDS_PLUGIN: &str = "external plugin";
-
 #[derive(Debug, thiserror::Error)]
-enum NotBuilt {
+pub(super) enum NotBuilt {
     #[error("none of kustomize, oc and kubectl is installed")]
     NoTool,
     #[error("{0}")]
@@ -117,53 +69,104 @@ enum NotBuilt {
     Failed(String),
 }
 
+/// The parts of a kustomization that kustomize is given.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Parts {
+    /// All, if none is remote.
+    Local,
+    /// All, and it fetches the remote ones.
+    Fetched,
+    /// Only its own resources, without charts, remote parts and whatever may need those.
+    Own,
+}
+
 /// Runs the first renderer that is installed, and returns its name with the result.
-fn attempt(
+pub(super) fn attempt(
     draft: &Draft,
     top: &Kustomization,
     inputs: &Inputs,
     renderers: &[Renderer],
+    parts: Parts,
 ) -> Result<(String, Result<Vec<Value>, NotBuilt>), SourceError> {
     let skip = |reason| Ok(("kustomize build".into(), Err(reason)));
-    if let Some(reason) = inputs.unread.first() {
+    if parts == Parts::Local
+        && let Some(reason) = inputs.unread.first()
+    {
         return skip(NotBuilt::Unread(reason.clone()));
     }
-    if let Some(err) = inputs
-        .charts
-        .iter()
-        .find_map(|entry| inflate(draft, entry).err())
+    if parts != Parts::Own
+        && let Some(err) = inputs
+            .charts
+            .iter()
+            .find_map(|entry| inflate(draft, entry).err())
     {
         return skip(NotBuilt::Chart(err));
     }
-    let copy = tool::private_dir()?;
-    fill(copy.path(), draft, inputs, top)?;
-    for renderer in renderers {
-        if let Some(result) = run(*renderer, copy.path(), &top.dir, !inputs.outside.is_empty()) {
+    let check = draft.helm.cache.run.as_ref();
+    let copy = tool::private_dir(check)?;
+    fill(copy.path(), draft, inputs, top, parts)?;
+    for (program, verb) in renderers {
+        let mut command = Command::new(program);
+        command
+            .args([verb, "."])
+            .current_dir(copy.path().join(&top.dir));
+        if !inputs.outside.is_empty() {
+            command.arg("--load-restrictor=LoadRestrictionsNone");
+        }
+        let output = if parts == Parts::Fetched {
+            tool::download(&mut command, copy.path(), &top.dir, check)
+        } else {
+            // kustomize clones remote bases with git, which this forbids.
+            tool::run(
+                command.env("GIT_ALLOW_PROTOCOL", "none"),
+                copy.path(),
+                &top.dir,
+            )
+        };
+        if let Some(output) = output {
+            let objects = output.and_then(|output| tool::objects(&output));
             return Ok((
-                format!("{} {}", renderer.0, renderer.1),
-                result.map_err(NotBuilt::Failed),
+                format!("{program} {verb}"),
+                objects.map_err(NotBuilt::Failed),
             ));
         }
     }
     skip(NotBuilt::NoTool)
 }
 
-/// Returns the objects or the error message, or `None` if the program is not installed.
-fn run(
-    (program, verb): Renderer,
-    root: &Path,
-    dir: &str,
-    reaches_out: bool,
-) -> Option<Result<Vec<Value>, String>> {
-    let mut command = Command::new(program);
-    command.args([verb, "."]).current_dir(root.join(dir));
-    if reaches_out {
-        command.arg("--load-restrictor=LoadRestrictionsNone");
+/// Fields of a kustomization that fetch objects, or fail if an object is missing.
+const DEPENDENT: [&str; 15] = [
+    "helmCharts",
+    "helmChartInflationGenerator",
+    "generators",
+    "transformers",
+    "validators",
+    "patches",
+    "patchesStrategicMerge",
+    "patchesJson6902",
+    "replacements",
+    "replicas",
+    "vars",
+    "configMapGenerator",
+    "secretGenerator",
+    "configurations",
+    "openapi",
+];
+
+fn keep_own_parts(draft: &Draft, dir: &str, kustomization: &mut Value) {
+    let Some(fields) = kustomization.as_object_mut() else {
+        return;
+    };
+    fields.retain(|key, _| !DEPENDENT.contains(&&**key));
+    for key in ["resources", "bases", "components", "crds"] {
+        if let Some(Value::Array(entries)) = fields.get_mut(key) {
+            entries.retain(|entry| !is_remote(text(entry)) || draft.has(dir, text(entry)));
+        }
     }
-    // kustomize clones remote bases with git, which this forbids.
-    command.env("GIT_ALLOW_PROTOCOL", "none");
-    let output = tool::run(&mut command, root, dir)?;
-    Some(output.and_then(|output| tool::objects(&output)))
+    // kustomize refuses a kustomization that has nothing left.
+    fields
+        .entry("buildMetadata")
+        .or_insert(json!(["originAnnotations"]));
 }
 
 /// Copies what a kustomization uses, with the draft's changes and the Application's overrides.
@@ -172,6 +175,7 @@ fn fill(
     draft: &Draft,
     inputs: &Inputs,
     top: &Kustomization,
+    parts: Parts,
 ) -> Result<(), SourceError> {
     let mut files = inputs.files.clone();
     // A plugin's configuration can name any file below its kustomization.
@@ -217,7 +221,9 @@ fn fill(
         let kustomization = if *dir == top.dir { top } else { &loaded };
         let mut value = kustomization.to_value();
         let has_charts = kustomization.get("helmCharts").next().is_some();
-        if has_charts {
+        if parts == Parts::Own {
+            keep_own_parts(draft, dir, &mut value);
+        } else if has_charts {
             let mut objects = Vec::new();
             for (_, entry) in kustomization.get("helmCharts") {
                 objects.extend(inflate(draft, entry)?);
@@ -232,7 +238,7 @@ fn fill(
             value["resources"] = resources.chain([Value::from(CHARTS_FILE)]).collect();
             value["helmCharts"] = json!([]);
         }
-        if has_charts || kustomization.is_overridden {
+        if has_charts || kustomization.is_overridden || parts == Parts::Own {
             create(&kustomization.file, &|to| fs::write(to, value.to_string()))?;
         }
     }

@@ -5,16 +5,19 @@ use serde_json::Value;
 use crate::{
     domain::json::text,
     gitops::{
-        defects::{HEADER, defect_in},
+        defects::{Defect, HEADER, defect_in},
         draft::{Draft, child},
         error::SourceError,
         rendering::Build,
+        target::{group, kind},
         traced::{Traced, read_objects},
     },
+    yaml,
 };
 
 /// Argo CD does not read a file that contains this.
 const SKIP_MARKER: &str = "+argocd:skip-file-rendering";
+const KUSTOMIZE_GROUP: &str = "kustomize.config.k8s.io";
 
 pub(in crate::gitops) fn is_manifest_file(file: &str) -> bool {
     [".yaml", ".yml", ".json"]
@@ -60,21 +63,55 @@ pub(super) fn build(draft: &Draft, files: &[String]) -> Result<Build, SourceErro
     let mut build = Build::default();
     for file in files {
         let contents = draft.read(file)?;
+        if !is_manifest_file(file) {
+            build.add_unrendered(
+                format!("{file} is Jsonnet, which is not rendered"),
+                &contents,
+            );
+            continue;
+        }
+        if contents.contains(SKIP_MARKER) {
+            continue;
+        }
+        if let Some(message) = fatal_defect(file, &contents) {
+            return Err(SourceError::Defect(Defect {
+                file: file.clone(),
+                line: 1,
+                message: message.into(),
+            }));
+        }
         match defect_in(file, &contents) {
-            _ if !is_manifest_file(file) => {
-                build.approximation = Some(format!("{file} is Jsonnet, which is not rendered"))
-            }
-            _ if contents.contains(SKIP_MARKER) => {}
             defect if !has_header(&contents) => build.ignored.extend(defect),
             Some(defect) => return Err(SourceError::Defect(defect)),
-            None => build.objects.extend(
-                read_objects(draft, file)?
-                    .into_iter()
-                    .map(|object| object.value),
-            ),
+            None => {
+                // This reports a syntax error.
+                draft.documents(file)?;
+                let documents = yaml::manifests(contents.trim_start_matches('\u{feff}')).0;
+                build.objects.extend(
+                    documents
+                        .into_iter()
+                        .filter(|document| !kind(document).is_empty()),
+                );
+            }
         }
     }
     Ok(build)
+}
+
+/// Finds a file that is no manifest, and that Argo CD does not pass over.
+fn fatal_defect(file: &str, contents: &str) -> Option<&'static str> {
+    if file.ends_with(".json") {
+        let parsed = serde_json::from_str::<Value>(contents.trim_start_matches('\u{feff}'));
+        return (!parsed.is_ok_and(|value| value.is_object())).then_some(
+            "expected one JSON object, as Argo CD reads every .json file in the directory",
+        );
+    }
+    let is_kustomization = contents.contains(KUSTOMIZE_GROUP)
+        && yaml::documents(contents)
+            .0
+            .iter()
+            .any(|document| group(document) == KUSTOMIZE_GROUP);
+    is_kustomization.then_some("Argo CD reads the source as a plain directory, and so applies this kustomization as an object")
 }
 
 /// Lists the files under `relative`, from `root`. Links to directories are not followed.

@@ -3,4 +3,4 @@
 mod find;
 mod open;
 
-pub(super) use open::{Origin, open, open_in, parameter_file};
+pub(super) use open::{Origin, open, open_in};

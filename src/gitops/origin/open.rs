@@ -174,7 +174,7 @@ fn through_plugin(
 }
 
 /// Notes a file with which Argo CD overrides the source's parameters, as its Image Updater writes.
-pub(in crate::gitops) fn parameter_file(draft: &Draft, source: &AppSource) -> Option<String> {
+fn parameter_file(draft: &Draft, source: &AppSource) -> Option<String> {
     let own = format!(".argocd-source-{}.yaml", name(&draft.application));
     let files = [&own, ".argocd-source.yaml"].map(|file| child(source.path(), file));
     let mut files = files.iter().filter_map(|file| draft.resolve("", file).ok());

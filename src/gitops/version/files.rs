@@ -206,6 +206,14 @@ impl VersionFiles {
         }
     }
 
+    /// Returns the ID that Git has for a path.
+    pub(in crate::gitops) fn id(&self, path: &str) -> Option<&str> {
+        match self.entries.get(path)? {
+            Entry::Stored(_, id) => Some(id),
+            Entry::OnDisk | Entry::Changed(_) => None,
+        }
+    }
+
     pub(in crate::gitops) fn names_in(&self, dir: &str) -> Vec<String> {
         let mut names: Vec<&str> = self
             .below(dir)

@@ -180,7 +180,8 @@ fn with_revert(
         let note = match (&path.key_names()[..], old, new) {
             ([], None, Some(added)) => {
                 let is_safe = REMOVABLE.contains(&&*object.kind) && added["metadata"]["finalizers"].is_null();
-                let was_not_created = inventory.api_kind(&object.kind).is_some_and(|kind| kind.namespaced) && inventory.exists(object).is_absent();
+                let was_not_created = inventory.api_kind(&object.kind).is_some_and(|kind| kind.namespaced) && inventory.exists(object).is_absent()
+                    || inventory.lacks_kind(added["kind"].as_str().unwrap_or_default(), crate::domain::declared::manifest::group(added));
                 if !is_safe && !was_not_created { return Err(format!("removing {name} again could delete data or stop a service: correct its manifest")); }
                 format!("{name} is new, so it has no earlier version. To keep it, correct its manifest instead.")
             }

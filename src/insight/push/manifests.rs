@@ -6,7 +6,7 @@ use super::{Changed, CheckKind, ObjectResult, Syncs, label, repair::Repair};
 use crate::{
     domain::{
         Lookup, Meta, ObjectRef, Quantity, counted,
-        declared::manifest::{annotation, hook, is_custom, kind, namespace, object_of},
+        declared::manifest::{hook, is_custom, kind, namespace, object_of},
         edit::{EditOp, FieldEdit, FieldPath, PathStep},
         join_truncated,
         json::{items, name, printed, text},
@@ -14,7 +14,6 @@ use crate::{
     insight::{
         admission::{template::pod_of, validation::new_violation},
         diagnosis::causes,
-        volumes::operators::{Destruction, Storage, Transition, destructions},
     },
     inventory::Inventory,
 };
@@ -55,9 +54,6 @@ const IMMUTABLE: [(&str, &[&str]); 6] = [
         ],
     ),
 ];
-
-/// Kinds whose deletion deletes data.
-const DATA_KINDS: [&str; 3] = ["PersistentVolumeClaim", "DataVolume", "VirtualMachine"];
 
 /// Finds what keeps an object from being applied, where the server's own message would not say where.
 pub(crate) fn malformed(it: Changed<'_>) -> Option<ObjectResult> {
@@ -168,7 +164,10 @@ pub(crate) fn without_server(it: Changed<'_>) -> Option<ObjectResult> {
             "its selector does not match the labels of its template",
         ));
     }
-    let field = changed_immutable(it).filter(|_| !it.is_recreated() && !it.sync.is_live)?;
+    if it.is_recreated() || it.sync.is_live || !hook(it.after).is_empty() {
+        return None;
+    }
+    let field = changed_immutable(it)?;
     // The object may be gone by now, and the commit may follow a change that was made by hand.
     Some(immutable(it, Some(field)).certain_if(
         matches!(kind(it.after), "Job" | "Deployment" | "DaemonSet")
@@ -385,78 +384,42 @@ pub(crate) fn pruned_namespaces(syncs: &Syncs, inventory: &Inventory) -> Vec<Obj
     results.collect()
 }
 
-/// Finds the data that is deleted, where no cluster tells whether it is kept or has a backup.
-pub(crate) fn removed_data(syncs: &Syncs) -> Vec<ObjectResult> {
-    let has_data = |manifest: &Value| {
-        DATA_KINDS.contains(&kind(manifest))
-            && (kind(manifest) != "VirtualMachine"
-                || manifest["spec"]["dataVolumeTemplates"].is_array())
-    };
-    let results = syncs.removed().filter_map(|it| {
-        let of_sets = |set: &Value| {
-            set["spec"]["volumeClaimTemplates"].is_array()
-                && match kind(it.before) {
-                    "Namespace" => namespace(set) == name(it.before),
-                    _ => {
-                        set == it.before
-                            && set["spec"]["persistentVolumeClaimRetentionPolicy"]["whenDeleted"]
-                                == "Delete"
-                    }
-                }
-        };
-        if !has_data(it.before) && !it.sync.before.values().any(of_sets)
-            || annotation(it.before, "argocd.argoproj.io/sync-options").contains("Prune=confirm")
-        {
-            return None;
-        }
-        let when = if it.sync.prunes {
-            "Argo CD deletes it"
-        } else {
-            "a sync with pruning deletes it"
-        };
-        let result = it.refused(
-            CheckKind::Data,
-            format!("{when}, and perhaps its data. The volumes and their backups were not checked"),
+/// Finds a manifest that overwrites an object which no Application has deployed.
+pub(crate) fn adoption(change: Changed<'_>) -> Option<ObjectResult> {
+    let live = change.sync.adopted.get(&change.object())?;
+    if kind(live) == "Secret" {
+        let reason = "it exists already, and the sync overwrites its values";
+        return Some(
+            change
+                .refused(CheckKind::Validation, reason)
+                .warning()
+                .at(FieldPath::default()),
         );
-        Some(ObjectResult {
-            severity: super::Severity::critical_if(it.sync.prunes),
-            ..result
-        })
-    });
-    results.collect()
-}
-
-/// Finds what storage operators destroy, where no cluster tells which volumes they have.
-pub(crate) fn destroyed_storage(syncs: &Syncs) -> Vec<ObjectResult> {
-    let mut results = Vec::new();
-    for change in syncs.changed().chain(syncs.removed()) {
-        let is_applied = !change.after.is_null();
-        let automated = &change.sync.app["spec"]["syncPolicy"]["automated"];
-        let is_automatic = if is_applied {
-            automated.is_object() && automated["enabled"] != false
-        } else {
-            change.sync.prunes
-                && !annotation(change.before, "argocd.argoproj.io/sync-options")
-                    .contains("Prune=confirm")
-        };
-        let destroyed = destructions(Transition {
-            object: &change.object(),
-            before: change.before,
-            after: change.after,
-        });
-        // only a PV of that name says that such an object holds data
-        for Destruction { effect, .. } in destroyed
-            .iter()
-            .filter(|found| found.storage != Storage::Volume)
-        {
-            let reason = format!(
-                "after the sync, {effect}. Keeping does not protect against that, and no backup was checked"
-            );
-            results.push(ObjectResult {
-                severity: super::Severity::critical_if(is_automatic),
-                ..change.refused(CheckKind::Data, reason)
-            });
-        }
     }
-    results
+    let differs = |(path, new): &(FieldPath, &Value)| {
+        let size = |value: &Value| printed(value).parse::<Quantity>().ok();
+        let is_content =
+            !matches!(path.key_names()[..], ["apiVersion"] | ["status", ..]) && !new.is_null();
+        is_content
+            && path
+                .get(live)
+                .is_some_and(|old| old != *new && (size(old).is_none() || size(old) != size(new)))
+    };
+    let fields: Vec<FieldPath> = FieldPath::leaves(change.after)
+        .into_iter()
+        .filter(differs)
+        .map(|(path, _)| path)
+        .collect();
+    let first = fields.first()?.clone();
+    let names: Vec<String> = fields.iter().map(ToString::to_string).collect();
+    let reason = format!(
+        "it exists already, and the sync overwrites {}",
+        join_truncated(&names, 4)
+    );
+    Some(
+        change
+            .refused(CheckKind::Validation, reason)
+            .warning()
+            .at(first),
+    )
 }

@@ -5,6 +5,7 @@ mod argocd_version;
 pub(crate) mod capacity;
 pub(crate) mod defaults;
 pub(crate) mod future;
+pub(crate) mod losses;
 pub(crate) mod manifests;
 pub(crate) mod references;
 mod repair;

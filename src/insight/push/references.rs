@@ -20,7 +20,7 @@ use crate::{
 };
 
 /// Custom resources of which it is known what they generate.
-const KNOWN_KINDS: [&str; 12] = [
+pub(super) const KNOWN_KINDS: [&str; 12] = [
     "Application",
     "Certificate",
     "ExternalSecret",

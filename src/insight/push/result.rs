@@ -41,6 +41,7 @@ pub(crate) enum CheckKind {
     Capacity,
     Diagnosis,
     Image,
+    Pruning,
     Data,
 }
 
@@ -58,6 +59,7 @@ impl CheckKind {
             Self::Capacity => "capacity",
             Self::Diagnosis => "diagnosis",
             Self::Image => "image",
+            Self::Pruning => "pruning",
             Self::Data => "data",
         }
     }
@@ -86,6 +88,8 @@ pub(crate) struct ObjectResult {
     /// The cause of the sync that it makes fail or never end, if that has an ID of its own.
     pub cause: Option<&'static str>,
     pub repair: Option<Repair>,
+    /// Whether the fault was there before the change.
+    pub remains: bool,
 }
 
 impl ObjectResult {
@@ -110,6 +114,22 @@ impl ObjectResult {
 
     pub(crate) fn warning(self) -> Self {
         self.certain_if(false)
+    }
+
+    /// Marks a fault that the change neither causes nor ends. It stops nothing.
+    pub(crate) fn remaining(self) -> Self {
+        Self {
+            remains: true,
+            ..self.warning()
+        }
+    }
+
+    /// Whether it is certain to make the sync fail.
+    pub(crate) fn fails_sync(&self) -> bool {
+        self.is_refusal()
+            && self.severity == Severity::Critical
+            && (self.cause.is_some()
+                || matches!(self.check, CheckKind::Validation | CheckKind::DryRun))
     }
 
     pub(crate) const fn is_refusal(&self) -> bool {

@@ -5,24 +5,37 @@ use crate::{
     domain::{
         ObjectRef,
         declared::manifest::{
-            destination_namespace, group, hook, kind, namespace, object_of, sync_option,
+            destination_cluster, destination_namespace, group, kind, namespace, object_of,
+            sync_option,
         },
         edit::FieldPath,
+        fate::{Fate, LeftBecause},
         json::{name, printed},
     },
     insight::admission::Admission,
 };
 use serde_json::Value;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The next sync of one Application.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct AppSync {
     /// Its manifest.
     pub app: Value,
+    /// The last manifests that built, and the live objects that those lack.
     pub before: BTreeMap<ObjectRef, Value>,
     pub after: BTreeMap<ObjectRef, Value>,
-    /// Whether it deletes what Git no longer has without anyone syncing.
+    /// The fate of each object that runs or has a manifest.
+    pub fates: BTreeMap<ObjectRef, Fate>,
+    /// The objects that Argo CD lists, and has not synced.
+    pub unsynced: BTreeSet<ObjectRef>,
+    /// The objects that exist although the Application does not have them yet. Of a Secret, only the name.
+    pub adopted: BTreeMap<ObjectRef, Value>,
+    /// The objects that the cluster is known to lack.
+    pub absent: BTreeSet<ObjectRef>,
+    /// Whether it happens without anyone syncing.
+    pub is_automatic: bool,
+    /// Whether it then deletes what Git no longer has.
     pub prunes: bool,
     /// Whether it is for the cluster that was read.
     pub is_here: bool,
@@ -60,9 +73,18 @@ impl<'a> Changed<'a> {
         sync_option(&self.sync.app, self.manifest(), option) == "true"
     }
 
-    /// Whether Argo CD deletes it before it applies it.
+    /// Returns its fate. An edit of a live object is no sync, and is only applied.
+    pub(crate) fn fate(self) -> Fate {
+        self.sync
+            .fates
+            .get(&self.object())
+            .copied()
+            .unwrap_or(Fate::Applied)
+    }
+
+    /// Whether Argo CD deletes it if it cannot be updated.
     pub(crate) fn is_recreated(self) -> bool {
-        !self.sync.is_live && (self.has_option("Force") || !hook(self.after).is_empty())
+        matches!(self.fate(), Fate::Recreated(_) | Fate::Cascaded)
     }
 
     pub(crate) fn result(self, check: CheckKind, outcome: Admission) -> ObjectResult {
@@ -80,6 +102,7 @@ impl<'a> Changed<'a> {
             place: (self.object(), field),
             cause: None,
             repair: None,
+            remains: false,
         }
     }
 
@@ -151,32 +174,45 @@ impl Syncs {
         self.applied().filter(|it| it.before != it.after)
     }
 
-    /// Returns the objects that leave Git, and that a sync with pruning deletes.
-    pub(crate) fn removed(&self) -> impl Iterator<Item = Changed<'_>> {
-        self.all.iter().enumerate().flat_map(move |(index, sync)| {
-            let is_gone = move |(object, before): &(&ObjectRef, &Value)| {
-                let mut same_cluster = self
-                    .all
-                    .iter()
-                    .filter(|other| other.is_here == sync.is_here);
-                hook(before).is_empty()
-                    && sync_option(&sync.app, before, "Prune") != "false"
-                    && !same_cluster.any(|other| other.after.contains_key(object))
-                    && !self
-                        .others
-                        .iter()
-                        .any(|(_, other)| object_of(other) == **object)
-            };
-            sync.before
-                .iter()
-                .filter(is_gone)
-                .map(move |(_, before)| Changed {
-                    index,
-                    sync,
-                    before,
-                    after: &Value::Null,
-                })
+    /// Returns every object that runs or has a manifest.
+    pub(crate) fn objects(&self) -> impl Iterator<Item = Changed<'_>> {
+        self.all.iter().enumerate().flat_map(|(index, sync)| {
+            let objects = sync.fates.keys().map(move |object| Changed {
+                index,
+                sync,
+                before: sync.before.get(object).unwrap_or_default(),
+                after: sync.after.get(object).unwrap_or_default(),
+            });
+            objects.filter(|object| !object.manifest().is_null())
         })
+    }
+
+    /// Returns the objects that leave Git altogether, and that a sync with pruning deletes.
+    pub(crate) fn removed(&self) -> impl Iterator<Item = Changed<'_>> {
+        self.objects().filter(|object| {
+            let fate = object.fate();
+            object.after.is_null()
+                && (fate.is_deletion() || fate == Fate::Left(LeftBecause::NoPruning))
+                && self.other_application(*object).is_none()
+        })
+    }
+
+    /// Returns another Application that has a manifest for an object.
+    pub(crate) fn other_application(&self, changed: Changed<'_>) -> Option<&str> {
+        let object = changed.object();
+        let cluster = destination_cluster(&changed.sync.app);
+        let mut syncs = self.all.iter().filter(|other| {
+            other.is_here == changed.sync.is_here && destination_cluster(&other.app) == cluster
+        });
+        let rendering = syncs.find(|other| other.after.contains_key(&object));
+        let declaring = || {
+            self.others
+                .iter()
+                .find(|(_, other)| object_of(other) == object)
+        };
+        rendering
+            .map(|other| name(&other.app))
+            .or_else(|| Some(&declaring()?.0))
     }
 
     /// Returns the changed objects of some kinds that apply in a namespace of the cluster.

@@ -17,6 +17,9 @@ pub(crate) const CHECKED_VARIABLE: &str = "REDBUTTON_CHECKED_PUSH";
 
 const MARK: &str = "# Written by `redbutton check --install-hook`, which replaces it. Delete it to remove the hook.";
 
+/// The line with which another hook runs ours. Both get Git's input.
+const CALL: &str = r#"refs=$(mktemp) && cat >"$refs" && exec <"$refs" 9<"$refs" && rm "$refs" && "$(dirname "$0")/pre-push.redbutton" "$@" <&9 || exit"#;
+
 /// Returns the entry of a push in [`CHECKED_VARIABLE`].
 pub(crate) fn checked_ref(commit: &str, branch: &str) -> String {
     format!("{commit}:{branch}")
@@ -30,7 +33,7 @@ pub(crate) enum HookError {
     Git(#[from] GitError),
     #[error("{}: {source}", path.display())]
     Io { path: PathBuf, source: io::Error },
-    #[error("{} is another hook, and was left as it is. To run the check too, add this line where it has not read its input yet:\n  \"$(dirname \"$0\")/pre-push.redbutton\" \"$@\" || exit", .0.display())]
+    #[error("{} is another hook, and was left as it is. To run the check too, add this line before it reads its input:\n  {CALL}", .0.display())]
     Taken(PathBuf),
 }
 
@@ -66,8 +69,22 @@ impl Hook {
         })
     }
 
+    /// Whether Git runs the check: as the hook itself, or from a line of another one.
     pub(crate) fn is_installed(&self) -> bool {
-        contains(&self.path, "redbutton")
+        let is_executable = self
+            .path
+            .metadata()
+            .is_ok_and(|file| file.permissions().mode() & 0o111 != 0);
+        let has_own_script = self.path.with_extension("redbutton").exists();
+        let script = fs::read_to_string(&self.path).unwrap_or_default();
+        let mut commands = script
+            .lines()
+            .filter(|line| !line.trim_start().starts_with('#'));
+        is_executable
+            && commands.any(|line| {
+                line.contains(" check ") && line.contains("--pre-push")
+                    || has_own_script && line.contains("pre-push.redbutton")
+            })
     }
 
     /// Writes a hook that runs `program` with these options. Beside another hook, it gets a name of its own.

@@ -21,5 +21,5 @@ pub(crate) use execute::{GitOutcome, execute};
 pub(crate) use gate::{GitGate, GitPlan};
 pub(crate) use plan::GitChange;
 pub(crate) use prepared::PreparedFix;
-pub(crate) use syncs::{CheckedPush, ClusterState, known_losses, unchecked_losses};
+pub(crate) use syncs::{CheckedPush, ClusterState, PushLosses, unchecked_losses};
 pub(super) use typed::{TypedPush, only_changes_checkout};

@@ -6,8 +6,9 @@ use futures::future::BoxFuture;
 
 use super::{PreparedFix, hook::checked_ref, push::Push};
 use crate::{
-    domain::{ObjectRef, Profile, Time},
-    gitops::comparison::{AppDiff, Revisions, Version},
+    domain::{Key, ObjectRef, Profile, Time},
+    gitops::comparison::{AppDiff, IfUnfollowed, Revisions, Version},
+    insight::push::AppSync,
     inventory::Inventory,
     redbutton::{
         ImpactLevel, ImpactLine, OperationPlan,
@@ -19,7 +20,7 @@ use crate::{
 /// What the check of a push has found.
 #[derive(Default)]
 pub(crate) struct CheckedPush {
-    pub apps: Vec<AppDiff>,
+    pub apps: Vec<(AppDiff, AppSync)>,
     /// The Applications and ApplicationSets that may follow the branch, and were not read.
     pub unread: Vec<ObjectRef>,
     pub failures: Vec<String>,
@@ -94,7 +95,7 @@ pub(super) async fn plan(
             base,
             head: Version::Commit(push.head.clone()),
             branch: push.branch.clone(),
-            may_be_merged: false,
+            if_unfollowed: IfUnfollowed::Unchanged,
         };
         let checked = match check(revisions).await {
             Ok(checked) => checked,
@@ -103,7 +104,9 @@ pub(super) async fn plan(
                 continue;
             }
         };
-        checked.apps.iter().for_each(|diff| planner.add(diff, app));
+        for (diff, sync) in &checked.apps {
+            planner.add(diff, sync, app);
+        }
         checked
             .unread
             .iter()
@@ -145,16 +148,50 @@ pub(super) async fn plan(
     plan
 }
 
-/// Plans only what a push is known to delete.
-pub(crate) fn known_losses(
-    apps: &[AppDiff],
-    inventory: &Inventory,
-    profile: &Profile,
-    now: Time,
-) -> OperationPlan {
-    let mut planner = PushPlanner::new(inventory, profile, now, Unknowns::AreLeftOut);
-    apps.iter().for_each(|diff| planner.add(diff, None));
-    planner.into_plan()
+/// The data that a plain `git push` deletes, or may.
+pub(crate) struct PushLosses {
+    /// Each object, whether it is lost for good, and a sentence.
+    pub known: Vec<(ObjectRef, bool, String)>,
+    /// The Applications that were not rendered, each with the unsaved PVCs that it may delete.
+    pub at_risk: Vec<(String, Vec<Key>)>,
+    /// Has both.
+    pub plan: OperationPlan,
+}
+
+impl PushLosses {
+    pub(crate) fn plan(
+        apps: &[(&AppDiff, &AppSync)],
+        inventory: &Inventory,
+        profile: &Profile,
+        now: Time,
+    ) -> Self {
+        let planner = || PushPlanner::new(inventory, profile, now, Unknowns::AreLeftOut);
+        let with_known = || {
+            let mut planner = planner();
+            for (diff, sync) in apps {
+                planner.add(diff, sync, None);
+            }
+            planner
+        };
+        let known = with_known().into_plan();
+        let mut whole: Option<PushPlanner<'_>> = None;
+        let mut at_risk = Vec::new();
+        for (diff, sync) in apps {
+            let mut alone = planner();
+            alone.add_at_risk(diff, sync);
+            let mut pvcs = alone.into_plan().unsaved_pvcs();
+            pvcs.retain(|pvc| !known.unsaved_pvcs().contains(pvc));
+            if !pvcs.is_empty() {
+                at_risk.push((diff.name().into(), pvcs));
+                whole.get_or_insert_with(with_known).add_at_risk(diff, sync);
+            }
+        }
+        Self {
+            known: known.describe_losses(inventory),
+            at_risk,
+            plan: whole.map_or(known, PushPlanner::into_plan),
+        }
+    }
 }
 
 /// Plans the deletion of objects with data, in a cluster that was not read.

@@ -13,16 +13,16 @@ use super::{
 };
 use crate::{
     domain::{
-        App, AppResource, AppVia, Freshness, Health, Key, Kind, Meta, Object, ObjectRef, Profile,
-        Quantity, SyncStatus, Text, Time,
+        App, AppResource, AppVia, Freshness, Key, Kind, Meta, Object, ObjectRef, Profile, Quantity,
+        SyncStatus, Text, Time,
         declared::manifest::{destination_cluster, namespace, object_of},
         distinct,
-        json::{items, name, text, texts},
+        fate::{Fate, LeftBecause},
+        json::{items, text},
+        kind_name,
     },
-    gitops::{
-        Build,
-        comparison::{AppDiff, Built},
-    },
+    gitops::comparison::{AppDiff, Built},
+    insight::push::{AppSync, label},
     insight::volumes::{
         keeping::RETAIN,
         operators::{Transition, destructions, has_destructive_spec, live_fields},
@@ -31,9 +31,8 @@ use crate::{
     redbutton::{
         DataAtRisk, ImpactLevel, OperationPlan, SyncOptions, Target, Tier,
         exec::argocd::manifests::Rendered,
-        git::app_set_of,
         model::{
-            app_preview::{FORCE, Preview, PushedChange},
+            app_preview::{Preview, PushedChange},
             data_effect::{DataEffect, DeletedBy, DeletedPvc},
         },
         operation::{AppOperation, Operation},
@@ -57,7 +56,8 @@ pub(in crate::redbutton) struct PushPlanner<'a> {
 pub(in crate::redbutton) enum Unknowns {
     /// For a push through the gate, which calls nothing harmless that it has not computed.
     MayDelete,
-    /// For the hook, which names them. A question at every push would teach the user to skip it.
+    /// For the hook, which asks only if unsaved data is at risk. A question at every push would teach the
+    /// user to skip it.
     AreLeftOut,
 }
 
@@ -83,29 +83,75 @@ impl<'a> PushPlanner<'a> {
     }
 
     /// Adds what a push means for an Application or an ApplicationSet. `fixed` is the Application of a fix.
-    pub(in crate::redbutton) fn add(&mut self, diff: &AppDiff, fixed: Option<&ObjectRef>) {
-        // The sync of its parent prunes one that is removed.
-        let Some(builds) = diff
-            .backlog
-            .as_ref()
-            .or(diff.builds.as_ref())
-            .filter(|_| !diff.new.is_null() && !diff.cannot_sync())
-        else {
+    pub(in crate::redbutton) fn add(
+        &mut self,
+        diff: &AppDiff,
+        sync: &AppSync,
+        fixed: Option<&ObjectRef>,
+    ) {
+        let Some([before, after]) = builds_to_sync(diff) else {
             return;
         };
+        let doubt = match self.unknowns {
+            Unknowns::MayDelete => why_unknown(diff, sync),
+            Unknowns::AreLeftOut => None,
+        };
         if diff.is_set() {
-            return self.add_generated(diff, builds);
+            return match doubt {
+                Some(reason) => self.add_app_set(object_of(&diff.new), &reason),
+                None => self.add_generated(diff, sync),
+            };
         }
-        let is_it = |app: &&Arc<App>| {
+        let app = self.application(diff);
+        if !diff.is_automatic() {
+            if fixed == Some(&app.reference()) {
+                let text = format!(
+                    "Argo CD app {} deploys this at its next manual sync",
+                    diff.name()
+                );
+                self.plan.add_impact(ImpactLevel::Plain, text);
+            }
+            return;
+        }
+        match (doubt, after) {
+            (Some(_), _) if diff.old.is_null() && sync.after.is_empty() => {}
+            (Some(reason), _) => self.add_unknown(app, sync.prunes, &reason),
+            (None, Ok(after)) => {
+                let before = before.as_ref().map_or(&[][..], |build| &build.objects);
+                self.add_rendered(&app, sync, before, &after.objects);
+            }
+            (None, Err(_)) => {}
+        }
+    }
+
+    /// Adds only the objects whose fate is not known.
+    pub(in crate::redbutton) fn add_at_risk(&mut self, diff: &AppDiff, sync: &AppSync) {
+        let is_unknown = |object: &ObjectRef| sync.fates.get(object) == Some(&Fate::Unknown);
+        let Some(reason) = builds_to_sync(diff).and(why_unknown(diff, sync)) else {
+            return;
+        };
+        if !diff.is_automatic() || !sync.fates.keys().any(is_unknown) {
+            return;
+        }
+        if diff.is_set() {
+            return self.add_app_set(object_of(&diff.new), &reason);
+        }
+        let mut app = self.application(diff);
+        app.resources
+            .retain(|resource| is_unknown(&object_of_resource(resource)));
+        self.add_unknown(app, sync.prunes, &reason);
+    }
+
+    /// Returns the live Application. A new one may take over objects that exist.
+    fn application(&self, diff: &AppDiff) -> App {
+        let mut apps = self.inventory.apps.iter();
+        let live = apps.find(|app| {
             app.meta.name() == diff.name()
                 && app.namespace_there() == namespace(&diff.old)
                 && text(&diff.old["metadata"]["uid"]) == &*app.meta.uid
-        };
-        let mut app = match self.inventory.apps.iter().find(is_it) {
-            Some(live) => App::clone(live),
-            None if builds[1].is_err() && diff.old.is_null() => return,
-            // A new Application may take over objects that exist.
-            None => App {
+        });
+        live.map_or_else(
+            || App {
                 meta: Meta {
                     key: object_of(&diff.new).key,
                     ..Meta::default()
@@ -114,49 +160,8 @@ impl<'a> PushPlanner<'a> {
                 sync: SyncStatus::OutOfSync,
                 ..App::default()
             },
-        };
-        let Some(prune) = diff.auto_prune() else {
-            if fixed == Some(&app.reference()) {
-                self.plan.add_impact(
-                    ImpactLevel::Plain,
-                    format!(
-                        "Argo CD app {} deploys this at its next manual sync",
-                        diff.name()
-                    ),
-                );
-            }
-            return;
-        };
-        app.sync_options = distinct(
-            app.sync_options.into_iter().chain(
-                texts(&diff.new["spec"]["syncPolicy"]["syncOptions"])
-                    .into_iter()
-                    .map(Text::from),
-            ),
+            |live| App::clone(live),
         )
-        .collect();
-        match builds {
-            [_, Err(err)] => self.add_unknown(app, prune, &err.to_string()),
-            [
-                _,
-                Ok(Build {
-                    approximation: Some(reason),
-                    ..
-                }),
-            ] if self.unknowns == Unknowns::MayDelete || !diff.shows_removals() => {
-                self.add_unknown(app, prune, reason)
-            }
-            [before, Ok(after)] => self.add_rendered(
-                app,
-                prune,
-                before
-                    .as_ref()
-                    .ok()
-                    .filter(|before| before.approximation == after.approximation)
-                    .map(|it| &it.objects[..]),
-                &after.objects,
-            ),
-        }
     }
 
     /// Adds an Application or an ApplicationSet whose own manifest was not read.
@@ -176,107 +181,76 @@ impl<'a> PushPlanner<'a> {
     }
 
     /// An ApplicationSet deletes the Applications that it no longer generates, with or without auto-sync.
-    fn add_generated(&mut self, set: &AppDiff, builds: &[Built; 2]) {
-        let reference = object_of(&set.new);
-        let (before, after) = match builds {
-            [Err(err), _] | [_, Err(err)] => return self.add_app_set(reference, &err.to_string()),
-            [Ok(before), Ok(after)] => (before, after),
-        };
-        let doubt = before
-            .approximation
-            .as_ref()
-            .or(after.approximation.as_ref());
-        if let Some(reason) = doubt.filter(|_| self.unknowns == Unknowns::MayDelete) {
-            return self.add_app_set(reference, reason);
-        }
-        // Where the checkout does not decide the names, the paths tell the Applications apart.
-        let is_among = |app: &App, build: &Build| {
-            build.objects.iter().any(|it| match name(it) {
-                "" => app
-                    .sources
-                    .iter()
-                    .any(|source| it["spec"]["source"]["path"] == *source.path),
-                name => app.meta.name() == name,
+    fn add_generated(&mut self, set: &AppDiff, sync: &AppSync) {
+        let dropped = sync.fates.iter().filter(|(_, fate)| fate.is_deletion());
+        let (resources, fates): (Vec<_>, _) = dropped
+            .map(|(app, fate)| {
+                let resource = AppResource {
+                    group: "argoproj.io".into(),
+                    kind: "Application".into(),
+                    namespace: app.key.namespace.clone(),
+                    name: app.key.name.clone(),
+                    sync: SyncStatus::OutOfSync,
+                    prune: true,
+                    ..AppResource::default()
+                };
+                (resource, (app.clone(), *fate))
             })
-        };
-        let inventory = self.inventory;
-        let own = inventory.apps.iter().filter(|app| {
-            app_set_of(app).as_ref() == Some(&reference) && set.auto_prune() == Some(true)
-        });
-        for app in own.filter(|app| is_among(app, before) && !is_among(app, after)) {
-            let resource = AppResource {
-                group: "argoproj.io".into(),
-                kind: "Application".into(),
-                namespace: app.meta.key.namespace.clone(),
-                name: app.meta.key.name.clone(),
-                sync: SyncStatus::OutOfSync,
-                prune: true,
-                ..AppResource::default()
-            };
-            let parent = App {
-                meta: Meta {
-                    key: reference.key.clone(),
-                    ..Meta::default()
-                },
-                sync: SyncStatus::OutOfSync,
-                resources: vec![resource],
-                ..App::default()
-            };
-            self.add_rendered(parent, true, Some(&[]), &[]);
-        }
-    }
-
-    /// Adds the sync of known manifests. Without those of `before`, each may differ from the cluster.
-    fn add_rendered(
-        &mut self,
-        mut app: App,
-        prune: bool,
-        before: Option<&[Value]>,
-        after: &[Value],
-    ) {
-        let is_unexplained = |it: &&AppResource| {
-            !it.hook
-                && !it.prune
-                && before.is_some_and(|before| {
-                    manifest_of(&app, it, before)
-                        .or(manifest_of(&app, it, after))
-                        .is_none()
-                })
-        };
-        let unexplained: Vec<AppResource> = app
-            .resources
-            .iter()
-            .filter(is_unexplained)
-            .cloned()
-            .collect();
-        if let Some(AppResource { kind, name, .. }) = unexplained
-            .first()
-            .filter(|_| self.unknowns == Unknowns::MayDelete)
-        {
-            return self.add_unknown(
-                app,
-                prune,
-                &format!("Argo CD renders {kind} {name}, but the checkout does not"),
-            );
-        }
-        app.resources.retain(|it| !unexplained.contains(it));
-        let (app, is_same, before) = (&app, before == Some(after), before.unwrap_or_default());
-        // auto-sync leaves a Synced application alone
-        if app.sync == SyncStatus::Synced && is_same {
+            .unzip();
+        if resources.is_empty() {
             return;
         }
-        let forced = app.sync_options.iter().any(|option| **option == *FORCE);
-        let preview = Preview {
-            manifests: Rendered::from_objects(after).hazards(forced),
+        let parent = App {
+            meta: Meta {
+                key: object_of(&set.new).key,
+                ..Meta::default()
+            },
+            sync: SyncStatus::OutOfSync,
+            resources,
+            ..App::default()
+        };
+        self.add_sync(
+            parent,
+            true,
+            Preview {
+                pushed: Some(Vec::new()),
+                fates,
+                ..Preview::default()
+            },
+        );
+    }
+
+    /// Adds the objects whose fate is known. Without the manifests of `before`, each may differ from the cluster.
+    fn add_rendered(&mut self, app: &App, sync: &AppSync, before: &[Value], after: &[Value]) {
+        // auto-sync leaves a Synced application alone
+        if app.sync == SyncStatus::Synced
+            && before == after
+            && !sync.fates.values().any(|fate| fate.is_deletion())
+        {
+            return;
+        }
+        let mut preview = Preview {
+            manifests: Rendered::from_objects(after).hazards(false),
             pushed: Some(pushed_changes(self.inventory, app, before, after)),
             ..Preview::default()
         };
+        let mut resources = Vec::new();
+        for (object, fate) in &sync.fates {
+            let Some(resource) = compared_resource(app, sync, object, *fate) else {
+                continue;
+            };
+            // For such an object, the dialog says what a sync with pruning would do.
+            if *fate != Fate::Left(LeftBecause::NoPruning) {
+                preview.fates.insert(resource.reference(), *fate);
+            }
+            resources.push(resource);
+        }
         let compared = App {
-            resources: compared_with(app, before, after),
+            resources,
             sync: SyncStatus::OutOfSync,
             ..app.clone()
         };
-        self.add_sync(compared, prune, preview);
+        self.add_sync(compared, sync.prunes, preview);
         let extents = destructive_fields(self.inventory, app, before, after);
         if !extents.is_empty() {
             self.add_reach(app.reference(), &extents);
@@ -285,9 +259,6 @@ impl<'a> PushPlanner<'a> {
 
     /// Adds an ApplicationSet that may drop or redefine its Applications.
     fn add_app_set(&mut self, set: ObjectRef, reason: &str) {
-        if self.unknowns == Unknowns::AreLeftOut {
-            return;
-        }
         let name = set.key.name.to_string();
         let text = format!("whether ApplicationSet {name} drops an Application: {reason}");
         let extents = [(Extent::AppSets, vec![name])];
@@ -322,9 +293,6 @@ impl<'a> PushPlanner<'a> {
 
     /// Adds a sync of unknown manifests, which may delete any resource of the Application.
     fn add_unknown(&mut self, app: App, prune: bool, reason: &str) {
-        if self.unknowns == Unknowns::AreLeftOut {
-            return;
-        }
         let text = format!("what app {} deploys: {reason}", app.meta.name());
         self.plan.add_impact(ImpactLevel::Unknown, text);
         if app.resources.is_empty() && !app.history.is_empty() && app.sync == SyncStatus::Unknown {
@@ -471,6 +439,15 @@ impl OperationPlan {
         !self.failures().is_empty()
     }
 
+    /// Returns the PVCs that it deletes, or may, whose data is neither kept nor backed up.
+    pub(crate) fn unsaved_pvcs(&self) -> Vec<Key> {
+        let data = DataEffect::of(self);
+        let unsaved = data
+            .pvcs()
+            .filter(|deleted| deleted.is_unsaved() && !deleted.by.ignores_keeping());
+        unsaved.map(|deleted| deleted.pvc.clone()).collect()
+    }
+
     /// Describes the data that it deletes: the object, whether it is lost for good, and a sentence.
     pub(crate) fn describe_losses(&self, inventory: &Inventory) -> Vec<(ObjectRef, bool, String)> {
         let data = DataEffect::of(self);
@@ -565,29 +542,69 @@ fn manifest_of<'m>(app: &App, resource: &AppResource, manifests: &'m [Value]) ->
     })
 }
 
-/// Returns the resources that Argo CD will list once it has compared the cluster with `after`.
-fn compared_with(app: &App, before: &[Value], after: &[Value]) -> Vec<AppResource> {
-    let mut resources = Vec::new();
-    for listed in &app.resources {
-        let manifest = manifest_of(app, listed, after);
-        // what was never created is not pruned
-        if manifest.is_none() && listed.health == Some(Health::Missing) {
-            continue;
-        }
-        let mut resource = listed.clone();
-        resource.prune = manifest.is_none() && !listed.hook;
-        if let Some(manifest) = manifest {
-            resource.hook = resource_of(app, manifest).hook;
-        }
-        if manifest != manifest_of(app, listed, before) {
-            resource.sync = SyncStatus::OutOfSync;
-        }
-        resources.push(resource);
+/// Returns the builds of an Application that syncs. The sync of its parent prunes one that is removed.
+fn builds_to_sync(diff: &AppDiff) -> Option<&[Built; 2]> {
+    let syncs = !diff.new.is_null() && !diff.is_deleted && !diff.cannot_sync();
+    if syncs { diff.builds.as_ref() } else { None }
+}
+
+/// Returns why not all that an Application deploys is known.
+fn why_unknown(diff: &AppDiff, sync: &AppSync) -> Option<String> {
+    let of_object = || {
+        let (object, _) = sync
+            .fates
+            .iter()
+            .find(|(_, fate)| **fate == Fate::Unknown)?;
+        Some(if diff.has_unknown_change || diff.had_rendered(object) {
+            format!("the fate of {} is not known", label(object))
+        } else {
+            format!(
+                "Argo CD renders {} {}, but the checkout does not",
+                object.kind, object.key.name
+            )
+        })
+    };
+    match &diff.builds.as_ref()?[1] {
+        Ok(build) => build.approximation.clone().or_else(of_object),
+        Err(err) => Some(err.to_string()),
     }
-    // a new manifest may take over an object that exists
-    let defined = after.iter().map(|manifest| resource_of(app, manifest));
-    resources.extend(defined.filter(|new| !app.resources.iter().any(|old| is_same(old, new))));
-    resources
+}
+
+fn object_of_resource(resource: &AppResource) -> ObjectRef {
+    ObjectRef::new(
+        &kind_name(&resource.kind, &resource.group),
+        &resource.namespace,
+        &resource.name,
+    )
+}
+
+/// Returns an object as Argo CD will list it, unless the sync is known to leave it alone or its fate is not known.
+fn compared_resource(
+    app: &App,
+    sync: &AppSync,
+    object: &ObjectRef,
+    fate: Fate,
+) -> Option<AppResource> {
+    let prune = match fate {
+        Fate::Pruned | Fate::Cascaded | Fate::Left(LeftBecause::NoPruning) => true,
+        Fate::Applied | Fate::Recreated(_) | Fate::Left(LeftBecause::Unchanged) => false,
+        Fate::Left(_) | Fate::AwaitingConfirmation(_) | Fate::Unknown => return None,
+    };
+    let before = sync.before.get(object);
+    let after = sync.after.get(object);
+    let mut defined = resource_of(app, after.or(before)?);
+    defined.namespace = object.key.namespace.clone();
+    let listed = app
+        .resources
+        .iter()
+        .find(|listed| is_same(listed, &defined));
+    let mut resource = listed.unwrap_or(&defined).clone();
+    resource.prune = prune;
+    resource.hook = defined.hook && !prune && !sync.absent.contains(object);
+    if prune || after.is_some() && before != after {
+        resource.sync = SyncStatus::OutOfSync;
+    }
+    Some(resource)
 }
 
 /// Returns what the fields of the new manifests destroy: they take Retain from a PV, or have an operator

@@ -1,36 +1,20 @@
-//! Reads the cluster's Applications, has them rendered, and turns the result into syncs.
+//! Reads the cluster's Applications, and has them rendered.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use serde_json::{Value, json};
 use tokio::task::spawn_blocking;
 
 use super::{CheckError, Checker};
 use crate::{
-    domain::{
-        Object, ObjectRef,
-        declared::manifest::{destination_cluster, kind, object_of, sync_option},
-        json::{items, text},
-    },
+    domain::{Object, ObjectRef},
     gitops::{
-        Checkouts,
-        comparison::{AppDiff, AppScope, Presence, RepoDiff, Revisions},
-        git,
+        Checkout, Checkouts,
+        comparison::{AppScope, RepoDiff, Revisions},
+        same_repository,
     },
-    insight::push::{AppSync, Syncs},
     redbutton::git::app_set_of,
     runtime::manifests::whole::readable,
 };
-
-/// Kinds without a namespace that neither their name nor, without a cluster, discovery gives away.
-const CLUSTER_SCOPED: [&str; 6] = [
-    "APIService",
-    "CSIDriver",
-    "CustomResourceDefinition",
-    "MutatingWebhookConfiguration",
-    "SecurityContextConstraints",
-    "ValidatingWebhookConfiguration",
-];
 
 impl Checker {
     /// Argo CD may know the repository by another URL. Adds those of the Applications that it has compared
@@ -42,11 +26,15 @@ impl Checker {
                 .map(|source| &*source.repo)
                 .zip(app.revision.split(',').map(str::trim))
         });
+        let checkout = Checkout::at(&revisions.root);
+        let remotes = checkout.remotes().unwrap_or_default();
         for (url, commit) in compared.collect::<BTreeSet<_>>() {
+            // A fork has the commits too.
+            let is_other_remote = remotes.iter().any(|(_, other)| same_repository(other, url));
             if !revisions.branch.is_in(url)
+                && !is_other_remote
                 && commit.len() >= 40
-                && commit.bytes().all(|byte| byte.is_ascii_hexdigit())
-                && git::run(&revisions.root, &["cat-file", "-e", commit]).is_ok()
+                && checkout.has_commit(commit)
             {
                 revisions.branch.urls.push(url.into());
             }
@@ -58,7 +46,6 @@ impl Checker {
         &self,
         revisions: Revisions,
         scope: AppScope,
-        with_backlog: bool,
     ) -> Result<(RepoDiff, Vec<ObjectRef>), CheckError> {
         let inventory = &self.inventory;
         let sets = inventory
@@ -84,17 +71,13 @@ impl Checker {
         wanted.retain(|object| !live.contains_key(object) && follows(object));
         let checkouts = self.checkouts();
         let task = spawn_blocking(move || {
-            let mut diff = RepoDiff::new(revisions, scope, live.into_values().collect(), checkouts)
-                .map_err(Box::new)?;
-            if with_backlog {
-                diff.add_backlog();
-            }
-            Ok((diff, wanted))
+            let diff = RepoDiff::new(revisions, scope, live.into_values().collect(), checkouts);
+            Ok((diff.map_err(Box::new)?, wanted))
         });
         task.await?
     }
 
-    /// Returns the checkouts, with the APIs that Argo CD tells a chart of.
+    /// Returns the checkouts, with the version and the APIs that Argo CD tells a chart of.
     pub(crate) fn checkouts(&self) -> Checkouts {
         let served = self
             .inventory
@@ -106,114 +89,15 @@ impl Checker {
                 it.api_version(),
             ]
         });
+        let mut release = self.inventory.identity.kubernetes.split(['+', '-']);
         Checkouts {
             api_versions: versions.collect(),
+            kube_version: release
+                .next()
+                .unwrap_or_default()
+                .trim_start_matches('v')
+                .into(),
             ..self.checkouts.clone()
         }
     }
-
-    /// Returns one sync for each Application, in their order. That of one which was not rendered is empty.
-    pub(crate) fn syncs_of(&self, diff: &RepoDiff) -> Syncs {
-        let others = if self.has_cluster {
-            Vec::new()
-        } else {
-            diff.other_objects()
-        };
-        let others = others
-            .into_iter()
-            .filter(|(app, _)| destination_cluster(&app.new).is_empty());
-        let is_partial = |app: &AppDiff| {
-            app.builds.as_ref().is_some_and(|[_, after]| {
-                !after
-                    .as_ref()
-                    .is_ok_and(|build| build.approximation.is_none())
-            })
-        };
-        Syncs {
-            all: diff
-                .apps
-                .iter()
-                .map(|app| self.sync_of(app).unwrap_or_default())
-                .collect(),
-            others: others
-                .map(|(app, object)| (app.name().into(), self.scoped(object)))
-                .collect(),
-            is_partial: diff.apps.iter().any(is_partial),
-        }
-    }
-
-    fn sync_of(&self, app: &AppDiff) -> Option<AppSync> {
-        let [before, Ok(build)] = app.builds.as_ref().filter(|_| !app.is_set())? else {
-            return None;
-        };
-        let by_name = |objects: Vec<Value>| {
-            BTreeMap::from_iter(
-                objects
-                    .into_iter()
-                    .map(|object| self.scoped(object))
-                    .map(|object| (object_of(&object), object)),
-            )
-        };
-        let after = by_name(build.objects.clone());
-        let mut before = match before {
-            Ok(before) => by_name(before.objects.clone()),
-            Err(_) => by_name(listed(&app.old))
-                .into_iter()
-                .filter(|(object, _)| !after.contains_key(object))
-                .collect(),
-        };
-        let is_left_behind = |object: &Value| {
-            app.new.is_null()
-                && (!app.cascades
-                    || kind(object) == "CustomResourceDefinition"
-                    || sync_option(&app.old, object, "Delete") == "false")
-        };
-        before.retain(|object, manifest| {
-            after.contains_key(object) || app.shows_removals() && !is_left_behind(manifest)
-        });
-        let is_deployed = matches!(app.presence, Presence::Live | Presence::Declared);
-        Some(AppSync {
-            app: app.manifest().clone(),
-            before,
-            after,
-            prunes: is_deployed && app.auto_prune() == Some(true),
-            is_here: destination_cluster(app.manifest()).is_empty()
-                && if self.has_cluster {
-                    app.presence == Presence::Live
-                } else {
-                    app.presence != Presence::Directory
-                },
-            is_exact: is_deployed && build.approximation.is_none(),
-            is_live: false,
-        })
-    }
-
-    /// Removes the namespace from an object that cannot have one.
-    fn scoped(&self, mut object: Value) -> Value {
-        let name = object_of(&object).kind;
-        let by_name = || {
-            CLUSTER_SCOPED.contains(&&*name)
-                || name.ends_with("Class")
-                || name
-                    .strip_prefix("Cluster")
-                    .is_some_and(|rest| rest.starts_with(char::is_uppercase))
-        };
-        if self
-            .inventory
-            .api_kind(&name)
-            .map_or_else(by_name, |known| !known.namespaced)
-            && let Some(metadata) = object["metadata"].as_object_mut()
-        {
-            metadata.shift_remove("namespace");
-        }
-        object
-    }
-}
-
-/// Returns the objects that Argo CD lists for an Application, with nothing but their names.
-fn listed(app: &Value) -> Vec<Value> {
-    let resources = items(&app["status"]["resources"])
-        .iter()
-        .filter(|resource| resource["hook"] != true && resource["requiresPruning"] != true);
-    resources.map(|it| json!({"apiVersion": format!("{}/{}", text(&it["group"]), text(&it["version"])), "kind": it["kind"], "metadata": {"name": it["name"], "namespace": it["namespace"]}})).collect()
 }

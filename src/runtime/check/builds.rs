@@ -9,13 +9,14 @@ use crate::{
         declared::manifest::{namespace, object_of},
         distinct,
         edit::FieldPath,
+        fate::{Fate, SyncPolicy},
         json::text,
     },
     gitops::{
-        BuildOption, Defect,
+        Build, BuildOption, Defect,
         comparison::{AppDiff, BuildError, Presence, RepoDiff},
     },
-    insight::push::{CheckKind, Severity},
+    insight::push::{AppSync, CheckKind, Severity},
     runtime::manifests::whole::readable,
     text::shell_word,
 };
@@ -152,7 +153,8 @@ pub(super) fn describe(diff: &RepoDiff, at: usize, report: &mut CheckReport) {
                 })
                 .unwrap_or_default();
             add(
-                Severity::critical_if(app.presence != Presence::Unlisted),
+                // The folder of an Application that nothing lists may be retired with it.
+                Severity::critical_if(app.presence != Presence::Unlisted || !file.is_empty()),
                 place,
                 format!("{name} does not build: {message}{hint}"),
             );
@@ -165,17 +167,16 @@ pub(super) fn describe(diff: &RepoDiff, at: usize, report: &mut CheckReport) {
             ),
         ),
         (Err(BuildError::Fails(defect)), ..) => {
-            gap = Some(format!(
-                "was not checked, because it does not build here with or without the change: {}",
-                defect.message
-            ))
+            let place = (!defect.file.is_empty()).then(|| (defect.file.clone(), defect.line));
+            add(
+                Severity::Warning,
+                place,
+                format!("{name} still fails to build: {}", defect.message),
+            );
         }
         (Err(BuildError::Unknown(reason)), ..) => gap = Some(format!("was not checked: {reason}")),
         (Ok(after), ..) => {
-            gap = after
-                .approximation
-                .as_ref()
-                .map(|reason| format!("was checked only in part: {reason}"));
+            gap = gap_of(app, after);
             let is_new = |defect: &&Defect| {
                 !before
                     .as_ref()
@@ -202,19 +203,57 @@ pub(super) fn describe(diff: &RepoDiff, at: usize, report: &mut CheckReport) {
                     ),
                 );
             }
-            if app.new.is_null()
-                && app.cascades
-                && let Err(err) = before
-                && app.presence != Presence::Live
-            {
-                gap = Some(format!("is removed with objects that are not known: {err}"));
-            }
         }
     }
     report
         .not_checked
         .extend(gap.map(|gap| format!("{} {name} {gap}", object_of(app.manifest()).kind)));
     misplaced(diff, at, report);
+}
+
+/// Whether the fate of every object that an Application has is known.
+pub(super) fn is_known(app: &AppDiff, sync: &AppSync) -> bool {
+    matches!(&app.builds, Some([_, Ok(after)]) if gap_of(app, after).is_none())
+        && sync.fates.values().all(|fate| *fate != Fate::Unknown)
+}
+
+/// Says what the builds of an Application leave open.
+fn gap_of(app: &AppDiff, after: &Build) -> Option<String> {
+    if let Some(reason) = &after.approximation {
+        let extent = if after.objects.is_empty() {
+            "not checked"
+        } else {
+            "checked only in part"
+        };
+        return Some(format!("was {extent}: {reason}"));
+    }
+    if app.has_unknown_change {
+        return Some("was checked only in part: the change may alter a field that its ApplicationSet computes".into());
+    }
+    if let Some(reason) = app.unexpanded()
+        && !app.new.is_null()
+    {
+        return Some(format!("was checked only in part: it depends on {reason}"));
+    }
+    // Without a cluster, only the last manifests tell what runs.
+    if app.presence == Presence::Live
+        || !(app.is_deleted || app.policies().iter().any(SyncPolicy::prunes))
+    {
+        return None;
+    }
+    let unknown = match app.builds.as_ref()? {
+        [Err(_), _] => "none of its last commits builds",
+        [
+            Ok(Build {
+                approximation: Some(reason),
+                ..
+            }),
+            _,
+        ] => reason,
+        _ if app.begins_to_prune() => "it begins to prune what earlier commits have removed",
+        _ => return None,
+    };
+    Some(format!("may delete objects that are not known: {unknown}"))
 }
 
 /// Reports a new Application in a namespace that no other is in. By default, Argo CD reads only its own.

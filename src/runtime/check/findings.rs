@@ -2,24 +2,34 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use futures::FutureExt;
 use serde_json::Value;
 
 use super::{
-    CheckError, Checker, builds,
+    CheckError, Checker, account, builds,
+    repairs::quote_as_written,
     report::{AppSummary, CheckReport},
 };
 use crate::{
     domain::{
-        Kind, ObjectRef, declared::manifest::kind, edit::FieldPath, join_truncated, redacted,
+        Kind, ObjectRef,
+        declared::manifest::kind,
+        edit::FieldPath,
+        fate::{Fate, LeftBecause, Recreation},
+        join_truncated, redacted,
     },
-    gitops::comparison::{AppScope, RepoDiff, Revisions},
+    gitops::{
+        Checkout,
+        comparison::{AppScope, Presence, RepoDiff, Revisions},
+        same_repository,
+    },
     insight::{
         admission::Admission,
-        push::{AppSync, CheckKind, ObjectResult, Severity, Syncs, label, manifests},
+        push::{AppSync, CheckKind, ObjectResult, Severity, Syncs, label, losses},
     },
     redbutton::{
         OperationPlan,
-        git::{known_losses, unchecked_losses},
+        git::{PushLosses, unchecked_losses},
     },
     runtime::{manifests::judge_all, policy::judge_with},
 };
@@ -31,83 +41,75 @@ impl Checker {
         mut revisions: Revisions,
     ) -> Result<(CheckReport, OperationPlan), CheckError> {
         self.add_aliases(&mut revisions);
-        let is_deployed = self
-            .inventory
-            .apps
-            .iter()
-            .flat_map(|app| &app.sources)
-            .any(|source| revisions.branch.is_in(&source.repo));
-        let mut gap = self
-            .inventory
-            .why_incomplete(Kind::App.as_str(), None)
-            .filter(|_| self.has_cluster);
-        if self.has_cluster && !is_deployed {
-            let reason = self
-                .inventory
-                .read_failure(Kind::App.as_str())
-                .map(|reason| format!("the Applications were not read ({reason})"));
-            let reason = reason.unwrap_or_else(|| {
-                format!(
-                    "no Application in context {} reads this repository",
-                    self.inventory.identity.context
-                )
-            });
-            gap = Some(format!("{reason}, so only the offline checks ran"));
+        if self.has_cluster
+            && let Some(reason) = self.why_not_deployed(&revisions)
+        {
             self = Self {
                 asks_registries: self.asks_registries,
+                cluster_gap: Some(format!("{reason}, so only the offline checks ran")),
                 ..Self::new(&self.ctx, self.checkouts.clone(), None, None)
             };
         }
-        let (mut diff, unread) = self
-            .compare(
-                revisions,
-                if self.has_cluster {
-                    AppScope::Cluster
-                } else {
-                    AppScope::Checkout
-                },
-                false,
-            )
-            .await?;
+        let scope = if self.has_cluster {
+            AppScope::Cluster
+        } else {
+            AppScope::Checkout
+        };
+        let (mut diff, unread) = self.compare(revisions, scope).await?;
         let (mut report, syncs) = self.findings(&mut diff).await;
         report.add_patch(&diff);
-        report.not_checked.extend(
-            gap.into_iter().chain(
-                unread
-                    .iter()
-                    .map(|app| format!("{} could not be read", label(app))),
-            ),
-        );
-        if diff.apps.is_empty() && report.not_checked.is_empty() {
-            report
-                .not_checked
-                .push("the checkout has no Argo CD Application, so nothing was checked".into());
-        }
-        report.not_checked.extend(
-            self.inventory
-                .read_record()
-                .summary()
-                .filter(|_| self.has_cluster && !report.applications.is_empty()),
-        );
         report.new_policy_findings = self.new_policy_findings(&syncs);
-        if self.has_cluster {
-            let plan = known_losses(
-                &diff.apps,
-                &self.inventory,
-                &self.ctx.profile,
-                self.ctx.now(),
-            );
-            self.add_losses(&plan, &diff, &syncs, &mut report);
-            return Ok((report, plan));
-        }
-        let mut removed = manifests::removed_data(&syncs);
-        removed.extend(manifests::destroyed_storage(&syncs));
-        add_results(&removed, &diff, &mut report);
-        let lost = removed
+        let gaps = &mut report.not_checked;
+        gaps.splice(0..0, self.cluster_gap.clone());
+        gaps.extend(
+            unread
+                .iter()
+                .map(|app| format!("{} could not be read", label(app))),
+        );
+        if diff
+            .apps
             .iter()
-            .filter(|it| it.severity == Severity::Critical)
-            .map(|it| it.object.clone());
-        Ok((report, unchecked_losses(lost)))
+            .all(|app| app.presence == Presence::Directory)
+        {
+            gaps.push("the checkout has no Argo CD Application".into());
+        }
+        let plan = if self.has_cluster {
+            gaps.extend(self.inventory.why_incomplete(Kind::App.as_str(), None));
+            if !report.applications.is_empty() {
+                gaps.extend(self.inventory.read_record().summary());
+            }
+            self.add_losses(&diff, &syncs, &mut report)
+        } else {
+            let results = losses::without_cluster(&syncs);
+            add_results(&results, &diff, &mut report);
+            let lost = results
+                .iter()
+                .filter(|result| result.is_refusal() && result.severity == Severity::Critical);
+            unchecked_losses(lost.map(|result| result.object.clone()))
+        };
+        account::close(&mut report, &diff, &syncs);
+        Ok((report, plan))
+    }
+
+    /// Returns why the cluster that was read says nothing about the checkout.
+    fn why_not_deployed(&self, revisions: &Revisions) -> Option<String> {
+        let remotes = Checkout::at(&revisions.root).remotes().unwrap_or_default();
+        let mut sources = self.inventory.apps.iter().flat_map(|app| &app.sources);
+        if sources.any(|source| {
+            revisions.branch.is_in(&source.repo)
+                || remotes
+                    .iter()
+                    .any(|(_, url)| same_repository(url, &source.repo))
+        }) {
+            return None;
+        }
+        Some(match self.inventory.read_failure(Kind::App.as_str()) {
+            Some(reason) => format!("the Applications were not read ({reason})"),
+            None => format!(
+                "no Application in context {} reads this repository",
+                self.inventory.identity.context
+            ),
+        })
     }
 
     /// Finds what is going to fail.
@@ -120,26 +122,50 @@ impl Checker {
         };
         let mut report = CheckReport {
             branch,
+            destination: diff.destination.clone(),
             offline: !self.has_server(),
             ..CheckReport::default()
         };
         self.apply_build_options(diff, &mut report).await;
-        let syncs = self.syncs_of(diff);
-        add_results(&self.examine(&syncs).await, diff, &mut report);
+        let syncs = self.syncs_of(diff).await;
+        let mut results = self.examine(&syncs).await;
+        self.add_remaining(&mut results, diff, &syncs).boxed().await;
+        quote_as_written(&mut results, diff);
+        results.extend(losses::held_back(&syncs));
+        add_results(&results, diff, &mut report);
         (0..diff.apps.len()).for_each(|at| builds::describe(diff, at, &mut report));
         report.applications = summaries(diff, &syncs);
         (report, syncs)
     }
 
+    /// Adds the data that the cluster loses, or may. Returns the plan for the gate.
     fn add_losses(
         &self,
-        plan: &OperationPlan,
         diff: &RepoDiff,
         syncs: &Syncs,
         report: &mut CheckReport,
-    ) {
-        for (object, is_unsaved, message) in plan.describe_losses(&self.inventory) {
-            let all = || syncs.removed().chain(syncs.changed());
+    ) -> OperationPlan {
+        let apps: Vec<_> = diff.apps.iter().zip(&syncs.all).collect();
+        let PushLosses {
+            known,
+            at_risk,
+            plan,
+        } = PushLosses::plan(&apps, &self.inventory, &self.ctx.profile, self.ctx.now());
+        let at_risk = at_risk.iter().map(|(app, pvcs)| {
+            let names: Vec<String> = pvcs.iter().map(|pvc| format!("PVC {pvc}")).collect();
+            format!(
+                "Argo CD may delete {} of {app}, which is neither kept nor backed up",
+                names.join(", ")
+            )
+        });
+        report.not_checked.splice(0..0, at_risk);
+        for (object, is_unsaved, message) in known {
+            let all = || {
+                syncs
+                    .objects()
+                    .filter(|object| object.fate().may_delete())
+                    .chain(syncs.changed())
+            };
             let is_near = |other: ObjectRef| {
                 [&other.key.namespace, &other.key.name].contains(&&object.key.namespace)
             };
@@ -156,6 +182,7 @@ impl Checker {
                 &message,
             );
         }
+        plan
     }
 
     fn new_policy_findings(&self, syncs: &Syncs) -> usize {
@@ -204,12 +231,19 @@ fn add_results(results: &[ObjectResult], diff: &RepoDiff, report: &mut CheckRepo
             .repairable
             .extend(result.repair.is_some().then(|| result.clone()));
         match &result.outcome {
-            Admission::Refused(_) => report.add(
-                (result.check, result.severity),
-                result.object.clone(),
-                locate(diff, result.sync, &result.place),
-                &result.message(),
-            ),
+            Admission::Refused(_) => {
+                let mut message = result.message();
+                if result.remains {
+                    message = format!("{} still fails: {message}", diff.apps[result.sync].name());
+                }
+                report.still_fails |= result.remains;
+                report.add(
+                    (result.check, result.severity),
+                    result.object.clone(),
+                    locate(diff, result.sync, &result.place),
+                    &message,
+                );
+            }
             Admission::Open(reason) if result.is_gap => gaps
                 .entry((result.check.name(), reason))
                 .or_default()
@@ -229,26 +263,68 @@ fn add_results(results: &[ObjectResult], diff: &RepoDiff, report: &mut CheckRepo
 
 fn summaries(diff: &RepoDiff, syncs: &Syncs) -> Vec<AppSummary> {
     let mut all = BTreeMap::new();
-    for it in syncs.changed().chain(syncs.removed()) {
-        let app = &diff.apps[it.index];
-        let is_known = app.builds.iter().flatten().all(Result::is_ok);
-        let summary = all.entry(it.index).or_insert_with(|| AppSummary {
+    for change in syncs.objects() {
+        let app = &diff.apps[change.index];
+        let sync = change.sync;
+        let object = change.object();
+        let list: fn(&mut AppSummary) -> &mut Vec<String> = match change.fate() {
+            Fate::Pruned | Fate::Cascaded => |summary| &mut summary.deleted,
+            Fate::Recreated(Recreation::Replaced) => |summary| &mut summary.recreated,
+            Fate::Left(LeftBecause::NoPruning) | Fate::AwaitingConfirmation(_) => {
+                |summary| &mut summary.left_to_prune
+            }
+            Fate::Left(
+                LeftBecause::OwnOption | LeftBecause::ApplicationOption | LeftBecause::NoCascade,
+            ) => |summary| &mut summary.left,
+            Fate::Left(LeftBecause::Absent | LeftBecause::NotCompared | LeftBecause::Unchanged) => {
+                continue;
+            }
+            Fate::Applied | Fate::Recreated(_) | Fate::Unknown => {
+                let is_new = sync.absent.contains(&object)
+                    || change.before.is_null()
+                        && !sync.adopted.contains_key(&object)
+                        && matches!(app.builds, Some([Ok(_), _]));
+                let is_workload = matches!(
+                    kind(change.after),
+                    "Deployment" | "StatefulSet" | "DaemonSet"
+                );
+                if change.after.is_null() || change.before == change.after && !is_new {
+                    continue;
+                } else if is_new {
+                    |summary| &mut summary.created
+                } else if is_workload
+                    && !change.before.is_null()
+                    && change.before["spec"]["template"] != change.after["spec"]["template"]
+                {
+                    |summary| &mut summary.rolled_out
+                } else {
+                    |summary| &mut summary.changed
+                }
+            }
+        };
+        let summary = all.entry(change.index).or_insert_with(|| AppSummary {
             name: app.name().into(),
-            auto_sync: app.auto_prune().is_some(),
-            prune: it.sync.prunes,
-            complete: it.sync.is_exact && is_known,
+            auto_sync: app.is_automatic(),
+            prune: sync.prunes,
+            is_deleted: app.is_deleted,
+            complete: sync.is_exact,
             ..AppSummary::default()
         });
-        let rolls_out = matches!(kind(it.after), "Deployment" | "StatefulSet" | "DaemonSet")
-            && it.before["spec"]["template"] != it.after["spec"]["template"];
-        let list = match (it.before, it.after) {
-            (_, Value::Null) => &mut summary.removed,
-            _ if !is_known => &mut summary.changed,
-            (Value::Null, _) => &mut summary.created,
-            _ if rolls_out => &mut summary.rolled_out,
-            _ => &mut summary.changed,
-        };
-        list.push(label(&it.object()));
+        list(summary).push(label(&object));
+        if change.after.is_null() && !summary.left.contains(&label(&object)) {
+            summary.removed.push(label(&object));
+        }
+    }
+    // What an Application deploys may be unknown, so the line of the one that changes it must not call that harmless.
+    let has_unknown = diff.apps.iter().zip(&syncs.all).any(|(app, sync)| {
+        app.builds.is_some()
+            && app.presence != Presence::Directory
+            && !app.cannot_sync()
+            && !builds::is_known(app, sync)
+    });
+    if has_unknown {
+        all.values_mut()
+            .for_each(|summary| summary.complete = false);
     }
     all.into_values().collect()
 }

@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use futures::FutureExt;
+use tokio::task::spawn_blocking;
 
-use super::{CheckError, Checker};
+use super::{CheckError, Checker, account};
 use crate::{
     domain::Time,
     gitops::{
@@ -41,10 +42,17 @@ impl Checker {
 
     async fn for_gate(self, mut revisions: Revisions) -> Result<CheckedPush, CheckError> {
         self.add_aliases(&mut revisions);
-        let (mut diff, unread) = self.compare(revisions, AppScope::Cluster, true).await?;
-        let (report, _) = self.findings(&mut diff).await;
+        let (mut diff, unread) = self.compare(revisions, AppScope::Cluster).await?;
+        let (mut report, syncs) = self.findings(&mut diff).await;
+        account::close(&mut report, &diff, &syncs);
+        let diff = spawn_blocking(move || {
+            diff.add_backlog();
+            diff
+        })
+        .await?;
+        let syncs = self.syncs_of(&diff).await;
         let mut checked = CheckedPush {
-            apps: diff.apps,
+            apps: diff.apps.into_iter().zip(syncs.all).collect(),
             unread,
             not_checked: report.not_checked,
             ..CheckedPush::default()

@@ -1,17 +1,21 @@
 //! The one check of a change in Git: for `redbutton check`, its hook, a push through the gate, and a fix.
 //!
-//! [`Checker::compare`] renders what the change reaches. [`Checker::examine`] has the server, the admission
-//! rules and the diagnosis judge each changed object. [`Checker::report`] does both, and adds the files and
-//! lines.
+//! [`Checker::compare`] renders what the change reaches. [`Checker::syncs_of`] gives each object its fate.
+//! [`Checker::examine`] has the server, the admission rules and the diagnosis judge each changed object.
+//! [`Checker::report`] does all that, adds the files and lines, and has `account` give the verdict.
 
+mod account;
 mod applications;
 mod base;
 mod builds;
 mod cluster;
+mod fates;
 mod findings;
 mod gate;
 mod images;
+mod live;
 mod pods;
+mod remaining;
 mod repairs;
 mod report;
 mod server;
@@ -24,7 +28,7 @@ use tokio::sync::OnceCell;
 
 use crate::{
     domain::edit::FieldPath,
-    gitops::{Checkouts, GitError, SourceError, header_defect},
+    gitops::{CheckRun, Checkouts, GitError, SourceError, header_defect},
     insight::push::{Changed, CheckKind, ObjectResult, Severity, Syncs, capacity, manifests},
     inventory::Inventory,
     redbutton::KubeWriter,
@@ -33,7 +37,7 @@ use crate::{
 };
 
 pub(crate) use self::{
-    base::{revisions_of_checkout, revisions_of_ref},
+    base::{PushedRef, pushed_ref, revisions_of_checkout},
     gate::{assess_command, assess_push},
     report::CheckReport,
 };
@@ -53,6 +57,10 @@ pub(crate) enum CheckError {
     NoCommit(String),
     #[error("the branch has no upstream to compare with: name a commit with --base")]
     NoUpstream,
+    #[error("cannot create a temporary directory: {0}")]
+    TemporaryDirectory(#[source] std::io::Error),
+    #[error("the check was interrupted")]
+    Interrupted,
     #[error("interrupted: {0}")]
     Task(#[from] tokio::task::JoinError),
 }
@@ -67,6 +75,8 @@ pub(crate) struct Checker {
     has_cluster: bool,
     /// Whether registries are asked for new images.
     pub asks_registries: bool,
+    /// Why the cluster was not read, unless that was asked for.
+    pub cluster_gap: Option<String>,
     /// The client for dry runs, or why there is none.
     writer: Arc<OnceCell<Result<KubeWriter, String>>>,
     /// Why the server is no longer asked.
@@ -87,9 +97,16 @@ impl Checker {
             has_cluster: inventory.is_some(),
             inventory: inventory.unwrap_or_default(),
             asks_registries: false,
+            cluster_gap: None,
             writer: Arc::default(),
             silence: Arc::default(),
         }
+    }
+
+    /// Has the check keep its temporary files in one directory, and lets it fetch from Git.
+    pub(crate) fn within(mut self, run: CheckRun) -> Self {
+        self.checkouts.charts.run = Some(run);
+        self
     }
 
     pub(crate) const fn inventory(&self) -> &Inventory {
@@ -126,30 +143,34 @@ impl Checker {
         results
     }
 
+    /// Judges whether a manifest can be applied.
+    async fn validate(&self, change: Changed<'_>, syncs: &Syncs) -> Vec<ObjectResult> {
+        let header = header_defect(change.after).map(|(field, reason)| {
+            change
+                .refused(CheckKind::Validation, reason)
+                .at(FieldPath::of(&[field]))
+        });
+        match header.or_else(|| manifests::malformed(change)) {
+            Some(result) => vec![result],
+            None if change.before == change.after => Vec::new(),
+            None => self.dry_run(change, syncs).await,
+        }
+    }
+
     async fn examine_object(
         &self,
         it: Changed<'_>,
         syncs: &Syncs,
         versions: &[Inventory; 2],
     ) -> Vec<ObjectResult> {
-        let header = header_defect(it.after).map(|(field, reason)| {
-            it.refused(CheckKind::Validation, reason)
-                .at(FieldPath::of(&[field]))
-        });
-        if let Some(result) = header.or_else(|| manifests::malformed(it)) {
-            return vec![result];
-        }
-        let mut results = if it.before == it.after {
-            Vec::new()
-        } else {
-            self.dry_run(it, syncs).await
-        };
+        let mut results = self.validate(it, syncs).await;
         let is_invalid = results.iter().any(|result| {
             result.is_refusal()
-                && result.severity == Severity::Critical
+                && (result.severity == Severity::Critical || result.check == CheckKind::Validation)
                 && result.check != CheckKind::Immutable
         });
         results.extend(manifests::stale_owner(it, &self.inventory));
+        results.extend(manifests::adoption(it));
         if it.sync.is_here && !is_invalid {
             results.extend(self.pods(it, syncs, &versions[1]).await);
             results.extend(capacity::unschedulable(it, &self.inventory, versions));

@@ -2,8 +2,9 @@
 
 use super::report::CheckReport;
 use crate::{
-    domain::edit::FieldPath,
+    domain::edit::{EditOp, FieldPath},
     gitops::{self, comparison::RepoDiff},
+    insight::push::ObjectResult,
 };
 
 impl CheckReport {
@@ -36,5 +37,46 @@ impl CheckReport {
         let can_be_shown =
             !changes.is_empty() && changes.iter().all(|change| gitops::inspect(change).is_ok());
         self.patch = can_be_shown.then(|| changes.iter().map(gitops::diff_of).collect());
+    }
+}
+
+/// The words besides `true` and `false` that YAML 1.1 reads as booleans.
+const BOOLEAN_WORDS: [&str; 6] = ["yes", "no", "on", "off", "y", "n"];
+
+/// Makes a repair that quotes a boolean quote the word in the file, which may be `yes` or `off`.
+pub(super) fn quote_as_written(results: &mut [ObjectResult], diff: &RepoDiff) {
+    for result in results {
+        let Some(edit) = result
+            .repair
+            .as_mut()
+            .and_then(|repair| repair.edits.first_mut())
+        else {
+            continue;
+        };
+        let EditOp::Set(quoted) = &mut edit.op else {
+            continue;
+        };
+        if !matches!(quoted.as_str(), Some("true" | "false")) {
+            continue;
+        }
+        let line = diff
+            .locate(result.sync, &result.object, &edit.path)
+            .map(|place| diff.line_at(&place))
+            .unwrap_or_default();
+        let words = line
+            .split('#')
+            .next()
+            .unwrap_or_default()
+            .split([' ', ',', '[', ']', '{', '}']);
+        let mut booleans = words.filter(|word| {
+            BOOLEAN_WORDS
+                .iter()
+                .chain(&["true", "false"])
+                .any(|known| known.eq_ignore_ascii_case(word))
+        });
+        match (booleans.next(), booleans.next()) {
+            (Some(word), None) => *quoted = word.into(),
+            _ => result.repair = None,
+        }
     }
 }

@@ -2,8 +2,10 @@
 
 use serde::Serialize;
 
+use super::account::Green;
 use crate::{
     domain::{ObjectRef, counted, distinct, join_truncated, redacted},
+    gitops::comparison::Destination,
     insight::{
         diagnosis::serialize_reference,
         push::{CheckKind, ObjectResult, Severity},
@@ -49,10 +51,18 @@ pub(super) struct AppSummary {
     pub created: Vec<String>,
     pub changed: Vec<String>,
     pub rolled_out: Vec<String>,
+    /// The objects that leave Git, and are deleted or left to prune.
     pub removed: Vec<String>,
+    pub deleted: Vec<String>,
+    pub recreated: Vec<String>,
+    pub left_to_prune: Vec<String>,
+    /// The objects that leave Git, and that no sync deletes.
+    pub left: Vec<String>,
+    /// Whether the Application itself is deleted.
+    pub is_deleted: bool,
     pub auto_sync: bool,
     pub prune: bool,
-    /// Whether all its manifests were rendered.
+    /// Whether every fate in the push is known.
     pub complete: bool,
 }
 
@@ -70,6 +80,13 @@ pub(crate) struct CheckReport {
     pub patch: Option<String>,
     #[serde(skip)]
     pub(super) repairable: Vec<ObjectResult>,
+    #[serde(skip)]
+    pub destination: Destination,
+    /// Whether a fault of an earlier commit remains.
+    #[serde(skip)]
+    pub still_fails: bool,
+    #[serde(skip)]
+    pub(super) green: Option<Green>,
 }
 
 impl CheckReport {
@@ -109,7 +126,7 @@ impl CheckReport {
         if self.applications.is_empty() {
             "no object changes".into()
         } else {
-            describe(&self.applications)
+            describe(&self.applications, &self.applications)
         }
     }
 
@@ -120,6 +137,25 @@ impl CheckReport {
             Some(Severity::Warning) => Exit::Warnings,
             _ => Exit::Healthy,
         }
+    }
+
+    /// Says when the findings hold, if the push itself deploys nothing.
+    fn premise(&self) -> Option<String> {
+        let pushed = match &self.destination {
+            Destination::Followed | Destination::Unfollowed { .. } => return None,
+            Destination::Merged { branch } if branch.is_empty() => "this commit".into(),
+            Destination::Merged { branch } => branch.clone(),
+            Destination::Fork { remote } => format!("this remote, but {remote}"),
+        };
+        Some(format!(
+            "· Argo CD does not follow {pushed}. Once merged into {}:",
+            self.branch
+        ))
+    }
+
+    /// Whether the change reaches an Application, or may.
+    pub(crate) fn reaches_applications(&self) -> bool {
+        !self.applications.is_empty() || !self.findings.is_empty() || self.not_checked.len() > 1
     }
 
     pub(crate) fn text(&self) -> String {
@@ -138,7 +174,11 @@ impl CheckReport {
                 finding.message.trim_end_matches('.')
             )
         });
-        let mut lines: Vec<String> = distinct(findings).collect();
+        let mut lines: Vec<String> = self
+            .premise()
+            .into_iter()
+            .chain(distinct(findings))
+            .collect();
         if self.patch.is_some() {
             let repairs = self
                 .repairable
@@ -166,11 +206,7 @@ impl CheckReport {
                 self.not_checked.len() - MAX_GAP_LINES
             ));
         }
-        let symbol = if self.exit() == Exit::Healthy {
-            '●'
-        } else {
-            '·'
-        };
+        let symbol = self.green.map_or('·', Green::symbol);
         let per_line = if self.applications.len() > MAX_APP_LINES {
             usize::MAX
         } else {
@@ -179,11 +215,11 @@ impl CheckReport {
         lines.extend(
             self.applications
                 .chunks(per_line)
-                .map(|apps| format!("{symbol} {}.", describe(apps))),
+                .map(|apps| format!("{symbol} {}.", describe(apps, &self.applications))),
         );
-        if lines.is_empty() {
+        if self.green.is_some() && self.applications.is_empty() {
             lines.push(format!(
-                "● Nothing changes for the Applications that follow {}.",
+                "{symbol} Nothing changes for the Applications that follow {}.",
                 self.branch
             ));
         }
@@ -206,7 +242,8 @@ impl CheckReport {
     }
 }
 
-fn describe(apps: &[AppSummary]) -> String {
+/// Describes some of the Applications of a push.
+fn describe(apps: &[AppSummary], whole_push: &[AppSummary]) -> String {
     let all = |list: fn(&AppSummary) -> &[String]| {
         Vec::from_iter(apps.iter().flat_map(list).map(String::as_str))
     };
@@ -215,7 +252,17 @@ fn describe(apps: &[AppSummary]) -> String {
         [only] => Some(format!("{only} {one}")),
         _ => Some(format!("{} {many}", counted(objects.len(), noun))),
     };
-    let deleted = all(|app| if app.prune { &app.removed } else { &[] });
+    let deleted = all(|app| &app.deleted);
+    let going: Vec<String> = apps
+        .iter()
+        .filter(|app| app.is_deleted)
+        .map(|app| app.name.clone())
+        .collect();
+    let recreated = all(|app| &app.recreated);
+    let is_harmless = apps.iter().all(|app| app.complete)
+        && whole_push
+            .iter()
+            .all(|app| app.deleted.is_empty() && app.recreated.is_empty() && !app.is_deleted);
     let clauses = [
         clause(all(|app| &app.created), "object", ["is new", "are new"]),
         clause(all(|app| &app.changed), "object", ["changes", "change"]),
@@ -225,17 +272,24 @@ fn describe(apps: &[AppSummary]) -> String {
             ["rolls out", "roll out"],
         ),
         clause(
-            all(|app| if app.prune { &[] } else { &app.removed }),
+            all(|app| &app.left_to_prune),
             "object",
             ["is left to prune", "are left to prune"],
         ),
-        match deleted.is_empty() {
-            true => apps
-                .iter()
-                .all(|app| app.complete)
-                .then(|| "nothing is pruned".into()),
-            false => Some(format!("Argo CD deletes {}", join_truncated(&deleted, 4))),
+        clause(all(|app| &app.left), "object", ["stays", "stay"]),
+        (!recreated.is_empty()).then(|| {
+            format!(
+                "Argo CD deletes and recreates {}",
+                join_truncated(&recreated, 4)
+            )
+        }),
+        (!deleted.is_empty()).then(|| format!("Argo CD deletes {}", join_truncated(&deleted, 4))),
+        match &going[..] {
+            [] => None,
+            [only] => Some(format!("Application {only} goes")),
+            several => Some(format!("Applications {} go", join_truncated(several, 4))),
         },
+        is_harmless.then(|| "nothing is pruned".into()),
     ];
     let manual = if apps.iter().any(|app| app.auto_sync) {
         ""

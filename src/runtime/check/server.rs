@@ -1,12 +1,12 @@
 //! Gives a changed object a dry run, in the way that Argo CD will apply it.
 
-use serde_json::Value;
-
 use super::Checker;
 use crate::{
     domain::{
-        ApiKind, AppVia, Kind, ObjectRef,
-        declared::manifest::{group, ignores_differences, is_custom, kind, namespace, sync_order},
+        ApiKind, AppVia, ObjectRef,
+        declared::manifest::{
+            group, hook, ignores_differences, is_custom, kind, namespace, sync_order,
+        },
         distinct,
         edit::FieldPath,
         json::{items, name, text},
@@ -20,9 +20,6 @@ use crate::{
     runtime::snapshot::kube_settings,
     sources::kube::KubeSettings,
 };
-
-/// Words that Kubernetes reads as booleans, while this program's parser leaves them strings.
-const BOOLEAN_WORDS: [&str; 6] = ["yes", "no", "on", "off", "y", "n"];
 
 const MAX_MESSAGE: usize = 400;
 const NO_EFFECT: &str =
@@ -126,6 +123,7 @@ impl Checker {
         // Argo CD recreates a binding whose role has changed.
         let method = if is_moved
             || it.is_recreated()
+            || !hook(&after).is_empty()
             || it.sync.is_live && before.is_null()
             || !it.sync.is_live && before["roleRef"] != after["roleRef"]
         {
@@ -241,10 +239,7 @@ impl Checker {
             .iter()
             .find(|known| known.kind == own && known.group == group(it.after))
         else {
-            let is_discovered = known.iter().any(|known| known.kind == Kind::Pod.as_str())
-                && !known.iter().any(|known| {
-                    ApiKind::names_stale_group(&known.name) && known.group == group(it.after)
-                });
+            let is_discovered = self.inventory.lacks_kind(own, group(it.after));
             return match definition {
                 _ if !is_discovered || it.sync.is_live || !self.has_server() => {
                     writer?;
@@ -343,14 +338,6 @@ impl Checker {
                 CheckKind::DryRun,
                 format!("admission refuses the unknown field {}", fields.join(", ")),
             ),
-            ApplyDryRun::Rejected(reason)
-                if reason.contains("bool") && has_boolean_word(it.after) =>
-            {
-                it.not_checked(
-                    CheckKind::DryRun,
-                    "it has yes, no, on or off in place of true or false",
-                )
-            }
             ApplyDryRun::Rejected(reason) => {
                 let unchanged = ManifestChange {
                     after: change.before.clone(),
@@ -501,14 +488,6 @@ fn dropped(it: Changed<'_>, field: &str) -> Option<ObjectResult> {
         cause: (!is_refused && is_custom(it.after)).then_some(causes::SYNC_CHANGES_NOTHING),
         repair,
         ..result
-    })
-}
-
-fn has_boolean_word(manifest: &Value) -> bool {
-    FieldPath::leaves(manifest).iter().any(|(_, value)| {
-        BOOLEAN_WORDS
-            .iter()
-            .any(|word| word.eq_ignore_ascii_case(text(value)))
     })
 }
 

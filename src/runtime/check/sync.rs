@@ -1,6 +1,6 @@
 //! Explains a sync that fails or never ends, by the check of the commit that Argo CD has.
 
-use super::{CheckReport, Checker, builds, findings::locate};
+use super::{CheckReport, Checker, builds, findings::locate, repairs::quote_as_written};
 use crate::{
     domain::App,
     domain::{
@@ -11,7 +11,7 @@ use crate::{
     insight::{
         commits::SyncDefect,
         diagnosis::causes,
-        push::{CheckKind, ObjectResult, Repair, Severity},
+        push::{ObjectResult, Repair},
     },
 };
 
@@ -36,7 +36,7 @@ impl Checker {
                 repair: None,
             }));
         }
-        let mut syncs = self.syncs_of(&diff);
+        let mut syncs = self.syncs_of(&diff).await;
         let is_synced = |object: &ObjectRef| {
             app.resources
                 .iter()
@@ -56,17 +56,13 @@ impl Checker {
                 .as_ref()
                 .is_some_and(|sync| matches!(sync.phase, Phase::Failed | Phase::Error));
         let mut results = self.examine(&syncs).await;
-        results.retain(|it| {
-            it.is_refusal()
-                && match it.cause {
-                    Some(causes::SYNC_CHANGES_NOTHING | causes::STALE_OWNER) => !has_failed,
-                    cause => {
-                        it.severity == Severity::Critical
-                            && (cause.is_some()
-                                || matches!(it.check, CheckKind::Validation | CheckKind::DryRun))
-                    }
-                }
+        results.retain(|it| match it.cause {
+            Some(causes::SYNC_CHANGES_NOTHING | causes::STALE_OWNER) => {
+                it.is_refusal() && !has_failed
+            }
+            _ => it.fails_sync(),
         });
+        quote_as_written(&mut results, &diff);
         results.sort_by_key(|it| std::cmp::Reverse(it.severity));
         let defect = |it: &ObjectResult| SyncDefect {
             app: app.reference(),

@@ -15,7 +15,7 @@ use crate::{
     },
     gitops::{
         Checkout, FileChange, Patch, PatchCheck, SourceError,
-        comparison::{AppScope, Branch, Presence, Revisions, Version},
+        comparison::{AppScope, Branch, IfUnfollowed, Presence, Revisions, Version},
     },
     insight::{
         admission::Admission,
@@ -98,9 +98,9 @@ pub(super) async fn of_patch(
 ) -> Result<(), FixError> {
     let location = fix.patch.location.clone();
     let (diff, unread) = checker
-        .compare(revisions_of(&fix.patch)?, AppScope::Everything, false)
+        .compare(revisions_of(&fix.patch)?, AppScope::Everything)
         .await?;
-    let mut syncs = checker.syncs_of(&diff);
+    let mut syncs = checker.syncs_of(&diff).await;
     let breaks = |other: String, reason| FixError::BreaksOther {
         file: location.file.clone(),
         other,
@@ -162,7 +162,10 @@ pub(super) async fn of_patch(
             _ if is_own => continue,
             (_, Some(defect)) => return Err(breaks(title.clone(), defect.message.clone())),
             (Some([_, Err(err)]), _) => Admission::Open(format!("rendering: {err}")),
-            (Some([_, Ok(build)]), _) if !sync.after.is_empty() => {
+            (Some([_, Ok(build)]), _)
+                if !sync.after.is_empty()
+                    || build.objects.is_empty() && build.approximation.is_some() =>
+            {
                 build.approximation.as_ref().map_or_else(
                     || Admission::Passed("rendered with the change too".into()),
                     |reason| Admission::Open(format!("rendering: {reason}")),
@@ -252,7 +255,7 @@ fn revisions_of(
             name,
             is_default: true,
         },
-        may_be_merged: true,
+        if_unfollowed: IfUnfollowed::Adopted,
     })
 }
 
@@ -278,7 +281,7 @@ pub(super) async fn of_files(
     fix: &mut PreparedFix,
 ) -> Result<Vec<String>, FixError> {
     let (mut diff, _) = checker
-        .compare(revisions_of(&fix.patch)?, AppScope::Everything, false)
+        .compare(revisions_of(&fix.patch)?, AppScope::Everything)
         .await?;
     let (report, syncs) = Box::pin(checker.findings(&mut diff)).await;
     let mut failures = Vec::new();
@@ -305,7 +308,9 @@ pub(super) async fn of_files(
         }
     }
     if failures.is_empty() && report.not_checked.is_empty() {
-        let outcome = if diff.apps.iter().any(|app| app.builds.is_some()) {
+        let outcome = if report.still_fails || diff.apps.iter().any(|app| app.still_fails) {
+            Admission::Open("a fault of an earlier commit remains".into())
+        } else if diff.apps.iter().any(|app| app.builds.is_some()) {
             Admission::Passed(report.changes())
         } else {
             Admission::Open("no Application is known to read these files".into())

@@ -1,6 +1,6 @@
 //! The checkouts, plugins and chart cache of the configuration.
 
-use std::{path::PathBuf, sync::Arc};
+use std::path::PathBuf;
 
 use crate::{
     config::{ConfigError, PluginRuns, chart_cache, expand},
@@ -34,13 +34,13 @@ pub(crate) fn checkouts_of(ctx: &Ctx, repo: Option<PathBuf>) -> Result<Checkouts
         explicit,
         configured,
         current: current_directory(ctx),
-        only: None,
         charts: ChartCache {
             dir: chart_cache(),
             mode: CacheMode::Cached,
+            run: None,
         },
         plugins: plugins.collect(),
-        api_versions: Arc::default(),
+        ..Checkouts::default()
     })
 }
 

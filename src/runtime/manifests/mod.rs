@@ -243,6 +243,7 @@ impl Manifests {
         let cache = ChartCache {
             dir: chart_cache(),
             mode,
+            run: None,
         };
         let deployed = DeployedPaths::of(
             &dir,

@@ -23,7 +23,7 @@ use super::{
 use crate::{
     domain::{Freshness, Kind, LogBook, Time},
     gitops::CacheMode,
-    inventory::{Inventory, NO_CLUSTER, Part},
+    inventory::{Inventory, NO_CLUSTER, Part, SourceId, SourceState},
     sources::{
         config_data::SecretAccess,
         kube::{ConnectError, KubeReader, KubeSettings, KubeSource, ListSource, Preview, ReadMode},
@@ -164,17 +164,36 @@ fn print_error(err: ConnectError) -> Exit {
     Exit::Unreadable
 }
 
-/// Reads only the cluster's objects and the Applications, and prints nothing. Fails with the reason if
-/// the cluster gives no answer within the time of one request.
-pub(crate) async fn gather_promptly(ctx: &Ctx) -> Result<Snapshot, String> {
+/// The reason why the cluster was not read.
+pub(crate) struct Unanswered {
+    pub reason: String,
+    /// Whether the server has refused the credentials.
+    pub needs_login: bool,
+}
+
+/// Reads only the cluster's objects and the Applications, and prints nothing. Fails if the cluster gives
+/// no answer within the time of one request.
+pub(crate) async fn gather_promptly(ctx: &Ctx) -> Result<Snapshot, Unanswered> {
     let mut ctx = ctx.clone();
     ctx.config.proxmox.clear();
     ctx.config.probe.clear();
     (ctx.config.kube.no_metrics, ctx.config.kube.no_kubelet_stats) = (true, true);
     let snapshot = read_live(&ctx, ListSource::Storage, false, true)
         .await
-        .map_err(|err| err.to_string())?;
-    snapshot.unread(&[]).map_or(Ok(snapshot), Err)
+        .map_err(|err| Unanswered {
+            reason: err.to_string(),
+            needs_login: false,
+        })?;
+    let Some(reason) = snapshot.unread(&[]) else {
+        return Ok(snapshot);
+    };
+    let cluster = snapshot.inventory.sources.get(&SourceId::Kube);
+    let needs_login =
+        cluster.is_some_and(|source| matches!(source.state, SourceState::Refused { .. }));
+    Err(Unanswered {
+        reason,
+        needs_login,
+    })
 }
 
 /// Takes a snapshot of the live cluster without its alerts, and prints nothing.

@@ -1,11 +1,18 @@
 //! The pre-push hook. A certain failure stops the push, and a loss of data goes through the gate.
 
-use std::env;
+use std::{env, io};
 
-use super::{CheckArgs, Session, failed};
+use super::{
+    CheckArgs, failed,
+    session::{Session, interruption},
+};
 use crate::{
-    cli::confirm,
-    gitops::comparison::{Revisions, Version},
+    cli::confirm::{self, Reply},
+    domain::{Time, short_revision},
+    gitops::{
+        comparison::{Destination, Revisions, Version},
+        without_credentials,
+    },
     journal::Registry,
     redbutton::{
         Change, DryRun, OperationPlan, WorkKind,
@@ -13,7 +20,7 @@ use crate::{
         git::hook::{CHECKED_VARIABLE, checked_ref},
     },
     runtime::{
-        check::revisions_of_ref,
+        check::{CheckError, CheckReport, PushedRef, pushed_ref},
         cleared::begin::begin,
         context::Ctx,
         exit::Exit,
@@ -23,6 +30,9 @@ use crate::{
     text::{clean, shell_words},
 };
 
+/// The answer that goes on without a login.
+const PUSH: &str = "push";
+
 pub(super) async fn run(
     args: &CheckArgs,
     ctx: &Ctx,
@@ -30,35 +40,122 @@ pub(super) async fn run(
     url: &str,
     refs: &str,
 ) -> Result<(), Exit> {
-    let (checked, mut pushes) = (env::var(CHECKED_VARIABLE).unwrap_or_default(), Vec::new());
+    let checked = env::var(CHECKED_VARIABLE).unwrap_or_default();
+    let is_checked = |PushedRef { revisions, .. }: &PushedRef| matches!(&revisions.head, Version::Commit(head) if checked.split(' ').any(|entry| entry == checked_ref(head, &revisions.branch.name)));
+    let mut pushes = Vec::new();
     for line in refs.lines() {
-        pushes.extend(revisions_of_ref(remote, url, line).map_err(|err| failed(&err))?);
+        match pushed_ref(remote, url, line) {
+            Ok(push) => pushes.extend(push.filter(|push| !is_checked(push))),
+            Err(err) => not_checked(&err)?,
+        }
     }
-    pushes.retain(|push| !matches!(&push.head, Version::Commit(head) if checked.split(' ').any(|entry| entry == checked_ref(head, &push.branch.name))));
     if pushes.is_empty() {
         return Ok(());
     }
-    let (session, mut deleting) = (Session::open(args, ctx).await?, Vec::new());
-    for push in pushes {
-        let (report, losses) = session.check(push.clone()).await?;
-        complain!("{}", report.text());
-        if report.findings.iter().any(|finding| finding.is_failure()) {
+    let remote = without_credentials(remote);
+    let mut session = Session::open(args, ctx).await?;
+    let mut deleting = Vec::new();
+    for PushedRef {
+        revisions,
+        unfetched,
+    } in pushes
+    {
+        let (report, losses) = match check_with_login(args, ctx, &mut session, &revisions).await? {
+            Ok(checked) => checked,
+            Err(err) => {
+                not_checked(&err)?;
+                continue;
+            }
+        };
+        if let Destination::Fork { remote: read } = &report.destination {
+            complain!(
+                "{}",
+                clean(&format!(
+                    "· Argo CD reads {read}, so this push to {remote} deploys nothing."
+                ))
+            );
+            continue;
+        }
+        let is_deployment = report.destination == Destination::Followed;
+        if let Some(commit) = unfetched
+            && is_deployment
+        {
+            let name = &revisions.branch.name;
+            let commit = short_revision(&commit);
+            complain!(
+                "{}",
+                clean(&format!(
+                    "✖ {name} is at {commit} on {remote}, which this checkout lacks, so what the push removes is not known. Run `git fetch` first."
+                ))
+            );
             return Err(Exit::Critical);
         }
-        if losses.deletes_data() {
-            deleting.push((push, losses));
+        complain!("{}", report.text());
+        if is_deployment && report.findings.iter().any(|finding| finding.is_failure()) {
+            return Err(Exit::Critical);
+        }
+        if is_deployment && losses.deletes_data() {
+            deleting.push((revisions, losses));
         }
     }
     for (push, losses) in deleting {
-        let line = shell_words(&[
-            "git",
-            "push",
-            &crate::gitops::without_credentials(remote),
-            &push.branch.name,
-        ]);
+        let line = shell_words(&["git", "push", &remote, &push.branch.name]);
         confirm_loss(args, ctx, &line, &push, losses).await?;
     }
     Ok(())
+}
+
+/// A check that cannot run stops nothing, unless the user has interrupted it.
+fn not_checked(err: &CheckError) -> Result<(), Exit> {
+    if matches!(err, CheckError::Interrupted) {
+        return Err(failed(err));
+    }
+    complain!("? The push was not checked: {}.", clean(&err.to_string()));
+    Ok(())
+}
+
+/// Checks a push. If the login has expired and the push deploys something, offers to wait for a new one.
+async fn check_with_login(
+    args: &CheckArgs,
+    ctx: &Ctx,
+    session: &mut Session,
+    push: &Revisions,
+) -> Result<Result<(CheckReport, OperationPlan), CheckError>, Exit> {
+    loop {
+        let checked = session.check(push.clone()).await;
+        let deploys = checked.as_ref().is_ok_and(|(report, _)| {
+            report.destination == Destination::Followed && report.reaches_applications()
+        });
+        if !(session.needs_login && deploys && at_terminal()) {
+            return Ok(checked);
+        }
+        complain!("? The login has expired or is wrong, so the cluster cannot judge this push.");
+        eprint!(
+            "Log in from another terminal and press enter, or type {PUSH} to go on with the offline checks: "
+        );
+        let answer = interruptible(|| {
+            let mut answer = String::new();
+            io::stdin().read_line(&mut answer).map(|_| answer)
+        });
+        match answer.await?.as_deref() {
+            Ok("") | Err(_) => return Err(Exit::Critical),
+            Ok(answer) if answer.trim() == PUSH => {
+                session.needs_login = false;
+                return Ok(checked);
+            }
+            Ok(_) => *session = Session::open(args, ctx).await?,
+        }
+    }
+}
+
+/// Asks a question. Since the first check listens for signals, they do not end the program by themselves.
+async fn interruptible<T: Send + 'static>(
+    ask: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, Exit> {
+    tokio::select! {
+        () = interruption() => Err(Exit::Critical),
+        answer = tokio::task::spawn_blocking(ask) => answer.map_err(|err| failed(&err.into())),
+    }
 }
 
 async fn confirm_loss(
@@ -78,7 +175,7 @@ async fn confirm_loss(
     }
     if !at_terminal() {
         return Err(refuse(
-            &"deleting a volume needs a confirmation, but there is no terminal",
+            &"a push that can delete a volume needs a confirmation, but there is no terminal",
         ));
     }
     let judgement = judge_line(line, &Registry::parse("git push*"));
@@ -86,15 +183,35 @@ async fn confirm_loss(
         judgement: judgement.clone(),
         assessment: Assessment::of_syncs(losses).with_rules(&rules),
     };
+    let mut unsaved = losses.unsaved_pvcs();
     let mut shown = command(losses);
     let cleared = loop {
-        let mut change: Change<TypedCommand> = shown.into_change(&context, None, DryRun::None);
+        let change: Change<TypedCommand> = shown.into_change(&context, None, DryRun::None);
         complain!("");
         confirm::print(change.summary());
-        let asked = confirm::answer(&change, false).map_err(|err| refuse(&err))?;
-        let (_, current) = Session::open(args, ctx).await?.check(push.clone()).await?;
+        let asked = Time::now();
+        let offers_keeping = !unsaved.is_empty() && ctx.globals.dump.is_none();
+        let (reply, mut change) =
+            interruptible(move || (confirm::reply(&change, false, offers_keeping), change)).await?;
+        let reply = reply.map_err(|err| refuse(&err))?;
+        if reply == Reply::Keep {
+            Box::pin(confirm::keep(ctx, &unsaved)).await?;
+        }
+        let (_, current) = Session::open(args, ctx)
+            .await?
+            .check(push.clone())
+            .await
+            .map_err(|err| failed(&err))?;
         if current.context != context && !context.is_empty() {
             return Err(refuse(&"the cluster could not be read again"));
+        }
+        unsaved = current.unsaved_pvcs();
+        if reply == Reply::Keep {
+            if !current.deletes_data() {
+                return Ok(());
+            }
+            shown = command(current);
+            continue;
         }
         match change.superseded_by(command(current).to_work()) {
             Some(current) => shown = current,

@@ -1,23 +1,21 @@
 //! `redbutton check`: says what a push would change, and what it would break.
 
 mod hook;
+mod session;
 
 use std::{path::PathBuf, time::Duration};
 
 use clap::{Args, ValueEnum};
 
-use crate::cli::output::diff::print_diff;
+use self::session::Session;
 use crate::{
-    cli::push_hook::install,
-    gitops::{CacheMode, GitError, comparison::Revisions},
-    redbutton::OperationPlan,
+    cli::{output::diff::print_diff, push_hook::install},
+    gitops::GitError,
     runtime::{
-        check::{CheckError, CheckReport, Checker, revisions_of_checkout},
+        check::{CheckError, revisions_of_checkout},
         context::Ctx,
         exit::Exit,
-        manifests::checkouts_of,
         print::{complain, say},
-        snapshot::{Snapshot, gather, gather_promptly},
     },
     text::clean,
 };
@@ -43,9 +41,12 @@ pub(crate) struct CheckArgs {
     /// Ask the registries whether new images exist, through skopeo or oc
     #[arg(long)]
     images: bool,
-    /// Pull the Helm charts that the cache lacks
+    /// Download the charts, remote bases and Git sources that are missing
     #[arg(long)]
     fetch: bool,
+    /// Install the hook without --fetch
+    #[arg(long, requires = "install_hook", conflicts_with = "fetch")]
+    no_fetch: bool,
     /// The checkout
     #[arg(long, value_name = "DIR", default_value = ".")]
     repo: PathBuf,
@@ -73,7 +74,7 @@ pub(crate) async fn run(args: &CheckArgs, ctx: &Ctx) -> Result<Exit, Exit> {
         let flags = [
             ("--offline", args.offline),
             ("--images", args.images),
-            ("--fetch", args.fetch),
+            ("--fetch", !args.no_fetch),
         ];
         let limit = (ctx.request_timeout() != TIME_LIMIT).then(|| {
             format!(
@@ -101,7 +102,11 @@ pub(crate) async fn run(args: &CheckArgs, ctx: &Ctx) -> Result<Exit, Exit> {
     }
     let revisions = revisions_of_checkout(&args.repo, args.base.as_deref(), args.uncommitted)
         .map_err(|err| failed(&err))?;
-    let (report, _) = Session::open(args, ctx).await?.check(revisions).await?;
+    let (report, _) = Session::open(args, ctx)
+        .await?
+        .check(revisions)
+        .await
+        .map_err(|err| failed(&err))?;
     match args.output {
         _ if args.patch => match &report.patch {
             Some(diff) => print_diff(diff),
@@ -120,59 +125,5 @@ fn failed(err: &CheckError) -> Exit {
         | CheckError::NoCommit(_)
         | CheckError::Git(GitError::NotACheckout(_) | GitError::NoDirectory(_)) => Exit::Usage,
         _ => Exit::Unreadable,
-    }
-}
-
-/// One read of the cluster, for the checks of one command.
-struct Session {
-    checker: Checker,
-    /// Why the cluster was not read, unless that was asked for.
-    failure: Option<String>,
-    /// Its source has to outlive the checks.
-    _snapshot: Option<Snapshot>,
-}
-
-impl Session {
-    async fn open(args: &CheckArgs, ctx: &Ctx) -> Result<Self, Exit> {
-        let mut checkouts = checkouts_of(ctx, None).map_err(|err| {
-            complain!("redbutton: {err}");
-            Exit::Config
-        })?;
-        if args.fetch {
-            checkouts.charts.mode = CacheMode::Fetch;
-        }
-        let (snapshot, failure) = match ctx.globals.dump {
-            _ if args.offline => (None, None),
-            Some(_) => (Some(gather(ctx).await?), None),
-            None => gather_promptly(ctx).await.map_or_else(
-                |reason| (None, Some(reason)),
-                |snapshot| (Some(snapshot), None),
-            ),
-        };
-        let mut checker = Checker::new(
-            ctx,
-            checkouts,
-            snapshot.as_ref().and_then(Snapshot::reader),
-            snapshot.as_ref().map(|read| read.inventory.clone()),
-        );
-        checker.asks_registries = args.images;
-        Ok(Self {
-            checker,
-            failure,
-            _snapshot: snapshot,
-        })
-    }
-
-    async fn check(&self, revisions: Revisions) -> Result<(CheckReport, OperationPlan), Exit> {
-        let (mut report, losses) = Box::pin(self.checker.clone().report(revisions))
-            .await
-            .map_err(|err| failed(&err))?;
-        report.not_checked.splice(
-            0..0,
-            self.failure.iter().map(|reason| {
-                format!("the cluster was not read, so only the offline checks ran: {reason}")
-            }),
-        );
-        Ok((report, losses))
     }
 }

@@ -163,11 +163,11 @@ pub(super) fn offer_hook(setup: &mut Setup) -> Result<(), InitError> {
             continue;
         }
         setup.checklist.note(&format!(
-            "a push from {} is not checked: `redbutton check --install-hook`",
+            "a push from {} is not checked: `redbutton check --install-hook` (with --no-fetch, it downloads no chart or base)",
             root.display()
         ));
         if setup.prompter.confirm("Install the pre-push hook?", true)? {
-            match crate::cli::push_hook::install(&setup.ctx, &root, Vec::new()) {
+            match crate::cli::push_hook::install(&setup.ctx, &root, vec!["--fetch".into()]) {
                 Ok(_) => setup.checklist.pass(&done),
                 Err(err) => setup.checklist.warn(&err.to_string(), ""),
             }

@@ -20,9 +20,10 @@ use crate::{
         comparison::{
             app_diff::{BuildError, Built},
             branch::Branch,
+            destination::{IfUnfollowed, Revisions},
             render::TreeRenderer,
             tree::{Tree, Version},
-            walk::{AppScope, RepoDiff, Revisions},
+            walk::{AppScope, RepoDiff},
         },
         error::SourceError,
         git, kustomize,
@@ -338,7 +339,7 @@ impl AppHistory {
             base,
             head,
             branch: self.branch.clone(),
-            may_be_merged: false,
+            if_unfollowed: IfUnfollowed::Unchanged,
         };
         RepoDiff::new(
             revisions,

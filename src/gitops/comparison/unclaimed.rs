@@ -1,0 +1,216 @@
+//! The changed files that no Application renders, and the kustomizations that read them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::{
+    app_diff::{AppDiff, Presence},
+    declared,
+    render::is_among,
+    sets,
+    tree::Tree,
+    walk::RepoDiff,
+};
+use crate::gitops::{
+    application::AppSource,
+    defects::Defect,
+    draft::{child, file_name, parent},
+    kustomize::{self, Inputs},
+    manifests::is_manifest_file,
+};
+
+/// Returns the kustomizations that read a changed file, each with whether another includes it.
+pub(super) fn kustomizations_reading(tree: &Tree, changed: &[String]) -> BTreeMap<String, bool> {
+    let draft = tree.draft();
+    let files = tree.files().iter().filter(|file| kustomize::is_file(file));
+    let named: Vec<(&str, Vec<String>)> = files
+        .map(|file| {
+            (
+                parent(file),
+                Vec::from_iter(Inputs::direct(&draft, parent(file))),
+            )
+        })
+        .collect();
+    let dirs: BTreeSet<&str> = named.iter().map(|(dir, _)| *dir).collect();
+    let reads_changed = |(dir, paths): &&(&str, Vec<String>)| {
+        let own: Vec<String> = paths
+            .iter()
+            .filter(|path| !dirs.contains(path.as_str()))
+            .cloned()
+            .collect();
+        changed
+            .iter()
+            .any(|file| is_among(&own, file) || kustomize::is_file(file) && parent(file) == *dir)
+    };
+    let mut pending: Vec<&str> = named
+        .iter()
+        .filter(reads_changed)
+        .map(|(dir, _)| *dir)
+        .collect();
+    let mut found = BTreeMap::new();
+    while let Some(dir) = pending.pop() {
+        if found.contains_key(dir) {
+            continue;
+        }
+        let including: Vec<&str> = named
+            .iter()
+            .filter(|(_, paths)| paths.iter().any(|path| path == dir))
+            .map(|(other, _)| *other)
+            .collect();
+        found.insert(dir.to_owned(), !including.is_empty());
+        pending.extend(including);
+    }
+    found.retain(|dir, _| {
+        kustomize::file_in(&draft, dir).is_some_and(|file| !kustomize::is_component(&draft, &file))
+    });
+    found
+}
+
+/// Whether a file is a manifest, or is there to render some.
+fn is_for_manifests(tree: &Tree, file: &str) -> bool {
+    let name = file_name(file);
+    let in_chart = || {
+        let mut dirs = file
+            .match_indices('/')
+            .map(|(end, _)| &file[..end])
+            .chain([""]);
+        dirs.any(|dir| tree.has(&child(dir, "Chart.yaml")))
+    };
+    let has_object = || {
+        let text = tree.read(file);
+        text.contains("apiVersion") && text.contains("kind")
+    };
+    let is_submodule = tree.has_directory(file) && tree.files().contains(file);
+    tree.has(file)
+        && (is_submodule
+            || kustomize::is_file(file)
+            || [".jsonnet", ".libsonnet"]
+                .iter()
+                .any(|end| name.ends_with(end))
+            || name.ends_with(".tpl") && in_chart()
+            || is_manifest_file(file) && (name.contains("values") || in_chart() || has_object()))
+}
+
+impl RepoDiff {
+    /// Returns the changed files that an Application's builds account for.
+    pub(super) fn claimed_by(&self, app: &AppDiff) -> BTreeSet<&String> {
+        let mut paths = app.declared_in.clone();
+        paths.push(app.file.clone());
+        let Some(builds) = &app.builds else {
+            if app.is_set() && sets::reads(&app.new, &self.revisions.branch) {
+                paths.extend(sets::inputs(&app.new, &self.trees[1]));
+            }
+            return self
+                .changed
+                .iter()
+                .filter(|file| paths.contains(file))
+                .collect();
+        };
+        let mut unrendered = Vec::new();
+        for ((tree, manifest), built) in self.trees.iter().zip([&app.old, &app.new]).zip(builds) {
+            let inputs = if app.is_set() {
+                sets::inputs(manifest, tree)
+            } else {
+                self.renderer(tree).inputs(manifest)
+            };
+            // The report says that it fails or was not rendered, which covers all its files.
+            if app.was_broken
+                || !built
+                    .as_ref()
+                    .is_ok_and(|build| build.approximation.is_none())
+            {
+                unrendered.extend(inputs.iter().cloned());
+            }
+            paths.extend(inputs);
+        }
+        // These files go with their Application.
+        if app.new.is_null() {
+            unrendered.extend(AppSource::directories(&app.old));
+        }
+        self.changed
+            .iter()
+            .filter(|file| paths.contains(file) || is_among(&unrendered, file))
+            .collect()
+    }
+
+    /// Returns the changed manifests that no known Application renders.
+    pub(crate) fn unclaimed(&self) -> Vec<&String> {
+        let claimed = |is_directory: bool| -> BTreeSet<&String> {
+            let apps = self
+                .apps
+                .iter()
+                .filter(|app| (app.presence == Presence::Directory) == is_directory);
+            apps.flat_map(|app| self.claimed_by(app)).collect()
+        };
+        let by_applications = claimed(false);
+        let by_kustomizations = claimed(true);
+        let others = self
+            .changed
+            .iter()
+            .filter(|file| !by_applications.contains(file));
+        others
+            .filter(|file| {
+                by_kustomizations.contains(file) && !file.ends_with(".md")
+                    || self.trees.iter().any(|tree| is_for_manifests(tree, file))
+            })
+            .collect()
+    }
+
+    /// Returns the files that may be meant to declare the Application of an unclaimed file.
+    pub(crate) fn mistyped_applications(&self) -> Vec<Defect> {
+        declared::mistyped(&self.trees[1])
+    }
+
+    /// Adds the kustomizations that read a changed file, and that no Application names.
+    pub(super) fn add_kustomizations(&mut self, with_bases: bool) {
+        if self.changed.iter().all(|file| file.ends_with(".md")) {
+            return;
+        }
+        let [base, head] = &self.trees;
+        let branch = &self.revisions.branch;
+        let followers = self.apps.iter().filter(|app| {
+            AppSource::all(&app.new)
+                .iter()
+                .any(|source| branch.has(source))
+        });
+        let named: BTreeSet<String> = followers
+            .flat_map(|app| AppSource::directories(&app.new))
+            .collect();
+        let mut added = Vec::new();
+        for (dir, is_included) in kustomizations_reading(head, &self.changed) {
+            if !named.contains(&dir) && (with_bases || !is_included) {
+                let mut app = declared::for_directory(&dir, branch);
+                if kustomize::file_in(&base.draft(), &dir).is_some() {
+                    app.old = app.new.clone();
+                }
+                added.push(app);
+            }
+        }
+        self.apps.extend(added);
+    }
+
+    /// Drops the results of the kustomizations that build, and whose changed files Applications render too.
+    pub(super) fn forget_covered_kustomizations(&mut self) {
+        if self
+            .apps
+            .iter()
+            .all(|app| app.presence != Presence::Directory)
+        {
+            return;
+        }
+        let unclaimed = self.unclaimed();
+        let is_covered = |app: &AppDiff| {
+            app.presence == Presence::Directory
+                && app.new_failure().is_none()
+                && self
+                    .claimed_by(app)
+                    .iter()
+                    .all(|file| !unclaimed.contains(file))
+        };
+        let covered: Vec<usize> = (0..self.apps.len())
+            .filter(|at| is_covered(&self.apps[*at]))
+            .collect();
+        for at in covered {
+            self.apps[at].builds = None;
+        }
+    }
+}

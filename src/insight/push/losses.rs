@@ -1,0 +1,254 @@
+//! What the fates of a push mean for data, as far as the manifests alone tell.
+
+use serde_json::Value;
+
+use super::{
+    Changed, CheckKind, ObjectResult, Severity, Syncs, label, manifests::changed_immutable,
+    references::KNOWN_KINDS,
+};
+use crate::{
+    domain::{
+        declared::manifest::{
+            annotation, destination_cluster, is_custom, kind, namespace, object_of,
+        },
+        edit::FieldPath,
+        fate::{Confirmation, Fate, LeftBecause, Recreation},
+        json::name,
+    },
+    insight::volumes::operators::{Destruction, Storage, Transition, destructions},
+};
+
+const NOT_CHECKED: &str = "The volumes and their backups were not checked";
+
+fn is_volume(manifest: &Value) -> bool {
+    match kind(manifest) {
+        "PersistentVolumeClaim" | "DataVolume" => true,
+        "VirtualMachine" => manifest["spec"]["dataVolumeTemplates"].is_array(),
+        _ => false,
+    }
+}
+
+fn has_pvc_templates(manifest: &Value) -> bool {
+    kind(manifest) == "StatefulSet" && manifest["spec"]["volumeClaimTemplates"].is_array()
+}
+
+fn deletes_pvcs(manifest: &Value, when: &str) -> bool {
+    has_pvc_templates(manifest)
+        && manifest["spec"]["persistentVolumeClaimRetentionPolicy"][when] == "Delete"
+}
+
+/// Whether deleting an object deletes data.
+fn has_data(manifest: &Value) -> bool {
+    is_volume(manifest) || deletes_pvcs(manifest, "whenDeleted")
+}
+
+/// Whether deleting an object may delete PVCs that have no manifest.
+fn may_have_data(manifest: &Value) -> bool {
+    ["Namespace", "CustomResourceDefinition", "PersistentVolume"].contains(&kind(manifest))
+        || is_custom(manifest)
+            && !KNOWN_KINDS.contains(&kind(manifest))
+            && !["ApplicationSet", "AppProject"].contains(&kind(manifest))
+}
+
+fn loss(change: Changed<'_>, severity: Severity, reason: String) -> ObjectResult {
+    ObjectResult {
+        severity,
+        ..change
+            .refused(CheckKind::Data, reason)
+            .at(FieldPath::default())
+    }
+}
+
+/// Says how an object is deleted, and whether that happens without a further step.
+fn deletion(change: Changed<'_>, syncs: &Syncs) -> Option<(String, bool)> {
+    let how = match (change.fate(), syncs.other_application(change)) {
+        (Fate::Pruned, Some(other)) if change.after.is_null() => {
+            format!("Argo CD deletes it unless Application {other} takes it over first")
+        }
+        (Fate::Pruned, _) => "Argo CD deletes it".into(),
+        (Fate::Cascaded, _) => format!(
+            "Argo CD deletes it with Application {}",
+            name(&change.sync.app)
+        ),
+        (Fate::Recreated(Recreation::Replaced), _) => {
+            "Force with Replace deletes it at each sync".into()
+        }
+        (Fate::Recreated(Recreation::Hook), _) => {
+            "as a hook, Argo CD deletes it at each sync".into()
+        }
+        (Fate::Recreated(Recreation::IfPatchFails), _) => {
+            format!("Force deletes it to change {}", changed_immutable(change)?)
+        }
+        (Fate::Left(LeftBecause::NoPruning), None) => {
+            return Some(("a sync with pruning deletes it".into(), false));
+        }
+        (Fate::Applied | Fate::Left(_) | Fate::AwaitingConfirmation(_) | Fate::Unknown, _) => {
+            return None;
+        }
+    };
+    Some((how, change.sync.is_automatic))
+}
+
+/// Finds the data that is deleted, where no cluster tells whether it is kept or has a backup.
+pub(crate) fn without_cluster(syncs: &Syncs) -> Vec<ObjectResult> {
+    let mut results = Vec::new();
+    for change in syncs.objects() {
+        results.extend(destroyed_storage(change));
+        if change.before.is_null() {
+            continue;
+        }
+        results.extend(scale_down(change));
+        let Some((how, is_automatic)) = deletion(change, syncs) else {
+            continue;
+        };
+        let severity = Severity::critical_if(is_automatic);
+        let contents = volumes_in(change, syncs);
+        if has_data(change.before) {
+            results.push(loss(
+                change,
+                severity,
+                format!("{how}, and perhaps its data. {NOT_CHECKED}"),
+            ));
+        } else if is_automatic && contents.is_empty() && may_have_data(change.before) {
+            results.push(change.not_checked(CheckKind::Data, "which PVCs are deleted with it"));
+        }
+        for volume in contents {
+            let object = object_of(volume);
+            if results
+                .iter()
+                .all(|result| result.object != object || result.severity < severity)
+            {
+                let reason = format!(
+                    "it goes with {}, and perhaps its data too: {how}. {NOT_CHECKED}",
+                    label(&change.object())
+                );
+                results.push(ObjectResult {
+                    object,
+                    ..loss(change, severity, reason)
+                });
+            }
+        }
+    }
+    results
+}
+
+/// Returns the manifests with data that are in a Namespace, and that are not deleted by themselves.
+fn volumes_in<'a>(container: Changed<'a>, syncs: &'a Syncs) -> Vec<&'a Value> {
+    if kind(container.before) != "Namespace" {
+        return Vec::new();
+    }
+    let cluster = destination_cluster(&container.sync.app);
+    let rendered = syncs
+        .objects()
+        .filter(|other| destination_cluster(&other.sync.app) == cluster && !other.before.is_null());
+    let others = if cluster.is_empty() {
+        &syncs.others[..]
+    } else {
+        &[]
+    };
+    rendered
+        .filter(|other| !(other.fate().is_deletion() && has_data(other.before)))
+        .map(|other| other.before)
+        .chain(others.iter().map(|(_, manifest)| manifest))
+        .filter(|manifest| {
+            namespace(manifest) == name(container.before)
+                && (is_volume(manifest) || has_pvc_templates(manifest))
+        })
+        .collect()
+}
+
+fn scale_down(change: Changed<'_>) -> Option<ObjectResult> {
+    let before = change.before["spec"]["replicas"].as_u64().unwrap_or(1);
+    let after = change.after["spec"]["replicas"].as_u64()?;
+    (after < before && deletes_pvcs(change.after, "whenScaled")).then(|| {
+        let reason = format!("scaling it from {before} to {after} deletes PVCs, because of whenScaled: Delete. {NOT_CHECKED}");
+        loss(change, Severity::critical_if(change.sync.is_automatic), reason).at(FieldPath::of(&["spec", "replicas"]))
+    })
+}
+
+/// Finds what storage operators destroy.
+fn destroyed_storage(change: Changed<'_>) -> Vec<ObjectResult> {
+    let (after, is_automatic) = match change.fate() {
+        Fate::Applied | Fate::Recreated(Recreation::IfPatchFails) if !change.after.is_null() => {
+            (change.after, change.sync.is_automatic)
+        }
+        Fate::Pruned
+        | Fate::Cascaded
+        | Fate::Recreated(Recreation::Replaced | Recreation::Hook) => {
+            (&Value::Null, change.sync.is_automatic)
+        }
+        Fate::AwaitingConfirmation(_) | Fate::Left(LeftBecause::NoPruning) => (&Value::Null, false),
+        Fate::Applied | Fate::Recreated(_) | Fate::Left(_) | Fate::Unknown => return Vec::new(),
+    };
+    if change.before == after {
+        return Vec::new();
+    }
+    let destroyed = destructions(Transition {
+        object: &change.object(),
+        before: change.before,
+        after,
+    });
+    // Only a PV of that name says that such an object holds data.
+    let destroyed = destroyed
+        .iter()
+        .filter(|found| found.storage != Storage::Volume);
+    let results = destroyed.map(|Destruction { effect, .. }| {
+        let reason = format!("after the sync, {effect}. Keeping does not protect against that, and no backup was checked");
+        ObjectResult { severity: Severity::critical_if(is_automatic), ..change.refused(CheckKind::Data, reason) }
+    });
+    results.collect()
+}
+
+/// Finds the objects that leave Git and stay in the cluster, so that their Application is not Synced.
+pub(crate) fn held_back(syncs: &Syncs) -> Vec<ObjectResult> {
+    let mut results = Vec::new();
+    for change in syncs
+        .objects()
+        .filter(|change| change.after.is_null() && change.sync.is_automatic)
+    {
+        let app = name(&change.sync.app);
+        let with_data = if has_data(change.before) {
+            ", and perhaps its data"
+        } else {
+            ""
+        };
+        let is_ignored = annotation(change.before, "argocd.argoproj.io/compare-options")
+            .contains("IgnoreExtraneous");
+        let (severity, reason) = match change.fate() {
+            Fate::AwaitingConfirmation(Confirmation::Approval) => (
+                Severity::Warning,
+                format!("{app} waits for a confirmation, which then deletes it{with_data}"),
+            ),
+            Fate::AwaitingConfirmation(Confirmation::ManualSync) => (
+                Severity::Warning,
+                format!(
+                    "auto-sync refuses to prune all of {app}. A manual sync with pruning, or a new manifest, then deletes it{with_data}"
+                ),
+            ),
+            Fate::Left(LeftBecause::ApplicationOption) => (
+                Severity::Note,
+                format!(
+                    "it stays because of a sync option of Application {app}, which needs Argo CD 3.4"
+                ),
+            ),
+            Fate::Left(LeftBecause::OwnOption | LeftBecause::NoPruning)
+                if !change.sync.after.is_empty()
+                    && !is_ignored
+                    && syncs.other_application(change).is_none() =>
+            {
+                (
+                    Severity::Note,
+                    format!("it is not pruned, so {app} stays OutOfSync"),
+                )
+            }
+            _ => continue,
+        };
+        results.push(ObjectResult {
+            severity,
+            ..change
+                .refused(CheckKind::Pruning, reason)
+                .at(FieldPath::default())
+        });
+    }
+    results
+}
