@@ -35,6 +35,21 @@ fn median(dir: &Path, line: &str, expected: &str) -> Duration {
     times[2]
 }
 
+/// The last line of `times` has the user and the system time of the shell's children, each as `0m0.5s`.
+fn cpu_time(dir: &Path, line: &str) -> Duration {
+    let (_, printed) = run(dir, &format!("{line}; times"));
+    let times = printed
+        .lines()
+        .last()
+        .unwrap()
+        .split_whitespace()
+        .map(|time| {
+            let (minutes, seconds) = time.trim_end_matches('s').split_once('m').unwrap();
+            60.0 * minutes.parse::<f64>().unwrap() + seconds.parse::<f64>().unwrap()
+        });
+    Duration::from_secs_f64(times.sum())
+}
+
 fn write_app(dir: &Path, name: &str, image: &str) {
     let (metadata, labels) = (
         json!({"name": name, "namespace": "default"}),
@@ -104,7 +119,18 @@ pub fn measure(table: &mut ResultTable) {
     table.time(
         "the hook for one changed Application, beyond that",
         hook.saturating_sub(plain),
-        Some(2000),
+        Some(1000),
+    );
+
+    let fill = "for dir in $(seq 1000); do mkdir -p other/$dir; for file in $(seq 10); do echo \"key: $dir-$file\" >other/$dir/$file.yaml; done; done";
+    run(
+        dir,
+        &format!("{fill}; {COMMIT}; git push --no-verify origin main; date >README; {COMMIT}"),
+    );
+    table.time(
+        "the CPU time of the hook for no Application, among 10,000 files",
+        cpu_time(dir, PUSH),
+        Some(1000),
     );
     run(dir, "kubectl delete -f apps; kubectl delete -k hook-0");
 }

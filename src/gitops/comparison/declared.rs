@@ -135,10 +135,9 @@ pub(super) fn for_directory(dir: &str, branch: &Branch) -> AppDiff {
 
 /// Returns the directories that Helm renders: kustomizations with `helmCharts` first, then charts.
 fn helm_directories(tree: &Tree) -> Vec<&str> {
-    let with_charts = tree.search(&["helmCharts"]);
+    let with_charts = tree.search_kustomizations(&["helmCharts"]);
     let files = || tree.files().iter();
-    let kustomizations =
-        files().filter(|file| kustomize::is_file(file) && with_charts.contains(*file));
+    let kustomizations = files().filter(|file| with_charts.contains(*file));
     let charts = files().filter(|file| file_name(file) == "Chart.yaml");
     kustomizations
         .chain(charts)

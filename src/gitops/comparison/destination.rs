@@ -25,7 +25,7 @@ pub(crate) struct Revisions {
 pub(crate) enum IfUnfollowed {
     /// It changes nothing.
     Unchanged,
-    /// As the revision that most follow, from the given base.
+    /// As the branch that most follow, from the given base.
     Adopted,
     /// As merged into the branch that most follow.
     Merged,
@@ -78,6 +78,9 @@ impl Revisions {
             let pushed = self.branch.name.clone();
             let unfollowed = if self.adopt_followed(apps, &checkout) {
                 Destination::Merged { branch: pushed }
+            } else if self.branch.is_default && self.if_unfollowed != IfUnfollowed::Unchanged {
+                // All are pinned, so an Application outside the checkout deploys their manifests.
+                Destination::Followed
             } else {
                 Destination::Unfollowed {
                     tag_ranges: self.branch.tag_ranges(apps),
@@ -94,21 +97,18 @@ impl Revisions {
     }
 
     fn adopt_followed(&mut self, apps: &[&Value], checkout: &Checkout) -> bool {
-        match self.if_unfollowed {
-            IfUnfollowed::Unchanged => false,
-            IfUnfollowed::Adopted => self.branch.adopt_name(apps, |_| true),
-            IfUnfollowed::Merged => {
-                let sources = apps
-                    .iter()
-                    .flat_map(|app| AppSource::all(app))
-                    .filter(|source| self.branch.is_in(&source.repository()));
-                let mut branches: BTreeSet<String> =
-                    sources.map(|source| source.revision().into()).collect();
-                branches.retain(|revision| may_be_branch(checkout, revision));
-                self.branch
-                    .adopt_name(apps, |revision| branches.contains(revision))
-            }
+        if self.if_unfollowed == IfUnfollowed::Unchanged {
+            return false;
         }
+        let sources = apps
+            .iter()
+            .flat_map(|app| AppSource::all(app))
+            .filter(|source| self.branch.is_in(&source.repository()));
+        let mut branches: BTreeSet<String> =
+            sources.map(|source| source.revision().into()).collect();
+        branches.retain(|revision| may_be_branch(checkout, revision));
+        self.branch
+            .adopt_name(apps, |revision| branches.contains(revision))
     }
 
     /// Compares with the commit at which the head has left the followed branch.

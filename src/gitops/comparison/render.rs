@@ -82,12 +82,15 @@ impl TreeRenderer<'_> {
         };
         let mut paths = values_files(source, dir.as_deref());
         let Some(dir) = dir else { return paths };
+        let key = json!([name(app), app["spec"], source.spec]).to_string();
         let read = || {
             let (app, source) = overrides::apply(&self.tree.draft(), app, source).ok()?;
             let Origin { draft, source, .. } = self.open(&app, &source).ok()?;
             Some([source.inputs(&draft)?, draft.links().into_keys().collect()].concat())
         };
-        paths.extend(read().unwrap_or_else(|| Inputs::paths_so_far(&self.tree.draft(), &dir)));
+        paths.extend(self.tree.remembered_inputs(key, || {
+            read().unwrap_or_else(|| Inputs::paths_so_far(&self.tree.draft(), &dir))
+        }));
         paths.extend(overrides::files(app, &dir));
         paths.push(dir);
         paths

@@ -1,5 +1,7 @@
 //! Renders an ApplicationSet to the Applications that it generates.
 
+use std::collections::BTreeSet;
+
 use super::{
     app_diff::{BuildError, Built},
     branch::Branch,
@@ -16,7 +18,7 @@ use crate::{
         fate::APP_FINALIZER,
         json::{name, text},
     },
-    gitops::{application::AppSource, rendering::Build},
+    gitops::{application::AppSource, draft::parent, rendering::Build},
     yaml,
 };
 use serde_json::{Value, json};
@@ -121,12 +123,17 @@ pub(super) fn build(set: &Value, tree: &Tree, branch: &Branch) -> Built {
         ));
     }
     let mut build = Build::default();
+    // A generator that was not run may have one for Git inside.
+    let mut directories = BTreeSet::new();
+    if !git_generators(&set["spec"]).is_empty() {
+        directories.extend(tree.files().iter().map(|file| parent(file)));
+    }
     for app in generated(set, tree) {
         if name(&app).is_empty() {
             let reason = doubt(&app).unwrap_or("its template");
             build.add_unrendered(
                 format!("its Applications depend on {reason}"),
-                app.to_string(),
+                (app.to_string(), &directories),
             );
         } else {
             build.objects.push(app);

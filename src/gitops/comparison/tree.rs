@@ -1,6 +1,10 @@
 //! The files of one version of a repository, and what they declare.
 
-use std::{collections::BTreeSet, path::Path, sync::OnceLock};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::Path,
+    sync::{Mutex, OnceLock, PoisonError},
+};
 
 use crate::{
     domain::declared::Declared,
@@ -77,7 +81,9 @@ pub(super) struct Tree {
     commit: Option<String>,
     files: OnceLock<BTreeSet<String>>,
     application_files: OnceLock<BTreeSet<String>>,
+    outward_kustomizations: OnceLock<BTreeSet<String>>,
     applications: OnceLock<Vec<Declared>>,
+    inputs: Mutex<BTreeMap<String, Vec<String>>>,
 }
 
 impl Tree {
@@ -87,7 +93,9 @@ impl Tree {
             commit: None,
             files: OnceLock::new(),
             application_files: OnceLock::new(),
+            outward_kustomizations: OnceLock::new(),
             applications: OnceLock::new(),
+            inputs: Mutex::default(),
         }
     }
 
@@ -162,22 +170,34 @@ impl Tree {
 
     /// Returns the YAML, JSON and Terraform files that have one of some words.
     pub(super) fn search(&self, words: &[&str]) -> BTreeSet<String> {
-        self.search_in_git(words).unwrap_or_else(|| {
+        self.search_among(words, &[".yaml", ".yml", ".json", ".tf"])
+    }
+
+    pub(super) fn search_kustomizations(&self, words: &[&str]) -> BTreeSet<String> {
+        let mut found = self.search_among(
+            words,
+            &["ustomization.yaml", "ustomization.yml", "Kustomization"],
+        );
+        found.retain(|file| kustomize::is_file(file));
+        found
+    }
+
+    fn search_among(&self, words: &[&str], endings: &[&str]) -> BTreeSet<String> {
+        self.search_in_git(words, endings).unwrap_or_else(|| {
             let has_word = |file: &&String| {
                 let text = self.read(file);
                 words.iter().any(|word| text.contains(word))
             };
-            let files = self.files().iter();
-            files
-                .filter(|file| is_manifest_file(file) || file.ends_with(".tf"))
-                .filter(has_word)
-                .cloned()
-                .collect()
+            let files = self
+                .files()
+                .iter()
+                .filter(|file| endings.iter().any(|end| file.ends_with(end)));
+            files.filter(has_word).cloned().collect()
         })
     }
 
-    fn search_in_git(&self, words: &[&str]) -> Option<BTreeSet<String>> {
-        let commit = self.commit.as_deref()?;
+    fn search_in_git(&self, words: &[&str], endings: &[&str]) -> Option<BTreeSet<String>> {
+        let patterns: Vec<String> = endings.iter().map(|end| format!("*{end}")).collect();
         let mut args = vec![
             "grep",
             "-lzF",
@@ -186,7 +206,8 @@ impl Tree {
             "--no-recurse-submodules",
         ];
         args.extend(words.iter().flat_map(|word| ["-e", word]));
-        args.extend([commit, "--", "*.yaml", "*.yml", "*.json", "*.tf"]);
+        args.extend([self.commit.as_deref()?, "--"]);
+        args.extend(patterns.iter().map(String::as_str));
         let listing = git::query(self.checkout.root(), &args)
             .ok()?
             .unwrap_or_default();
@@ -196,6 +217,45 @@ impl Tree {
                 .filter_map(|entry| Some(entry.split_once(':')?.1.into()))
                 .collect(),
         )
+    }
+
+    /// Returns the kustomizations that can lead to some files: those above one, and those that leave their directory.
+    pub(super) fn kustomizations_reaching<'f>(
+        &self,
+        files: impl Iterator<Item = &'f String>,
+    ) -> BTreeSet<String> {
+        let mut found = self
+            .outward_kustomizations
+            .get_or_init(|| self.search_kustomizations(&[".."]))
+            .clone();
+        let dirs: BTreeSet<&str> = files
+            .flat_map(|file| {
+                file.match_indices('/')
+                    .map(|(end, _)| &file[..end])
+                    .chain([""])
+            })
+            .collect();
+        let draft = self.draft();
+        found.extend(
+            dirs.into_iter()
+                .filter_map(|dir| kustomize::file_in(&draft, dir)),
+        );
+        found
+    }
+
+    /// Returns the paths that an Application reads, which are found only once.
+    pub(super) fn remembered_inputs(
+        &self,
+        key: String,
+        find: impl FnOnce() -> Vec<String>,
+    ) -> Vec<String> {
+        let remembered = || self.inputs.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(paths) = remembered().get(&key) {
+            return paths.clone();
+        }
+        let paths = find();
+        remembered().insert(key, paths.clone());
+        paths
     }
 
     /// Returns the files that may have a part of an Application.
@@ -228,8 +288,11 @@ impl Tree {
 
     /// Like [`Self::applications`], with the objects of further files.
     pub(super) fn declared_in(&self, is_wanted: &dyn Fn(&str) -> bool) -> Vec<Declared> {
+        let kustomizations = self.kustomizations_reaching(self.application_files().iter());
         declared_in(&self.checkout, self.files(), &|file| {
-            kustomize::is_file(file) || self.application_files().contains(file) || is_wanted(file)
+            kustomizations.contains(file)
+                || self.application_files().contains(file)
+                || is_wanted(file)
         })
     }
 }

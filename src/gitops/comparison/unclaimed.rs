@@ -21,7 +21,8 @@ use crate::gitops::{
 /// Returns the kustomizations that read a changed file, each with whether another includes it.
 pub(super) fn kustomizations_reading(tree: &Tree, changed: &[String]) -> BTreeMap<String, bool> {
     let draft = tree.draft();
-    let files = tree.files().iter().filter(|file| kustomize::is_file(file));
+    let candidates = tree.kustomizations_reaching(changed.iter());
+    let files = candidates.iter();
     let named: Vec<(&str, Vec<String>)> = files
         .map(|file| {
             (
@@ -30,11 +31,10 @@ pub(super) fn kustomizations_reading(tree: &Tree, changed: &[String]) -> BTreeMa
             )
         })
         .collect();
-    let dirs: BTreeSet<&str> = named.iter().map(|(dir, _)| *dir).collect();
     let reads_changed = |(dir, paths): &&(&str, Vec<String>)| {
         let own: Vec<String> = paths
             .iter()
-            .filter(|path| !dirs.contains(path.as_str()))
+            .filter(|path| kustomize::file_in(&draft, path).is_none())
             .cloned()
             .collect();
         changed

@@ -64,10 +64,17 @@ impl RepoDiff {
                 .push(revisions.root.display().to_string());
             let mut aim = |revisions: &mut Revisions, apps: &[AppDiff]| {
                 if scope == AppScope::Checkout && destination == Destination::Followed {
-                    destination = revisions.aim_at(
-                        &Vec::from_iter(apps.iter().map(AppDiff::manifest)),
-                        Some(&head),
-                    );
+                    let mut manifests = Vec::from_iter(apps.iter().map(AppDiff::manifest));
+                    // The change itself may lead the last follower to another branch.
+                    let mut earlier = Vec::new();
+                    if !apps.is_empty()
+                        && !revisions.branch.has_follower(&manifests)
+                        && let Ok(base) = Tree::open(&revisions.root, &revisions.base)
+                    {
+                        earlier = declared::in_files(&base);
+                    }
+                    manifests.extend(earlier.iter().map(AppDiff::manifest));
+                    destination = revisions.aim_at(&manifests, Some(&head));
                 }
             };
             // A chart is rendered only for a known branch, and may have the only Applications that name it.

@@ -385,7 +385,7 @@ fn a_linked_base_and_a_file_outside_the_overlay_are_rendered() {
 }
 
 #[test]
-fn a_remote_base_is_never_fetched() {
+fn a_patch_does_not_fetch_a_remote_base() {
     let repo = overlay!("  - https://token@git.invalid/base?ref=v1\n");
     // This renderer would fail the test with another reason if it ran.
     let patch = web().patch(
@@ -397,16 +397,13 @@ fn a_remote_base_is_never_fetched() {
     let check = &patch.unwrap().checks[0];
     assert_eq!(
         (check.ran, &*check.detail),
-        (
-            false,
-            "the remote https://git.invalid/base is never fetched"
-        )
+        (false, "the remote https://git.invalid/base was not fetched")
     );
     assert_has(
         &web()
             .with("metadata.name", "db")
             .locate(&repo.checkouts(), ""),
-        "is never fetched",
+        "was not fetched",
     );
 }
 
