@@ -52,7 +52,7 @@ pub(crate) fn is_application(manifest: &Value) -> bool {
 /// Returns the phases of a hook; empty for any other object.
 pub(crate) fn hook(manifest: &Value) -> &str {
     match annotation(manifest, "argocd.argoproj.io/hook") {
-        "" => annotation(manifest, "helm.sh/hook"),
+        "" => annotation(manifest, "helm.sh/hook").trim_start_matches("crd-install"),
         own => own,
     }
 }

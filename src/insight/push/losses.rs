@@ -9,7 +9,7 @@ use super::{
 use crate::{
     domain::{
         declared::manifest::{
-            annotation, destination_cluster, is_custom, kind, namespace, object_of,
+            annotation, destination_cluster, is_application, is_custom, kind, namespace, object_of,
         },
         edit::FieldPath,
         fate::{Confirmation, Fate, LeftBecause, Recreation},
@@ -212,6 +212,11 @@ pub(crate) fn held_back(syncs: &Syncs) -> Vec<ObjectResult> {
         } else {
             ""
         };
+        let with_data = if is_application(change.before) {
+            ", and perhaps what it deploys"
+        } else {
+            with_data
+        };
         let is_ignored = annotation(change.before, "argocd.argoproj.io/compare-options")
             .contains("IgnoreExtraneous");
         let (severity, reason) = match change.fate() {
@@ -243,6 +248,12 @@ pub(crate) fn held_back(syncs: &Syncs) -> Vec<ObjectResult> {
             }
             _ => continue,
         };
+        // One line for each Application is enough, but data is always named.
+        let is_said =
+            |result: &ObjectResult| result.sync == change.index && result.severity == severity;
+        if with_data.is_empty() && results.iter().any(is_said) {
+            continue;
+        }
         results.push(ObjectResult {
             severity,
             ..change

@@ -158,6 +158,14 @@ pub(crate) fn without_server(it: Changed<'_>) -> Option<ObjectResult> {
     if let Some(reason) = new_violation(pods.each_ref()) {
         return Some(it.refused(CheckKind::Validation, reason));
     }
+    if let Some(port) = invalid_port(it.after)
+        && invalid_port(it.before).is_none()
+    {
+        return Some(it.refused(
+            CheckKind::Validation,
+            format!("its port {port} is not between 1 and 65535"),
+        ));
+    }
     if selects_own_pods(it.before) && !selects_own_pods(it.after) {
         return Some(it.refused(
             CheckKind::Validation,
@@ -173,6 +181,16 @@ pub(crate) fn without_server(it: Changed<'_>) -> Option<ObjectResult> {
         matches!(kind(it.after), "Job" | "Deployment" | "DaemonSet")
             && it.before["spec"]["ttlSecondsAfterFinished"].is_null(),
     ))
+}
+
+fn invalid_port(manifest: &Value) -> Option<i64> {
+    if object_of(manifest).kind != "Service" {
+        return None;
+    }
+    let mut ports = items(&manifest["spec"]["ports"])
+        .iter()
+        .filter_map(|port| port["port"].as_i64());
+    ports.find(|port| !(1..=65535).contains(port))
 }
 
 fn selects_own_pods(manifest: &Value) -> bool {

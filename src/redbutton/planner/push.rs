@@ -17,7 +17,7 @@ use crate::{
         SyncStatus, Text, Time,
         declared::manifest::{destination_cluster, namespace, object_of},
         distinct,
-        fate::{Fate, LeftBecause},
+        fate::{Confirmation, Fate, LeftBecause, ObjectOptions, Role},
         json::{items, text},
         kind_name,
     },
@@ -226,6 +226,13 @@ impl<'a> PushPlanner<'a> {
         if app.sync == SyncStatus::Synced
             && before == after
             && !sync.fates.values().any(|fate| fate.is_deletion())
+        {
+            return;
+        }
+        if sync
+            .fates
+            .values()
+            .any(|fate| *fate == Fate::AwaitingConfirmation(Confirmation::ManualSync))
         {
             return;
         }
@@ -439,6 +446,11 @@ impl OperationPlan {
         !self.failures().is_empty()
     }
 
+    /// Whether it deletes data, or may, that is neither kept nor backed up.
+    pub(crate) fn deletes_unsaved_data(&self) -> bool {
+        self.unsaved == DataAtRisk::Lost
+    }
+
     /// Returns the PVCs that it deletes, or may, whose data is neither kept nor backed up.
     pub(crate) fn unsaved_pvcs(&self) -> Vec<Key> {
         let data = DataEffect::of(self);
@@ -513,7 +525,6 @@ fn resource_of(app: &App, manifest: &Value) -> AppResource {
         "" => &*app.namespace,
         namespace => namespace,
     };
-    let hooks = ["argocd.argoproj.io/hook", "helm.sh/hook"];
     AppResource {
         group: version
             .split_once('/')
@@ -523,7 +534,10 @@ fn resource_of(app: &App, manifest: &Value) -> AppResource {
         namespace: namespace.into(),
         name: text(&meta["name"]).into(),
         sync: SyncStatus::OutOfSync,
-        hook: hooks.iter().any(|key| meta["annotations"][key].is_string()),
+        hook: matches!(
+            ObjectOptions::from_manifest(manifest).role,
+            Role::Hook { .. }
+        ),
         ..AppResource::default()
     }
 }

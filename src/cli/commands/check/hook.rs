@@ -207,7 +207,8 @@ async fn confirm_loss(
         }
         unsaved = current.unsaved_pvcs();
         if reply == Reply::Keep {
-            if !current.deletes_data() {
+            // The answer was to keep the data and go on.
+            if !current.deletes_unsaved_data() {
                 return Ok(());
             }
             shown = command(current);

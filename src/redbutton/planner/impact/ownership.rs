@@ -11,7 +11,7 @@ use std::{
 use crate::{
     domain::{
         ApiKind, App, Claim, Key, Kind, Meta, Object, ObjectRef, Owner, Text, WorkloadKind,
-        fate::{Desired, ObjectOptions, Step, SyncPolicy, cascades, fate},
+        fate::{Desired, Fate, ObjectOptions, Step, SyncPolicy, cascades, fate},
         group_of,
     },
     insight::{push::is_recent_argocd, volumes::backup::vm_snapshot_owner},
@@ -279,7 +279,16 @@ impl<'a> Deletion<'a> {
         let apps = self.inventory.apps_managing(kind, meta);
         apps.into_iter()
             .filter(|app| app.deploys_beside_itself())
-            .filter(|app| is_deleted_with(self.inventory, app, &live))
+            .filter(|app| {
+                // An approval is a change of its own, whose dialog names what it deletes.
+                let fate = fate_in_cascade(self.inventory, app, &live);
+                let may_be_approved = app.meta.deleting.is_some()
+                    || app
+                        .meta
+                        .annotations
+                        .has("argocd.argoproj.io/deletion-approved");
+                fate.may_delete() || may_be_approved && fate.may_delete_when_confirmed()
+            })
             .find_map(|app| self.app_cause(app))
     }
 
@@ -305,11 +314,11 @@ pub(in crate::redbutton) fn deletes_resources(app: &Meta) -> bool {
     cascades(app.finalizers.iter().map(|finalizer| &**finalizer))
 }
 
-/// Whether the cascading deletion of an Application deletes one of its objects, or may.
-pub(super) fn is_deleted_with(inventory: &Inventory, app: &App, live: &ObjectOptions) -> bool {
+/// Returns what the cascading deletion of an Application does to one of its objects.
+pub(super) fn fate_in_cascade(inventory: &Inventory, app: &App, live: &ObjectOptions) -> Fate {
     let policy = SyncPolicy::for_app(app, Step::Deletion { cascades: true })
         .on_argocd(|| is_recent_argocd(inventory));
-    fate(&policy, Some(live), Desired::Removed).may_delete_when_confirmed()
+    fate(&policy, Some(live), Desired::Removed)
 }
 
 fn is_other_uid(a: &Text, b: &Text) -> bool {

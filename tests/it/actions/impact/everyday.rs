@@ -357,9 +357,16 @@ fn lines_that_can_delete_a_pvc_need_the_override() {
                 "argocd app delete auto && echo gone",
             ],
         );
-    let recreated = json!({"spec": {"syncPolicy": {"automated": {}, "syncOptions": ["Force=true", "Replace=true"]}}});
-    Desk::new(&cluster().patch("Application", recreated))
-        .assert_override(true, &["argocd app set demo --kustomize-image a"]);
+    let replaced =
+        json!({"spec": {"syncPolicy": {"automated": {}, "syncOptions": ["Replace=true"]}}});
+    let forced = json!({"annotations": {"argocd.argoproj.io/sync-options": "Force=true"}});
+    let mut objects = cluster().patch("Application", replaced);
+    let line = ["argocd app set demo --kustomize-image a"];
+    Desk::new(&objects).assert_override(false, &line);
+    objects
+        .0
+        .retain(|object| object["metadata"]["name"] != "manual");
+    Desk::new(&with_pvc(objects, "apps/manual", forced)).assert_override(true, &line);
 }
 
 #[test]

@@ -26,6 +26,11 @@ impl Repository {
         repository.git(&["remote", "add", "origin", &repository.url()]);
         repository.write("apps/db/pvc.yaml", PVC);
         repository.write("apps/db/README", "");
+        // Auto-sync refuses to prune the last object of an Application.
+        repository.write(
+            "apps/db/note.yaml",
+            "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: note, namespace: db}\n",
+        );
         repository.commit();
         repository.git(&["push", "-qu", "origin", "main"]);
         repository

@@ -11,7 +11,7 @@ use crate::{
                 cascade,
                 context::ImpactContext,
                 kept,
-                ownership::{CRD, deletes_resources, is_deleted_with},
+                ownership::{CRD, deletes_resources, fate_in_cascade},
                 write_scope,
             },
         },
@@ -63,7 +63,8 @@ pub(super) fn of_unlisted(plan: &mut OperationPlan, cx: &ImpactContext<'_>, app:
 fn deleted_with<'a>(cx: &ImpactContext<'_>, app: &'a App) -> impl Iterator<Item = &'a AppResource> {
     let resources = app.resources.iter();
     resources.filter(move |resource| {
-        is_deleted_with(cx.inventory, app, &live_options(cx, app, resource))
+        fate_in_cascade(cx.inventory, app, &live_options(cx, app, resource))
+            .may_delete_when_confirmed()
     })
 }
 
