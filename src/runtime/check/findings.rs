@@ -6,17 +6,11 @@ use futures::FutureExt;
 use serde_json::Value;
 
 use super::{
-    CheckError, Checker, account, builds,
-    repairs::quote_as_written,
-    report::{AppSummary, CheckReport},
+    CheckError, Checker, account, builds, repairs::quote_as_written, report::CheckReport, summary,
 };
 use crate::{
     domain::{
-        Kind, ObjectRef,
-        declared::manifest::kind,
-        edit::FieldPath,
-        fate::{Fate, LeftBecause, Recreation},
-        join_truncated, redacted,
+        Kind, ObjectRef, declared::manifest::kind, edit::FieldPath, join_truncated, redacted,
     },
     gitops::{
         Checkout,
@@ -134,7 +128,7 @@ impl Checker {
         results.extend(losses::held_back(&syncs));
         add_results(&results, diff, &mut report);
         (0..diff.apps.len()).for_each(|at| builds::describe(diff, at, &mut report));
-        report.applications = summaries(diff, &syncs);
+        report.applications = summary::summaries(diff, &syncs);
         (report, syncs)
     }
 
@@ -259,72 +253,4 @@ fn add_results(results: &[ObjectResult], diff: &RepoDiff, report: &mut CheckRepo
                 join_truncated(&objects, 3)
             ))
         }));
-}
-
-fn summaries(diff: &RepoDiff, syncs: &Syncs) -> Vec<AppSummary> {
-    let mut all = BTreeMap::new();
-    for change in syncs.objects() {
-        let app = &diff.apps[change.index];
-        let sync = change.sync;
-        let object = change.object();
-        let list: fn(&mut AppSummary) -> &mut Vec<String> = match change.fate() {
-            Fate::Pruned | Fate::Cascaded => |summary| &mut summary.deleted,
-            Fate::Recreated(Recreation::Replaced) => |summary| &mut summary.recreated,
-            Fate::Left(LeftBecause::NoPruning) | Fate::AwaitingConfirmation(_) => {
-                |summary| &mut summary.left_to_prune
-            }
-            Fate::Left(
-                LeftBecause::OwnOption | LeftBecause::ApplicationOption | LeftBecause::NoCascade,
-            ) => |summary| &mut summary.left,
-            Fate::Left(LeftBecause::Absent | LeftBecause::NotCompared | LeftBecause::Unchanged) => {
-                continue;
-            }
-            Fate::Applied | Fate::Recreated(_) | Fate::Unknown => {
-                let is_new = sync.absent.contains(&object)
-                    || change.before.is_null()
-                        && !sync.adopted.contains_key(&object)
-                        && matches!(app.builds, Some([Ok(_), _]));
-                let is_workload = matches!(
-                    kind(change.after),
-                    "Deployment" | "StatefulSet" | "DaemonSet"
-                );
-                if change.after.is_null() || change.before == change.after && !is_new {
-                    continue;
-                } else if is_new {
-                    |summary| &mut summary.created
-                } else if is_workload
-                    && !change.before.is_null()
-                    && change.before["spec"]["template"] != change.after["spec"]["template"]
-                {
-                    |summary| &mut summary.rolled_out
-                } else {
-                    |summary| &mut summary.changed
-                }
-            }
-        };
-        let summary = all.entry(change.index).or_insert_with(|| AppSummary {
-            name: app.name().into(),
-            auto_sync: app.is_automatic(),
-            prune: sync.prunes,
-            is_deleted: app.is_deleted,
-            complete: sync.is_exact,
-            ..AppSummary::default()
-        });
-        list(summary).push(label(&object));
-        if change.after.is_null() && !summary.left.contains(&label(&object)) {
-            summary.removed.push(label(&object));
-        }
-    }
-    // What an Application deploys may be unknown, so the line of the one that changes it must not call that harmless.
-    let has_unknown = diff.apps.iter().zip(&syncs.all).any(|(app, sync)| {
-        app.builds.is_some()
-            && app.presence != Presence::Directory
-            && !app.cannot_sync()
-            && !builds::is_known(app, sync)
-    });
-    if has_unknown {
-        all.values_mut()
-            .for_each(|summary| summary.complete = false);
-    }
-    all.into_values().collect()
 }

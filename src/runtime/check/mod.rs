@@ -19,6 +19,7 @@ mod remaining;
 mod repairs;
 mod report;
 mod server;
+mod summary;
 mod sync;
 
 use std::sync::{Arc, OnceLock};

@@ -1,8 +1,11 @@
 //! The result of a check, as text and as JSON.
 
-use serde::Serialize;
+use serde::{Serialize, Serializer};
 
-use super::account::Green;
+use super::{
+    account::Green,
+    summary::{AppSummary, describe},
+};
 use crate::{
     domain::{ObjectRef, counted, distinct, join_truncated, redacted},
     gitops::comparison::Destination,
@@ -26,8 +29,19 @@ pub(crate) struct PushFinding {
     pub object: ObjectRef,
     pub file: Option<String>,
     pub line: Option<usize>,
-    #[serde(skip)]
+    #[serde(rename = "loses_data", serialize_with = "serialize_is_loss")]
     pub check: CheckKind,
+}
+
+fn serialize_is_loss<S: Serializer>(check: &CheckKind, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_bool(*check == CheckKind::Data)
+}
+
+fn serialize_is_green<S: Serializer>(
+    green: &Option<Green>,
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
+    serializer.serialize_bool(green.is_some())
 }
 
 impl PushFinding {
@@ -42,28 +56,6 @@ impl PushFinding {
             .zip(self.line)
             .map(|(file, line)| format!("{file}:{line}"))
     }
-}
-
-/// What one Application does with the change.
-#[derive(Clone, Debug, Default, Serialize)]
-pub(super) struct AppSummary {
-    pub name: String,
-    pub created: Vec<String>,
-    pub changed: Vec<String>,
-    pub rolled_out: Vec<String>,
-    /// The objects that leave Git, and are deleted or left to prune.
-    pub removed: Vec<String>,
-    pub deleted: Vec<String>,
-    pub recreated: Vec<String>,
-    pub left_to_prune: Vec<String>,
-    /// The objects that leave Git, and that no sync deletes.
-    pub left: Vec<String>,
-    /// Whether the Application itself is deleted.
-    pub is_deleted: bool,
-    pub auto_sync: bool,
-    pub prune: bool,
-    /// Whether every fate in the push is known.
-    pub complete: bool,
 }
 
 #[derive(Clone, Debug, Default, Serialize)]
@@ -85,7 +77,7 @@ pub(crate) struct CheckReport {
     /// Whether a fault of an earlier commit remains.
     #[serde(skip)]
     pub still_fails: bool,
-    #[serde(skip)]
+    #[serde(serialize_with = "serialize_is_green")]
     pub(super) green: Option<Green>,
 }
 
@@ -240,65 +232,4 @@ impl CheckReport {
             .collect::<Vec<_>>()
             .join("\n")
     }
-}
-
-/// Describes some of the Applications of a push.
-fn describe(apps: &[AppSummary], whole_push: &[AppSummary]) -> String {
-    let all = |list: fn(&AppSummary) -> &[String]| {
-        Vec::from_iter(apps.iter().flat_map(list).map(String::as_str))
-    };
-    let clause = |objects: Vec<&str>, noun: &str, [one, many]: [&str; 2]| match objects[..] {
-        [] => None,
-        [only] => Some(format!("{only} {one}")),
-        _ => Some(format!("{} {many}", counted(objects.len(), noun))),
-    };
-    let deleted = all(|app| &app.deleted);
-    let going: Vec<String> = apps
-        .iter()
-        .filter(|app| app.is_deleted)
-        .map(|app| app.name.clone())
-        .collect();
-    let recreated = all(|app| &app.recreated);
-    let is_harmless = apps.iter().all(|app| app.complete)
-        && whole_push
-            .iter()
-            .all(|app| app.deleted.is_empty() && app.recreated.is_empty() && !app.is_deleted);
-    let clauses = [
-        clause(all(|app| &app.created), "object", ["is new", "are new"]),
-        clause(all(|app| &app.changed), "object", ["changes", "change"]),
-        clause(
-            all(|app| &app.rolled_out),
-            "workload",
-            ["rolls out", "roll out"],
-        ),
-        clause(
-            all(|app| &app.left_to_prune),
-            "object",
-            ["is left to prune", "are left to prune"],
-        ),
-        clause(all(|app| &app.left), "object", ["stays", "stay"]),
-        (!recreated.is_empty()).then(|| {
-            format!(
-                "Argo CD deletes and recreates {}",
-                join_truncated(&recreated, 4)
-            )
-        }),
-        (!deleted.is_empty()).then(|| format!("Argo CD deletes {}", join_truncated(&deleted, 4))),
-        match &going[..] {
-            [] => None,
-            [only] => Some(format!("Application {only} goes")),
-            several => Some(format!("Applications {} go", join_truncated(several, 4))),
-        },
-        is_harmless.then(|| "nothing is pruned".into()),
-    ];
-    let manual = if apps.iter().any(|app| app.auto_sync) {
-        ""
-    } else {
-        ", at a manual sync"
-    };
-    format!(
-        "{}{manual}: {}",
-        join_truncated(&Vec::from_iter(apps.iter().map(|app| &*app.name)), 4),
-        clauses.into_iter().flatten().collect::<Vec<_>>().join(", ")
-    )
 }
