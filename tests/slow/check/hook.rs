@@ -143,3 +143,147 @@ fn a_loss_of_data_needs_the_override_at_a_terminal() {
             .contains("lose the data of data")
     );
 }
+
+fn drop_pvc(repository: &Repository) {
+    repository.write("shop/more.yaml", "");
+    repository.commit_all("Drop the PVC");
+}
+
+#[test]
+fn only_a_deployment_is_stopped() {
+    let Some(repository) = shop(PVC) else { return };
+    check(&repository, &["--install-hook"]);
+    drop_pvc(&repository);
+    let branch = push(&repository, &["origin", "HEAD:refs/heads/feature"]);
+    assert!(
+        branch.code == 0
+            && branch.stderr.contains("Once merged")
+            && branch.stderr.contains("PVC data"),
+        "{branch:?}"
+    );
+    let backup = repository.path("backup.git").display().to_string();
+    repository.git(&["init", "--bare", &backup]);
+    repository.git(&["remote", "add", "backup", &backup]);
+    let forked = push(&repository, &["backup", "main"]);
+    assert!(
+        forked.code == 0
+            && forked.stderr.contains("deploys nothing")
+            && !forked.stderr.contains("PVC"),
+        "{forked:?}"
+    );
+    assert_ne!(push(&repository, &[]).code, 0);
+}
+
+#[test]
+fn a_forced_push_over_unfetched_commits_is_refused() {
+    let Some(repository) = shop("") else { return };
+    check(&repository, &["--install-hook"]);
+    let remote = format!("--git-dir={}", repository.path("remote.git").display());
+    let identity = [
+        "-c",
+        "user.name=Other",
+        "-c",
+        "user.email=other@example.com",
+    ];
+    let later = repository.git(
+        &[
+            &identity[..],
+            &[
+                &remote,
+                "commit-tree",
+                "-p",
+                "main",
+                "-m",
+                "Later",
+                "main^{tree}",
+            ],
+        ]
+        .concat(),
+    );
+    repository.git(&[&remote, "update-ref", "refs/heads/main", &later]);
+    repository.write("README.md", "");
+    repository.commit_all("Add a README");
+    let refused = push(&repository, &["--force"]);
+    assert!(
+        refused.code != 0 && refused.stderr.contains("Run `git fetch` first"),
+        "{refused:?}"
+    );
+    repository.git(&["fetch"]);
+    assert_eq!(push(&repository, &["--force"]).code, 0);
+}
+
+#[test]
+fn another_hook_keeps_its_input() {
+    let Some(repository) = shop("") else { return };
+    let hook = repository.checkout().join(".git/hooks/pre-push");
+    write_script(&hook, "redbutton policy --dump . || true");
+    let run = check(&repository, &["--install-hook"]);
+    assert_eq!(run.code, 1, "{run:?}");
+    let call = run.stderr.lines().last().unwrap();
+    write_script(
+        &hook,
+        &format!("{call}\nwhile read -r ref rest; do echo \"refusing $ref\" >&2; exit 1; done"),
+    );
+    assert_eq!(check(&repository, &["--install-hook"]).code, 0);
+    repository.git(&["commit", "--allow-empty", "-m", "Nothing"]);
+    let refused = push(&repository, &[]);
+    assert!(
+        refused.stderr.contains('●') && refused.stderr.contains("refusing refs/heads/main"),
+        "{refused:?}"
+    );
+}
+
+#[test]
+fn a_new_hook_fetches_unless_that_is_declined() {
+    let Some(repository) = shop("") else { return };
+    for (options, fetches) in [
+        (&["--install-hook"][..], true),
+        (&["--install-hook", "--no-fetch"], false),
+    ] {
+        check(&repository, options);
+        assert_eq!(
+            repository.read(".git/hooks/pre-push").contains(" --fetch"),
+            fetches
+        );
+    }
+}
+
+#[test]
+fn a_sparse_checkout_is_checked_whole() {
+    let Some(repository) = shop(PVC) else { return };
+    check(&repository, &["--install-hook"]);
+    repository.git(&["sparse-checkout", "set", "shop"]);
+    repository.write("shop/more.yaml", "");
+    assert_eq!(check(&repository, &["--uncommitted"]).code, 2);
+    repository.commit_all("Drop the PVC");
+    assert!(
+        push(&repository, &[])
+            .stderr
+            .contains("PVC data: Argo CD deletes it")
+    );
+}
+
+#[test]
+fn an_interrupted_check_leaves_nothing_behind() {
+    let Some(repository) = shop("") else { return };
+    break_it(&repository);
+    let [programs, temporary] = ["bin", "tmp"].map(|name| repository.path(name));
+    for dir in [&programs, &temporary] {
+        fs::create_dir(dir).unwrap();
+    }
+    // It ends with the check, and so is still running when that handles the signal.
+    write_script(
+        &programs.join("kustomize"),
+        "kill -INT $PPID\nwhile kill -0 $PPID; do sleep 0.1; done",
+    );
+    let path = format!("{}:{}", programs.display(), std::env::var("PATH").unwrap());
+    let mut command = repository.redbutton();
+    command
+        .args(["check", "--offline"])
+        .current_dir(repository.checkout())
+        .env("PATH", path)
+        .env("TMPDIR", &temporary);
+    let run = Run::of(&mut command);
+    assert!(run.stderr.contains("interrupted"), "{run:?}");
+    assert_eq!(fs::read_dir(temporary).unwrap().count(), 0);
+}

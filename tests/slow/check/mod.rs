@@ -1,6 +1,9 @@
 //! `redbutton check` and its hook, without a cluster. `real::argocd::check` has them judged by Argo CD.
 
+mod account;
 mod applications;
 mod hook;
+mod losses;
 mod objects;
 pub mod shop;
+mod sources;

@@ -58,7 +58,11 @@ spec:
 /// `more` has further manifests of the shop.
 pub fn shop(more: &str) -> Option<Repository> {
     let files = [
-        ("root.yaml", &*application("root", "apps")),
+        // Without that option, Argo CD refuses to prune the only Application.
+        (
+            "root.yaml",
+            &*application("root", "apps").replace("prune: true", "prune: true, allowEmpty: true"),
+        ),
         ("apps/shop.yaml", &application("shop", "shop")),
         ("apps/README", ""),
         (KUSTOMIZATION, "resources:\n- web.yaml\n- more.yaml\n"),
@@ -115,4 +119,25 @@ pub fn assert_passes(repository: &Repository) -> String {
     assert!(run.code == 0 && run.stdout.lines().count() <= 3, "{run:?}");
     repository.git(&["push"]);
     run.stdout
+}
+
+/// Commits everything, expects an exit code and some texts, and takes the commit back. Returns the output.
+#[track_caller]
+pub fn assert_says(repository: &Repository, code: i32, texts: &[&str]) -> String {
+    repository.commit_all("Change");
+    let run = check(repository, &[]);
+    let has_texts = texts.iter().all(|text| run.stdout.contains(text));
+    assert!(
+        run.code == code && has_texts,
+        "expected {code} and {texts:?}: {run:?}"
+    );
+    assert!(code == 0 || !run.stdout.contains('●'), "{run:?}");
+    repository.git(&["reset", "--hard", "origin/main"]);
+    run.stdout
+}
+
+/// Commits and pushes everything without a check.
+pub fn publish(repository: &Repository) {
+    repository.commit_all("Change");
+    repository.git(&["push", "--no-verify"]);
 }

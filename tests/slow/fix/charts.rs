@@ -271,6 +271,6 @@ patches:
     ];
     if let Some(repository) = deployed(&files, |_| {}) {
         let run = assert_corrects(&repository, &[], "app/web.yaml");
-        assert!(run.stderr.contains("is never fetched"), "{}", run.stderr);
+        assert!(run.stderr.contains("was not fetched"), "{}", run.stderr);
     }
 }

@@ -1,0 +1,161 @@
+//! The ways to lose a PVC that the checkout alone shows, and their look-alikes.
+
+use super::shop::{KUSTOMIZATION, PVC, application, assert_says, publish, replace, shop};
+use crate::fix::repository::URL;
+
+const MORE: &str = "shop/more.yaml";
+const APP: &str = "apps/shop.yaml";
+
+fn pvc_with(key: &str, value: &str) -> String {
+    PVC.replace(
+        "name: data",
+        &format!("name: data, annotations: {{{key}: '{value}'}}"),
+    )
+}
+
+fn pvc_with_options(options: &str) -> String {
+    pvc_with("argocd.argoproj.io/sync-options", options)
+}
+
+#[test]
+fn a_pvc_that_stays_in_git_can_be_lost() {
+    let Some(repository) = shop(PVC) else { return };
+    repository.write(MORE, &pvc_with_options("Force=true,Replace=true"));
+    let printed = assert_says(&repository, 2, &["PVC data: Force with Replace deletes it"]);
+    assert!(!printed.contains("nothing is pruned"), "{printed}");
+    repository.write(MORE, &pvc_with("argocd.argoproj.io/hook", "PreSync"));
+    assert_says(
+        &repository,
+        2,
+        &["PVC data: as a hook", "recreates PVC data"],
+    );
+    repository.write(APP, &application("store", "shop"));
+    assert_says(
+        &repository,
+        2,
+        &["PVC data: Argo CD deletes it with Application shop"],
+    );
+    repository.write("apps/disks.yaml", &application("disks", "disks"));
+    repository.write("disks/pvc.yaml", PVC);
+    repository.write(MORE, "");
+    assert_says(
+        &repository,
+        2,
+        &["unless Application disks takes it over first"],
+    );
+    repository.write(MORE, &pvc_with("argocd.argoproj.io/hook", "Skip"));
+    assert_says(&repository, 0, &["●"]);
+}
+
+#[test]
+fn each_option_protects_against_one_kind_of_deletion() {
+    let Some(repository) = shop(&pvc_with_options("Prune=false")) else {
+        return;
+    };
+    repository.write(MORE, "");
+    let printed = assert_says(
+        &repository,
+        0,
+        &["PVC data: it is not pruned, so shop stays OutOfSync"],
+    );
+    assert!(!printed.contains('●'), "{printed}");
+    repository.git(&["rm", APP]);
+    assert_says(
+        &repository,
+        2,
+        &["PVC data: Argo CD deletes it with Application shop"],
+    );
+
+    repository.write(MORE, &pvc_with_options("Prune=confirm,Delete=false"));
+    publish(&repository);
+    repository.write(MORE, "");
+    assert_says(&repository, 1, &["shop waits for a confirmation"]);
+    repository.git(&["rm", APP]);
+    assert_says(&repository, 0, &["PVC data stays"]);
+
+    repository.write(
+        MORE,
+        &format!(
+            "{}---\n{{apiVersion: v1, kind: Namespace, metadata: {{name: shop}}}}",
+            pvc_with_options("Delete=false")
+        ),
+    );
+    publish(&repository);
+    repository.git(&["rm", APP]);
+    assert_says(&repository, 2, &["PVC data: it goes with Namespace shop"]);
+}
+
+#[test]
+fn the_last_manifests_that_built_stand_for_what_runs() {
+    let Some(repository) = shop(PVC) else { return };
+    repository.git(&["rm", MORE]);
+    publish(&repository);
+    replace(&repository, KUSTOMIZATION, "- more.yaml\n", "");
+    assert_says(
+        &repository,
+        2,
+        &["shop/more.yaml:1: PVC data: Argo CD deletes it"],
+    );
+}
+
+#[test]
+fn a_loss_that_the_checkout_cannot_show_is_not_green() {
+    let database = "{apiVersion: db.example.com/v1, kind: Database, metadata: {name: orders}}";
+    let Some(repository) = shop(database) else {
+        return;
+    };
+    repository.write(MORE, "");
+    assert_says(
+        &repository,
+        3,
+        &["Database orders (data): which PVCs are deleted with it"],
+    );
+
+    replace(&repository, APP, "prune: true", "prune: false");
+    publish(&repository);
+    replace(&repository, APP, "prune: false", "prune: true");
+    let printed = assert_says(&repository, 3, &["it begins to prune"]);
+    assert!(!printed.contains("nothing is pruned"), "{printed}");
+}
+
+#[test]
+fn a_set_that_is_not_expanded_in_full_still_loses_what_it_drops() {
+    let Some(repository) = shop("") else { return };
+    let set = |name: &str| {
+        format!(
+            "apiVersion: argoproj.io/v1alpha1
+kind: ApplicationSet
+metadata: {{name: {name}, namespace: openshift-gitops}}
+spec:
+  generators:
+  - matrix: {{generators: [{{git: {{repoURL: '{URL}', directories: [{{path: sites/*}}]}}}}, {{clusters: {{}}}}]}}
+  template:
+    metadata: {{name: '{{{{path.basename}}}}-{{{{name}}}}'}}
+    spec: {{source: {{repoURL: '{URL}', path: '{{{{path}}}}'}}, destination: {{namespace: '{{{{path.basename}}}}'}}}}
+"
+        )
+    };
+    repository.write("apps/set.yaml", &set("sites"));
+    repository.write("sites/a/pvc.yaml", PVC);
+    repository.write(
+        "sites/b/note.yaml",
+        "{apiVersion: v1, kind: ConfigMap, metadata: {name: note}}",
+    );
+    publish(&repository);
+    repository.git(&["rm", "-r", "sites/b"]);
+    assert_says(&repository, 0, &["Application sites/b goes"]);
+    repository.git(&["rm", "-r", "sites/a"]);
+    assert_says(
+        &repository,
+        2,
+        &["PVC data: Argo CD deletes it with Application sites/a"],
+    );
+    repository.write("apps/set.yaml", &set("places"));
+    assert_says(
+        &repository,
+        2,
+        &["PVC data: Argo CD deletes it with Application sites/a"],
+    );
+    repository.write("sites/c/kustomization.yaml", "resources: [absent.yaml]");
+    assert_says(&repository, 2, &["sites/c does not build"]);
+}
