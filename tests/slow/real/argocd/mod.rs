@@ -12,5 +12,6 @@ mod missed_requests;
 mod new;
 mod observer;
 mod push;
+mod pushes;
 pub mod server;
 mod user;

@@ -33,6 +33,7 @@ pub struct ArgoCd {
     pub cluster: Cluster,
     pub assets: PathBuf,
     pub port: u16,
+    repo_port: u16,
     _waker: JoinSet<()>,
 }
 
@@ -63,15 +64,47 @@ impl ArgoCd {
     async fn on(cluster: Cluster, assets: PathBuf) -> Self {
         install(&cluster).await;
         let port = free_port();
+        let repo_port = free_port();
         let mut argo = Self {
-            servers: spawn(&assets, cluster.folder.path(), port),
+            servers: spawn(&assets, cluster.folder.path(), port, repo_port),
             _waker: wake_controller(cluster.client()),
             cluster,
             assets,
             port,
+            repo_port,
         };
         argo.wait_until_ready().await;
         argo
+    }
+
+    /// Adds the controller for ApplicationSets.
+    pub async fn with_application_sets(mut self) -> Self {
+        let crd =
+            "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/applicationsets.argoproj.io";
+        let status = json!([{"op": "add", "path": "/spec/versions/0/subresources", "value": {"status": {}}}]);
+        self.cluster
+            .request("PATCH", crd, "application/json-patch+json", &status)
+            .await
+            .unwrap();
+        let folder = self.cluster.folder.path();
+        let mut command = Command::new(self.assets.join("argocd"));
+        command
+            .arg(format!("--namespace={NAMESPACE}"))
+            .arg(format!("--argocd-repo-server=127.0.0.1:{}", self.repo_port))
+            .args(
+                ["metrics", "probe", "webhook"]
+                    .map(|name| format!("--{name}-addr=127.0.0.1:{}", free_port())),
+            )
+            .env("ARGOCD_BINARY_NAME", "argocd-applicationset-controller")
+            .env("ARGOCD_FAKE_IN_CLUSTER", "true")
+            .env("ARGOCD_GPG_ENABLED", "false")
+            .env("KUBECONFIG", folder.join("kubeconfig"))
+            .env("HOME", folder);
+        self.servers.push(Server::spawn(
+            &mut command,
+            folder.join("applicationset.log"),
+        ));
+        self
     }
 
     async fn wait_until_ready(&mut self) {
@@ -228,8 +261,8 @@ async fn install(cluster: &Cluster) {
     cluster.create(&projects, project).await;
 }
 
-fn spawn(assets: &Path, folder: &Path, port: u16) -> Vec<Server> {
-    let (redis, repo) = (free_port(), free_port());
+fn spawn(assets: &Path, folder: &Path, port: u16, repo: u16) -> Vec<Server> {
+    let redis = free_port();
     let path = std::env::var("PATH").unwrap_or_default();
     let component = |name: &str, arguments: String| {
         let mut command = Command::new(assets.join("argocd"));

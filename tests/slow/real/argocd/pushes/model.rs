@@ -1,0 +1,297 @@
+//! One application in a repository, and the changes that people make to it.
+
+use std::collections::BTreeMap;
+
+use fastrand::Rng;
+use serde_json::{Value, json};
+
+use super::site::{Files, Site, application, pvc};
+use crate::real::argocd::app::{config_map, pod_spec};
+
+/// The tag that the second source is pinned to.
+pub const TAG: &str = "v1";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Layout {
+    Kustomize,
+    Helm,
+    TwoSources,
+    ApplicationSet,
+    Directory,
+}
+
+pub const LAYOUTS: [Layout; 5] = [
+    Layout::Kustomize,
+    Layout::ApplicationSet,
+    Layout::Helm,
+    Layout::TwoSources,
+    Layout::Directory,
+];
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Fault {
+    /// The server refuses one of two Services.
+    InvalidPort(u8),
+    /// One of two files keeps it from building.
+    BuildError(u8),
+    UnservedKind,
+    ChangedSelector,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Change {
+    Setting,
+    AddPvc,
+    RemovePvc,
+    AnnotatePvc,
+    Break,
+    RepairOne,
+    RepairAll,
+    TogglePruning,
+    SetOption,
+    ChangeNamespace,
+    Rename,
+    RemoveOrAdd,
+}
+
+#[derive(Clone, Debug)]
+pub struct Model {
+    layout: Layout,
+    is_deployed: bool,
+    /// Each counts up with a change.
+    setting: u32,
+    name: u32,
+    namespace: u32,
+    pvcs: BTreeMap<String, Value>,
+    faults: Vec<Fault>,
+    prunes: bool,
+    option: Option<&'static str>,
+}
+
+fn annotations(rng: &mut Rng) -> Value {
+    let options = [
+        "Prune=false",
+        "Prune=confirm",
+        "Delete=false",
+        "Force=true,Replace=true",
+    ];
+    match options.get(rng.usize(..options.len() + 3)) {
+        Some(option) => json!({"sync-options": option}),
+        None if rng.usize(..3) == 0 => json!({"helm.sh/resource-policy": "keep"}),
+        None => json!({}),
+    }
+}
+
+impl Model {
+    pub fn new(layout: Layout) -> Self {
+        Self {
+            layout,
+            is_deployed: true,
+            setting: 0,
+            name: 0,
+            namespace: 0,
+            pvcs: ["data", "cache"]
+                .map(|name| (name.into(), json!({})))
+                .into(),
+            faults: Vec::new(),
+            prunes: true,
+            option: None,
+        }
+    }
+
+    /// Makes a change that fits its state.
+    pub fn change(&mut self, rng: &mut Rng) -> Change {
+        use Change::*;
+        let usual = [
+            Setting,
+            Setting,
+            AddPvc,
+            RemovePvc,
+            RemovePvc,
+            AnnotatePvc,
+            AnnotatePvc,
+            Break,
+            Break,
+            Break,
+            TogglePruning,
+            SetOption,
+            ChangeNamespace,
+            Rename,
+            RemoveOrAdd,
+        ];
+        let change = if !self.is_deployed {
+            RemoveOrAdd
+        } else if !self.faults.is_empty() && rng.usize(..3) > 0 {
+            rng.choice([RepairOne, RepairAll]).unwrap()
+        } else {
+            rng.choice(usual).unwrap()
+        };
+        self.setting += u32::from(matches!(change, Setting | AddPvc));
+        let chosen = rng
+            .choice(Vec::from_iter(self.pvcs.keys().cloned()))
+            .unwrap_or_else(|| "data".into());
+        match change {
+            Setting => {}
+            AddPvc => drop(
+                self.pvcs
+                    .insert(format!("data-{}", self.setting), annotations(rng)),
+            ),
+            RemovePvc => drop(self.pvcs.remove(&chosen)),
+            AnnotatePvc => drop(self.pvcs.insert(chosen, annotations(rng))),
+            Break => {
+                let kinds: [&[Fault]; 4] = [
+                    &[Fault::InvalidPort(0), Fault::InvalidPort(1)],
+                    &[Fault::BuildError(0), Fault::BuildError(1)],
+                    &[Fault::UnservedKind],
+                    &[Fault::ChangedSelector],
+                ];
+                let added = rng.choice(kinds).unwrap();
+                self.faults.retain(|fault| !added.contains(fault));
+                self.faults.extend(added);
+            }
+            RepairOne => drop(self.faults.remove(rng.usize(..self.faults.len()))),
+            RepairAll => self.faults.clear(),
+            TogglePruning => self.prunes = !self.prunes,
+            SetOption => {
+                let options = [
+                    "Prune=false",
+                    "Delete=false",
+                    "ServerSideApply=true",
+                    "ApplyOutOfSyncOnly=true",
+                    "Force=true",
+                    "PruneLast=true",
+                ];
+                self.option = options.get(rng.usize(..=options.len())).copied();
+            }
+            ChangeNamespace => self.namespace += 1,
+            Rename => self.name += 1,
+            RemoveOrAdd => self.is_deployed = !self.is_deployed,
+        }
+        change
+    }
+
+    fn objects(&self) -> BTreeMap<String, Value> {
+        let has = |fault| self.faults.contains(&fault);
+        let mut objects: BTreeMap<String, Value> = self
+            .pvcs
+            .iter()
+            .map(|(name, annotations)| (name.clone(), pvc(name, annotations)))
+            .collect();
+        objects.insert(
+            "settings".into(),
+            config_map("settings", &self.setting.to_string()),
+        );
+        let labels = json!({"app": "web", "tier": if has(Fault::ChangedSelector) { "back" } else { "front" }});
+        let spec = json!({"replicas": 0, "selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod_spec()}});
+        objects.insert("web".into(), json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": spec}));
+        for index in 0..2 {
+            let name = format!("port-{index}");
+            let port = if has(Fault::InvalidPort(index)) {
+                80_000
+            } else {
+                80
+            };
+            let spec =
+                json!({"clusterIP": "None", "selector": {"app": "web"}, "ports": [{"port": port}]});
+            objects.insert(name.clone(), json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": name}, "spec": spec}));
+        }
+        if has(Fault::UnservedKind) {
+            objects.insert("toy".into(), json!({"apiVersion": "toys.example.com/v1", "kind": "Toy", "metadata": {"name": "one"}}));
+        }
+        objects
+    }
+
+    fn source_files(&self) -> Files {
+        let objects = self.objects().into_iter();
+        let mut files: Files = objects
+            .map(|(name, object)| {
+                (
+                    format!("{name}.yaml"),
+                    serde_saphyr::to_string(&object).unwrap(),
+                )
+            })
+            .collect();
+        let broken = (0..2)
+            .filter(|index| self.faults.contains(&Fault::BuildError(*index)))
+            .map(|index| format!("broken-{index}.yaml"));
+        match self.layout {
+            Layout::Helm => {
+                files.extend(broken.map(|file| (file, "{{ .Values.none.deeper }}\n".into())));
+                files = files
+                    .into_iter()
+                    .map(|(file, text)| (format!("templates/{file}"), text))
+                    .collect();
+                files.insert(
+                    "Chart.yaml".into(),
+                    "apiVersion: v2\nname: shop\nversion: 1.0.0\n".into(),
+                );
+            }
+            Layout::Directory => files.extend(broken.map(|file| {
+                (
+                    file,
+                    "apiVersion: v1\nkind: ConfigMap\nmetadata: [\n".into(),
+                )
+            })),
+            Layout::Kustomize | Layout::TwoSources | Layout::ApplicationSet => {
+                let entries: String = files
+                    .keys()
+                    .cloned()
+                    .chain(broken)
+                    .map(|file| format!("- {file}\n"))
+                    .collect();
+                files.insert(
+                    "kustomization.yaml".into(),
+                    format!("resources:\n{entries}"),
+                );
+            }
+        }
+        files
+    }
+
+    pub fn files(&self, site: &Site<'_>) -> Files {
+        let name = format!("{}-shop{}", site.name, self.name);
+        let namespace = format!("{}-ns{}", site.name, self.namespace);
+        let dir = format!("apps/{name}");
+        let automated = json!({"prune": self.prunes, "selfHeal": true});
+        let mut files = Files::new();
+        let mut sources = vec![site.source(&dir)];
+        if self.layout == Layout::TwoSources {
+            files.insert(
+                "common/common.json".into(),
+                config_map("common", "1").to_string(),
+            );
+            sources.push(json!({"repoURL": site.url, "targetRevision": TAG, "path": "common"}));
+        }
+        let mut app = application(
+            &name,
+            &namespace,
+            &sources,
+            &automated,
+            self.option.as_slice(),
+        );
+        if self.layout == Layout::ApplicationSet {
+            app["spec"]["source"]["path"] = "{{path}}".into();
+            let git = json!({"repoURL": site.url, "revision": "main", "directories": [{"path": "apps/*"}]});
+            app = json!({
+                "apiVersion": "argoproj.io/v1alpha1",
+                "kind": "ApplicationSet",
+                "metadata": {"name": format!("{}-set", site.name), "namespace": app["metadata"]["namespace"]},
+                "spec": {"generators": [{"git": git}], "template": {"metadata": {"name": "{{path.basename}}"}, "spec": app["spec"]}},
+            });
+        }
+        if self.is_deployed || self.layout == Layout::ApplicationSet {
+            files.insert(
+                "argocd-apps/shop.yaml".into(),
+                serde_saphyr::to_string(&app).unwrap(),
+            );
+        }
+        if self.is_deployed {
+            files.extend(
+                self.source_files()
+                    .into_iter()
+                    .map(|(file, text)| (format!("{dir}/{file}"), text)),
+            );
+        }
+        files
+    }
+}

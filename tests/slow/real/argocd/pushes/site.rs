@@ -1,0 +1,402 @@
+//! A repository with an app of apps, which Argo CD syncs by itself.
+
+use std::{collections::BTreeMap, fs, path::PathBuf, process::Command};
+
+use serde_json::{Value, json};
+use tokio::task::spawn_blocking;
+
+use crate::{
+    common::{run::Run, system::search_path},
+    real::{
+        argocd::server::{APPS, ArgoCd, NAMESPACE, REFRESH},
+        cluster::until,
+    },
+};
+
+const SETS: &str = "/apis/argoproj.io/v1alpha1/namespaces/argocd/applicationsets";
+const SET_REFRESH: &str = "argocd.argoproj.io/application-set-refresh";
+const APPROVED: &str = "argocd.argoproj.io/deletion-approved";
+const MERGE: &str = "application/merge-patch+json";
+
+/// After this many refreshes, an Application counts as one that stays OutOfSync.
+const MAX_ROUNDS: usize = 60;
+
+pub type Files = BTreeMap<String, String>;
+
+/// The names of all its Applications and namespaces begin with its own name.
+pub struct Site<'a> {
+    argo: &'a ArgoCd,
+    pub name: String,
+    checkout: PathBuf,
+    pub url: String,
+}
+
+pub fn name(object: &Value) -> &str {
+    object["metadata"]["name"].as_str().unwrap()
+}
+
+pub fn is_deleting(object: &Value) -> bool {
+    object["metadata"]["deletionTimestamp"].is_string()
+}
+
+/// Whether an Application's sync or deletion waits for a person.
+pub fn awaits_confirmation(app: &Value) -> bool {
+    let state = &app["status"]["operationState"];
+    let mut resources = app["status"]["resources"].as_array().into_iter().flatten();
+    state["phase"] == "Running" && state["message"].to_string().contains("confirmation")
+        || is_deleting(app)
+            && resources.any(|resource| resource["requiresDeletionConfirmation"] == true)
+}
+
+pub fn has_condition(app: &Value, kind: &str) -> bool {
+    let mut conditions = app["status"]["conditions"].as_array().into_iter().flatten();
+    conditions.any(|condition| condition["type"] == kind)
+}
+
+/// Whether an Application differs from Git, and no failure or confirmation explains that.
+fn has_work_left(app: &Value) -> bool {
+    let mut resources = app["status"]["resources"].as_array().into_iter().flatten();
+    resources
+        .any(|resource| resource["status"] == "OutOfSync" && resource["requiresPruning"] != true)
+        && !has_condition(app, "SyncError")
+        && !awaits_confirmation(app)
+}
+
+/// Returns an Application. A failed sync is not retried, so that its result is known at once.
+pub fn application(
+    name: &str,
+    namespace: &str,
+    sources: &[Value],
+    automated: &Value,
+    options: &[&str],
+) -> Value {
+    let options = [&["CreateNamespace=true"], options].concat();
+    let mut app = json!({
+        "apiVersion": "argoproj.io/v1alpha1",
+        "kind": "Application",
+        "metadata": {"name": name, "namespace": NAMESPACE, "finalizers": ["resources-finalizer.argocd.argoproj.io"]},
+        "spec": {
+            "project": "default",
+            "destination": {"server": "https://kubernetes.default.svc", "namespace": namespace},
+            "syncPolicy": {"automated": automated, "syncOptions": options, "retry": {"limit": 0}},
+        },
+    });
+    match sources {
+        [source] => app["spec"]["source"] = source.clone(),
+        several => app["spec"]["sources"] = several.into(),
+    }
+    app
+}
+
+pub fn pvc(name: &str, annotations: &Value) -> Value {
+    let spec =
+        json!({"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}});
+    let mut pvc = json!({"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": name}, "spec": spec});
+    for (key, value) in annotations.as_object().into_iter().flatten() {
+        let prefix = if key.contains('/') {
+            ""
+        } else {
+            "argocd.argoproj.io/"
+        };
+        pvc["metadata"]["annotations"][format!("{prefix}{key}")] = value.clone();
+    }
+    pvc
+}
+
+impl<'a> Site<'a> {
+    pub fn new(argo: &'a ArgoCd, name: &str) -> Self {
+        let checkout = argo.cluster.folder.path().join("git").join(name);
+        fs::create_dir_all(&checkout).unwrap();
+        let origin = format!("{}.git", checkout.display());
+        let site = Self {
+            argo,
+            name: name.into(),
+            checkout,
+            url: format!("file://{origin}"),
+        };
+        site.git(&["init", "--quiet", "--initial-branch=main"]);
+        site.git(&[
+            "init",
+            "--quiet",
+            "--initial-branch=main",
+            "--bare",
+            &origin,
+        ]);
+        site.git(&["remote", "add", "origin", &site.url]);
+        site
+    }
+
+    pub fn source(&self, path: &str) -> Value {
+        json!({"repoURL": self.url, "targetRevision": "main", "path": path})
+    }
+
+    pub fn git(&self, arguments: &[&str]) {
+        let output = Command::new("git")
+            .args(["-c", "user.name=test", "-c", "user.email=test@example.com"])
+            .args(arguments)
+            .current_dir(&self.checkout)
+            .env("GIT_CONFIG_GLOBAL", "/dev/null")
+            .output()
+            .unwrap();
+        assert!(output.status.success(), "git {arguments:?}: {output:?}");
+    }
+
+    fn root(&self) -> Value {
+        let automated = json!({"prune": true, "selfHeal": true, "allowEmpty": true});
+        application(
+            &format!("{}-root", self.name),
+            NAMESPACE,
+            &[self.source("argocd-apps")],
+            &automated,
+            &[],
+        )
+    }
+
+    /// Commits these files in place of all others.
+    pub fn commit(&self, files: &Files) {
+        self.git(&["rm", "-rq", "--ignore-unmatch", "."]);
+        let own = Files::from([
+            ("root.yaml".into(), self.root().to_string()),
+            ("argocd-apps/README".into(), String::new()),
+        ]);
+        for (file, text) in files.iter().chain(&own) {
+            let path = self.checkout.join(file);
+            fs::create_dir_all(path.parent().unwrap()).unwrap();
+            fs::write(path, text).unwrap();
+        }
+        self.git(&["add", "--all"]);
+        self.git(&["commit", "--quiet", "--allow-empty", "--message=Change"]);
+    }
+
+    /// Pushes the first commit, and has Argo CD deploy it.
+    pub async fn deploy(&self) {
+        self.git(&[
+            "push",
+            "--quiet",
+            "--tags",
+            "--set-upstream",
+            "origin",
+            "main",
+        ]);
+        self.argo.create_application(self.root()).await;
+        self.settle().await;
+    }
+
+    pub async fn push(&self) {
+        self.git(&["push", "--quiet"]);
+        self.settle().await;
+    }
+
+    /// Returns a command in the checkout, with a home of its own.
+    pub fn command(&self, program: &str) -> Command {
+        let folder = self.argo.cluster.folder.path();
+        let mut command = Command::new(program);
+        command
+            .current_dir(&self.checkout)
+            .env_clear()
+            .env("PATH", search_path())
+            .env("HOME", folder.join(&self.name))
+            .env("KUBECONFIG", folder.join("kubeconfig"));
+        command
+    }
+
+    /// Returns the JSON of `check`, as one of the cluster's users.
+    pub async fn check(&self, user: &str) -> Value {
+        let mut command = self.command(env!("CARGO_BIN_EXE_redbutton"));
+        command.args([
+            "check",
+            "-o",
+            "json",
+            "--request-timeout=120",
+            "--context",
+            user,
+        ]);
+        let run = spawn_blocking(move || Run::of(&mut command)).await.unwrap();
+        serde_json::from_str(&run.stdout).expect(&run.stderr)
+    }
+
+    async fn list(&self, path: &str, field: &str) -> Vec<Value> {
+        let prefix = format!("{}-", self.name);
+        let Value::Array(mut all) = self.argo.get(path).await.unwrap()["items"].take() else {
+            panic!("{path} has no items");
+        };
+        all.retain(|object| {
+            object["metadata"][field]
+                .as_str()
+                .unwrap()
+                .starts_with(&prefix)
+        });
+        all
+    }
+
+    pub async fn applications(&self) -> Vec<Value> {
+        self.list(APPS, "name").await
+    }
+
+    /// Returns the PVCs that are not being deleted, by `namespace/name`.
+    pub async fn pvcs(&self) -> BTreeMap<String, Value> {
+        let all = self
+            .list("/api/v1/persistentvolumeclaims", "namespace")
+            .await;
+        let key = |pvc: &Value| {
+            format!(
+                "{}/{}",
+                pvc["metadata"]["namespace"].as_str().unwrap(),
+                name(pvc)
+            )
+        };
+        all.into_iter()
+            .filter(|pvc| !is_deleting(pvc))
+            .map(|pvc| (key(&pvc), pvc))
+            .collect()
+    }
+
+    /// Gives each pending PVC a volume that is deleted with it, as a provisioner does. Returns whether all are bound.
+    async fn provision(&self) -> bool {
+        let mut pending = self.pvcs().await;
+        pending.retain(|_, pvc| pvc["status"]["phase"] != "Bound");
+        for metadata in pending.values().map(|pvc| &pvc["metadata"]) {
+            let volume = json!({"metadata": {"name": metadata["uid"]}, "spec": {
+                "capacity": {"storage": "1Gi"},
+                "accessModes": ["ReadWriteOnce"],
+                "persistentVolumeReclaimPolicy": "Delete",
+                "claimRef": {"namespace": metadata["namespace"], "name": metadata["name"], "uid": metadata["uid"]},
+                "csi": {"driver": "csi.example", "volumeHandle": metadata["uid"]},
+            }});
+            // It may be there from the last round.
+            self.argo
+                .cluster
+                .request(
+                    "POST",
+                    "/api/v1/persistentvolumes",
+                    "application/json",
+                    &volume,
+                )
+                .await
+                .ok();
+        }
+        pending.is_empty()
+    }
+
+    /// The object may have been deleted just now.
+    async fn annotate(&self, path: &str, object: &Value, key: &str, value: Value) {
+        let patch = json!({"metadata": {"annotations": {key: value}}});
+        self.argo
+            .cluster
+            .request("PATCH", &format!("{path}/{}", name(object)), MERGE, &patch)
+            .await
+            .ok();
+    }
+
+    /// Waits until no Application has a request, a sync or a deletion that goes on by itself.
+    async fn wait_until_idle(&self) {
+        until("idle Applications", async || {
+            let is_provisioned = self.provision().await;
+            let sets = self.list(SETS, "name").await;
+            let apps = self.applications().await;
+            let is_orphan = |app: &Value| {
+                let owner = &app["metadata"]["ownerReferences"][0]["uid"];
+                owner.is_string() && sets.iter().all(|set| set["metadata"]["uid"] != *owner)
+            };
+            let is_waiting = apps.iter().any(awaits_confirmation);
+            let busy = apps.iter().chain(&sets).find(|object| {
+                let annotations = &object["metadata"]["annotations"];
+                // A parent waits for the deletion of its child.
+                let may_wait = awaits_confirmation(object)
+                    || is_waiting
+                        && (name(object).ends_with("-root") || object["kind"] == "ApplicationSet");
+                !may_wait
+                    && (annotations[REFRESH].is_string()
+                        || annotations[SET_REFRESH].is_string()
+                        || object["operation"].is_object()
+                        || is_deleting(object)
+                        || is_orphan(object))
+            });
+            match busy {
+                Some(object) => Err(object.to_string()),
+                None => is_provisioned
+                    .then_some(())
+                    .ok_or_else(|| "a PVC is pending".into()),
+            }
+        })
+        .await;
+    }
+
+    /// Has Argo CD look at Git, from the root down, until that changes nothing any more.
+    pub async fn settle(&self) {
+        let mut earlier = Vec::new();
+        for _ in 0..MAX_ROUNDS {
+            self.annotate(APPS, &self.root(), REFRESH, "normal".into())
+                .await;
+            self.wait_until_idle().await;
+            for set in self.list(SETS, "name").await {
+                self.annotate(SETS, &set, SET_REFRESH, "true".into()).await;
+            }
+            self.wait_until_idle().await;
+            for app in self
+                .applications()
+                .await
+                .iter()
+                .filter(|app| !name(app).ends_with("-root"))
+            {
+                self.annotate(APPS, app, REFRESH, "normal".into()).await;
+            }
+            self.wait_until_idle().await;
+            let state = |app: &Value| {
+                json!([
+                    app["metadata"]["uid"],
+                    app["spec"],
+                    app["status"]["sync"]["status"]
+                ])
+            };
+            let apps = self.applications().await;
+            let current: Vec<Value> = apps.iter().map(state).collect();
+            if current == earlier && !apps.iter().any(has_work_left) {
+                return;
+            }
+            earlier = current;
+        }
+    }
+
+    /// Confirms whatever waits for that.
+    pub async fn confirm(&self) {
+        while let Some(app) = self
+            .applications()
+            .await
+            .into_iter()
+            .find(awaits_confirmation)
+        {
+            until("the end of the confirmed step", async || {
+                let mut apps = self.applications().await.into_iter();
+                let waits = apps.any(|other| {
+                    other["metadata"]["uid"] == app["metadata"]["uid"]
+                        && awaits_confirmation(&other)
+                });
+                let now = waits.then(|| {
+                    redbutton::domain::Time::now()
+                        .strftime("%FT%TZ")
+                        .to_string()
+                });
+                self.annotate(APPS, &app, APPROVED, now.into()).await;
+                (!waits).then_some(()).ok_or_else(|| app.to_string())
+            })
+            .await;
+            self.settle().await;
+        }
+    }
+}
+
+/// Returns the PVCs of the critical findings in the JSON of `check`, by `namespace/name`.
+pub fn stopped_for(report: &Value) -> Vec<String> {
+    let findings = report["findings"].as_array().unwrap().iter();
+    let losses = findings
+        .filter(|finding| finding["severity"] == "critical" && finding["loses_data"] == true);
+    let objects = losses.map(|finding| &finding["object"]);
+    objects
+        .map(|object| {
+            ["namespace", "name"]
+                .map(|field| object[field].as_str().unwrap())
+                .join("/")
+        })
+        .collect()
+}
