@@ -1,9 +1,6 @@
 //! Finds out why a file that is meant to hold manifests does not.
 
-use super::{
-    draft::Draft,
-    target::{group, kind},
-};
+use super::target::{group, kind};
 use crate::{
     domain::{Kind, edit::FieldPath},
     yaml::{self, edit::Lines},
@@ -32,8 +29,8 @@ pub(crate) fn mistyped_in(file: &str, text: &str) -> Option<Defect> {
 }
 
 /// Returns the syntax error of any YAML file, such as one with values for a chart.
-pub(super) fn syntax_error_in(draft: &Draft, file: &str) -> Option<Defect> {
-    let err = yaml::documents(draft.read(file).ok()?.trim_start_matches('\u{feff}')).1?;
+pub(super) fn syntax_error_in(file: &str, text: &str) -> Option<Defect> {
+    let err = yaml::documents(text.trim_start_matches('\u{feff}')).1?;
     let line = err
         .location()
         .and_then(|place| usize::try_from(place.line()).ok());

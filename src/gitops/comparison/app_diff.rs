@@ -4,7 +4,7 @@ use std::sync::{Arc, OnceLock};
 
 use serde_json::Value;
 
-use super::{sets, tree::Tree};
+use super::tree::Tree;
 use crate::{
     domain::{
         ObjectRef,
@@ -14,6 +14,14 @@ use crate::{
     },
     gitops::{application::AppSource, defects::Defect, rendering::Build, traced::Traced},
 };
+
+/// The field of a generated manifest that says what was not expanded. No server is given such a manifest.
+pub(super) const UNEXPANDED: &str = "unexpanded";
+
+/// Returns why a generated Application is not known in full.
+pub(super) fn doubt(app: &Value) -> Option<&str> {
+    app[UNEXPANDED]["reason"].as_str()
+}
 
 /// The reason why an Application has no manifests.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -143,7 +151,7 @@ impl AppDiff {
 
     /// Returns why its ApplicationSet does not tell all of its fields.
     pub(crate) fn unexpanded(&self) -> Option<&str> {
-        sets::doubt(self.manifest())
+        doubt(self.manifest())
     }
 
     /// Returns the error that the change causes.

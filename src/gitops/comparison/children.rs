@@ -3,8 +3,8 @@
 use serde_json::Value;
 
 use super::{
-    app_diff::{AppDiff, Presence},
-    sets::{self, UNEXPANDED},
+    app_diff::{AppDiff, Presence, UNEXPANDED, doubt},
+    sets,
     walk::RepoDiff,
 };
 use crate::{
@@ -223,7 +223,7 @@ impl RepoDiff {
         child.presence = presence;
         match change {
             ChildChange::Applies { old, new } => {
-                let is_unexpanded = sets::doubt(new).is_some() && !child.old.is_null();
+                let is_unexpanded = doubt(new).is_some() && !child.old.is_null();
                 let exact = if is_unexpanded && presence == Presence::Live {
                     changed_live(&child.old, old, new)
                 } else {

@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, io, path::Path};
 use serde_json::{Value, json};
 
 use super::{
-    app_diff::{BuildError, Built},
+    app_diff::{BuildError, Built, doubt},
     branch::Branch,
     overrides, revisions, sets,
     tree::Tree,
@@ -170,7 +170,7 @@ impl TreeRenderer<'_> {
             what: source.describe(),
             reason,
         };
-        if let Some(reason) = sets::doubt(app)
+        if let Some(reason) = doubt(app)
             && FieldPath::leaves(&source.spec)
                 .iter()
                 .any(|(_, value)| value.is_null())
@@ -287,7 +287,7 @@ impl TreeRenderer<'_> {
             .iter()
             .filter(|file| inputs.contains(file))
             .filter(is_values);
-        let defect = changed.find_map(|file| syntax_error_in(&self.tree.draft(), file));
+        let defect = changed.find_map(|file| syntax_error_in(file, &self.tree.read(file)));
         defect.map_or(BuildError::Unknown(reason), BuildError::Fails)
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::{
-    app_diff::{BuildError, Built},
+    app_diff::{BuildError, Built, UNEXPANDED, doubt},
     branch::Branch,
     tree::Tree,
 };
@@ -22,14 +22,6 @@ use crate::{
     yaml,
 };
 use serde_json::{Value, json};
-
-/// The field of a generated manifest that says what was not expanded. No server is given such a manifest.
-pub(super) const UNEXPANDED: &str = "unexpanded";
-
-/// Returns why a generated Application is not known in full.
-pub(super) fn doubt(app: &Value) -> Option<&str> {
-    app[UNEXPANDED]["reason"].as_str()
-}
 
 /// Whether a generated Application has the paths of its sources in place of its name.
 pub(super) fn is_named_by_path(app: &Value) -> bool {
@@ -52,8 +44,9 @@ pub(super) fn generated(set: &Value, tree: &Tree) -> Vec<Value> {
         ..
     } in generate(set, &[&files])
     {
+        // Such an Application has no known name, and is not therefore absent.
         if !manifest["metadata"].is_object() {
-            continue;
+            manifest = json!({"metadata": {}, "spec": manifest["spec"]});
         }
         manifest["apiVersion"] = "argoproj.io/v1alpha1".into();
         manifest["kind"] = "Application".into();

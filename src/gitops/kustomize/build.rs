@@ -98,7 +98,7 @@ pub(in crate::gitops) fn build(
     for chart in charts {
         if let Some(defect) = chart
             .own_files()
-            .find_map(|file| syntax_error_in(draft, file))
+            .find_map(|file| syntax_error_in(file, &draft.read(file).ok()?))
         {
             return Err(SourceError::Defect(defect));
         }

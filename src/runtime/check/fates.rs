@@ -45,7 +45,7 @@ enum InGit {
 }
 
 /// All that is known of the objects of one Application.
-struct Evidence<'a> {
+struct ObjectEvidence<'a> {
     app: &'a AppDiff,
     /// The last manifests that built, and those that the change removes from a source that was not rendered.
     last: Manifests,
@@ -57,7 +57,7 @@ struct Evidence<'a> {
     live: BTreeMap<ObjectRef, Lookup<Value>>,
 }
 
-impl Evidence<'_> {
+impl ObjectEvidence<'_> {
     /// Returns each object with its latest manifest, or else with its names.
     fn objects(&self) -> BTreeMap<&ObjectRef, &Value> {
         let listed = self
@@ -183,7 +183,7 @@ impl Checker {
             ..AppSync::default()
         };
         let with_skipped = |build: &Build| self.by_name(build.objects.iter().chain(&build.skipped));
-        let mut evidence = Evidence {
+        let mut evidence = ObjectEvidence {
             app,
             last: before.as_ref().map(with_skipped).unwrap_or_default(),
             dropped: BTreeSet::new(),
@@ -211,7 +211,7 @@ impl Checker {
         Some(sync)
     }
 
-    fn add_fates(&self, sync: &mut AppSync, evidence: &Evidence<'_>) {
+    fn add_fates(&self, sync: &mut AppSync, evidence: &ObjectEvidence<'_>) {
         let app = evidence.app;
         let policies = app
             .policies()

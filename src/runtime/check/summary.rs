@@ -125,6 +125,25 @@ pub(super) fn summaries(diff: &RepoDiff, syncs: &Syncs) -> Vec<AppSummary> {
     all.into_values().collect()
 }
 
+/// Lists objects of several Applications. A name that repeats gets its Application.
+fn distinct_names(apps: &[AppSummary], list: fn(&AppSummary) -> &[String]) -> Vec<String> {
+    let mut counts = BTreeMap::<&String, usize>::new();
+    for object in apps.iter().flat_map(list) {
+        *counts.entry(object).or_default() += 1;
+    }
+    let mut names = Vec::new();
+    for app in apps {
+        for object in list(app) {
+            names.push(if apps.len() > 1 && counts[object] > 1 {
+                format!("{object} of {}", app.name)
+            } else {
+                object.clone()
+            });
+        }
+    }
+    names
+}
+
 /// Describes some of the Applications of a push.
 pub(super) fn describe(apps: &[AppSummary], whole_push: &[AppSummary]) -> String {
     let all = |list: fn(&AppSummary) -> &[String]| {
@@ -135,13 +154,13 @@ pub(super) fn describe(apps: &[AppSummary], whole_push: &[AppSummary]) -> String
         [only] => Some(format!("{only} {one}")),
         _ => Some(format!("{} {many}", counted(objects.len(), noun))),
     };
-    let deleted = all(|app| &app.deleted);
+    let deleted = distinct_names(apps, |app| &app.deleted);
     let going: Vec<String> = apps
         .iter()
         .filter(|app| app.is_deleted)
         .map(|app| app.name.clone())
         .collect();
-    let recreated = all(|app| &app.recreated);
+    let recreated = distinct_names(apps, |app| &app.recreated);
     let is_harmless = apps.iter().all(|app| app.complete)
         && whole_push
             .iter()
@@ -184,4 +203,28 @@ pub(super) fn describe(apps: &[AppSummary], whole_push: &[AppSummary]) -> String
         join_truncated(&Vec::from_iter(apps.iter().map(|app| &*app.name)), 4),
         clauses.into_iter().flatten().collect::<Vec<_>>().join(", ")
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn objects_with_the_same_name_are_told_apart() {
+        let app = |name: &str, deleted: &[&str]| AppSummary {
+            name: name.into(),
+            deleted: deleted.iter().map(ToString::to_string).collect(),
+            auto_sync: true,
+            complete: true,
+            ..AppSummary::default()
+        };
+        let apps = [
+            app("a", &["PVC data", "Service web"]),
+            app("b", &["PVC data"]),
+        ];
+        assert_eq!(
+            describe(&apps, &apps),
+            "a, b: Argo CD deletes PVC data of a, Service web, PVC data of b"
+        );
+    }
 }

@@ -177,6 +177,7 @@ fn a_push_is_judged_by_the_pods_that_it_stops() {
     commit(&web);
     repository.git(&["push", "-q"]);
     let resources = json!([{"kind": "PersistentVolumeClaim", "namespace": "db", "name": "data", "status": "Synced"},
+        {"kind": "ConfigMap", "namespace": "db", "name": "note", "status": "Synced"},
         {"group": "apps", "kind": "Deployment", "namespace": "db", "name": "web", "status": "Synced"}]);
     let objects = || {
         with_web(repository.followed_as(&repository.url()))
