@@ -3,12 +3,14 @@
 //! [`fate`] follows Argo CD 3.4. Its cases are in `tests/fixtures/sync/fates.yaml`, which a test also
 //! gives to the real Argo CD.
 
+mod difference;
 mod options;
 mod policy;
 #[cfg(test)]
 mod tests;
 
 pub(crate) use self::{
+    difference::is_in_sync,
     options::{ObjectOptions, Role, SYNC_OPTIONS, is_skipped},
     policy::{APP_FINALIZER, Step, SyncFlags, SyncPolicy, cascades},
 };

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use serde_json::Value;
+
 use super::{
     app_diff::{AppDiff, Presence},
     declared,
@@ -160,7 +162,7 @@ impl RepoDiff {
         declared::mistyped(&self.trees[1])
     }
 
-    /// Adds the kustomizations that read a changed file, and that no Application names.
+    /// Adds the kustomizations that read a changed file, and that no Application is going to build.
     pub(super) fn add_kustomizations(&mut self, with_bases: bool) {
         if self.changed.iter().all(|file| file.ends_with(".md")) {
             return;
@@ -172,20 +174,35 @@ impl RepoDiff {
                 .iter()
                 .any(|source| branch.has(source))
         });
-        let named: BTreeSet<String> = followers
-            .flat_map(|app| AppSource::directories(&app.new))
-            .collect();
+        let existed = |dir: &str| kustomize::file_in(&base.draft(), dir).is_some();
+        let mut named = BTreeSet::new();
+        for app in followers {
+            let mut dirs = AppSource::directories(&app.new);
+            // A plugin may create files first, so only a kustomization that built without it can be judged.
+            if self.has_undeclared_plugin(&app.new) {
+                dirs.retain(|dir| !existed(dir));
+            }
+            named.extend(dirs);
+        }
         let mut added = Vec::new();
         for (dir, is_included) in kustomizations_reading(head, &self.changed) {
             if !named.contains(&dir) && (with_bases || !is_included) {
                 let mut app = declared::for_directory(&dir, branch);
-                if kustomize::file_in(&base.draft(), &dir).is_some() {
+                if existed(&dir) {
                     app.old = app.new.clone();
                 }
                 added.push(app);
             }
         }
         self.apps.extend(added);
+    }
+
+    fn has_undeclared_plugin(&self, app: &Value) -> bool {
+        AppSource::all(app).iter().any(|source| {
+            let plugin = &source.spec["plugin"];
+            let mut declared = self.checkouts.plugins.iter();
+            plugin.is_object() && declared.all(|known| plugin["name"] != *known.name)
+        })
     }
 
     /// Drops the results of the kustomizations that build, and whose changed files Applications render too.

@@ -215,6 +215,20 @@ impl Syncs {
             .or_else(|| Some(&declaring()?.0))
     }
 
+    /// Whether another Application deletes an object, as the old one does when an Application is renamed.
+    pub(crate) fn is_deleted_by_other(&self, changed: Changed<'_>) -> bool {
+        let object = changed.object();
+        self.all.iter().enumerate().any(|(index, other)| {
+            index != changed.index
+                && other.is_here
+                && other.is_automatic
+                && other
+                    .fates
+                    .get(&object)
+                    .is_some_and(|fate| fate.is_deletion())
+        })
+    }
+
     /// Returns the changed objects of some kinds that apply in a namespace of the cluster.
     pub(crate) fn changed_in<'s>(
         &'s self,

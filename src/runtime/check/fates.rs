@@ -13,7 +13,9 @@ use crate::{
     domain::{
         Lookup, ObjectRef,
         declared::manifest::{destination_cluster, kind, object_of},
-        fate::{Desired, Fate, LeftBecause, ObjectOptions, Role, SyncPolicy, fate_under},
+        fate::{
+            Desired, Fate, LeftBecause, ObjectOptions, Role, SyncPolicy, fate_under, is_in_sync,
+        },
         json::{items, name},
     },
     gitops::{
@@ -117,6 +119,19 @@ impl ObjectEvidence<'_> {
 
     fn found(&self, object: &ObjectRef) -> Option<&Value> {
         self.live.get(object)?.as_ref().found()
+    }
+
+    /// Whether the cluster is known to have the new manifest already, as after a revert.
+    fn matches_cluster(&self, object: &ObjectRef) -> bool {
+        match (self.found(object), self.next.get(object)) {
+            // Only an object that was read whole has a UID. One that Argo CD does not list lacks its tracking.
+            (Some(live), Some(next)) => {
+                live["metadata"]["uid"].is_string()
+                    && self.listed.contains_key(object)
+                    && is_in_sync(live, next)
+            }
+            _ => false,
+        }
     }
 }
 
@@ -226,12 +241,13 @@ impl Checker {
             let is_taken_over =
                 found.is_some_and(|live| self.other_owner(&app.old, live).is_some());
             let exists = evidence.exists(object) && !(is_taken_over && in_git == InGit::Removed);
-            let known = if sync.is_here && found.is_none() && last.is_none() {
+            // A live object can have options that its manifest has lost.
+            let known = if sync.is_here && found.is_none() {
                 self.in_inventory(manifest)
             } else {
                 None
             };
-            let running = found.or(last).or(known.as_ref()).unwrap_or(manifest);
+            let running = found.or(known.as_ref()).or(last).unwrap_or(manifest);
             let live = exists.then(|| ObjectOptions::from_manifest(running));
             let next = ObjectOptions::from_manifest(evidence.next.get(object).unwrap_or(running));
             let desired = match in_git {
@@ -244,7 +260,8 @@ impl Checker {
             let is_compared = live.as_ref().unwrap_or(&next).role == Role::Resource
                 || next.role == Role::Resource;
             starts_sync |= match in_git {
-                InGit::Changed | InGit::Unknown => is_compared,
+                InGit::Changed => is_compared && !evidence.matches_cluster(object),
+                InGit::Unknown => is_compared,
                 InGit::Removed => exists && sync.prunes,
                 InGit::Same => false,
             };

@@ -10,7 +10,11 @@ use super::{
 };
 use crate::{
     domain::{
-        Kind, ObjectRef, declared::manifest::kind, edit::FieldPath, join_truncated, redacted,
+        Kind, ObjectRef,
+        declared::manifest::kind,
+        edit::FieldPath,
+        fate::{Fate, Recreation},
+        join_truncated, redacted,
     },
     gitops::{
         Checkout,
@@ -153,7 +157,7 @@ impl Checker {
             )
         });
         report.not_checked.splice(0..0, at_risk);
-        for (object, is_unsaved, message) in known {
+        for (object, is_unsaved, mut message) in known {
             let all = || {
                 syncs
                     .objects()
@@ -167,6 +171,12 @@ impl Checker {
                 .find(|it| it.object() == object)
                 .or_else(|| all().find(|it| is_near(it.object())))
                 .or_else(|| all().next());
+            if let Some(cause) = cause
+                && cause.object() == object
+                && cause.fate() == Fate::Recreated(Recreation::Replaced)
+            {
+                message.push_str(". With the options Force and Replace, each sync deletes it");
+            }
             let place =
                 cause.and_then(|it| locate(diff, it.index, &(it.object(), FieldPath::default())));
             report.add(

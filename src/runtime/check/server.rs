@@ -9,6 +9,7 @@ use crate::{
         },
         distinct,
         edit::FieldPath,
+        fate::{Fate, LeftBecause},
         json::{items, name, text},
     },
     insight::{
@@ -120,9 +121,12 @@ impl Checker {
         {
             version["metadata"]["namespace"] = "default".into();
         }
-        // Argo CD recreates a binding whose role has changed.
+        // An object that is not updated in place cannot have an immutable field. Argo CD recreates a binding
+        // whose role has changed.
         let method = if is_moved
             || it.is_recreated()
+            || it.fate() == Fate::Left(LeftBecause::Unchanged)
+            || syncs.is_deleted_by_other(it)
             || !hook(&after).is_empty()
             || it.sync.is_live && before.is_null()
             || !it.sync.is_live && before["roleRef"] != after["roleRef"]

@@ -33,6 +33,30 @@ fn a_manifest_that_no_application_reads_is_named_and_built() {
 }
 
 #[test]
+fn a_kustomization_that_built_without_its_plugin_must_still_build() {
+    let Some(repository) = shop("") else { return };
+    replace(
+        &repository,
+        "apps/shop.yaml",
+        "path: shop",
+        "path: shop, plugin: {name: vault}",
+    );
+    publish(&repository);
+    replace(&repository, WEB_FILE, "web:1", "web:2");
+    assert_says(&repository, 3, &["a config management plugin renders it"]);
+    replace(&repository, KUSTOMIZATION, "more.yaml", "generated.yaml");
+    assert_says(
+        &repository,
+        2,
+        &["shop does not build: generated.yaml does not exist"],
+    );
+    replace(&repository, KUSTOMIZATION, "more.yaml", "generated.yaml");
+    publish(&repository);
+    replace(&repository, WEB_FILE, "web:1", "web:2");
+    assert_says(&repository, 3, &["a config management plugin renders it"]);
+}
+
+#[test]
 fn a_mistyped_application_or_kind_is_named() {
     let Some(repository) = shop(PVC) else { return };
     replace(

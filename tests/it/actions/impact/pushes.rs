@@ -118,6 +118,20 @@ fn a_push_needs_the_override_only_if_its_sync_deletes_a_pvc() {
 }
 
 #[test]
+fn a_pvc_is_recreated_by_options_that_only_the_live_object_has() {
+    let repository = Repository::new();
+    let objects = repository.followed_as(&repository.url());
+    repository.remove("apps/db/note.yaml");
+    assert_reaches(&repository.explain(&objects, ""), false);
+    let annotations = json!({"argocd.argoproj.io/sync-options": "Force=true,Replace=true"});
+    let forced = objects.patch(
+        "PersistentVolumeClaim",
+        json!({"metadata": {"annotations": annotations}}),
+    );
+    assert_reaches(&repository.explain(&forced, ""), true);
+}
+
+#[test]
 fn git_says_which_branch_a_push_moves() {
     let repository = Repository::new();
     let objects = repository.followed_as(&repository.url());

@@ -7,7 +7,10 @@ use tokio::task::block_in_place;
 use super::site::{Files, Site, application, pvc};
 use crate::{
     common::{pty::Screen, run::Run},
-    real::argocd::{app::config_map, server::ArgoCd},
+    real::argocd::{
+        app::{config_map, pod_spec},
+        server::ArgoCd,
+    },
 };
 
 fn install_hook(site: &Site<'_>, user: &str) {
@@ -115,4 +118,51 @@ async fn the_hook_compares_with_what_runs() {
         kept.unwrap()["spec"]["persistentVolumeReclaimPolicy"],
         "Retain"
     );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_revert_and_a_rename_are_not_stopped_for_what_does_not_happen() {
+    let Some(argo) = ArgoCd::start().await else {
+        return;
+    };
+    let site = Site::new(&argo, "undo");
+    let shop = |name: &str, tier: &str| {
+        let automated = json!({"prune": true});
+        let app = application(name, "undo-shop", &[site.source("shop")], &automated, &[]);
+        let labels = json!({"tier": tier});
+        let template = json!({"metadata": {"labels": labels}, "spec": pod_spec()});
+        let spec =
+            json!({"replicas": 0, "selector": {"matchLabels": labels}, "template": template});
+        let web = json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": spec});
+        let data = pvc("data", &json!({"sync-options": "Force=true,Replace=true"}));
+        Files::from([
+            ("argocd-apps/shop.json".into(), app.to_string()),
+            ("shop/web.json".into(), web.to_string()),
+            ("shop/data.json".into(), data.to_string()),
+        ])
+    };
+    let mut files = shop("undo-old", "front");
+    site.commit(&files);
+    site.deploy().await;
+    files.insert("shop/broken.json".into(), "{".into());
+    site.commit(&files);
+    site.push().await;
+
+    // The cluster has these manifests already, so no sync starts that would replace the PVC.
+    site.commit(&shop("undo-old", "front"));
+    let report = site.check("admin").await;
+    assert_eq!(report["findings"], json!([]), "{report:#}");
+    let before = site.pvcs().await;
+    site.push().await;
+    assert_eq!(site.pvcs().await, before);
+
+    site.commit(&shop("undo-old", "back"));
+    let report = site.check("admin").await.to_string();
+    for expected in ["is immutable", "each sync deletes it"] {
+        assert!(report.contains(expected), "{report}");
+    }
+    // The old Application takes the Deployment with it.
+    site.commit(&shop("undo-new", "back"));
+    let report = site.check("admin").await.to_string();
+    assert!(!report.contains("is immutable"), "{report}");
 }

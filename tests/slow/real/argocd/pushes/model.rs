@@ -271,7 +271,9 @@ impl Model {
         );
         if self.layout == Layout::ApplicationSet {
             app["spec"]["source"]["path"] = "{{path}}".into();
-            let git = json!({"repoURL": site.url, "revision": "main", "directories": [{"path": "apps/*"}]});
+            // The controller writes this empty template with each refresh, which would leave the root OutOfSync.
+            let template = json!({"metadata": {}, "spec": {"destination": {}, "project": ""}});
+            let git = json!({"repoURL": site.url, "revision": "main", "directories": [{"path": "apps/*"}], "template": template});
             app = json!({
                 "apiVersion": "argoproj.io/v1alpha1",
                 "kind": "ApplicationSet",

@@ -78,7 +78,7 @@ pub fn application(
         "spec": {
             "project": "default",
             "destination": {"server": "https://kubernetes.default.svc", "namespace": namespace},
-            "syncPolicy": {"automated": automated, "syncOptions": options, "retry": {"limit": 0}},
+            "syncPolicy": {"automated": automated, "syncOptions": options, "retry": {}},
         },
     });
     match sources {
