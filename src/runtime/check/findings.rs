@@ -23,7 +23,7 @@ use crate::{
     },
     insight::{
         admission::Admission,
-        push::{AppSync, CheckKind, ObjectResult, Severity, Syncs, label, losses},
+        push::{AppSync, Changed, CheckKind, ObjectResult, Severity, Syncs, label, losses},
     },
     redbutton::{
         OperationPlan,
@@ -171,10 +171,16 @@ impl Checker {
                 .find(|it| it.object() == object)
                 .or_else(|| all().find(|it| is_near(it.object())))
                 .or_else(|| all().next());
-            if let Some(cause) = cause
-                && cause.object() == object
-                && cause.fate() == Fate::Recreated(Recreation::Replaced)
-            {
+            let fate = cause
+                .filter(|cause| cause.object() == object)
+                .map(Changed::fate);
+            if fate == Some(Fate::Unknown) && object.kind == Kind::Claim.as_str() {
+                report
+                    .not_checked
+                    .push(format!("Argo CD may delete PVC {}", object.key));
+                continue;
+            }
+            if fate == Some(Fate::Recreated(Recreation::Replaced)) {
                 message.push_str(". With the options Force and Replace, each sync deletes it");
             }
             let place =

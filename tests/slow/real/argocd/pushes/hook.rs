@@ -4,12 +4,12 @@ use portable_pty::CommandBuilder;
 use serde_json::json;
 use tokio::task::block_in_place;
 
-use super::site::{Files, Site, application, pvc};
+use super::site::{Files, Site, application, pvc, stopped_for};
 use crate::{
     common::{pty::Screen, run::Run},
     real::argocd::{
         app::{config_map, pod_spec},
-        server::ArgoCd,
+        server::{APPS, ArgoCd},
     },
 };
 
@@ -121,7 +121,7 @@ async fn the_hook_compares_with_what_runs() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_revert_and_a_rename_are_not_stopped_for_what_does_not_happen() {
+async fn the_check_claims_no_failure_or_loss_that_is_not_certain() {
     let Some(argo) = ArgoCd::start().await else {
         return;
     };
@@ -165,4 +165,28 @@ async fn a_revert_and_a_rename_are_not_stopped_for_what_does_not_happen() {
     site.commit(&shop("undo-new", "back"));
     let report = site.check("admin").await.to_string();
     assert!(!report.contains("is immutable"), "{report}");
+
+    // Whether this option counts depends on a version that the image does not show.
+    let options = json!({"spec": {"syncPolicy": {"syncOptions": ["Delete=false"]}}});
+    argo.patch(
+        &format!("{APPS}/undo-root"),
+        json!({"spec": {"syncPolicy": {"automated": {"selfHeal": false}}}}),
+    )
+    .await;
+    argo.patch(&format!("{APPS}/undo-old"), options).await;
+    let labels = json!({"app": "controller"});
+    let template = json!({"metadata": {"labels": labels}, "spec": pod_spec()});
+    let spec = json!({"replicas": 0, "selector": {"matchLabels": labels}, "template": template});
+    let controller = json!({"metadata": {"name": "argocd-application-controller"}, "spec": spec});
+    argo.cluster
+        .create("/apis/apps/v1/namespaces/argocd/statefulsets", controller)
+        .await;
+    let report = site.check("admin").await;
+    assert!(stopped_for(&report).is_empty(), "{report:#}");
+    assert!(
+        report["not_checked"]
+            .to_string()
+            .contains("may delete PVC undo-shop/data"),
+        "{report:#}"
+    );
 }
