@@ -49,7 +49,7 @@ pub enum Change {
     RepairAll,
     TogglePruning,
     SetOption,
-    ChangeNamespace,
+    MoveNamespace,
     Rename,
     RemoveOrAdd,
 }
@@ -115,7 +115,7 @@ impl Model {
             Break,
             TogglePruning,
             SetOption,
-            ChangeNamespace,
+            MoveNamespace,
             Rename,
             RemoveOrAdd,
         ];
@@ -163,7 +163,7 @@ impl Model {
                 ];
                 self.option = options.get(rng.usize(..=options.len())).copied();
             }
-            ChangeNamespace => self.namespace += 1,
+            MoveNamespace => self.namespace += 1,
             Rename => self.name += 1,
             RemoveOrAdd => self.is_deployed = !self.is_deployed,
         }
