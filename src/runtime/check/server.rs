@@ -121,8 +121,8 @@ impl Checker {
         {
             version["metadata"]["namespace"] = "default".into();
         }
-        // An object that is not updated in place cannot have an immutable field. Argo CD recreates a binding
-        // whose role has changed.
+        // Immutable fields matter only for an update in place, so any other object is tried as a new one.
+        // Argo CD recreates a binding whose role has changed.
         let method = if is_moved
             || it.is_recreated()
             || it.fate() == Fate::Left(LeftBecause::Unchanged)
