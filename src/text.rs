@@ -3,6 +3,7 @@
 pub(crate) mod git_url;
 pub(crate) mod markdown;
 mod name;
+pub(crate) mod similar;
 pub(crate) mod toml_tree;
 
 use std::{borrow::Cow, ops::Range};

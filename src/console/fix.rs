@@ -242,7 +242,14 @@ impl FixWorker {
                 rejection: unusable.map(ToString::to_string),
             })));
         }
-        Err(err.into())
+        if err.options().is_empty() {
+            return Err(err.into());
+        }
+        Ok(FixResult::Open {
+            reason: err.to_string(),
+            options: err.options().to_vec(),
+            place: None,
+        })
     }
 
     /// Whether a problem has a patch, a choice of them, or a file to edit.

@@ -6,6 +6,7 @@ use serde_json::Value;
 
 use super::{
     application::{AppSource, Plugin},
+    cache::BuildCache,
     charts::{ChartCache, Workspace},
     checkout::Checkout,
     draft::Draft,
@@ -15,7 +16,7 @@ use super::{
 use crate::{domain::edit::FieldPath, text::git_url::same_repository};
 
 /// The checkouts that the user named, and what else is needed to render them.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Checkouts {
     /// The directory given with `--repo`.
     pub explicit: Option<PathBuf>,
@@ -28,6 +29,7 @@ pub(crate) struct Checkouts {
     /// The sources for which `only` does not stand, by their fields. Each has its files, or why it has none.
     pub other_sources: Vec<(FieldPath, Result<Checkout, String>)>,
     pub charts: ChartCache,
+    pub builds: BuildCache,
     pub plugins: Vec<Plugin>,
     /// The APIs that a chart is told of, such as `apps/v1` and `apps/v1/Deployment`.
     pub api_versions: Arc<[String]>,
@@ -39,6 +41,7 @@ impl Checkouts {
     /// Starts a draft that can use the chart cache.
     pub(super) fn draft(&self, checkout: Checkout, application: &Value) -> Draft {
         let mut draft = Draft::new(checkout, Some(application));
+        draft.builds = self.builds.clone();
         draft.helm = Workspace::new(&self.charts);
         draft.helm.api_versions = self.api_versions.clone();
         draft.helm.kube_version.clone_from(&self.kube_version);

@@ -5,6 +5,7 @@ use std::{cell::RefCell, collections::BTreeMap, io, sync::Arc};
 use serde_json::Value;
 
 use super::{
+    cache::BuildCache,
     charts::{StandIn, Workspace},
     checkout::Checkout,
     defects::Defect,
@@ -34,6 +35,7 @@ pub(super) struct Draft {
     pub application: Value,
     pub application_edits: Vec<FieldEdit>,
     pub helm: Workspace,
+    pub builds: BuildCache,
     /// The object that is taken for the output of a chart that cannot be rendered.
     pub stand_in: Option<StandIn>,
     /// The symbolic links that were followed, with their targets.
@@ -50,6 +52,7 @@ impl Draft {
             application: application.cloned().unwrap_or_default(),
             application_edits: Vec::new(),
             helm: Workspace::default(),
+            builds: BuildCache::default(),
             stand_in: None,
             links: RefCell::default(),
             indexes: RefCell::default(),
@@ -169,7 +172,12 @@ impl Draft {
     }
 
     pub(super) fn documents(&self, file: &str) -> Result<Vec<Value>, SourceError> {
-        yaml::edit::documents(&self.read(file)?).map_err(yaml_error(file))
+        let text = self.read(file)?;
+        let short = self.builds.shortened(&text);
+        let documents = yaml::edit::documents(short.as_deref().unwrap_or(&text));
+        let mut documents = documents.map_err(yaml_error(file))?;
+        self.builds.complete(&mut documents);
+        Ok(documents)
     }
 
     /// Sets the contents of a file, which may be new.
@@ -209,7 +217,16 @@ impl Draft {
             self.application_edits.push(edit);
             return Ok(());
         };
-        let edited = yaml::edit::apply(&self.read(file)?, place.document, &[edit]);
+        let text = self.read(file)?;
+        let apply = |text| yaml::edit::apply(text, place.document, std::slice::from_ref(&edit));
+        let short = match edit.path.key_names()[..] {
+            ["spec"] | ["spec", "versions", ..] => None,
+            _ => self.builds.shortened(&text),
+        };
+        let quick = short
+            .as_deref()
+            .and_then(|short| self.builds.whole(&apply(short).ok()?));
+        let edited = quick.map_or_else(|| apply(&text), Ok);
         self.store(file, edited.map_err(yaml_error(file))?)
     }
 
@@ -237,7 +254,12 @@ impl Draft {
     }
 
     fn lines(&self, file: &str) -> Arc<Lines> {
-        let index = || Arc::new(Lines::of(&self.read(file).unwrap_or_default()));
+        let index = || {
+            let text = self.read(file).unwrap_or_default();
+            Arc::new(Lines::of(
+                self.builds.shortened(&text).as_deref().unwrap_or(&text),
+            ))
+        };
         if self.change(file).is_some() {
             return index();
         }

@@ -135,6 +135,18 @@ pub(crate) async fn diagnose_object(
     runbooks: &Runbooks,
     object: &ObjectRef,
 ) -> Option<Conclusion> {
+    let fixer = Fixer::new(ctx, snapshot.reader(), None).ok();
+    diagnose_with(ctx, snapshot, runbooks, object, fixer.as_ref()).await
+}
+
+/// Like [`diagnose_object`], with the checkouts of a fixer, which keeps what it builds for the fix.
+pub(crate) async fn diagnose_with(
+    ctx: &Ctx,
+    snapshot: &mut Snapshot,
+    runbooks: &Runbooks,
+    object: &ObjectRef,
+    fixer: Option<&Fixer>,
+) -> Option<Conclusion> {
     // The rounds and the scan share the digests of the logs.
     let memo = Arc::default();
     let diagnose =
@@ -151,9 +163,7 @@ pub(crate) async fn diagnose_object(
     let input = input(ctx, snapshot, runbooks);
     Cache::brief(memo).reconcile(&input, &mut diagnosis);
     add_unread(&input, &mut diagnosis);
-    if let Ok(fixer) = Fixer::new(ctx, snapshot.reader(), None)
-        && fixer.has_checkouts()
-    {
+    if let Some(fixer) = fixer.filter(|fixer| fixer.has_checkouts()) {
         let trace = snapshot
             .wait_line()
             .during(

@@ -197,17 +197,17 @@ async fn prepare(
     runbooks: &Runbooks,
     object: &ObjectRef,
 ) -> Result<PreparedFix, NoPatch> {
-    let mut proposal = if args.set.is_empty() {
+    let proposal = if args.set.is_empty() {
         let (rule, repo) = (args.rule.as_deref(), args.repo.as_deref());
         let class = snapshot.inventory.classes.get(&object.key);
         let can_retain = object.kind == Kind::StorageClass.as_str()
             && class.is_some_and(|class| deletes_volumes(class));
-        match problem::choose(ctx, snapshot, runbooks, object, rule, repo).await {
+        match problem::choose(ctx, fixer, snapshot, runbooks, object, rule, repo).await {
             // The policy Delete is a finding only once the user keeps volumes.
             Err(ProblemError::Nothing { .. }) if can_retain => {
                 fixer.propose_retain(&snapshot.inventory, object).await?
             }
-            problem => propose(args, fixer, snapshot, runbooks, &problem?).await?,
+            problem => return fix_problem(args, fixer, snapshot, runbooks, &problem?).await,
         }
     } else {
         let (inventory, replaced) = (&snapshot.inventory, args.replace.as_deref());
@@ -217,57 +217,74 @@ async fn prepare(
             .during("the manifest", proposal)
             .await?
     };
-    let inventory = &snapshot.inventory;
-    if let Some(value) = &args.value {
-        proposal = proposal.with_value(value)?;
-    }
-    let preparing = fixer.prepare(inventory, proposal);
-    Ok(snapshot
-        .wait_line()
-        .during("the patch and its dry run", preparing)
-        .await?)
+    Ok(patch(fixer, snapshot, with_value(args, proposal)?).await?)
 }
 
-/// Returns the fix for a problem, or the one of its fixes that `--choice` names.
-async fn propose(
+fn with_value(args: &FixArgs, proposal: Proposal) -> Result<Proposal, ValueError> {
+    match &args.value {
+        Some(value) => proposal.with_value(value),
+        None => Ok(proposal),
+    }
+}
+
+async fn patch(
+    fixer: &Fixer,
+    snapshot: &Snapshot,
+    proposal: Proposal,
+) -> Result<PreparedFix, FixError> {
+    let preparing = fixer.prepare(&snapshot.inventory, proposal);
+    snapshot
+        .wait_line()
+        .during("the patch and its dry run", preparing)
+        .await
+}
+
+/// Returns the default patch for a problem, or the one that `--choice` names.
+async fn fix_problem(
     args: &FixArgs,
     fixer: &Fixer,
     snapshot: &Snapshot,
     runbooks: &Runbooks,
     problem: &FixSubject,
-) -> Result<Proposal, NoPatch> {
+) -> Result<PreparedFix, NoPatch> {
     let inventory = &snapshot.inventory;
-    let index = args.choice.map(|number| number.get() - 1);
+    let mut index = args.choice.map(|number| number.get() - 1);
     let proposing = fixer.propose(inventory, runbooks, problem, snapshot.now);
-    let error = match snapshot
+    let default = match snapshot
         .wait_line()
         .during("the data for a fix", proposing)
         .await
     {
-        Ok(Proposal {
-            alternative: Some(second),
-            ..
-        }) if index == Some(1) => return Ok(*second),
-        Ok(first) if index.is_some_and(|index| index > 0) => {
-            return Err(NoPatch::Choice(
-                1 + usize::from(first.alternative.is_some()),
-            ));
+        Ok(proposal) if index.is_some_and(|index| index > 0) => {
+            patch(fixer, snapshot, proposal).await
         }
-        Ok(proposal) => return Ok(proposal),
-        Err(error) => error,
+        Ok(proposal) => patch(fixer, snapshot, with_value(args, proposal)?).await,
+        Err(error) => {
+            let is_settled = args.value.is_some() && takes_value(error.options());
+            index = index.or(is_settled.then_some(0));
+            Err(error)
+        }
     };
-    let options = error.options();
-    let is_settled = args.value.is_some() && takes_value(options);
-    if let Some(index) = index
-        .or(is_settled.then_some(0))
-        .filter(|_| !options.is_empty())
-    {
-        let chosen = options.get(index).cloned();
-        return chosen.ok_or(NoPatch::Choice(options.len()));
-    }
-    let place = fixer.place_to_edit(inventory, problem, &error).await;
-    let place = place.map(Box::new);
-    Err(NoPatch::Open { error, place })
+    let chosen = match (default, index) {
+        (Ok(fix), None | Some(0)) => return Ok(fix),
+        (Ok(fix), Some(index)) => match fix.proposal.alternative {
+            Some(second) if index == 1 => *second,
+            second => return Err(NoPatch::Choice(1 + usize::from(second.is_some()))),
+        },
+        (Err(error), Some(index)) if !error.options().is_empty() => {
+            let options = error.options();
+            options
+                .get(index)
+                .cloned()
+                .ok_or(NoPatch::Choice(options.len()))?
+        }
+        (Err(error), _) => {
+            let place = fixer.place_to_edit(inventory, problem, &error).await;
+            let place = place.map(Box::new);
+            return Err(NoPatch::Open { error, place });
+        }
+    };
+    Ok(patch(fixer, snapshot, with_value(args, chosen.chosen())?).await?)
 }
 
 /// Whether the options differ only in their value, so that they are all the same once it is given.

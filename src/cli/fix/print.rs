@@ -154,7 +154,7 @@ impl Report {
             .iter()
             .map(|(rule, title)| json!({"rule": rule, "title": title}));
         let options = (1_usize..).zip(&self.options).map(|(number, option)| {
-            json!({"choice": number, "summary": option.summary, "reason": option.reason})
+            json!({"choice": number, "summary": option.summary, "reason": option.reason, "drops": option.drops})
         });
         let result = self.result.as_ref();
         let report = json!({
@@ -204,6 +204,7 @@ fn fix_json(
         "summary": proposal.summary,
         "reason": proposal.reason,
         "value": proposal.value(),
+        "drops": proposal.drops,
         "alternative": proposal.alternative.as_ref().map(|second| &second.summary),
         "edits": proposal.edits.iter().map(edit_json).collect::<Vec<_>>(),
         "location": serde_json::to_value(&patch.location).ok(),

@@ -6,7 +6,10 @@ use crate::{
     domain::{Kind, ObjectRef},
     insight::{diagnosis::Runbooks, policy::Finding},
     runtime::{
-        context::Ctx, fix::FixSubject, investigate::diagnose_object, policy::evaluate_with_repo,
+        context::Ctx,
+        fix::{FixSubject, Fixer},
+        investigate::diagnose_with,
+        policy::evaluate_with_repo,
         snapshot::Snapshot,
     },
 };
@@ -60,6 +63,7 @@ fn with_container(finding: &Finding) -> String {
 /// possible cause that the diagnosis notes without a fault.
 pub(super) async fn choose(
     ctx: &Ctx,
+    fixer: &Fixer,
     snapshot: &mut Snapshot,
     runbooks: &Runbooks,
     object: &ObjectRef,
@@ -68,11 +72,9 @@ pub(super) async fn choose(
 ) -> Result<FixSubject, ProblemError> {
     let mut diagnosis = match rule {
         Some(_) => None,
-        None => diagnose_object(ctx, snapshot, runbooks, object).await,
+        None => diagnose_with(ctx, snapshot, runbooks, object, Some(fixer)).await,
     };
-    if let Some(mut diagnosis) = diagnosis.take_if(|diagnosis| diagnosis.fault) {
-        // It was read from the default checkouts.
-        diagnosis.trace.take_if(|_| repo.is_some());
+    if let Some(diagnosis) = diagnosis.take_if(|diagnosis| diagnosis.fault) {
         return Ok(FixSubject::Cause(diagnosis.into(), 0));
     }
     let (findings, gaps) = findings(ctx, snapshot, object, repo).await;

@@ -112,6 +112,14 @@ impl App {
         })
     }
 
+    /// Whether Argo CD cannot build the commit that it has. Each sync is then of an older one, or has the same error.
+    pub(crate) fn cannot_build(&self) -> bool {
+        self.conditions.iter().any(|condition| {
+            condition.kind == "ComparisonError"
+                && condition.message.contains("failed to generate manifest")
+        })
+    }
+
     /// Whether the destination is the cluster that its Argo CD instance runs in.
     #[must_use]
     pub fn deploys_beside_itself(&self) -> bool {

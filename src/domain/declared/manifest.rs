@@ -105,12 +105,34 @@ pub(crate) fn destination_cluster(app: &Value) -> &str {
         .unwrap_or_default()
 }
 
+fn ignore_rules<'a>(app: &'a Value, manifest: &'a Value) -> impl Iterator<Item = &'a Value> {
+    items(&app["spec"]["ignoreDifferences"])
+        .iter()
+        .filter(|rule| {
+            [("kind", kind(manifest)), ("name", name(manifest))]
+                .iter()
+                .all(|(key, own)| ["", "*", own].contains(&text(&rule[key])))
+        })
+}
+
 /// Whether an Application ignores differences in some fields of an object.
 pub(crate) fn ignores_differences(app: &Value, manifest: &Value) -> bool {
-    items(&app["spec"]["ignoreDifferences"]).iter().any(|rule| {
-        [("kind", kind(manifest)), ("name", name(manifest))]
+    ignore_rules(app, manifest).next().is_some()
+}
+
+/// Whether it may ignore them in one field. Of a jq expression, only the keys before a filter are read.
+pub(crate) fn may_ignore_field(app: &Value, manifest: &Value, keys: &[&str]) -> bool {
+    let covers = |path: &Value| {
+        let plain = text(path).split(['|', '(', ',']).next().unwrap_or_default();
+        let steps = plain.split(['/', '.', '[', ']', '?', '"', ' ']);
+        let named = steps.filter(|step| !step.chars().all(|c| c.is_ascii_digit()));
+        named.zip(keys).all(|(step, key)| step == *key)
+    };
+    ignore_rules(app, manifest).any(|rule| {
+        let mut paths = items(&rule["jsonPointers"])
             .iter()
-            .all(|(key, own)| ["", "*", own].contains(&text(&rule[key])))
+            .chain(items(&rule["jqPathExpressions"]));
+        rule["managedFieldsManagers"].is_array() || paths.any(covers)
     })
 }
 

@@ -2,15 +2,19 @@
 
 mod apply;
 mod parse;
+mod proposal;
 mod text;
 
 use std::fmt;
 
 use serde_json::Value;
 
-pub(crate) use self::{apply::EditError, parse::PathError, text::replace_within};
-use super::ObjectRef;
-use crate::domain::Text;
+pub(crate) use self::{
+    apply::EditError,
+    parse::PathError,
+    proposal::{PatchMethod, PathEdit, Proposal, Revert, RevertScope, SourceRepair},
+    text::replace_within,
+};
 
 /// A step from a value to one of its children.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -177,76 +181,4 @@ pub(crate) enum EditOp {
 pub(crate) struct FieldEdit {
     pub path: FieldPath,
     pub op: EditOp,
-}
-
-/// A fix, as edits to the rendered manifest of one object.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Proposal {
-    /// The object whose manifest changes, by its name in the cluster.
-    pub object: ObjectRef,
-    /// The change in the imperative, usable as a commit subject.
-    pub summary: String,
-    /// Why this value was chosen, and the evidence for it.
-    pub reason: String,
-    /// The edits, in order. The user can change the value of the first, if it sets a scalar.
-    pub edits: Vec<FieldEdit>,
-    /// A complete manifest to add beside that of `object`, such as a missing NetworkPolicy.
-    pub new_manifest: Option<Value>,
-    /// What the commit alone does not achieve, such as recreating a PVC whose field is immutable.
-    pub notes: Vec<String>,
-    pub method: PatchMethod,
-    /// The runbook and the object of the cause that it must end.
-    pub ends: Option<(Text, ObjectRef)>,
-    /// A second way to end that cause.
-    pub alternative: Option<Box<Self>>,
-}
-
-/// How a proposal becomes a patch.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum PatchMethod {
-    /// Its edits are traced from the live object to their files.
-    Trace,
-    /// Its edits apply to a manifest that this Application cannot sync, so there may be no live object.
-    Repair(ObjectRef),
-    Revert(Box<Revert>),
-    /// The user's editor has already changed the files in the checkout.
-    Written,
-}
-
-/// The part of a commit that is taken back.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Revert {
-    pub app: ObjectRef,
-    /// The commits before and after the change.
-    pub commits: [String; 2],
-    /// The fields that return, by their rendered objects. An empty path is the whole object. Without any, it is what breaks the build.
-    pub fields: Vec<(ObjectRef, FieldPath)>,
-    /// The PVCs that come back, each with the name of the PV that has its data.
-    pub volumes: Vec<(ObjectRef, Text)>,
-}
-
-impl Proposal {
-    /// Creates a proposal without edits.
-    pub(crate) const fn new(object: ObjectRef, summary: String, reason: String) -> Self {
-        Self {
-            object,
-            summary,
-            reason,
-            edits: Vec::new(),
-            new_manifest: None,
-            notes: Vec::new(),
-            method: PatchMethod::Trace,
-            ends: None,
-            alternative: None,
-        }
-    }
-
-    /// Returns a manifest with the edits.
-    pub(crate) fn applied_to(&self, manifest: &Value) -> Result<Value, EditError> {
-        let mut edited = manifest.clone();
-        self.edits
-            .iter()
-            .try_for_each(|edit| edit.apply(&mut edited))?;
-        Ok(edited)
-    }
 }

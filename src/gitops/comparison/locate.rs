@@ -153,7 +153,8 @@ impl RepoDiff {
             .max_by_key(|it| likeness(&it.value))?;
         let place = place_of(all, traced, path);
         let file = place.file.clone()?;
-        let line = tree.draft().line(&file, &place);
+        let draft = self.checkouts.draft(tree.checkout.clone(), &Value::Null);
+        let line = draft.line(&file, &place);
         Some((file, line))
     }
 

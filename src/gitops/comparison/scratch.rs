@@ -14,13 +14,15 @@ use crate::{
     domain::{
         ObjectRef,
         declared::manifest::{kind, object_of},
-        edit::FieldEdit,
+        edit::{EditOp, FieldEdit, PathEdit, PathStep},
     },
     gitops::{
         application::AppSource,
         checkouts::Checkouts,
         draft::yaml_error,
         error::SourceError,
+        kustomize::{self, paths},
+        origin::Origin,
         patch::FileChange,
         source::write_all,
         target::{Identity, Target},
@@ -113,7 +115,19 @@ impl<'a> Scratch<'a> {
             if !origin.source.contains(&origin.draft, &id)? {
                 continue;
             }
-            write_all(&*origin.source, &mut origin.draft, &id, edits)?;
+            let mut rest = edits;
+            while let [first, others @ ..] = rest {
+                let is_renamed = match others.first() {
+                    Some(second) => rename_key(&mut origin, &id, [first, second])?,
+                    None => false,
+                };
+                if is_renamed {
+                    rest = &others[1..];
+                } else {
+                    write_all(&*origin.source, &mut origin.draft, &id, &rest[..1])?;
+                    rest = others;
+                }
+            }
             if let Some(edit) = origin.draft.application_edits.first() {
                 return Err(SourceError::NotEditable {
                     field: object.short(),
@@ -148,10 +162,52 @@ impl<'a> Scratch<'a> {
             object: object_of(app),
             searched: file.into(),
         })?;
-        self.write(
-            file,
-            yaml::edit::apply(&self.read(file), at, edits).map_err(yaml_error(file))?,
-        )
+        self.edit_file(file, at, edits)
+    }
+
+    pub(crate) fn edit_path(&mut self, path: &PathEdit) -> Result<(), SourceError> {
+        self.edit_file(&path.file, 0, std::slice::from_ref(&path.edit))
+    }
+
+    fn edit_file(
+        &mut self,
+        file: &str,
+        document: usize,
+        edits: &[FieldEdit],
+    ) -> Result<(), SourceError> {
+        let edited = yaml::edit::apply(&self.read(file), document, edits);
+        self.write(file, edited.map_err(yaml_error(file))?)
+    }
+
+    /// Returns the directories of the kustomizations that are sources of an Application.
+    fn kustomizations(&self, app: &Value) -> Vec<String> {
+        let draft = self.tree.draft();
+        let mut sources = AppSource::all(app);
+        sources.retain(|source| self.branch.has(source) && !source.is_reference_only());
+        let dirs = sources
+            .iter()
+            .filter_map(|source| draft.resolve("", source.path()).ok());
+        dirs.filter(|dir| kustomize::file_in(&draft, dir).is_some())
+            .collect()
+    }
+
+    /// See [`paths::corrections`].
+    pub(crate) fn corrected_paths(&self, app: &Value) -> Vec<PathEdit> {
+        let dirs = self.kustomizations(app).into_iter();
+        dirs.filter_map(|dir| paths::corrections(&self.tree.draft(), &dir))
+            .flatten()
+            .collect()
+    }
+
+    /// See [`paths::additions`].
+    pub(super) fn missing_entries(
+        &self,
+        app: &Value,
+        is_wanted: &dyn Fn(&ObjectRef) -> bool,
+    ) -> Vec<PathEdit> {
+        let dirs = self.kustomizations(app).into_iter();
+        dirs.flat_map(|dir| paths::additions(&self.tree.draft(), &dir, is_wanted))
+            .collect()
     }
 
     pub(crate) fn into_changes(mut self) -> Vec<FileChange> {
@@ -159,4 +215,52 @@ impl<'a> Scratch<'a> {
             .retain(|change| change.before.as_deref() != change.contents());
         self.changes
     }
+}
+
+/// If two edits give a field another name, changes only that word, so that its place and its comments stay.
+/// Returns whether it did.
+fn rename_key(
+    origin: &mut Origin,
+    id: &Identity,
+    edits: [&FieldEdit; 2],
+) -> Result<bool, SourceError> {
+    let (
+        [old_parent @ .., PathStep::Key(old)],
+        EditOp::Remove,
+        [new_parent @ .., PathStep::Key(new)],
+        EditOp::Set(value),
+    ) = (
+        &edits[0].path.0[..],
+        &edits[0].op,
+        &edits[1].path.0[..],
+        &edits[1].op,
+    )
+    else {
+        return Ok(false);
+    };
+    if old_parent != new_parent {
+        return Ok(false);
+    }
+    let place = origin.source.place(&origin.draft, id, &edits[0].path)?;
+    let (Some(file), None) = (&place.file, &place.inline) else {
+        return Ok(false);
+    };
+    let text = origin.draft.read(file)?;
+    let mut lines: Vec<&str> = text.split_inclusive('\n').collect();
+    let Some(line) = lines.get_mut(origin.draft.line(file, &place).saturating_sub(1)) else {
+        return Ok(false);
+    };
+    let renamed = line.replacen(&format!("{old}:"), &format!("{new}:"), 1);
+    *line = &renamed;
+    let mut draft = origin.draft.clone();
+    draft.store(file, lines.concat())?;
+    let documents = draft.documents(file).unwrap_or_default();
+    let written = documents
+        .get(place.document)
+        .and_then(|document| place.parent().key(new).path.get(document));
+    let is_renamed = written == Some(value);
+    if is_renamed {
+        origin.draft = draft;
+    }
+    Ok(is_renamed)
 }

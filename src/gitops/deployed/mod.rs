@@ -2,9 +2,7 @@
 
 mod overlays;
 mod releases;
-mod schemas;
 
 pub(crate) use overlays::Overlays;
 pub(super) use releases::line_in_template;
 pub(crate) use releases::{Release, Releases, Unrendered};
-pub(crate) use schemas::without_schemas;

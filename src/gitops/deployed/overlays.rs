@@ -7,7 +7,7 @@ use std::{
 
 use serde_json::Value;
 
-use super::schemas::without_schemas;
+use crate::gitops::cache::without_schemas;
 use crate::{
     domain::{ObjectRef, edit::FieldPath, json::name},
     gitops::{

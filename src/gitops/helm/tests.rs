@@ -154,6 +154,9 @@ impl Release {
                 method: crate::domain::edit::PatchMethod::Trace,
                 ends: None,
                 alternative: None,
+                fallbacks: Vec::new(),
+                drops: Vec::new(),
+                is_chosen: false,
             };
             gitops::patch(&self.checkouts, target, &proposal)
         })

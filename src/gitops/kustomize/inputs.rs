@@ -60,6 +60,8 @@ pub(in crate::gitops) struct Inputs {
     pub remotes: usize,
     /// The files that only add objects of their own: resources, and the data of generators.
     pub plain: BTreeSet<String>,
+    /// Those of them that are manifests.
+    pub resources: BTreeSet<String>,
     /// Whether included kustomizations are only listed in `files`.
     is_shallow: bool,
     /// The entries that name nothing.
@@ -183,6 +185,9 @@ impl Inputs {
                             self.add(draft, &path, None)?;
                         }
                         continue;
+                    }
+                    if key == "resources" {
+                        self.resources.insert(path.clone());
                     }
                     if PLAIN.contains(&key) {
                         self.plain.insert(path.clone());

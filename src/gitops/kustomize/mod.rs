@@ -12,6 +12,7 @@ mod inputs;
 mod json_patch;
 mod merge;
 mod patches;
+pub(super) mod paths;
 mod references;
 mod render;
 mod select;

@@ -1,6 +1,14 @@
 //! Runs kustomize on a temporary copy of a draft.
 
-use std::{fs, io, os::unix::fs::symlink, path::Path, process::Command};
+use std::{
+    collections::BTreeMap,
+    fs,
+    hash::{DefaultHasher, Hash, Hasher},
+    io,
+    os::unix::fs::symlink,
+    path::Path,
+    process::Command,
+};
 
 use serde_json::{Value, json};
 
@@ -12,7 +20,7 @@ use super::{
 use crate::{
     domain::{edit::FieldPath, json::text},
     gitops::{
-        draft::{Draft, child, parent},
+        draft::{Draft, child, file_name, parent},
         error::SourceError,
         rendering::{Renderer, Rendering},
         tool,
@@ -104,8 +112,8 @@ pub(super) fn attempt(
     }
     let check = draft.helm.cache.run.as_ref();
     let copy = tool::private_dir(check)?;
-    fill(copy.path(), draft, inputs, top, parts)?;
-    for (program, verb) in renderers {
+    let files = fill(copy.path(), draft, inputs, top, parts)?;
+    let run = |(program, verb): &Renderer| {
         let mut command = Command::new(program);
         command
             .args([verb, "."])
@@ -123,15 +131,17 @@ pub(super) fn attempt(
                 &top.dir,
             )
         };
-        if let Some(output) = output {
-            let objects = output.and_then(|output| tool::objects(&output));
-            return Ok((
-                format!("{program} {verb}"),
-                objects.map_err(NotBuilt::Failed),
-            ));
-        }
+        let objects = output?.and_then(|output| tool::objects(&output));
+        Some((format!("{program} {verb}"), objects))
+    };
+    let run_first = || renderers.iter().find_map(run);
+    let Some((tool, mut objects)) = draft.builds.run_once(files, run_first) else {
+        return skip(NotBuilt::NoTool);
+    };
+    if let Ok(objects) = &mut objects {
+        draft.builds.complete(objects);
     }
-    skip(NotBuilt::NoTool)
+    Ok((tool, objects.map_err(NotBuilt::Failed)))
 }
 
 /// Fields of a kustomization that fetch objects, or fail if an object is missing.
@@ -169,14 +179,15 @@ fn keep_own_parts(draft: &Draft, dir: &str, kustomization: &mut Value) {
         .or_insert(json!(["originAnnotations"]));
 }
 
-/// Copies what a kustomization uses, with the draft's changes and the Application's overrides.
+/// Copies what a kustomization uses, with the draft's changes and the Application's overrides. Returns
+/// a hash of the copy.
 fn fill(
     root: &Path,
     draft: &Draft,
     inputs: &Inputs,
     top: &Kustomization,
     parts: Parts,
-) -> Result<(), SourceError> {
+) -> Result<u64, SourceError> {
     let mut files = inputs.files.clone();
     // A plugin's configuration can name any file below its kustomization.
     let mut dirs = Vec::new();
@@ -201,20 +212,16 @@ fn fill(
             }
         }
     }
-    let create = |file: &str, write: &dyn Fn(&Path) -> io::Result<()>| {
-        let created = fs::create_dir_all(root.join(parent(file)));
-        created
-            .and_then(|()| write(&root.join(file)))
-            .map_err(SourceError::Copy)
-    };
+    let mut contents = BTreeMap::new();
     for file in files
-        .iter()
+        .into_iter()
         .filter(|file| draft.checkout.target_kind(file) == Some(FileKind::File))
     {
-        create(file, &|to| fs::write(to, draft.checkout.contents(file)?))?;
+        let bytes = draft.checkout.contents(&file).map_err(SourceError::Copy)?;
+        contents.insert(file, bytes);
     }
     for change in &draft.changes {
-        create(&change.file, &|to| fs::write(to, &change.after))?;
+        contents.insert(change.file.clone(), change.after.clone().into());
     }
     for dir in &inputs.dirs {
         let loaded = Kustomization::load(draft, dir, None)?;
@@ -229,9 +236,7 @@ fn fill(
                 objects.extend(inflate(draft, entry)?);
             }
             let list = json!({"apiVersion": "v1", "kind": "List", "items": objects});
-            create(&child(dir, CHARTS_FILE), &|to| {
-                fs::write(to, list.to_string())
-            })?;
+            contents.insert(child(dir, CHARTS_FILE), list.to_string().into());
             let resources = kustomization
                 .get("resources")
                 .map(|(entry, _)| entry.clone());
@@ -239,11 +244,43 @@ fn fill(
             value["helmCharts"] = json!([]);
         }
         if has_charts || kustomization.is_overridden || parts == Parts::Own {
-            create(&kustomization.file, &|to| fs::write(to, value.to_string()))?;
+            contents.insert(kustomization.file.clone(), value.to_string().into());
         }
+    }
+    shorten_resources(draft, inputs, &mut contents);
+    let create = |file: &str, write: &dyn Fn(&Path) -> io::Result<()>| {
+        let created = fs::create_dir_all(root.join(parent(file)));
+        created
+            .and_then(|()| write(&root.join(file)))
+            .map_err(SourceError::Copy)
+    };
+    for (file, bytes) in &contents {
+        create(file, &|to| fs::write(to, bytes))?;
     }
     for (link, target) in draft.links() {
         create(&link, &|to| symlink(root.join(&target), to))?;
     }
-    Ok(())
+    let mut hasher = DefaultHasher::new();
+    (&top.dir, parts == Parts::Fetched, contents, draft.links()).hash(&mut hasher);
+    Ok(hasher.finish())
+}
+
+/// Leaves out the schemas of CRDs, unless a patch or a replacement may reach into one.
+fn shorten_resources(draft: &Draft, inputs: &Inputs, contents: &mut BTreeMap<String, Vec<u8>>) {
+    let may_reach_schema = contents.iter().any(|(file, bytes)| {
+        !inputs.resources.contains(file)
+            && file_name(file) != CHARTS_FILE
+            && String::from_utf8_lossy(bytes).contains("openAPIV3Schema")
+    });
+    if may_reach_schema {
+        return;
+    }
+    for (file, bytes) in contents {
+        if inputs.resources.contains(file)
+            && let Ok(text) = str::from_utf8(bytes)
+            && let Some(short) = draft.builds.shortened(text)
+        {
+            *bytes = short.as_bytes().into();
+        }
+    }
 }

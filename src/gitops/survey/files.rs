@@ -11,8 +11,8 @@ use serde_json::Value;
 use crate::{
     domain::{Documents, application_set::parameter_files, repo_path::inside},
     gitops::{
+        cache::without_schemas,
         checkout::Checkout,
-        deployed::without_schemas,
         draft::{child, file_name, parent},
         git,
         kustomize::is_file as is_kustomization,

@@ -234,6 +234,9 @@ impl Live {
             method: crate::domain::edit::PatchMethod::Trace,
             ends: None,
             alternative: None,
+            fallbacks: Vec::new(),
+            drops: Vec::new(),
+            is_chosen: false,
         };
         self.as_target(|target| patch_with(checkouts, target, &proposal, renderers))
     }

@@ -6,7 +6,7 @@ use serde_json::Value;
 use super::{
     Admission,
     limit_range::{total, with_defaults},
-    template::{containers, quantity},
+    template::{containers, pod_of, quantity},
 };
 use crate::domain::{
     Quantity,
@@ -63,6 +63,44 @@ pub(crate) fn check(
         }
     }
     verdict
+}
+
+/// A limit of a quota that is too low, and the lowest that is enough.
+pub(crate) struct Shortfall {
+    pub key: String,
+    pub needed: Quantity,
+}
+
+/// Returns what a quota lacks for the rollout of a live workload, which has these pods now.
+pub(crate) fn shortfalls(
+    quota: &Value,
+    ranges: &[Value],
+    workload: &Value,
+    pods: &[Value],
+) -> Vec<Shortfall> {
+    let new = with_defaults(ranges, &pod_of(workload).unwrap_or_default());
+    let status = &workload["status"];
+    let has_old_pods =
+        status["replicas"].as_i64() > Some(status["updatedReplicas"].as_i64().unwrap_or_default());
+    let limits = quota["spec"]["hard"].as_object().into_iter().flatten();
+    let lacking = limits.filter_map(|(key, hard)| {
+        let running = || {
+            pods.iter()
+                .filter(|pod| covers(quota, pod))
+                .map(|pod| usage(pod, key))
+        };
+        let (used, each) = (quantity(&quota["status"]["used"][key])?, usage(&new, key));
+        let mut needed =
+            (used - running().sum()).max(Quantity::ZERO) + each.times(replicas(workload));
+        if has_old_pods && needs_spare_pod(workload) {
+            needed = (needed + running().min().unwrap_or_default()).max(used + each);
+        }
+        (!each.is_zero() && needed > quantity(hard)?).then(|| Shortfall {
+            key: key.clone(),
+            needed,
+        })
+    });
+    lacking.collect()
 }
 
 fn replicas(workload: &Value) -> i64 {

@@ -1,14 +1,15 @@
-//! Decides whether a commit changed or removed what fails. Being close in time is never enough.
+//! Decides whether a commit changed what fails. Being close in time is never enough, and a commit after which the
+//! object has worked is not blamed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
-use super::references::references;
+use super::{references::references, worked::Worked};
 use crate::{
     domain::{
         ObjectRef, Quantity, Time,
-        declared::manifest::{Rendered, is_rendered_as, kind, object_of},
+        declared::manifest::{Rendered, is_rendered_as, object_of},
         distinct,
         edit::{FieldPath, PathStep},
         json::printed,
@@ -82,29 +83,37 @@ fn words(text: &str) -> impl Iterator<Item = &str> {
 }
 
 /// What is known of a failure.
+#[derive(Clone)]
 pub(crate) struct Failure {
-    cause: Cause,
+    pub(super) cause: Cause,
     /// The object to fix, and the configuration that it reads.
     own: Vec<ObjectRef>,
     /// The other objects whose fields are evidence.
     compared: Vec<ObjectRef>,
     /// What the failing objects refer to.
-    needed: Vec<ObjectRef>,
+    pub(super) needed: Vec<ObjectRef>,
     /// The hosts in their settings.
-    hosts: Vec<String>,
+    pub(super) hosts: Vec<String>,
     /// The words of the errors or, where the objects confirm the cause, of all its evidence.
     words: BTreeSet<String>,
     /// The first symptom on record.
     pub(super) began: Option<Time>,
+    now: Time,
+    pub(super) worked: Worked,
+    /// The Applications that have synced at some time.
+    synced: Vec<ObjectRef>,
+    /// Whether Argo CD has pruned what is missed, so that all worked until then.
+    is_pruned: bool,
 }
 
 impl Failure {
-    /// `live` has the manifests of the [`involved`] objects.
+    /// `live` has the manifests of the [`involved`] objects, and of their serving revisions.
     pub(crate) fn new(
         inventory: &Inventory,
         diagnosis: &Diagnosis,
         cause: &Cause,
         live: &BTreeMap<ObjectRef, Value>,
+        now: Time,
     ) -> Self {
         let (objects, is_confirmed) = (
             involved(inventory, diagnosis, cause),
@@ -125,7 +134,12 @@ impl Failure {
             .filter(|it| it.kind != "Node" && it.kind != "Application")
             .flat_map(|object| timeline(inventory, Some(object), &[]))
             .filter(|it| it.kind.is_symptom());
-        Self {
+        let synced = inventory.apps.iter().filter(|app| !app.history.is_empty());
+        let mut failure = Self {
+            now,
+            worked: Worked::new(inventory, &objects, live),
+            synced: synced.map(|app| app.reference()).collect(),
+            is_pruned: false,
             own: [objects[0].clone()].into_iter().chain(config).collect(),
             hosts: objects
                 .iter()
@@ -133,7 +147,11 @@ impl Failure {
                 .flat_map(|it| spec_of(&it).map(addresses::in_spec).unwrap_or_default())
                 .map(|address| address.host.to_string())
                 .collect(),
-            needed: live.values().flat_map(references).collect(),
+            needed: objects
+                .iter()
+                .filter_map(|object| live.get(object))
+                .flat_map(references)
+                .collect(),
             words: quotes
                 .flat_map(|it| words(&it.quote))
                 .map(String::from)
@@ -141,7 +159,42 @@ impl Failure {
             began: symptoms.map(|it| it.at).min(),
             compared: objects,
             cause: cause.clone(),
-        }
+        };
+        let absent = failure.absent(inventory);
+        let syncs = inventory.apps.iter().flat_map(|app| &app.operation);
+        failure.is_pruned = syncs.flat_map(|sync| &sync.results).any(|result| {
+            result.status == "Pruned"
+                && absent.contains(&ObjectRef::new(
+                    &result.kind,
+                    &result.namespace,
+                    &result.name,
+                ))
+        });
+        failure
+    }
+
+    pub(super) fn named_needs(&self) -> impl Iterator<Item = &ObjectRef> {
+        let needed = self.needed.iter();
+        needed.filter(|object| object.kind != "Namespace" && self.names(object))
+    }
+
+    /// Returns the needed objects that the evidence names, and that the cluster is known to lack.
+    pub(crate) fn absent(&self, inventory: &Inventory) -> Vec<ObjectRef> {
+        let needed = self
+            .named_needs()
+            .filter(|object| inventory.exists(object).is_absent());
+        needed.cloned().collect()
+    }
+
+    /// Returns a linked workload with the pod template that still serves, and its linked fields in that template.
+    pub(crate) fn serving(&self, link: &Link) -> Option<(&Value, Vec<FieldPath>)> {
+        self.worked.serving.iter().find_map(|(workload, manifest)| {
+            let own = link.fields.iter().filter(|(object, path)| {
+                object == workload && path.key_names().starts_with(&["spec", "template"])
+            });
+            let fields: Vec<FieldPath> = own.map(|(_, path)| path.clone()).collect();
+            (!fields.is_empty()).then_some((manifest, fields))
+        })
     }
 
     /// Counts the sources of an Application as a part of what fails, for the history of its parent.
@@ -157,79 +210,16 @@ impl Failure {
 
     /// Whether the evidence names an object that is needed, and that Git does not have.
     pub(crate) fn may_miss_something(&self, head: &Rendered) -> bool {
-        self.needed.iter().any(|it| {
-            it.kind != "Namespace"
-                && self.names(it)
-                && !head.values().any(|manifest| provides(manifest, it))
-        })
+        self.named_needs()
+            .any(|object| !head.values().any(|manifest| provides(manifest, object)))
     }
 
-    fn names(&self, object: &ObjectRef) -> bool {
+    pub(super) fn names(&self, object: &ObjectRef) -> bool {
         let name = &*object.key.name;
         self.compared.contains(object)
             || self.words.iter().any(|word| {
                 word == name || object.kind == "Service" && word.split('.').next() == Some(name)
             })
-    }
-
-    /// Finds a removed object that is missed. The other removed ones that Git still refers to go with it.
-    pub(crate) fn removal(
-        &self,
-        inventory: &Inventory,
-        [before, after]: [&Rendered; 2],
-        head: &Rendered,
-    ) -> Option<Link> {
-        let removed = || {
-            before
-                .iter()
-                .filter(|(object, _)| !after.contains_key(object) && !head.contains_key(object))
-        };
-        let (missed, _) = removed().find(|(object, manifest)| {
-            let is_gone = inventory
-                .object(object)
-                .is_none_or(|live| live.meta().deleting.is_some());
-            is_gone && kind(manifest) != "Namespace" && self.misses(manifest)
-        })?;
-        let wanted: Vec<ObjectRef> = head
-            .values()
-            .chain(before.get(missed))
-            .flat_map(references)
-            .collect();
-        let others = removed().filter(|(object, manifest)| {
-            *object != missed
-                && wanted.iter().any(|it| {
-                    provides(manifest, it) && !head.values().any(|other| provides(other, it))
-                })
-        });
-        let objects = [missed].into_iter().chain(others.map(|(object, _)| object));
-        Some(Link {
-            strength: Strength::Proven,
-            fields: objects
-                .map(|object| (object.clone(), FieldPath::default()))
-                .collect(),
-        })
-    }
-
-    fn misses(&self, manifest: &Value) -> bool {
-        let is_host = |name: &str| {
-            self.hosts
-                .iter()
-                .any(|host| host.split('.').next() == Some(name))
-        };
-        provides(manifest, &self.cause.object)
-            || self
-                .needed
-                .iter()
-                .any(|it| provides(manifest, it) && self.names(it))
-            || kind(manifest) == "Service"
-                && is_host(&object_of(manifest).key.name)
-                && self.names(&object_of(manifest))
-            || kind(manifest).ends_with("RoleBinding")
-                && (self.cause.id == causes::RBAC_FORBIDDEN
-                    || self.cause.id == causes::SCC_FORBIDDEN)
-                && references(manifest)
-                    .iter()
-                    .any(|it| it.kind == "ServiceAccount" && self.needed.contains(it))
     }
 
     /// Finds the changes to what fails that are still in Git.
@@ -239,6 +229,9 @@ impl Failure {
         head: &Rendered,
         deployed: Time,
     ) -> Option<Link> {
+        if self.is_pruned || self.worked.since(deployed) {
+            return None;
+        }
         let delay = self
             .began
             .map(|began| began.duration_since(deployed).as_secs());
@@ -262,15 +255,18 @@ impl Failure {
             for path in differences(object, versions) {
                 let [old, new, current] =
                     [versions[0], versions[1], head].map(|objects| path.get(objects.get(object)?));
-                if old == current || self.is_harmless(&path, [old, new]) {
+                if old == current
+                    || self.is_harmless(&path, [old, new])
+                    || self.worked.with(object, &path, new)
+                {
                     continue;
                 }
                 let is_named = match path.0.is_empty() {
-                    true => {
-                        is_rendered_as(&self.own[0], object)
-                            || object.kind == "Application" && self.names(object)
+                    true => self.came_with(object, deployed),
+                    false => {
+                        self.exceeds_quota(object, &path, [old, new])
+                            || self.names_difference(object, &path, [old, new])
                     }
-                    false => self.names_difference(object, &path, [old, new]),
                 };
                 if is_named {
                     named.push((object.clone(), path));
@@ -293,6 +289,57 @@ impl Failure {
             strength: Strength::Changed,
             fields: unnamed,
         })
+    }
+
+    /// Whether the failure may have come with a new object. Without a first symptom, only a recent one counts.
+    fn came_with(&self, object: &ObjectRef, deployed: Time) -> bool {
+        let is_recent = self
+            .began
+            .unwrap_or(self.now)
+            .duration_since(deployed)
+            .as_secs()
+            <= DAY;
+        if object.kind != "Application" {
+            let is_refused = self.cause.id == causes::QUOTA_FORBIDDEN;
+            return is_recent && (is_refused || is_rendered_as(&self.own[0], object));
+        }
+        let has_synced =
+            self.synced.contains(object) && self.cause.id != causes::SHARED_RESOURCE_CONFLICT;
+        is_recent && !has_synced && self.names(object)
+    }
+
+    /// Whether a change asks for more than a quota has left, or lowers that quota.
+    fn exceeds_quota(
+        &self,
+        object: &ObjectRef,
+        path: &FieldPath,
+        values: [Option<&Value>; 2],
+    ) -> bool {
+        let amounts = |value: Option<&Value>| {
+            let leaves =
+                value
+                    .into_iter()
+                    .flat_map(FieldPath::leaves)
+                    .filter_map(|(inner, leaf)| {
+                        let full = FieldPath([&path.0[..], &inner.0].concat());
+                        match full.key_names()[..] {
+                            ["spec", "replicas"] => {}
+                            ["spec", "hard", key] if self.words.contains(key) => {}
+                            [.., list @ ("limits" | "requests"), resource]
+                                if self.words.contains(&format!("{list}.{resource}"))
+                                    || list == "requests" && self.words.contains(resource) => {}
+                            _ => return None,
+                        }
+                        printed(leaf).parse::<Quantity>().ok()
+                    });
+            leaves.reduce(|sum, amount| sum + amount)
+        };
+        let [old, new] = values.map(amounts);
+        self.cause.id == causes::QUOTA_FORBIDDEN
+            && match &*object.kind {
+                "ResourceQuota" => new.is_some_and(|new| old.is_none_or(|old| new < old)),
+                _ => new > old,
+            }
     }
 
     /// Whether a change gives more of what has run out.
@@ -369,7 +416,7 @@ impl Failure {
 }
 
 /// Whether a manifest is an object, or generates it.
-fn provides(manifest: &Value, object: &ObjectRef) -> bool {
+pub(super) fn provides(manifest: &Value, object: &ObjectRef) -> bool {
     is_rendered_as(object, &object_of(manifest))
         || written_secret(manifest).as_ref() == Some(object)
 }

@@ -5,8 +5,11 @@ use serde_json::{Value, json};
 use super::blame::{Link, Strength};
 use crate::{
     domain::{
-        ObjectRef, Time, declared::manifest::Rendered, distinct, edit::FieldPath, join_truncated,
-        short_revision,
+        ObjectRef, Time,
+        declared::manifest::{Rendered, is_rendered_as},
+        distinct,
+        edit::{FieldPath, PathEdit},
+        join_truncated, short_revision,
     },
     insight::{
         diagnosis::{
@@ -43,6 +46,8 @@ pub(crate) struct SyncDefect {
     pub cause: &'static str,
     pub message: String,
     pub repair: Option<Repair>,
+    /// Whether the last sync was of an older commit, so that its error says nothing about this one.
+    pub replaces_cause: bool,
 }
 
 /// The commit behind a cause. Its manifests are not masked, so this is not `Debug`.
@@ -52,19 +57,38 @@ pub(crate) struct BlamedCommit {
     pub id: String,
     pub subject: String,
     pub at: Time,
+    /// When it reached the cluster.
+    pub deployed: Time,
     /// The commits of the followed branch before and after the change. The second may be a merge.
     pub range: [String; 2],
     pub link: Link,
-    /// The linked objects in those commits.
+    /// The other objects that it changed, and that fail since.
+    pub also_broken: Vec<ObjectRef>,
+    /// The objects in those commits. Here and below, only those that differ between any of the commits.
     pub versions: [Rendered; 2],
+    /// The objects in the commit that Argo CD has.
+    pub head: Rendered,
+    /// The last commit that is known to have worked, if that is older than the one before it.
+    pub last_good: Option<EarlierCommit>,
     /// The file and the line in that commit or, for a removed object, before it.
     pub place: Option<(String, usize)>,
+}
+
+#[derive(Clone, PartialEq, Eq)]
+pub(crate) struct EarlierCommit {
+    pub id: String,
+    pub objects: Rendered,
 }
 
 /// What the checkout shows about one cause.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub(crate) struct GitTrace {
-    pub defect: Option<SyncDefect>,
+    /// The worst first.
+    pub defects: Vec<SyncDefect>,
+    /// The paths that the kustomizations of an Application miss.
+    pub paths: Option<(ObjectRef, Vec<PathEdit>)>,
+    /// An Application that Argo CD cannot build, with the commit that it last synced and the one that it has.
+    pub last_sync: Option<(ObjectRef, [String; 2])>,
     pub commit: Option<BlamedCommit>,
     /// Why a commit may have been missed.
     pub gap: Option<String>,
@@ -92,8 +116,72 @@ fn evidence(cause: &Cause, place: Option<&(String, usize)>, quote: &str) -> Evid
 impl BlamedCommit {
     /// Returns whether it only removed, or only added, its objects.
     pub(crate) fn removes_or_adds(&self) -> [bool; 2] {
-        let [before, after] = self.versions.each_ref().map(Rendered::is_empty);
+        let [before, after] = self.versions.each_ref().map(|objects| {
+            let mut fields = self.link.fields.iter();
+            fields.all(|(object, _)| !objects.contains_key(object))
+        });
         [after && !before, before && !after]
+    }
+
+    pub(crate) fn is_linked_to(&self, live: &ObjectRef) -> bool {
+        let mut fields = self.link.fields.iter();
+        fields.any(|(object, _)| is_rendered_as(live, object))
+    }
+
+    pub(crate) fn forget_unchanged(&mut self) {
+        let good = self.last_good.iter_mut().map(|good| &mut good.objects);
+        let mut all: Vec<&mut Rendered> = self
+            .versions
+            .iter_mut()
+            .chain([&mut self.head])
+            .chain(good)
+            .collect();
+        let mut same = all[0].clone();
+        same.retain(|object, manifest| all.iter().all(|other| other.get(object) == Some(manifest)));
+        for objects in &mut all {
+            objects.retain(|object, _| !same.contains_key(object));
+        }
+    }
+
+    /// Returns the objects that it changed and that Git still has, besides the linked ones.
+    pub(crate) fn other_changes(&self) -> impl Iterator<Item = &ObjectRef> {
+        let [before, after] = &self.versions;
+        before.keys().filter(move |object| {
+            let [old, new, current] =
+                [before, after, &self.head].map(|objects| objects.get(*object));
+            current.is_some() && old != new && old != current && !self.is_linked_to(object)
+        })
+    }
+
+    /// Whether a cause is about a Namespace that it removed.
+    fn removed_namespace_of(&self, cause: &Cause) -> bool {
+        cause.object.kind == "Namespace"
+            && self.is_linked_to(&cause.object)
+            && self.removes_or_adds()[0]
+    }
+
+    /// Says what to do about a Namespace that it removed, which is not stuck but being pruned.
+    fn explain_namespace(&self, cause: &mut Cause) {
+        if !self.removed_namespace_of(cause) {
+            return;
+        }
+        let name = &cause.object.key.name;
+        let restore = format!(
+            "Restore Namespace {name} in Git, and push. Argo CD creates it again once it is gone"
+        );
+        if cause.id == causes::NAMESPACE_TERMINATING {
+            cause.title = format!(
+                "Namespace {name} was removed from Git, and is being deleted with all that it holds"
+            );
+            cause.why = "Argo CD prunes a Namespace that Git no longer has. Nothing can be created in it until it is gone.".into();
+            cause.fix.summary.clone_from(&restore);
+            cause.fix.via = Via::Git;
+            // What holds the deletion up matters only if it does not end.
+            cause.fix.steps.truncate(1);
+            cause.fix.steps.insert(0, restore);
+        } else {
+            cause.fix.steps.push(restore);
+        }
     }
 
     pub(crate) fn objects(&self) -> String {
@@ -158,14 +246,31 @@ impl BlamedCommit {
 impl GitTrace {
     /// Adds it to the first cause of a diagnosis.
     pub(crate) fn add_to(&self, diagnosis: &mut Diagnosis, runbooks: &Runbooks, now: Time) {
+        // What a pruned Namespace waits for is not the cause.
+        let namespace = self.commit.as_ref().and_then(|commit| {
+            let mut causes = diagnosis.causes.iter();
+            causes.position(|cause| commit.removed_namespace_of(cause))
+        });
+        if let Some(at) = namespace {
+            diagnosis.causes[..=at].rotate_right(1);
+        }
         let Some(cause) = diagnosis.causes.first_mut() else {
             return;
         };
-        if let Some(defect) = &self.defect {
+        if let Some(defect) = self.defects.first() {
             defect.explain(cause, runbooks);
+        }
+        if let Some((_, paths)) = &self.paths {
+            cause.fix.steps = paths
+                .iter()
+                .map(|path| format!("{}, and push", path.summary))
+                .collect();
+            cause.fix.summary = cause.fix.steps.first().cloned().unwrap_or_default();
+            cause.fix.via = Via::Git;
         }
         match (&self.commit, &self.gap) {
             (Some(commit), _) => {
+                commit.explain_namespace(cause);
                 let (lines, age) = (
                     commit.lines(),
                     crate::text::seconds(
@@ -178,7 +283,7 @@ impl GitTrace {
                 let lines = if lines.is_empty() {
                     String::new()
                 } else {
-                    format!(": {}", join_truncated(&lines, 3))
+                    format!(": {}", join_truncated(&Vec::from_iter(distinct(lines)), 3))
                 };
                 let doubt = if commit.link.strength == Strength::Changed {
                     ". The first symptom followed its sync, but no error names this change"
@@ -202,7 +307,7 @@ impl GitTrace {
 
     /// Makes an incident agree with its cause, to which this trace was added.
     pub(crate) fn add_to_incident(&self, incident: &mut Incident, cause: &Cause) {
-        if self.defect.is_some() {
+        if !self.defects.is_empty() || self.commit.is_some() {
             (incident.title, incident.cause, incident.confidence) =
                 (cause.title.clone(), cause.id.clone(), cause.confidence);
         }
@@ -216,7 +321,7 @@ impl SyncDefect {
     fn explain(&self, cause: &mut Cause, runbooks: &Runbooks) {
         let (place, is_vague) = (
             describe(self.place.as_ref()),
-            VAGUE.contains(&&*cause.id) && cause.id != self.cause,
+            (self.replaces_cause || VAGUE.contains(&&*cause.id)) && cause.id != self.cause,
         );
         if let Some(runbook) = runbooks.get(self.cause).filter(|_| is_vague) {
             (cause.id, cause.runbook, cause.why) = (
@@ -228,6 +333,10 @@ impl SyncDefect {
         }
         let first = match &self.repair {
             Some(repair) if repair.is_of_app => None,
+            Some(repair) if !repair.dropped.is_empty() => Some(format!(
+                "Correct the name or the place of {} in {place} or, if it is not needed, remove it. Then push",
+                repair.dropped.join(" and ")
+            )),
             Some(repair) => Some(format!("{} in {place}, and push", repair.summary)),
             None => is_vague.then(|| format!("Correct {place}, and push")),
         };

@@ -4,9 +4,12 @@
 mod blame;
 mod explain;
 mod references;
+mod removal;
 #[cfg(test)]
 mod tests;
+mod worked;
 
 pub(crate) use blame::{Failure, Link, Strength, differences, involved};
-pub(crate) use explain::{BlamedCommit, GitTrace, SyncDefect};
+pub(crate) use explain::{BlamedCommit, EarlierCommit, GitTrace, SyncDefect};
 pub(crate) use references::references;
+pub(crate) use worked::{failing_since, serving_revision};

@@ -5,16 +5,16 @@ use serde_json::{Value, json};
 use super::*;
 use crate::{
     domain::{
-        Claim, Freshness, Key, Kind, Meta, Object, ObjectRef, Time, Volume,
+        App, Claim, Deployed, Freshness, Key, Kind, Meta, Object, ObjectRef, Time, Volume,
         declared::manifest::{Rendered, object_of},
         edit::{PatchMethod, Proposal},
     },
     insight::{
         diagnosis::{Cause, Diagnosis, Evidence, Fix, Origin},
-        fix::for_commit,
+        fix::{NoFix, in_order},
         push::future::empty_cluster,
     },
-    inventory::Update,
+    inventory::{Inventory, Update},
 };
 
 fn at(minutes: i64) -> Time {
@@ -35,8 +35,8 @@ fn deployment(name: &str, container: &Value) -> Value {
     manifest
 }
 
-/// `web` has logged an error since minute 0. A commit that changes a container was synced at `minute`.
-fn strength(name: &str, containers: [Value; 2], minute: i64) -> Option<Strength> {
+/// `web` has logged an error since minute 0.
+fn failure(inventory: &Inventory) -> Failure {
     let object = ObjectRef::new("Deployment", "shop", "web");
     let evidence = Evidence {
         from: Origin::Log,
@@ -67,8 +67,22 @@ fn strength(name: &str, containers: [Value; 2], minute: i64) -> Option<Strength>
         checks: Vec::new(),
         wanted: Vec::new(),
     };
-    let mut failure = Failure::new(&empty_cluster(at(0)), &diagnosis, &cause, &Rendered::new());
+    let mut failure = Failure::new(inventory, &diagnosis, &cause, &Rendered::new(), at(0));
     failure.began = Some(at(0));
+    failure
+}
+
+/// A commit that changes a container was synced at `minute`.
+fn strength(name: &str, containers: [Value; 2], minute: i64) -> Option<Strength> {
+    strength_for(&failure(&empty_cluster(at(0))), name, containers, minute)
+}
+
+fn strength_for(
+    failure: &Failure,
+    name: &str,
+    containers: [Value; 2],
+    minute: i64,
+) -> Option<Strength> {
     let [before, after] = containers.map(|container| rendered(deployment(name, &container)));
     failure
         .change([&before, &after], &after, at(minute))
@@ -95,6 +109,52 @@ fn time_alone_blames_no_commit() {
     );
 }
 
+#[test]
+fn a_commit_after_which_the_object_worked_is_not_blamed() {
+    let args = || [json!({"args": ["twill"]}), json!({"args": ["satin"]})];
+    for (started, expected) in [(-310, Some(Strength::Named)), (-290, None)] {
+        let mut failure = failure(&empty_cluster(at(0)));
+        failure.worked.last_start = Some(at(started));
+        assert_eq!(strength_for(&failure, "web", args(), -300), expected);
+    }
+    for (serving, expected) in args().iter().zip([Some(Strength::Named), None]) {
+        let mut failure = failure(&empty_cluster(at(0)));
+        failure.worked.serving = rendered(deployment("web", serving));
+        assert_eq!(strength_for(&failure, "web", args(), -300), expected);
+    }
+}
+
+#[test]
+fn an_application_that_has_synced_is_not_blamed_for_being_new() {
+    let added = rendered(
+        json!({"apiVersion": "argoproj.io/v1alpha1", "kind": "Application", "metadata": {"name": "satin", "namespace": "argocd"}}),
+    );
+    let object = added.keys().next().unwrap();
+    for (history, is_blamed) in [(Vec::new(), true), (vec![Deployed::default()], false)] {
+        let mut inventory = empty_cluster(at(0));
+        let meta = Meta {
+            key: object.key.clone(),
+            ..Meta::default()
+        };
+        inventory.put(Object::App(
+            App {
+                meta,
+                history,
+                ..App::default()
+            }
+            .into(),
+        ));
+        let mut failure = failure(&inventory);
+        failure.add_application(object.clone());
+        assert_eq!(
+            failure
+                .change([&Rendered::new(), &added], &added, at(-1))
+                .is_some(),
+            is_blamed
+        );
+    }
+}
+
 fn take_back(manifests: [Value; 2], live: Vec<Object>) -> Result<Proposal, String> {
     let mut inventory = empty_cluster(at(0));
     inventory.apply(Update::Freshness(Kind::Volume, Freshness::Live(at(0))));
@@ -110,6 +170,10 @@ fn take_back(manifests: [Value; 2], live: Vec<Object>) -> Result<Proposal, Strin
         id: String::new(),
         subject: String::new(),
         at: at(0),
+        deployed: at(0),
+        also_broken: Vec::new(),
+        head: versions[1].clone(),
+        last_good: None,
         range: Default::default(),
         link: Link {
             strength: Strength::Named,
@@ -118,7 +182,15 @@ fn take_back(manifests: [Value; 2], live: Vec<Object>) -> Result<Proposal, Strin
         versions,
         place: None,
     };
-    for_commit(&inventory, &commit).map_err(|err| err.to_string())
+    let trace = GitTrace {
+        commit: Some(commit),
+        ..GitTrace::default()
+    };
+    let no_edit = NoFix::NoEdit {
+        id: String::new(),
+        step: String::new(),
+    };
+    in_order(&inventory, &trace, Err(no_edit)).map_err(|err| err.to_string())
 }
 
 #[test]

@@ -99,6 +99,9 @@ fn copy_of(
         method: crate::domain::edit::PatchMethod::Trace,
         ends: None,
         alternative: None,
+        fallbacks: Vec::new(),
+        drops: Vec::new(),
+        is_chosen: false,
     })
 }
 

@@ -1,18 +1,24 @@
-//! Proposes what Git shows: taking back a part of a commit, or repairing a manifest that cannot be synced.
+//! Proposes the way back: objects return to an earlier commit, and later changes to others stay.
 
 use serde_json::Value;
 
-use super::{NoFix, no_fix::undecided};
+use super::{
+    NoFix,
+    no_fix::undecided,
+    repair::{repairs, settings},
+};
 use crate::{
     domain::{
         Key, Kind, ObjectRef, Quantity, Text,
         declared::manifest::{Rendered, is_rendered_as, without_hash},
-        edit::{FieldPath, PatchMethod, Proposal, Revert},
+        distinct,
+        edit::{EditOp, FieldPath, PatchMethod, Proposal, Revert, RevertScope},
+        join_truncated,
         json::printed,
         short_revision,
     },
     insight::{
-        commits::{BlamedCommit, Strength, SyncDefect, differences, references},
+        commits::{BlamedCommit, GitTrace, Strength, SyncDefect, differences, references},
         push::label,
         revisions::{Undo, diff, stored_template},
         volumes::{
@@ -35,58 +41,255 @@ const REMOVABLE: [&str; 7] = [
     "Route",
 ];
 
-pub(crate) fn for_defect(defect: &SyncDefect) -> Option<Proposal> {
-    let ((object, _), repair) = defect
-        .field
+/// Returns the way back from what Git shows, with wider and narrower ones as its fallbacks.
+pub(super) fn way_back(inventory: &Inventory, trace: &GitTrace) -> Option<Result<Proposal, NoFix>> {
+    let to_last_sync = trace.last_sync.as_ref().map(for_last_sync);
+    let Some(commit) = &trace.commit else {
+        return to_last_sync.map(Ok);
+    };
+    let mut all = if commit.link.fields.is_empty() {
+        for_build(commit).into_iter().map(Ok).collect()
+    } else {
+        for_objects(inventory, commit, &trace.defects)
+    }
+    .into_iter();
+    let first = all.next()?;
+    let mut possible = first
+        .clone()
+        .into_iter()
+        .chain(all.flatten())
+        .chain(to_last_sync);
+    let Some(mut proposal) = possible.next() else {
+        return Some(
+            first.or_else(|reason| undecided(format!("{}, but {reason}", commit.sentence()))),
+        );
+    };
+    proposal.fallbacks = possible.collect();
+    Some(Ok(proposal))
+}
+
+fn with_method(revert: Revert, proposal: Proposal) -> Proposal {
+    Proposal {
+        method: PatchMethod::Revert(revert.into()),
+        ..proposal
+    }
+}
+
+fn for_files(app: &ObjectRef, commits: [String; 2], reason: &str) -> Proposal {
+    let summary = format!(
+        "Return the files of {} to {}",
+        app.key.name,
+        short_revision(&commits[0])
+    );
+    let reason = format!("{reason} All later changes to these files are taken back.");
+    let revert = Revert::new(app.clone(), commits, RevertScope::Files);
+    with_method(revert, Proposal::new(app.clone(), summary, reason))
+}
+
+fn for_last_sync((app, commits): &(ObjectRef, [String; 2])) -> Proposal {
+    let reason = format!(
+        "Argo CD synced {}, and cannot build {}.",
+        short_revision(&commits[0]),
+        short_revision(&commits[1])
+    );
+    for_files(app, commits.clone(), &reason)
+}
+
+/// The commit before a broken build is built, but its sync may have failed.
+fn for_build(commit: &BlamedCommit) -> Vec<Proposal> {
+    let synced = commit.last_good.iter().map(|good| &good.id);
+    let to = |earlier: &String| {
+        let summary = format!(
+            "Take back {}, which breaks the build",
+            short_revision(&commit.id)
+        );
+        let reason = format!(
+            "{}. What it changed returns to {}, and later changes to other objects stay.",
+            commit.sentence(),
+            short_revision(earlier)
+        );
+        let revert = Revert::new(
+            commit.app.clone(),
+            [earlier.clone(), commit.range[1].clone()],
+            RevertScope::Commit,
+        );
+        with_method(revert, Proposal::new(commit.app.clone(), summary, reason))
+    };
+    let whole = for_files(
+        &commit.app,
+        commit.range.clone(),
+        &format!("{}.", commit.sentence()),
+    );
+    [&commit.range[0]]
+        .into_iter()
+        .chain(synced)
+        .map(to)
+        .chain([whole])
+        .collect()
+}
+
+/// Returns the ways back for some objects, the best first. An error says why one cannot work.
+fn for_objects(
+    inventory: &Inventory,
+    commit: &BlamedCommit,
+    defects: &[SyncDefect],
+) -> Vec<Result<Proposal, String>> {
+    let parent = (&commit.range[0], &commit.versions[0]);
+    let last_good = commit
+        .last_good
         .as_ref()
-        .zip(defect.repair.as_ref().filter(|it| !it.is_of_app))?;
-    Some(Proposal {
-        edits: repair.edits.clone(),
-        notes: Vec::from_iter(repair.note.map(String::from)),
-        method: PatchMethod::Repair(defect.app.clone()),
-        ..Proposal::new(
-            object.clone(),
-            format!("{} in {}", repair.summary, label(object)),
-            format!("{}.", defect.message),
-        )
+        .map(|good| (&good.id, &good.objects));
+    let whole = |objects: &mut dyn Iterator<Item = &ObjectRef>| {
+        Vec::from_iter(distinct(objects).map(|object| (object.clone(), FieldPath::default())))
+    };
+    let linked = || {
+        commit
+            .link
+            .fields
+            .iter()
+            .map(|(object, _)| object)
+            .chain(&commit.also_broken)
+    };
+    let is_defective = |object: &&ObjectRef| {
+        let mut places = defects.iter().flat_map(|defect| &defect.field);
+        places.any(|(live, _)| is_rendered_as(live, object))
+    };
+    let broken = whole(&mut linked());
+    let failing = whole(&mut linked().chain(commit.head.keys().filter(is_defective)));
+    let [before, after] = &commit.versions;
+    // A chart may fill a Secret with other values in each build.
+    let is_changed = |object: &&ObjectRef| {
+        before.get(*object) != after.get(*object)
+            && (object.kind != "Secret" || !after.contains_key(*object))
+    };
+    let changed = whole(&mut linked().chain(before.keys().chain(after.keys()).filter(is_changed)));
+    let only_fields = [
+        narrowest_fields(commit),
+        whole(&mut commit.also_broken.iter()),
+    ]
+    .concat();
+    let mut ways = vec![
+        (parent, broken.clone()),
+        (parent, only_fields.clone()),
+        (parent, changed),
+    ];
+    match last_good {
+        // The commit before it has failed too.
+        Some(good) if defects.is_empty() => ways = vec![(good, broken), (good, only_fields)],
+        Some(good) => ways.insert(usize::from(failing == broken), (good, failing)),
+        None => {}
+    }
+    // The user meant something by a field that never had an effect.
+    let repaired = repairs(defects).filter(|(object, _)| !has_lost_field(commit, object));
+    let unknown: Vec<String> = repaired
+        .flat_map(|(object, repair)| settings(object, &repair.unknown))
+        .collect();
+    let mut proposals = Vec::new();
+    for (at, way @ ((id, earlier), fields)) in ways.iter().enumerate() {
+        if !ways[..at].contains(way) {
+            let revert = Revert {
+                blamed: commit.link.fields.clone(),
+                ..Revert::new(
+                    commit.app.clone(),
+                    [(*id).clone(), commit.range[1].clone()],
+                    RevertScope::Fields(fields.clone()),
+                )
+            };
+            let proposal = describe(commit, (id, earlier), fields).dropping(unknown.clone());
+            proposals.push(with_revert(
+                inventory,
+                proposal,
+                revert,
+                [earlier, &commit.head],
+            ));
+        }
+    }
+    proposals
+}
+
+/// Returns the blamed fields. Of a list that has kept its shape, only the changed values count, so that later items stay.
+fn narrowest_fields(commit: &BlamedCommit) -> Vec<(ObjectRef, FieldPath)> {
+    let narrow = |(object, path): &(ObjectRef, FieldPath)| {
+        let [old, new] = commit.versions.each_ref().map(|objects| {
+            let value = objects.get(object).and_then(|manifest| path.get(manifest));
+            value.map(FieldPath::leaves).unwrap_or_default()
+        });
+        if !old
+            .iter()
+            .map(|(leaf, _)| leaf)
+            .eq(new.iter().map(|(leaf, _)| leaf))
+        {
+            return vec![(object.clone(), path.clone())];
+        }
+        let changed = old.iter().zip(&new).filter(|(old, new)| old != new);
+        let below = |leaf: &FieldPath| FieldPath([&path.0[..], &leaf.0].concat());
+        changed
+            .map(|((leaf, _), _)| (object.clone(), below(leaf)))
+            .collect()
+    };
+    commit.link.fields.iter().flat_map(narrow).collect()
+}
+
+/// Whether a commit has removed a field of an object, as when it gave that field a wrong name.
+fn has_lost_field(commit: &BlamedCommit, live: &ObjectRef) -> bool {
+    let [before, after] = &commit.versions;
+    let mut objects = before
+        .iter()
+        .filter(|(object, _)| is_rendered_as(live, object));
+    objects.any(|(object, manifest)| {
+        let edits = diff::edits(
+            FieldPath::default(),
+            manifest,
+            after.get(object).unwrap_or_default(),
+        );
+        edits.iter().any(|edit| edit.op == EditOp::Remove)
     })
 }
 
-pub(crate) fn for_commit(inventory: &Inventory, commit: &BlamedCommit) -> Result<Proposal, NoFix> {
-    let (id, objects, fields) = (
-        short_revision(&commit.id),
-        commit.objects(),
-        commit.link.fields.clone(),
-    );
-    let summary = match commit.removes_or_adds() {
-        _ if fields.is_empty() => format!("Take back what breaks the build in {id}"),
-        [true, _] => format!("Restore {objects}"),
-        [_, true] => format!("Remove {objects} again"),
-        _ => format!("Take back the change of {id} to {objects}"),
-    };
-    let object = fields
-        .first()
-        .map_or(&commit.app, |(object, _)| object)
-        .clone();
-    let mut proposal = Proposal::new(
-        object,
-        summary,
+fn describe(
+    commit: &BlamedCommit,
+    (id, earlier): (&str, &Rendered),
+    fields: &[(ObjectRef, FieldPath)],
+) -> Proposal {
+    let objects: Vec<&ObjectRef> = distinct(fields.iter().map(|(object, _)| object)).collect();
+    let names = join_truncated(&Vec::from_iter(objects.iter().copied().map(label)), 3);
+    let lacks_all = |version: &Rendered| objects.iter().all(|object| !version.contains_key(object));
+    let summary = if lacks_all(&commit.head) {
+        format!("Restore {names}")
+    } else if lacks_all(earlier) {
+        format!("Remove {names} again")
+    } else {
         format!(
-            "{}. The rest of that commit and all later ones stay.",
-            commit.sentence()
-        ),
+            "Take back the change of {} to {names}",
+            short_revision(&commit.id)
+        )
+    };
+    let what = match fields.iter().all(|(_, path)| path.0.is_empty()) {
+        true => names,
+        false => "the changed fields".into(),
+    };
+    let reason = format!(
+        "{}. This returns {what} to {}. Changes to other objects stay.",
+        commit.sentence(),
+        short_revision(id)
     );
+    let mut proposal = Proposal::new(
+        objects.first().copied().unwrap_or(&commit.app).clone(),
+        summary,
+        reason,
+    );
+    for (object, _) in fields.iter().filter(|(_, path)| path.0.is_empty()) {
+        if commit.versions[1].get(object) != commit.head.get(object) {
+            proposal.notes.push(format!(
+                "Later commits changed {} too, and that is taken back as well.",
+                label(object)
+            ));
+        }
+    }
     if commit.link.strength == Strength::Changed {
         proposal.notes.push("No error names this change. It is the last one to what fails before the first symptom.".into());
     }
-    let revert = Revert {
-        app: commit.app.clone(),
-        commits: commit.range.clone(),
-        fields,
-        volumes: Vec::new(),
-    };
-    with_revert(inventory, proposal, revert, &commit.versions)
-        .or_else(|reason| undecided(format!("{}, but {reason}", commit.sentence())))
+    proposal
 }
 
 /// Returns a workload with the pod template of a revision, and the fields in which that differs.
@@ -151,18 +354,8 @@ pub(crate) fn for_undo(
         ),
     );
     proposal.notes.push("The data on volumes stays as it is, and so do ConfigMaps and Secrets that are not generated.".into());
-    with_revert(
-        inventory,
-        proposal,
-        Revert {
-            app,
-            commits,
-            fields,
-            volumes: Vec::new(),
-        },
-        versions,
-    )
-    .or_else(undecided)
+    let revert = Revert::new(app, commits, RevertScope::Fields(fields));
+    with_revert(inventory, proposal.chosen(), revert, versions.each_ref()).or_else(undecided)
 }
 
 /// Adds a revert and its warnings. The error says why it cannot work.
@@ -170,12 +363,18 @@ fn with_revert(
     inventory: &Inventory,
     mut proposal: Proposal,
     mut revert: Revert,
-    versions: &[Rendered; 2],
+    versions: [&Rendered; 2],
 ) -> Result<Proposal, String> {
-    for (object, path) in &revert.fields {
-        let [old, new] = versions
-            .each_ref()
-            .map(|objects| path.get(objects.get(object)?));
+    let mut changes = Vec::new();
+    if let RevertScope::Fields(fields) = &revert.scope {
+        for (object, field) in fields {
+            let mut paths = differences(object, versions);
+            paths.retain(|path| path.0.starts_with(&field.0) || field.0.starts_with(&path.0));
+            changes.extend(paths.into_iter().map(|path| (object.clone(), path)));
+        }
+    }
+    for (object, path) in &changes {
+        let [old, new] = versions.map(|objects| path.get(objects.get(object)?));
         let (name, is_pvc) = (label(object), object.kind == Kind::Claim.as_str());
         let note = match (&path.key_names()[..], old, new) {
             ([], None, Some(added)) => {
@@ -203,10 +402,7 @@ fn with_revert(
             proposal.notes.push(note);
         }
     }
-    Ok(Proposal {
-        method: PatchMethod::Revert(revert.into()),
-        ..proposal
-    })
+    Ok(with_method(revert, proposal))
 }
 
 /// Returns the PV that has the data of a removed PVC.

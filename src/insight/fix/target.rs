@@ -153,6 +153,9 @@ impl Target {
             method: crate::domain::edit::PatchMethod::Trace,
             ends: None,
             alternative: None,
+            fallbacks: Vec::new(),
+            drops: Vec::new(),
+            is_chosen: false,
         }
     }
 

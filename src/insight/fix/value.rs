@@ -50,6 +50,7 @@ impl Proposal {
         let mut changed = self.clone();
         // No other fix may stand in for a value that the user has chosen.
         changed.alternative = None;
+        changed.fallbacks.clear();
         if new == old {
             return Ok(changed);
         }
@@ -62,6 +63,11 @@ impl Proposal {
             }
         }
         changed.notes.retain(|note| !note.starts_with(GUESS));
+        if let crate::domain::edit::PatchMethod::Repair(repair) = &mut changed.method
+            && let Some((_, edits)) = repair.objects.first_mut()
+        {
+            edits.clone_from(&changed.edits);
+        }
         let old = plain(&old);
         changed.summary = match self.summary.strip_suffix(&format!(" {old}")) {
             Some(start) => format!("{start} {text}"),
@@ -201,6 +207,9 @@ mod tests {
             method: crate::domain::edit::PatchMethod::Trace,
             ends: None,
             alternative: None,
+            fallbacks: Vec::new(),
+            drops: Vec::new(),
+            is_chosen: false,
         }
     }
 

@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::{Changed, CheckKind, ObjectResult, repair::Repair};
 use crate::{
     domain::{
-        declared::manifest::{annotation, hook, ignores_differences, is_custom},
+        declared::manifest::{annotation, hook, is_custom, may_ignore_field},
         distinct,
         edit::{EditOp, FieldEdit, FieldPath, PathStep},
         join_truncated,
@@ -24,7 +24,6 @@ pub(crate) fn filled_in(it: Changed<'_>, stored: &Value) -> Option<ObjectResult>
         || it.sync.is_live
         || !hook(it.after).is_empty()
         || asks_server
-        || ignores_differences(&it.sync.app, it.after)
     {
         return None;
     }
@@ -33,6 +32,7 @@ pub(crate) fn filled_in(it: Changed<'_>, stored: &Value) -> Option<ObjectResult>
         added_to_items(it.after, stored),
     );
     added.retain(|path| known.iter().all(|old| old.key_names() != path.key_names()));
+    added.retain(|path| !may_ignore_field(&it.sync.app, it.after, &path.key_names()));
     let mut item = added.first()?.clone();
     item.0.pop();
     let names: Vec<&str> =

@@ -10,11 +10,13 @@ pub(crate) mod manifests;
 pub(crate) mod references;
 mod repair;
 mod result;
+mod schema;
 mod sync;
 
 pub(crate) use self::{
     argocd_version::is_recent_argocd,
     result::{CheckKind, ObjectResult, Severity, label},
+    schema::ApiSchemas,
     sync::{AppSync, Changed, Syncs},
 };
 

@@ -7,6 +7,11 @@ use crate::domain::{
 };
 use serde_json::Value;
 
+const NO_EFFECT: &str =
+    "The field has never had an effect. If it is misspelt or misplaced, correct it instead.";
+const TAKES_EFFECT: &str =
+    "The setting has had no effect under that name, and has one from this sync on.";
+
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Repair {
     /// In the imperative, without the object.
@@ -15,6 +20,10 @@ pub(crate) struct Repair {
     /// Whether the edits are for the object's Application.
     pub is_of_app: bool,
     pub note: Option<&'static str>,
+    /// The names of the unknown fields that it renames or removes.
+    pub unknown: Vec<String>,
+    /// Those of them that it removes, with what the user meant by them.
+    pub dropped: Vec<String>,
 }
 
 fn annotate(key: &str, value: String) -> FieldEdit {
@@ -65,6 +74,44 @@ impl Repair {
         ))
     }
 
+    /// Gives an unknown field the place that was meant or, if there is none, removes it.
+    pub(crate) fn of_unknown(
+        manifest: &Value,
+        path: FieldPath,
+        meant: Option<FieldPath>,
+    ) -> Option<Self> {
+        let name = path.key_names().pop()?.to_owned();
+        let Some(meant) = meant else {
+            return Some(Self {
+                unknown: vec![name.clone()],
+                dropped: vec![name],
+                ..Self::remove(manifest, path)?.noting(NO_EFFECT)
+            });
+        };
+        let summary = match meant.key_names().pop()? {
+            key if key == name => format!("Move {name} to {meant}"),
+            key => format!("Rename {name} to {key}"),
+        };
+        let set = FieldEdit {
+            op: EditOp::Set(path.get(manifest)?.clone()),
+            path: meant,
+        };
+        Some(Self {
+            unknown: vec![name],
+            ..Self::new(
+                summary,
+                vec![
+                    FieldEdit {
+                        path,
+                        op: EditOp::Remove,
+                    },
+                    set,
+                ],
+            )
+            .noting(TAKES_EFFECT)
+        })
+    }
+
     pub(crate) fn sync_options(manifest: &Value, options: &str) -> Self {
         let is_kept = |own: &&str| {
             own.split_once('=')
@@ -104,6 +151,8 @@ impl Repair {
         let (first, rest) = other.summary.split_at(1);
         self.summary += &format!(" and {}{rest}", first.to_lowercase());
         self.edits.extend(other.edits);
+        self.unknown.extend(other.unknown);
+        self.dropped.extend(other.dropped);
         Self {
             note: self.note.or(other.note),
             ..self

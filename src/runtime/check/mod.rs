@@ -21,6 +21,7 @@ mod report;
 mod server;
 mod summary;
 mod sync;
+mod unknown_fields;
 
 use std::sync::{Arc, OnceLock};
 

@@ -10,12 +10,21 @@ use crate::{
 impl CheckReport {
     /// Keeps the repairs that can be written to the working tree, as a diff. The findings describe the others.
     pub(super) fn add_patch(&mut self, diff: &RepoDiff) {
-        if self.repairable.is_empty() {
+        // Only `fix` can ask whether a setting may go.
+        self.repairable
+            .retain(|result| result.repair.iter().all(|repair| repair.dropped.is_empty()));
+        let mut broken = diff.apps.iter().filter(|app| app.cannot_sync()).peekable();
+        if self.repairable.is_empty() && broken.peek().is_none() {
             return;
         }
         let Ok(mut scratch) = diff.scratch() else {
             return;
         };
+        for app in broken {
+            for path in scratch.corrected_paths(&app.new) {
+                scratch.edit_path(&path).ok();
+            }
+        }
         let mut edited_apps = Vec::new();
         self.repairable.retain(|result| {
             let app = &diff.apps[result.sync].new;

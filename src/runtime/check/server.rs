@@ -4,9 +4,7 @@ use super::Checker;
 use crate::{
     domain::{
         ApiKind, AppVia, ObjectRef,
-        declared::manifest::{
-            group, hook, ignores_differences, is_custom, kind, namespace, sync_order,
-        },
+        declared::manifest::{group, hook, ignores_differences, kind, namespace, sync_order},
         distinct,
         edit::FieldPath,
         fate::{Fate, LeftBecause},
@@ -23,8 +21,6 @@ use crate::{
 };
 
 const MAX_MESSAGE: usize = 400;
-const NO_EFFECT: &str =
-    "The field has never had an effect. If it is misspelt or misplaced, correct it instead.";
 
 impl Checker {
     pub(super) async fn writer(&self) -> Result<&KubeWriter, String> {
@@ -315,7 +311,7 @@ impl Checker {
     async fn judge(&self, it: Changed<'_>, mut change: ManifestChange) -> Vec<ObjectResult> {
         let (mut results, mut verdict) = (Vec::new(), self.send(&change).await);
         if let ApplyDryRun::UnknownFields(fields) = &verdict {
-            results.extend(fields.iter().filter_map(|field| dropped(it, field)));
+            results.extend(self.dropped_fields(it, fields).await);
             change.is_strict = false;
             verdict = self.send(&change).await;
         }
@@ -375,7 +371,11 @@ impl Checker {
                 }
             }
         };
-        results.push(with_removal(it, result).certain_if(is_as_sent));
+        results.push(
+            self.with_undeclared_field(it, result)
+                .await
+                .certain_if(is_as_sent),
+        );
         results
     }
 
@@ -446,53 +446,6 @@ fn after_operator(it: Changed<'_>, syncs: &Syncs) -> Option<Repair> {
                 "The sync succeeds only if the operator brings this CRD, which was not checked.",
             ),
     )
-}
-
-/// Adds the repair for an unknown field, which a server-side apply reports as any other error.
-fn with_removal(it: Changed<'_>, mut result: ObjectResult) -> ObjectResult {
-    let (message, path) = (result.message(), &result.place.1);
-    let mut parents = (1..=path.0.len()).map(|length| FieldPath(path.0[..length].to_vec()));
-    let unknown = parents.find(|path| {
-        path.key_names()
-            .last()
-            .is_some_and(|key| message.contains(&format!("{key}: field not declared in schema")))
-    });
-    result.repair = result
-        .repair
-        .or_else(|| Some(Repair::remove(it.after, unknown?)?.noting(NO_EFFECT)));
-    result
-}
-
-/// Reports a new field that is not in the schema.
-fn dropped(it: Changed<'_>, field: &str) -> Option<ObjectResult> {
-    let path: FieldPath = field.parse().unwrap_or_default();
-    if FieldPath::leaves(it.before)
-        .iter()
-        .any(|(old, _)| !path.0.is_empty() && old.key_names().starts_with(&path.key_names()))
-    {
-        return None;
-    }
-    let is_refused = it.has_option("ServerSideApply") || it.sync.is_live;
-    let effect = match is_refused {
-        true => "and is refused. Remove it",
-        false if is_custom(it.after) => {
-            "so the server drops it: it has no effect, and the Application stays OutOfSync"
-        }
-        false => "so the server drops it, and it has no effect",
-    };
-    let repair = Repair::remove(it.after, path.clone()).map(|repair| repair.noting(NO_EFFECT));
-    let result = it
-        .refused(
-            CheckKind::DryRun,
-            format!("the unknown field {field} is not in the schema, {effect}"),
-        )
-        .certain_if(is_refused)
-        .at(path);
-    Some(ObjectResult {
-        cause: (!is_refused && is_custom(it.after)).then_some(causes::SYNC_CHANGES_NOTHING),
-        repair,
-        ..result
-    })
 }
 
 /// Leaves out the name of the object, with which the server begins.

@@ -16,6 +16,13 @@ use crate::{
 };
 
 impl Checker {
+    /// Returns the objects that have a fault only in the second version of a comparison.
+    pub(crate) async fn newly_broken(&self, diff: RepoDiff) -> Vec<ObjectRef> {
+        let syncs = self.syncs_of(&diff).await;
+        let results = self.diagnose(&syncs, &self.versions(&syncs).await);
+        results.into_iter().map(|result| result.object).collect()
+    }
+
     /// Returns what keeps the only Application of a comparison from being Synced, the worst first.
     pub(crate) async fn sync_defects(&self, mut diff: RepoDiff, app: &App) -> Vec<SyncDefect> {
         let mut report = CheckReport::default();
@@ -34,6 +41,7 @@ impl Checker {
                 cause: causes::MANIFEST_GENERATION_ERROR,
                 message: failure.message,
                 repair: None,
+                replaces_cause: false,
             }));
         }
         let mut syncs = self.syncs_of(&diff).await;
@@ -70,6 +78,10 @@ impl Checker {
             field: Some(it.place.clone()),
             cause: it.cause.unwrap_or(causes::MANIFEST_REFUSED),
             message: it.message(),
+            replaces_cause: app
+                .operation
+                .as_ref()
+                .is_some_and(|sync| sync.revision != app.revision),
             repair: it.repair.as_ref().and(
                 results
                     .iter()

@@ -2,12 +2,14 @@
 //!
 //! The fixed object is judged as an edit of the live one, because it need not have an Application.
 
+use std::collections::BTreeMap;
+
 use serde_json::Value;
 
 use super::FixError;
 use crate::{
     domain::{
-        Kind,
+        Kind, ObjectRef,
         declared::manifest::{namespace, object_of},
         distinct,
         edit::{EditError, PatchMethod, Proposal},
@@ -19,8 +21,10 @@ use crate::{
     },
     insight::{
         admission::Admission,
+        fix::LossCheck,
         push::{AppSync, CheckKind, ObjectResult, Severity, Syncs},
     },
+    inventory::Inventory,
     redbutton::git::PreparedFix,
     runtime::check::Checker,
 };
@@ -50,6 +54,17 @@ fn own_sync(live: &Value, proposal: &Proposal) -> Result<AppSync, EditError> {
         is_live: true,
         ..AppSync::default()
     })
+}
+
+/// Adds what its edits take away from the live object to a proposal.
+pub(super) fn with_losses(inventory: &Inventory, live: &Value, proposal: Proposal) -> Proposal {
+    let check = LossCheck {
+        inventory,
+        live: &BTreeMap::new(),
+        taken_back: None,
+    };
+    let edited = proposal.applied_to(live);
+    proposal.dropping(edited.map_or_else(|_| Vec::new(), |edited| check.of_object(live, &edited)))
 }
 
 /// Returns the error for a result about the fixed object. Pods must be admitted even where that is not certain.
@@ -275,11 +290,12 @@ async fn ends_cause(checker: &Checker, syncs: &Syncs, fix: &mut PreparedFix) -> 
     ends != Some(false)
 }
 
-/// Checks changed files as their push is checked, and records the results. Returns what they would break.
+/// Checks changed files as their push is checked, and records the results. Returns what they would break, and
+/// their syncs.
 pub(super) async fn of_files(
     checker: &Checker,
     fix: &mut PreparedFix,
-) -> Result<Vec<String>, FixError> {
+) -> Result<(Vec<String>, Syncs), FixError> {
     let (mut diff, _) = checker
         .compare(revisions_of(&fix.patch)?, AppScope::Everything)
         .await?;
@@ -295,6 +311,18 @@ pub(super) async fn of_files(
             || finding.message.clone(),
             |place| format!("{} ({place})", finding.message),
         );
+        if is_in_deleted_namespace(checker.inventory(), &finding.object) && !fix.is_edited {
+            let detail = format!(
+                "namespace {} is being deleted, and nothing can be created in it until it is gone",
+                finding.object.key.namespace
+            );
+            record(
+                &mut fix.patch.checks,
+                CheckKind::DryRun.name().into(),
+                Admission::Open(detail),
+            );
+            continue;
+        }
         // The user may mean to recreate the object, and the push asks about that.
         let is_refused = if fix.is_edited {
             finding.is_failure() && finding.check != CheckKind::Immutable
@@ -328,7 +356,13 @@ pub(super) async fn of_files(
             .push("With this edit, the objects still show the cause.".into()),
         false => return Err(FixError::CauseRemains(fix.proposal.summary.clone())),
     }
-    Ok(failures)
+    Ok((failures, syncs))
+}
+
+/// Nothing can be created there for now, which says nothing about a patch.
+pub(super) fn is_in_deleted_namespace(inventory: &Inventory, object: &ObjectRef) -> bool {
+    let namespace = inventory.namespaces.find("", &object.key.namespace);
+    namespace.is_some_and(|namespace| namespace.meta.deleting.is_some())
 }
 
 /// Whether two manifests differ in no more than the namespace.
@@ -341,7 +375,7 @@ fn is_same_manifest(left: &Value, right: &Value) -> bool {
     left == right
 }
 
-fn record(checks: &mut Vec<PatchCheck>, name: String, outcome: Admission) {
+pub(super) fn record(checks: &mut Vec<PatchCheck>, name: String, outcome: Admission) {
     let ran = matches!(outcome, Admission::Passed(_));
     let (Admission::Passed(detail) | Admission::Open(detail) | Admission::Refused(detail)) =
         outcome;

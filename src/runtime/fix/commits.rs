@@ -10,13 +10,16 @@ use super::{
     search::{Wanted, search},
 };
 use crate::{
-    domain::{Kind, ObjectRef, SyncStatus, distinct},
+    domain::{Kind, ObjectRef, SyncStatus, declared::manifest::is_rendered_as, distinct},
     gitops::{
         SourceError,
         comparison::{AppHistory, Version},
     },
     insight::{
-        commits::{Failure, GitTrace, SyncDefect, involved},
+        commits::{
+            BlamedCommit, Failure, GitTrace, Strength, SyncDefect, failing_since, involved,
+            serving_revision,
+        },
         diagnosis::{Cause, Diagnosis, causes},
     },
     inventory::Inventory,
@@ -98,74 +101,194 @@ impl Fixer {
         else {
             return trace.into();
         };
-        let apps = applications_of(inventory, diagnosis, cause);
-        for at in 0..apps.len() {
-            match self
-                .trace_in(inventory, (diagnosis, cause), &apps[..=at], &mut trace)
-                .boxed()
-                .await
-            {
+        let mut apps = applications_of(inventory, diagnosis, cause);
+        let mut failure = self.failure(inventory, diagnosis, cause).boxed().await;
+        let absent = failure.absent(inventory);
+        // What is missed may have been another Application's.
+        let neighbours = inventory.apps.iter().filter(|app| {
+            absent
+                .iter()
+                .any(|object| object.key.namespace == app.namespace)
+        });
+        apps.extend(neighbours.take(MAX_APPS).map(|app| app.reference()));
+        for app in distinct(apps) {
+            let read = async {
+                if trace.defects.is_empty() && trace.commit.is_none() {
+                    self.read_files(inventory, cause, &app, &absent, &mut trace)
+                        .await?;
+                }
+                self.read_commits(inventory, &failure, &app, &mut trace)
+                    .await
+            };
+            match read.boxed().await {
                 Err(FixError::NoHistory(_)) | Ok(()) => {}
                 Err(err) if err.missing_checkout().is_some() => {}
                 Err(err) => trace.gap = trace.gap.or(Some(err.to_string())),
             }
-            if trace.commit.is_some() || trace.defect.is_some() {
+            let strength = trace.commit.as_ref().map(|commit| commit.link.strength);
+            let is_in_manifest = trace.defects.iter().any(|defect| defect.field.is_some());
+            if strength == Some(Strength::Proven)
+                || strength.is_some() && absent.is_empty()
+                || is_in_manifest
+            {
                 break;
             }
+            failure.add_application(app);
+        }
+        if let Some(commit) = trace.commit.as_mut()
+            && trace.defects.is_empty()
+        {
+            commit.also_broken = self.also_broken(inventory, commit).boxed().await;
+            // The way back restores the entry too, and minds the data.
+            trace.paths.take_if(|_| commit.removes_or_adds()[0]);
         }
         trace.into()
     }
 
-    /// Reads the history of the last of some Applications.
-    async fn trace_in(
+    async fn failure(
         &self,
         inventory: &Inventory,
-        (diagnosis, cause): (&Diagnosis, &Cause),
-        apps: &[ObjectRef],
+        diagnosis: &Diagnosis,
+        cause: &Cause,
+    ) -> Failure {
+        let mut objects = involved(inventory, diagnosis, cause);
+        objects.retain(|object| object.kind != "Secret");
+        let serving = Vec::from_iter(
+            objects
+                .iter()
+                .filter_map(|object| serving_revision(inventory, object)),
+        );
+        let live = readable(
+            &self.ctx,
+            self.reader.as_ref(),
+            inventory,
+            [objects, serving].concat(),
+        )
+        .await;
+        Failure::new(inventory, diagnosis, cause, &live, self.ctx.now())
+    }
+
+    /// Reads what is wrong in the files of an Application: the manifests that its sync fails on, and its paths.
+    async fn read_files(
+        &self,
+        inventory: &Inventory,
+        cause: &Cause,
+        app: &ObjectRef,
+        absent: &[ObjectRef],
         trace: &mut GitTrace,
     ) -> Result<(), FixError> {
-        let [earlier @ .., app] = apps else {
-            return Ok(());
-        };
-        let is_of_sync = cause.object == *app || cause.evidence.iter().all(|it| it.object == *app);
-        if is_of_sync && !NOT_OF_MANIFESTS.contains(&&*cause.id) {
-            trace.defect = self
-                .sync_defects(inventory, app, None)
-                .await?
-                .into_iter()
-                .next();
+        let is_of_sync = (cause.object == *app
+            || cause
+                .evidence
+                .iter()
+                .all(|evidence| evidence.object == *app))
+            && !NOT_OF_MANIFESTS.contains(&&*cause.id);
+        let cannot_build = is_of_sync
+            && inventory
+                .apps
+                .get(&app.key)
+                .is_some_and(|live| live.cannot_build());
+        if cannot_build {
+            let commits = self
+                .in_history(inventory, app, |history| history.since_last_sync())
+                .await?;
+            trace.last_sync = commits.map(|commits| (app.clone(), commits));
         }
-        let (commits, gap) = self
-            .in_history(inventory, app, |history| history.commits())
-            .await?;
-        trace.gap = trace.gap.take().or(gap);
-        if commits.is_empty() {
+        if is_of_sync {
+            trace.defects = self.sync_defects(inventory, app, None).await?;
+        }
+        // A patch may fail for lack of the object that its error names.
+        let error = trace
+            .defects
+            .first()
+            .filter(|defect| defect.field.is_none())
+            .map(|defect| defect.message.clone());
+        if trace.paths.is_some() || error.is_none() && absent.is_empty() {
             return Ok(());
         }
-        let wanted = match &trace.defect {
-            Some(defect) => Wanted::Defect(defect.clone().into()),
-            None => {
-                let mut objects = involved(inventory, diagnosis, cause);
-                objects.retain(|object| object.kind != "Secret");
-                let live = readable(&self.ctx, self.reader.as_ref(), inventory, objects).await;
-                let mut failure = Failure::new(inventory, diagnosis, cause, &live);
-                earlier
-                    .iter()
-                    .for_each(|child| failure.add_application(child.clone()));
-                Wanted::Failure(failure.into(), inventory.clone().into())
+        let absent = absent.to_vec();
+        let paths = self.in_history(inventory, app, move |history| {
+            let corrected = history.corrected_paths()?;
+            if !corrected.is_empty() {
+                return Ok(corrected);
             }
+            history.missing_entries(&|declared| {
+                let is_it = |object: &ObjectRef| {
+                    (&object.kind, &object.key.name) == (&declared.kind, &declared.key.name)
+                };
+                let is_named = |error: &String| {
+                    error.contains(&*declared.kind)
+                        && error.contains(&format!("/{}.", declared.key.name))
+                };
+                absent.iter().any(is_it) || error.iter().any(is_named)
+            })
+        });
+        let paths = paths.await?;
+        trace.paths = (!paths.is_empty()).then(|| (app.clone(), paths));
+        Ok(())
+    }
+
+    /// Searches the commits of an Application. One that is found replaces a commit with a weaker link.
+    async fn read_commits(
+        &self,
+        inventory: &Inventory,
+        failure: &Failure,
+        app: &ObjectRef,
+        trace: &mut GitTrace,
+    ) -> Result<(), FixError> {
+        let wanted = match trace.defects.first() {
+            Some(defect) if defect.app == *app => Wanted::Defects(trace.defects.clone()),
+            Some(defect) => {
+                let child = inventory.apps.get(&defect.app.key);
+                let synced =
+                    child.and_then(|child| child.history.iter().filter_map(|sync| sync.at).max());
+                Wanted::Source(defect.app.clone(), synced)
+            }
+            None => Wanted::Failure(failure.clone().into(), inventory.clone().into()),
         };
         let own = app.clone();
-        match self
-            .in_history(inventory, app, move |history| {
-                search(history, &own, &commits, &wanted)
+        let found = self.in_history(inventory, app, move |history| {
+            let (commits, gap) = history.commits()?;
+            Ok(match commits[..] {
+                [] => (Ok(None), gap),
+                _ => (search(history, &own, &commits, &wanted)?, gap),
             })
-            .await?
-        {
-            Ok(commit) => trace.commit = commit,
+        });
+        let (found, gap) = found.await?;
+        trace.gap = trace.gap.take().or(gap);
+        let strength =
+            |commit: &Option<BlamedCommit>| commit.as_ref().map(|commit| commit.link.strength);
+        match found {
+            Ok(commit) if strength(&commit) > strength(&trace.commit) => trace.commit = commit,
+            Ok(_) => {}
             Err(doubt) => trace.gap = Some(doubt),
         }
         Ok(())
+    }
+
+    /// Returns the other objects that a commit changed and that fail since, by their pods or by their manifests.
+    async fn also_broken(&self, inventory: &Inventory, commit: &BlamedCommit) -> Vec<ObjectRef> {
+        if commit.other_changes().next().is_none() {
+            return Vec::new();
+        }
+        let earlier = Version::Commit(commit.range[0].clone());
+        let diff = self.in_history(inventory, &commit.app, |history| {
+            history.compare(earlier, Version::Commit(history.head.clone()))
+        });
+        let mut broken = match diff.await {
+            Ok(diff) => self.checker(inventory).newly_broken(diff).await,
+            Err(_) => Vec::new(),
+        };
+        broken.extend(failing_since(
+            inventory,
+            &self.ctx.profile,
+            self.ctx.now(),
+            commit.deployed,
+        ));
+        let others = commit
+            .other_changes()
+            .filter(|object| broken.iter().any(|live| is_rendered_as(live, object)));
+        others.cloned().collect()
     }
 
     /// Checks the commit that an Application cannot sync, or else another version of its repository.

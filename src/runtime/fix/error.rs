@@ -75,16 +75,12 @@ impl FixError {
         }
     }
 
-    /// Whether the edits cannot be written or fail a check, so that another fix may do better.
-    pub(super) fn is_refusal(&self) -> bool {
-        self.is_not_editable()
-            || matches!(
-                self,
-                Self::Rejected(_)
-                    | Self::PodsRefused { .. }
-                    | Self::NewFault { .. }
-                    | Self::CauseRemains(_)
-            )
+    /// Whether the user has to act first, so that no other fix may stand in.
+    pub(super) fn needs_user(&self) -> bool {
+        self.lacks_chart()
+            || self.missing_checkout().is_some()
+            || matches!(self, Self::Source(source)
+                if matches!(**source, SourceError::AlreadyFixed { .. } | SourceError::WrongCheckout(_)))
     }
 
     /// Whether the source has no place that sets one of the fields, and only that field.

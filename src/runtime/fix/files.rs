@@ -5,19 +5,23 @@ use super::{FixError, Fixer, application, checks};
 use crate::{
     domain::{
         Kind, ObjectRef,
-        edit::{PatchMethod, Proposal},
+        declared::manifest::{Rendered, is_rendered_as},
+        edit::{PatchMethod, Proposal, RevertScope},
+        fate::Fate,
     },
     gitops::{
         Checkout, FileChange, Location, ManifestFile, Patch, PatchCheck, SourceError,
         comparison::Version,
     },
     insight::{
-        fix::{self, NoFix},
-        push::label,
+        admission::Admission,
+        fix::{self, LossCheck, NoFix, TakenBack},
+        push::{Changed, Syncs, label},
         revisions::Undo,
     },
     inventory::Inventory,
     redbutton::git::PreparedFix,
+    runtime::manifests::whole::readable,
 };
 
 impl Fixer {
@@ -73,50 +77,107 @@ impl Fixer {
         app: ObjectRef,
         proposal: Proposal,
     ) -> Result<PreparedFix, FixError> {
-        let wanted = proposal.clone();
-        let patch = self.in_history(inventory, &app, move |history| match &wanted.method {
-            PatchMethod::Revert(revert) => history.revert(revert),
-            _ => history.repair(&wanted.object, &wanted.edits),
+        let method = proposal.method.clone();
+        let made = self.in_history(inventory, &app, move |history| {
+            Ok(match &method {
+                PatchMethod::Revert(revert) => {
+                    let objects = history.objects_at(&revert.commits[1]).ok().flatten();
+                    Some((history.restore(revert)?, objects.unwrap_or_default()))
+                }
+                PatchMethod::Repair(repair) => Some((history.repair(repair)?, Rendered::new())),
+                PatchMethod::Trace | PatchMethod::Written => None,
+            })
         });
+        let (patch, at_fault) = made
+            .await?
+            .ok_or_else(|| FixError::NoHistory(app.clone()))?;
         let mut fix = PreparedFix {
-            patch: patch.await?,
+            patch,
             proposal,
             app: Some(app.clone()),
             is_edited: false,
         };
-        let summary = fix.proposal.summary.clone();
-        if let Some(reason) = checks::of_files(&self.checker(inventory), &mut fix)
-            .await?
-            .into_iter()
-            .next()
-        {
-            return Err(FixError::NewFault {
-                fix: summary,
-                reason,
-            });
+        let (failures, syncs) = checks::of_files(&self.checker(inventory), &mut fix).await?;
+        self.add_losses(inventory, &mut fix, &syncs, at_fault).await;
+        let new_fault = |reason| FixError::NewFault {
+            fix: fix.proposal.summary.clone(),
+            reason,
+        };
+        if let Some(reason) = failures.into_iter().next() {
+            return Err(new_fault(reason));
         }
-        for defect in self
-            .sync_defects(
-                inventory,
-                &app,
-                Some(Version::WorkingTree(fix.patch.files.clone())),
-            )
-            .await?
-        {
+        let patched = Version::WorkingTree(fix.patch.files.clone());
+        for defect in self.sync_defects(inventory, &app, Some(patched)).await? {
             if defect
                 .field
-                .is_none_or(|(object, _)| object == fix.proposal.object)
+                .iter()
+                .any(|(object, _)| checks::is_in_deleted_namespace(inventory, object))
             {
-                return Err(FixError::NewFault {
-                    fix: summary,
-                    reason: defect.message,
-                });
+                continue;
+            }
+            if defect
+                .field
+                .is_none_or(|(object, _)| must_repair(&fix.proposal, &object))
+            {
+                return Err(new_fault(defect.message));
             }
             fix.patch
                 .notes
                 .push(format!("The sync has another fault: {}.", defect.message));
         }
         Ok(fix)
+    }
+
+    /// Judges a patch by the fates of its syncs, against what runs.
+    async fn add_losses(
+        &self,
+        inventory: &Inventory,
+        fix: &mut PreparedFix,
+        syncs: &Syncs,
+        at_fault: Rendered,
+    ) {
+        let affected = || {
+            syncs.objects().filter(|change| {
+                !change.before.is_null()
+                    && (change.before != change.after
+                        || change.sync.unsynced.contains(&change.object()))
+            })
+        };
+        let objects = affected()
+            .filter(|change| change.sync.is_here)
+            .map(Changed::object);
+        let objects = objects.filter(|object| object.kind != "Secret").collect();
+        let live = readable(&self.ctx, self.reader.as_ref(), inventory, objects).await;
+        let taken_back = match &fix.proposal.method {
+            PatchMethod::Revert(revert) => Some(TakenBack {
+                objects: at_fault,
+                blamed: &revert.blamed,
+            }),
+            PatchMethod::Trace | PatchMethod::Repair(_) | PatchMethod::Written => None,
+        };
+        let losses = LossCheck {
+            inventory,
+            live: &live,
+            taken_back,
+        }
+        .of_syncs(syncs);
+        fix.proposal = fix.proposal.clone().dropping(losses);
+        let is_known = !syncs.is_partial
+            && syncs.objects().all(|change| change.fate() != Fate::Unknown)
+            && syncs.objects().next().is_some();
+        let outcome = match (&fix.proposal.drops[..], is_known) {
+            ([], true) => Admission::Passed(
+                "no object is pruned, and no host, port, volume or setting goes".into(),
+            ),
+            ([], false) => Admission::Open("not all objects could be rendered".into()),
+            (drops, _) => {
+                return fix
+                    .patch
+                    .notes
+                    .push(format!("It drops {}.", drops.join(", ")));
+            }
+        };
+        checks::record(&mut fix.patch.checks, "what runs".into(), outcome);
     }
 
     /// Describes and checks what an editor has saved in the checkout.
@@ -189,7 +250,7 @@ impl Fixer {
             (Vec::new(), Vec::new(), fix.invalid_yaml());
         if fix.patch.failures.is_empty() && !fix.proposal.object.is_guest() {
             match checks::of_files(&self.checker(inventory), &mut fix).await {
-                Ok(failures) => fix.patch.failures = failures,
+                Ok((failures, _)) => fix.patch.failures = failures,
                 Err(err) => fix.patch.checks.push(PatchCheck {
                     name: checks::OF_PUSH.into(),
                     ran: false,
@@ -198,5 +259,23 @@ impl Fixer {
             }
         }
         fix
+    }
+}
+
+/// Whether a patch has failed if the sync still fails on an object. One for a broken build must end every fault.
+fn must_repair(proposal: &Proposal, live: &ObjectRef) -> bool {
+    match &proposal.method {
+        PatchMethod::Repair(repair) => {
+            !repair.paths.is_empty() || repair.objects.iter().any(|(object, _)| object == live)
+        }
+        PatchMethod::Revert(revert) => match &revert.scope {
+            RevertScope::Fields(fields) => fields
+                .iter()
+                .any(|(object, _)| is_rendered_as(live, object)),
+            RevertScope::Commit => true,
+            // It is the last way back.
+            RevertScope::Files => false,
+        },
+        PatchMethod::Trace | PatchMethod::Written => proposal.object == *live,
     }
 }

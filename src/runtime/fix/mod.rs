@@ -9,6 +9,7 @@ mod error;
 mod files;
 mod guests;
 mod manifests;
+mod offer;
 mod peak;
 mod place;
 mod search;
@@ -24,9 +25,9 @@ use crate::{
     config::ConfigError,
     domain::{
         ObjectRef, Time,
-        edit::{FieldPath, PatchMethod, Proposal},
+        edit::{FieldPath, Proposal},
     },
-    gitops::{self, CacheMode, Checkouts, Location, SourceError, Target},
+    gitops::{self, BuildCache, CacheMode, Checkouts, Location, SourceError, Target},
     insight::{
         commits::GitTrace,
         diagnosis::{Conclusion, Runbooks},
@@ -96,7 +97,10 @@ impl Fixer {
     ) -> Result<Self, ConfigError> {
         Ok(Self {
             ctx: ctx.clone().into(),
-            checkouts: checkouts_of(ctx, repo)?.into(),
+            checkouts: Arc::new(Checkouts {
+                builds: BuildCache::enabled(),
+                ..checkouts_of(ctx, repo)?
+            }),
             reader,
         })
     }
@@ -112,7 +116,7 @@ impl Fixer {
         self
     }
 
-    /// Proposes the fix for a problem. A removed object is restored. A change is taken back if no other fix is known.
+    /// Proposes the fix for a problem. See [`fix::in_order`].
     pub(crate) async fn propose(
         &self,
         inventory: &Inventory,
@@ -127,51 +131,24 @@ impl Fixer {
             return edits.await;
         };
         let trace = self.trace_of(inventory, diagnosis, *index).await;
-        let revert = trace
-            .commit
-            .as_ref()
-            .map(|commit| fix::for_commit(inventory, commit));
-        let is_removal = trace
-            .commit
-            .as_ref()
-            .is_some_and(|commit| commit.removes_or_adds()[0]);
-        let own = match trace.defect.as_ref().and_then(fix::for_defect) {
+        let cause = diagnosis.causes.get(*index).ok_or(FixError::NoCause)?;
+        let forward = match fix::from_files(&trace, cause) {
             Some(repair) => Ok(repair),
             None => edits.await,
         };
-        let (first, second) = match (own, revert, &trace.gap) {
-            (Err(err @ FixError::NoFix(NoFix::Recovering)), ..) => return Err(err),
-            (_, Some(revert), _) if is_removal => (revert?, None),
-            (Ok(own), revert, _) => (own, revert.and_then(Result::ok)),
-
-            (Err(err), Some(Ok(revert)), _) => (revert, err.options().first().cloned()),
-            (Err(FixError::NoFix(NoFix::NoEdit { step, .. })), Some(Err(reason)), _) => {
-                return Err(NoFix::Undecided(format!("{reason}. {step}")).into());
+        let mut proposal = match forward {
+            Ok(forward) => fix::in_order(inventory, &trace, Ok(forward))?,
+            Err(FixError::NoFix(reason)) => fix::in_order(inventory, &trace, Err(reason))?,
+            Err(err) => {
+                let reason = NoFix::Undecided(err.to_string());
+                fix::in_order(inventory, &trace, Err(reason)).or(Err(err))?
             }
-            (Err(FixError::NoFix(none @ NoFix::NoEdit { .. })), None, Some(gap)) => {
-                return Err(NoFix::Undecided(format!(
-                    "{none}. No commit was found to take back: {gap}"
-                ))
-                .into());
-            }
-            (Err(err), ..) => return Err(err),
         };
-        let ends = diagnosis
-            .causes
-            .get(*index)
-            .map(|cause| (cause.runbook.clone(), cause.object.clone()));
-        let alternative = second.map(|second| {
-            Proposal {
-                ends: ends.clone(),
-                ..second
-            }
-            .into()
-        });
-        Ok(Proposal {
-            ends,
-            alternative,
-            ..first
-        })
+        proposal.ends = Some((cause.runbook.clone(), cause.object.clone()));
+        if let Some(second) = &mut proposal.alternative {
+            second.ends.clone_from(&proposal.ends);
+        }
+        Ok(proposal)
     }
 
     /// Returns what Git shows about a cause. One with a gap is read again, because the user may have pulled since.
@@ -253,7 +230,7 @@ impl Fixer {
         for option in options {
             let live = manifests.get(&option.object).unwrap_or_default();
             match checks::of_proposal(&checker, live, &option).await {
-                Ok(()) => admitted.push(option),
+                Ok(()) => admitted.push(checks::with_losses(inventory, live, option).chosen()),
                 Err(err) => refusal = refusal.or(Some(err)),
             }
         }
@@ -272,9 +249,7 @@ impl Fixer {
     ) -> Result<Proposal, FixError> {
         let manifests = self.declared_manifest(inventory, object).await?;
         let manifest = |object: &ObjectRef| manifests.get(object).cloned();
-        Ok(fix::for_values(
-            inventory, &manifest, object, values, reason,
-        )?)
+        Ok(fix::for_values(inventory, &manifest, object, values, reason)?.chosen())
     }
 
     /// Like [`Self::propose_values`], for values as the user types them. With `replaced`, a value
@@ -288,13 +263,7 @@ impl Fixer {
     ) -> Result<Proposal, FixError> {
         let manifests = self.declared_manifest(inventory, object).await?;
         let manifest = |object: &ObjectRef| manifests.get(object).cloned();
-        Ok(fix::for_assignments(
-            inventory,
-            &manifest,
-            object,
-            assignments,
-            replaced,
-        )?)
+        Ok(fix::for_assignments(inventory, &manifest, object, assignments, replaced)?.chosen())
     }
 
     /// Proposes the reclaim policy Retain for a StorageClass.
@@ -321,57 +290,6 @@ impl Fixer {
         self.manifests(inventory, &declared).await
     }
 
-    /// Turns a proposal into a patch for its checkout, and checks it.
-    pub(crate) async fn prepare(
-        &self,
-        inventory: &Inventory,
-        proposal: Proposal,
-    ) -> Result<PreparedFix, FixError> {
-        // Only a revert stands in for a fix that has failed: the other way round, it would be a guess.
-        let revert = proposal
-            .alternative
-            .clone()
-            .filter(|it| matches!(it.method, PatchMethod::Revert(_)));
-        match (
-            self.prepare_first(inventory, proposal).boxed().await,
-            revert,
-        ) {
-            (Err(err), Some(revert)) if err.is_refusal() => self
-                .prepare_first(inventory, *revert)
-                .boxed()
-                .await
-                .map_err(|_| err),
-            (prepared, _) => prepared,
-        }
-    }
-
-    async fn prepare_first(
-        &self,
-        inventory: &Inventory,
-        proposal: Proposal,
-    ) -> Result<PreparedFix, FixError> {
-        match proposal.method.clone() {
-            PatchMethod::Repair(app) => {
-                return self.prepare_in_history(inventory, app, proposal).await;
-            }
-            PatchMethod::Revert(revert) => {
-                return self
-                    .prepare_in_history(inventory, revert.app, proposal)
-                    .await;
-            }
-            PatchMethod::Trace | PatchMethod::Written => {}
-        }
-        // A chart may have a key for the main field, and none for the one that goes with it.
-        let fallback = proposal.without_kept_request();
-        let fallback = fallback.or_else(|| proposal.without_sync_options());
-        match (self.prepare_exactly(inventory, proposal).await, fallback) {
-            (Err(err), Some(fallback)) if err.is_not_editable() => {
-                self.prepare_exactly(inventory, fallback).await
-            }
-            (prepared, _) => prepared,
-        }
-    }
-
     async fn prepare_exactly(
         &self,
         inventory: &Inventory,
@@ -388,6 +306,7 @@ impl Fixer {
         fix::check_template(&proposal, &live.manifest)?;
         let (manifest, app) = (live.manifest.clone(), live.application.as_ref());
         let app = app.map(|(app, _)| app.clone());
+        let proposal = checks::with_losses(inventory, &manifest, proposal);
         let edits = proposal.clone();
         let patch = self.in_checkouts(live, move |checkouts, target| {
             gitops::patch(checkouts, target, &edits)

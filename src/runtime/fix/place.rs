@@ -61,7 +61,7 @@ impl Fixer {
                 let defect = diagnosis
                     .trace
                     .as_ref()
-                    .and_then(|trace| trace.defect.as_ref());
+                    .and_then(|trace| trace.defects.first());
                 if let Some(SyncDefect {
                     app,
                     place: Some(place),

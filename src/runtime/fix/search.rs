@@ -4,21 +4,29 @@ use crate::{
     domain::{
         ObjectRef, Time,
         declared::manifest::{Rendered, is_rendered_as},
+        edit::FieldPath,
         short_revision,
     },
     gitops::{
         SourceError,
         comparison::{AppHistory, LoggedCommit, Version},
     },
-    insight::commits::{BlamedCommit, Failure, Link, Strength, SyncDefect, differences},
+    insight::commits::{
+        BlamedCommit, EarlierCommit, Failure, Link, Strength, SyncDefect, differences,
+    },
     inventory::Inventory,
 };
 
 /// The number of commits from long before a failure that are read, unless an object is missed.
 const MAX_OLD_COMMITS: usize = 3;
+/// Seconds by which an Application may sync a commit before its parent does.
+const PARENT_DELAY: i64 = 60;
 
 pub(super) enum Wanted {
-    Defect(Box<SyncDefect>),
+    /// What the sync fails on. The first decides the commit.
+    Defects(Vec<SyncDefect>),
+    /// The source of a child Application that does not build, and its last sync.
+    Source(ObjectRef, Option<Time>),
     Failure(Box<Failure>, Box<Inventory>),
 }
 
@@ -40,7 +48,7 @@ pub(super) fn search(
                 failure.began_long_after(deployed),
                 failure.may_miss_something(&head),
             ),
-            Wanted::Defect(_) => (false, false),
+            Wanted::Defects(_) | Wanted::Source(..) => (false, false),
         };
         old += usize::from(is_old && !may_miss);
         if old > MAX_OLD_COMMITS {
@@ -88,34 +96,65 @@ pub(super) fn search(
         }
     }
     let range = [commit.parent.clone(), commit.id.clone()];
-    let mut versions = [
+    let versions = [
         history.objects_at(&range[0])?,
         history.objects_at(&range[1])?,
     ]
     .map(Option::unwrap_or_default);
-    versions.iter_mut().for_each(|objects| {
-        objects.retain(|object, _| link.fields.iter().any(|(own, _)| own == object))
-    });
-    let place = match (wanted, link.fields.first()) {
-        (Wanted::Defect(defect), _) => defect.place.clone(),
-        (_, Some((object, path))) => history
-            .compare(
-                Version::Commit(range[0].clone()),
-                Version::Commit(range[1].clone()),
-            )?
-            .locate(0, object, path),
-        (_, None) => None,
-    };
-    Ok(Ok(Some(BlamedCommit {
+    let mut blamed = BlamedCommit {
         app: app.clone(),
         id: named.id,
         subject: named.subject,
         at: named.at,
+        deployed: *deployed,
+        place: place_of(history, wanted, link, &range)?,
+        last_good: last_good(history, wanted, link, commit)?,
+        also_broken: Vec::new(),
         range,
         link: link.clone(),
         versions,
-        place,
-    })))
+        head,
+    };
+    blamed.forget_unchanged();
+    Ok(Ok(Some(blamed)))
+}
+
+fn place_of(
+    history: &AppHistory,
+    wanted: &Wanted,
+    link: &Link,
+    range: &[String; 2],
+) -> Result<Option<(String, usize)>, SourceError> {
+    Ok(match (wanted, link.fields.first()) {
+        (Wanted::Defects(defects), _) => defects.first().and_then(|defect| defect.place.clone()),
+        (_, Some((object, path))) => {
+            let [before, after] = range.clone().map(Version::Commit);
+            history.compare(before, after)?.locate(0, object, path)
+        }
+        (_, None) => None,
+    })
+}
+
+/// Returns the last commit that is known to have worked, if that is older than the one before the blamed commit.
+fn last_good(
+    history: &mut AppHistory,
+    wanted: &Wanted,
+    link: &Link,
+    blamed: &LoggedCommit,
+) -> Result<Option<EarlierCommit>, SourceError> {
+    let id = match wanted {
+        Wanted::Defects(_) if history.is_unsynced(blamed) => history.last_synced(),
+        Wanted::Defects(_) | Wanted::Source(..) => None,
+        Wanted::Failure(failure, _) => match failure.serving(link) {
+            Some((manifest, fields)) => history.last_with(manifest, &fields)?,
+            None => None,
+        },
+    };
+    let Some(id) = id.filter(|id| *id != blamed.parent) else {
+        return Ok(None);
+    };
+    let objects = history.objects_at(&id).ok().flatten();
+    Ok(objects.map(|objects| EarlierCommit { id, objects }))
 }
 
 fn link_of(
@@ -136,7 +175,9 @@ fn link_of(
         return Ok(None);
     };
     Ok(match (wanted, after) {
-        (Wanted::Defect(defect), after) if defect.field.is_none() => {
+        (Wanted::Defects(defects), after)
+            if defects.iter().all(|defect| defect.field.is_none()) =>
+        {
             let [old, new] = [
                 history.build_at(&commit.parent)?,
                 history.build_at(&commit.id)?,
@@ -145,18 +186,44 @@ fn link_of(
             (after.is_none() || new > old).then(|| proven(Vec::new()))
         }
         (_, None) => None,
-        (Wanted::Defect(defect), Some(after)) => defect.field.as_ref().and_then(|(live, field)| {
-            let (object, manifest) = after
+        (Wanted::Defects(defects), Some(after)) => {
+            let fields: Vec<_> = defects
                 .iter()
-                .find(|(object, _)| is_rendered_as(live, object))?;
-            let changed = differences(object, [&before, &after])
-                .into_iter()
-                .filter(|path| path.overlaps(field, manifest));
-            Some(proven(changed.map(|path| (object.clone(), path)).collect()))
-                .filter(|link| !link.fields.is_empty())
-        }),
+                .map(|defect| changed_by(defect, [&before, &after]))
+                .collect();
+            let has_first = fields.first().is_some_and(|first| !first.is_empty());
+            has_first.then(|| proven(fields.concat()))
+        }
+        (Wanted::Source(child, synced), Some(after)) => {
+            let mut paths = differences(child, [&before, &after]);
+            paths.retain(|path| matches!(path.key_names()[..], ["spec", "source" | "sources", ..]));
+            let has_worked =
+                synced.is_some_and(|at| at.duration_since(deployed).as_secs() > PARENT_DELAY);
+            let fields = paths.iter().map(|path| (child.clone(), path.clone()));
+            (!paths.is_empty() && !has_worked).then(|| Link {
+                strength: Strength::Named,
+                fields: fields.collect(),
+            })
+        }
         (Wanted::Failure(failure, inventory), Some(after)) => failure
             .removal(inventory, [&before, &after], head)
             .or_else(|| failure.change([&before, &after], head, deployed)),
     })
+}
+
+/// Returns the fields in which two versions differ at the place of a defect.
+fn changed_by(defect: &SyncDefect, versions: [&Rendered; 2]) -> Vec<(ObjectRef, FieldPath)> {
+    let Some((live, field)) = &defect.field else {
+        return Vec::new();
+    };
+    let objects = versions[1]
+        .iter()
+        .filter(|(object, _)| is_rendered_as(live, object));
+    let changed = objects.flat_map(|(object, manifest)| {
+        let paths = differences(object, versions).into_iter();
+        paths
+            .filter(|path| path.overlaps(field, manifest))
+            .map(|path| (object.clone(), path))
+    });
+    changed.collect()
 }

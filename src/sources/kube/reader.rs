@@ -297,6 +297,19 @@ impl KubeReader {
             .ok_or_else(|| ReaderError::Missing(reference.clone()))
     }
 
+    /// Returns the OpenAPI v3 document for an `apiVersion`.
+    pub(crate) async fn openapi(&self, api_version: &str) -> Result<Value, ReaderError> {
+        let root = if api_version.contains('/') {
+            "apis"
+        } else {
+            "api"
+        };
+        let path = format!("/openapi/v3/{root}/{api_version}");
+        Ok(serde_json::from_slice(
+            &self.getter.get(&path, JSON).await?.1,
+        )?)
+    }
+
     /// Returns the UID of an object, or `None` if the server reports that it does not exist.
     ///
     /// # Errors

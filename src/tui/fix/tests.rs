@@ -99,6 +99,9 @@ fn prepared() -> PreparedFix {
             method: crate::domain::edit::PatchMethod::Trace,
             ends: None,
             alternative: None,
+            fallbacks: Vec::new(),
+            drops: Vec::new(),
+            is_chosen: false,
         },
         patch: Patch {
             location: Location {

@@ -31,7 +31,7 @@ use crate::{
     runtime::{
         context::Ctx,
         exit::Exit,
-        fix::{FixSubject, Fixer},
+        fix::{FixError, FixSubject, Fixer},
         investigate::{self, Depth},
         journal,
         print::{complain, say},
@@ -114,8 +114,9 @@ async fn diagnose_subject(
         Ok(object) => object,
         Err(exit) => return exit,
     };
-    let Some(mut diagnosis) = investigate::diagnose_object(ctx, snapshot, runbooks, &object).await
-    else {
+    let fixer = Fixer::new(ctx, snapshot.reader(), None).ok();
+    let diagnosing = investigate::diagnose_with(ctx, snapshot, runbooks, &object, fixer.as_ref());
+    let Some(mut diagnosis) = diagnosing.await else {
         complain!("redbutton: {object} not found");
         return Exit::Unreadable;
     };
@@ -144,7 +145,7 @@ async fn diagnose_subject(
             print_json(output, &snapshot.inventory);
         }
         OutputFormat::Text => {
-            let hint = fix_hint(ctx, snapshot, runbooks, &diagnosis).await;
+            let hint = fix_hint(fixer.as_ref(), snapshot, runbooks, &diagnosis).await;
             say!(
                 "{}",
                 text(&diagnosis, inventory, hint.as_deref()).trim_end()
@@ -184,9 +185,9 @@ async fn diagnose_subject(
     }
 }
 
-/// Returns the line that points to `redbutton fix`, if it has an edit for the first cause.
+/// Returns the line that points to `redbutton fix`. It promises a patch only after making that patch.
 async fn fix_hint(
-    ctx: &Ctx,
+    fixer: Option<&Fixer>,
     snapshot: &Snapshot,
     runbooks: &Runbooks,
     diagnosis: &Conclusion,
@@ -194,17 +195,38 @@ async fn fix_hint(
     if !diagnosis.fault {
         return None;
     }
-    let fixer = Fixer::new(ctx, snapshot.reader(), None).ok()?;
-    let cause = FixSubject::Cause(diagnosis.clone().into(), 0);
-    let proposal = fixer.propose(&snapshot.inventory, runbooks, &cause, snapshot.now);
-    let summary = snapshot
+    let (fixer, inventory) = (fixer?, &snapshot.inventory);
+    let command = format!("`redbutton fix {}`", shell_word(&diagnosis.subject.short()));
+    let choices = |error: FixError| {
+        let titles = Vec::from_iter(error.options().iter().map(|option| &*option.summary));
+        (!titles.is_empty())
+            .then(|| format!("{command} lets you choose: {}", titles.join("; or: ")))
+    };
+    let hint = async {
+        let cause = FixSubject::Cause(diagnosis.clone().into(), 0);
+        let proposal = fixer
+            .propose(inventory, runbooks, &cause, snapshot.now)
+            .await
+            .ok()?;
+        let summary = proposal.summary.clone();
+        match fixer.prepare(inventory, proposal).await {
+            Ok(fix) => Some(format!(
+                "{command} prints the patch: {}",
+                fix.proposal.summary
+            )),
+            Err(error) if error.lacks_chart() => Some(format!(
+                "With --fetch, {command} can try this fix: {summary}"
+            )),
+            Err(error) if error.missing_checkout().is_some() || !fixer.has_checkouts() => Some(
+                format!("In a clone of your repository, {command} can try this fix: {summary}"),
+            ),
+            Err(error) => choices(error),
+        }
+    };
+    snapshot
         .wait_line()
-        .during("the data for a fix", proposal)
+        .during("the data for a fix", Box::pin(hint))
         .await
-        .ok()?
-        .summary;
-    let command = format!("redbutton fix {}", shell_word(&diagnosis.subject.short()));
-    Some(format!("`{command}` prints the patch: {summary}"))
 }
 
 fn print_json(output: serde_json::Value, inventory: &Inventory) {

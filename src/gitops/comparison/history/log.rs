@@ -50,7 +50,9 @@ pub(crate) struct AppHistory {
     pub app: Value,
     pub head: String,
     pub(super) checkout: Checkout,
+    /// These leave the schemas of CRDs out, so their objects are only for comparing.
     pub(super) checkouts: Checkouts,
+    pub(super) whole_checkouts: Checkouts,
     pub(super) source: AppSource,
     pub(super) branch: Branch,
     /// What was rendered, by commit.
@@ -102,7 +104,11 @@ impl AppHistory {
                 is_default: name == "HEAD",
             },
             checkout,
-            checkouts: checkouts.clone(),
+            checkouts: Checkouts {
+                builds: checkouts.builds.leaving_schemas_out(),
+                ..checkouts.clone()
+            },
+            whole_checkouts: checkouts.clone(),
             source: source.clone(),
             builds: BTreeMap::new(),
         }))
@@ -186,6 +192,23 @@ impl AppHistory {
     pub(crate) fn last_synced(&self) -> Option<String> {
         let (id, _) = self.syncs().pop()?;
         (id != self.head && self.checkout.has_commit(id)).then(|| id.into())
+    }
+
+    /// Whether a commit is newer than the last one that was synced.
+    pub(crate) fn is_unsynced(&self, commit: &LoggedCommit) -> bool {
+        self.last_synced()
+            .is_some_and(|synced| !self.is_in(&commit.id, &synced))
+    }
+
+    /// Returns the last commit that was synced and the head, if a commit between them has changed its files.
+    pub(crate) fn since_last_sync(&self) -> Result<Option<[String; 2]>, SourceError> {
+        let newest = self.commits()?.0.into_iter().next();
+        Ok(match (newest, self.last_synced()) {
+            (Some(newest), Some(synced)) if self.is_unsynced(&newest) => {
+                Some([synced, self.head.clone()])
+            }
+            _ => None,
+        })
     }
 
     /// Returns when a commit reached the cluster or, if Argo CD does not tell, when it was made.
@@ -345,7 +368,7 @@ impl AppHistory {
             revisions,
             AppScope::Given,
             vec![self.app.clone()],
-            self.checkouts.clone(),
+            self.whole_checkouts.clone(),
         )
     }
 }

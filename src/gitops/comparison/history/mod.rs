@@ -1,7 +1,8 @@
-//! The commits behind an Application: what each of them deployed, and how to take back a part of one.
+//! The commits behind an Application: what each of them deployed, and the patches that start from its files.
 
-mod hunks;
 mod log;
-mod revert;
+mod parts;
+mod repair;
+mod restore;
 
 pub(crate) use log::{AppHistory, LoggedCommit};

@@ -15,6 +15,7 @@ use crate::{
             pod_stage::{self, Stage},
             workloads,
         },
+        rules::argocd::sync,
     },
 };
 
@@ -137,8 +138,13 @@ fn state(cx: &Context<'_>, object: &Object) -> Vec<Evidence> {
             evidence.extend(
                 app.conditions
                     .iter()
+                    .filter(|own| !sync::is_outdated(app, own))
                     .map(|own| conditions::signal(&reference, own).evidence()),
             );
+            // Its last sync and the events are of an older commit.
+            if app.cannot_build() {
+                return evidence;
+            }
             let failed = app
                 .operation
                 .iter()

@@ -62,7 +62,7 @@ pub(super) fn headline(case: &DiagnosisInput<'_>, finding: &Finding) -> Cause {
     }
 }
 
-/// Removes duplicate log evidence. If one quote contains another, keeps the longer one at the
+/// Removes duplicate log evidence and repeated refusals. If one quote contains another, keeps the longer one at the
 /// position of the first.
 pub(crate) fn distinct(all: Vec<Evidence>) -> Vec<Evidence> {
     let mut out: Vec<Evidence> = Vec::with_capacity(all.len());
@@ -74,6 +74,7 @@ pub(crate) fn distinct(all: Vec<Evidence>) -> Vec<Evidence> {
         if out.iter().any(|existing| {
             is_same_log(existing)
                 && (existing.quote.contains(line) || is_repeat(&existing.quote, line))
+                || refusal(existing).is_some_and(|reason| Some(reason) == refusal(&evidence))
         }) {
             continue;
         }
@@ -95,6 +96,12 @@ pub(crate) fn distinct(all: Vec<Evidence>) -> Vec<Evidence> {
         out[at] = evidence;
     }
     out
+}
+
+/// Returns why the API server has refused a pod. A controller gives each attempt another name.
+fn refusal(evidence: &Evidence) -> Option<(&ObjectRef, &str)> {
+    let (_, rest) = evidence.quote.split_once("Error creating: pods \"")?;
+    Some((&evidence.object, rest.split_once("\" is forbidden: ")?.1))
 }
 
 /// Whether two lines differ only in their digits, such as a timestamp.

@@ -15,8 +15,9 @@ pub(crate) mod repeated_errors;
 pub(crate) mod settings;
 pub(crate) mod shares;
 pub(crate) mod signing_requests;
-pub(crate) mod similar;
 pub(crate) mod stopping;
 pub(crate) mod summary;
 pub(crate) mod words;
 pub(crate) mod workloads;
+
+pub(crate) use crate::text::similar;

@@ -6,7 +6,7 @@ use crate::{
     domain::{ConditionStatus, Namespace},
     insight::diagnosis::{
         causes, confidence,
-        engine::{comparison::Comparison, context::Context, signal::field},
+        engine::{comparison::Comparison, context::Context, findings::Finding, signal::field},
         lookup::conditions,
         rules,
     },
@@ -64,4 +64,17 @@ pub(crate) fn examine(cx: &mut Context<'_>, namespace: &Arc<Namespace>) -> bool 
         cx.explain(|found| found.cause == cause, before, confidence::POSSIBLE);
     }
     true
+}
+
+/// Puts the PVCs that go with a namespace before a message that it is being terminated.
+pub(crate) fn data_at_risk(cx: &mut Context<'_>, found: &Finding) {
+    let before = cx.findings.mark();
+    let namespace = cx.inventory().namespaces.find("", &found.object.key.name);
+    if namespace.is_some_and(|namespace| rules::storage::terminating::of_namespace(cx, namespace)) {
+        cx.explain(
+            |other| other.cause == found.cause,
+            before,
+            confidence::POSSIBLE,
+        );
+    }
 }

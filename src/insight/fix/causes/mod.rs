@@ -13,6 +13,7 @@ mod memory;
 pub(super) mod peak;
 mod placement;
 mod probes;
+mod quota;
 mod routes;
 mod scc;
 mod service;
@@ -57,6 +58,7 @@ pub(crate) fn objects_of_cause(
     objects.push(declared_object(inventory, object));
     match &*cause.id {
         causes::OOM_KILLED => objects.extend(memory::limit_ranges(inventory, object)),
+        causes::QUOTA_FORBIDDEN => objects.extend(quota::objects(inventory, diagnosis, cause)),
         causes::CRD_ANNOTATION_TOO_LONG => {
             objects.extend(sync_options::application(diagnosis, cause))
         }
@@ -117,6 +119,8 @@ fn propose(input: &FixInput<'_>, diagnosis: &Conclusion, cause: &Cause) -> Resul
         | causes::SANDBOX_OOM_KILLED => memory::raise_limit(input, cause),
         causes::ROLLING_UPDATE_HOLDS_VOLUME => strategy::recreate(input, cause),
         causes::SCC_FORBIDDEN => scc::admit(input, cause),
+        causes::QUOTA_FORBIDDEN => quota::raise(input, diagnosis, cause)
+            .unwrap_or_else(|| Err(elsewhere::explain(input, cause))),
         causes::CPU_THROTTLED => cpu::raise_limit(input, cause),
         causes::LIVENESS_PROBE_PORT => probes::port(input, &review, cause, "liveness"),
         causes::READINESS_PROBE_PORT => probes::port(input, &review, cause, "readiness"),

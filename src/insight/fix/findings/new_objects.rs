@@ -54,6 +54,9 @@ pub(super) fn propose(
         method: crate::domain::edit::PatchMethod::Trace,
         ends: None,
         alternative: None,
+        fallbacks: Vec::new(),
+        drops: Vec::new(),
+        is_chosen: false,
     })
 }
 

@@ -63,6 +63,14 @@ impl ReadTool for ProposeFix {
         let text = describe(&proposal);
         match fixer.prepare(&call.snapshot.inventory, proposal).await {
             Ok(fix) => Ok(format!("{text}\n{}", patch(&fix))),
+            Err(err) if !err.options().is_empty() => {
+                let titles = Vec::from_iter(err.options().iter().map(|option| &*option.summary));
+                let reason = format!("no diff: {err}: {}", titles.join("; or: "));
+                Err(ToolError::new(
+                    reason,
+                    "Tell the user, who can pick one with `redbutton fix --choice`.",
+                ))
+            }
             Err(err) => {
                 let advice = match err {
                     FixError::Source(_) => "Tell the user the edit and why it has no diff.",

@@ -43,7 +43,9 @@ pub(crate) fn examine(cx: &mut Context<'_>, app: &Arc<App>) -> bool {
     let before = cx.findings.mark();
     let mut failing = false;
     let (inventory, conditions) = (cx.inventory(), app.conditions.iter());
-    for condition in conditions.filter(|condition| !is_false_alarm(inventory, app, condition)) {
+    for condition in conditions.filter(|condition| {
+        !is_false_alarm(inventory, app, condition) && !sync::is_outdated(app, condition)
+    }) {
         let error = condition.kind.ends_with("Error");
         failing |= error || &*condition.kind == "SharedResourceWarning";
         cx.fail(

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::{
-    domain::{App, Health, Kind, ObjectRef, Operation, Phase, SyncResult, SyncStatus},
+    domain::{App, Condition, Health, Kind, ObjectRef, Operation, Phase, SyncResult, SyncStatus},
     insight::diagnosis::{
         causes, confidence,
         engine::{comparison::Comparison, context::Context, signal::Signal},
@@ -18,7 +18,11 @@ const LONGEST_HOOK: i64 = 3600;
 
 /// Examines the last or running operation and its result for each resource.
 pub(crate) fn examine(cx: &mut Context<'_>, app: &Arc<App>, object: &ObjectRef) -> bool {
-    let Some(op) = app.operation.as_ref().filter(|op| !is_resolved(app, op)) else {
+    let Some(op) = app
+        .operation
+        .as_ref()
+        .filter(|op| !is_resolved(app, op) && !app.cannot_build())
+    else {
         return false;
     };
     let before = cx.findings.mark();
@@ -56,6 +60,20 @@ pub(crate) fn examine(cx: &mut Context<'_>, app: &Arc<App>, object: &ObjectRef) 
         );
     }
     fault
+}
+
+/// Whether a condition is left from the failed sync of an older commit.
+pub(crate) fn is_outdated(app: &App, condition: &Condition) -> bool {
+    let named = condition.message.strip_prefix("Failed").and_then(|rest| {
+        let (revisions, _) = rest.split_once("sync attempt to ")?.1.split_once(':')?;
+        revisions
+            .split([' ', '[', ']'])
+            .find(|word| word.len() >= 40)
+    });
+    let is_older = named
+        .zip(app.operation.as_ref())
+        .is_some_and(|(named, op)| !op.revision.is_empty() && !op.revision.contains(named));
+    condition.kind == "SyncError" && (is_older || app.cannot_build())
 }
 
 /// Whether an operation succeeded, or its failure has since been fixed.

@@ -62,9 +62,13 @@ pub(crate) fn subject(cx: &mut Context<'_>, object: &Object) {
 fn finding(cx: &mut Context<'_>, found: &Finding, namespace: &Text) {
     match &*found.cause {
         causes::WEBHOOK_UNAVAILABLE => webhook::follow(cx, found),
-        causes::PVC_PROTECTION_IN_USE
-        | causes::NAMESPACE_TERMINATING
-        | causes::NAMESPACE_DELETES_PVCS => fuse::teardown::behind_deletion(cx, found),
+        causes::NAMESPACE_TERMINATING => {
+            rules::namespace::data_at_risk(cx, found);
+            fuse::teardown::behind_deletion(cx, found);
+        }
+        causes::PVC_PROTECTION_IN_USE | causes::NAMESPACE_DELETES_PVCS => {
+            fuse::teardown::behind_deletion(cx, found)
+        }
         causes::NODE_NOT_READY => node_identity::examine(cx, found),
         _ if found.runbook == causes::MACHINE_CONFIG_DRAIN_FAILED => {
             rules::resource(cx, &found.object);

@@ -18,6 +18,16 @@ pub(crate) fn is_typo(a: &str, b: &str) -> bool {
     a == b || stem(&a) != stem(&b) && longest - common(&a, &b) <= (longest / 4).min(2)
 }
 
+/// Like [`is_typo`], and also for two swapped letters in a short name.
+pub(crate) fn is_misspelling(a: &str, b: &str) -> bool {
+    let pairs = a.bytes().zip(b.bytes()).skip_while(|(x, y)| x == y);
+    let is_swap = match pairs.take(2).collect::<Vec<_>>()[..] {
+        [(w, x), (y, z)] => (w, x) == (z, y) && w.is_ascii_alphabetic(),
+        _ => false,
+    };
+    is_typo(a, b) || is_swap && a.len() == b.len() && common(a, b) + 2 == a.len()
+}
+
 /// Whether one name is the other with a word added, as `cache-old` and `cache`.
 pub(crate) fn extends(a: &str, b: &str) -> bool {
     let longer = |long: &str, short: &str| {
@@ -55,5 +65,6 @@ mod tests {
         assert!(!is_typo("shopping", "billing"));
         assert!(!is_typo("worker-1", "worker-2"));
         assert!(!is_typo("db", "mq"));
+        assert!(is_misspelling("wbe", "web") && !is_misspelling("wbe", "wet"));
     }
 }

@@ -1,0 +1,148 @@
+//! A fix before it is a patch.
+
+use serde_json::Value;
+
+use super::{EditError, FieldEdit, FieldPath};
+use crate::domain::{ObjectRef, Text, distinct, join_truncated};
+
+/// What begins the part of a summary that names the losses.
+const DROPS: &str = " (drops ";
+const MAX_DROPS: usize = 4;
+
+/// A fix, as edits to the rendered manifest of one object.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Proposal {
+    /// The object whose manifest changes, by its name in the cluster.
+    pub object: ObjectRef,
+    /// The change in the imperative, usable as a commit subject.
+    pub summary: String,
+    /// Why this value was chosen, and the evidence for it.
+    pub reason: String,
+    /// The edits, in order. The user can change the value of the first, if it sets a scalar.
+    pub edits: Vec<FieldEdit>,
+    /// A complete manifest to add beside that of `object`, such as a missing NetworkPolicy.
+    pub new_manifest: Option<Value>,
+    /// What the commit alone does not achieve, such as recreating a PVC whose field is immutable.
+    pub notes: Vec<String>,
+    pub method: PatchMethod,
+    /// The runbook and the object of the cause that it must end.
+    pub ends: Option<(Text, ObjectRef)>,
+    /// A second way to end that cause.
+    pub alternative: Option<Box<Self>>,
+    /// What stands in for it, in order, if its patch fails a check or takes something away.
+    pub fallbacks: Vec<Self>,
+    /// What it takes away, which its summary names too.
+    pub drops: Vec<String>,
+    /// Whether the user has asked for exactly this, so that it may take something away.
+    pub is_chosen: bool,
+}
+
+/// How a proposal becomes a patch.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum PatchMethod {
+    /// Its edits are traced from the live object to their files.
+    Trace,
+    Repair(Box<SourceRepair>),
+    Revert(Box<Revert>),
+    /// The user's editor has already changed the files in the checkout.
+    Written,
+}
+
+/// Edits to the files of an Application, whose objects the cluster need not have.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct SourceRepair {
+    pub app: ObjectRef,
+    pub objects: Vec<(ObjectRef, Vec<FieldEdit>)>,
+    pub paths: Vec<PathEdit>,
+}
+
+/// A change to the paths of one kustomization.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct PathEdit {
+    pub file: String,
+    pub edit: FieldEdit,
+    /// In the imperative.
+    pub summary: String,
+}
+
+/// What returns to an earlier commit.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum RevertScope {
+    /// These fields of rendered objects. An empty path is the whole object.
+    Fields(Vec<(ObjectRef, FieldPath)>),
+    /// All that the commit changed, which is for one that broke the build.
+    Commit,
+    /// All files of the Application.
+    Files,
+}
+
+/// The way back to an earlier commit.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Revert {
+    pub app: ObjectRef,
+    /// The commit to return to, and the one that is taken back.
+    pub commits: [String; 2],
+    pub scope: RevertScope,
+    /// The fields that the failure is tied to.
+    pub blamed: Vec<(ObjectRef, FieldPath)>,
+    /// The PVCs that come back, each with the name of the PV that has its data.
+    pub volumes: Vec<(ObjectRef, Text)>,
+}
+
+impl Revert {
+    pub(crate) const fn new(app: ObjectRef, commits: [String; 2], scope: RevertScope) -> Self {
+        Self {
+            app,
+            commits,
+            scope,
+            blamed: Vec::new(),
+            volumes: Vec::new(),
+        }
+    }
+}
+
+impl Proposal {
+    /// Creates a proposal without edits.
+    pub(crate) const fn new(object: ObjectRef, summary: String, reason: String) -> Self {
+        Self {
+            object,
+            summary,
+            reason,
+            edits: Vec::new(),
+            new_manifest: None,
+            notes: Vec::new(),
+            method: PatchMethod::Trace,
+            ends: None,
+            alternative: None,
+            fallbacks: Vec::new(),
+            drops: Vec::new(),
+            is_chosen: false,
+        }
+    }
+
+    pub(crate) fn chosen(self) -> Self {
+        Self {
+            is_chosen: true,
+            ..self
+        }
+    }
+
+    /// Adds to what it takes away, and says so in its summary.
+    pub(crate) fn dropping(mut self, losses: Vec<String>) -> Self {
+        self.drops = distinct(self.drops.into_iter().chain(losses)).collect();
+        if !self.drops.is_empty() {
+            let action = self.summary.split(DROPS).next().unwrap_or_default();
+            self.summary = format!("{action}{DROPS}{})", join_truncated(&self.drops, MAX_DROPS));
+        }
+        self
+    }
+
+    /// Returns a manifest with the edits.
+    pub(crate) fn applied_to(&self, manifest: &Value) -> Result<Value, EditError> {
+        let mut edited = manifest.clone();
+        self.edits
+            .iter()
+            .try_for_each(|edit| edit.apply(&mut edited))?;
+        Ok(edited)
+    }
+}

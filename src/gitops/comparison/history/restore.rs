@@ -1,0 +1,381 @@
+//! Restores objects from an earlier commit, and keeps the later changes to all others.
+//!
+//! It tries the manifests of those objects first. If they are not enough, as with a chart, it starts from all files
+//! of the earlier commit, and applies each later change that leaves those objects as they were. A build is the judge
+//! of every step.
+
+use std::collections::BTreeSet;
+
+use serde_json::Value;
+
+use super::{
+    log::{AppHistory, by_name},
+    parts::{FileParts, Part},
+};
+use crate::{
+    domain::{
+        ObjectRef,
+        declared::manifest::Rendered,
+        edit::{EditOp, FieldEdit, FieldPath, Revert, RevertScope},
+        join_truncated, short_revision,
+    },
+    gitops::{
+        comparison::{
+            app_diff::BuildError,
+            scratch::Scratch,
+            tree::{Tree, Version},
+        },
+        error::SourceError,
+        git,
+        patch::Patch,
+    },
+};
+
+/// After this many builds, the later changes that are left stay taken back.
+const MAX_BUILDS: usize = 200;
+/// The number of keys and items that are tried by themselves.
+const MAX_SINGLE_PARTS: usize = 6;
+const MAX_NAMES: usize = 4;
+
+/// The position of a file, and of a part in it.
+type PartIndex = (usize, usize);
+
+/// What a build has to give.
+struct Goal {
+    /// The earlier value of each wanted object or field.
+    values: Vec<(ObjectRef, FieldPath, Option<Value>)>,
+    /// The objects that may not go missing.
+    kept: Vec<ObjectRef>,
+    /// Argo CD may lack a build option that the commit began to need.
+    max_options: usize,
+}
+
+/// A chart may fill a Secret with other values in each build.
+fn value_in(objects: &Rendered, object: &ObjectRef, path: &FieldPath) -> Option<Value> {
+    let value = path.get(objects.get(object)?)?;
+    let is_random = object.kind == "Secret" && path.0.is_empty();
+    Some(if is_random {
+        Value::Null
+    } else {
+        value.clone()
+    })
+}
+
+impl Goal {
+    fn is_met_by(&self, objects: &Rendered) -> bool {
+        let mut values = self.values.iter();
+        values.all(|(object, path, value)| value_in(objects, object, path) == *value)
+            && self.kept.iter().all(|object| objects.contains_key(object))
+    }
+
+    /// Whether a manifest is certain to be that of a wanted object.
+    fn wants(&self, part: &Part) -> bool {
+        part.object.as_ref().is_some_and(|declared| {
+            self.values.iter().any(|(object, path, _)| {
+                path.0.is_empty()
+                    && (&object.kind, &object.key.name) == (&declared.kind, &declared.key.name)
+                    && ["", &*object.key.namespace].contains(&&*declared.key.namespace)
+            })
+        })
+    }
+}
+
+struct Restoration<'a> {
+    app: &'a Value,
+    scratch: Scratch<'a>,
+    files: Vec<(String, FileParts)>,
+    goal: Goal,
+    builds: usize,
+}
+
+impl Restoration<'_> {
+    fn changed_parts(&self) -> impl Iterator<Item = (PartIndex, &Part)> {
+        let files = self.files.iter().enumerate();
+        let parts = files.flat_map(|(file, (_, own))| {
+            let parts = own.parts.iter().enumerate();
+            parts.map(move |(at, part)| ((file, at), part))
+        });
+        parts.filter(|(_, part)| part.differs())
+    }
+
+    fn set(&mut self, parts: &[PartIndex], is_restored: bool) {
+        for (file, at) in parts {
+            self.files[*file].1.parts[*at].is_restored = is_restored;
+        }
+    }
+
+    fn write(&mut self) -> Result<(), SourceError> {
+        let mut files = self.files.iter();
+        files.try_for_each(|(name, file)| self.scratch.write(name, file.text()))
+    }
+
+    fn build(&mut self) -> Result<Option<Rendered>, SourceError> {
+        self.write()?;
+        self.builds += 1;
+        let build = self.scratch.renderer().build(self.app).ok();
+        let usable = build.filter(|build| build.needs.len() <= self.goal.max_options);
+        Ok(usable.as_ref().map(by_name))
+    }
+
+    /// Restores or applies some parts, and undoes that unless the goal is met.
+    fn try_out(&mut self, parts: &[PartIndex], is_restored: bool) -> Result<bool, SourceError> {
+        self.set(parts, is_restored);
+        let built = self.build()?;
+        let is_met = built.is_some_and(|objects| self.goal.is_met_by(&objects));
+        if !is_met {
+            self.set(parts, !is_restored);
+        }
+        Ok(is_met)
+    }
+
+    /// Applies as many of these later changes as the goal allows. Returns the others.
+    fn apply(&mut self, parts: &[PartIndex]) -> Result<Vec<PartIndex>, SourceError> {
+        if parts.is_empty() || self.builds >= MAX_BUILDS {
+            return Ok(parts.to_vec());
+        }
+        if self.try_out(parts, false)? {
+            return Ok(Vec::new());
+        }
+        if parts.len() == 1 {
+            return Ok(parts.to_vec());
+        }
+        let (first, second) = parts.split_at(parts.len() / 2);
+        Ok([self.apply(first)?, self.apply(second)?].concat())
+    }
+
+    /// Restores `certain` and what else the goal needs, for which `suspects` are tried first. Returns whether it is met.
+    fn search(
+        &mut self,
+        certain: &[PartIndex],
+        suspects: &[PartIndex],
+    ) -> Result<bool, SourceError> {
+        self.set(certain, true);
+        if self.try_out(&[], true)? {
+            return Ok(true);
+        }
+        for part in suspects.iter().take(MAX_SINGLE_PARTS) {
+            if self.try_out(&[*part], true)? {
+                return Ok(true);
+            }
+        }
+        let later = self.changed_parts().filter(|(_, part)| !part.is_restored);
+        let mut later: Vec<PartIndex> = later.map(|(index, _)| index).collect();
+        if !self.try_out(&later, true)? {
+            return Ok(false);
+        }
+        // One change may need another, as an entry needs its file.
+        loop {
+            let left = self.apply(&later)?;
+            if left.len() == later.len() {
+                return Ok(true);
+            }
+            later = left;
+        }
+    }
+
+    /// Leaves a manifest in the file that it has moved to, so that it is restored there.
+    fn follow_moves(&mut self) {
+        let wanted = |is_removal: bool| {
+            let parts = self.changed_parts().filter(|(_, part)| {
+                let absent = if is_removal {
+                    &part.current
+                } else {
+                    &part.earlier
+                };
+                self.goal.wants(part) && absent.is_empty()
+            });
+            Vec::from_iter(parts.map(|(index, part)| (index, part.object.clone())))
+        };
+        let mut added = wanted(false);
+        for (from, object) in wanted(true) {
+            if let Some(at) = added.iter().position(|(_, other)| *other == object) {
+                let (to, _) = added.remove(at);
+                let earlier = std::mem::take(&mut self.files[from.0].1.parts[from.1].earlier);
+                self.files[to.0].1.parts[to.1].earlier = earlier;
+            }
+        }
+    }
+}
+
+impl AppHistory {
+    /// Returns the patch, with a note on all else that it has to take back.
+    pub(crate) fn restore(&mut self, revert: &Revert) -> Result<Patch, SourceError> {
+        let refusal = |reason: String| SourceError::NotRevertible {
+            commit: short_revision(&revert.commits[1]),
+            reason,
+        };
+        let root = self.checkout.root().to_owned();
+        let open = |commit: &String| Tree::open(&root, &Version::Commit(commit.clone()));
+        let trees = [open(&revert.commits[0])?, open(&revert.commits[1])?];
+        let fields = match &revert.scope {
+            RevertScope::Files => return self.restore_files(revert, &trees),
+            RevertScope::Commit => &[][..],
+            RevertScope::Fields(fields) => fields,
+        };
+        let built = self.build_at(&revert.commits[0])?;
+        let earlier = built.as_ref().as_ref().map_err(|err: &BuildError| {
+            refusal(format!("the commit before it does not build: {err}"))
+        })?;
+        let objects = by_name(earlier);
+        let scratch = self.scratch()?;
+        let current = scratch.renderer().build(&self.app).ok();
+        let current = current.as_ref().map(by_name);
+        let is_kept = |object: &&ObjectRef| match &current {
+            Some(current) if !fields.is_empty() => current.contains_key(object),
+            _ => true,
+        };
+        let by_field = fields.iter().any(|(_, path)| !path.0.is_empty());
+        let files = self.changed_inputs(&revert.commits[0], &trees)?.into_iter();
+        let files = files.map(|name| {
+            let parts = FileParts::new(trees[0].read(&name), scratch.read(&name), by_field);
+            (name, parts)
+        });
+        let values = fields.iter().map(|(object, path)| {
+            let value = value_in(&objects, object, path);
+            (object.clone(), path.clone(), value)
+        });
+        let mut restoration = Restoration {
+            app: &self.app,
+            files: files.collect(),
+            scratch,
+            goal: Goal {
+                values: values.collect(),
+                kept: objects.keys().filter(is_kept).cloned().collect(),
+                max_options: match fields {
+                    [] => earlier.needs.len(),
+                    _ => usize::MAX,
+                },
+            },
+            builds: 0,
+        };
+        restoration.follow_moves();
+        let of_commit = parts_of_commit(&restoration, &trees, by_field);
+        let (mut certain, mut suspects) = (Vec::new(), Vec::new());
+        for (index, part) in restoration.changed_parts() {
+            let is_of_commit = of_commit.contains(&index);
+            // A new file does no harm once nothing lists it.
+            let is_new = restoration.files[index.0].1.is_new();
+            if restoration.goal.wants(part) || fields.is_empty() && is_of_commit && !is_new {
+                certain.push(index);
+            } else if is_of_commit && part.object.is_none() {
+                suspects.push(index);
+            }
+        }
+        if !restoration.search(&certain, &suspects)? {
+            return Err(refusal(
+                "the earlier files no longer give the earlier objects, so edit them by hand".into(),
+            ));
+        }
+        let restored = restoration.build()?.unwrap_or_default();
+        let also = match current {
+            Some(current) if !fields.is_empty() => other_objects(fields, [&current, &restored]),
+            _ => later_files(&restoration, &of_commit),
+        };
+        for (pvc, pv) in &revert.volumes {
+            let binding = FieldEdit {
+                path: FieldPath::of(&["spec", "volumeName"]),
+                op: EditOp::Set(pv.as_str().into()),
+            };
+            restoration.scratch.edit(&self.app, pvc, &[binding])?;
+        }
+        let mut patch = self.patch_of(restoration.scratch)?;
+        patch.notes.extend((!also.is_empty()).then(|| {
+            format!(
+                "It also takes back changes to {}, which could not be kept.",
+                join_truncated(&Vec::from_iter(also), MAX_NAMES)
+            )
+        }));
+        Ok(patch)
+    }
+
+    /// Restores all that the Application reads, which needs no build.
+    fn restore_files(&self, revert: &Revert, trees: &[Tree; 2]) -> Result<Patch, SourceError> {
+        let mut scratch = self.scratch()?;
+        let mut files = self.changed_inputs(&revert.commits[0], trees)?;
+        // The path in an Application may have changed together with its folder.
+        let is_parent = |tree: &Tree| {
+            let declared = tree.application_files();
+            files.iter().any(|file| declared.contains(file))
+        };
+        if trees.iter().any(is_parent) {
+            let mut moved = self.differing(&revert.commits, &[])?;
+            moved.retain(|file| scratch.read(file) == trees[1].read(file));
+            files.extend(moved);
+        }
+        for file in files {
+            scratch.write(&file, trees[0].read(&file))?;
+        }
+        self.patch_of(scratch)
+    }
+
+    /// Returns the files of the Application in which the working tree differs from an earlier commit.
+    fn changed_inputs(
+        &self,
+        earlier: &str,
+        trees: &[Tree; 2],
+    ) -> Result<BTreeSet<String>, SourceError> {
+        let now = Tree::at(self.checkout.root());
+        let paths = trees
+            .iter()
+            .chain([&now])
+            .flat_map(|tree| self.pathspecs(tree));
+        let mut files = self.differing(
+            &[earlier.into()],
+            &Vec::from_iter(BTreeSet::from_iter(paths)),
+        )?;
+        files.retain(|file| !file.ends_with(".md"));
+        Ok(files)
+    }
+
+    fn differing(
+        &self,
+        commits: &[String],
+        paths: &[String],
+    ) -> Result<BTreeSet<String>, SourceError> {
+        let options = ["diff", "--name-only", "--no-renames", "-z"].map(String::from);
+        let arguments = [&options, commits, &["--".into()], paths].concat();
+        let names = git::run(self.checkout.root(), &arguments)?;
+        Ok(names.split_terminator('\0').map(String::from).collect())
+    }
+}
+
+/// Returns the parts that the commit itself has changed.
+fn parts_of_commit(
+    restoration: &Restoration<'_>,
+    trees: &[Tree; 2],
+    by_field: bool,
+) -> BTreeSet<PartIndex> {
+    let files = restoration
+        .files
+        .iter()
+        .map(|(name, _)| FileParts::new(trees[0].read(name), trees[1].read(name), by_field));
+    let files: Vec<FileParts> = files.collect();
+    let parts = restoration
+        .changed_parts()
+        .filter(|((file, _), part)| files[*file].parts.iter().any(|own| part.is_like(own)));
+    parts.map(|(index, _)| index).collect()
+}
+
+/// Returns the files in which a change of a later commit is taken back.
+fn later_files(restoration: &Restoration<'_>, of_commit: &BTreeSet<PartIndex>) -> BTreeSet<String> {
+    let parts = restoration.changed_parts();
+    let later = parts.filter(|(index, part)| part.is_restored && !of_commit.contains(index));
+    later
+        .map(|((file, _), _)| restoration.files[file].0.clone())
+        .collect()
+}
+
+/// Returns the objects that change although they are not wanted.
+fn other_objects(wanted: &[(ObjectRef, FieldPath)], versions: [&Rendered; 2]) -> BTreeSet<String> {
+    let is_changed = |object: &&ObjectRef| {
+        let [old, new] = versions.map(|objects| value_in(objects, object, &FieldPath::default()));
+        old != new && wanted.iter().all(|(own, _)| own != *object)
+    };
+    let changed = versions
+        .into_iter()
+        .flat_map(Rendered::keys)
+        .filter(is_changed);
+    changed
+        .map(|object| format!("{} {}", object.kind, object.key.name))
+        .collect()
+}

@@ -1,0 +1,351 @@
+//! Finds what a patch takes away from the objects that run: the objects themselves, hosts, ports, volumes and settings.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde_json::Value;
+
+use crate::{
+    domain::{
+        Kind, Object, ObjectRef,
+        declared::manifest::{Rendered, annotation, kind, object_of, without_hash},
+        edit::{EditOp, FieldPath},
+        fate::{Fate, LeftBecause, Recreation},
+        json::{printed, text},
+    },
+    insight::{
+        push::{Changed, Syncs, label},
+        revisions::diff,
+    },
+    inventory::Inventory,
+};
+
+const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
+
+/// Something that an object offers or is given.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Feature {
+    Host,
+    Path,
+    Port,
+    Container,
+    Volume,
+    Pvc,
+    Mount,
+    Variable,
+    Key,
+}
+
+impl Feature {
+    const fn name(self) -> &'static str {
+        match self {
+            Self::Host => "host",
+            Self::Path => "path",
+            Self::Port => "port",
+            Self::Container => "container",
+            Self::Volume => "volume",
+            Self::Pvc => "the use of PVC",
+            Self::Mount => "mount",
+            Self::Variable => "variable",
+            Self::Key => "key",
+        }
+    }
+}
+
+type Features = BTreeSet<(Feature, String)>;
+
+fn features(manifest: &Value) -> Features {
+    if kind(manifest) == "CustomResourceDefinition" {
+        return Features::new();
+    }
+    let feature = |(path, value): (FieldPath, &Value)| {
+        let feature = match path.key_names()[..] {
+            ["data" | "binaryData" | "stringData", key] | ["spec", "encryptedData", key] => {
+                return Some((Feature::Key, key.into()));
+            }
+            ["spec", "rules", "http", "paths", "path"] => {
+                let rule = FieldPath(path.0[..3].to_vec()).get(manifest)?;
+                return Some((
+                    Feature::Path,
+                    format!("{}{}", text(&rule["host"]), text(value)),
+                ));
+            }
+            ["metadata" | "status", ..] | [.., "httpGet" | "tcpSocket", "host"] => return None,
+            [.., "host" | "hosts" | "hostnames" | "dnsNames"] => Feature::Host,
+            [.., "ports" | "listeners", "port" | "containerPort"] => Feature::Port,
+            [.., "containers" | "initContainers", "name"] => Feature::Container,
+            [.., "volumes", "name"]
+            | [
+                ..,
+                "volumeClaimTemplates" | "dataVolumeTemplates",
+                "metadata",
+                "name",
+            ] => Feature::Volume,
+            [.., "claimName"] => Feature::Pvc,
+            [.., "volumeMounts", "mountPath"] => Feature::Mount,
+            [.., "env", "name"] => Feature::Variable,
+            _ => return None,
+        };
+        Some((feature, printed(value).to_string()))
+    };
+    FieldPath::leaves(manifest)
+        .into_iter()
+        .filter_map(feature)
+        .collect()
+}
+
+/// What a patch takes back.
+#[derive(Default)]
+pub(crate) struct TakenBack<'a> {
+    /// The objects as the commit has left them.
+    pub objects: Rendered,
+    /// The fields that the failure is tied to.
+    pub blamed: &'a [(ObjectRef, FieldPath)],
+}
+
+/// Judges one patch against the cluster.
+pub(crate) struct LossCheck<'a> {
+    pub inventory: &'a Inventory,
+    /// The live manifests of the objects that it changes. For one that was not read, the last manifest stands in.
+    pub live: &'a BTreeMap<ObjectRef, Value>,
+    /// `None` if it only edits fields.
+    pub taken_back: Option<TakenBack<'a>>,
+}
+
+impl LossCheck<'_> {
+    /// Names all that is lost, as in `host wiki.example.com of Ingress web`.
+    pub(crate) fn of_syncs(&self, syncs: &Syncs) -> Vec<String> {
+        let existing = syncs.objects().filter(|change| {
+            let object = change.object();
+            let live = self.live.get(&object);
+            !change.before.is_null()
+                && !change.sync.absent.contains(&object)
+                && live.is_none_or(|live| live["metadata"]["deletionTimestamp"].is_null())
+        });
+        let losses = existing.flat_map(|change| {
+            if self.deletes(change, syncs) {
+                vec![label(&change.object())]
+            } else if change.after.is_null() {
+                Vec::new()
+            } else {
+                self.of_object(change.before, change.after)
+            }
+        });
+        losses.collect()
+    }
+
+    fn deletes(&self, change: Changed<'_>, syncs: &Syncs) -> bool {
+        let object = change.object();
+        // A generated object gets a new name with its data.
+        let is_renamed = without_hash(&object.key.name).is_some_and(|plain| {
+            let mut others = change.sync.after.keys();
+            others.any(|other| {
+                other.kind == object.kind && without_hash(&other.key.name) == Some(plain)
+            })
+        });
+        let is_removed =
+            change.after.is_null() && !is_renamed && syncs.other_application(change).is_none();
+        match change.fate() {
+            Fate::Pruned | Fate::Cascaded | Fate::AwaitingConfirmation(_) => is_removed,
+            Fate::Recreated(Recreation::Replaced) => object.kind == Kind::Claim.as_str(),
+            // It stays until somebody prunes, but not in Git. Of a leftover, there is only the live manifest.
+            Fate::Left(
+                LeftBecause::NoPruning | LeftBecause::OwnOption | LeftBecause::ApplicationOption,
+            ) => {
+                is_removed
+                    && self
+                        .taken_back
+                        .as_ref()
+                        .is_some_and(|taken| taken.objects.contains_key(&object))
+            }
+            Fate::Applied | Fate::Recreated(_) | Fate::Left(_) | Fate::Unknown => false,
+        }
+    }
+
+    /// Names what an object loses with another manifest.
+    pub(crate) fn of_object(&self, before: &Value, after: &Value) -> Vec<String> {
+        let object = object_of(before);
+        let live = self.live.get(&object).unwrap_or(before);
+        // A failed sync may have left what Git has lost since.
+        let applied: Value =
+            serde_json::from_str(annotation(live, LAST_APPLIED)).unwrap_or_default();
+        let running = &features(live) & &(&features(before) | &features(&applied));
+        let remaining = features(after);
+        let exchangeable = match &self.taken_back {
+            Some(taken) => features(taken.objects.get(&object).unwrap_or(before)),
+            None => running.clone(),
+        };
+        let count = |all: &Features, other: &Features, wanted: Feature| {
+            all.difference(other)
+                .filter(|(feature, _)| *feature == wanted)
+                .count()
+        };
+        let is_lost = |lost: &&(Feature, String)| {
+            let feature = lost.0;
+            let is_exchanged = exchangeable.contains(*lost)
+                && count(&remaining, &exchangeable, feature)
+                    >= count(&exchangeable, &remaining, feature);
+            // A setting that came with the failure has never worked.
+            let has_never_run = match feature {
+                Feature::Variable => {
+                    self.has_only_failed(&object, &FieldPath::of(&["spec", "template"]))
+                }
+                Feature::Key => self.has_only_failed(&object, &FieldPath::of(&["data", &lost.1])),
+                _ => false,
+            };
+            !is_exchanged && !has_never_run
+        };
+        let lost: Vec<_> = running.difference(&remaining).filter(is_lost).collect();
+        // The paths go with their host, and a mount goes with its volume.
+        let is_implied = |feature: Feature| {
+            let whole = match feature {
+                Feature::Path => Feature::Host,
+                Feature::Pvc | Feature::Mount => Feature::Volume,
+                _ => return false,
+            };
+            lost.iter().any(|(other, _)| *other == whole)
+        };
+        let named = lost.iter().filter(|(feature, _)| !is_implied(*feature));
+        let mut names: Vec<String> = named
+            .map(|(feature, name)| format!("{} {name}", feature.name()))
+            .collect();
+        if names.is_empty() && self.taken_back.is_some() {
+            names = self.dropped_fields(&object, [live, before, after]);
+        }
+        names
+            .iter()
+            .map(|name| format!("{name} of {}", label(&object)))
+            .collect()
+    }
+
+    /// A rule that removes a field has shown it to be the cause. A restored object may lose any.
+    fn dropped_fields(
+        &self,
+        object: &ObjectRef,
+        [live, before, after]: [&Value; 3],
+    ) -> Vec<String> {
+        let edits = diff::edits(FieldPath::default(), before, after).into_iter();
+        let dropped = edits.filter(|edit| {
+            let keys = edit.path.key_names();
+            edit.op == EditOp::Remove
+                && edit.path.get(live).is_some()
+                && !keys.contains(&"labels")
+                && features(&only_field(&edit.path, before)).is_empty()
+                && !self.has_only_failed(object, &edit.path)
+        });
+        dropped
+            .filter_map(|edit| Some(format!("setting {}", edit.path.key_names().pop()?)))
+            .collect()
+    }
+
+    /// Whether a field is blamed, or is in the pod template of a blamed workload while no such pod is ready.
+    fn has_only_failed(&self, object: &ObjectRef, path: &FieldPath) -> bool {
+        let Some(taken) = &self.taken_back else {
+            return false;
+        };
+        let is_template = path.key_names().starts_with(&["spec", "template"]);
+        let has_no_ready_pod = match self.inventory.object(object) {
+            Some(Object::Workload(own)) => own.ready <= own.current - own.updated,
+            _ => false,
+        };
+        is_template && has_no_ready_pod
+            || taken.blamed.iter().any(|(own, field)| {
+                own == object
+                    && !field.0.is_empty()
+                    && (field.0.starts_with(&path.0) || path.0.starts_with(&field.0))
+            })
+    }
+}
+
+/// Returns a manifest that has nothing but one field of another.
+fn only_field(path: &FieldPath, manifest: &Value) -> Value {
+    let value = path.get(manifest).cloned().unwrap_or_default();
+    let keys = path.key_names().into_iter().rev();
+    keys.fold(value, |inner, key| Value::from_iter([(key, inner)]))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn ingress(hosts: &[&str]) -> Value {
+        let rules = hosts
+            .iter()
+            .map(|host| json!({"host": host, "http": {"paths": [{"path": "/"}]}}));
+        json!({"kind": "Ingress", "metadata": {"name": "web"}, "spec": {"rules": Value::from_iter(rules)}})
+    }
+
+    /// The commit has left `blamed`, and `live` runs.
+    fn lost_by_revert([blamed, live, restored]: [Value; 3], fields: &[&[&str]]) -> Vec<String> {
+        let object = object_of(&live);
+        let fields = Vec::from_iter(
+            fields
+                .iter()
+                .map(|keys| (object.clone(), FieldPath::of(keys))),
+        );
+        let check = LossCheck {
+            inventory: &Inventory::default(),
+            live: &BTreeMap::new(),
+            taken_back: Some(TakenBack {
+                objects: [(object, blamed)].into(),
+                blamed: &fields,
+            }),
+        };
+        check.of_object(&live, &restored)
+    }
+
+    #[test]
+    fn a_host_may_get_its_earlier_name_but_may_not_go() {
+        let lost = |hosts: [&[&str]; 3]| lost_by_revert(hosts.map(ingress), &[]);
+        assert_eq!(
+            lost([&["a", "b"], &["a", "b"], &["a"]]),
+            ["host b of Ingress web"]
+        );
+        assert_eq!(lost([&["typo"], &["typo"], &["a"]]), [""; 0]);
+        assert_eq!(
+            lost([&[], &["later"], &["a"]]),
+            ["host later of Ingress web"]
+        );
+    }
+
+    #[test]
+    fn only_the_blamed_setting_may_go() {
+        let settings = |data: Value, spec: Value| json!({"kind": "ConfigMap", "metadata": {"name": "web"}, "data": data, "spec": spec});
+        let earlier = settings(json!({"a": "1"}), json!({}));
+        let blamed = settings(json!({"a": "1", "bad": "1"}), json!({}));
+        let lost = |live: Value| {
+            lost_by_revert([blamed.clone(), live, earlier.clone()], &[&["data", "bad"]])
+        };
+        assert_eq!(lost(blamed.clone()), [""; 0]);
+        assert_eq!(
+            lost(settings(
+                json!({"a": "1", "bad": "1", "later": "1"}),
+                json!({})
+            )),
+            ["key later of ConfigMap web"]
+        );
+        assert_eq!(
+            lost(settings(
+                json!({"a": "1", "bad": "1"}),
+                json!({"ttl": "1h"})
+            )),
+            ["setting ttl of ConfigMap web"]
+        );
+    }
+
+    #[test]
+    fn what_the_cluster_never_had_is_not_lost() {
+        let (live, before) = (ingress(&["a"]), ingress(&["a", "refused"]));
+        let check = LossCheck {
+            inventory: &Inventory::default(),
+            live: &[(object_of(&live), live.clone())].into(),
+            taken_back: None,
+        };
+        assert_eq!(check.of_object(&before, &live), [""; 0]);
+        assert_eq!(
+            check.of_object(&before, &ingress(&[])),
+            ["host a of Ingress web"]
+        );
+    }
+}
