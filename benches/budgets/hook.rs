@@ -9,8 +9,11 @@ use std::{
     time::{Duration, Instant},
 };
 
+pub const COMMIT: &str =
+    "git add -A; git -c user.name=bench -c user.email=bench@example.com commit -m Change";
+
 /// Runs a shell line in which `$0` is the program, and returns its time and what it printed.
-fn run(dir: &Path, line: &str) -> (Duration, String) {
+pub fn run(dir: &Path, line: &str) -> (Duration, String) {
     let mut shell = Command::new("sh");
     shell
         .args(["-ec", &format!("exec 2>&1; {line}")])
@@ -36,7 +39,7 @@ fn median(dir: &Path, line: &str, expected: &str) -> Duration {
 }
 
 /// The last line of `times` has the user and the system time of the shell's children, each as `0m0.5s`.
-fn cpu_time(dir: &Path, line: &str) -> Duration {
+pub fn cpu_time(dir: &Path, line: &str) -> Duration {
     let (_, printed) = run(dir, &format!("{line}; times"));
     let times = printed
         .lines()
@@ -83,8 +86,6 @@ fn write_app(dir: &Path, name: &str, image: &str) {
 }
 
 pub fn measure(table: &mut ResultTable) {
-    const COMMIT: &str =
-        "git add -A; git -c user.name=bench -c user.email=bench@example.com commit -m Change";
     const PUSH: &str = "git push --dry-run origin main";
     let folder = tempfile::tempdir().unwrap();
     let dir = folder.path();

@@ -2,7 +2,7 @@
 //!
 //! A lab with ten thousand pods is served on loopback. The in-process benchmarks run first, then
 //! the program itself runs in a pseudo-terminal. `cargo bench -- inside`, `failing`, `outside`,
-//! `outages`, `keys`, `many` or `churn` runs one part. `real`, `silence` and `hook` measure against the cluster in `KUBECONFIG`, which must be
+//! `outages`, `keys`, `many` or `churn` runs one part. `real`, `silence`, `hook` and `fix` measure against the cluster in `KUBECONFIG`, which must be
 //! on loopback. If `REDBUTTON_STORM` is set, it is a shell command that updates pods there for a minute.
 //! Nothing here passes or fails, because hardware differs. The table shows each result
 //! next to its budget. For the relative budgets, `REDBUTTON_BASELINE` names a file with the table of
@@ -13,6 +13,7 @@ mod churn;
 mod cluster;
 mod console;
 mod failing;
+mod fix;
 mod hook;
 mod inside;
 mod outages;
@@ -51,13 +52,16 @@ fn main() {
     }
     if parts
         .iter()
-        .any(|arg| ["real", "silence", "hook"].contains(&&**arg))
+        .any(|arg| ["real", "silence", "hook", "fix"].contains(&&**arg))
     {
         if wants("real") {
             real::measure(&mut table);
         }
         if wants("hook") {
             hook::measure(&mut table);
+        }
+        if wants("fix") {
+            fix::measure(&mut table);
         }
         if wants("silence") {
             silence::measure(&mut table);

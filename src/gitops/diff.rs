@@ -2,12 +2,12 @@
 
 use std::ops::Range;
 
-use similar::{Algorithm, ChangeTag, capture_diff_slices};
+use similar::{Algorithm, ChangeTag, DiffOp, DiffTag, capture_diff_slices};
 
 use super::{
     error::SourceError,
     patch::{FileChange, Location, Patch},
-    secret_lines::secret_lines,
+    secret_lines::secret_lines_among,
 };
 
 /// Unchanged lines shown on each side of a change.
@@ -87,10 +87,28 @@ fn lines(change: &FileChange) -> Vec<Line<'_>> {
     let before = change.before.as_deref().unwrap_or_default();
     let old: Vec<&str> = before.split_inclusive('\n').collect();
     let new: Vec<&str> = change.after.split_inclusive('\n').collect();
-    let (old_secrets, new_secrets) = (secret_lines(before), secret_lines(&change.after));
+    let ops = capture_diff_slices(Algorithm::Myers, &old, &new);
+    let secrets = |lines: &[&str], range: fn(&DiffOp) -> Range<usize>| {
+        let mut is_near = vec![false; lines.len()];
+        for changed in ops
+            .iter()
+            .filter(|op| op.tag() != DiffTag::Equal)
+            .map(range)
+        {
+            // The line before one that is shown may say that it is secret.
+            let margin = CONTEXT + 1;
+            is_near[changed.start.saturating_sub(margin)..lines.len().min(changed.end + margin)]
+                .fill(true);
+        }
+        secret_lines_among(lines, &is_near)
+    };
+    let (old_secrets, new_secrets) = (
+        secrets(&old, DiffOp::old_range),
+        secrets(&new, DiffOp::new_range),
+    );
     let mut offsets = (0, 0);
     let mut lines = Vec::new();
-    for op in capture_diff_slices(Algorithm::Myers, &old, &new) {
+    for op in &ops {
         for line in op.iter_changes(&old, &new) {
             let tag = line.tag();
             let (in_old, in_new) = (tag != ChangeTag::Insert, tag != ChangeTag::Delete);

@@ -12,6 +12,9 @@ use crate::{
 
 const QUOTES: [char; 3] = ['"', '\'', '\\'];
 
+/// Words that decide about other lines, however deep they are.
+const DOCUMENT_SIGNS: [&str; 4] = ["kind:", "\"kind\"", "secretGenerator", "-----"];
+
 /// A key and the start of its value.
 type Pair<'a> = (&'a str, &'a str);
 
@@ -54,6 +57,37 @@ pub(super) fn secret_lines(text: &str) -> Vec<bool> {
     documents
         .flat_map(|lines| Document::new(lines).secret_lines())
         .collect()
+}
+
+/// Like [`secret_lines`], but right only for the wanted lines. It skips the blocks that are deeper than all lines on the
+/// way to a wanted one, which is most of a large file.
+pub(super) fn secret_lines_among(lines: &[&str], is_wanted: &[bool]) -> Vec<bool> {
+    let mut is_read = vec![false; lines.len()];
+    let mut sweep = |order: &mut dyn Iterator<Item = usize>| {
+        let mut ceiling = 0_usize;
+        for at in order {
+            let line = lines[at];
+            let depth = indentation(line).len();
+            let is_code = !matches!(line[depth..].trim_end().as_bytes(), [] | [b'#', ..]);
+            if is_wanted[at] {
+                ceiling = usize::MAX;
+            }
+            // A variable's name and its value are in one item, whose dash is two columns further out.
+            is_read[at] |= is_wanted[at]
+                || depth <= ceiling.saturating_add(2)
+                || DOCUMENT_SIGNS.iter().any(|sign| line.contains(sign));
+            if is_code {
+                ceiling = ceiling.min(depth);
+            }
+        }
+    };
+    sweep(&mut (0..lines.len()));
+    sweep(&mut (0..lines.len()).rev());
+    let kept = lines
+        .iter()
+        .zip(is_read)
+        .map(|(line, is_read)| if is_read { *line } else { "\n" });
+    secret_lines(&String::from_iter(kept))
 }
 
 /// Replaces each image by a plain word, because `external-secrets:v1` reads as a key and its value.
@@ -132,6 +166,9 @@ impl<'a> Document<'a> {
     /// Whether a line has a secret, judging by its text, its key or the name of its variable.
     fn has_value(&self, index: usize) -> bool {
         let (line, pairs) = (self.lines[index], &self.pairs[index]);
+        if line == "\n" {
+            return false;
+        }
         let is_named_secret = |(key, value): &Pair<'_>| {
             is_secret(key, value)
                 || (*key == "value" && self.names_of_item(index).any(|name| is_secret(name, value)))
@@ -182,4 +219,50 @@ fn list_item(line: &str) -> &str {
     line.trim()
         .trim_start_matches("- ")
         .trim_matches(['"', '\'', ','])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn skipping_deep_blocks_changes_nothing_for_a_wanted_line() {
+        let text = "\
+spec:
+  containers:
+  - env:
+    - value: |
+        one
+          two
+      name: DB_PASSWORD
+    - name: MODE
+      value: fast
+    args:
+    - --password
+    - hunter2
+  token:
+    inner:
+      deeper: abc123
+  size: 1
+---
+data:
+  a: |
+    one
+      two
+  b: c
+kind: Secret
+";
+        let lines: Vec<&str> = text.split_inclusive('\n').collect();
+        let all = secret_lines(text);
+        assert!(all.contains(&true) && all.contains(&false));
+        for at in 0..lines.len() {
+            let is_wanted = Vec::from_iter((0..lines.len()).map(|other| other == at));
+            assert_eq!(
+                secret_lines_among(&lines, &is_wanted)[at],
+                all[at],
+                "{}",
+                lines[at]
+            );
+        }
+    }
 }

@@ -307,7 +307,11 @@ impl GitTrace {
 
     /// Makes an incident agree with its cause, to which this trace was added.
     pub(crate) fn add_to_incident(&self, incident: &mut Incident, cause: &Cause) {
-        if !self.defects.is_empty() || self.commit.is_some() {
+        let is_pruned = self
+            .commit
+            .iter()
+            .any(|commit| commit.removed_namespace_of(cause));
+        if !self.defects.is_empty() || is_pruned {
             (incident.title, incident.cause, incident.confidence) =
                 (cause.title.clone(), cause.id.clone(), cause.confidence);
         }

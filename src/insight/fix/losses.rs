@@ -1,13 +1,16 @@
 //! Finds what a patch takes away from the objects that run: the objects themselves, hosts, ports, volumes and settings.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    path::Path,
+};
 
 use serde_json::Value;
 
 use crate::{
     domain::{
         Kind, Object, ObjectRef,
-        declared::manifest::{Rendered, annotation, kind, object_of, without_hash},
+        declared::manifest::{Rendered, annotation, is_rendered_as, kind, object_of, without_hash},
         edit::{EditOp, FieldPath},
         fate::{Fate, LeftBecause, Recreation},
         json::{printed, text},
@@ -93,11 +96,19 @@ fn features(manifest: &Value) -> Features {
         .collect()
 }
 
+/// Whether a later manifest lacks a host, a port or a volume that others may rely on.
+pub(super) fn withdraws(before: &Value, after: &Value) -> bool {
+    let (old, new) = (features(before), features(after));
+    let mut gone = old.difference(&new);
+    gone.any(|(feature, _)| matches!(feature, Feature::Host | Feature::Port | Feature::Volume))
+}
+
 /// What a patch takes back.
-#[derive(Default)]
 pub(crate) struct TakenBack<'a> {
     /// The objects as the commit has left them.
     pub objects: Rendered,
+    /// The objects that Git has now.
+    pub in_git: Vec<ObjectRef>,
     /// The fields that the failure is tied to.
     pub blamed: &'a [(ObjectRef, FieldPath)],
 }
@@ -111,26 +122,49 @@ pub(crate) struct LossCheck<'a> {
     pub taken_back: Option<TakenBack<'a>>,
 }
 
-impl LossCheck<'_> {
+impl<'a> LossCheck<'a> {
+    /// Judges a patch that edits fields, without reading anything.
+    pub(crate) const fn of_edits(inventory: &'a Inventory) -> Self {
+        const NOTHING: &BTreeMap<ObjectRef, Value> = &BTreeMap::new();
+        Self {
+            inventory,
+            live: NOTHING,
+            taken_back: None,
+        }
+    }
+
+    fn existing<'s>(&self, syncs: &'s Syncs) -> impl Iterator<Item = Changed<'s>> {
+        syncs.objects().filter(|change| {
+            let object = change.object();
+            let is_deleted = self
+                .live
+                .get(&object)
+                .is_some_and(|live| live["metadata"]["deletionTimestamp"].is_string())
+                || self
+                    .inventory
+                    .object(&object)
+                    .is_some_and(|live| live.meta().deleting.is_some());
+            !change.before.is_null() && !change.sync.absent.contains(&object) && !is_deleted
+        })
+    }
+
+    /// Names the live objects that some syncs delete, whether the patch asks for that or only lets the sync run.
+    pub(crate) fn deleted_by(&self, syncs: &Syncs) -> Vec<String> {
+        let deleted = self
+            .existing(syncs)
+            .filter(|change| self.deletes(*change, syncs));
+        deleted.map(|change| label(&change.object())).collect()
+    }
+
     /// Names all that is lost, as in `host wiki.example.com of Ingress web`.
     pub(crate) fn of_syncs(&self, syncs: &Syncs) -> Vec<String> {
-        let existing = syncs.objects().filter(|change| {
-            let object = change.object();
-            let live = self.live.get(&object);
-            !change.before.is_null()
-                && !change.sync.absent.contains(&object)
-                && live.is_none_or(|live| live["metadata"]["deletionTimestamp"].is_null())
+        let changed = self.existing(syncs).filter(|change| {
+            !change.after.is_null()
+                && (change.before != change.after || self.live.contains_key(&change.object()))
         });
-        let losses = existing.flat_map(|change| {
-            if self.deletes(change, syncs) {
-                vec![label(&change.object())]
-            } else if change.after.is_null() {
-                Vec::new()
-            } else {
-                self.of_object(change.before, change.after)
-            }
-        });
-        losses.collect()
+        let mut losses = self.deleted_by(syncs);
+        losses.extend(changed.flat_map(|change| self.of_object(change.before, change.after)));
+        losses
     }
 
     fn deletes(&self, change: Changed<'_>, syncs: &Syncs) -> bool {
@@ -145,17 +179,15 @@ impl LossCheck<'_> {
         let is_removed =
             change.after.is_null() && !is_renamed && syncs.other_application(change).is_none();
         match change.fate() {
-            Fate::Pruned | Fate::Cascaded | Fate::AwaitingConfirmation(_) => is_removed,
+            Fate::Pruned | Fate::Cascaded => is_removed,
             Fate::Recreated(Recreation::Replaced) => object.kind == Kind::Claim.as_str(),
-            // It stays until somebody prunes, but not in Git. Of a leftover, there is only the live manifest.
-            Fate::Left(
+            // It stays until somebody prunes it, so it counts only if this patch takes it out of Git.
+            Fate::AwaitingConfirmation(_)
+            | Fate::Left(
                 LeftBecause::NoPruning | LeftBecause::OwnOption | LeftBecause::ApplicationOption,
             ) => {
-                is_removed
-                    && self
-                        .taken_back
-                        .as_ref()
-                        .is_some_and(|taken| taken.objects.contains_key(&object))
+                let mut in_git = self.taken_back.iter().flat_map(|taken| &taken.in_git);
+                is_removed && in_git.any(|own| is_rendered_as(&object, own))
             }
             Fate::Applied | Fate::Recreated(_) | Fate::Left(_) | Fate::Unknown => false,
         }
@@ -184,6 +216,10 @@ impl LossCheck<'_> {
             let is_exchanged = exchangeable.contains(*lost)
                 && count(&remaining, &exchangeable, feature)
                     >= count(&exchangeable, &remaining, feature);
+            let is_above = |(other, path): &(Feature, String)| {
+                *other == feature && Path::new(&lost.1).starts_with(path)
+            };
+            let is_still_mounted = feature == Feature::Mount && remaining.iter().any(is_above);
             // A setting that came with the failure has never worked.
             let has_never_run = match feature {
                 Feature::Variable => {
@@ -192,7 +228,7 @@ impl LossCheck<'_> {
                 Feature::Key => self.has_only_failed(&object, &FieldPath::of(&["data", &lost.1])),
                 _ => false,
             };
-            !is_exchanged && !has_never_run
+            !is_exchanged && !is_still_mounted && !has_never_run
         };
         let lost: Vec<_> = running.difference(&remaining).filter(is_lost).collect();
         // The paths go with their host, and a mount goes with its volume.
@@ -237,7 +273,7 @@ impl LossCheck<'_> {
             .collect()
     }
 
-    /// Whether a field is blamed, or is in the pod template of a blamed workload while no such pod is ready.
+    /// Whether a field is blamed, or is in a pod template that no ready pod has.
     fn has_only_failed(&self, object: &ObjectRef, path: &FieldPath) -> bool {
         let Some(taken) = &self.taken_back else {
             return false;
@@ -289,6 +325,7 @@ mod tests {
             live: &BTreeMap::new(),
             taken_back: Some(TakenBack {
                 objects: [(object, blamed)].into(),
+                in_git: Vec::new(),
                 blamed: &fields,
             }),
         };

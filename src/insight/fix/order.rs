@@ -2,6 +2,7 @@
 
 use super::{
     NoFix,
+    losses::withdraws,
     repair::{for_defects, for_paths, repairs},
     revert::way_back,
 };
@@ -36,6 +37,7 @@ pub(crate) fn in_order(
         (Err(NoFix::Recovering), _) => return Err(NoFix::Recovering),
         (_, Some(back)) if is_removal => (back?, None),
         (Ok(_), Some(Ok(back))) if leaves_some_broken(trace) => (back, None),
+        (Ok(forward), Some(Ok(back))) if only_adapts(trace, &forward) => (back, Some(forward)),
         (Ok(forward), back) => (forward, back.and_then(Result::ok)),
         (Err(NoFix::Choices { options, .. }), Some(Ok(back))) => {
             (back, options.into_iter().next().map(Proposal::chosen))
@@ -72,4 +74,14 @@ fn leaves_some_broken(trace: &GitTrace) -> bool {
     };
     let is_repair = repairs(&trace.defects).next().is_some();
     !commit.also_broken.is_empty() || is_repair && trace.defects.iter().any(has_no_repair)
+}
+
+/// Whether a fix adapts one object to a host, port or volume that the commit took from another. Its other users stay broken.
+fn only_adapts(trace: &GitTrace, forward: &Proposal) -> bool {
+    trace.commit.as_ref().is_some_and(|commit| {
+        commit.link.fields.iter().any(|(object, _)| {
+            let versions = commit.versions[0].get(object).zip(commit.head.get(object));
+            versions.is_some_and(|(before, after)| withdraws(before, after))
+        }) && !commit.is_linked_to(&forward.object)
+    })
 }

@@ -179,11 +179,6 @@ fn for_objects(
         Some(good) => ways.insert(usize::from(failing == broken), (good, failing)),
         None => {}
     }
-    // The user meant something by a field that never had an effect.
-    let repaired = repairs(defects).filter(|(object, _)| !has_lost_field(commit, object));
-    let unknown: Vec<String> = repaired
-        .flat_map(|(object, repair)| settings(object, &repair.unknown))
-        .collect();
     let mut proposals = Vec::new();
     for (at, way @ ((id, earlier), fields)) in ways.iter().enumerate() {
         if !ways[..at].contains(way) {
@@ -195,7 +190,11 @@ fn for_objects(
                     RevertScope::Fields(fields.clone()),
                 )
             };
-            let proposal = describe(commit, (id, earlier), fields).dropping(unknown.clone());
+            // The user meant something by a field that never had an effect.
+            let only_added = repairs(defects)
+                .filter(|(object, _)| !has_lost_field(object, [earlier, &commit.head]));
+            let unknown = only_added.flat_map(|(object, repair)| settings(object, &repair.unknown));
+            let proposal = describe(commit, (id, earlier), fields).dropping(unknown.collect());
             proposals.push(with_revert(
                 inventory,
                 proposal,
@@ -230,9 +229,8 @@ fn narrowest_fields(commit: &BlamedCommit) -> Vec<(ObjectRef, FieldPath)> {
     commit.link.fields.iter().flat_map(narrow).collect()
 }
 
-/// Whether a commit has removed a field of an object, as when it gave that field a wrong name.
-fn has_lost_field(commit: &BlamedCommit, live: &ObjectRef) -> bool {
-    let [before, after] = &commit.versions;
+/// Whether an object has lost a field, as when that field got a wrong name.
+fn has_lost_field(live: &ObjectRef, [before, after]: [&Rendered; 2]) -> bool {
     let mut objects = before
         .iter()
         .filter(|(object, _)| is_rendered_as(live, object));

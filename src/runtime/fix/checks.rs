@@ -2,8 +2,6 @@
 //!
 //! The fixed object is judged as an edit of the live one, because it need not have an Application.
 
-use std::collections::BTreeMap;
-
 use serde_json::Value;
 
 use super::FixError;
@@ -58,11 +56,7 @@ fn own_sync(live: &Value, proposal: &Proposal) -> Result<AppSync, EditError> {
 
 /// Adds what its edits take away from the live object to a proposal.
 pub(super) fn with_losses(inventory: &Inventory, live: &Value, proposal: Proposal) -> Proposal {
-    let check = LossCheck {
-        inventory,
-        live: &BTreeMap::new(),
-        taken_back: None,
-    };
+    let check = LossCheck::of_edits(inventory);
     let edited = proposal.applied_to(live);
     proposal.dropping(edited.map_or_else(|_| Vec::new(), |edited| check.of_object(live, &edited)))
 }
@@ -116,6 +110,8 @@ pub(super) async fn of_patch(
         .compare(revisions_of(&fix.patch)?, AppScope::Everything)
         .await?;
     let mut syncs = checker.syncs_of(&diff).await;
+    let deleted = LossCheck::of_edits(checker.inventory()).deleted_by(&syncs);
+    fix.proposal = fix.proposal.clone().dropping(deleted);
     let breaks = |other: String, reason| FixError::BreaksOther {
         file: location.file.clone(),
         other,

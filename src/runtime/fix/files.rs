@@ -81,14 +81,21 @@ impl Fixer {
         let made = self.in_history(inventory, &app, move |history| {
             Ok(match &method {
                 PatchMethod::Revert(revert) => {
-                    let objects = history.objects_at(&revert.commits[1]).ok().flatten();
-                    Some((history.restore(revert)?, objects.unwrap_or_default()))
+                    let versions =
+                        [revert.commits[1].clone(), history.head.clone()].map(|commit| {
+                            history
+                                .objects_at(&commit)
+                                .ok()
+                                .flatten()
+                                .unwrap_or_default()
+                        });
+                    Some((history.restore(revert)?, versions))
                 }
-                PatchMethod::Repair(repair) => Some((history.repair(repair)?, Rendered::new())),
+                PatchMethod::Repair(repair) => Some((history.repair(repair)?, Default::default())),
                 PatchMethod::Trace | PatchMethod::Written => None,
             })
         });
-        let (patch, at_fault) = made
+        let (patch, versions) = made
             .await?
             .ok_or_else(|| FixError::NoHistory(app.clone()))?;
         let mut fix = PreparedFix {
@@ -98,7 +105,7 @@ impl Fixer {
             is_edited: false,
         };
         let (failures, syncs) = checks::of_files(&self.checker(inventory), &mut fix).await?;
-        self.add_losses(inventory, &mut fix, &syncs, at_fault).await;
+        self.add_losses(inventory, &mut fix, &syncs, versions).await;
         let new_fault = |reason| FixError::NewFault {
             fix: fix.proposal.summary.clone(),
             reason,
@@ -134,7 +141,7 @@ impl Fixer {
         inventory: &Inventory,
         fix: &mut PreparedFix,
         syncs: &Syncs,
-        at_fault: Rendered,
+        [at_fault, current]: [Rendered; 2],
     ) {
         let affected = || {
             syncs.objects().filter(|change| {
@@ -151,6 +158,7 @@ impl Fixer {
         let taken_back = match &fix.proposal.method {
             PatchMethod::Revert(revert) => Some(TakenBack {
                 objects: at_fault,
+                in_git: current.into_keys().collect(),
                 blamed: &revert.blamed,
             }),
             PatchMethod::Trace | PatchMethod::Repair(_) | PatchMethod::Written => None,

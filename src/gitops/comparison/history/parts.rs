@@ -111,14 +111,16 @@ fn first_entry<'a, 'b>(pieces: &'a [&'b str]) -> (&'a [&'b str], &'a [&'b str]) 
     pieces.split_at(1 + rest.iter().take_while(is_below).count())
 }
 
+/// Returns the key of the first line.
+fn key<'a>(pieces: &[&'a str]) -> Option<&'a str> {
+    let first = pieces
+        .first()
+        .filter(|first| !first.starts_with(SEPARATOR))?;
+    Some(first.split_once([':', '='])?.0)
+}
+
 /// Pairs the entries of a difference by their keys. Any other entry is removed or added by itself.
 fn split(mut old: &[&str], mut new: &[&str], parts: &mut Vec<Part>) {
-    let key = |pieces: &[&str]| {
-        let first = pieces
-            .first()
-            .filter(|first| !first.starts_with(SEPARATOR))?;
-        Some(first.split_once([':', '='])?.0.to_owned())
-    };
     let comes_later = |old: &[&str], new: &[&str]| {
         key(old).is_some() && new.chunks(1).any(|line| key(line) == key(old))
     };
@@ -138,7 +140,15 @@ fn split(mut old: &[&str], mut new: &[&str], parts: &mut Vec<Part>) {
 /// Returns the parts of one manifest, field by field.
 fn fields(earlier: &str, current: &str, parts: &mut Vec<Part>) {
     let [old, new] = [earlier, current].map(|text| Vec::from_iter(lines(text)));
-    for op in capture_diff_slices(Algorithm::Patience, &old, &new) {
+    // A later item may repeat the earlier value, which must not be taken for the same line.
+    let is_same_field = |(old, new): &(&[&str], &[&str])| {
+        old == new || !is_item(old[0]) && key(old).is_some() && key(old) == key(new)
+    };
+    let same = old.chunks(1).zip(new.chunks(1)).take_while(is_same_field);
+    let start = same.clone().count();
+    parts.extend(same.map(|(old, new)| Part::new(old, new)));
+    let [old, new] = [&old[start..], &new[start..]];
+    for op in capture_diff_slices(Algorithm::Patience, old, new) {
         let [old, new] = [&old[op.old_range()], &new[op.new_range()]];
         match op.tag() {
             DiffTag::Equal => parts.push(Part::new(old, new)),

@@ -4,7 +4,7 @@
 //! of the earlier commit, and applies each later change that leaves those objects as they were. A build is the judge
 //! of every step.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::Value;
 
@@ -252,10 +252,11 @@ impl AppHistory {
         let of_commit = parts_of_commit(&restoration, &trees, by_field);
         let (mut certain, mut suspects) = (Vec::new(), Vec::new());
         for (index, part) in restoration.changed_parts() {
-            let is_of_commit = of_commit.contains(&index);
+            let is_of_commit = of_commit.contains_key(&index);
+            let is_unchanged_since = of_commit.get(&index) == Some(&true);
             // A new file does no harm once nothing lists it.
             let is_new = restoration.files[index.0].1.is_new();
-            if restoration.goal.wants(part) || fields.is_empty() && is_of_commit && !is_new {
+            if restoration.goal.wants(part) || fields.is_empty() && is_unchanged_since && !is_new {
                 certain.push(index);
             } else if is_of_commit && part.object.is_none() {
                 suspects.push(index);
@@ -339,27 +340,32 @@ impl AppHistory {
     }
 }
 
-/// Returns the parts that the commit itself has changed.
+/// Returns the parts that the commit itself has changed, each with whether it is still as the commit left it.
 fn parts_of_commit(
     restoration: &Restoration<'_>,
     trees: &[Tree; 2],
     by_field: bool,
-) -> BTreeSet<PartIndex> {
+) -> BTreeMap<PartIndex, bool> {
     let files = restoration
         .files
         .iter()
         .map(|(name, _)| FileParts::new(trees[0].read(name), trees[1].read(name), by_field));
     let files: Vec<FileParts> = files.collect();
-    let parts = restoration
-        .changed_parts()
-        .filter(|((file, _), part)| files[*file].parts.iter().any(|own| part.is_like(own)));
-    parts.map(|(index, _)| index).collect()
+    let parts = restoration.changed_parts().filter_map(|(index, part)| {
+        let own = files[index.0].parts.iter().find(|own| part.is_like(own))?;
+        Some((index, own.current == part.current))
+    });
+    parts.collect()
 }
 
 /// Returns the files in which a change of a later commit is taken back.
-fn later_files(restoration: &Restoration<'_>, of_commit: &BTreeSet<PartIndex>) -> BTreeSet<String> {
+fn later_files(
+    restoration: &Restoration<'_>,
+    of_commit: &BTreeMap<PartIndex, bool>,
+) -> BTreeSet<String> {
     let parts = restoration.changed_parts();
-    let later = parts.filter(|(index, part)| part.is_restored && !of_commit.contains(index));
+    let later =
+        parts.filter(|(index, part)| part.is_restored && of_commit.get(index) != Some(&true));
     later
         .map(|((file, _), _)| restoration.files[file].0.clone())
         .collect()

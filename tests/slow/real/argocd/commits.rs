@@ -127,6 +127,7 @@ async fn a_failed_sync_is_explained_and_repaired() {
         shop.app.deploy().await;
     }
 
+    let good = shop.read(WEB_FILE);
     shop.commit("Break it", WEB_FILE, &[("port: 80}", "port: 80000}")]);
     shop.commit(
         "Change the same line",
@@ -138,10 +139,8 @@ async fn a_failed_sync_is_explained_and_repaired() {
     );
     shop.push();
     sync(&shop.app).await;
-    shop.assert_says(
-        "fix app/shop",
-        &["its lines in shop/web.yaml have been changed or moved since"],
-    );
+    shop.assert_says("fix app/shop --write", &["This returns Service web to"]);
+    assert_eq!(shop.read(WEB_FILE), good);
 }
 
 #[tokio::test(flavor = "multi_thread")]

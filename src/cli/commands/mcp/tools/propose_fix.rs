@@ -62,7 +62,7 @@ impl ReadTool for ProposeFix {
         };
         let text = describe(&proposal);
         match fixer.prepare(&call.snapshot.inventory, proposal).await {
-            Ok(fix) => Ok(format!("{text}\n{}", patch(&fix))),
+            Ok(fix) => Ok(format!("{}\n{}", describe(&fix.proposal), patch(&fix))),
             Err(err) if !err.options().is_empty() => {
                 let titles = Vec::from_iter(err.options().iter().map(|option| &*option.summary));
                 let reason = format!("no diff: {err}: {}", titles.join("; or: "));

@@ -1,7 +1,10 @@
-//! The real Argo CD judges what the check says of a push.
+//! The real Argo CD judges what the check says of a push, and the patch that follows a broken one.
 
 mod fates;
 mod hook;
+mod kubelet;
 mod model;
+mod patches;
+mod repairs;
 mod sequences;
 mod site;

@@ -11,6 +11,9 @@ use crate::real::argocd::app::{config_map, pod_spec};
 /// The tag that the second source is pinned to.
 pub const TAG: &str = "v1";
 
+/// Manifests, by the names of their files.
+pub type Objects = BTreeMap<String, Value>;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Layout {
     Kustomize,
@@ -126,6 +129,12 @@ impl Model {
         } else {
             rng.choice(usual).unwrap()
         };
+        self.apply(change, rng);
+        change
+    }
+
+    pub fn apply(&mut self, change: Change, rng: &mut Rng) {
+        use Change::*;
         self.setting += u32::from(matches!(change, Setting | AddPvc));
         let chosen = rng
             .choice(Vec::from_iter(self.pvcs.keys().cloned()))
@@ -167,12 +176,11 @@ impl Model {
             Rename => self.name += 1,
             RemoveOrAdd => self.is_deployed = !self.is_deployed,
         }
-        change
     }
 
-    fn objects(&self) -> BTreeMap<String, Value> {
+    pub fn objects(&self) -> Objects {
         let has = |fault| self.faults.contains(&fault);
-        let mut objects: BTreeMap<String, Value> = self
+        let mut objects: Objects = self
             .pvcs
             .iter()
             .map(|(name, annotations)| (name.clone(), pvc(name, annotations)))
@@ -201,9 +209,9 @@ impl Model {
         objects
     }
 
-    fn source_files(&self) -> Files {
-        let objects = self.objects().into_iter();
+    fn source_files(&self, objects: Objects) -> Files {
         let mut files: Files = objects
+            .into_iter()
             .map(|(name, object)| {
                 (
                     format!("{name}.yaml"),
@@ -249,6 +257,10 @@ impl Model {
     }
 
     pub fn files(&self, site: &Site<'_>) -> Files {
+        self.files_with(site, self.objects())
+    }
+
+    pub fn files_with(&self, site: &Site<'_>, objects: Objects) -> Files {
         let name = format!("{}-shop{}", site.name, self.name);
         let namespace = format!("{}-ns{}", site.name, self.namespace);
         let dir = format!("apps/{name}");
@@ -289,7 +301,7 @@ impl Model {
         }
         if self.is_deployed {
             files.extend(
-                self.source_files()
+                self.source_files(objects)
                     .into_iter()
                     .map(|(file, text)| (format!("{dir}/{file}"), text)),
             );

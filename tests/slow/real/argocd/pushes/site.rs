@@ -1,7 +1,8 @@
 //! A repository with an app of apps, which Argo CD syncs by itself.
 
-use std::{collections::BTreeMap, fs, path::PathBuf, process::Command};
+use std::{collections::BTreeMap, fs, panic::AssertUnwindSafe, path::PathBuf, process::Command};
 
+use futures::FutureExt;
 use serde_json::{Value, json};
 use tokio::task::spawn_blocking;
 
@@ -25,7 +26,7 @@ pub type Files = BTreeMap<String, String>;
 
 /// The names of all its Applications and namespaces begin with its own name.
 pub struct Site<'a> {
-    argo: &'a ArgoCd,
+    pub(super) argo: &'a ArgoCd,
     pub name: String,
     checkout: PathBuf,
     pub url: String,
@@ -123,6 +124,8 @@ impl<'a> Site<'a> {
             &origin,
         ]);
         site.git(&["remote", "add", "origin", &site.url]);
+        site.git(&["config", "user.name", "test"]);
+        site.git(&["config", "user.email", "test@example.com"]);
         site
     }
 
@@ -130,15 +133,19 @@ impl<'a> Site<'a> {
         json!({"repoURL": self.url, "targetRevision": "main", "path": path})
     }
 
-    pub fn git(&self, arguments: &[&str]) {
+    pub fn git(&self, arguments: &[&str]) -> String {
         let output = Command::new("git")
-            .args(["-c", "user.name=test", "-c", "user.email=test@example.com"])
             .args(arguments)
             .current_dir(&self.checkout)
             .env("GIT_CONFIG_GLOBAL", "/dev/null")
             .output()
             .unwrap();
         assert!(output.status.success(), "git {arguments:?}: {output:?}");
+        String::from_utf8(output.stdout).unwrap().trim().into()
+    }
+
+    pub fn read(&self, file: &str) -> String {
+        fs::read_to_string(self.checkout.join(file)).unwrap()
     }
 
     fn root(&self) -> Value {
@@ -200,22 +207,87 @@ impl<'a> Site<'a> {
         command
     }
 
+    pub async fn redbutton(&self, arguments: &str) -> Run {
+        let mut command = self.command(env!("CARGO_BIN_EXE_redbutton"));
+        command
+            .arg("--request-timeout=120")
+            .args(arguments.split(' '));
+        spawn_blocking(move || Run::of(&mut command)).await.unwrap()
+    }
+
     /// Returns the JSON of `check`, as one of the cluster's users.
     pub async fn check(&self, user: &str) -> Value {
-        let mut command = self.command(env!("CARGO_BIN_EXE_redbutton"));
-        command.args([
-            "check",
-            "-o",
-            "json",
-            "--request-timeout=120",
-            "--context",
-            user,
-        ]);
-        let run = spawn_blocking(move || Run::of(&mut command)).await.unwrap();
+        let run = self
+            .redbutton(&format!("check -o json --context {user}"))
+            .await;
         serde_json::from_str(&run.stdout).expect(&run.stderr)
     }
 
-    async fn list(&self, path: &str, field: &str) -> Vec<Value> {
+    /// Waits until the controllers have brought out the fault of an object.
+    pub async fn until_diagnosed(&self, subject: &str) {
+        until("a fault", async || {
+            self.run_pods().await;
+            let run = self.redbutton(&format!("diagnose {subject} -o json")).await;
+            (run.code == 2)
+                .then_some(())
+                .ok_or(run.stdout + &run.stderr)
+        })
+        .await;
+    }
+
+    async fn refresh_all(&self) {
+        for app in self.applications().await {
+            self.annotate(APPS, &app, REFRESH, "normal".into()).await;
+        }
+    }
+
+    /// Waits until Argo CD has synced one commit again and again.
+    pub async fn until_self_healing(&self) {
+        self.refresh_all().await;
+        until("repeated syncs", async || {
+            let apps = self.applications().await;
+            let count = |app: &Value| {
+                app["status"]["operationState"]["operation"]["sync"]["autoHealAttemptsCount"]
+                    .as_u64()
+            };
+            apps.iter()
+                .any(|app| count(app) >= Some(3))
+                .then_some(())
+                .ok_or_else(|| format!("{apps:?}"))
+        })
+        .await;
+    }
+
+    /// Waits until the deletion of an object has begun.
+    pub async fn until_pruned(&self, path: &str) {
+        self.refresh_all().await;
+        until("the pruning", async || {
+            let object = self.argo.get(path).await.unwrap();
+            is_deleting(&object)
+                .then_some(())
+                .ok_or_else(|| object.to_string())
+        })
+        .await;
+    }
+
+    /// Returns whether all Applications become Synced and Healthy.
+    pub async fn becomes_healthy(&self) -> bool {
+        let healthy = until("healthy Applications", async || {
+            self.run_pods().await;
+            let apps = self.applications().await;
+            let is_healthy = |app: &Value| {
+                app["status"]["sync"]["status"] == "Synced"
+                    && app["status"]["health"]["status"] == "Healthy"
+            };
+            apps.iter()
+                .all(is_healthy)
+                .then_some(())
+                .ok_or_else(|| format!("{apps:?}"))
+        });
+        AssertUnwindSafe(healthy).catch_unwind().await.is_ok()
+    }
+
+    pub async fn list(&self, path: &str, field: &str) -> Vec<Value> {
         let prefix = format!("{}-", self.name);
         let Value::Array(mut all) = self.argo.get(path).await.unwrap()["items"].take() else {
             panic!("{path} has no items");
@@ -291,7 +363,7 @@ impl<'a> Site<'a> {
     /// Waits until no Application has a request, a sync or a deletion that goes on by itself.
     async fn wait_until_idle(&self) {
         until("idle Applications", async || {
-            let is_provisioned = self.provision().await;
+            let is_provisioned = self.provision().await & self.run_pods().await;
             let sets = self.list(SETS, "name").await;
             let apps = self.applications().await;
             let is_orphan = |app: &Value| {
@@ -316,7 +388,7 @@ impl<'a> Site<'a> {
                 Some(object) => Err(object.to_string()),
                 None => is_provisioned
                     .then_some(())
-                    .ok_or_else(|| "a PVC is pending".into()),
+                    .ok_or_else(|| "a PVC or a pod is pending".into()),
             }
         })
         .await;

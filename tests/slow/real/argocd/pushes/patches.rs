@@ -1,0 +1,538 @@
+//! Each kind of broken push gets its commit and its patch, and a patch that takes something away is only a choice.
+
+use futures::{FutureExt, StreamExt, stream};
+use serde_json::{Value, json};
+
+use super::{
+    kubelet::{ABSENT_TAG, NODE, add_node},
+    site::{Files, Site, application, pvc},
+};
+use crate::real::argocd::{app::config_map, check::define_widgets, server::ArgoCd};
+
+const CONCURRENT_SITES: usize = 4;
+const OBJECTS: &str = "shop/objects.yaml";
+const KUSTOMIZATION: &str = "shop/kustomization.yaml";
+const APPLICATION: &str = "argocd-apps/shop.yaml";
+const NO_DEFAULT: &str = "no patch is the default";
+
+fn yaml(objects: &[Value]) -> String {
+    let documents = objects
+        .iter()
+        .map(|object| serde_saphyr::to_string(object).unwrap());
+    Vec::from_iter(documents).join("---\n")
+}
+
+fn deployment(containers: &[(&str, &str)]) -> Value {
+    let containers = containers.iter().map(|(name, tag)| {
+        json!({"name": name, "image": format!("registry.example/{name}{tag}"), "resources": {"limits": {"cpu": "400m"}}})
+    });
+    let labels = json!({"app": "web"});
+    let pod = json!({"nodeName": NODE, "terminationGracePeriodSeconds": 0, "containers": Value::from_iter(containers)});
+    let spec = json!({"selector": {"matchLabels": labels}, "template": {"metadata": {"labels": labels}, "spec": pod}});
+    json!({"apiVersion": "apps/v1", "kind": "Deployment", "metadata": {"name": "web"}, "spec": spec})
+}
+
+fn web() -> Value {
+    deployment(&[("web", ":1")])
+}
+
+fn service(name: &str, port: u32) -> Value {
+    let spec = json!({"clusterIP": "None", "selector": {"app": "web"}, "ports": [{"port": port}]});
+    json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": name}, "spec": spec})
+}
+
+fn ingress(services: &[(&str, u32)]) -> Value {
+    let rules = services.iter().map(|(name, port)| {
+        let backend = json!({"service": {"name": name, "port": {"number": port}}});
+        json!({"host": format!("{name}.example.com"), "http": {"paths": [{"path": "/", "pathType": "Prefix", "backend": backend}]}})
+    });
+    json!({"apiVersion": "networking.k8s.io/v1", "kind": "Ingress", "metadata": {"name": "web"}, "spec": {"rules": Value::from_iter(rules)}})
+}
+
+fn widget(spec: &Value) -> Value {
+    json!({"apiVersion": "example.com/v1", "kind": "Widget", "metadata": {"name": "one"}, "spec": spec})
+}
+
+/// A site with the Application `shop`. In all arguments and expected texts, `NS` stands for its namespace.
+struct Shop<'a> {
+    site: Site<'a>,
+    files: Files,
+}
+
+impl<'a> Shop<'a> {
+    fn new(argo: &'a ArgoCd, name: &str, objects: &[Value]) -> Self {
+        let mut shop = Self {
+            site: Site::new(argo, name),
+            files: Files::new(),
+        };
+        shop.add_application("shop", objects);
+        shop
+    }
+
+    async fn deployed(argo: &'a ArgoCd, name: &str, objects: &[Value]) -> Self {
+        let shop = Self::new(argo, name, objects);
+        shop.deploy().await;
+        shop
+    }
+
+    async fn deploy(&self) {
+        self.site.commit(&self.files);
+        self.site.deploy().await;
+        assert!(self.site.becomes_healthy().await);
+    }
+
+    fn namespace(&self) -> String {
+        format!("{}-shop", self.site.name)
+    }
+
+    fn add_application(&mut self, dir: &str, objects: &[Value]) {
+        let name = format!("{}-{dir}", self.site.name);
+        let app = application(
+            &name,
+            &self.namespace(),
+            &[self.site.source(dir)],
+            &json!({"prune": true, "selfHeal": true}),
+            &[],
+        );
+        self.files.extend([
+            (format!("argocd-apps/{dir}.yaml"), yaml(&[app])),
+            (format!("{dir}/objects.yaml"), yaml(objects)),
+            (
+                format!("{dir}/kustomization.yaml"),
+                "resources:\n- objects.yaml\n".into(),
+            ),
+        ]);
+    }
+
+    /// Pushes new contents, of which empty ones remove the file. Returns how a diagnosis names the commit.
+    async fn push(&mut self, changes: &[(&str, &str)]) -> String {
+        self.files.extend(
+            changes
+                .iter()
+                .map(|(file, text)| ((*file).into(), (*text).into())),
+        );
+        self.files.retain(|_, text| !text.is_empty());
+        self.site.commit(&self.files);
+        self.site.push().await;
+        format!(
+            "Commit {}",
+            self.site.git(&["rev-parse", "--short=7", "HEAD"])
+        )
+    }
+
+    async fn push_objects(&mut self, objects: &[Value]) -> String {
+        self.push(&[(OBJECTS, &yaml(objects))]).await
+    }
+
+    /// Asserts that the output has each text, or lacks it if it begins with `!`.
+    async fn says(&self, arguments: &str, texts: &[&str]) {
+        let arguments = arguments.replace("NS", &self.namespace());
+        self.site
+            .until_diagnosed(arguments.split(' ').nth(1).unwrap())
+            .await;
+        let run = self.site.redbutton(&arguments).await;
+        let output = Vec::from_iter((run.stdout + &run.stderr).split_whitespace()).join(" ");
+        for text in texts {
+            let wanted = text
+                .trim_start_matches('!')
+                .replace("NS", &self.namespace());
+            assert_eq!(
+                output.contains(&wanted),
+                !text.starts_with('!'),
+                "{arguments}: {text}: {output}"
+            );
+        }
+    }
+
+    /// Asserts what a patch makes of a file, and then undoes it.
+    async fn writes(&self, subject: &str, texts: &[&str], expected: &[(&str, &str)]) {
+        self.says(&format!("fix {subject} --write"), texts).await;
+        for (file, text) in expected {
+            assert_eq!(self.site.read(file), *text, "{}: {file}", self.site.name);
+        }
+        self.site.git(&["reset", "--hard"]);
+        self.site.git(&["clean", "--force"]);
+    }
+}
+
+async fn a_broken_build_returns_whole_and_keeps_a_later_change(argo: &ArgoCd) {
+    let objects = [web(), service("web", 80), pvc("notes", &json!({}))];
+    let mut shop = Shop::deployed(argo, "build", &objects).await;
+    shop.push(&[
+        (OBJECTS, ""),
+        (KUSTOMIZATION, "resources:\n- machine.yaml\n"),
+    ])
+    .await;
+    let later = yaml(&[config_map("later", "1")]);
+    shop.push(&[
+        ("shop/later.yaml", &later),
+        (KUSTOMIZATION, "resources:\n- machine.yaml\n- later.yaml\n"),
+    ])
+    .await;
+    let expected = [
+        (OBJECTS, &*yaml(&objects)),
+        (KUSTOMIZATION, "resources:\n- objects.yaml\n- later.yaml\n"),
+    ];
+    shop.writes(
+        "app/NS",
+        &["breaks the build", "Passed: what runs"],
+        &expected,
+    )
+    .await;
+}
+
+async fn a_path_is_corrected_unless_that_prunes(argo: &ArgoCd) {
+    let objects = [web(), service("web", 80), pvc("notes", &json!({}))];
+    let mut shop = Shop::deployed(argo, "path", &objects).await;
+    shop.push(&[(OBJECTS, ""), ("shop/all.yaml", &yaml(&objects))])
+        .await;
+    shop.writes(
+        "app/NS",
+        &["Correct the path objects.yaml to all.yaml"],
+        &[(KUSTOMIZATION, "resources:\n- all.yaml\n")],
+    )
+    .await;
+    shop.push(&[("shop/all.yaml", &yaml(&objects[..2]))]).await;
+    let choice = "Or: Correct the path objects.yaml to all.yaml in shop/kustomization.yaml (drops PVC notes)";
+    shop.writes(
+        "app/NS",
+        &["Fix: Take back", choice],
+        &[(OBJECTS, &yaml(&objects))],
+    )
+    .await;
+}
+
+async fn a_file_that_is_not_listed_is_added(argo: &ArgoCd) {
+    let mut shop = Shop::deployed(argo, "list", &[web()]).await;
+    shop.push(&[
+        (OBJECTS, &yaml(&[web(), ingress(&[("web", 80)])])),
+        ("shop/service.yaml", &yaml(&[service("web", 80)])),
+    ])
+    .await;
+    let listed = "resources:\n- objects.yaml\n- service.yaml\n";
+    shop.writes(
+        "ing/NS/web",
+        &["Add service.yaml"],
+        &[(KUSTOMIZATION, listed)],
+    )
+    .await;
+}
+
+async fn a_wrong_path_in_an_application_is_found_in_its_parent(argo: &ArgoCd) {
+    let mut shop = Shop::deployed(argo, "parent", &[web()]).await;
+    let good = shop.files[APPLICATION].clone();
+    let commit = shop
+        .push(&[(APPLICATION, &good.replace("path: shop", "path: shpo"))])
+        .await;
+    shop.writes("app/NS", &[&commit], &[(APPLICATION, &good)])
+        .await;
+}
+
+async fn an_older_sync_does_not_explain_a_broken_build(argo: &ArgoCd) {
+    let mut shop = Shop::deployed(argo, "older", &[web()]).await;
+    let mut unserved = widget(&json!({}));
+    unserved["apiVersion"] = "example.com/v1alpha2".into();
+    shop.push(&[
+        ("shop/widget.yaml", &yaml(&[unserved])),
+        (KUSTOMIZATION, "resources:\n- objects.yaml\n- widget.yaml\n"),
+    ])
+    .await;
+    let broken = "resources:\n- objects.yaml\n- bundle.yaml\n";
+    shop.push(&[
+        ("shop/widget.yaml", ""),
+        ("shop/bundle.yaml", "oops: not found\n"),
+        (KUSTOMIZATION, broken),
+    ])
+    .await;
+    shop.says(
+        "diagnose app/NS",
+        &[
+            "manifest-generation-error",
+            "!api-version-not-served",
+            "!synchronization tasks",
+        ],
+    )
+    .await;
+    shop.writes(
+        "app/NS",
+        &[],
+        &[(KUSTOMIZATION, "resources:\n- objects.yaml\n")],
+    )
+    .await;
+}
+
+async fn one_patch_covers_all_that_a_commit_broke(argo: &ArgoCd) {
+    let objects = |port, value| {
+        [
+            service("admin", port),
+            config_map("settings", value),
+            service("web", port),
+            web(),
+        ]
+    };
+    let mut shop = Shop::deployed(argo, "both", &objects(80, "1")).await;
+    shop.push_objects(&objects(80_000, "2")).await;
+    shop.writes(
+        "app/NS",
+        &["Service admin, Service web", "!another fault"],
+        &[(OBJECTS, &yaml(&objects(80, "2")))],
+    )
+    .await;
+}
+
+async fn a_service_returns_without_its_former_neighbour(argo: &ArgoCd) {
+    let (settings, route) = (config_map("settings", "1"), ingress(&[("web", 80)]));
+    let mut shop = Shop::deployed(
+        argo,
+        "moved",
+        &[settings.clone(), service("web", 80), web(), route.clone()],
+    )
+    .await;
+    shop.push_objects(&[web(), route.clone()]).await;
+    shop.push_objects(&[web(), route.clone(), settings.clone()])
+        .await;
+    shop.says(
+        "diagnose ing/NS/web",
+        &["prints the patch: Restore Service web"],
+    )
+    .await;
+    shop.writes(
+        "ing/NS/web",
+        &[],
+        &[(
+            OBJECTS,
+            &yaml(&[service("web", 80), web(), route, settings]),
+        )],
+    )
+    .await;
+}
+
+async fn a_service_is_restored_in_the_application_that_pruned_it(argo: &ArgoCd) {
+    let objects = |services: &[(&str, u32)]| [web(), service("web", 80), ingress(services)];
+    let mut shop = Shop::deployed(argo, "other", &objects(&[("web", 80)])).await;
+    let wiki = [config_map("wiki", "1"), service("wiki", 80)];
+    shop.add_application("wiki", &wiki);
+    shop.push(&[]).await;
+    shop.push_objects(&objects(&[("web", 80), ("wiki", 80)]))
+        .await;
+    let commit = shop.push(&[("wiki/objects.yaml", &yaml(&wiki[..1]))]).await;
+    shop.writes(
+        "ing/NS/web",
+        &[&commit, "Restore Service wiki"],
+        &[("wiki/objects.yaml", &yaml(&wiki))],
+    )
+    .await;
+}
+
+async fn a_host_goes_only_by_choice(argo: &ArgoCd) {
+    let objects = |services: &[(&str, u32)]| {
+        [
+            web(),
+            service("web", 80),
+            service("wiki", 80),
+            ingress(services),
+        ]
+    };
+    let mut shop = Shop::deployed(argo, "host", &objects(&[("web", 80)])).await;
+    shop.push_objects(&objects(&[("web", 80), ("photos", 80)]))
+        .await;
+    let title = "(drops host photos.example.com of Ingress web)";
+    shop.says("diagnose ing/NS/web", &["!prints the patch"])
+        .await;
+    shop.says("fix ing/NS/web --push", &[NO_DEFAULT, title, "!pushed"])
+        .await;
+    shop.writes(
+        "ing/NS/web --choice 1",
+        &[title],
+        &[(OBJECTS, &yaml(&objects(&[("web", 80)])))],
+    )
+    .await;
+}
+
+async fn a_later_host_that_works_stays_in_a_restored_object(argo: &ArgoCd) {
+    let objects = |services: &[(&str, u32)]| {
+        [
+            web(),
+            service("web", 80),
+            service("wiki", 80),
+            ingress(services),
+        ]
+    };
+    let mut shop = Shop::deployed(argo, "later", &objects(&[("web", 80)])).await;
+    shop.push_objects(&objects(&[("web", 8181)])).await;
+    shop.push_objects(&objects(&[("web", 8181), ("wiki", 80)]))
+        .await;
+    let expected = yaml(&objects(&[("web", 80), ("wiki", 80)]));
+    shop.writes(
+        "ing/NS/web --choice 2",
+        &["Fix: Take back", "Passed: what runs"],
+        &[(OBJECTS, &expected)],
+    )
+    .await;
+}
+
+async fn an_unknown_field_is_renamed_and_else_removed_by_choice(argo: &ArgoCd) {
+    let applied = |spec: Value| {
+        let mut object = widget(&spec);
+        object["metadata"]["annotations"] =
+            json!({"argocd.argoproj.io/sync-options": "ServerSideApply=true"});
+        [web(), object]
+    };
+    let mut shop = Shop::deployed(argo, "field", &applied(json!({"parts": []}))).await;
+    shop.push_objects(&applied(json!({"widgetSize": 3, "parts": []})))
+        .await;
+    let renamed = yaml(&applied(json!({"size": 3, "parts": []})));
+    shop.writes(
+        "app/NS",
+        &[
+            "Rename widgetSize to size",
+            "(drops setting widgetSize of Widget one) (--choice 2)",
+        ],
+        &[(OBJECTS, &renamed)],
+    )
+    .await;
+    shop.push_objects(&applied(json!({"parts": [], "colour": "red"})))
+        .await;
+    shop.says(
+        "fix app/NS",
+        &[
+            NO_DEFAULT,
+            "--choice 1 Remove colour in Widget one (drops setting colour",
+        ],
+    )
+    .await;
+}
+
+async fn defaults_are_written_out_and_the_application_is_not_blamed(argo: &ArgoCd) {
+    let mut shop = Shop::new(argo, "defaults", &[web()]);
+    let mut app: Value = serde_saphyr::from_str(&shop.files[APPLICATION]).unwrap();
+    app["spec"]["syncPolicy"]["syncOptions"] =
+        json!(["CreateNamespace=true", "ServerSideApply=true"]);
+    app["spec"]["ignoreDifferences"] =
+        json!([{"group": "example.com", "kind": "Widget", "jsonPointers": ["/status"]}]);
+    shop.files.insert(APPLICATION.into(), yaml(&[app]));
+    shop.deploy().await;
+    let objects = |part: Value| yaml(&[web(), widget(&json!({"parts": [part]}))]);
+    shop.files
+        .insert(OBJECTS.into(), objects(json!({"name": "a"})));
+    shop.site.commit(&shop.files);
+    assert!(
+        shop.site.check("admin").await["findings"]
+            .to_string()
+            .contains("fills in shape")
+    );
+    shop.site.git(&["push", "--quiet"]);
+    shop.site.until_self_healing().await;
+    let commit = format!(
+        "Commit {}",
+        shop.site.git(&["rev-parse", "--short=7", "HEAD"])
+    );
+    shop.says(
+        "diagnose app/NS",
+        &[&commit, "fills in shape", "!added Application"],
+    )
+    .await;
+    shop.writes(
+        "app/NS",
+        &[],
+        &[(OBJECTS, &objects(json!({"name": "a", "shape": "round"})))],
+    )
+    .await;
+}
+
+async fn a_quota_is_raised_and_the_container_goes_only_by_choice(argo: &ArgoCd) {
+    let quota = |cpu: &str| json!({"apiVersion": "v1", "kind": "ResourceQuota", "metadata": {"name": "budget"}, "spec": {"hard": {"limits.cpu": cpu}}});
+    let mut shop = Shop::deployed(argo, "quota", &[quota("900m"), web()]).await;
+    let larger = deployment(&[("web", ":1"), ("stats", ":1")]);
+    let commit = shop.push_objects(&[quota("900m"), larger.clone()]).await;
+    shop.says("diagnose deploy/NS/web", &[&commit]).await;
+    shop.writes(
+        "deploy/NS/web",
+        &["(drops container stats of Deployment web) (--choice 2)"],
+        &[(OBJECTS, &yaml(&[quota("1200m"), larger]))],
+    )
+    .await;
+}
+
+async fn the_way_back_skips_a_commit_that_failed_too(argo: &ArgoCd) {
+    let mut shop = Shop::deployed(argo, "twice", &[web()]).await;
+    for attempt in 1..=2 {
+        shop.push_objects(&[deployment(&[("web", &format!("{ABSENT_TAG}{attempt}"))])])
+            .await;
+    }
+    for choice in 1..=2 {
+        shop.writes(
+            &format!("deploy/NS/web --choice {choice}"),
+            &[],
+            &[(OBJECTS, &yaml(&[web()]))],
+        )
+        .await;
+    }
+}
+
+async fn a_pruned_namespace_names_its_commit(argo: &ArgoCd) {
+    let namespace =
+        json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "pruned-shop"}});
+    let mut shop = Shop::deployed(argo, "pruned", &[namespace, config_map("settings", "1")]).await;
+    // It stays Terminating, as with a pod that is slow to end.
+    let mut slow = config_map("slow", "1");
+    slow["metadata"]["finalizers"] = json!(["example.com/slow"]);
+    argo.cluster
+        .request(
+            "POST",
+            "/api/v1/namespaces/pruned-shop/configmaps",
+            "application/json",
+            &slow,
+        )
+        .await
+        .unwrap();
+    shop.files
+        .insert(OBJECTS.into(), yaml(&[config_map("next", "1")]));
+    shop.site.commit(&shop.files);
+    shop.site.git(&["push", "--quiet"]);
+    shop.site
+        .until_pruned("/api/v1/namespaces/pruned-shop")
+        .await;
+    let texts = [
+        "removed Namespace NS, ConfigMap settings",
+        "Restore Namespace NS in Git",
+        "!stuck in Terminating",
+    ];
+    shop.says("diagnose ns/NS", &texts).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_kind_of_broken_push_gets_its_patch() {
+    let Some(argo) = ArgoCd::start().await else {
+        return;
+    };
+    add_node(&argo).await;
+    define_widgets(&argo).await;
+    let kinds = [
+        defaults_are_written_out_and_the_application_is_not_blamed(&argo).boxed_local(),
+        a_pruned_namespace_names_its_commit(&argo).boxed_local(),
+        a_broken_build_returns_whole_and_keeps_a_later_change(&argo).boxed_local(),
+        a_path_is_corrected_unless_that_prunes(&argo).boxed_local(),
+        a_file_that_is_not_listed_is_added(&argo).boxed_local(),
+        a_wrong_path_in_an_application_is_found_in_its_parent(&argo).boxed_local(),
+        an_older_sync_does_not_explain_a_broken_build(&argo).boxed_local(),
+        one_patch_covers_all_that_a_commit_broke(&argo).boxed_local(),
+        a_service_returns_without_its_former_neighbour(&argo).boxed_local(),
+        a_service_is_restored_in_the_application_that_pruned_it(&argo).boxed_local(),
+        a_host_goes_only_by_choice(&argo).boxed_local(),
+        a_later_host_that_works_stays_in_a_restored_object(&argo).boxed_local(),
+        an_unknown_field_is_renamed_and_else_removed_by_choice(&argo).boxed_local(),
+        a_quota_is_raised_and_the_container_goes_only_by_choice(&argo).boxed_local(),
+        the_way_back_skips_a_commit_that_failed_too(&argo).boxed_local(),
+    ];
+    // One kind that fails must not hide the results of the others.
+    let caught = kinds.map(|kind| std::panic::AssertUnwindSafe(kind).catch_unwind());
+    let results: Vec<_> = stream::iter(caught)
+        .buffer_unordered(CONCURRENT_SITES)
+        .collect()
+        .await;
+    assert!(
+        results.iter().all(Result::is_ok),
+        "the failures are printed above"
+    );
+}
