@@ -252,7 +252,11 @@ impl GitTrace {
             causes.position(|cause| commit.removed_namespace_of(cause))
         });
         if let Some(at) = namespace {
-            diagnosis.causes[..=at].rotate_right(1);
+            let first = diagnosis.causes.remove(at);
+            diagnosis.causes.retain(|other| {
+                other.id != causes::NAMESPACE_TERMINATING || other.object != first.object
+            });
+            diagnosis.causes.insert(0, first);
         }
         let Some(cause) = diagnosis.causes.first_mut() else {
             return;

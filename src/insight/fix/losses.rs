@@ -260,14 +260,17 @@ impl<'a> LossCheck<'a> {
         [live, before, after]: [&Value; 3],
     ) -> Vec<String> {
         let edits = diff::edits(FieldPath::default(), before, after).into_iter();
-        let dropped = edits.filter(|edit| {
-            let keys = edit.path.key_names();
-            edit.op == EditOp::Remove
-                && edit.path.get(live).is_some()
-                && !keys.contains(&"labels")
-                && features(&only_field(&edit.path, before)).is_empty()
-                && !self.has_only_failed(object, &edit.path)
-        });
+        let dropped =
+            edits.filter(|edit| {
+                let keys = edit.path.key_names();
+                edit.op == EditOp::Remove
+                    && edit.path.get(before).zip(edit.path.get(live)).is_some_and(
+                        |(declared, live)| diff::changed_since(declared, live).is_empty(),
+                    )
+                    && !keys.contains(&"labels")
+                    && features(&only_field(&edit.path, before)).is_empty()
+                    && !self.has_only_failed(object, &edit.path)
+            });
         dropped
             .filter_map(|edit| Some(format!("setting {}", edit.path.key_names().pop()?)))
             .collect()
@@ -369,6 +372,28 @@ mod tests {
             )),
             ["setting ttl of ConfigMap web"]
         );
+    }
+
+    #[test]
+    fn a_setting_that_was_never_applied_is_not_lost() {
+        let service =
+            |spec: Value| json!({"kind": "Service", "metadata": {"name": "web"}, "spec": spec});
+        let declared = service(json!({"type": "NodePort"}));
+        for (live, losses) in [("NodePort", 1), ("ClusterIP", 0)] {
+            let check = LossCheck {
+                inventory: &Inventory::default(),
+                live: &[(object_of(&declared), service(json!({"type": live})))].into(),
+                taken_back: Some(TakenBack {
+                    objects: Rendered::new(),
+                    in_git: Vec::new(),
+                    blamed: &[],
+                }),
+            };
+            assert_eq!(
+                check.of_object(&declared, &service(json!({}))).len(),
+                losses
+            );
+        }
     }
 
     #[test]

@@ -192,7 +192,7 @@ fn for_objects(
             };
             // The user meant something by a field that never had an effect.
             let only_added = repairs(defects)
-                .filter(|(object, _)| !has_lost_field(object, [earlier, &commit.head]));
+                .filter(|(object, _)| !regains_field(object, fields, [earlier, &commit.head]));
             let unknown = only_added.flat_map(|(object, repair)| settings(object, &repair.unknown));
             let proposal = describe(commit, (id, earlier), fields).dropping(unknown.collect());
             proposals.push(with_revert(
@@ -229,17 +229,23 @@ fn narrowest_fields(commit: &BlamedCommit) -> Vec<(ObjectRef, FieldPath)> {
     commit.link.fields.iter().flat_map(narrow).collect()
 }
 
-/// Whether an object has lost a field, as when that field got a wrong name.
-fn has_lost_field(live: &ObjectRef, [before, after]: [&Rendered; 2]) -> bool {
-    let mut objects = before
+/// Whether an object gets a field back with these, as when that field was given a wrong name.
+fn regains_field(
+    live: &ObjectRef,
+    fields: &[(ObjectRef, FieldPath)],
+    versions: [&Rendered; 2],
+) -> bool {
+    let mut own = fields
         .iter()
         .filter(|(object, _)| is_rendered_as(live, object));
-    objects.any(|(object, manifest)| {
-        let edits = diff::edits(
-            FieldPath::default(),
-            manifest,
-            after.get(object).unwrap_or_default(),
-        );
+    own.any(|(object, path)| {
+        let [earlier, current] = versions.map(|objects| {
+            objects
+                .get(object)
+                .and_then(|manifest| path.get(manifest))
+                .unwrap_or_default()
+        });
+        let edits = diff::edits(FieldPath::default(), earlier, current);
         edits.iter().any(|edit| edit.op == EditOp::Remove)
     })
 }

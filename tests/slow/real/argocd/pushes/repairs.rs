@@ -240,6 +240,10 @@ async fn play(
                     .is_null()
                     .then(|| "it gave no patch and no reason".to_owned()),
             );
+            // No patch can bring a Service that never existed, or rename a field in a template.
+            let has_none = fault == Break::HostWithoutService
+                || (fault, layout) == (Break::MisspeltField, Layout::Helm);
+            wrong.extend((!has_none).then(|| "it gave no patch".to_owned()));
             format!("no patch: {}", report["error"])
         } else {
             site.settle().await;
@@ -320,8 +324,10 @@ async fn the_default_fix_brings_back_all_that_worked() {
         .for_each(|ending| *counts.entry(ending).or_default() += 1);
     println!("{counts:#?}");
     assert!(mistakes.is_empty(), "{}", mistakes.join("\n"));
+    // The six pushes of a short run are too few for a share.
+    let least = soak::size(1, (4 * endings.len()).div_ceil(5));
     assert!(
-        5 * counts["repaired"] >= 4 * endings.len(),
-        "fewer than four in five were repaired"
+        counts["repaired"] >= least,
+        "fewer than {least} were repaired"
     );
 }
