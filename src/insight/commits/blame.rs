@@ -394,8 +394,14 @@ impl Failure {
             }
             _ => None,
         };
+        // A port such as 80 has only two digits.
+        let shortest = if path.key_names().contains(&"ports") {
+            2
+        } else {
+            3
+        };
         let is_telling = |word: &&str| {
-            word.len() > 2
+            word.len() >= shortest
                 && ![
                     "true",
                     "false",
