@@ -102,10 +102,8 @@ fn lines(change: &FileChange) -> Vec<Line<'_>> {
         }
         secret_lines_among(lines, &is_near)
     };
-    let (old_secrets, new_secrets) = (
-        secrets(&old, DiffOp::old_range),
-        secrets(&new, DiffOp::new_range),
-    );
+    let old_secrets = secrets(&old, DiffOp::old_range);
+    let new_secrets = secrets(&new, DiffOp::new_range);
     let mut offsets = (0, 0);
     let mut lines = Vec::new();
     for op in &ops {

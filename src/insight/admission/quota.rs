@@ -89,7 +89,8 @@ pub(crate) fn shortfalls(
                 .filter(|pod| covers(quota, pod))
                 .map(|pod| usage(pod, key))
         };
-        let (used, each) = (quantity(&quota["status"]["used"][key])?, usage(&new, key));
+        let used = quantity(&quota["status"]["used"][key])?;
+        let each = usage(&new, key);
         let mut needed =
             (used - running().sum()).max(Quantity::ZERO) + each.times(replicas(workload));
         if has_old_pods && needs_spare_pod(workload) {

@@ -98,7 +98,8 @@ fn features(manifest: &Value) -> Features {
 
 /// Whether a later manifest lacks a host, a port or a volume that others may rely on.
 pub(super) fn withdraws(before: &Value, after: &Value) -> bool {
-    let (old, new) = (features(before), features(after));
+    let old = features(before);
+    let new = features(after);
     let mut gone = old.difference(&new);
     gone.any(|(feature, _)| matches!(feature, Feature::Host | Feature::Port | Feature::Volume))
 }
@@ -398,7 +399,8 @@ mod tests {
 
     #[test]
     fn what_the_cluster_never_had_is_not_lost() {
-        let (live, before) = (ingress(&["a"]), ingress(&["a", "refused"]));
+        let live = ingress(&["a"]);
+        let before = ingress(&["a", "refused"]);
         let check = LossCheck {
             inventory: &Inventory::default(),
             live: &[(object_of(&live), live.clone())].into(),

@@ -115,7 +115,7 @@ impl ApiSchemas {
             named(&beside, differs_by_one_word),
         ];
         let mut best = ranks.into_iter().find(|paths| !paths.is_empty())?;
-        best.pop().filter(|_| best.is_empty())
+        if best.len() == 1 { best.pop() } else { None }
     }
 }
 
@@ -128,7 +128,8 @@ fn differs_by_one_word(left: &str, right: &str) -> bool {
             .map(|word| String::from_iter(word).to_lowercase())
             .collect()
     };
-    let (left, right) = (words(left), words(right));
+    let left = words(left);
+    let right = words(right);
     // With such a word, the name means the opposite, or the value has another unit.
     let changes_meaning = |word: &String| {
         [

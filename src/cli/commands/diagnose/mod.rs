@@ -195,7 +195,8 @@ async fn fix_hint(
     if !diagnosis.fault {
         return None;
     }
-    let (fixer, inventory) = (fixer?, &snapshot.inventory);
+    let fixer = fixer?;
+    let inventory = &snapshot.inventory;
     let command = format!("`redbutton fix {}`", shell_word(&diagnosis.subject.short()));
     let choices = |error: FixError| {
         let titles = Vec::from_iter(error.options().iter().map(|option| &*option.summary));

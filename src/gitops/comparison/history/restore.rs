@@ -250,7 +250,8 @@ impl AppHistory {
         };
         restoration.follow_moves();
         let of_commit = parts_of_commit(&restoration, &trees, by_field);
-        let (mut certain, mut suspects) = (Vec::new(), Vec::new());
+        let mut certain = Vec::new();
+        let mut suspects = Vec::new();
         for (index, part) in restoration.changed_parts() {
             let is_of_commit = of_commit.contains_key(&index);
             let is_unchanged_since = of_commit.get(&index) == Some(&true);
