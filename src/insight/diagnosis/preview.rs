@@ -62,6 +62,8 @@ pub(crate) struct Foreseen {
     pub missing: Option<ObjectRef>,
     /// How it uses that, such as `mounts`.
     pub verb: &'static str,
+    /// The Service that lacks the port which it routes to.
+    pub backend: Option<ObjectRef>,
     /// Whether it is a Service that selects nothing.
     pub lacks_pods: bool,
     pub is_certain: bool,
@@ -76,6 +78,7 @@ impl Foreseen {
             title: String::new(),
             missing: None,
             verb: "",
+            backend: None,
             lacks_pods: false,
             is_certain: false,
             identity: String::new(),
@@ -94,8 +97,13 @@ impl Foreseen {
     }
 
     pub(crate) fn is_same(&self, other: &Self) -> bool {
-        (&self.object, &self.missing, &self.identity)
-            == (&other.object, &other.missing, &other.identity)
+        (&self.object, &self.missing, &self.backend, &self.identity)
+            == (
+                &other.object,
+                &other.missing,
+                &other.backend,
+                &other.identity,
+            )
     }
 }
 
@@ -317,7 +325,12 @@ fn described(cx: &Context<'_>, subject: &Object, finding: &Finding) -> Option<Fo
     let title = title
         .strip_prefix(&format!("{}: ", finding.object.key.namespace))
         .unwrap_or(&title);
+    let mut quoted = finding.evidence.iter().map(|evidence| &evidence.object);
+    let backend = quoted.find(|object| {
+        cause == causes::BACKEND_PORT_MISSING && object.kind == Kind::Service.as_str()
+    });
     Some(Foreseen {
+        backend: backend.cloned(),
         title: if is_of_pod {
             format!("{} {title}", subject.kind())
         } else {

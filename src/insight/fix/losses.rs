@@ -97,7 +97,7 @@ fn features(manifest: &Value) -> Features {
 }
 
 /// Whether a later manifest lacks a host, a port or a volume that others may rely on.
-pub(super) fn withdraws(before: &Value, after: &Value) -> bool {
+pub(crate) fn withdraws(before: &Value, after: &Value) -> bool {
     let old = features(before);
     let new = features(after);
     let mut gone = old.difference(&new);

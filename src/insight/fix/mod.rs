@@ -37,7 +37,7 @@ pub(crate) use causes::{
 };
 pub(crate) use findings::for_finding;
 pub(crate) use given::{FieldValue, for_values};
-pub(crate) use losses::{LossCheck, TakenBack};
+pub(crate) use losses::{LossCheck, TakenBack, withdraws};
 pub(crate) use no_fix::NoFix;
 pub(crate) use order::{from_files, in_order};
 pub(crate) use retain::for_class;

@@ -209,11 +209,11 @@ impl Checker {
     }
 
     /// Returns the faults that only the second version has.
-    pub(super) fn diagnose(
+    pub(super) fn new_faults(
         &self,
         syncs: &Syncs,
         [before, after]: &[Inventory; 2],
-    ) -> Vec<ObjectResult> {
+    ) -> Vec<preview::Foreseen> {
         let namespaces = namespaces(syncs);
         let foresee = |inventory, runbooks: &Runbooks| {
             preview::foresee(
@@ -228,19 +228,19 @@ impl Checker {
             )
         };
         let known = foresee(before, &Runbooks::default());
-        let new_faults = |runbooks: &Runbooks| {
+        let added = |runbooks: &Runbooks| {
             Vec::from_iter(
                 foresee(after, runbooks)
                     .into_iter()
                     .filter(|found| !known.iter().any(|old| old.is_same(found))),
             )
         };
-        let mut new = new_faults(&Runbooks::default());
+        let mut new = added(&Runbooks::default());
         // The runbooks only give the titles here, and take longer to load than a good push to check.
         if new.iter().any(|found| found.missing.is_none())
             && let Ok(runbooks) = runbooks::load(&self.ctx.paths.runbooks())
         {
-            new = new_faults(&runbooks);
+            new = added(&runbooks);
         }
         // Without a cluster, what others have been using is taken to exist.
         new.retain(|found| {
@@ -252,10 +252,16 @@ impl Checker {
             .removed()
             .filter(|it| it.sync.is_here && kind(it.before) == "Service");
         new.extend(services.flat_map(|it| preview::abandoned_clients(before, after, &it.object())));
+        new
+    }
+
+    /// Ties each new fault to the change behind it, and adds the objects that wait for a later sync wave.
+    pub(super) fn diagnose(&self, syncs: &Syncs, versions: &[Inventory; 2]) -> Vec<ObjectResult> {
         let waiting = syncs
             .changed()
-            .filter_map(|it| references::needs_later_wave(it, syncs, [before, after]));
-        new.iter()
+            .filter_map(|change| references::needs_later_wave(change, syncs, versions.each_ref()));
+        self.new_faults(syncs, versions)
+            .iter()
             .filter_map(|found| references::weigh(found, syncs, self.has_cluster))
             .chain(waiting.map(|result| result.certain_if(self.has_cluster)))
             .collect()

@@ -11,16 +11,27 @@ use crate::{
     insight::{
         commits::SyncDefect,
         diagnosis::causes,
+        fix::withdraws,
         push::{ObjectResult, Repair},
     },
 };
 
 impl Checker {
-    /// Returns the objects that have a fault only in the second version of a comparison.
+    /// Returns the objects that have a fault only in the second version of a comparison, and the Services that have
+    /// lost a port which one of them routes to.
     pub(crate) async fn newly_broken(&self, diff: RepoDiff) -> Vec<ObjectRef> {
         let syncs = self.syncs_of(&diff).await;
-        let results = self.diagnose(&syncs, &self.versions(&syncs).await);
-        results.into_iter().map(|result| result.object).collect()
+        let versions = self.versions(&syncs).await;
+        let faults = self.new_faults(&syncs, &versions).into_iter();
+        let backends = faults.filter_map(|fault| fault.backend).filter(|service| {
+            let change = syncs.find(service);
+            change.is_some_and(|change| withdraws(change.before, change.after))
+        });
+        let results = self.diagnose(&syncs, &versions).into_iter();
+        results
+            .map(|result| result.object)
+            .chain(backends)
+            .collect()
     }
 
     /// Returns what keeps the only Application of a comparison from being Synced, the worst first.

@@ -1,13 +1,19 @@
 //! Each kind of broken push gets its commit and its patch, and a patch that takes something away is only a choice.
 
+use std::{env, os::unix::fs::symlink};
+
 use futures::{FutureExt, StreamExt, stream};
 use serde_json::{Value, json};
+use tokio::task::spawn_blocking;
 
 use super::{
     kubelet::{ABSENT_TAG, NODE, add_node},
     site::{Files, Site, application, pvc},
 };
-use crate::real::argocd::{app::config_map, check::define_widgets, server::ArgoCd};
+use crate::{
+    common::{run::Run, system::search_path},
+    real::argocd::{app::config_map, check::define_widgets, server::ArgoCd},
+};
 
 const CONCURRENT_SITES: usize = 4;
 const OBJECTS: &str = "shop/objects.yaml";
@@ -202,6 +208,47 @@ async fn a_path_is_corrected_unless_that_prunes(argo: &ArgoCd) {
     .await;
 }
 
+async fn a_path_is_corrected_before_the_push(argo: &ArgoCd) {
+    let mut shop = Shop::deployed(argo, "early", &[web()]).await;
+    shop.files
+        .insert(KUSTOMIZATION.into(), "resources:\n- object.yaml\n".into());
+    shop.site.commit(&shop.files);
+    let run = shop.site.redbutton("check --patch").await;
+    assert!(
+        run.stdout.contains("-- object.yaml\n+- objects.yaml\n"),
+        "{run:?}"
+    );
+}
+
+async fn without_helm_the_files_return_to_the_last_sync(argo: &ArgoCd) {
+    const TEMPLATE: &str = "shop/templates/objects.yaml";
+    let mut shop = Shop::new(argo, "tools", &[]);
+    shop.files.retain(|file, _| file == APPLICATION);
+    let chart = "apiVersion: v2\nname: shop\nversion: 1.0.0\n";
+    shop.files.extend([
+        ("shop/Chart.yaml".into(), chart.into()),
+        (TEMPLATE.into(), yaml(&[web()])),
+    ]);
+    shop.deploy().await;
+    shop.push(&[(TEMPLATE, "{{ oops }}\n")]).await;
+    let subject = format!("app/{}", shop.namespace());
+    shop.site.until_diagnosed(&subject).await;
+    let tools = tempfile::tempdir().unwrap();
+    let git = env::split_paths(&search_path())
+        .map(|folder| folder.join("git"))
+        .find(|program| program.is_file());
+    symlink(git.unwrap(), tools.path().join("git")).unwrap();
+    let mut fix = shop.site.command(env!("CARGO_BIN_EXE_redbutton"));
+    fix.env("PATH", tools.path())
+        .args(["--request-timeout=120", "fix", &subject, "--write"]);
+    let run = spawn_blocking(move || Run::of(&mut fix)).await.unwrap();
+    assert!(
+        run.stderr.contains("Return the files of") && run.stderr.contains("Not run: what runs"),
+        "{run:?}"
+    );
+    assert_eq!(shop.site.read(TEMPLATE), yaml(&[web()]));
+}
+
 async fn a_file_that_is_not_listed_is_added(argo: &ArgoCd) {
     let mut shop = Shop::deployed(argo, "list", &[web()]).await;
     shop.push(&[
@@ -278,6 +325,44 @@ async fn one_patch_covers_all_that_a_commit_broke(argo: &ArgoCd) {
         &[(OBJECTS, &yaml(&objects(80, "2")))],
     )
     .await;
+}
+
+async fn every_service_that_lost_a_used_port_returns(argo: &ArgoCd) {
+    let objects = |used, unused| {
+        vec![
+            web(),
+            ingress(&[("web", 80), ("wiki", 80)]),
+            service("web", used),
+            service("wiki", used),
+            service("unused", unused),
+        ]
+    };
+    let mut shop = Shop::deployed(argo, "ports", &objects(80, 80)).await;
+    // With this PVC, the commit cannot be taken back as a whole.
+    let with_pvc = |objects| [objects, vec![pvc("notes", &json!({}))]].concat();
+    shop.push_objects(&with_pvc(objects(81, 81))).await;
+    shop.writes(
+        "ing/NS/web",
+        &["Service web, Service wiki"],
+        &[(OBJECTS, &yaml(&with_pvc(objects(80, 81))))],
+    )
+    .await;
+}
+
+async fn a_port_that_one_service_lacks_does_not_excuse_another(argo: &ArgoCd) {
+    let objects = |port| {
+        [
+            web(),
+            ingress(&[("web", 80), ("wiki", 80)]),
+            service("web", 81),
+            service("wiki", port),
+        ]
+    };
+    let mut shop = Shop::deployed(argo, "excuse", &objects(80)).await;
+    shop.files.insert(OBJECTS.into(), yaml(&objects(81)));
+    shop.site.commit(&shop.files);
+    let findings = shop.site.check("admin").await["findings"].to_string();
+    assert!(findings.contains("Service wiki"), "{findings}");
 }
 
 async fn a_service_returns_without_its_former_neighbour(argo: &ArgoCd) {
@@ -513,10 +598,14 @@ async fn each_kind_of_broken_push_gets_its_patch() {
         a_pruned_namespace_names_its_commit(&argo).boxed_local(),
         a_broken_build_returns_whole_and_keeps_a_later_change(&argo).boxed_local(),
         a_path_is_corrected_unless_that_prunes(&argo).boxed_local(),
+        a_path_is_corrected_before_the_push(&argo).boxed_local(),
+        without_helm_the_files_return_to_the_last_sync(&argo).boxed_local(),
         a_file_that_is_not_listed_is_added(&argo).boxed_local(),
         a_wrong_path_in_an_application_is_found_in_its_parent(&argo).boxed_local(),
         an_older_sync_does_not_explain_a_broken_build(&argo).boxed_local(),
         one_patch_covers_all_that_a_commit_broke(&argo).boxed_local(),
+        every_service_that_lost_a_used_port_returns(&argo).boxed_local(),
+        a_port_that_one_service_lacks_does_not_excuse_another(&argo).boxed_local(),
         a_service_returns_without_its_former_neighbour(&argo).boxed_local(),
         a_service_is_restored_in_the_application_that_pruned_it(&argo).boxed_local(),
         a_host_goes_only_by_choice(&argo).boxed_local(),
