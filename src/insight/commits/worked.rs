@@ -113,3 +113,42 @@ impl Worked {
             }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::domain::{Condition, ConditionData, ConditionStatus, ContainerStatus};
+
+    /// Returns a pod whose readiness last changed some minutes after its creation.
+    fn pod(status: ConditionStatus, minutes: i64, restarts: i32) -> Pod {
+        let at = |minutes: i64| Time::from_second(1_700_000_000 + 60 * minutes).ok();
+        let ready = ConditionData {
+            kind: "Ready".into(),
+            status,
+            ..ConditionData::default()
+        };
+        let mut pod = Pod::default();
+        pod.meta.created = at(0).into();
+        pod.conditions.push(Condition {
+            said: ready.into(),
+            since: at(minutes).into(),
+        });
+        pod.statuses.push(ContainerStatus {
+            restarts,
+            ..ContainerStatus::default()
+        });
+        pod
+    }
+
+    #[test]
+    fn a_pod_ran_well_if_it_failed_only_after_a_long_run() {
+        assert!(ran_well(&pod(ConditionStatus::False, 120, 0)));
+        assert!(ran_well(&pod(ConditionStatus::False, 120, 5)));
+        // It never became ready.
+        assert!(!ran_well(&pod(ConditionStatus::False, 0, 0)));
+        // A crash loop is ready for a moment every five minutes.
+        assert!(!ran_well(&pod(ConditionStatus::False, 120, 25)));
+        // It was only slow to start.
+        assert!(!ran_well(&pod(ConditionStatus::True, 120, 0)));
+    }
+}
