@@ -287,7 +287,8 @@ fn restore_a_damaged_volume(git: &GitOps<'_>, written: &Written) {
     assert_eq!(library["spec"]["persistentVolumeReclaimPolicy"], "Retain");
 }
 
-/// The error is one that no runbook knows, and the later commits change the same file and the same Deployment.
+/// The error is one that no runbook knows. The ConfigMap returns whole, so its later change goes too, and the patch
+/// says so. The later change to the Deployment stays.
 fn take_back_a_setting(git: &GitOps<'_>) {
     let mut deployment = workload("Deployment", None);
     let pod = &mut deployment["spec"]["template"]["spec"];
@@ -337,10 +338,11 @@ fn take_back_a_setting(git: &GitOps<'_>) {
     });
     assert!(
         output.contains("\"Try satin\" changed ConfigMap settings")
+            && output.contains("Later commits changed ConfigMap settings too")
             && !output.contains("nothing was pushed"),
         "{output}"
     );
-    assert_eq!(git.repo.read("loom/loom.ini"), "weave=twill\ncolour=blue\n");
+    assert_eq!(git.repo.read("loom/loom.ini"), "weave=twill\ncolour=red\n");
     assert!(git.repo.read("loom/db.yaml").contains("Oslo"));
     git.stage.run(
         "kubectl annotate -n argocd application/loom --overwrite argocd.argoproj.io/refresh=normal",
