@@ -150,7 +150,16 @@ async fn a_fix_beside_a_pvc_that_every_sync_recreates_needs_the_override() {
     std::fs::write(app.checkout().join(PVC_FILE), recreated).unwrap();
     app.git(&["commit", "--all", "--message=Replace the PVC"]);
     let before = remote_head(&app);
-    let mut screen = start(&argo, home.path(), &["fix", "svc/shop/web", "--push"]);
+    let fix = ["fix", "svc/shop/web", "--push"];
+    let (code, output) = block_in_place(|| start(&argo, home.path(), &fix).end());
+    assert_ne!(code, 0, "{output}");
+    assert!(
+        output.contains("no patch is the default") && output.contains("(drops PVC data)"),
+        "{output}"
+    );
+
+    // To choose the patch is not yet the override.
+    let mut screen = start(&argo, home.path(), &[&fix[..], &["--choice=1"]].concat());
     let (code, output) = block_in_place(|| {
         screen.wait_tray("Type lose the data of shop");
         screen.send("shop\r");
