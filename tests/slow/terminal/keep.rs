@@ -171,6 +171,8 @@ fn the_gate_keeps_new_volumes_before_a_change_but_not_before_a_read() {
 fn a_deletion_that_counted_on_a_failed_keeping_is_not_sent() {
     let mut session = Session::open("");
     keep(&session);
+    // An open console sees the choice of another process up to a second later.
+    session.screen = session.another();
     let pv = bind(&session, "notes", json!({}));
     let screen = &mut session.screen;
     screen.wait("not kept: homer/notes");
