@@ -48,6 +48,17 @@ pub(crate) enum PatchMethod {
     Written,
 }
 
+impl PatchMethod {
+    /// Whether it repairs the build, so that the sync gets manifests that the patch itself has not written.
+    pub(crate) const fn repairs_build(&self) -> bool {
+        match self {
+            Self::Repair(repair) => !repair.paths.is_empty(),
+            Self::Revert(revert) => !matches!(revert.scope, RevertScope::Fields(_)),
+            Self::Trace | Self::Written => false,
+        }
+    }
+}
+
 /// Edits to the files of an Application, whose objects the cluster need not have.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct SourceRepair {

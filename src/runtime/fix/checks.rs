@@ -319,9 +319,12 @@ pub(super) async fn of_files(
             );
             continue;
         }
-        // The user may mean to recreate the object, and the push asks about that.
         let is_refused = if fix.is_edited {
+            // The user may mean to recreate the object, and the push asks about that.
             finding.is_failure() && finding.check != CheckKind::Immutable
+        } else if fix.proposal.method.repairs_build() {
+            // These are the user's own manifests, and a warning would not have stopped their push.
+            finding.is_failure()
         } else {
             finding.is_failure() || finding.check == CheckKind::Diagnosis
         };

@@ -187,6 +187,26 @@ async fn a_broken_build_returns_whole_and_keeps_a_later_change(argo: &ArgoCd) {
     .await;
 }
 
+async fn a_warning_about_a_later_object_is_only_a_note(argo: &ArgoCd) {
+    let mut shop = Shop::deployed(argo, "warning", &[web()]).await;
+    shop.push(&[(KUSTOMIZATION, "resources:\n- object.yaml\n")])
+        .await;
+    let later = yaml(&[web(), pvc("notes", &json!({}))]);
+    shop.push(&[(OBJECTS, &later)]).await;
+    let expected = [
+        (OBJECTS, &*later),
+        (KUSTOMIZATION, "resources:\n- objects.yaml\n"),
+    ];
+    for (choice, title) in [(1, "Fix: Correct the path"), (2, "Fix: Take back")] {
+        shop.writes(
+            &format!("app/NS --choice {choice}"),
+            &[title, "default StorageClass"],
+            &expected,
+        )
+        .await;
+    }
+}
+
 async fn a_path_is_corrected_unless_that_prunes(argo: &ArgoCd) {
     let objects = [web(), service("web", 80), pvc("notes", &json!({}))];
     let mut shop = Shop::deployed(argo, "path", &objects).await;
@@ -597,6 +617,7 @@ async fn each_kind_of_broken_push_gets_its_patch() {
         defaults_are_written_out_and_the_application_is_not_blamed(&argo).boxed_local(),
         a_pruned_namespace_names_its_commit(&argo).boxed_local(),
         a_broken_build_returns_whole_and_keeps_a_later_change(&argo).boxed_local(),
+        a_warning_about_a_later_object_is_only_a_note(&argo).boxed_local(),
         a_path_is_corrected_unless_that_prunes(&argo).boxed_local(),
         a_path_is_corrected_before_the_push(&argo).boxed_local(),
         without_helm_the_files_return_to_the_last_sync(&argo).boxed_local(),
