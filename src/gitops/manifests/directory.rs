@@ -44,6 +44,14 @@ fn has_header(contents: &str) -> bool {
     HEADER.iter().all(|key| contents.contains(key))
 }
 
+/// Whether a file parses, and each of its documents names its type. Argo CD then applies it, even without metadata.
+fn has_only_objects(contents: &str) -> bool {
+    let (documents, error) = yaml::documents(contents.trim_start_matches('\u{feff}'));
+    let mut written = documents.iter().filter(|document| !document.is_null());
+    error.is_none()
+        && written.all(|document| document["apiVersion"].is_string() && !kind(document).is_empty())
+}
+
 pub(super) fn trace(draft: &Draft, dir: &str, options: &Value) -> Result<Vec<Traced>, SourceError> {
     let mut objects = Vec::new();
     for file in files(draft, dir, options)?
@@ -58,7 +66,7 @@ pub(super) fn trace(draft: &Draft, dir: &str, options: &Value) -> Result<Vec<Tra
     Ok(objects)
 }
 
-/// A defect fails the source only if its file has all three fields of a manifest's header.
+/// A defect fails the source only if its file has all three fields of a manifest's header, or only objects.
 pub(super) fn build(draft: &Draft, files: &[String]) -> Result<Build, SourceError> {
     let mut build = Build::default();
     for file in files {
@@ -81,8 +89,11 @@ pub(super) fn build(draft: &Draft, files: &[String]) -> Result<Build, SourceErro
             }));
         }
         match defect_in(file, &contents) {
-            defect if !has_header(&contents) => build.ignored.extend(defect),
-            Some(defect) => return Err(SourceError::Defect(defect)),
+            Some(defect) if has_header(&contents) || has_only_objects(&contents) => {
+                return Err(SourceError::Defect(defect));
+            }
+            Some(defect) => build.ignored.push(defect),
+            None if !has_header(&contents) => {}
             None => {
                 // This reports a syntax error.
                 draft.documents(file)?;

@@ -78,6 +78,11 @@ fn an_app_of_apps_passes_its_changes_on() {
             "warning apps/notes.yaml",
             "Argo CD skips this file: expected the field kind",
         ),
+        (
+            "apiVersion: v1\nkind: ConfigMap\n".into(),
+            "critical apps/notes.yaml",
+            "expected a metadata.name in the ConfigMap",
+        ),
     ] {
         repository.write("notes/note.yaml", NOTE);
         repository.write("apps/notes.yaml", &app);
