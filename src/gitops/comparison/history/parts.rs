@@ -157,27 +157,42 @@ fn fields(earlier: &str, current: &str, parts: &mut Vec<Part>) {
     }
 }
 
+/// Returns the parts of the earlier and the current documents of a file.
+fn aligned(versions: &[Vec<String>; 2], by_field: bool) -> Vec<Part> {
+    let (old_anchors, old) = pieces(&versions[0], &versions[1]);
+    let (new_anchors, new) = pieces(&versions[1], &versions[0]);
+    let mut parts = Vec::new();
+    for op in capture_diff_slices(Algorithm::Patience, &old_anchors, &new_anchors) {
+        let [old, new] = [&old[op.old_range()], &new[op.new_range()]];
+        if op.tag() != DiffTag::Equal {
+            split(old, new, &mut parts);
+            continue;
+        }
+        for (old, new) in old.iter().zip(new) {
+            if by_field && old != new {
+                fields(old, new, &mut parts);
+            } else {
+                parts.push(Part::new(&[old], &[new]));
+            }
+        }
+    }
+    parts
+}
+
 impl FileParts {
     /// With `by_field`, a manifest that both versions have is cut up too.
     pub(super) fn new(earlier: String, current: String, by_field: bool) -> Self {
         let versions = [&earlier, &current].map(|text| documents(text));
-        let (old_anchors, old) = pieces(&versions[0], &versions[1]);
-        let (new_anchors, new) = pieces(&versions[1], &versions[0]);
-        let mut parts = Vec::new();
-        for op in capture_diff_slices(Algorithm::Patience, &old_anchors, &new_anchors) {
-            let [old, new] = [&old[op.old_range()], &new[op.new_range()]];
-            if op.tag() != DiffTag::Equal {
-                split(old, new, &mut parts);
-                continue;
-            }
-            for (old, new) in old.iter().zip(new) {
-                if by_field && old != new {
-                    fields(old, new, &mut parts);
-                } else {
-                    parts.push(Part::new(&[old], &[new]));
-                }
-            }
-        }
+        let mut parts = if earlier.is_empty() {
+            // To take single lines out of a new file would leave something that nobody has written.
+            Vec::from_iter(
+                versions[1]
+                    .iter()
+                    .map(|document| Part::new(&[], &[document])),
+            )
+        } else {
+            aligned(&versions, by_field)
+        };
         for part in parts.iter_mut().filter(|part| part.differs()) {
             let mut texts = [&part.earlier, &part.current].into_iter();
             let document = texts.find(|text| text.starts_with(SEPARATOR));
@@ -261,6 +276,16 @@ mod tests {
                 "{texts:?}"
             );
         }
+    }
+
+    #[test]
+    fn a_broken_document_of_a_new_file_goes_whole() {
+        let good = "kind: ConfigMap\nmetadata: {name: a}\n";
+        let current = format!("{good}---\nkind: ConfigMap\nmetadata: [\n");
+        assert_eq!(
+            restored("", &current, |part| part.current.contains('[')),
+            good
+        );
     }
 
     #[test]

@@ -187,6 +187,23 @@ async fn a_broken_build_returns_whole_and_keeps_a_later_change(argo: &ArgoCd) {
     .await;
 }
 
+async fn broken_new_files_go_whole(argo: &ArgoCd) {
+    let mut shop = Shop::new(argo, "new", &[web()]);
+    shop.files.remove(KUSTOMIZATION);
+    shop.deploy().await;
+    let broken = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: new}\ndata: [\n";
+    shop.push(&[
+        ("shop/a.yaml", broken),
+        ("shop/b.yaml", &broken.replace("new", "other")),
+    ])
+    .await;
+    shop.says("fix app/NS --write", &["breaks the build"]).await;
+    assert_eq!(
+        shop.site.git(&["diff", "HEAD", "--name-status"]),
+        "D\tshop/a.yaml\nD\tshop/b.yaml"
+    );
+}
+
 async fn a_warning_about_a_later_object_is_only_a_note(argo: &ArgoCd) {
     let mut shop = Shop::deployed(argo, "warning", &[web()]).await;
     shop.push(&[(KUSTOMIZATION, "resources:\n- object.yaml\n")])
@@ -617,6 +634,7 @@ async fn each_kind_of_broken_push_gets_its_patch() {
         defaults_are_written_out_and_the_application_is_not_blamed(&argo).boxed_local(),
         a_pruned_namespace_names_its_commit(&argo).boxed_local(),
         a_broken_build_returns_whole_and_keeps_a_later_change(&argo).boxed_local(),
+        broken_new_files_go_whole(&argo).boxed_local(),
         a_warning_about_a_later_object_is_only_a_note(&argo).boxed_local(),
         a_path_is_corrected_unless_that_prunes(&argo).boxed_local(),
         a_path_is_corrected_before_the_push(&argo).boxed_local(),
