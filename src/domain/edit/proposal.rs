@@ -49,7 +49,7 @@ pub(crate) enum PatchMethod {
 }
 
 impl PatchMethod {
-    /// Whether it repairs the build, so that the sync gets manifests that the patch itself has not written.
+    /// Whether it repairs a build or lists a missing file, so that more of the user's own manifests get synced.
     pub(crate) const fn repairs_build(&self) -> bool {
         match self {
             Self::Repair(repair) => !repair.paths.is_empty(),

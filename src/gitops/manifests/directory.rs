@@ -66,7 +66,8 @@ pub(super) fn trace(draft: &Draft, dir: &str, options: &Value) -> Result<Vec<Tra
     Ok(objects)
 }
 
-/// A defect fails the source only if its file has all three fields of a manifest's header, or only objects.
+/// A defect fails the source if its file mentions `apiVersion`, `kind` and `metadata`, or holds only objects. Argo CD
+/// skips any other file.
 pub(super) fn build(draft: &Draft, files: &[String]) -> Result<Build, SourceError> {
     let mut build = Build::default();
     for file in files {

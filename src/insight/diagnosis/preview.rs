@@ -62,7 +62,7 @@ pub(crate) struct Foreseen {
     pub missing: Option<ObjectRef>,
     /// How it uses that, such as `mounts`.
     pub verb: &'static str,
-    /// The Service that lacks the port which it routes to.
+    /// The Service that it routes to, if that lacks the port.
     pub backend: Option<ObjectRef>,
     /// Whether it is a Service that selects nothing.
     pub lacks_pods: bool,
