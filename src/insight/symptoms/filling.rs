@@ -10,7 +10,7 @@ use crate::{
 /// Adds the forecast to the symptom of something that is over its threshold, or else a symptom.
 pub(super) fn all(inventory: &Inventory, now: Time, found: &mut Vec<Symptom>) {
     let forecasts = trends::forecasts(inventory, now).into_iter();
-    for forecast in forecasts.take_while(|forecast| forecast.level() > Level::Ok) {
+    for forecast in forecasts.take_while(|forecast| forecast.urgency() > Level::Ok) {
         let object = forecast.object(inventory);
         let is_fill =
             |other: &&mut Symptom| other.object == object && other.what.ends_with("% full");

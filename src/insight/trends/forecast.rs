@@ -12,8 +12,10 @@ use crate::{
     inventory::Inventory,
 };
 
-/// Something that will be full within this many days is a warning, however empty it is.
-const WARNING_DAYS: f64 = 4.0;
+/// Something that will be full within this many days is marked as a warning, however empty it is.
+const WARNING_DAYS: f64 = 7.0;
+/// Within this many days, it is an incident too.
+const INCIDENT_DAYS: f64 = 4.0;
 /// A series has ended if three samples are missing, and at least this many seconds.
 const MAX_SAMPLE_AGE: f64 = 1800.0;
 
@@ -56,9 +58,19 @@ impl FillForecast {
         }
     }
 
+    /// Returns the level that marks it on every screen.
     pub(crate) fn level(&self) -> Level {
+        self.level_within(WARNING_DAYS)
+    }
+
+    /// Returns the level that counts for the incidents and the exit code.
+    pub(crate) fn urgency(&self) -> Level {
+        self.level_within(INCIDENT_DAYS)
+    }
+
+    fn level_within(&self, limit: f64) -> Level {
         match self.days_left() {
-            Some(days) if days <= WARNING_DAYS => Level::Warning,
+            Some(days) if days <= limit => Level::Warning,
             _ => Level::Ok,
         }
     }

@@ -44,8 +44,8 @@ impl Forecasts {
         }
     }
 
-    pub(crate) fn level(&self) -> Level {
-        self.all.first().map_or(Level::Ok, FillForecast::level)
+    pub(crate) fn urgency(&self) -> Level {
+        self.all.first().map_or(Level::Ok, FillForecast::urgency)
     }
 
     /// Returns the sentences, each after its symbol.
@@ -143,7 +143,7 @@ fn to_json(forecast: &FillForecast) -> Value {
     json!({
         "kind": kind, "namespace": namespace, "node": node, "name": name,
         "used": growth.used, "capacity": growth.capacity,
-        "outlook": outlook(forecast), "level": forecast.level().as_str(), "text": forecast.statement(),
+        "outlook": outlook(forecast), "level": forecast.urgency().as_str(), "text": forecast.statement(),
         "full_at": full_at, "days_left": forecast.days_left(), "bytes_per_day": bytes_per_day,
         "source": forecast.basis.source(), "since": growth.since, "until": growth.until,
     })

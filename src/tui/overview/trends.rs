@@ -114,13 +114,7 @@ pub(super) fn forecast_line(app: &App, forecast: &FillForecast, width: usize) ->
     let share = measured.and_then(|usage| usage.share());
     let share = share.or(Some(forecast.share()));
     let fill = Level::of(share, bounds.storage_warning, bounds.storage_critical);
-    // It is no incident yet, but needs a look this week.
-    let is_near = forecast.days_left().is_some_and(|days| days <= 7.0);
-    let level = fill.max(if is_near {
-        Level::Warning
-    } else {
-        forecast.level()
-    });
+    let level = fill.max(forecast.level());
     let (symbol, style) = theme.symbol(level);
     let left = vec![
         Span::styled(format!(" {symbol} "), style),

@@ -102,7 +102,7 @@ fn show_overview(format: OutputFormat, ctx: &Ctx, snapshot: &Snapshot) -> Exit {
             snapshot,
         ),
     }
-    exit(overview.level(&ctx.profile).max(forecasts.level()))
+    exit(overview.level(&ctx.profile).max(forecasts.urgency()))
 }
 
 fn simulate_workload(

@@ -15,7 +15,7 @@ use crate::{
 /// Reports a PVC or storage that is full or will be within days. Returns whether it is.
 pub(crate) fn examine(cx: &mut Context<'_>, store: &Store, object: &ObjectRef) -> bool {
     let forecast = trends::forecast(cx.inventory(), store, cx.case.now);
-    let Some(forecast) = forecast.filter(|forecast| forecast.level() > Level::Ok) else {
+    let Some(forecast) = forecast.filter(|forecast| forecast.urgency() > Level::Ok) else {
         return false;
     };
     let (summary, growth) = (forecast.summary(), forecast.growth);
@@ -32,7 +32,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, store: &Store, object: &ObjectRef) -
     let text = format!("{used} of {capacity} used: {}", forecast.describe());
     let facts = [("store", &*store.to_string()), ("forecast", &*summary)];
     let usage = field(object, "usage history", text);
-    let values = Comparison::exceeds(&usage, forecast.level(), Level::Ok);
+    let values = Comparison::exceeds(&usage, forecast.urgency(), Level::Ok);
     // A forecast is not a measurement.
     let values = values.filter(|_| cause == causes::DISK_FULL);
     cx.confirm(values, cause, object, confidence, vec![usage], &facts);
