@@ -1,7 +1,7 @@
 //! The user's choice to keep the volumes of a cluster, and the manifests of those that were kept. Both
 //! are stored on this machine, not in the cluster.
 
-use std::{path::PathBuf, sync::Arc};
+use std::{collections::BTreeSet, path::PathBuf, sync::Arc};
 
 use serde_json::Value;
 
@@ -17,6 +17,8 @@ pub(crate) struct Keeping {
     pub exclusions: Exclusions,
     /// The kept PVs whose manifests are in the journal.
     pub saved: Vec<SavedVolume>,
+    /// The UIDs of the PVCs and PVs whose data the user has agreed to delete.
+    pub given_up: BTreeSet<String>,
     /// Why the journal could not be read.
     pub journal_error: Option<String>,
 }

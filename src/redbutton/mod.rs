@@ -42,6 +42,7 @@ pub(crate) use gate::{
     summary::{Route, Summary},
 };
 
+pub(crate) use gate::given_up::{DELETES, given_up};
 pub use model::app_snapshot::{AppPart, Shown, Standing};
 pub use model::cancel::Stop;
 pub use model::impact_line::{AffectedObject, GIT_WAY, ImpactLevel, ImpactLine, UNKNOWN};

@@ -3,7 +3,7 @@
 
 use crate::{
     journal::{EntryKind, Record},
-    redbutton::{GIT_WAY, UNKNOWN},
+    redbutton::{DELETES, GIT_WAY, UNKNOWN},
     text::{clean, seconds, wrap},
 };
 
@@ -45,11 +45,16 @@ pub(super) fn record(record: &Record, result: &ChangeResult<'_>) -> String {
         lines.map(str::to_owned).collect()
     };
     let mut impact = record.plan.clone();
-    impact.retain(|line| !line.starts_with(UNKNOWN) && !line.starts_with(GIT_WAY));
+    impact.retain(|line| {
+        ![UNKNOWN, GIT_WAY, DELETES]
+            .iter()
+            .any(|prefix| line.starts_with(prefix))
+    });
     for (label, lines) in [
         ("reason", std::slice::from_ref(&record.reason)),
         ("objects", &record.objects),
         ("impact", &impact),
+        ("deletes", &with_prefix(DELETES)),
         ("unknown", &with_prefix(UNKNOWN)),
         ("dry run", std::slice::from_ref(&record.dry_run)),
         ("in Git", &with_prefix(GIT_WAY)),

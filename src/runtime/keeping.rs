@@ -7,7 +7,10 @@ use super::{context::Ctx, journal, snapshot::kube_settings};
 use crate::{
     inventory::{Exclusions, Keeping},
     journal::Journal,
-    redbutton::keep::{choice, saved_volumes},
+    redbutton::{
+        given_up,
+        keep::{choice, saved_volumes},
+    },
     sources::kube,
 };
 
@@ -91,13 +94,16 @@ impl KeepingWatch {
         if source.bytes.replace(bytes) == Some(bytes) {
             return differs;
         }
-        let (saved, error) = match saved_volumes(&source.journal, &source.context, &source.server) {
-            Ok(saved) => (saved, None),
-            Err(err) => (Vec::new(), Some(err.to_string())),
+        let records = source.journal.entries();
+        let known = records.as_deref().unwrap_or_default();
+        let next = Keeping {
+            saved: saved_volumes(known, &source.context, &source.server),
+            given_up: given_up(known),
+            journal_error: records.err().map(|err| err.to_string()),
+            ..current.clone()
         };
-        differs |= saved != current.saved || error != current.journal_error;
-        current.saved = saved;
-        current.journal_error = error;
+        differs |= next != *current;
+        *current = next;
         differs
     }
 

@@ -3,6 +3,7 @@
 
 use super::{
     change::{Change, Work},
+    given_up,
     summary::{Route, Summary},
 };
 use crate::{
@@ -203,6 +204,7 @@ impl Authorization {
                 .iter()
                 .cloned()
                 .chain(impact)
+                .chain(given_up::lines(summary))
                 .chain(namespace)
                 .collect(),
             dry_run: summary.checks.clone(),

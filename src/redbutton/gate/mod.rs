@@ -3,6 +3,7 @@
 pub(super) mod change;
 pub(super) mod confirm;
 mod details;
+pub(super) mod given_up;
 pub(super) mod glass;
 pub(super) mod needs;
 pub(super) mod outlook;

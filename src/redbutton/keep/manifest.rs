@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::{choice::server_id, metadata, target_of};
 use crate::{
     inventory::SavedVolume,
-    journal::{EntryKind, Journal, Record},
+    journal::{EntryKind, Record},
     mask::{Masked, mask_fields},
     redbutton::{Target, exec::kube::session::Session},
     sources::kube::decode_pv,
@@ -65,24 +65,20 @@ pub(super) fn unsaved(mut pvs: Vec<Value>, saved: &[SavedVolume]) -> Vec<Value> 
 }
 
 /// Returns the newest manifest of each PV of a cluster, unless the PV was freed or is no longer kept.
-pub(crate) fn saved_volumes(
-    journal: &Journal,
-    context: &str,
-    server: &str,
-) -> io::Result<Vec<SavedVolume>> {
-    let mut newest: BTreeMap<String, Record> = BTreeMap::new();
-    for record in journal.entries()? {
+pub(crate) fn saved_volumes(records: &[Record], context: &str, server: &str) -> Vec<SavedVolume> {
+    let mut newest: BTreeMap<String, &Record> = BTreeMap::new();
+    for record in records {
         let object = record.objects.first().and_then(|it| it.split(' ').next());
         if let Some(object) = object.map(str::to_owned)
             && record.kind == EntryKind::Note
             && [SAVED, FORGOTTEN].contains(&&*record.reason)
-            && is_of_cluster(&record, context, server)
+            && is_of_cluster(record, context, server)
         {
             newest.insert(object, record);
         }
     }
-    let notes = newest.values().filter(|note| note.reason == SAVED);
-    Ok(notes.filter_map(read_note).collect())
+    let notes = newest.into_values().filter(|note| note.reason == SAVED);
+    notes.filter_map(read_note).collect()
 }
 
 fn read_note(note: &Record) -> Option<SavedVolume> {
@@ -219,6 +215,7 @@ fn close_gaps(value: &mut Value) {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::journal::Journal;
     use crate::redbutton::keep::pvc_record;
 
     const SERVER: &str = "https://api.lab.example:6443";
@@ -245,7 +242,7 @@ mod tests {
         let journal = Journal::in_folder(folder.path());
         let text = include_str!("../../../tests/fixtures/compat/d292bc2b/journal/journal.jsonl");
         std::fs::write(journal.path(), text).unwrap();
-        let saved = saved_volumes(&journal, "admin", SERVER).unwrap();
+        let saved = saved_volumes(&journal.entries().unwrap(), "admin", SERVER);
         assert_eq!(saved.len(), 24);
         assert!(saved.iter().all(|pv| pv.masked.is_empty()));
 
@@ -289,12 +286,10 @@ mod tests {
         };
         journal.append(&note).unwrap();
         assert_eq!(
-            saved_volumes(&journal, "lab", "https://other.example").unwrap(),
+            saved_volumes(&journal.entries().unwrap(), "lab", "https://other.example"),
             []
         );
-        let saved = saved_volumes(&journal, "renamed", SERVER)
-            .unwrap()
-            .remove(0);
+        let saved = saved_volumes(&journal.entries().unwrap(), "renamed", SERVER).remove(0);
         (saved, std::fs::read_to_string(journal.path()).unwrap())
     }
 

@@ -212,7 +212,9 @@ impl Backlog {
                 matches!(reason, Some(None | Some(LeftAlone::Temporary(_))))
             });
         let saved = match session.journal().filter(|_| !retained.is_empty()) {
-            Some((journal, context)) => saved_volumes(journal, context, session.server())?,
+            Some((journal, context)) => {
+                saved_volumes(&journal.entries()?, context, session.server())
+            }
             None => Vec::new(),
         };
         let left_alone = bound.left_alone.iter();
