@@ -49,6 +49,11 @@ pub fn seconds(seconds: u64) -> String {
     }
 }
 
+/// Returns the seconds from one time to another, which are negative if that is the earlier one.
+pub(crate) fn seconds_between(from: Time, to: Time) -> i64 {
+    to.duration_since(from).as_secs()
+}
+
 /// Formats the time elapsed since `at`, such as `5m ago`.
 pub(crate) fn ago(at: Time, now: Time) -> String {
     format!("{} ago", elapsed(at, now))

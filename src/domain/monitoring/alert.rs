@@ -1,4 +1,4 @@
-//! A firing alert.
+//! Alerts that fire, and those that have ended.
 
 use std::collections::BTreeMap;
 
@@ -30,4 +30,13 @@ impl Alert {
     pub(crate) fn name(&self) -> &str {
         self.label("alertname").unwrap_or("unnamed alert")
     }
+}
+
+/// The alerts that have fired and ended in the last days.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct PastAlerts {
+    /// Each with the period in which it fired. They have only the labels that name an object.
+    pub ended: Vec<(Alert, [Time; 2])>,
+    /// The periods for which Prometheus has samples. Of any other time, it cannot tell.
+    pub recorded: Vec<[Time; 2]>,
 }

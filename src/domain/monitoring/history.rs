@@ -36,7 +36,7 @@ pub(crate) struct ContainerKey {
     pub container: Text,
 }
 
-/// Usage over time. A missing entry was not measured.
+/// What Prometheus has recorded over time. A missing entry was not measured.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct UsageHistory {
     /// Cores in use by node name, oldest first.
@@ -49,6 +49,8 @@ pub(crate) struct UsageHistory {
     /// The share of CFS periods that were throttled in the last [`THROTTLING_MINUTES`], from 0 to
     /// 1. Containers that were hardly throttled are left out.
     pub throttling: BTreeMap<ContainerKey, f64>,
+    /// `None` if they could not be read.
+    pub past_alerts: Option<super::PastAlerts>,
 }
 
 /// The period over which CPU throttling is measured.

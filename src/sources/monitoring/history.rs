@@ -1,9 +1,10 @@
-//! Reads the history of usage from Prometheus.
+//! Reads the history of usage and of alerts from Prometheus.
 
 use std::collections::BTreeMap;
 
 use super::{
     error::MonitoringError,
+    past_alerts,
     poll::before,
     prometheus::{DataGap, Partial, Prometheus, Series},
     queries,
@@ -24,13 +25,14 @@ pub(super) async fn read(
     let volumes = fill(prometheus, VOLUME_USED, VOLUME_CAPACITY, volume_key);
     let lvm = fill(prometheus, LVM_USED, LVM_CAPACITY, lvm_key);
     let proxmox = fill(prometheus, PROXMOX_USED, PROXMOX_CAPACITY, proxmox_key);
-    let (cpu, memory, volumes, lvm, proxmox, throttling) = tokio::join!(
+    let (cpu, memory, volumes, lvm, proxmox, throttling, alerts) = tokio::join!(
         before(give_up.clone(), by_node(prometheus, NODE_CPU)),
         before(give_up.clone(), by_node(prometheus, NODE_MEMORY)),
         before(give_up.clone(), volumes),
         before(give_up.clone(), lvm),
         before(give_up.clone(), proxmox),
         before(give_up.clone(), throttling(prometheus)),
+        before(give_up.clone(), past_alerts::read(prometheus)),
     );
     let mut parts = Parts::default();
     let mut data = UsageHistory {
@@ -39,6 +41,7 @@ pub(super) async fn read(
         volumes: parts.take("PVCs", volumes),
         pools: parts.take("LVM pools", lvm),
         throttling: parts.take("CPU throttling", throttling),
+        past_alerts: parts.take("alerts", alerts),
     };
     data.pools.extend(parts.take("Proxmox VE storage", proxmox));
     parts.finish(data)
@@ -54,7 +57,11 @@ struct Parts {
 }
 
 impl Parts {
-    fn take<K, V>(&mut self, name: &'static str, part: Part<K, V>) -> BTreeMap<K, V> {
+    fn take<T: Default>(
+        &mut self,
+        name: &'static str,
+        part: Result<Partial<T>, MonitoringError>,
+    ) -> T {
         match part {
             Ok(Partial { data, gaps }) => {
                 self.any_read = true;
@@ -64,7 +71,7 @@ impl Parts {
             Err(err) => {
                 self.failed.push(name);
                 self.first_error.get_or_insert(err);
-                BTreeMap::new()
+                T::default()
             }
         }
     }

@@ -6,6 +6,7 @@ mod client;
 mod connector;
 mod error;
 mod history;
+mod past_alerts;
 mod poll;
 mod prometheus;
 mod queries;

@@ -58,7 +58,7 @@ pub(super) struct Envelope<T> {
 /// One series of a result, without the samples that are negative, infinite or not a number.
 #[derive(Debug)]
 pub(super) struct Series {
-    labels: BTreeMap<Text, Text>,
+    pub labels: BTreeMap<Text, Text>,
     /// Oldest first. The result of an instant query has one.
     pub samples: Vec<Sample>,
 }

@@ -27,6 +27,10 @@ const fn window(length: u64, step: u64) -> Window {
 pub(super) const NODE_WINDOW: Window = window(DAY, 30 * MINUTE);
 /// For the used bytes of volumes and pools. Their capacities are instant queries.
 pub(super) const FILL_WINDOW: Window = window(7 * DAY, HOUR);
+/// For [`ENDED_ALERTS`], whose range selector equals the step. It covers a weekend.
+pub(super) const ALERT_WINDOW: Window = window(3 * DAY, MINUTE);
+/// For [`RECORDED`]. Its step is the time for which Prometheus looks back for a sample.
+pub(super) const RECORDED_WINDOW: Window = window(3 * DAY, 5 * MINUTE);
 /// For [`peak_memory`], whose range selector equals the step.
 pub(super) const PEAK_WINDOW: Window = window(7 * DAY, 10 * MINUTE);
 
@@ -82,6 +86,14 @@ pub(super) const THROTTLING: &str = r#"topk(500,
   / (sum by (namespace, pod, container) (increase(container_cpu_cfs_periods_total{container!="",container!="POD"}[15m])) > 50)
   > 0.05
 )"#;
+
+/// The alerts that have fired, and no longer do.
+pub(super) const ENDED_ALERTS: &str = r#"max by (alertname, severity, namespace, pod, node) (
+  max_over_time(ALERTS{alertstate="firing"}[1m]) unless ALERTS{alertstate="firing"} @ end()
+)"#;
+
+/// One series, with a sample whenever Prometheus was scraping.
+pub(super) const RECORDED: &str = "group(up)";
 
 /// Returns the query for the highest working set of a container in each step, over all pods whose
 /// whole name matches the regular expression `pods`. The result is one series without labels.
