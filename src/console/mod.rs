@@ -128,8 +128,13 @@ pub(crate) async fn run(
         log_file: ctx.paths.log_file().display().to_string(),
         clock,
     };
-    let result = run_linked(app, link, options).await;
+    let result = run_linked(&mut app, link, options).await;
     worker.abort();
+    if let Some((server, mut log)) = app.last_incidents(Time::now())
+        && let Err(err) = recent::merge(ctx, &server, &mut log)
+    {
+        complain!("redbutton: {err}");
+    }
     if let Some(writer) = writer {
         writer.finish().await;
     }

@@ -10,7 +10,7 @@ pub(crate) const STATE: &str = "machineconfiguration.openshift.io/state";
 /// Why the update has stalled.
 pub(crate) const REASON: &str = "machineconfiguration.openshift.io/reason";
 pub(crate) const DESIRED_CONFIG: &str = "machineconfiguration.openshift.io/desiredConfig";
-const CURRENT_CONFIG: &str = "machineconfiguration.openshift.io/currentConfig";
+pub(crate) const CURRENT_CONFIG: &str = "machineconfiguration.openshift.io/currentConfig";
 const DESIRED_DRAIN: &str = "machineconfiguration.openshift.io/desiredDrain";
 const APPLIED_DRAIN: &str = "machineconfiguration.openshift.io/lastAppliedDrain";
 

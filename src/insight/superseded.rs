@@ -2,7 +2,7 @@
 //! replaced long ago.
 
 use super::{
-    runs,
+    reboot, runs,
     status::{self, Status},
 };
 use crate::{
@@ -28,7 +28,8 @@ pub(crate) fn pod(inventory: &Inventory, pod: &Pod, now: Time) -> bool {
             // an eviction stays relevant for as long as its event exists
             let workload = || inventory.object(&inventory.workload_of(&pod.reference()));
             pod.reason != "Evicted"
-                && inventory.events_about("Pod", &pod.meta).is_empty()
+                && (reboot::was_shut_down(pod)
+                    || inventory.events_about("Pod", &pod.meta).is_empty())
                 && matches!(workload(), Some(Object::Workload(controller)) if controller.ready >= controller.desired)
         }
         // A run knows whether its pod's failure counts: it may retry, go on, or have been cancelled.

@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 
 use self::types::symptom;
 use super::{
-    Level, capacity, drift, node_update, superseded,
+    Level, capacity, crashes, drift, node_update, superseded,
     volumes::{
         released::is_reserved,
         terminating::{is_at_risk, terminating_namespace},
@@ -57,6 +57,7 @@ pub fn symptoms(inventory: &Inventory, profile: &Profile, now: Time) -> Vec<Symp
     );
     found.extend(inventory.vms.iter().filter_map(|vm| vm_symptom(vm, now)));
     platform::all(inventory, now, &mut found);
+    lost_volumes(inventory, &mut found);
     full_volumes(inventory, profile, &mut found);
     replaced_volumes(inventory, &mut found);
     deleted_volumes(inventory, &mut found);
@@ -148,7 +149,13 @@ fn pod_symptom(inventory: &Inventory, pod: &Pod, now: Time) -> Option<Symptom> {
     let (reason, since) = pod_reason(inventory, pod);
     Some(Symptom {
         why: reason,
-        since: since.or(pod.meta.created.time()),
+        since: [
+            since.or(pod.meta.created.time()),
+            crashes::first_crash(inventory, pod),
+        ]
+        .into_iter()
+        .flatten()
+        .min(),
         ..symptom(level, pod.reference(), status)
     })
 }
@@ -348,6 +355,14 @@ fn vm_symptom(vm: &Vm, now: Time) -> Option<Symptom> {
         why: reason,
         ..symptom(level, vm.reference(), &*vm.status)
     })
+}
+
+fn lost_volumes(inventory: &Inventory, found: &mut Vec<Symptom>) {
+    found.extend(inventory.lost_volumes().iter().map(|lost| Symptom {
+        why: format!("its PV {} was deleted {}", lost.pv, lost.when()),
+        since: Some(lost.gone),
+        ..symptom(Level::Critical, Kind::Claim.at(&lost.pvc), "data deleted")
+    }));
 }
 
 fn replaced_volumes(inventory: &Inventory, found: &mut Vec<Symptom>) {

@@ -82,6 +82,7 @@ pub struct Inventory {
     pub(super) checked: Arc<BTreeMap<ObjectRef, Lookup<()>>>,
     pub(super) pve_details: Arc<BTreeMap<Text, Arc<PveDetails>>>,
     pub(super) keeping: Arc<super::Keeping>,
+    pub(super) lost_volumes: Arc<Vec<super::LostVolume>>,
     pub(super) monitoring: super::Monitoring,
     pub(super) usage_log: super::usage::UsageLog,
     pub(super) version: u64,

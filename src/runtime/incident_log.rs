@@ -1,12 +1,13 @@
 //! Stores the incidents of each cluster in a file of JSON lines. A damaged line costs only itself, and a line of
-//! another version is left as it is.
+//! another version is left as it is. The cluster's summary has a file beside it.
 
 use super::context::Ctx;
 use crate::{
-    domain::Time,
-    insight::incidents::life::{Episode, IncidentLog},
+    domain::{Kind, Time},
+    insight::incidents::life::{ClusterSummary, Episode, IncidentLog},
     inventory::Inventory,
 };
+use jiff::SignedDuration;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
@@ -15,6 +16,7 @@ use std::{
     io::{self, Write},
     os::unix::fs::OpenOptionsExt,
     path::{Path, PathBuf},
+    sync::Arc,
 };
 
 const VERSION: u64 = 1;
@@ -30,13 +32,23 @@ struct StoredLine {
     looked: Option<[Time; 2]>,
 }
 
+#[derive(Serialize, Deserialize)]
+struct StoredSummary {
+    version: u64,
+    #[serde(flatten)]
+    summary: ClusterSummary,
+}
+
 /// Returns the file for an API server. `oc project` gives one cluster many contexts.
-pub(crate) fn path(ctx: &Ctx, server: &str) -> PathBuf {
+pub(crate) fn path(state: &Path, server: &str) -> PathBuf {
     let hash = format!("{:x}", Sha256::digest(server));
-    ctx.paths
-        .state
+    state
         .join("incidents")
         .join(format!("{}.jsonl", &hash[..16]))
+}
+
+fn summary_path(log: &Path) -> PathBuf {
+    log.with_extension("summary.json")
 }
 
 /// Reads the log of a live cluster for a command, which works without it too.
@@ -44,11 +56,53 @@ pub(crate) fn of(ctx: &Ctx, inventory: &Inventory) -> IncidentLog {
     if inventory.is_dump() {
         return IncidentLog::default();
     }
-    let stored = read(&path(ctx, &inventory.identity.server));
+    let stored = read(&path(&ctx.paths.state, &inventory.identity.server));
     stored
         .inspect_err(|err| tracing::warn!(%err, "the incidents' history cannot be read"))
         .unwrap_or_default()
         .0
+}
+
+/// Returns the log with what has happened since a console last looked. It stores nothing.
+pub(crate) fn caught_up(ctx: &Ctx, inventory: &Inventory, now: Time) -> IncidentLog {
+    let mut log = of(ctx, inventory);
+    if !inventory.is_dump() && inventory.has_cluster() && inventory.freshness(Kind::Pod).has_rows()
+    {
+        log.compare(inventory, start_of_night(&log, now), false, now);
+    }
+    log
+}
+
+/// Returns when the user last looked at a console, or else the time a day ago.
+pub(crate) fn start_of_night(log: &IncidentLog, now: Time) -> Time {
+    log.last_look(now)
+        .unwrap_or(now - SignedDuration::from_hours(24))
+}
+
+/// Tells an inventory of the volumes whose loss has not been acknowledged.
+pub(crate) fn recall_losses(ctx: &Ctx, inventory: &mut Inventory, now: Time) {
+    let lost = caught_up(ctx, inventory, now).lost_volumes();
+    inventory.set_lost_volumes(lost);
+}
+
+/// Returns the summary of a log, if it has one that can be read, and whether that is of another version.
+fn read_summary(log: &Path) -> (Option<ClusterSummary>, bool) {
+    let path = summary_path(log);
+    let Some(bytes) = path.is_file().then(|| fs::read(&path).ok()).flatten() else {
+        return (None, false);
+    };
+    let value: Value = serde_json::from_slice(&bytes).unwrap_or_default();
+    match (
+        value["version"].as_u64(),
+        StoredSummary::deserialize(&value),
+    ) {
+        (Some(VERSION), Ok(stored)) => (Some(stored.summary), false),
+        (Some(VERSION) | None, _) => {
+            tracing::warn!(?path, "a damaged summary is left out");
+            (None, false)
+        }
+        (Some(_), _) => (None, true),
+    }
 }
 
 /// Returns the log, and the lines of other versions.
@@ -63,7 +117,8 @@ fn read(path: &Path) -> io::Result<(IncidentLog, Vec<String>)> {
         let value: Value = serde_json::from_str(text).unwrap_or_default();
         match (value["version"].as_u64(), StoredLine::deserialize(&value)) {
             (Some(VERSION), Ok(line)) => {
-                log.episodes.extend(line.incident);
+                log.episodes
+                    .extend(line.incident.map(Episode::with_implied_ending));
                 log.watched.extend(line.watched);
                 log.looked = line.looked.or(log.looked);
             }
@@ -71,12 +126,13 @@ fn read(path: &Path) -> io::Result<(IncidentLog, Vec<String>)> {
             (Some(_), _) => others.push(text.to_owned()),
         }
     }
+    log.summary = read_summary(path).0.map(Into::into);
     Ok((log, others))
 }
 
 /// Merges a log with its file while no other console does. The log gets the file's content even if writing fails,
 /// which leaves the file as it was.
-pub(crate) fn merge(path: &Path, log: &mut IncidentLog) -> io::Result<()> {
+pub(crate) fn merge(path: &Path, log: &mut IncidentLog, now: Time) -> io::Result<()> {
     let directory = path.parent().unwrap_or(Path::new("."));
     // The file itself is replaced, so it cannot hold the lock.
     let lock = fs::create_dir_all(directory)
@@ -89,7 +145,8 @@ pub(crate) fn merge(path: &Path, log: &mut IncidentLog) -> io::Result<()> {
         })
         .and_then(|file| file.lock().map(|()| file));
     let (stored, mut lines) = read(path)?;
-    log.merge(stored);
+    let stored_at = stored.summary.as_ref().map(|summary| summary.at);
+    log.merge(stored, now);
     let _lock = lock?;
     let blank = || StoredLine {
         version: VERSION,
@@ -109,8 +166,29 @@ pub(crate) fn merge(path: &Path, log: &mut IncidentLog) -> io::Result<()> {
     }]) {
         lines.push(serde_json::to_string(&line)?);
     }
+    // The log goes first: after a failure between the two, the next comparison finds the same again.
+    replace(path, directory, &lines.join("\n"))?;
+    // A summary from the future is that of a clock which was wrong.
+    let is_newer = |own: &&Arc<ClusterSummary>| stored_at.is_none_or(|at| at < own.at || at > now);
+    match log.summary.as_ref().filter(is_newer) {
+        Some(own) if stored_at.is_some() || !read_summary(path).1 => {
+            let stored = StoredSummary {
+                version: VERSION,
+                summary: ClusterSummary::clone(own),
+            };
+            replace(
+                &summary_path(path),
+                directory,
+                &serde_json::to_string(&stored)?,
+            )
+        }
+        _ => Ok(()),
+    }
+}
+
+fn replace(path: &Path, directory: &Path, text: &str) -> io::Result<()> {
     let mut next = tempfile::NamedTempFile::new_in(directory)?;
-    next.write_all((lines.join("\n") + "\n").as_bytes())?;
+    writeln!(next, "{text}")?;
     next.as_file().sync_all()?;
     next.persist(path)?;
     Ok(())
@@ -120,16 +198,17 @@ pub(crate) fn merge(path: &Path, log: &mut IncidentLog) -> io::Result<()> {
 mod tests {
     use super::*;
 
+    const NOW: Time = Time::constant(1000, 0);
+
     fn log(seconds: impl Iterator<Item = i64>) -> IncidentLog {
         let episodes = seconds.map(|second| {
             let (mut episode, at) = (Episode::default(), Time::from_second(second).unwrap());
             (episode.id, episode.noticed, episode.ended) = (second.to_string(), at, Some(at));
             episode
         });
-        IncidentLog {
-            episodes: episodes.collect(),
-            ..IncidentLog::default()
-        }
+        let mut log = IncidentLog::default();
+        log.episodes = episodes.collect();
+        log
     }
 
     #[test]
@@ -140,7 +219,8 @@ mod tests {
         std::thread::scope(|scope| {
             for start in [0, 10] {
                 scope.spawn(move || {
-                    (start..start + 10).for_each(|end| merge(path, &mut log(start..=end)).unwrap())
+                    (start..start + 10)
+                        .for_each(|end| merge(path, &mut log(start..=end), NOW).unwrap())
                 });
             }
         });
@@ -148,7 +228,7 @@ mod tests {
             read(path).unwrap(),
             (log(0..20), vec!["{\"version\":2}".into()])
         );
-        merge(path, &mut log(20..600)).unwrap();
+        merge(path, &mut log(20..600), NOW).unwrap();
         assert_eq!(read(path).unwrap().0, log(100..600));
     }
 
@@ -156,11 +236,50 @@ mod tests {
     fn a_failed_write_keeps_the_file_and_still_reads_it() {
         let folder = tempfile::tempdir().unwrap();
         let path = &folder.path().join("a.jsonl");
-        merge(path, &mut log(0..1)).unwrap();
+        merge(path, &mut log(0..1), NOW).unwrap();
         fs::remove_file(path.with_extension("lock")).unwrap();
         fs::create_dir(path.with_extension("lock")).unwrap();
         let mut own = log(1..2);
-        assert!(merge(path, &mut own).is_err());
+        assert!(merge(path, &mut own, NOW).is_err());
         assert_eq!((own, read(path).unwrap().0), (log(0..2), log(0..1)));
+    }
+
+    #[test]
+    fn the_newest_summary_is_kept_and_one_of_another_version_is_left_alone() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = &folder.path().join("a.jsonl");
+        let store = |second| {
+            let mut summary = ClusterSummary::default();
+            summary.at = Time::from_second(second).unwrap();
+            let mut own = log(0..1);
+            own.summary = Some(summary.into());
+            merge(path, &mut own, NOW).unwrap();
+            read(path)
+                .unwrap()
+                .0
+                .summary
+                .map(|summary| summary.at.as_second())
+        };
+        assert_eq!([5, 9, 7].map(store), [5, 9, 9].map(Some));
+        fs::write(summary_path(path), "{\"version\":1,\"no").unwrap();
+        assert_eq!(store(3), Some(3));
+        fs::write(summary_path(path), "{\"version\":2}").unwrap();
+        assert_eq!(store(4), None);
+    }
+
+    #[test]
+    fn a_deletion_without_an_ending_is_an_acknowledged_loss() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = &folder.path().join("a.jsonl");
+        let mut episode = serde_json::to_value(&log(0..1).episodes[0]).unwrap();
+        episode["volumes"] = serde_json::json!({"shop/data": "pv-1"});
+        fs::write(path, format!("{{\"version\":1,\"incident\":{episode}}}")).unwrap();
+        let stored = read(path).unwrap().0;
+        let loss = &stored.episodes[0];
+        assert_eq!(
+            (loss.outcome(), &*loss.evidence),
+            ("lost", "data deleted: shop/data")
+        );
+        assert_eq!(stored.lost_volumes(), []);
     }
 }

@@ -318,8 +318,8 @@ pub(crate) enum Event {
     Reveal(u64, RevealReply),
     Interactive(InteractiveReply),
     Totals(Box<Totals>),
-    /// The stored incidents, and why they could not be written.
-    StoredIncidents(Box<IncidentLog>, Option<String>),
+    /// An API server, its stored incidents, and why they could not be written.
+    StoredIncidents(Text, Box<IncidentLog>, Option<String>),
     CommitSubjects(Vec<(Text, String)>),
     /// An update from Prometheus or Alertmanager.
     Monitoring(MonitoringUpdate),

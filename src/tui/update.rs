@@ -159,7 +159,9 @@ pub(super) fn on_event(app: &mut App, event: Event) {
         Event::Reveal(id, reply) => reveal::update::on_reply(app, id, reply),
         Event::LogRefused(id, reason) => pager::logs::on_end(app, id, Some(reason)),
         Event::Interactive(reply) => interactive::on_reply(app, reply),
-        Event::StoredIncidents(log, failure) => tracker::on_stored(app, *log, failure),
+        Event::StoredIncidents(server, log, failure) => {
+            tracker::on_stored(app, &server, *log, failure)
+        }
         Event::CommitSubjects(subjects) => app.commit_subjects.extend(subjects),
         Event::Totals(totals) => app.set_totals(*totals),
         Event::Monitoring(update) => {
@@ -231,6 +233,7 @@ fn open_action_menu(app: &mut App) {
 /// delivered.
 fn switch_context(app: &mut App, next: ContextSwitch) {
     app.outbox.push(Job::AcknowledgeSwitch);
+    tracker::store(app);
     app.type_ahead.on_switched(app.now);
     app.inventory = Inventory::new();
     app.profile = next.profile;

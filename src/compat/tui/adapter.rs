@@ -48,14 +48,14 @@ pub fn view(app: &mut App, frame: &mut Frame<'_>) {
 /// # Errors
 /// Fails if the terminal cannot be set up or drawn to.
 pub async fn run(
-    app: App,
+    mut app: App,
     messages: mpsc::Receiver<Msg>,
     effects: mpsc::UnboundedSender<Effect>,
     options: RunOptions,
 ) -> Result<Option<&'static str>, TerminalError> {
     let (link, ui, jobs) = queues();
     let caller = connect(messages, effects, ui, jobs, app.awaited_plan());
-    tokio::join!(run_linked(app, link, options), caller).0
+    tokio::join!(run_linked(&mut app, link, options), caller).0
 }
 
 /// Passes messages in and effects out until the UI ends. Computes the totals, and refuses other

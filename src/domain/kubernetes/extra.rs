@@ -179,6 +179,11 @@ pub max_unavailable: i32,
         pub rules: List<StoredRule>,
     }
 
+    Node => struct NodeExtras {
+        /// `status.nodeInfo.bootID`.
+        pub boot_id: Text,
+    }
+
     Volume => struct VolumeExtras {
         /// Whether a CSI volume names a Secret for staging or publishing.
         pub has_mount_secret: bool,

@@ -3,9 +3,9 @@
 use crate::domain::{
     ConfigMapExtras, ConfigObject, DnsPolicy, EndpointSlice, EndpointSliceExtras, ExtraFields,
     Ingress, IngressExtras, Job, JobExtras, Meta, Migration, MigrationAbort, MigrationExtras,
-    NetworkPolicy, NetworkPolicyExtras, Peer, Pod, PodExtras, PolicyPort, Quantity, Revision,
-    RevisionExtras, Service, ServiceExtras, StartFailure, Text, Time, Vm, VmExtras, VmSize, Vmi,
-    VmiExtras, Volume, VolumeExtras, Workload, WorkloadExtras, WorkloadKind,
+    NetworkPolicy, NetworkPolicyExtras, Node, NodeExtras, Peer, Pod, PodExtras, PolicyPort,
+    Quantity, Revision, RevisionExtras, Service, ServiceExtras, StartFailure, Text, Time, Vm,
+    VmExtras, VmSize, Vmi, VmiExtras, Volume, VolumeExtras, Workload, WorkloadExtras, WorkloadKind,
 };
 
 impl Meta {
@@ -73,6 +73,14 @@ impl Ingress {
     pub(crate) fn has_default_backend(&self) -> bool {
         let extra = self.meta.extra::<IngressExtras>();
         extra.is_some_and(|extra| extra.has_default_backend)
+    }
+}
+
+impl Node {
+    /// `status.nodeInfo.bootID`; may be empty.
+    pub(crate) fn boot_id(&self) -> &str {
+        let extra = self.meta.extra::<NodeExtras>();
+        extra.map_or("", |extra| &extra.boot_id)
     }
 }
 

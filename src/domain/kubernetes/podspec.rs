@@ -285,6 +285,13 @@ pub struct HealthProbe {
     pub failures: i32,
 }
 
+impl HealthProbe {
+    /// Returns the seconds after a container's start for which it may fail.
+    pub(crate) fn allowance(&self) -> i64 {
+        i64::from(self.delay) + i64::from(self.period) * i64::from(self.failures)
+    }
+}
+
 /// The handler of a probe.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub enum ProbeAction {

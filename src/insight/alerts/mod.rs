@@ -16,3 +16,4 @@ mod words;
 pub(crate) use fields::AlertSeverity;
 pub(crate) use incidents::{AlertIncidents, is_alert};
 pub(crate) use linked::{Alerts, LinkedAlert, gap};
+pub(crate) use object::object_of;

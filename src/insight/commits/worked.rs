@@ -5,18 +5,14 @@ use std::collections::BTreeMap;
 use serde_json::{Value, json};
 
 use crate::{
-    domain::{
-        Conditions, ObjectRef, Pod, Profile, Time, declared::manifest::Rendered, edit::FieldPath,
-    },
+    domain::{ObjectRef, Profile, Time, declared::manifest::Rendered, edit::FieldPath},
     insight::{
+        crashes::ran_well,
         revisions::{diff, revisions, stored_template},
         symptoms::symptoms,
     },
     inventory::Inventory,
 };
-
-/// Seconds for which a pod must have run. A crash loop restarts it at least twice in that time.
-const GOOD_RUN: i64 = 600;
 
 #[derive(Clone, Default)]
 pub(super) struct Worked {
@@ -52,18 +48,6 @@ pub(crate) fn failing_since(
     }
     first.retain(|_, since| since.is_some_and(|since| since >= deployed));
     first.into_keys().collect()
-}
-
-/// Whether a pod was ready long after its creation, and has restarted too seldom to have been crashing until then.
-fn ran_well(pod: &Pod) -> bool {
-    let ready = pod.conditions.as_slice().condition("Ready");
-    let changed = ready.and_then(|condition| condition.since.time());
-    let Some((created, changed)) = pod.meta.created.time().zip(changed) else {
-        return false;
-    };
-    let has_failed = !pod.is_ready() || pod.restarts() > 0;
-    has_failed
-        && changed.duration_since(created).as_secs() >= GOOD_RUN * i64::from(pod.restarts().max(1))
 }
 
 impl Worked {
@@ -111,44 +95,5 @@ impl Worked {
                 }
                 (declared, live) => declared == live,
             }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::domain::{Condition, ConditionData, ConditionStatus, ContainerStatus};
-
-    /// Returns a pod whose readiness last changed some minutes after its creation.
-    fn pod(status: ConditionStatus, minutes: i64, restarts: i32) -> Pod {
-        let at = |minutes: i64| Time::from_second(1_700_000_000 + 60 * minutes).ok();
-        let ready = ConditionData {
-            kind: "Ready".into(),
-            status,
-            ..ConditionData::default()
-        };
-        let mut pod = Pod::default();
-        pod.meta.created = at(0).into();
-        pod.conditions.push(Condition {
-            said: ready.into(),
-            since: at(minutes).into(),
-        });
-        pod.statuses.push(ContainerStatus {
-            restarts,
-            ..ContainerStatus::default()
-        });
-        pod
-    }
-
-    #[test]
-    fn a_pod_ran_well_if_it_failed_only_after_a_long_run() {
-        assert!(ran_well(&pod(ConditionStatus::False, 120, 0)));
-        assert!(ran_well(&pod(ConditionStatus::False, 120, 5)));
-        // It never became ready.
-        assert!(!ran_well(&pod(ConditionStatus::False, 0, 0)));
-        // A crash loop is ready for a moment every five minutes.
-        assert!(!ran_well(&pod(ConditionStatus::False, 120, 25)));
-        // It was only slow to start.
-        assert!(!ran_well(&pod(ConditionStatus::True, 120, 0)));
     }
 }

@@ -32,12 +32,14 @@ mod types;
 use std::sync::Arc;
 
 use crate::{
-    domain::{Object, ObjectRef, Pod},
+    domain::{Kind, Object, ObjectRef, Pod},
     inventory::Inventory,
 };
 use engine::context::Context;
 use lookup::{pod_stage, summary};
-use rules::{follow, messages, openshift::cluster_version, pod, proxmox::guest, workload};
+use rules::{
+    follow, lost_data, messages, openshift::cluster_version, pod, proxmox::guest, workload,
+};
 
 pub use crate::compat::insight::diagnosis::*;
 pub(crate) use conclusion::Conclusion;
@@ -168,6 +170,17 @@ pub(crate) fn diagnose_sharing(
         None if subject.is_guest() || case.inventory.has_of_proxmox(subject) => {
             guest::examine(&mut cx, subject)
                 .map(|(state, fault)| concluded(&mut cx, subject, state, fault, description))
+        }
+        None if subject.kind == Kind::Claim.as_str()
+            && lost_data::report(&mut cx, &subject.key) =>
+        {
+            Some(concluded(
+                &mut cx,
+                subject,
+                "deleted".into(),
+                true,
+                description,
+            ))
         }
         None => case.inventory.message_subject(subject).map(|subject| {
             let (state, fault) = messages::examine(&mut cx, subject);

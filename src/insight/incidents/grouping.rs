@@ -21,7 +21,7 @@ use crate::{
 };
 
 /// The cause of a symptom that has no diagnosis.
-const UNEXPLAINED: &str = "trouble";
+pub(super) const UNEXPLAINED: &str = "trouble";
 /// Below this confidence a cause is a guess, and no other objects are grouped under it.
 const MIN_ROOT_CONFIDENCE: f64 = confidence::POSSIBLE;
 
@@ -360,6 +360,9 @@ fn only_quotes(incident: &Incident) -> bool {
 impl Group {
     fn finish(self) -> Incident {
         let mut incident = self.incident;
+        if incident.cause == causes::NODE_RETURNED {
+            incident.severity = Severity::Warning;
+        }
         let mut seen = BTreeSet::from([incident.root.clone()]);
         for object in self
             .affected

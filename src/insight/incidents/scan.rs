@@ -10,10 +10,11 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::{Incident, SharedScan, Slice, cache::Cache, grouping::IncidentBuilder, replicas};
 use crate::{
-    domain::{LogKey, ObjectRef, Time, WorkloadKind},
+    domain::{LogKey, Object, ObjectRef, Time, WorkloadKind},
     insight::{
         Level,
         capacity::Loss,
+        crashes::first_crash,
         diagnosis::{
             Conclusion, Description, Diagnosis, DiagnosisInput, Keep, confidence, is_large,
             is_shipped,
@@ -258,7 +259,11 @@ impl Cache {
         let found = self.diagnoses(case, &Vec::from_iter(&others), Keep::Notable);
         let revealed = found.into_iter().zip(others).filter_map(|(found, object)| {
             let found = found?;
-            let symptom = symptom_from_diagnosis(object, &found);
+            let mut symptom = symptom_from_diagnosis(object, &found);
+            // A pod that is ready between two crashes shows no symptom.
+            if let Some(Object::Pod(pod)) = case.inventory.object(&symptom.object) {
+                symptom.since = first_crash(case.inventory, &pod);
+            }
             Some((Some(found), symptom))
         });
         revealed.collect()

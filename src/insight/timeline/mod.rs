@@ -66,10 +66,8 @@ pub fn timeline(
     rollouts::from_replica_sets(inventory, &wanted, &mut out);
     rollouts::from_controller_revisions(inventory, &wanted, &mut out);
     for app in inventory.apps.iter() {
-        let object = app.reference();
-        if wanted(&object) {
-            syncs(app, &object, &mut out);
-            operation(app, &object, &mut out);
+        if wanted(&app.reference()) {
+            out.extend(of_application(app));
         }
     }
     for event in inventory.events.iter().filter(|event| event.warning) {
@@ -186,6 +184,15 @@ pub fn suspect(changes: &[TimedChange]) -> Option<Suspect> {
         confidence,
         brought_by,
     })
+}
+
+/// Returns the syncs of an Application, and its errors.
+pub(crate) fn of_application(app: &App) -> Vec<TimedChange> {
+    let object = app.reference();
+    let mut out = Vec::new();
+    syncs(app, &object, &mut out);
+    operation(app, &object, &mut out);
+    out
 }
 
 fn syncs(app: &App, object: &ObjectRef, out: &mut Vec<TimedChange>) {
@@ -306,7 +313,7 @@ fn tasks(inventory: &Inventory, subject: Option<&ObjectRef>, out: &mut Vec<Timed
 }
 
 /// Returns the guest that a task is about, or else its node.
-fn task_subject(state: &PveState, host: &Text, task: &PveTask) -> ObjectRef {
+pub(crate) fn task_subject(state: &PveState, host: &Text, task: &PveTask) -> ObjectRef {
     let guest = state
         .guests
         .iter()

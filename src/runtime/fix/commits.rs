@@ -101,6 +101,9 @@ impl Fixer {
         else {
             return trace.into();
         };
+        if cause.id == causes::NODE_RETURNED {
+            return trace.into();
+        }
         let mut apps = applications_of(inventory, diagnosis, cause);
         let mut failure = self.failure(inventory, diagnosis, cause).boxed().await;
         let absent = failure.absent(inventory);

@@ -13,7 +13,10 @@ use crate::{
     domain::{LogBook, Time},
     gitops::CacheMode,
     inventory::{Inventory, Update},
-    runtime::{context::Ctx, exit::Exit, keeping::KeepingWatch, monitoring, wait_line::WaitLine},
+    runtime::{
+        context::Ctx, exit::Exit, incident_log, keeping::KeepingWatch, monitoring,
+        wait_line::WaitLine,
+    },
     sources::{
         config_data::SecretAccess,
         kube::{KubeReader, KubeSource, Preview, ReadMode},
@@ -88,6 +91,7 @@ impl Follower {
             now,
         );
         snapshot.secrets = self.secrets.clone();
+        incident_log::recall_losses(ctx, &mut snapshot.inventory, now);
         snapshot
     }
 }

@@ -16,6 +16,7 @@ use super::{
     context::Ctx,
     exit::Exit,
     fetcher::{self, Batch},
+    incident_log,
     manifests::{self, Manifests},
     print::complain,
     wait_line::WaitLine,
@@ -109,12 +110,13 @@ pub(crate) async fn gather_for_diagnosis(
 ) -> Result<Snapshot, Exit> {
     match &ctx.globals.dump {
         Some(path) => from_dump(ctx, path, secrets, CacheMode::Cached),
-        None => Ok(Snapshot {
-            secrets: secrets.clone(),
-            ..read_live(ctx, ListSource::WatchCache, true, true)
-                .await
-                .map_err(print_error)?
-        }),
+        None => {
+            let read = read_live(ctx, ListSource::WatchCache, true, true).await;
+            let mut snapshot = read.map_err(print_error)?;
+            snapshot.secrets = secrets.clone();
+            incident_log::recall_losses(ctx, &mut snapshot.inventory, snapshot.now);
+            Ok(snapshot)
+        }
     }
 }
 

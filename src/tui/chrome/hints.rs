@@ -14,6 +14,7 @@ use crate::{
         assistant,
         diagnosis::{affected, rescue::Rescue, state::Guide, steps},
         fix, forwards,
+        incidents::snooze,
         interactive::{self, state::Purpose},
         keymap::action::Act,
         modal::confirm::command,
@@ -39,6 +40,11 @@ pub(crate) fn hints(app: &App) -> Vec<Hint> {
     if let Some(rescue) = is_list.then(|| Rescue::selected(app)).flatten() {
         hints.retain(|(act, _)| *act != Act::Fix);
         hints.insert(0, (Act::Fix, rescue.label()));
+    }
+    if let Some((_, label)) = hints.iter_mut().find(|(act, _)| *act == Act::Snooze)
+        && snooze::is_at_loss(app)
+    {
+        *label = "acknowledge";
     }
     hints
 }

@@ -73,7 +73,7 @@ impl CausePane<'_> {
         let mut title = Vec::new();
         if self.is_only_cause {
             let bold = theme.text().add_modifier(Modifier::BOLD);
-            title = paragraph(&cause.title, bold, width);
+            title = paragraph(&self.app.localize(&cause.title), bold, width);
         }
         let quotes: Vec<Vec<Line<'static>>> = deciding(cause)
             .into_iter()

@@ -1,6 +1,6 @@
 //! The diagnosis screen of an object that has no fault or is not known.
 
-use ratatui::{Frame, layout::Rect, text::Line, widgets::Paragraph};
+use ratatui::{Frame, layout::Rect, style::Style, text::Line, widgets::Paragraph};
 
 use super::{
     checks::Disclosure,
@@ -8,11 +8,15 @@ use super::{
     state::Guide,
 };
 use crate::{
+    domain::Time,
     insight::{
         diagnosis::{CheckResult, Diagnosis},
-        incidents::{Incident, life::is_settled},
+        incidents::{
+            Incident,
+            life::{Episode, LineKind, is_settled, lasting},
+        },
     },
-    text::{clean, wrap},
+    text::{capitalized, clean, wrap},
     tui::{app::App, keymap::action::Act, kinds::incident_level, theme::Theme, widgets::panel},
 };
 
@@ -35,6 +39,43 @@ pub(crate) fn unknown(frame: &mut Frame<'_>, area: Rect, theme: &Theme, guide: &
 fn own_incident<'a>(app: &'a App, guide: &Guide) -> Option<&'a Incident> {
     let incident = app.scans.found.as_ref()?.incident_of(&guide.subject)?;
     (incident.subject == guide.subject || incident.root == guide.subject).then_some(incident)
+}
+
+/// Says how far an object has come whose fault cleared while it was on the screen.
+fn progress(app: &App, guide: &Guide, since: Time) -> (String, Style) {
+    let object = lasting(&app.inventory, &guide.subject);
+    let mut episodes = app.incidents.log.episodes.iter().rev();
+    let latest = episodes.find(|episode| episode.is_about(&object) && !episode.merged);
+    let theme = &app.theme;
+    match latest {
+        Some(episode) if episode.ended.is_some() && is_settled(since, app.now) => {
+            let kind = episode.line_kind();
+            let style = if kind == LineKind::Recovered {
+                theme.good()
+            } else {
+                theme.text()
+            };
+            let outcome = capitalized(episode.outcome());
+            (
+                format!("{} {outcome}: {}.", kind.symbol(), episode.evidence),
+                style,
+            )
+        }
+        Some(Episode { tracking, .. }) if tracking.awaited.is_some() => {
+            let awaited = tracking.awaited.as_deref().unwrap_or_default();
+            (
+                format!("◌ The fault has cleared, but may return ({awaited})."),
+                theme.text(),
+            )
+        }
+        None if is_settled(since, app.now) => {
+            ("○ The fault is no longer found.".into(), theme.text())
+        }
+        _ => (
+            "◌ The fault has just cleared; waiting to see whether it returns.".into(),
+            theme.text(),
+        ),
+    }
 }
 
 /// Draws the view for an object without a fault. Returns the number of lines that do not fit.
@@ -63,13 +104,8 @@ pub(crate) fn draw_healthy(
         let message = "◌ Its pods are starting: no fault so far, but not all are ready yet.";
         push_text(message, theme.text());
     } else if let Some(since) = guide.healthy_since {
-        if is_settled(since, app.now) {
-            let message = "● Resolved: the fault is gone.";
-            push_text(message, theme.good());
-        } else {
-            let message = "◌ The fault has just cleared; waiting to see whether it returns.";
-            push_text(message, theme.text());
-        }
+        let (message, style) = progress(app, guide, since);
+        push_text(&message, style);
     } else if let Some(incident) = own_incident(app, guide) {
         let (symbol, style) = theme.symbol(incident_level(incident));
         push_text(&format!("{symbol} {}", incident.title), style);

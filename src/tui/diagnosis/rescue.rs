@@ -1,4 +1,4 @@
-//! The key that takes the next step for a volume: keeping it, then bringing it back.
+//! The key that takes the next step for a volume: keeping it, bringing it back, or restoring its data.
 
 use crate::{
     domain::{Claim, Kind, Object, ObjectRef, Volume},
@@ -36,12 +36,20 @@ const RUNBOOKS: [&str; 10] = [
 /// An operation that is the next step for a volume.
 pub(in crate::tui) struct Rescue {
     operation: Operation,
+    /// The PV, or the PVC of one that is gone.
     pub pv: ObjectRef,
     objects: Vec<ObjectRef>,
 }
 
 impl Rescue {
     pub(in crate::tui) fn of(app: &App, cause: &Cause) -> Option<Self> {
+        if cause.id == causes::DATA_LOST {
+            return Some(Self {
+                operation: Operation::RESTORE,
+                pv: cause.object.clone(),
+                objects: vec![cause.object.clone()],
+            });
+        }
         if !RUNBOOKS.contains(&cause.runbook.as_str()) {
             return None;
         }
@@ -111,6 +119,8 @@ impl Rescue {
     pub(in crate::tui) fn label(&self) -> &'static str {
         if self.operation == Operation::REBIND_VOLUME {
             "bring the PVC back"
+        } else if self.operation == Operation::RESTORE {
+            "restore"
         } else if self.operation == Operation::RETAIN_VOLUME && self.objects.len() == 1 {
             "keep the volume"
         } else {

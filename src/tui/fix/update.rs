@@ -20,6 +20,7 @@ use crate::{
     tui::{
         app::{App, Screen},
         channel::Job,
+        incidents::tracker,
         keymap::action::Act,
         modal::confirm::{self, Opener},
         policy, requests,
@@ -33,6 +34,9 @@ pub(crate) fn open(app: &mut App) {
         .is_some_and(|object| app.stack.is_empty() && app.incidents.recovering(&object).is_some())
     {
         return app.notify("it is recovering, so no fix is offered");
+    }
+    if let Some(object) = current(app) {
+        tracker::on_opened(app, &object);
     }
     let Some(fix) = selected(app) else {
         let key = app.keys.key(Act::Diagnose);

@@ -1,17 +1,16 @@
 //! The history of the incidents, and its wording for the overview.
 
 use crate::{
-    domain::{ObjectRef, Time},
-    insight::incidents::life::Episode,
+    domain::{ObjectRef, Time, seconds_between},
+    insight::incidents::life::{Episode, MorningLine, NOT_WATCHED, morning_of_systems},
     tui::{
         app::{App, Screen},
         pager::state::TextView,
     },
 };
 
-pub(crate) const NOT_WATCHED: &str = "the console was not watching";
-/// An incident that was last seen more than this many seconds before its end has ended unobserved.
-const UNSEEN_SECS: i64 = 300;
+/// Seconds within which a time of day names one moment.
+const RECENT_SECS: i64 = 20 * 3600;
 
 /// The pseudo object of the rows that lead to the history.
 pub(crate) fn reference() -> ObjectRef {
@@ -29,22 +28,23 @@ pub(crate) fn clock(app: &App, at: Time, beside: Time) -> String {
     .to_string()
 }
 
-pub(crate) fn period(app: &App, [from, to]: [Time; 2]) -> String {
+fn period(app: &App, [from, to]: [Time; 2]) -> String {
     format!("{}–{}", clock(app, from, app.now), clock(app, to, from))
 }
 
-fn observed_end(episode: &Episode) -> Option<Time> {
-    episode
-        .ended
-        .filter(|at| at.duration_since(episode.seen).as_secs() <= UNSEEN_SECS)
-}
-
-/// Formats the start and the end of a resolved incident.
-pub(crate) fn times(app: &App, episode: &Episode) -> String {
-    observed_end(episode).map_or_else(
-        || format!("{}–?", clock(app, episode.began, app.now)),
-        |end| period(app, [episode.began, end]),
-    )
+/// Puts the times of a line before its sentence. Those of the last hours need no day.
+pub(crate) fn timed(app: &App, line: &MorningLine) -> String {
+    let is_recent = line
+        .from
+        .is_some_and(|from| seconds_between(from, app.now) < RECENT_SECS);
+    let times = line.times(|at, before| match is_recent {
+        true => clock(app, at, at),
+        false => clock(app, at, before.unwrap_or(app.now)),
+    });
+    match times.as_str() {
+        "" => line.sentence(),
+        times => format!("{times}  {}", line.sentence()),
+    }
 }
 
 /// Says how often it has come, and what ended it the last time.
@@ -63,29 +63,52 @@ fn ending(change: Option<&str>) -> String {
     )
 }
 
+/// Says how an episode has ended, and what shows that.
+fn outcome(app: &App, episode: &Episode, end: Time) -> String {
+    let mut text = episode.outcome().to_owned();
+    if episode.observed_end().is_none() {
+        text += &format!(" within {}", period(app, [episode.seen, end]));
+    }
+    if let Some(change) = &episode.ended_after {
+        text += &format!(" after {change}");
+    }
+    if !episode.evidence.is_empty() {
+        text += &format!(": {}", episode.evidence);
+    }
+    if episode.is_open_loss() {
+        text += " · not acknowledged";
+    }
+    text
+}
+
 fn describe(app: &App, episode: &Episode) -> String {
-    let since = format!("since {}", clock(app, episode.began, app.now));
+    let began = clock(app, episode.began, app.now);
     let (symbol, times, state) = match (episode.ended, episode.snoozed(app.now)) {
         (Some(end), _) => {
-            let unseen = if observed_end(episode).is_some() {
-                String::new()
-            } else {
-                format!("within {} ", period(app, [episode.seen, end]))
+            let times = match episode.observed_end() {
+                Some(end) if seconds_between(episode.began, end) < 60 => began,
+                Some(end) => period(app, [episode.began, end]),
+                None => format!("{began}–?"),
             };
-            let resolved = format!(
-                "resolved {unseen}{}",
-                ending(episode.ended_after.as_deref())
-            );
-            match episode.loss() {
-                Some(loss) => ("✖", times(app, episode), loss),
-                None => ("●", times(app, episode), resolved),
-            }
+            (
+                episode.line_kind().symbol(),
+                times,
+                outcome(app, episode, end),
+            )
         }
-        (_, Some(snooze)) => ("z", since, format!("snoozed, {}", snooze.reason)),
+        (_, Some(snooze)) => (
+            "z",
+            format!("since {began}"),
+            format!("snoozed, {}", snooze.reason),
+        ),
         _ => (
             if episode.critical { "✖" } else { "▲" },
-            since,
-            "not resolved".into(),
+            format!("since {began}"),
+            episode
+                .tracking
+                .awaited
+                .clone()
+                .unwrap_or_else(|| "open".into()),
         ),
     };
     let facts: Vec<String> = [episode.cause.clone(), state]
@@ -94,7 +117,7 @@ fn describe(app: &App, episode: &Episode) -> String {
         .collect();
     format!(
         "{symbol} {times}  {}\n  {}",
-        episode.title,
+        episode.headline(),
         facts.join(" · ")
     )
 }
@@ -112,6 +135,12 @@ pub(crate) fn open(app: &mut App) {
                 .map(|gap| (gap[0], format!("? {}  {NOT_WATCHED}", period(app, gap)))),
         )
         .collect();
+    let since = log.last_look(app.now).unwrap_or(app.now);
+    let others = morning_of_systems(log, &app.inventory, [since, app.now]);
+    entries.extend(others.iter().map(|line| {
+        let text = format!("{} {}", line.kind.symbol(), timed(app, line));
+        (line.from.unwrap_or(since), text)
+    }));
     entries.sort();
     let start = log.watched.first().map_or_else(
         || "Nothing has been watched yet.".into(),

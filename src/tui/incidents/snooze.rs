@@ -1,4 +1,4 @@
-//! The key that snoozes an incident, or wakes it.
+//! The key that snoozes an incident, wakes it, or acknowledges a loss.
 
 use crossterm::event::{KeyCode, KeyEvent};
 use jiff::SignedDuration;
@@ -6,7 +6,11 @@ use ratatui::text::Line;
 
 use super::tracker;
 use crate::{
-    insight::incidents::life::is_data_at_risk,
+    domain::Key,
+    insight::{
+        diagnosis::causes,
+        incidents::{Incident, life::is_data_at_risk},
+    },
     tui::{
         app::{App, Screen},
         diagnosis::evidence::paragraph,
@@ -32,30 +36,52 @@ pub(crate) struct SnoozeDialog {
     pub reason: Draft,
 }
 
-pub(crate) fn toggle(app: &mut App) {
+/// Returns the incident on the screen or under the cursor.
+fn selected(app: &App) -> Option<&Incident> {
     let object = match app.stack.last() {
         Some(Screen::Guide(guide)) => Some(guide.subject.clone()),
         _ => current(app),
     };
-    let incident = app
-        .scans
-        .found
-        .as_ref()
-        .zip(object)
-        .and_then(|(scan, object)| scan.incident_of(&object));
-    let Some(episode) = incident.and_then(|it| app.incidents.episode(it)).cloned() else {
+    app.scans.found.as_ref()?.incident_of(&object?)
+}
+
+/// Whether the key would acknowledge a loss.
+pub(crate) fn is_at_loss(app: &App) -> bool {
+    !app.inventory.lost_volumes().is_empty()
+        && selected(app).is_some_and(|incident| incident.cause == causes::DATA_LOST)
+}
+
+fn acknowledge(app: &mut App, pvc: &Key) {
+    app.incidents.log.acknowledge(pvc, app.now);
+    tracker::update_losses(app);
+    tracker::store(app);
+    app.scans.expire();
+    app.notify(format!(
+        "the loss of {pvc} is acknowledged, and stays in the history"
+    ));
+}
+
+pub(crate) fn toggle(app: &mut App) {
+    let Some(incident) = selected(app).cloned() else {
         return app.notify("select an open incident to snooze it");
+    };
+    if incident.cause == causes::DATA_LOST {
+        return acknowledge(app, &incident.root.key);
+    }
+    tracker::on_opened(app, &incident.subject);
+    let Some(episode) = app.incidents.episode(&incident).cloned() else {
+        return app.notify("the incident is still being diagnosed");
     };
     if episode.snoozed(app.now).is_some() {
         return set(app, &episode.id, "", Some(0));
     }
-    if is_data_at_risk(&episode.cause) {
+    if is_data_at_risk(&incident.cause) {
         return app.notify("this incident puts data at risk, so it cannot be snoozed");
     }
     app.modal = Some(Modal::Snooze(
         SnoozeDialog {
             id: episode.id,
-            title: episode.title,
+            title: incident.title,
             duration: 0,
             reason: Draft::default(),
         }

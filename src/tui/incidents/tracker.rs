@@ -1,50 +1,93 @@
-//! Follows the scans with the incidents' log, has it stored, and decides what is announced.
+//! Follows the scans and the clock with the incidents' log, has it stored, and passes on its notices.
 
 use crate::{
-    domain::{Freshness, Kind, ObjectRef, Time},
-    insight::incidents::{
-        Incident, SharedScan,
-        life::{Episode, IncidentLog},
+    domain::{Freshness, Kind, ObjectRef, Text, Time, seconds_between},
+    insight::{
+        diagnosis::is_large,
+        incidents::{
+            Incident, SharedScan,
+            life::{Bell, Ending, Episode, IncidentLog, MorningLine, lasting, morning},
+        },
     },
     tui::{app::App, channel::Job},
 };
 
 /// Seconds between two writes while nothing changes. They record the watching, and bring another console's snoozes.
 const STORE_SECS: i64 = 60;
-/// Incidents that follow each other within this many seconds are one storm.
-const STORM_SECS: i64 = 60;
+/// Seconds between two reviews of a cluster that has not changed, or is large.
+const REVIEW_SECS: i64 = 30;
+/// A longer pause between two ticks means that the console or its machine was suspended.
+const SUSPEND_SECS: i64 = 90;
+/// Seconds that the watches get after that, to notice that what they hold is old.
+const RESUME_SECS: i64 = 10;
 
 #[derive(Default)]
 pub(crate) struct Tracker {
     pub log: IncidentLog,
-    /// The text for the terminal's notification, until it is sent.
-    pub announcement: Option<String>,
+    /// What has happened since the user last looked.
+    pub morning: Vec<MorningLine>,
+    /// The texts for the terminal's notifications, until they are sent.
+    pub announcements: Vec<String>,
+    bell: Bell,
     /// Whether all sources have had their first scan. What that finds is not announced.
     has_begun: bool,
     /// Whether every live source had answered or failed when the last scan began.
     is_loaded: bool,
-    last_critical: Option<Time>,
+    /// Whether the stored log has been read.
+    is_recalled: bool,
+    ticked: Option<Time>,
+    resumed: Option<Time>,
+    /// `None` if the log has changed since.
+    reviewed: Option<Review>,
     /// When the log was last sent to its file; `None` if it has changed since.
     stored: Option<Time>,
     has_failed: bool,
 }
 
+/// When the cluster was last compared and the morning was told, and for what.
+struct Review {
+    at: Time,
+    facts: u64,
+    namespace: Option<Text>,
+}
+
 impl Tracker {
     pub(crate) fn episode(&self, incident: &Incident) -> Option<&Episode> {
-        self.log.open().find(|it| it.id == *incident.id)
+        self.log.open().find(|episode| episode.id == *incident.id)
     }
 
     pub(crate) fn snoozed(&self, now: Time) -> impl Iterator<Item = &Episode> {
-        self.log
+        let present = self
+            .log
             .open()
-            .filter(move |it| it.absent.is_none() && it.snoozed(now).is_some())
+            .filter(|episode| episode.tracking.absent.is_none());
+        present.filter(move |episode| episode.snoozed(now).is_some())
     }
 
     /// Returns the incident of an object that the scans no longer find.
     pub(crate) fn recovering(&self, object: &ObjectRef) -> Option<&Episode> {
-        self.log
-            .open()
-            .find(|it| it.absent.is_some() && it.objects().contains(object))
+        let mut open = self.log.open();
+        open.find(|episode| episode.tracking.absent.is_some() && episode.is_about(object))
+    }
+
+    /// Changes whenever an episode begins or ends.
+    fn stamp(&self) -> (usize, usize) {
+        (self.log.episodes.len(), self.log.open().count())
+    }
+}
+
+impl App {
+    /// Returns the API server and the log to store for it, with the cluster as it is now.
+    pub(crate) fn last_incidents(&mut self, now: Time) -> Option<(Text, IncidentLog)> {
+        if self
+            .incidents
+            .ticked
+            .is_some_and(|at| seconds_between(at, now) <= SUSPEND_SECS)
+        {
+            self.now = now;
+            compare(self);
+        }
+        Some((server(self)?, self.incidents.log.clone()))
     }
 }
 
@@ -58,75 +101,187 @@ fn and_more(titles: &[String]) -> Option<String> {
 }
 
 pub(crate) fn before_scan(app: &mut App) {
-    app.incidents.is_loaded = app.is_live()
-        && !app
-            .inventory
-            .read_record()
-            .unanswered
-            .iter()
-            .any(|it| it.is_pending());
+    let record = app.inventory.read_record();
+    app.incidents.is_loaded =
+        app.is_live() && !record.unanswered.iter().any(|part| part.is_pending());
 }
 
 pub(crate) fn on_scan(app: &mut App, scan: &mut SharedScan) {
-    let (tracker, now) = (&mut app.incidents, app.now);
+    let tracker = &mut app.incidents;
+    let now = app.now;
     if !scan.is_early {
-        let count = tracker.log.episodes.len();
-        let critical = tracker.log.follow(scan, &app.inventory, &app.profile, now);
-        if tracker.has_begun
-            && !critical.is_empty()
-            && tracker
-                .last_critical
-                .replace(now)
-                .is_none_or(|last| now.duration_since(last).as_secs() > STORM_SECS)
-        {
-            tracker.announcement = and_more(&critical);
+        let stamp = tracker.stamp();
+        tracker.log.follow(
+            scan,
+            (&app.inventory, &app.profile),
+            !tracker.has_begun,
+            now,
+        );
+        if !tracker.has_begun && scan.undiagnosed == 0 && tracker.is_loaded {
+            tracker.has_begun = true;
+            tracker.reviewed = None;
         }
-        tracker.has_begun |= scan.undiagnosed == 0 && tracker.is_loaded;
-        tracker
-            .stored
-            .take_if(|_| tracker.log.episodes.len() != count);
+        if tracker.stamp() != stamp {
+            tracker.stored = None;
+        }
+        ring(app);
     }
-    tracker
+    app.incidents
         .log
         .mark_snoozed(&mut scan.incidents, &app.inventory, now);
 }
 
+fn ring(app: &mut App) {
+    let tracker = &mut app.incidents;
+    let titles = tracker.bell.ring(&mut tracker.log, app.now);
+    tracker.announcements.extend(and_more(&titles));
+}
+
+fn is_reading(app: &App) -> bool {
+    let pods = app.inventory.freshness(Kind::Pod);
+    !app.inventory.has_cluster() || matches!(pods, Freshness::Live(_) | Freshness::Partial(..))
+}
+
 pub(crate) fn on_tick(app: &mut App) {
-    let (tracker, inventory, now) = (&mut app.incidents, &app.inventory, app.now);
-    if tracker.has_begun
-        && (!inventory.has_cluster()
-            || matches!(
-                inventory.freshness(Kind::Pod),
-                Freshness::Live(_) | Freshness::Partial(..)
-            ))
-    {
-        tracker.log.watch([now; 2]);
+    let is_reading = is_reading(app);
+    let now = app.now;
+    let pods = app.inventory.freshness(Kind::Pod);
+    let is_cut_off = matches!(
+        pods,
+        Freshness::Stale { .. } | Freshness::Unreachable { .. }
+    );
+    let is_live = app.is_live();
+    let tracker = &mut app.incidents;
+    let last_tick = tracker.ticked.replace(now);
+    if is_live && last_tick.is_some_and(|at| seconds_between(at, now) > SUSPEND_SECS) {
+        tracker.resumed = Some(now);
+        tracker.bell.hear(true, now);
     }
-    let scan = app.scans.found.as_ref();
-    let ended = scan.map_or_else(Vec::new, |scan| {
-        tracker.log.resolve(scan, inventory, &app.actions, now)
-    });
-    if !ended.is_empty()
+    tracker
+        .resumed
+        .take_if(|at| seconds_between(*at, now) >= RESUME_SECS);
+    if tracker.has_begun {
+        tracker.bell.hear(!is_cut_off, now);
+        if is_reading {
+            tracker.log.watch([now; 2]);
+        }
+    }
+    let stamp = tracker.stamp();
+    if tracker.resumed.is_none() {
+        if tracker.log.begin_lasting(now) {
+            app.scans.expire();
+        }
+        review(app);
+        ring(app);
+    }
+    let tracker = &app.incidents;
+    if tracker.stamp() != stamp
         || tracker
             .stored
-            .is_none_or(|at| now.duration_since(at).as_secs() >= STORE_SECS)
+            .is_none_or(|at| seconds_between(at, now) >= STORE_SECS)
     {
         store(app);
     }
-    let losses: Vec<String> = ended.iter().filter_map(Episode::loss).collect();
-    let titles: Vec<String> = ended.into_iter().map(|episode| episode.title).collect();
-    if let Some(losses) = and_more(&losses) {
-        app.notify(format!("✖ {losses}"));
-    } else if let Some(titles) = and_more(&titles) {
-        app.notify(format!("● resolved: {titles}"));
+}
+
+/// Compares the cluster with its summary, once both have been read.
+fn compare(app: &mut App) {
+    let can_compare = app.inventory.has_cluster() && is_reading(app);
+    let tracker = &mut app.incidents;
+    let now = app.now;
+    let is_recalled = tracker.is_recalled || app.memory.is_none();
+    if can_compare && is_recalled && tracker.has_begun && tracker.resumed.is_none() {
+        if tracker.log.summary.is_none() {
+            tracker.stored = None;
+        }
+        let since = tracker.log.last_look(now).unwrap_or(now);
+        tracker.log.compare(&app.inventory, since, true, now);
     }
 }
 
+/// Records what no scan has seen, ends what is over, and tells the morning again.
+fn review(app: &mut App) {
+    let tracker = &app.incidents;
+    let now = app.now;
+    let is_small = !is_large(&app.inventory);
+    let is_due = tracker.reviewed.as_ref().is_none_or(|last| {
+        seconds_between(last.at, now).abs() >= REVIEW_SECS
+            || is_small && last.facts != app.inventory.facts()
+            || last.namespace.as_deref() != app.namespace.as_deref()
+    });
+    let is_due = is_due || tracker.log.awaits_comparison();
+    if is_due {
+        compare(app);
+        update_losses(app);
+    }
+    let has_ended = (is_due || is_small) && conclude(app);
+    if is_due || has_ended {
+        let tracker = &mut app.incidents;
+        let since = tracker.log.last_look(now).unwrap_or(now);
+        tracker.morning = morning(
+            &tracker.log,
+            &app.inventory,
+            app.namespace.as_deref(),
+            [since, now],
+        );
+        tracker.reviewed = Some(Review {
+            at: now,
+            facts: app.inventory.facts(),
+            namespace: app.namespace.as_deref().map(Text::from),
+        });
+    }
+}
+
+/// Returns whether an episode has ended.
+fn conclude(app: &mut App) -> bool {
+    let Some(scan) = &app.scans.found else {
+        return false;
+    };
+    let ended = app
+        .incidents
+        .log
+        .conclude(scan, (&app.inventory, &app.actions), true, app.now);
+    let describe = |episode: &Episode| {
+        format!(
+            "{} {}: {}",
+            episode.line_kind().symbol(),
+            episode.outcome(),
+            episode.headline()
+        )
+    };
+    // What ended before this visit is told by the morning.
+    let visit = app.incidents.log.watched.last().map(|[start, _]| *start);
+    let news = ended.iter().filter(|episode| episode.ended >= visit);
+    if let Some(notice) = and_more(&Vec::from_iter(news.map(describe))) {
+        app.notify(notice);
+    }
+    !ended.is_empty()
+}
+
+/// Lets the scans know which losses are still to be acknowledged.
+pub(crate) fn update_losses(app: &mut App) {
+    let lost = app.incidents.log.lost_volumes();
+    let new = lost
+        .iter()
+        .filter(|lost| !app.inventory.lost_volumes().contains(lost));
+    let pvcs = Vec::from_iter(new.map(|lost| lost.pvc.to_string()));
+    if let Some(pvcs) = and_more(&pvcs) {
+        app.notify(format!("✖ data deleted: {pvcs}"));
+        app.scans.expire();
+    }
+    app.inventory.set_lost_volumes(lost);
+}
+
+/// Returns the API server for which the log is stored, which is empty for Proxmox VE alone.
+fn server(app: &App) -> Option<Text> {
+    let inventory = &app.inventory;
+    let server = &inventory.identity.server;
+    let is_known = !server.is_empty() || !inventory.proxmox.is_empty() && !inventory.has_cluster();
+    (app.memory.is_some() && is_known).then(|| server.clone())
+}
+
 pub(crate) fn store(app: &mut App) {
-    let server = app.inventory.identity.server.clone();
-    if app.memory.is_some()
-        && (!server.is_empty() || !app.inventory.proxmox.is_empty() && !app.inventory.has_cluster())
-    {
+    if let Some(server) = server(app) {
         app.incidents.stored = Some(app.now);
         app.outbox.push(Job::StoreIncidents(
             server,
@@ -135,11 +290,20 @@ pub(crate) fn store(app: &mut App) {
     }
 }
 
-pub(crate) fn on_stored(app: &mut App, log: IncidentLog, failure: Option<String>) {
-    app.incidents.log.merge(log);
+pub(crate) fn on_stored(app: &mut App, server: &str, log: IncidentLog, failure: Option<String>) {
+    if app.inventory.identity.server != server {
+        return;
+    }
+    let tracker = &mut app.incidents;
+    tracker.log.merge(log, app.now);
+    if !std::mem::replace(&mut tracker.is_recalled, true) {
+        tracker.reviewed = None;
+        // What was stored as open is absent only once a scan has missed it.
+        app.scans.expire();
+    }
     let had_failed = std::mem::replace(&mut app.incidents.has_failed, failure.is_some());
-    if let Some(failure) = failure.filter(|_| !had_failed) {
-        app.notify(format!("the incidents' history is not saved: {failure}"));
+    if !had_failed && let Some(failure) = failure {
+        app.notify(failure);
     }
 }
 
@@ -150,27 +314,24 @@ pub(crate) fn on_key(app: &mut App) {
     }
 }
 
-/// Notes that the user has opened the diagnosis of an object.
+/// Notes that the user has taken up the incidents of an object.
 pub(crate) fn on_opened(app: &mut App, object: &ObjectRef) {
-    let object = app.inventory.workload_of(object);
-    for episode in app
-        .incidents
-        .log
-        .episodes
-        .iter_mut()
-        .filter(|it| it.new && it.objects().contains(&object))
-    {
-        (episode.new, app.incidents.stored) = (false, None);
+    let tracker = &mut app.incidents;
+    tracker.log.begin_about(object, &app.inventory, app.now);
+    let object = lasting(&app.inventory, object);
+    let episodes = tracker.log.episodes.iter_mut();
+    for episode in episodes.filter(|episode| episode.new && episode.is_about(&object)) {
+        episode.new = false;
+        tracker.stored = None;
     }
 }
 
-/// Returns whether an incident is resolved, if that is known. It may have continued under another ID.
+/// Returns whether an incident is over without a loss, if that is known. It may have continued under another ID.
 pub(crate) fn is_resolved(incident: Option<&Incident>, app: &App) -> Option<bool> {
     let wanted = Episode::of(incident?, &app.inventory, app.now);
-    let all = app.incidents.log.episodes.iter().rev();
-    let own = all
-        .clone()
-        .find(|it| it.id == wanted.id)
-        .or_else(|| all.clone().find(|it| it.is_related(&wanted)))?;
-    Some(own.ended.is_some() && !own.merged)
+    let all = || app.incidents.log.episodes.iter().rev();
+    let own = all()
+        .find(|episode| episode.id == wanted.id)
+        .or_else(|| all().find(|episode| episode.is_related(&wanted)))?;
+    Some(own.ended.is_some() && !own.merged && own.ending != Some(Ending::Lost))
 }

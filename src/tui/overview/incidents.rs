@@ -112,11 +112,17 @@ pub(in crate::tui) fn incidents<'a>(
     app: &'a App,
     survey: &'a SharedScan,
 ) -> impl Iterator<Item = &'a Incident> {
+    incidents_in(app, survey, app.namespace.as_deref())
+}
+
+fn incidents_in<'a>(
+    app: &'a App,
+    survey: &'a SharedScan,
+    namespace: Option<&'a str>,
+) -> impl Iterator<Item = &'a Incident> {
     let all = survey.incidents.iter();
     let snoozed: Vec<&str> = app.incidents.snoozed(app.now).map(|it| &*it.id).collect();
-    all.filter(move |incident| {
-        concerns(incident, app.namespace.as_deref()) && !snoozed.contains(&&*incident.id)
-    })
+    all.filter(move |incident| concerns(incident, namespace) && !snoozed.contains(&&*incident.id))
 }
 
 /// Returns the symptoms that the cluster reports in the selected namespace.
@@ -141,7 +147,12 @@ pub(in crate::tui) fn counted(app: &App) -> Option<String> {
 
 /// Says in a few words how many incidents there are, or why that is not known.
 pub(in crate::tui) fn summary(app: &App) -> String {
-    let Some((critical, warnings)) = counts(app) else {
+    summary_in(app, app.namespace.as_deref())
+}
+
+/// Like [`summary`], for one namespace or for the whole cluster.
+pub(in crate::tui) fn summary_in(app: &App, namespace: Option<&str>) -> String {
+    let Some((critical, warnings)) = counts_in(app, namespace) else {
         let record = app.inventory.read_record();
         let is_waiting = record.dump_gap.is_none()
             && !matches!(
@@ -176,9 +187,13 @@ pub(in crate::tui) fn summary(app: &App) -> String {
 /// Counts the critical incidents and the warnings. Returns `None` if there is no data to count from
 /// yet.
 pub(in crate::tui) fn counts(app: &App) -> Option<(usize, usize)> {
+    counts_in(app, app.namespace.as_deref())
+}
+
+fn counts_in(app: &App, only: Option<&str>) -> Option<(usize, usize)> {
     let (broken, all) = match &app.scans.found {
         Some(survey) => {
-            let all = || incidents(app, survey);
+            let all = || incidents_in(app, survey, only);
             let broken = all().filter(|incident| incident.severity == Severity::Critical);
             (broken.count(), all().count())
         }
@@ -189,7 +204,11 @@ pub(in crate::tui) fn counts(app: &App) -> Option<(usize, usize)> {
             (broken.count(), symptoms(app).count())
         }
     };
-    let checked = match &namespace::freshness(app, Kind::Pod) {
+    let pods = match only {
+        Some(_) => namespace::freshness(app, Kind::Pod),
+        None => app.inventory.freshness(Kind::Pod).clone(),
+    };
+    let checked = match &pods {
         _ if !app.inventory.read_record().is_complete() => false,
         _ if !app.inventory.has_cluster() => app.scans.found.is_some(),
         // the pods loaded so far say nothing about the rest
@@ -242,7 +261,7 @@ fn incident_lines(
                 } else {
                     ""
                 },
-                incident.title
+                app.localize(&incident.title)
             ),
             incident.since,
             &incident.subject,

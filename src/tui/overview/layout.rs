@@ -9,7 +9,7 @@ use ratatui::{
 use super::{
     ARGO_CD, INCIDENTS, NODES, PROXMOX, STORAGE, VMS, argocd,
     content::{Pane, PaneArea},
-    incidents, object_limit, pane, shown_panes,
+    incidents, object_limit, pane, past, shown_panes,
     view::draw,
 };
 use crate::{
@@ -27,6 +27,8 @@ const MIN_GRID: (u16, u16) = (70, 15);
 const MIN_PANE_HEIGHT: u16 = 3;
 /// The height up to which the nodes get all that they need: that of four nodes.
 const NODES_HEIGHT: u16 = 7;
+/// The rows that the incidents must have to spare one for the morning.
+const MIN_DIGEST_ROWS: usize = 3;
 /// Maximum width of the title of a pane that has only one line.
 const MAX_BRIEF_TITLE: usize = 36;
 
@@ -154,6 +156,12 @@ fn expand(app: &App, number: usize, pane: &mut Pane, room: Rect) {
     match number {
         // the history is shown for all nodes or for none
         NODES => pane.settle_spare(free_rows),
+        INCIDENTS
+            if free_rows == 0 && rows >= MIN_DIGEST_ROWS && !past::is_among(&pane.lines, rows) =>
+        {
+            pane.lines
+                .splice(0..0, past::digest(app, usize::from(width)));
+        }
         _ if free_rows == 0 => {}
         INCIDENTS => *pane = incidents::pane(app, width, limit, free_rows),
         ARGO_CD if pane.is_cut() => *pane = argocd::pane(app, width, free_rows),

@@ -23,7 +23,7 @@ pub(super) use elsewhere::Elsewhere;
 pub(super) use format::spread;
 pub(super) use incidents::{
     backlog, counted, counts as incident_counts, incidents as listed_incidents,
-    incomplete as incomplete_message, summary,
+    incomplete as incomplete_message, summary, summary_in,
 };
 pub(super) use layout::overview;
 

@@ -1,13 +1,17 @@
 //! The rows below the open incidents: what is paused, recovering or snoozed, and what happened since the user last looked.
 
-use ratatui::text::Span;
+use ratatui::{style::Style, text::Span};
 
-use super::{content::PaneLine, format::row};
+use super::{
+    content::PaneLine,
+    format::{GAP, INDENT, row},
+};
 use crate::{
     insight::{
         Level,
-        incidents::life::{Episode, can_be_seen},
+        incidents::life::{Episode, LineKind, MorningLine, can_be_seen},
     },
+    text::width as cells,
     tui::{
         app::App,
         incidents::{history, paused},
@@ -56,17 +60,21 @@ pub(super) fn lines(app: &App, width: usize) -> Vec<PaneLine> {
     let mut lines = Vec::new();
     for episode in log
         .open()
-        .filter(|it| it.absent.is_some())
+        .filter(|episode| episode.tracking.absent.is_some())
         .filter(is_shown)
         .take(MAX_ROWS)
     {
         let (mark, state) = if can_be_seen(&app.inventory, episode) {
-            (("◌", theme.accent()), "recovering")
+            (
+                ("◌", theme.accent()),
+                episode.tracking.awaited.as_deref().unwrap_or("recovering"),
+            )
         } else {
             (("?", theme.warning()), "not checked")
         };
-        let [_, subject] = episode.objects();
-        lines.push(line(mark, &episode.title, state, subject));
+        let [root, subject] = episode.objects();
+        let object = if root.kind == "Node" { root } else { subject };
+        lines.push(line(mark, &episode.headline(), state, object));
     }
     for (episode, snooze) in app
         .incidents
@@ -92,46 +100,50 @@ pub(super) fn lines(app: &App, width: usize) -> Vec<PaneLine> {
             )
         }));
     }
-    let since = log.last_look(app.now);
-    let resolved = log
-        .resolved()
-        .filter(|it| it.ended >= since)
-        .filter(is_shown)
-        .take(MAX_ROWS)
-        .map(|it| {
-            let (level, remark) = match (it.loss(), log.recurrence(it)) {
-                (Some(_), _) => (Level::Critical, "data deleted".into()),
-                (None, Some((count, _))) => (Level::Ok, format!("{count} times in 7 days")),
-                (None, None) => (Level::Ok, "resolved".into()),
-            };
-            (
-                it.ended,
-                line(
-                    theme.symbol(level),
-                    &format!("{}  {}", history::times(app, it), it.title),
-                    &remark,
-                    history::reference(),
-                ),
-            )
-        });
-    let gaps = log
-        .gaps()
-        .rev()
-        .take_while(|[_, end]| Some(*end) >= since)
-        .take(MAX_ROWS);
-    let gaps = gaps.map(|gap| {
-        (
-            Some(gap[1]),
-            line(
-                ("?", theme.dim()),
-                &format!("{}  {}", history::period(app, gap), history::NOT_WATCHED),
-                "",
-                history::reference(),
-            ),
-        )
-    });
-    let mut past: Vec<_> = resolved.chain(gaps).collect();
-    past.sort_by_key(|(at, _)| std::cmp::Reverse(*at));
-    lines.extend(past.into_iter().take(MAX_ROWS).map(|(_, line)| line));
+    // What could not tell is never left out.
+    let (unknown, known): (Vec<_>, Vec<_>) =
+        told(app).partition(|past| past.kind == LineKind::Unknown);
+    for past in known.into_iter().take(MAX_ROWS).chain(unknown) {
+        let text = history::timed(app, past);
+        // The evidence says more than the word for an ending.
+        let has_room = cells(&text) + cells(&past.remark) + INDENT + GAP <= width;
+        let remark = if has_room || past.is_recurring {
+            &past.remark
+        } else {
+            ""
+        };
+        lines.push(line(mark(app, past), &text, remark, history::reference()));
+    }
     lines
+}
+
+/// Returns the lines of the morning that no other row stands for.
+fn told(app: &App) -> impl Iterator<Item = &MorningLine> {
+    app.incidents.morning.iter().filter(|line| !line.is_open)
+}
+
+fn mark(app: &App, line: &MorningLine) -> (&'static str, Style) {
+    let level = match line.kind {
+        LineKind::Lost => Level::Critical,
+        LineKind::Failed => Level::Warning,
+        LineKind::Recovered | LineKind::Succeeded => Level::Ok,
+        LineKind::Recovering | LineKind::Ended | LineKind::Unknown => Level::Off,
+    };
+    (line.kind.symbol(), app.theme.symbol(level).1)
+}
+
+/// Sums up the morning in one row, for a pane in which the open incidents leave no room for it.
+pub(super) fn digest(app: &App, width: usize) -> Option<PaneLine> {
+    let events = Vec::from_iter(told(app).filter(|line| line.kind < LineKind::Succeeded));
+    let texts = Vec::from_iter(events.iter().map(|line| line.text.as_str()));
+    let mark = mark(app, events.first()?);
+    let text = Span::styled(texts.join(" · "), app.theme.dim());
+    let hint = format!("{} history", app.keys.key(Act::History));
+    Some(PaneLine::plain(row(&app.theme, mark, text, &hint, width)))
+}
+
+/// Whether a line of the morning is among the first rows of a pane.
+pub(super) fn is_among(lines: &[PaneLine], rows: usize) -> bool {
+    let history = Some(history::reference());
+    lines.iter().take(rows).any(|line| line.object == history)
 }

@@ -51,29 +51,39 @@ fn send(sequence: &str) {
         .ok();
 }
 
+/// Rings the bell and sends a notification for each announcement.
+pub(super) fn ring(app: &mut App) {
+    let texts = std::mem::take(&mut app.incidents.announcements);
+    if texts.is_empty() || !app.announces {
+        return;
+    }
+    let needs_777 = ["VTE_VERSION", "KONSOLE_VERSION"]
+        .iter()
+        .any(|name| !variable(name).is_empty())
+        || variable("TERM").starts_with("rxvt");
+    for text in texts {
+        send("\x07");
+        if has_title() {
+            let text = format!("{}: {text}", app.inventory.identity.context);
+            send(&notification(
+                &text,
+                needs_777,
+                !variable("TMUX").is_empty(),
+            ));
+        }
+    }
+}
+
 impl Announcer {
-    pub(super) fn update(&mut self, app: &mut App) {
+    /// Puts the incidents of the whole cluster into the title, whichever namespace is selected.
+    pub(super) fn set_title(&mut self, app: &App) {
         if !app.announces {
             return;
         }
         let context = &app.inventory.identity.context;
-        if let Some(text) = app.incidents.announcement.take() {
-            send("\x07");
-            let needs_777 = ["VTE_VERSION", "KONSOLE_VERSION"]
-                .iter()
-                .any(|name| !variable(name).is_empty())
-                || variable("TERM").starts_with("rxvt");
-            if has_title() {
-                send(&notification(
-                    &format!("{context}: {text}"),
-                    needs_777,
-                    !variable("TMUX").is_empty(),
-                ));
-            }
-        }
         let title = field(&format!(
             "{context}: {} · redbutton",
-            overview::summary(app)
+            overview::summary_in(app, None)
         ));
         if title != self.title && has_title() {
             let save = if self.title.is_empty() {

@@ -15,7 +15,7 @@ use crossterm::{
 use tokio::time::Instant;
 
 use super::{
-    announce::Announcer,
+    announce::{self, Announcer},
     background::{Filtered, QUERY, ResponseFilter},
     dispatch::{self, Redraw},
     display::Display,
@@ -67,7 +67,7 @@ pub struct TerminalError(#[from] io::Error);
 
 /// Runs the UI on its queues until it exits. Returns the name of the signal that ended it, if any.
 pub(crate) async fn run_linked(
-    mut app: App,
+    app: &mut App,
     mut link: Link,
     mut options: RunOptions,
 ) -> Result<Option<&'static str>, TerminalError> {
@@ -92,7 +92,7 @@ pub(crate) async fn run_linked(
             announcer = Announcer::default();
             input.stop().await;
             let lender = Lender {
-                app: &mut app,
+                app,
                 link: &mut link,
                 signals: &mut signals,
                 clock: &mut *options.clock,
@@ -111,18 +111,19 @@ pub(crate) async fn run_linked(
             display = Display::new()?;
             (pressed, dirty, at_once) = (Instant::now(), true, true);
         }
-        let next_totals = pace.update_totals(&mut app, &link);
+        let next_totals = pace.update_totals(app, &link);
         if dirty && (at_once || Instant::now() >= pace.next) {
-            match pace.draw(&mut app, &mut display) {
+            match pace.draw(app, &mut display) {
                 Err(_) if input::is_closed() => return Ok(None),
                 drawn => drawn?,
             }
-            announcer.update(&mut app);
+            announcer.set_title(app);
             (dirty, at_once) = (false, false);
         }
-        if let Some(event) = type_ahead::release(&mut app) {
+        announce::ring(app);
+        if let Some(event) = type_ahead::release(app) {
             (pressed, dirty, at_once) = (Instant::now(), true, true);
-            if handle(&mut app, &link, event).is_break() {
+            if handle(app, &link, event).is_break() {
                 return Ok(None);
             }
             continue;
@@ -135,7 +136,7 @@ pub(crate) async fn run_linked(
                 Some(event) => {
                     pressed = Instant::now();
                     at_once = quiet_after.is_none() || pace.drawn.elapsed() >= KEY_FRAME;
-                    to_ui_event(event).and_then(|event| filter_response(&mut app, &mut listener, options.grounds.as_ref(), event))
+                    to_ui_event(event).and_then(|event| filter_response(app, &mut listener, options.grounds.as_ref(), event))
                 }
                 None => return Ok(None),
             },
@@ -152,7 +153,7 @@ pub(crate) async fn run_linked(
             }
             event = link.recv() => {
                 let Some(event) = event else { return Ok(None) };
-                let redraw = dispatch::burst(&mut app, &mut link, event);
+                let redraw = dispatch::burst(app, &mut link, event);
                 dirty |= match redraw {
                     Redraw::No => false,
                     Redraw::Figures => pressed.elapsed() <= IDLE_AFTER,
@@ -168,8 +169,8 @@ pub(crate) async fn run_linked(
         let Some(event) = event else { continue };
         let is_idle_tick = matches!(event, Event::Tick(_)) && pressed.elapsed() > IDLE_AFTER;
         dirty |= !is_idle_tick || app.counts_down() || pace.drawn.elapsed() >= IDLE_FRAME;
-        if let Some(event) = type_ahead::admit(&mut app, event)
-            && handle(&mut app, &link, event).is_break()
+        if let Some(event) = type_ahead::admit(app, event)
+            && handle(app, &link, event).is_break()
         {
             return Ok(None);
         }

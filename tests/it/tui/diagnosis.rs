@@ -4,7 +4,7 @@ use crate::common::{
     dump::{dump, now},
     render, runbooks, screen,
 };
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use crossterm::event::KeyCode;
 use redbutton::{
@@ -169,15 +169,56 @@ fn scan_without(title: &str) -> Scan {
     found
 }
 
+/// Gives the pods of a namespace the status of one that has been ready for long.
+fn make_pods_ready(app: &mut App, namespace: &str) {
+    let inventory = dump().inventory;
+    let is_ready = |pod: &&Arc<Pod>| {
+        pod.statuses
+            .first()
+            .is_some_and(|status| status.ready && status.restarts == 0)
+    };
+    let ready = inventory.pods.iter().find(is_ready).unwrap();
+    let running = inventory
+        .pods
+        .in_namespace(namespace)
+        .filter(|pod| !pod.is_finished());
+    let changes = running.map(|pod| {
+        let mut pod = Pod::clone(pod);
+        pod.phase.clone_from(&ready.phase);
+        pod.conditions.clone_from(&ready.conditions);
+        pod.statuses.clone_from(&ready.statuses);
+        ObjectChange::Put(Object::Pod(pod.into()))
+    });
+    update(
+        app,
+        Msg::Update(Box::new(Update::Changes(changes.collect()))),
+    );
+}
+
+#[test]
+fn incident_does_not_end_while_its_pod_is_not_ready() {
+    let mut app = app(true);
+    let found = scan_without("nautobot-worker");
+    update(&mut app, Msg::Surveyed(Box::new(found), Duration::ZERO));
+    update(&mut app, Msg::Tick(now() + Duration::from_secs(600)));
+    press(&mut app, "H");
+    let history = drawn(&mut app, 200, 60);
+    assert!(
+        history.contains("oom-killed · 0 of 1 pod ready"),
+        "{history}"
+    );
+}
+
 #[test]
 fn incident_is_resolved_only_after_it_stays_absent() {
     let mut app = app(true);
+    make_pods_ready(&mut app, "keycloak");
     let send_scan = |app: &mut App, found| {
         update(app, Msg::Surveyed(Box::new(found), Duration::ZERO));
     };
     let is_resolved_at = |app: &mut App, seconds| {
         update(app, Msg::Tick(now() + Duration::from_secs(seconds)));
-        drawn(app, 120, 40).contains("resolved: keycloak: keycloak-db")
+        drawn(app, 120, 40).contains("repaired: keycloak: keycloak-db")
     };
     send_scan(&mut app, scan_without("keycloak-db"));
     assert!(!is_resolved_at(&mut app, 5));
@@ -240,11 +281,12 @@ fn incident_is_not_resolved_while_the_replacement_pod_is_starting() {
     );
     let is_resolved_at = |app: &mut App, seconds| {
         update(app, Msg::Tick(now() + Duration::from_secs(seconds)));
-        drawn(app, 120, 40).contains("resolved: ")
+        drawn(app, 120, 40).contains("repaired: ")
     };
     assert!(!is_resolved_at(&mut app, 60));
     // All pods of the workload are now ready.
     found.diagnoses.remove(&workload);
+    make_pods_ready(&mut app, "nautobot");
     update(&mut app, Msg::Surveyed(Box::new(found), Duration::ZERO));
     assert!(is_resolved_at(&mut app, 61));
 }

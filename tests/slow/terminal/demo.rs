@@ -67,7 +67,7 @@ fn the_first_screen_names_its_keys_and_figures_at_80_columns() {
     let mut screen = Screen::open(&["--demo", "--fault=oom,crd-too-long"], state.path());
     screen.resize(24, 80);
     for text in [
-        "✖ external-secrets: a manifest is too large",
+        "external-secrets: a manifest is too large",
         "cpu requested",
         "f fix   z snooze   : command",
     ] {

@@ -186,6 +186,11 @@ fn read_only_mode_refuses_actions_and_breaking_the_glass() {
 
 #[test]
 fn context_switch_does_not_report_previous_incidents_as_resolved() {
+    let has_ending = |text: &str| {
+        ["● repaired:", "○ removed:", "○ ended:"]
+            .iter()
+            .any(|word| text.contains(word))
+    };
     let state = tempfile::tempdir().unwrap();
     let mut screen = Screen::open(&["--demo", "--fault=all"], state.path());
     screen.wait("blocks ");
@@ -193,11 +198,11 @@ fn context_switch_does_not_report_previous_incidents_as_resolved() {
     screen.send(":ctx nsviewer\r");
     screen.wait("lab-nsviewer");
     screen.wait("blocks ");
-    assert!(!screen.text().contains("resolved:"), "{}", screen.text());
+    assert!(!has_ending(&screen.text()), "{}", screen.text());
     screen.send(":ctx admin\r");
     screen.wait("lab-admin");
     screen.wait("blocks ");
-    assert!(!screen.text().contains("resolved:"), "{}", screen.text());
+    assert!(!has_ending(&screen.text()), "{}", screen.text());
     screen.send("q");
     assert_eq!(screen.end().0, 0);
 }

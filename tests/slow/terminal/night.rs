@@ -45,10 +45,10 @@ fn the_morning_shows_what_came_healed_and_was_not_watched() {
     session.outage("POST", "/500?seconds=600");
     session.screen.wait_absent("k8s ●");
     heal(&session, "oom");
-    assert!(!session.screen.latest().contains("resolved"));
+    assert!(!session.screen.latest().contains("repaired"));
     session.outage("DELETE", "");
     wait_row(&mut session.screen, [OOM, " recovering"]);
-    wait_row(&mut session.screen, [OOM, "  resolved"]);
+    session.screen.wait_tray("● repaired: nautobot");
 
     session.control("fault/oom");
     wait_row(&mut session.screen, [OOM, "NEW "]);
@@ -99,7 +99,7 @@ fn the_morning_shows_what_came_healed_and_was_not_watched() {
     morning.wait("The history begins at");
     let history = morning.text();
     assert_eq!(
-        history.matches("oom-killed · resolved").count(),
+        history.matches("oom-killed · repaired").count(),
         2,
         "{history}"
     );

@@ -3,7 +3,7 @@
 use serde::Serialize;
 use serde_json::Value;
 
-use super::upgrades::UpgradeList;
+use super::{morning::Morning, upgrades::UpgradeList};
 use crate::cli::namespace::{belongs_to, has_alert_in, involved};
 use crate::{
     cli::output::{alerts, forecasts::Forecasts, reads, scope::Scope, unread_logs},
@@ -44,6 +44,9 @@ pub(crate) struct Report {
     pub upgrades: UpgradeList,
     pub counts: Counts,
     pub troubles: Vec<IncidentLine>,
+    /// What has happened since the user last looked.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub morning: Option<Morning>,
     /// The firing alerts and the number of silenced ones, if alerts were read.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub alerts: Option<Value>,
@@ -225,6 +228,7 @@ pub(crate) fn report(
             .extend(unread_logs::of_ready(snapshot, only));
     }
     Report {
+        morning: Morning::of(snapshot, ctx, scan),
         time: snapshot.now,
         context: identity.context.to_string(),
         cluster: identity.cluster.to_string(),

@@ -108,6 +108,14 @@ pub(crate) fn text(report: &Report) -> String {
     for line in report.scope.note_lines() {
         let _ = writeln!(out, "Note: {line}");
     }
+    if let Some(morning) = &report.morning {
+        let _ = writeln!(
+            out,
+            "\n{}:\n  {}",
+            morning.title(),
+            morning.lines().join("\n  ")
+        );
+    }
     let _ = writeln!(out, "\n{}", report.coverage_lines().join("\n"));
     for line in report.unread_parts() {
         let _ = writeln!(out, "⊘ {}", clean(line));
@@ -213,6 +221,12 @@ pub(crate) fn markdown(report: &Report) -> String {
             escaped(&blocked(incident)),
             nested_items(&incident.alert_lines)
         );
+    }
+    if let Some(morning) = &report.morning {
+        let _ = writeln!(out, "\n## {}\n", morning.title());
+        for line in morning.lines() {
+            let _ = writeln!(out, "- {}", escaped(&line));
+        }
     }
     if !report.scope.notes.is_empty() {
         out.push_str("\n## Notes\n\n");

@@ -5,7 +5,10 @@ use std::sync::Arc;
 use super::{difference::Difference, pod_spec};
 use crate::{
     domain::{Object, ObjectRef, Owner, Pod, PodSpec, Revision, Time, WorkloadKind},
-    insight::diagnosis::{engine::context::Context, lookup::workloads},
+    insight::{
+        crashes::ran_well,
+        diagnosis::{engine::context::Context, lookup::workloads},
+    },
     inventory::Inventory,
 };
 
@@ -42,7 +45,7 @@ struct Version {
 }
 
 /// Compares the revision of a pod with the newest earlier one that has a ready pod, or else with the
-/// one that it recently replaced. `None` if there is none, or if another replica works.
+/// one that it recently replaced. `None` if there is none, if another replica works, or if this one has.
 pub(crate) fn suspect(cx: &Context<'_>, pod: &Pod) -> Option<Rollout> {
     let owner = pod.meta.controller()?;
     let versions = match &*owner.kind {
@@ -57,7 +60,7 @@ pub(crate) fn suspect(cx: &Context<'_>, pod: &Pod) -> Option<Rollout> {
     let earlier = versions.iter().filter(|other| other.number < own.number);
     let baseline = earlier.max_by_key(|other| (other.has_ready_pod, other.number))?;
     let is_recent = || own.created.is_some_and(|at| cx.is_newer_than(at, RECENT));
-    (baseline.has_ready_pod || is_recent()).then(|| Rollout {
+    (baseline.has_ready_pod || is_recent() && !ran_well(pod)).then(|| Rollout {
         object: own.object.clone(),
         number: own.number,
         baseline: baseline.number,

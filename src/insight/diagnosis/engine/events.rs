@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::{
-    domain::{ContainerStatus, Event, Meta, Pod, Text, Time},
+    domain::{Conditions, ContainerStatus, Event, Meta, Pod, Text, Time},
     insight::diagnosis::{
         engine::{context::Context, signal::Signal},
         logs::retry::{Indirect, follows_from},
@@ -91,6 +91,9 @@ impl<'a> Context<'a> {
                 .any(|other| is_retry_of(event, other) || is_replaced_by(event, other))
             || match &*event.reason {
                 "FailedScheduling" => pod().is_some_and(|pod| pod.node.is_some()),
+                "NodeNotReady" => pod()
+                    .and_then(|pod| self.inventory().nodes.find("", pod.node.as_ref()?))
+                    .is_some_and(|node| node.conditions.as_slice().holds("Ready")),
                 "FailedMount" | "FailedAttachVolume" | "FailedCreatePodSandBox" => {
                     pod().is_some_and(|pod| has_run(pod))
                 }

@@ -11,7 +11,7 @@ use crate::{
             engine::context::Context,
             lookup::{probe_failures, stopping},
         },
-        node_update, superseded,
+        node_update, reboot, superseded,
         volumes::backup::restores::{self, TransferState},
     },
 };
@@ -36,6 +36,8 @@ pub(crate) enum Stage {
     Healthy,
     /// Still starting, within the grace period.
     WithinGrace,
+    /// Not ready yet after its node has come back.
+    Returning,
     /// Waiting to be scheduled.
     Unscheduled,
     /// Scheduled, but its containers do not start.
@@ -50,6 +52,9 @@ pub(crate) enum Stage {
 
 /// Returns the stage of a pod.
 pub(crate) fn stage(cx: &Context<'_>, pod: &Pod) -> Stage {
+    if returning_since(cx, pod).is_some() {
+        return Stage::Returning;
+    }
     if let Some(since) = pod.meta.deleting.time() {
         let grace = pod.spec.grace_seconds.unwrap_or(30);
         return if cx.is_older_than(since, grace + GRACE_SECONDS)
@@ -114,7 +119,7 @@ pub(crate) fn stage(cx: &Context<'_>, pod: &Pod) -> Stage {
         (_, true) => Stage::Healthy,
         (true, false)
             if running_since(pod)
-                .is_some_and(|since| cx.is_newer_than(since, startup_allowance(pod)))
+                .is_some_and(|since| cx.is_newer_than(since, startup_allowance(cx, pod)))
                 && !keeps_failing_readiness(cx, pod) =>
         {
             Stage::WithinGrace
@@ -123,6 +128,16 @@ pub(crate) fn stage(cx: &Context<'_>, pod: &Pod) -> Stage {
         (false, false) if is_new || is_pulling(cx, pod) => Stage::WithinGrace,
         (false, false) => Stage::Starting,
     }
+}
+
+/// Returns when the node of a pod came back, if the pod still has time to follow it.
+pub(crate) fn returning_since(cx: &Context<'_>, pod: &Pod) -> Option<Time> {
+    let inventory = cx.inventory();
+    let now = cx.case.now;
+    let back = reboot::returning_since(inventory, pod, |at, time| cx.is_newer_than(at, time))?;
+    let is_expected =
+        node_update::explains(inventory, pod, now) || superseded::pod(inventory, pod, now);
+    (!is_expected).then_some(back)
 }
 
 /// Velero may copy a pod's files for hours, but it does not repeat a copy that has failed.
@@ -139,13 +154,15 @@ fn while_restored(cx: &Context<'_>, pod: &Pod) -> Option<Stage> {
 }
 
 /// Returns the seconds that a container may run without being ready, based on its probes.
-fn startup_allowance(pod: &Pod) -> i64 {
+fn startup_allowance(cx: &Context<'_>, pod: &Pod) -> i64 {
     pod.statuses
         .iter()
-        .filter(|status| status.restarts == 0)
+        .filter(|status| {
+            status.restarts == 0 || reboot::ended_with_node(cx.inventory(), pod, status)
+        })
         .filter_map(|status| pod.spec.container(&status.name))
         .filter_map(|container| container.startup.as_ref().or(container.readiness.as_ref()))
-        .map(probe_failures::allowance)
+        .map(|probe| probe.allowance())
         .max()
         .unwrap_or_default()
         .clamp(GRACE_SECONDS, MAX_STARTUP_SECONDS)
@@ -209,6 +226,9 @@ fn is_blocked(pod: &Pod) -> bool {
 /// Whether a running container keeps restarting: its probes kill it, or it terminated several times
 /// and has not yet run much longer than last time.
 pub(crate) fn flaps(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> bool {
+    if status.restarts > 0 && reboot::explains_restart(cx.inventory(), pod, status) {
+        return false;
+    }
     let has_events = || {
         !cx.inventory()
             .indexes
@@ -219,12 +239,7 @@ pub(crate) fn flaps(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> bo
     if has_events() && probe_failures::fail_permanently(cx, pod, status) {
         return true;
     }
-    // A container ends with the reason `Unknown` when its node goes down.
-    let Some(last) = status
-        .last
-        .as_ref()
-        .filter(|last| status.restarts >= 2 && last.reason != "Unknown")
-    else {
+    let (Some(last), 2..) = (&status.last, status.restarts) else {
         return false;
     };
     let Some(end) = last.finished else {

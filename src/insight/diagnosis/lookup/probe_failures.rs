@@ -202,7 +202,7 @@ pub(crate) fn misconfiguration(
             .last_termination()
             .filter(|_| failure.container.startup.is_none())?;
         let lived = end.finished?.duration_since(end.started?).as_secs();
-        let allowed = allowance(probe);
+        let allowed = probe.allowance();
         // The kubelet waits up to 30 s after it sends the signal.
         let is_early = lived <= allowed + i64::from(probe.period) + 30;
         return plain("timing", confidence::STRONG, &allowed.to_string()).filter(|_| is_early);
@@ -230,18 +230,13 @@ fn listened_in_time(
         let is_in_time = match since.zip(end.started) {
             Some((since, start)) => {
                 since.time.duration_since(start).as_secs()
-                    < allowance(probe) - i64::from(probe.period)
+                    < probe.allowance() - i64::from(probe.period)
             }
             // A program that had to be killed may have finished starting after it was told to stop.
             None => end.exit_code != 137 && (key.previous || !status.ready),
         };
         is_in_time.then(|| Signal::line(&pod.reference(), "log:app", &key, line, None).evidence())
     })
-}
-
-/// Returns the seconds after a container's start for which a probe may fail.
-pub(crate) fn allowance(probe: &HealthProbe) -> i64 {
-    i64::from(probe.delay) + i64::from(probe.period) * i64::from(probe.failures)
 }
 
 /// Returns the container's other probes that show that it is up.

@@ -121,7 +121,12 @@ fn leads_for(cx: &Context<'_>, finding: &Finding) -> Vec<Lead> {
             ];
             all.into_iter().flatten().collect()
         }),
-        "Node" if finding.cause != causes::NODE_CORDONED => {
+        "Node"
+            if !matches!(
+                &*finding.cause,
+                causes::NODE_CORDONED | causes::NODE_RETURNED
+            ) =>
+        {
             let failing = inventory.nodes.get(key).into_iter();
             failing
                 .map(|own| {

@@ -10,6 +10,7 @@ pub(crate) mod issuer_backend;
 pub(crate) mod job_failure;
 pub(crate) mod kubevirt;
 pub(crate) mod leads;
+pub(crate) mod lost_data;
 pub(crate) mod messages;
 pub(crate) mod namespace;
 pub(crate) mod network;
@@ -169,11 +170,14 @@ pub(crate) fn examine_subject(cx: &mut Context<'_>, object: &Object) -> bool {
             Object::Node(_) => warnings::examine(cx, &object.reference(), object.meta(), true),
             _ => false,
         }
-        || predecessor::examine(cx, object);
+        || predecessor::examine(cx, object)
+        || lost_data::examine_user(cx, object);
+    let fault = lost_data::examine(cx, object) || fault;
     // whatever else is wrong, a restart must not be the first thing that is tried
     let fault = storage::terminating::examine_user(cx, object) || fault;
     if !fault {
         pod::throttling::note(cx, object);
+        pod::recent_crash::note(cx, object);
     }
     fault
 }

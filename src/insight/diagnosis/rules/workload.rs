@@ -26,6 +26,8 @@ use crate::{
 
 /// Maximum number of pods to examine per controller.
 const MAX_PODS: usize = 4;
+/// Seconds that a controller may take to create or delete the pods of a workload.
+const REACTION_SECONDS: i64 = 30;
 
 /// Examines a workload. Returns whether it is failing.
 pub(crate) fn examine(cx: &mut Context<'_>, workload: &Arc<Workload>) -> bool {
@@ -96,17 +98,39 @@ pub(crate) fn examine(cx: &mut Context<'_>, workload: &Arc<Workload>) -> bool {
     failing | stalled
 }
 
-/// Whether a workload lacks ready pods only because they are still starting. A StatefulSet creates
-/// one pod at a time; if there are too few and none is starting, nothing is creating them.
+/// Whether a workload lacks ready pods only because they are being started, replaced or removed. A
+/// StatefulSet creates one pod at a time; if there are too few and none is starting, nothing is
+/// creating them.
 pub(crate) fn is_starting(cx: &Context<'_>, workload: &Workload) -> bool {
     if workload.ready >= workload.desired {
         return false;
     }
     let mut pods = workloads::pods_of(cx, workload);
+    if has_just_changed(cx, workload) || pods.iter().any(|pod| stopping::is_on_time(cx, pod)) {
+        return true;
+    }
     pods.retain(|pod| !pod.is_finished());
     let is_young = |pod: &Arc<Pod>| pod_stage::stage(cx, pod) == Stage::WithinGrace;
     let wanted = usize::try_from(workload.desired).unwrap_or_default();
     pods.len() >= wanted || pods.iter().any(is_young)
+}
+
+/// Whether a workload was created, scaled, edited or deleted so recently that its controller may not have
+/// acted yet.
+fn has_just_changed(cx: &Context<'_>, workload: &Workload) -> bool {
+    let meta = &workload.meta;
+    let namespace = cx.inventory().namespaces.find("", meta.namespace());
+    let deletions = [Some(meta), namespace.map(|namespace| &namespace.meta)];
+    let deleted = deletions
+        .into_iter()
+        .flatten()
+        .map(|meta| meta.deleting.time());
+    let written = workload.writers().map(|writer| writer.at);
+    let mut times = deleted
+        .chain(written)
+        .chain([meta.created.time()])
+        .flatten();
+    times.any(|at| cx.is_newer_than(at, REACTION_SECONDS))
 }
 
 /// Whether all of a workload's pods are ready and up to date, and no condition reports a problem.

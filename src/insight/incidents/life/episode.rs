@@ -4,14 +4,17 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::{bell::Urgency, snooze::Snooze};
 use crate::{
-    domain::{Key, Kind, Lookup, ObjectRef, Time, distinct, join_truncated},
+    domain::{Conditions, Key, Kind, Object, ObjectRef, Time, distinct},
     insight::{
+        crashes::Crash,
         diagnosis::causes,
-        incidents::types::{Incident, Severity},
+        incidents::types::{Incident, Severity, is_known_cause},
         volumes::{
-            keeping::{is_bound, is_kept},
-            terminating::is_at_risk,
+            keeping::is_kept,
+            released::{former_pvc, predecessors},
+            terminating::{is_at_risk, is_being_deleted},
         },
     },
     inventory::Inventory,
@@ -20,7 +23,6 @@ use crate::{
 };
 
 const MAX_TEXT: usize = 300;
-const MAX_NAMES: usize = 8;
 const DATA_AT_RISK: [&str; 10] = [
     causes::DB_DATA_CORRUPT,
     causes::FILESYSTEM_CORRUPT,
@@ -43,41 +45,57 @@ pub(super) fn stored_text(text: &str) -> String {
     fit(&Masked::message(text), MAX_TEXT)
 }
 
-fn volumes_at_risk(incident: &Incident, inventory: &Inventory) -> BTreeMap<String, String> {
-    let objects = [&incident.root, &incident.subject]
-        .into_iter()
-        .chain(incident.held_up());
-    let pvcs = objects.filter(|object| object.kind == Kind::Claim.as_str());
-    pvcs.filter_map(|pvc| inventory.claims.get(&pvc.key))
-        .filter(|pvc| is_at_risk(inventory, pvc))
-        .map(|pvc| (pvc.meta.key.to_string(), pvc.volume.to_string()))
-        .collect()
+/// Returns the workload of a pod, the CronJob of a Job, or else the object. Pods and Jobs come and go.
+pub(crate) fn lasting(inventory: &Inventory, object: &ObjectRef) -> ObjectRef {
+    let object = inventory.workload_of(object);
+    let Some(Object::Job(job)) = inventory.object(&object) else {
+        return object;
+    };
+    match job.meta.controller() {
+        Some(owner) if owner.kind == "CronJob" => {
+            ObjectRef::new(&owner.kind, job.meta.namespace(), &owner.name)
+        }
+        _ => object,
+    }
 }
 
-/// The user's decision to accept an incident as it was.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Snooze {
-    pub reason: String,
-    /// It also ends when the incident gets worse.
-    pub until: Option<Time>,
-    /// When it was set or ended. Of two consoles, the later one decides.
-    pub(super) at: Time,
-    cause: String,
-    critical: bool,
-    blocks: usize,
+/// How an episode has ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Ending {
+    /// Its object works, and has for longer than it ran before its last crash.
+    Repaired,
+    /// The volume that it put at risk is kept, or is bound again.
+    Rescued,
+    /// Its object was deleted, stopped or silenced.
+    Removed,
+    /// Data was deleted that nobody had given up.
+    Lost,
+}
+
+impl Ending {
+    pub(crate) const fn as_str(self) -> &'static str {
+        match self {
+            Self::Repaired => "repaired",
+            Self::Rescued => "rescued",
+            Self::Removed => "removed",
+            Self::Lost => "lost",
+        }
+    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Episode {
     /// The latest ID of its incident.
     pub id: String,
-    /// The kind, the namespace and the name of its root and its subject. A pod stands as its workload.
+    /// The kind, the namespace and the name of its root and its subject. See [`lasting`].
     pub(super) objects: [[String; 3]; 2],
+    /// The worst cause that it has had.
     pub cause: String,
     pub title: String,
     pub critical: bool,
     pub began: Time,
-    /// When a console first saw it.
+    /// When a console first saw it. For what only a comparison has shown, when it began.
     pub noticed: Time,
     /// Whether the user has yet to open it.
     pub new: bool,
@@ -87,46 +105,177 @@ pub(crate) struct Episode {
     pub ended_after: Option<String>,
     /// Whether it has turned out to be a part of another incident.
     pub merged: bool,
-    /// When a console last saw it. If that is long before `ended`, it ended in between.
+    /// When it was last known to go on. If that is long before `ended`, it ended in between.
     pub seen: Time,
     /// The PVCs whose data it has put at risk, each with its PV. Once it has ended, only those whose data
     /// was deleted.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(super) volumes: BTreeMap<String, String>,
+    /// The PVCs that have lost or are losing a kept volume, each with that PV.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) kept: BTreeMap<String, String>,
+    /// `None` while it is open, and if it has ended without evidence of how.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ending: Option<Ending>,
+    /// What shows its ending.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub evidence: String,
+    /// When the user acknowledged its loss.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub acknowledged: Option<Time>,
+    /// The number of its crashes or failed Jobs that were counted.
+    #[serde(default)]
+    pub(super) count: u32,
+    /// The seconds for which its containers must run to show that they no longer crash.
+    #[serde(default)]
+    pub(super) proof: i64,
+    /// The nodes that went down, if it is about that.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) nodes: Vec<String>,
+    /// Whether those nodes restarted for an update.
+    #[serde(default)]
+    pub(super) is_update: bool,
+    #[serde(skip)]
+    pub tracking: Tracking,
+}
+
+/// What one console knows of an episode, and does not store.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Tracking {
     /// Since when the scans have not found it.
-    #[serde(skip)]
     pub absent: Option<Time>,
-    /// Whether its cause is unknown, or only in an old log. That does not replace what was known.
-    #[serde(skip)]
+    /// What it waits for to end, while it is absent.
+    pub awaited: Option<String>,
+    /// The last cause that a scan knew.
+    pub(super) cause: Option<String>,
+    /// Whether the cause in its title is unknown, or only in an old log.
     pub(super) is_vague: bool,
-    #[serde(skip)]
+    /// Whether its subject has just been created.
+    pub(super) is_young: bool,
     pub(super) alerts: Vec<ObjectRef>,
-    /// What it blocks, apart from pods, which come and go.
-    #[serde(skip)]
+    /// What it blocks, apart from pods and Jobs.
     pub(super) blocked: Vec<ObjectRef>,
+    /// How urgent it is, and since when without a break.
+    pub(super) urgent: Option<(Urgency, Time)>,
+    /// The urgency that it has had for long enough to ring.
+    pub(super) due: Option<Urgency>,
+    /// The urgency that the user was told of.
+    pub(super) announced: Option<Urgency>,
+}
+
+fn involved(incident: &Incident) -> impl Iterator<Item = &ObjectRef> {
+    let own = [&incident.root, &incident.subject];
+    own.into_iter().chain(incident.held_up())
+}
+
+fn pvcs(incident: &Incident) -> impl Iterator<Item = &Key> {
+    let pvcs = involved(incident).filter(|object| object.kind == Kind::Claim.as_str());
+    pvcs.map(|pvc| &pvc.key)
+}
+
+fn kept_volumes(incident: &Incident, inventory: &Inventory) -> BTreeMap<String, String> {
+    let of_pvc = |key: &Key| {
+        let pvc = inventory.claims.get(key);
+        let leaving = pvc.filter(|pvc| is_being_deleted(inventory, pvc));
+        let own = leaving.and_then(|pvc| inventory.volumes.find("", &pvc.volume));
+        let former = || predecessors(inventory, key).first().copied();
+        let pv = own.filter(|pv| is_kept(pv)).or_else(former)?;
+        Some((key.to_string(), pv.meta.name().to_string()))
+    };
+    let of_pv = match inventory.object(&incident.root) {
+        Some(Object::Volume(pv)) => {
+            former_pvc(&pv).map(|pvc| (pvc.to_string(), pv.meta.name().to_string()))
+        }
+        _ => None,
+    };
+    pvcs(incident).filter_map(of_pvc).chain(of_pv).collect()
+}
+
+fn nodes_down(incident: &Incident, inventory: &Inventory) -> Vec<String> {
+    if !matches!(
+        &*incident.cause,
+        causes::NODE_NOT_READY | causes::NODE_RETURNED
+    ) {
+        return Vec::new();
+    }
+    let nodes = involved(incident).filter(|object| object.kind == Kind::Node.as_str());
+    let is_down = |object: &&ObjectRef| {
+        let node = inventory.nodes.get(&object.key);
+        **object == incident.root
+            || node.is_some_and(|node| !node.conditions.as_slice().holds("Ready"))
+    };
+    distinct(nodes.filter(is_down).map(|node| node.key.name.to_string())).collect()
+}
+
+/// Returns how long the pods of an incident must run, by the latest of their crashes.
+fn proof(incident: &Incident, inventory: &Inventory) -> i64 {
+    let pods = involved(incident).filter(|object| object.kind == Kind::Pod.as_str());
+    let pods = pods.filter_map(|pod| inventory.pods.get(&pod.key));
+    let crashes = pods.filter_map(|pod| Crash::last_of(inventory, pod));
+    let latest = crashes.max_by_key(|crash| crash.at);
+    latest.map_or(0, Crash::proof_seconds)
+}
+
+fn parts(object: &ObjectRef) -> [String; 3] {
+    [&object.kind, &object.key.namespace, &object.key.name].map(ToString::to_string)
 }
 
 impl Episode {
     pub(crate) fn of(incident: &Incident, inventory: &Inventory, now: Time) -> Self {
-        let objects =
-            [&incident.root, &incident.subject].map(|object| inventory.workload_of(object));
+        let pvcs = pvcs(incident).filter_map(|pvc| inventory.claims.get(pvc));
+        let at_risk = Vec::from_iter(pvcs.filter(|pvc| is_at_risk(inventory, pvc)));
+        let volumes = at_risk.iter();
+        let volumes = volumes.map(|pvc| (pvc.meta.key.to_string(), pvc.volume.to_string()));
+        let blocked = incident.held_up();
+        let blocked = blocked.filter(|object| !matches!(&*object.kind, "Pod" | "Job"));
+        let urgency = Urgency::of(incident, &at_risk, inventory);
+        let nodes = nodes_down(incident, inventory);
         Self {
             id: stored_text(&incident.id),
-            objects: objects
-                .map(|it| [it.kind, it.key.namespace, it.key.name].map(|part| part.to_string())),
+            objects: [&incident.root, &incident.subject]
+                .map(|object| parts(&lasting(inventory, object))),
             cause: incident.cause.to_string(),
             title: stored_text(&incident.title),
             critical: incident.severity == Severity::Critical,
             began: incident.since.map_or(now, |since| since.min(now)),
             noticed: now,
             seen: now,
-            volumes: volumes_at_risk(incident, inventory),
-            is_vague: incident.known_cause().is_none(),
-            blocked: incident
-                .held_up()
-                .filter(|it| it.kind != "Pod" && it.kind != "Job")
-                .cloned()
-                .collect(),
+            volumes: volumes.collect(),
+            kept: kept_volumes(incident, inventory),
+            proof: if nodes.is_empty() {
+                proof(incident, inventory)
+            } else {
+                0
+            },
+            nodes,
+            tracking: Tracking {
+                cause: incident.known_cause().map(str::to_owned),
+                is_vague: incident.known_cause().is_none(),
+                blocked: blocked.cloned().collect(),
+                urgent: urgency.map(|urgency| (urgency, now)),
+                ..Tracking::default()
+            },
+            ..Self::default()
+        }
+    }
+
+    /// Returns an episode that a comparison has shown, and that no scan finds.
+    pub(super) fn unseen(object: &ObjectRef, cause: &str, title: &str, period: [Time; 2]) -> Self {
+        let [began, seen] = period;
+        Self {
+            id: stored_text(&format!("{}:{cause}", object.short())),
+            objects: [parts(object), parts(object)],
+            cause: cause.into(),
+            title: stored_text(title),
+            began,
+            noticed: began,
+            new: true,
+            seen,
+            tracking: Tracking {
+                absent: Some(seen),
+                is_vague: true,
+                ..Tracking::default()
+            },
             ..Self::default()
         }
     }
@@ -138,89 +287,116 @@ impl Episode {
             .map(|[kind, namespace, name]| ObjectRef::new(kind, namespace, name))
     }
 
+    /// Whether an object is its root or its subject.
+    pub(crate) fn is_about(&self, object: &ObjectRef) -> bool {
+        let wanted = [&*object.kind, &*object.key.namespace, &*object.key.name];
+        self.objects.iter().any(|own| *own == wanted)
+    }
+
+    /// Whether it is about an object, or blocks it.
+    pub(super) fn involves(&self, object: &ObjectRef) -> bool {
+        self.is_about(object) || self.tracking.blocked.contains(object)
+    }
+
     /// Whether both have one cause at one object.
     pub(crate) fn is_like(&self, other: &Self) -> bool {
         (&self.objects[0], &self.cause) == (&other.objects[0], &other.cause)
     }
 
-    /// Whether one may continue the other: reading a log can move an incident to its root cause.
+    /// Whether one may continue the other: reading a log can move an incident to its root cause. The
+    /// absence of a node continues only that of the same node.
     pub(crate) fn is_related(&self, other: &Self) -> bool {
-        self.objects.iter().any(|own| other.objects.contains(own))
-    }
-
-    /// Takes over what a later scan says.
-    pub(super) fn follow(&mut self, mut current: Self) {
-        if current.is_vague && !self.is_vague {
-            current.blocked = distinct(self.blocked.drain(..).chain(current.blocked)).collect();
-            (
-                current.title,
-                current.cause,
-                current.objects,
-                current.is_vague,
-            ) = (
-                self.title.clone(),
-                self.cause.clone(),
-                self.objects.clone(),
-                false,
-            );
+        if self.nodes.is_empty() && other.nodes.is_empty() {
+            self.objects.iter().any(|own| other.objects.contains(own))
+        } else {
+            self.nodes.iter().any(|own| other.nodes.contains(own))
         }
-        current.volumes.append(&mut self.volumes);
-        let alerts = distinct(self.alerts.drain(..).chain(current.alerts.clone())).collect();
-        *self = Self {
-            began: self.began,
-            noticed: self.noticed,
-            new: self.new,
-            snooze: self.snooze.take(),
-            alerts,
-            ..current
+    }
+
+    pub(super) fn has_volumes(&self) -> bool {
+        !(self.volumes.is_empty() && self.kept.is_empty())
+    }
+
+    /// Orders the causes of one episode: data first, then what is known, then what is critical.
+    fn gravity(&self) -> [bool; 4] {
+        let is_known = !self.tracking.is_vague
+            && is_known_cause(&self.cause)
+            && self.cause != causes::CONTAINER_CRASHED;
+        [
+            !self.volumes.is_empty(),
+            self.has_volumes(),
+            is_known,
+            self.critical,
+        ]
+    }
+
+    /// Takes over what a later scan says. It keeps its start and its worst cause.
+    pub(super) fn follow(&mut self, current: Self) {
+        let is_as_grave = current.gravity() >= self.gravity();
+        let has_more_at_risk = current
+            .volumes
+            .keys()
+            .any(|pvc| !self.volumes.contains_key(pvc));
+        let own = &mut self.tracking;
+        let found = current.tracking;
+        if is_as_grave {
+            self.title = current.title;
+            self.cause = current.cause;
+            self.objects = current.objects;
+            own.is_vague = found.is_vague;
+            own.blocked.clear();
+        }
+        own.absent = None;
+        own.awaited = None;
+        own.cause = found.cause.or(own.cause.take());
+        own.alerts = distinct(own.alerts.drain(..).chain(found.alerts)).collect();
+        own.blocked = distinct(own.blocked.drain(..).chain(found.blocked)).collect();
+        if own.urgent.map(|(urgency, _)| urgency) != found.urgent.map(|(urgency, _)| urgency) {
+            own.urgent = found.urgent;
+        }
+        if has_more_at_risk {
+            own.announced = None;
+        }
+        self.id = current.id;
+        self.seen = current.seen;
+        self.critical |= current.critical;
+        self.volumes.extend(current.volumes);
+        for (pvc, pv) in current.kept {
+            self.kept.entry(pvc).or_insert(pv);
+        }
+        self.nodes = distinct(self.nodes.drain(..).chain(current.nodes)).collect();
+        if current.proof > 0 {
+            self.proof = current.proof;
+        }
+    }
+
+    /// Opens an episode again that has turned out to go on.
+    pub(super) fn reopen(&mut self) {
+        self.ended = None;
+        self.ended_after = None;
+        self.ending = None;
+        self.evidence.clear();
+    }
+
+    /// Returns its title, with the number of its crashes or failed Jobs.
+    pub(crate) fn headline(&self) -> String {
+        let is_own_title = [" crashed", " failed", " restarted"]
+            .iter()
+            .any(|verb| self.title.ends_with(verb));
+        let times = match self.count {
+            0 => return self.title.clone(),
+            1 => "once".to_owned(),
+            count => format!("{count} times"),
         };
+        match (is_own_title, self.proof) {
+            (true, _) => format!("{} {times}", self.title),
+            (false, 0) => format!("{} (failed {times})", self.title),
+            (false, _) => format!("{} (crashed {times})", self.title),
+        }
     }
 
-    /// Forgets the volumes that have outlived it. One that was not read is not known to be deleted.
-    pub(super) fn settle_volumes(&mut self, inventory: &Inventory) {
-        self.volumes.retain(|_, name| {
-            match inventory.look_up(Kind::Volume, &inventory.volumes, &Key::new("", name)) {
-                Lookup::Found(pv) => !is_kept(pv) && !is_bound(pv),
-                Lookup::Absent => inventory
-                    .keeping()
-                    .saved
-                    .iter()
-                    .all(|saved| saved.name != *name),
-                Lookup::NotRead(_) => false,
-            }
-        });
-    }
-
-    /// Names the PVCs whose data was deleted, if it has ended that way.
-    pub(crate) fn loss(&self) -> Option<String> {
-        let pvcs = Vec::from_iter(self.volumes.keys());
-        (self.ended.is_some() && !pvcs.is_empty())
-            .then(|| format!("data deleted: {}", join_truncated(&pvcs, MAX_NAMES)))
-    }
-
-    pub(crate) fn snoozed(&self, now: Time) -> Option<&Snooze> {
-        self.snooze
-            .as_ref()
-            .filter(|it| self.ended.is_none() && it.until.is_none_or(|until| now < until))
-    }
-
-    /// Snoozes it or, with `until` at `now`, ends that.
-    pub(crate) fn set_snooze(&mut self, reason: &str, until: Option<Time>, now: Time) {
-        self.snooze = Some(Snooze {
-            reason: stored_text(reason),
-            until,
-            at: now,
-            cause: self.cause.clone(),
-            critical: self.critical,
-            blocks: self.blocked.len(),
-        });
-        self.new = false;
-    }
-
-    pub(super) fn is_worse_than(&self, accepted: &Snooze) -> bool {
-        self.critical && !accepted.critical
-            || self.blocked.len() > accepted.blocks
-            || is_data_at_risk(&self.cause)
-            || self.cause != accepted.cause && !self.is_vague
+    /// Returns the word for how it has ended.
+    pub(crate) fn outcome(&self) -> &'static str {
+        self.ending.map_or("ended", Ending::as_str)
     }
 }

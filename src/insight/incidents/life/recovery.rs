@@ -1,4 +1,4 @@
-//! Decides whether an incident is over, and what ended it.
+//! Tells whether an incident is on its way out, whether its end could be seen, and what came before that.
 
 use super::episode::{Episode, stored_text};
 use crate::{
@@ -15,7 +15,7 @@ use crate::{
 /// Seconds for which a problem must be absent. An object that is being changed often looks healthy for a moment.
 const SETTLE_SECS: i64 = 15;
 
-/// Whether a problem that has been absent since a time counts as resolved.
+/// Whether a problem that has been absent since a time may be over.
 pub(crate) fn is_settled(since: Time, now: Time) -> bool {
     now.duration_since(since).as_secs() >= SETTLE_SECS
 }
@@ -95,10 +95,14 @@ pub(super) fn is_changing(
 ) -> bool {
     let own = episode.objects();
     let syncs = |object: &ObjectRef| matches!(inventory.object(object), Some(Object::App(app)) if app.operation.as_ref().is_some_and(|sync| sync.finished.is_none_or(|at| !is_settled(at, now))));
+    // The return of a node has its own measure for its pods.
+    if !episode.nodes.is_empty() {
+        return false;
+    }
     own.iter().any(syncs)
         || own
             .iter()
-            .chain(&episode.blocked)
+            .chain(&episode.tracking.blocked)
             .filter_map(|it| scan.diagnoses.get(it))
             .any(|found| found.on_its_way)
 }
@@ -136,15 +140,6 @@ pub(super) fn last_change(
         .iter()
         .filter(|it| own.contains(&inventory.workload_of(&it.object)))
         .map(|it| (it.at, stored_text(&it.what)));
-    let last = syncs
-        .chain(by_hand)
-        .filter(|(at, _)| *at > episode.noticed)
-        .max()
-        .map(|(_, change)| change);
-    last.or_else(|| {
-        inventory
-            .exists(&own[1])
-            .is_absent()
-            .then(|| format!("the deletion of {}", own[1].short()))
-    })
+    let changes = syncs.chain(by_hand).filter(|(at, _)| *at > episode.noticed);
+    changes.max().map(|(_, change)| change)
 }

@@ -1,7 +1,7 @@
 //! Translates nodes.
 
 use super::{Translator, meta::conditions, timestamp, wire};
-use crate::domain::{Node, Taint};
+use crate::domain::{Node, NodeExtras, Taint};
 
 impl Translator {
     pub(crate) fn node(&mut self, wire: wire::Node) -> Node {
@@ -12,8 +12,10 @@ impl Translator {
             .addresses
             .iter()
             .find(|address| address.kind == "InternalIP");
+        let boot_id = self.text(&info.boot_id);
+        let extras = self.extras(NodeExtras { boot_id });
         Node {
-            meta: self.meta(wire.metadata),
+            meta: self.meta_with(wire.metadata, extras),
             allocatable: self.resources(&status.allocatable),
             capacity: self.resources(&status.capacity),
             heartbeat: status

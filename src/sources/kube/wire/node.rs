@@ -55,6 +55,8 @@ messages! {
     struct NodeSystemInfo {
         #[prost(string, tag = "1")]
         "machineID" => machine_id: String,
+        #[prost(string, tag = "3")]
+        "bootID" => boot_id: String,
         #[prost(string, tag = "4")]
         "kernelVersion" => kernel_version: String,
         #[prost(string, tag = "5")]

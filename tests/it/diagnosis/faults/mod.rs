@@ -12,6 +12,7 @@ mod pipelines;
 mod platform;
 mod premises;
 mod quiet;
+mod reboot;
 mod records;
 mod refutation;
 mod replaced_volume;

@@ -242,7 +242,8 @@ fn the_history_names_the_data_that_went_with_a_namespace() {
         screen.row("incidents", "data");
         app.hold_pod(false);
         app.written.wait_until_deleted();
+        screen.wait(&format!("the data of PVC {name}/data was deleted"));
         screen.send("H");
-        screen.wait(&format!("data deleted: {name}/data"));
+        screen.wait("data-lost · lost");
     });
 }

@@ -35,6 +35,10 @@ pub(super) fn html(overview: &Overview<'_>) -> String {
     }
     tiles(&mut page, overview);
     causes::incidents(&mut page, overview);
+    if let Some(morning) = &overview.report.morning {
+        page.put("h2", "", &morning.title());
+        page.list("ul", &morning.lines());
+    }
     capacity(&mut page, overview);
     upgrades(&mut page, overview);
     storage(&mut page, overview);

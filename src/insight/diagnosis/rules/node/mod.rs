@@ -5,12 +5,12 @@ pub(crate) mod overcommit;
 mod update;
 
 use crate::{
-    domain::{Condition, ConditionStatus, Conditions, Node, Pod},
+    domain::{Condition, ConditionStatus, Conditions, Node, ObjectRef, Pod},
     insight::{
         diagnosis::{
             Evidence, causes, confidence,
             engine::{comparison::Comparison, context::Context, signal::field},
-            lookup::controller_logs,
+            lookup::{controller_logs, pod_stage},
         },
         node_update,
     },
@@ -88,6 +88,23 @@ pub(crate) fn under(cx: &mut Context<'_>, pod: &Pod) {
         let evidence = Vec::from_iter(cx.last_event(&pod.reference(), &pod.meta, "NodeNotReady"));
         report_condition(cx, not_ready_cause(&node), &node, ready, evidence);
     }
+}
+
+/// Reports the node of a pod that is not ready yet after that node has come back.
+pub(crate) fn awaits(cx: &mut Context<'_>, pod: &Pod) {
+    let Some((name, back)) = pod.node.as_ref().zip(pod_stage::returning_since(cx, pod)) else {
+        return;
+    };
+    let node = ObjectRef::new("Node", "", name);
+    let ready = field(&node, "status.conditions[Ready]", format!("back at {back}"));
+    cx.report(
+        causes::NODE_RETURNED,
+        &node,
+        confidence::STRONG,
+        vec![ready],
+        &[],
+    );
+    cx.skip("Containers and logs", "its node has only just come back");
 }
 
 /// The cause that all unready nodes share, or the generic one.

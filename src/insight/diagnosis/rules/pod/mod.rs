@@ -6,12 +6,13 @@ pub(crate) mod containers;
 pub(crate) mod errors;
 pub(crate) mod fuse;
 pub(crate) mod probes;
+pub(crate) mod recent_crash;
 pub(crate) mod recurring_errors;
 pub(crate) mod restart;
 pub(crate) mod throttling;
 
 use crate::{
-    domain::{Container, ContainerState, Key, Kind, Lookup, Pod, VolumeSource},
+    domain::{Container, ContainerState, ContainerStatus, Key, Kind, Lookup, Pod, VolumeSource},
     insight::diagnosis::{
         causes, confidence,
         engine::{
@@ -24,12 +25,13 @@ use crate::{
             similar,
         },
         rules::{
-            fallback, node,
+            fallback, lost_data, node,
             resolve::{self, call::unlogged},
             scheduling,
             storage::{attach, mount, pvc, restore},
         },
     },
+    insight::reboot,
 };
 
 /// Seconds after which a starting pod with no findings and no warnings counts as failing.
@@ -44,6 +46,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) -> bool {
         Stage::Healthy if cx.inventory().hosts_paused_guest(pod) => "runs a paused guest",
         Stage::Healthy => "is running and ready",
         Stage::WithinGrace => "is still starting",
+        Stage::Returning => "is not ready yet after its node",
         Stage::Unscheduled => "is not scheduled",
         Stage::Starting => "does not start",
         Stage::Running if pod.is_ready() => "keeps being restarted",
@@ -59,6 +62,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) -> bool {
     let before = cx.findings.mark();
     match stage {
         Stage::Healthy | Stage::WithinGrace => return false,
+        Stage::Returning => node::awaits(cx, pod),
         Stage::Unscheduled => {
             scheduling::examine(cx, pod);
             cx.skip("Images, mounts and logs", "the pod has no node yet");
@@ -68,7 +72,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod) -> bool {
         Stage::Failed => failed(cx, pod),
         Stage::Stuck => stuck(cx, pod),
     }
-    if !matches!(stage, Stage::Unscheduled | Stage::Stuck) {
+    if !matches!(stage, Stage::Returning | Stage::Unscheduled | Stage::Stuck) {
         resolve::limits::unit(cx, pod);
     }
     if stage == Stage::Starting && !cx.findings.has_since(before) {
@@ -142,7 +146,7 @@ fn running(cx: &mut Context<'_>, pod: &Pod) {
             && !is_main(pod, &status.name);
         let crashed = flaps(cx, pod, status);
         if !succeeded && (!status.ready || crashed) {
-            containers::examine(cx, pod, status);
+            containers::examine(cx, pod, &own_status(cx, pod, status));
         }
     }
     fuse::examine(cx, pod, before);
@@ -155,6 +159,16 @@ fn running(cx: &mut Context<'_>, pod: &Pod) {
         unlogged::declared(cx, pod);
     }
     unlogged::dependencies(cx, pod);
+}
+
+/// Returns the status of a container without a run that ended with its node, which says nothing about it.
+fn own_status(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> ContainerStatus {
+    let mut own = status.clone();
+    if reboot::ended_with_node(cx.inventory(), pod, status) {
+        own.last = None;
+        own.restarts = 0;
+    }
+    own
 }
 
 fn failed(cx: &mut Context<'_>, pod: &Pod) {
@@ -194,7 +208,9 @@ pub(crate) fn claims(cx: &mut Context<'_>, pod: &Pod) {
     for key in pod.claims() {
         let claim = cx.look_up(Kind::Claim, &cx.inventory().claims, &key);
         let Lookup::Found(claim) = claim else {
-            missing_claim(cx, pod, &key, &claim);
+            if !lost_data::report(cx, &key) {
+                missing_claim(cx, pod, &key, &claim);
+            }
             continue;
         };
         let reference = claim.reference();

@@ -87,7 +87,7 @@ pub(crate) fn journal_record(volume: &Volume) -> Evidence {
     field(&volume.reference(), "the journal's manifest", quote)
 }
 
-pub(super) fn pvcs_of(cx: &mut Context<'_>, subject: &Object) -> Vec<Key> {
+pub(crate) fn pvcs_of(cx: &mut Context<'_>, subject: &Object) -> Vec<Key> {
     match subject {
         Object::Claim(pvc) => vec![pvc.meta.key.clone()],
         Object::Volume(pv) => former_pvc(pv).cloned().into_iter().collect(),

@@ -1,0 +1,175 @@
+//! The little that is needed to tell later what has happened to a cluster. It has names, UIDs, counts and
+//! times, and no text that a program or a user wrote.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    domain::{Conditions, Freshness, Job, Kind, Pod, Text, Time},
+    insight::{
+        node_update::CURRENT_CONFIG,
+        reboot,
+        volumes::keeping::{BoundVolumes, is_kept},
+    },
+    inventory::Inventory,
+};
+
+/// The number of nodes, pods, Jobs and volumes that it holds, each.
+const MAX_MARKS: usize = 5000;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct ClusterSummary {
+    pub at: Time,
+    /// The UID of the namespace `kube-system`. A cluster that was built again has another.
+    pub(super) cluster: Text,
+    pub(super) nodes: BTreeMap<Text, NodeMark>,
+    /// By the UID of each pod that has restarted.
+    pub(super) restarts: BTreeMap<Text, i32>,
+    /// The UIDs of the Jobs that have had a failure.
+    pub(super) failed_jobs: BTreeSet<Text>,
+    /// Whether a pod or a Job that is not listed had no failure.
+    pub(super) is_whole: bool,
+    /// The PVs whose data would be deleted with their PVCs, by name.
+    pub(super) volumes: BTreeMap<Text, VolumeMark>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct NodeMark {
+    pub ready_since: Option<Time>,
+    pub boot_id: Text,
+    /// Its rendered MachineConfig.
+    pub config: Text,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct VolumeMark {
+    pub uid: Text,
+    /// `NAMESPACE/NAME`.
+    pub pvc: String,
+    pub pvc_uid: Text,
+    /// Whether an Argo CD Application had the PVC.
+    pub is_managed: bool,
+    pub seen: Time,
+    /// Since when the PV has been missing.
+    #[serde(skip)]
+    pub missed: Option<Time>,
+}
+
+pub(super) fn is_live(inventory: &Inventory, kind: Kind) -> bool {
+    matches!(inventory.freshness(kind), Freshness::Live(_))
+}
+
+pub(super) fn restarts(pod: &Pod) -> i32 {
+    pod.statuses.iter().map(|status| status.restarts).sum()
+}
+
+pub(super) fn has_failure(job: &Job) -> bool {
+    job.failed > 0 || job.conditions.as_slice().holds("Failed")
+}
+
+fn cluster_uid(inventory: &Inventory) -> Option<&Text> {
+    Some(&inventory.namespaces.find("", "kube-system")?.meta.uid)
+}
+
+impl ClusterSummary {
+    /// Returns one that knows nothing but its time.
+    pub(super) fn blank(at: Time) -> Self {
+        Self {
+            at,
+            ..Self::default()
+        }
+    }
+
+    pub(super) fn is_of(&self, inventory: &Inventory) -> bool {
+        self.cluster.is_empty() || cluster_uid(inventory).is_none_or(|uid| *uid == self.cluster)
+    }
+
+    /// Returns the summary that follows it. What cannot be read now stays as it was.
+    pub(super) fn next(&self, inventory: &Inventory, now: Time) -> Self {
+        let pods = inventory.pods.iter().filter(|pod| restarts(pod) > 0);
+        let pods = pods.map(|pod| (pod.meta.uid.clone(), restarts(pod)));
+        let restarts = BTreeMap::from_iter(pods.take(MAX_MARKS));
+        let jobs = inventory.jobs.iter().filter(|job| has_failure(job));
+        let failed_jobs = BTreeSet::from_iter(jobs.map(|job| job.meta.uid.clone()).take(MAX_MARKS));
+        Self {
+            at: now,
+            cluster: cluster_uid(inventory).unwrap_or(&self.cluster).clone(),
+            nodes: self.next_nodes(inventory),
+            is_whole: restarts.len().max(failed_jobs.len()) < MAX_MARKS
+                && is_live(inventory, Kind::Pod)
+                && is_live(inventory, Kind::Job),
+            restarts,
+            failed_jobs,
+            volumes: self.next_volumes(inventory, now),
+        }
+    }
+
+    /// A node that is down keeps its mark, so that its return is compared with the time before.
+    fn next_nodes(&self, inventory: &Inventory) -> BTreeMap<Text, NodeMark> {
+        if !is_live(inventory, Kind::Node) {
+            return self.nodes.clone();
+        }
+        let marks = inventory.nodes.iter().filter_map(|node| {
+            let name = &node.meta.key.name;
+            let mark = match reboot::ready_since(node) {
+                Some(since) => NodeMark {
+                    ready_since: Some(since),
+                    boot_id: node.boot_id().into(),
+                    config: node
+                        .meta
+                        .annotations
+                        .get(CURRENT_CONFIG)
+                        .cloned()
+                        .unwrap_or_default(),
+                },
+                None => self.nodes.get(name)?.clone(),
+            };
+            Some((name.clone(), mark))
+        });
+        marks.take(MAX_MARKS).collect()
+    }
+
+    /// A PV stays until it is kept, left alone, or known to be gone.
+    fn next_volumes(&self, inventory: &Inventory, now: Time) -> BTreeMap<Text, VolumeMark> {
+        let mut marks = self.volumes.clone();
+        if !is_live(inventory, Kind::Volume) {
+            return marks;
+        }
+        let bound = BoundVolumes::of(inventory);
+        for (pv, ..) in &bound.left_alone {
+            marks.remove(&pv.meta.key.name);
+        }
+        marks.retain(|name, mark| match inventory.volumes.find("", name) {
+            Some(pv) if pv.meta.uid == mark.uid => {
+                mark.seen = now;
+                !is_kept(pv)
+            }
+            _ => true,
+        });
+        for pvc in bound.exposed().take(MAX_MARKS.saturating_sub(marks.len())) {
+            let Some(pv) = inventory.volumes.find("", &pvc.volume) else {
+                continue;
+            };
+            let mark = marks
+                .entry(pvc.volume.clone())
+                .or_insert_with(|| VolumeMark {
+                    uid: pv.meta.uid.clone(),
+                    seen: now,
+                    ..VolumeMark::default()
+                });
+            if mark.uid == pv.meta.uid {
+                mark.pvc = pvc.meta.key.to_string();
+                mark.pvc_uid = pvc.meta.uid.clone();
+                mark.is_managed = mark.is_managed
+                    || !inventory
+                        .apps_managing(Kind::Claim.as_str(), &pvc.meta)
+                        .is_empty();
+            }
+        }
+        marks
+    }
+}
