@@ -27,7 +27,7 @@ use clap::{CommandFactory, Parser, Subcommand};
 use crate::{
     config::TimeLimit,
     console::{self, NamedView},
-    runtime::{dump_input, log, print::complain},
+    runtime::{dump_input, incident_log, log, print::complain},
     sources::config_data::SecretAccess,
 };
 use commands::{
@@ -235,6 +235,8 @@ async fn demo(
         Some(Err(err)) => complain!("redbutton: the demo has no Git repository: {err}"),
     }
     running.write_files(folder.path())?;
+    let server = format!("https://{}", running.address());
+    running.add_night(&incident_log::path(&folder.path().join("state"), &server))?;
     globals.kubeconfig = Some(folder.path().join("kubeconfig"));
     globals.config = Some(folder.path().join("config.toml"));
     Ok((running, folder))

@@ -14,7 +14,7 @@ use super::{
     kube::role,
     monitoring, objects, outage, pve,
     repository::{Remote, RepositoryError},
-    scenario::faults,
+    scenario::{faults, night},
     state::Lab,
 };
 
@@ -62,6 +62,11 @@ impl Running {
     /// Returns the Git repository or the reason why it could not be created, if one was requested.
     pub(crate) fn repository(&self) -> Option<Result<&Remote, &RepositoryError>> {
         self.remote.as_ref().map(Result::as_ref)
+    }
+
+    /// Gives the lab a night behind it, and writes the history of incidents from before that night.
+    pub(crate) fn add_night(&self, history: &Path) -> io::Result<()> {
+        night::add(&self.lab.world, history)
     }
 
     /// Returns a kubeconfig with a context for each role.

@@ -3,7 +3,7 @@
 //! PromQL is not evaluated: a query is recognized by the metrics that it names. Any other query has
 //! an empty result, as does the one for CPU throttling, because no container has a CPU limit.
 
-use std::f64::consts::TAU;
+use std::{f64::consts::TAU, ops::RangeInclusive};
 
 use regex::Regex;
 use serde_json::{Value, json};
@@ -34,6 +34,8 @@ pub(super) struct Series {
     slope: f64,
     /// The share of the present value by which it dips in the course of a day.
     dip: f64,
+    /// The Unix times at which it has samples.
+    pub period: RangeInclusive<i64>,
 }
 
 impl Series {
@@ -43,6 +45,7 @@ impl Series {
             present,
             slope: 0.0,
             dip: 0.0,
+            period: i64::MIN..=i64::MAX,
         }
     }
 
@@ -70,9 +73,32 @@ pub(super) fn evaluate(lab: &Lab, query: &str) -> Vec<Series> {
         storages(lab, !names("pve_disk_usage_bytes"))
     } else if names("container_memory_working_set_bytes") {
         peak_memory(lab, query).into_iter().collect()
+    } else if names("ALERTS") {
+        ended_alerts(lab)
+    } else if names("(up)") {
+        vec![Series::constant(json!({}), 1.0)]
     } else {
         Vec::new()
     }
+}
+
+/// Returns the alert that fired in the minutes before each node became ready.
+fn ended_alerts(lab: &Lab) -> Vec<Series> {
+    let alert = |node: &Value| {
+        let mut conditions = node["status"]["conditions"].as_array()?.iter();
+        let ready = conditions
+            .find(|condition| condition["type"] == "Ready" && condition["status"] == "True")?;
+        let back = text(ready, "/lastTransitionTime")
+            .parse::<jiff::Timestamp>()
+            .ok()?
+            .as_second();
+        let labels = json!({"alertname": "KubeNodeNotReady", "severity": "warning", "node": node["metadata"]["name"]});
+        Some(Series {
+            period: back - 300..=back,
+            ..Series::constant(labels, 1.0)
+        })
+    };
+    lab.world.all("Node").iter().filter_map(alert).collect()
 }
 
 fn nodes(lab: &Lab, dip: f64, amount: fn((u64, u64)) -> f64) -> Vec<Series> {

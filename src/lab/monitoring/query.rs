@@ -70,9 +70,11 @@ pub(super) fn range(lab: &Lab, parameters: &Parameters) -> Result<Value, QueryEr
     }
     let now = Timestamp::now().as_second();
     let all = series(lab, parameters)?;
-    let result = all.iter().map(|series| {
-        let samples = (0..=steps).map(|nth| sample(series, start + nth * step, now));
-        json!({"metric": series.labels, "values": samples.collect::<Value>()})
+    let result = all.iter().filter_map(|series| {
+        let times = (0..=steps).map(|nth| start + nth * step);
+        let times = times.filter(|at| series.period.contains(at));
+        let samples = Vec::from_iter(times.map(|at| sample(series, at, now)));
+        (!samples.is_empty()).then(|| json!({"metric": series.labels, "values": samples}))
     });
     Ok(json!({"resultType": "matrix", "result": result.collect::<Value>()}))
 }

@@ -4,6 +4,7 @@
 mod configuration;
 mod democratic_csi;
 pub(super) mod faults;
+pub(super) mod night;
 mod platform;
 mod policy_fixtures;
 mod routine;
