@@ -2,6 +2,7 @@
 //! runs a command in its namespaces; anywhere else, these tests report that they were skipped.
 
 mod console;
+mod day;
 mod faults;
 mod inside;
 mod restarts;

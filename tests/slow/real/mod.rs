@@ -15,7 +15,7 @@ mod fix_dry_run;
 mod generated;
 mod healthy_logs;
 mod keep;
-mod monitoring;
+pub mod monitoring;
 mod namespaces;
 mod node_totals;
 mod oc_login;
