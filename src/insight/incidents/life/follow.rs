@@ -80,25 +80,18 @@ impl Episode {
     }
 
     /// Takes over since when it has been held back.
-    fn held_since(self, held: &[Self]) -> Self {
+    fn continue_held(&mut self, held: &[Self]) {
         let same = held.iter().find(|earlier| earlier.id == self.id);
-        let related = || held.iter().find(|earlier| earlier.is_related(&self));
+        let related = || held.iter().find(|earlier| earlier.is_related(self));
         let Some(earlier) = same.or_else(related) else {
-            return self;
+            return;
         };
-        let mut episode = self;
-        episode.noticed = earlier.noticed;
-        episode.began = episode.began.min(earlier.began);
-        if let Some(((urgency, since), (before, first))) = episode
-            .tracking
-            .urgent
-            .as_mut()
-            .zip(earlier.tracking.urgent)
-            && *urgency == before
-        {
-            *since = first;
+        self.noticed = earlier.noticed;
+        self.began = self.began.min(earlier.began);
+        let urgency = |episode: &Self| episode.tracking.urgent.map(|(urgency, _)| urgency);
+        if urgency(self) == urgency(earlier) {
+            self.tracking.urgent = earlier.tracking.urgent;
         }
-        episode
     }
 
     fn is_recent(&self, now: Time) -> bool {
@@ -119,12 +112,14 @@ impl IncidentLog {
     ) {
         let mut found = self.current(scan, inventory, profile, now);
         let held = std::mem::take(&mut self.held);
+        found
+            .values_mut()
+            .for_each(|next| next.continue_held(&held));
         if !is_first {
-            self.hold_rebinds(&mut found, &held, now);
+            self.hold_rebinds(&mut found, now);
         }
         let unmatched = self.continue_open(&mut found, now);
-        let others = found.into_values().map(|next| next.held_since(&held));
-        self.held.extend(others);
+        self.held.extend(found.into_values());
         self.begin_if(|episode| is_first || episode.has_lasted(now), now);
         self.note_absent(&unmatched, now);
         if is_first {
@@ -140,17 +135,15 @@ impl IncidentLog {
     }
 
     /// Holds back the rebinds that are running, so that only one that hangs changes an open episode.
-    fn hold_rebinds(&mut self, found: &mut Found, held: &[Episode], now: Time) {
+    fn hold_rebinds(&mut self, found: &mut Found, now: Time) {
         found.retain(|id, next| {
-            if !next.is_rebind() || self.open().any(|known| known.id == *id) {
-                return true;
+            let is_running = next.is_rebind()
+                && !next.has_lasted(now)
+                && self.open().all(|known| known.id != *id);
+            if is_running {
+                self.held.push(next.clone());
             }
-            let rebind = next.clone().held_since(held);
-            let hangs = rebind.has_lasted(now);
-            if !hangs {
-                self.held.push(rebind);
-            }
-            hangs
+            !is_running
         });
     }
 
