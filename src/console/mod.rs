@@ -130,7 +130,7 @@ pub(crate) async fn run(
     };
     let result = run_linked(&mut app, link, options).await;
     worker.abort();
-    if let Some((server, mut log)) = app.last_incidents(Time::now())
+    if let Some((server, mut log)) = app.into_incidents(Time::now())
         && let Err(err) = recent::merge(ctx, &server, &mut log)
     {
         complain!("redbutton: {err}");

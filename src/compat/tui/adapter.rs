@@ -55,7 +55,8 @@ pub async fn run(
 ) -> Result<Option<&'static str>, TerminalError> {
     let (link, ui, jobs) = queues();
     let caller = connect(messages, effects, ui, jobs, app.awaited_plan());
-    tokio::join!(run_linked(&mut app, link, options), caller).0
+    let console = async move { run_linked(&mut app, link, options).await };
+    tokio::join!(console, caller).0
 }
 
 /// Passes messages in and effects out until the UI ends. Computes the totals, and refuses other

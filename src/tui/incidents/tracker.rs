@@ -77,17 +77,18 @@ impl Tracker {
 }
 
 impl App {
-    /// Returns the API server and the log to store for it, with the cluster as it is now.
-    pub(crate) fn last_incidents(&mut self, now: Time) -> Option<(Text, IncidentLog)> {
+    /// Returns the API server and the log to store for it, with the cluster as it is now. Dropping the rest
+    /// tells those who wait for the console that it has ended.
+    pub(crate) fn into_incidents(mut self, now: Time) -> Option<(Text, IncidentLog)> {
         if self
             .incidents
             .ticked
             .is_some_and(|at| seconds_between(at, now) <= SUSPEND_SECS)
         {
             self.now = now;
-            compare(self);
+            compare(&mut self);
         }
-        Some((server(self)?, self.incidents.log.clone()))
+        Some((server(&self)?, self.incidents.log))
     }
 }
 
