@@ -46,6 +46,9 @@ pub(crate) fn guest_problem(state: &PveState, guest: &Guest) -> Option<(Level, S
         .or_else(|| full("memory", memory(guest)))
 }
 
+/// The state of a guest or a host whose backup has failed.
+pub(crate) const BACKUP_FAILED: &str = "the last backup failed";
+
 /// A fault of a host. Unlike those of other objects, each is an incident of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum HostFault {
@@ -63,7 +66,7 @@ impl HostFault {
     pub(crate) const fn what(self) -> &'static str {
         match self {
             Self::Silent => "reports no guest status",
-            Self::Backup => "the last backup failed",
+            Self::Backup => BACKUP_FAILED,
             Self::ZfsPool => "a ZFS pool is not healthy",
             Self::ThinPool => "a thin pool is nearly full",
             Self::Disk => "a disk is failing",

@@ -2,7 +2,7 @@
 
 use crate::{
     insight::{
-        diagnosis::{CheckResult, Diagnosis},
+        diagnosis::{CheckResult, Diagnosis, confidence},
         stuck_path,
     },
     inventory::Inventory,
@@ -55,7 +55,13 @@ pub(crate) fn text(diagnosis: &Diagnosis, inventory: &Inventory, fix_hint: Optio
             "   fix at {}\n",
             crate::text::clean(&cause.object.short())
         ));
-        for evidence in cause.evidence.iter().take(if index == 0 { 6 } else { 2 }) {
+        // Where the cause is in doubt, the reader needs the facts.
+        let quotes = match index {
+            0 if cause.confidence < confidence::STRONG => 14,
+            0 => 6,
+            _ => 2,
+        };
+        for evidence in cause.evidence.iter().take(quotes) {
             out.push_str(&format!(
                 "   │ {}{}: \"{}\"\n",
                 evidence.side(),

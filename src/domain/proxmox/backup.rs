@@ -7,7 +7,7 @@ use crate::domain::{Backup, Guest, GuestKind, PveState, PveTask, Text, Time};
 /// The size that Proxmox VE lists for a Proxmox Backup Server snapshot that has none yet.
 const UNFINISHED_SIZE: u64 = 1;
 
-/// Precedes the IDs of further failed guests in [`PveTask::error`].
+/// Precedes the IDs of further failed guests in a [`PveTask::error`] that an earlier release captured.
 const ALSO_FAILED: &str = " (also failed: ";
 
 /// Whether a guest can be restored.
@@ -137,20 +137,24 @@ impl PveTask {
         &*self.status == "OK" || self.status.starts_with("WARNINGS")
     }
 
-    /// Condenses the errors of a backup log for [`Self::error`]: the first guest's failure, or else
-    /// the first error, followed by the IDs of the other guests that failed.
+    /// Condenses the errors of a backup log for [`Self::error`]: a line for each guest that failed, or
+    /// else the first error.
     pub(crate) fn summarize_errors(errors: &[&str]) -> Text {
-        let mut failures = errors
-            .iter()
-            .filter_map(|line| Some((*line, failed_guest(line)?)));
-        let Some((first, _)) = failures.next() else {
-            return errors.first().copied().unwrap_or_default().into();
-        };
-        let others: Vec<&str> = failures.map(|(_, id)| id).collect();
-        if others.is_empty() {
-            first.into()
-        } else {
-            format!("{first}{ALSO_FAILED}{})", others.join(", ")).into()
+        let lines = errors.iter().copied();
+        let failures: Vec<&str> = lines.filter(|line| failed_guest(line).is_some()).collect();
+        match failures.is_empty() {
+            true => errors.first().copied().unwrap_or_default().into(),
+            false => failures.join("\n").into(),
+        }
+    }
+
+    /// Why this backup failed for a guest, if that is known.
+    pub(crate) fn error_of(&self, guest: u32) -> Option<&str> {
+        let id = guest.to_string();
+        let mut lines = self.error.lines();
+        match lines.find(|line| failed_guest(line) == Some(&id)) {
+            Some(line) => line.split_once(" failed - ")?.1.split(ALSO_FAILED).next(),
+            None => (*self.about == *id).then(|| self.failure_reason()),
         }
     }
 
@@ -161,8 +165,9 @@ impl PveTask {
         }
         let others = self.error.rsplit_once(ALSO_FAILED).into_iter();
         let others = others.flat_map(|(_, ids)| ids.trim_end_matches(')').split(", "));
-        failed_guest(&self.error)
-            .into_iter()
+        self.error
+            .lines()
+            .filter_map(failed_guest)
             .chain(others)
             .collect()
     }
@@ -181,6 +186,28 @@ impl PveState {
             .find(|task| task.failed() && !self.is_superseded(task))
     }
 
+    /// Like [`Self::failed_backup`], for a task that names no guest which still exists.
+    pub(crate) fn failed_job(&self, node: &str) -> Option<&PveTask> {
+        let exists = |id: &&str| self.guests.iter().any(|guest| guest.id.to_string() == *id);
+        self.ended_backups(node).find(|task| {
+            task.failed() && !task.failed_guests().iter().any(exists) && !self.is_superseded(task)
+        })
+    }
+
+    /// Returns the backup tasks that failed for a guest since its last backup, the newest first.
+    pub(crate) fn failed_backups_of(&self, guest: &Guest) -> Vec<&PveTask> {
+        let id = guest.id.to_string();
+        let tasks = self
+            .tasks
+            .iter()
+            .filter(|task| task.is_ended_backup() && task.failed());
+        tasks
+            .filter(|task| {
+                task.failed_guests().contains(&&*id) && !self.is_backed_up_since(&id, task)
+            })
+            .collect()
+    }
+
     fn ended_backups<'a>(&'a self, node: &str) -> impl Iterator<Item = &'a PveTask> {
         let tasks = self.tasks.iter();
         tasks.filter(move |task| *task.node == *node && task.is_ended_backup())
@@ -189,29 +216,35 @@ impl PveState {
     /// Whether every guest that a task failed to back up has been backed up since. A task that backs
     /// up several guests has an empty `about`.
     fn is_superseded(&self, failed: &PveTask) -> bool {
-        let successes = || {
-            let tasks = self.ended_backups(&failed.node);
-            tasks.filter(|task| task.succeeded() && task.started > failed.started)
-        };
-        let succeeded_for = |about: &str| successes().any(|task| *task.about == *about);
-        let is_backed_up = |id: &&str| {
-            let mut guests = self.guests.iter();
-            let guest = guests.find(|guest| guest.id.to_string() == *id);
-            match guest.map(Guest::backup_status) {
-                _ if succeeded_for(id) => true,
-                Some(GuestBackup::Usable(at)) => Some(at) > failed.ended,
-                Some(GuestBackup::Missing(_)) => false,
-                Some(GuestBackup::Unknown) => succeeded_for(""),
-                None => successes().next().is_some(),
-            }
-        };
         match failed.failed_guests().as_slice() {
             [] => {
-                succeeded_for("")
+                self.successes_after(failed)
+                    .any(|task| task.about.is_empty())
                     || self.has_later_job(failed)
                     || self.are_all_backed_up_since(failed)
             }
-            ids => ids.iter().all(is_backed_up),
+            ids => ids.iter().all(|id| self.is_backed_up_since(id, failed)),
+        }
+    }
+
+    fn successes_after<'a>(&'a self, failed: &'a PveTask) -> impl Iterator<Item = &'a PveTask> {
+        let tasks = self.ended_backups(&failed.node);
+        tasks.filter(|task| task.succeeded() && task.started > failed.started)
+    }
+
+    fn is_backed_up_since(&self, id: &str, failed: &PveTask) -> bool {
+        let succeeded_for = |about: &str| {
+            self.successes_after(failed)
+                .any(|task| *task.about == *about)
+        };
+        let mut guests = self.guests.iter();
+        let guest = guests.find(|guest| guest.id.to_string() == id);
+        match guest.map(Guest::backup_status) {
+            _ if succeeded_for(id) => true,
+            Some(GuestBackup::Usable(at)) => Some(at) > failed.ended,
+            Some(GuestBackup::Missing(_)) => false,
+            Some(GuestBackup::Unknown) => succeeded_for(""),
+            None => self.successes_after(failed).next().is_some(),
         }
     }
 
@@ -310,7 +343,7 @@ mod tests {
             ]),
             ..vzdump("", 100, "job errors")
         };
-        let summary = "Backup of VM 100 failed - no space (also failed: 101)";
+        let summary = "Backup of VM 100 failed - no space\nBackup of VM 101 failed - no space";
         assert_eq!(&*failed.error, summary);
         let mut state = PveState {
             guests: vec![vm(100, Vec::new()), vm(101, Vec::new())],

@@ -62,10 +62,10 @@ impl PveTask {
     pub(crate) fn failure_reason(&self) -> &str {
         match &*self.kind {
             _ if self.error.is_empty() => &self.status,
-            "vzdump" => self
-                .error
-                .split_once(" failed - ")
-                .map_or(&*self.error, |(_, why)| why),
+            "vzdump" => {
+                let first = self.error.lines().next().unwrap_or_default();
+                first.split_once(" failed - ").map_or(first, |(_, why)| why)
+            }
             _ if has_any(&self.status, &RELAYED) => &self.error,
             _ => &self.status,
         }
@@ -77,9 +77,9 @@ impl PveTask {
         !has_any(reason, &RELAYED) && !has_any(reason, &STAGES)
     }
 
-    /// The target of a backup that ran out of space.
-    pub(crate) fn target_without_space(&self) -> Option<&str> {
-        let (reason, rest) = self.error.split_once(TARGET)?;
+    /// The storage that a backup's error names, if it ran out of space.
+    pub(crate) fn target_without_space(error: &str) -> Option<&str> {
+        let (reason, rest) = error.split_once(TARGET)?;
         let (storage, _) = rest.split_once(')')?;
         has_any(reason, &SYSTEM_ERRORS[..2]).then_some(storage)
     }

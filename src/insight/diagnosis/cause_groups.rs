@@ -12,6 +12,20 @@ pub(crate) const CNI: &[&str] = &[
     causes::SANDBOX_CNI_FAILED,
 ];
 
+/// A component has no working pod, for a reason that its pods may show.
+pub(crate) const DOWN: &[&str] = &[
+    causes::APISERVICE_UNREACHABLE,
+    causes::ARGOCD_REPO_SERVER_DOWN,
+    causes::CEPH_MDS_UNAVAILABLE,
+    causes::CEPH_OSD_DOWN,
+    causes::CLUSTER_DNS_DOWN,
+    causes::CSI_NODE_PLUGIN_NOT_RUNNING,
+    causes::PROVISIONER_NOT_RUNNING,
+    causes::RESIZER_NOT_RUNNING,
+    causes::VIRT_HANDLER_NOT_RUNNING,
+    causes::WEBHOOK_UNAVAILABLE,
+];
+
 /// No node has enough of a resource.
 pub(crate) const INSUFFICIENT_RESOURCE: &[&str] = &[
     causes::INSUFFICIENT_CPU,

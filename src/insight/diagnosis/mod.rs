@@ -42,6 +42,7 @@ use rules::{
 };
 
 pub use crate::compat::insight::diagnosis::*;
+pub(crate) use conclude::ASK;
 pub(crate) use conclusion::Conclusion;
 pub(crate) use engine::{
     correction::{Correction, Place},

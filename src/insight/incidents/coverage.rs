@@ -95,7 +95,7 @@ impl Diagnosis {
     }
 
     /// Returns the outcome in one sentence, or `None` if there is a fault and its causes explain
-    /// it. "No fault found" requires a check that passed, and that every source was read.
+    /// it. "No fault found" requires a check that passed, none that failed, and that every source was read.
     pub(crate) fn verdict(&self, inventory: &Inventory) -> Option<&'static str> {
         if self.fault {
             return self
@@ -105,14 +105,17 @@ impl Diagnosis {
         }
         let passed = self.has_check(CheckResult::Pass);
         Some(match (passed, self.has_check(CheckResult::Fail)) {
-            (true, _) if inventory.dump_gap().is_some() => {
+            (true, true) if !inventory.read_record().is_complete() => {
+                "Not checked in full: a source could not be read. Of the rest, a check failed."
+            }
+            (true, true) => "A check failed, although there is no incident.",
+            (true, false) if inventory.dump_gap().is_some() => {
                 "Not checked in full: part of the dump could not be read."
             }
-            (true, _) if !inventory.read_record().is_complete() => {
+            (true, false) if !inventory.read_record().is_complete() => {
                 "Not checked in full: a source could not be read. The rest shows no fault."
             }
             (true, false) => "No fault found.",
-            (true, true) => "No fault found so far, though a check failed.",
             (false, true) => "Not checked in full: no check has passed so far.",
             (false, false) if self.checks.is_empty() => "Not checked: no rule covers this object.",
             (false, false) => "Not checked: none of its checks could be run.",

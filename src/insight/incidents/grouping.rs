@@ -13,7 +13,7 @@ use crate::{
     insight::{
         Level,
         diagnosis::{Cause, Diagnosis, Evidence, causes, confidence, same_unpack},
-        pve_health::HostFault,
+        pve_health::{self, HostFault},
         runs,
         symptoms::Symptom,
     },
@@ -113,7 +113,9 @@ impl<'a> IncidentBuilder<'a> {
                 .iter()
                 .find(|cause| cause.id == fault.cause())
         });
-        let first = own.unwrap_or(first);
+        let first = own
+            .or_else(|| of_guest(symptom, diagnosis))
+            .unwrap_or(first);
         // the reason a pod fails may be a guess, but the fact that this pod fails is not
         let is_root =
             first.confidence >= MIN_ROOT_CONFIDENCE || self.failing.contains(&first.object);
@@ -283,6 +285,26 @@ impl<'a> IncidentBuilder<'a> {
             )
         });
         causes_first(incidents)
+    }
+}
+
+/// Returns the cause of a guest's symptom. Its failed backup is an incident of its own, unless the cause
+/// that quotes the task is another fault.
+fn of_guest<'d>(symptom: &Symptom, diagnosis: &'d Diagnosis) -> Option<&'d Cause> {
+    let quotes_backup = |cause: &Cause| {
+        let mut tasks = cause
+            .evidence
+            .iter()
+            .filter(|item| item.object.kind == "task");
+        tasks.any(|item| item.object.key.name.contains(":vzdump:"))
+    };
+    let mut causes = diagnosis
+        .causes
+        .iter()
+        .filter(|_| symptom.object.is_guest());
+    match symptom.what.ends_with(pve_health::BACKUP_FAILED) {
+        true => causes.find(|cause| cause.id == causes::PVE_BACKUP_FAILED || quotes_backup(cause)),
+        false => causes.find(|cause| cause.id != causes::PVE_BACKUP_FAILED),
     }
 }
 

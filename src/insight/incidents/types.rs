@@ -107,6 +107,7 @@ pub(crate) fn says_why(id: &str, level: f64) -> bool {
     const MATCHED: f64 = 0.85;
     match id {
         causes::SYNC_FAILED
+        | causes::INIT_CONTAINER_FAILING
         | causes::VOLUME_DELETE_FAILED
         | causes::RESIZE_NOT_STARTED
         | causes::OCCASIONAL_ERROR

@@ -158,10 +158,21 @@ fn not_reporting(state: &PveState, host: &Text, found: &mut Vec<Symptom>) {
     }
 }
 
-/// Each node's newest unresolved backup failure.
+/// The guests whose backups fail, and each node's newest unresolved job that failed as a whole.
 fn failed_backups(state: &PveState, host: &Text, found: &mut Vec<Symptom>) {
+    for guest in &state.guests {
+        let failures = state.failed_backups_of(guest);
+        if let Some((last, first)) = failures.first().zip(failures.last()) {
+            let what = format!("{}: {}", guest.name, pve_health::BACKUP_FAILED);
+            found.push(Symptom {
+                why: last.error_of(guest.id).unwrap_or(&last.status).into(),
+                since: first.ended,
+                ..symptom(Level::Warning, guest.reference(), what)
+            });
+        }
+    }
     for node in &state.nodes {
-        let Some(task) = state.failed_backup(&node.name) else {
+        let Some(task) = state.failed_job(&node.name) else {
             continue;
         };
         let reason = match &*task.error {

@@ -14,7 +14,9 @@ pub(crate) const NO_CLUSTER: &str = "no kubeconfig found, so Kubernetes is not r
 impl Inventory {
     /// Whether there is a cluster, live or in a dump. Proxmox VE is also read without one.
     pub(crate) fn has_cluster(&self) -> bool {
-        self.is_dump() || *self.freshness(Kind::Pod) != Freshness::NotConfigured
+        let is_configured = |kind: &Kind| *self.freshness(*kind) != Freshness::NotConfigured;
+        is_configured(&Kind::Pod)
+            || self.is_dump() && (self.proxmox.is_empty() || Kind::ALL.iter().any(is_configured))
     }
 
     /// Returns why the live sources may have objects of a kind that the inventory lacks, apart from

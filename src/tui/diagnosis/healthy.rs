@@ -112,7 +112,11 @@ pub(crate) fn draw_healthy(
         push_text(&incident.evidence, theme.text());
         push_text(&incident.cause_label(), theme.dim());
     } else if let Some(verdict) = diagnosis.verdict(&app.inventory) {
-        if diagnosis.has_check(CheckResult::Pass) && app.inventory.read_record().is_complete() {
+        if diagnosis.has_check(CheckResult::Fail) {
+            push_text(&format!("▲ {verdict}"), theme.warning());
+        } else if diagnosis.has_check(CheckResult::Pass)
+            && app.inventory.read_record().is_complete()
+        {
             push_text(&format!("● {verdict}"), theme.good());
         } else {
             push_text(&format!("? {verdict}"), theme.warning());

@@ -2,6 +2,7 @@
 
 pub mod fuse;
 pub mod noise;
+pub mod steps;
 pub mod storage;
 
 use std::path::Path;
@@ -285,7 +286,7 @@ impl Cluster {
     }
 
     /// Asserts that there is exactly one incident, with this cause and this root (`Kind/name`), and
-    /// that the cause stays first amid [`Noise`]. Returns its cause.
+    /// that the cause stays first amid [`Noise`] and names nothing that does not exist. Returns its cause.
     #[track_caller]
     pub fn assert_one_incident(&self, cause: &str, root: &str) -> Cause {
         let scan = self.scan();
@@ -317,6 +318,7 @@ impl Cluster {
                 "unfilled placeholder in: {text}"
             );
         }
+        assert_eq!(steps::invented(&first, &self.objects), [""; 0]);
         first
     }
 

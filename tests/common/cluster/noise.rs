@@ -1,5 +1,5 @@
-//! What a busy cluster logs beside a fault: ordinary records, and the old errors of other objects.
-//! Both carry messages that runbooks match. `REDBUTTON_SEED` varies them.
+//! What a busy cluster logs beside a fault: ordinary records, an error that the program outlives, and the
+//! old errors of other objects. All carry messages that runbooks match. `REDBUTTON_SEED` varies them.
 
 use fastrand::Rng;
 use serde_json::{Value, json};
@@ -50,6 +50,10 @@ impl Noise {
         }
         let is_driver = path.contains("csi") || path.contains("provisioner");
         let mut lines = Vec::from_iter((0..3).filter(|_| is_driver).map(|_| self.other_volume()));
+        if !is_driver {
+            lines.push(format!("ERROR {}", self.message("log:app")));
+            lines.extend((0..6).map(|shelf| format!("INFO loaded shelf {shelf}")));
+        }
         lines.extend((0..3).map(|_| self.ordinary_record()));
         for line in log.lines() {
             if line.starts_with("{\"") && self.0.bool() {

@@ -2,7 +2,10 @@
 //! states either the cause that must rank first and the phrases that must be quoted for it, or that
 //! nothing is broken.
 
-use crate::common::{cluster::noise::Noise, runbooks};
+use crate::common::{
+    cluster::{noise::Noise, steps},
+    runbooks,
+};
 use redbutton::{
     config::profile,
     domain::{ObjectRef, Subject, Time},
@@ -183,22 +186,86 @@ fn the_expected_cause_ranks_first_and_healthy_objects_are_not_faults() {
     );
 }
 
-#[test]
-fn noise_leaves_the_first_cause_as_it_is() {
-    let mut failures = Vec::new();
-    for (round, mut case) in (0..).zip(cases().chain(cases())) {
-        let mut noise = Noise::new(round);
-        let objects = case["objects"].as_array_mut().unwrap();
-        objects.extend(noise.old_events(objects));
-        for (path, log) in case["logs"].as_object_mut().unwrap() {
-            *log = noise.add_to_log(path, log.as_str().unwrap()).into();
-        }
-        let found = handle(&case, runbooks::runbooks(), Visibility::All).unwrap();
-        if found.first().map(|cause| &*cause.id) != case["cause"].as_str() {
-            let title = found.first().map(|cause| &cause.title);
-            failures.push(format!("{}: {title:?}", case["name"]));
+/// Returns the paths of the logs of the containers that ended with an error of their own.
+fn crash_logs(case: &Value) -> Vec<String> {
+    let mut paths = Vec::new();
+    for pod in case["objects"].as_array().unwrap() {
+        let statuses = ["containerStatuses", "initContainerStatuses"]
+            .map(|list| pod["status"][list].as_array());
+        for status in statuses.into_iter().flatten().flatten() {
+            let ends = ["state", "lastState"]
+                .map(|state| status[state]["terminated"]["exitCode"].as_i64());
+            let has_crashed = ends
+                .iter()
+                .flatten()
+                .any(|code| ![0, 137, 143].contains(code));
+            if has_crashed && status["state"]["running"].is_null() {
+                let names = [
+                    &pod["metadata"]["namespace"],
+                    &pod["metadata"]["name"],
+                    &status["name"],
+                ];
+                paths.push(names.map(|name| name.as_str().unwrap()).join("/"));
+            }
         }
     }
+    paths
+}
+
+/// Over every case: what a step names exists, a fatal error is shown whatever the rules make of the
+/// lines above it, and noise, such as an error that the program outlives, changes no first cause.
+#[test]
+fn a_diagnosis_is_never_worse_than_the_log() {
+    const FATAL: &str = "ShelfError: the shelf has collapsed";
+    let diagnose = |case: &Value| handle(case, runbooks::runbooks(), Visibility::All).unwrap();
+    let (mut failures, mut crashes) = (Vec::new(), 0);
+    for (round, case) in (0..).step_by(2).zip(cases()) {
+        let (name, found) = (&case["name"], diagnose(&case));
+        let objects = case["objects"].as_array().unwrap();
+        let invented = found
+            .causes
+            .iter()
+            .flat_map(|cause| steps::invented(cause, objects));
+        failures.extend(invented.map(|what| format!("{name}: {what}")));
+
+        let (mut ended, crash_logs) = (case.clone(), crash_logs(&case));
+        let logs = ended["logs"].as_object_mut().unwrap().iter_mut();
+        let mut logs = logs
+            .filter(|(path, _)| crash_logs.iter().any(|own| path.starts_with(own)))
+            .peekable();
+        let is_crash = found.fault && logs.peek().is_some();
+        logs.for_each(|(_, log)| *log = format!("{}\n{FATAL}\n", log.as_str().unwrap()).into());
+        if is_crash {
+            crashes += 1;
+            let first = diagnose(&ended).causes.swap_remove(0);
+            if !first
+                .evidence
+                .iter()
+                .take(2)
+                .any(|item| item.quote.contains(FATAL))
+            {
+                failures.push(format!(
+                    "{name}: the fatal error is hidden by: {}",
+                    first.title
+                ));
+            }
+        }
+
+        for round in [round, round + 1] {
+            let (mut noise, mut noisy) = (Noise::new(round), case.clone());
+            let events = noise.old_events(objects);
+            noisy["objects"].as_array_mut().unwrap().extend(events);
+            for (path, log) in noisy["logs"].as_object_mut().unwrap() {
+                *log = noise.add_to_log(path, log.as_str().unwrap()).into();
+            }
+            let found = diagnose(&noisy);
+            if found.first().map(|cause| &*cause.id) != case["cause"].as_str() {
+                let title = found.first().map(|cause| &cause.title);
+                failures.push(format!("{name}: with noise: {title:?}"));
+            }
+        }
+    }
+    assert!(crashes > 30, "only {crashes} crashes");
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
 

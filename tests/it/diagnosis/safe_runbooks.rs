@@ -46,7 +46,7 @@ fn a_runbook_with_patterns_starts_with_a_safe_step() {
         .iter()
         .filter(|runbook| !runbook.patterns.is_empty());
     let risky: Vec<_> = matched
-        .filter(|runbook| has_warning(&runbook.fix[0]))
+        .filter(|runbook| runbook.fix.first().is_some_and(|step| has_warning(step)))
         .map(|runbook| &runbook.id)
         .collect();
     assert!(risky.is_empty(), "{risky:?}");

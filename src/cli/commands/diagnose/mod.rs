@@ -24,7 +24,7 @@ use crate::{
     domain::{Kind, Subject},
     insight::{
         alerts::{Alerts, LinkedAlert},
-        diagnosis::{Conclusion, Description, Diagnosis, Runbooks, gist, is_large},
+        diagnosis::{ASK, Conclusion, Description, Diagnosis, Runbooks, gist, is_large},
         incidents::{Incident, Scan, Severity},
     },
     inventory::Inventory,
@@ -303,7 +303,7 @@ async fn diagnose_all(
         OutputFormat::Text => {
             for incident in found {
                 say!("{}", incident_text(incident).trim_end());
-                if let Some(step) = first_step(&scan, incident) {
+                for step in next_steps(&scan, incident) {
                     say!("  → {step}");
                 }
                 for line in alert_lines(incident) {
@@ -339,7 +339,7 @@ async fn diagnose_all(
             say!("# Incidents\n");
             for incident in found {
                 let mut lines = alert_lines(incident);
-                lines.extend(first_step(&scan, incident));
+                lines.extend(next_steps(&scan, incident));
                 say!(
                     "{}{}",
                     ticket::incident(incident),
@@ -406,15 +406,16 @@ fn incident_json(incident: &Incident, firing: Option<Vec<&LinkedAlert>>) -> serd
     with_alerts(output, firing.as_deref().map(alerts::list_json))
 }
 
-/// Returns the first step of an incident's fix, safe to print.
-fn first_step(scan: &Scan, incident: &Incident) -> Option<String> {
-    let mut causes = scan.diagnoses.get(&incident.subject)?.causes.iter();
-    let step = causes
-        .find(|cause| cause.id == incident.cause)?
-        .fix
-        .steps
-        .first()?;
-    Some(crate::text::clean(step).into_owned())
+/// Returns the first step of an incident's fix and the offer to ask a model, safe to print.
+fn next_steps(scan: &Scan, incident: &Incident) -> Vec<String> {
+    let diagnosis = scan.diagnoses.get(&incident.subject).into_iter();
+    let mut causes = diagnosis.flat_map(|diagnosis| &diagnosis.causes);
+    let cause = causes.find(|cause| cause.id == incident.cause).into_iter();
+    let steps = cause.flat_map(|cause| cause.fix.steps.iter().enumerate());
+    steps
+        .filter(|(nth, step)| *nth == 0 || step.starts_with(ASK))
+        .map(|(_, step)| crate::text::clean(step).into_owned())
+        .collect()
 }
 
 fn incident_text(incident: &Incident) -> String {

@@ -2,12 +2,14 @@
 //! ranks them, and then describes only those that are shown.
 
 mod advice;
+mod circumstances;
 mod client;
 mod counter_evidence;
 mod evidence_chain;
 mod kept;
 pub(super) mod mask;
 mod outdated;
+mod own_error;
 mod place;
 mod rank;
 mod render;
@@ -15,15 +17,18 @@ mod route;
 mod scc;
 mod steps;
 mod title;
+mod typed;
 
 use crate::{
     domain::ObjectRef,
     insight::diagnosis::{
-        Cause, causes,
+        Cause, causes, confidence,
         engine::{context::Context, findings::Finding, placeholders},
         rules::{leads, resolve::mention},
     },
+    insight::incidents::says_why,
 };
+pub(crate) use render::ASK;
 pub(super) use render::distinct;
 
 /// Causes that are reported even without a fault, because the state may be intentional.
@@ -61,6 +66,17 @@ pub(super) fn settle(cx: &mut Context<'_>, fault: bool) -> Vec<Finding> {
     if let Some(first) = findings.first_mut().filter(|_| fault) {
         mention::add(cx, first);
     }
+    // A cause that cannot say what to change is at most possible. The order stays.
+    let mut ceiling = 1.0_f64;
+    for finding in &mut findings {
+        if finding.confidence.min(ceiling) >= confidence::LIKELY
+            && says_why(&finding.cause, finding.confidence)
+            && !steps::has_any(cx, finding)
+        {
+            ceiling = confidence::LIKELY - 0.01;
+        }
+        finding.confidence = finding.confidence.min(ceiling);
+    }
     findings
 }
 
@@ -76,7 +92,9 @@ pub(super) fn describe(
         .map(|finding| cause(cx, subject, finding))
         .collect();
     if let Some((first, finding)) = causes.first_mut().zip(findings.first()).filter(|_| fault) {
+        own_error::show(cx, finding, first);
         leads::name_in(cx, finding, first);
+        circumstances::add(cx, finding, first);
         advice::quote_named_fields(cx.inventory(), first);
         evidence_chain::complete(cx, subject, first);
         scc::abridge(&mut first.evidence);
@@ -88,6 +106,9 @@ pub(super) fn describe(
 pub(super) fn cause(cx: &Context<'_>, subject: &ObjectRef, finding: &mut Finding) -> Cause {
     let recheck = format!("oc get {}", placeholders::target(subject));
     finding.facts.insert("again".into(), recheck);
+    if !cx.inventory().has_only_messages() {
+        finding.facts.insert("subject".into(), subject.short());
+    }
     advice::name_intended(cx.inventory(), finding);
     let mut cause = render::cause(cx, finding);
     place::to_template(cx, &mut cause);
@@ -98,5 +119,6 @@ pub(super) fn cause(cx: &Context<'_>, subject: &ObjectRef, finding: &mut Finding
 pub(super) fn headline(cx: &Context<'_>, finding: &Finding) -> Cause {
     let mut cause = render::headline(&cx.case, finding);
     place::to_template(cx, &mut cause);
+    own_error::show(cx, finding, &mut cause);
     cause
 }

@@ -59,6 +59,9 @@ pub(super) fn at_source(cx: &Context<'_>, mut finding: Finding) -> Finding {
             provisioner(cx, &finding.object)
         }
         (causes::DISK_FULL, _) => only_pvc(cx.inventory(), &finding.object),
+        (causes::DATAVOLUME_IMPORT_FAILED, _) => super::typed::owners(cx, &finding.object)
+            .find(|owner| owner.kind == Kind::DataVolume.as_str())
+            .inspect(|volume| finding.facts.extend(cx.names(volume))),
         _ => None,
     };
     finding.object = source.unwrap_or(finding.object);

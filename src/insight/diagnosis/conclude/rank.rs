@@ -35,22 +35,19 @@ pub(super) fn ranked(inventory: &Inventory, findings: Vec<Finding>) -> Vec<Findi
         if finding.symptom && deeper_known {
             finding.confidence *= SYMPTOM_FACTOR;
         }
-        // Several independent signals make a cause more likely, but never certain.
+        // Several signals raise a cause among its like. They make it neither likely nor confirmed.
         let signals = finding
             .evidence
             .iter()
             .filter(|evidence| evidence.supports)
             .count();
         let more = signals.saturating_sub(1).min(3);
-        let is_below = finding.confidence < confidence::CONFIRMED;
+        let mut levels = [confidence::LIKELY, confidence::CONFIRMED].into_iter();
+        let next = levels.find(|level| finding.confidence < *level);
         for _ in 0..more {
             finding.confidence += (0.99 - finding.confidence).max(0.0) * 0.1;
         }
-        let limit = if is_below {
-            confidence::CONFIRMED - 0.01
-        } else {
-            1.0
-        };
+        let limit = next.map_or(1.0, |level| level - 0.01);
         finding.confidence = (finding.confidence.min(limit) * 100.0).round() / 100.0;
     }
     below_their_causes(&mut findings);

@@ -2,7 +2,7 @@
 
 use super::{
     place::object_to_change,
-    steps::{commands, sentences},
+    steps::{checks, commands, sentences},
 };
 use crate::{
     domain::{ObjectRef, cidr::cidr_contains},
@@ -11,13 +11,16 @@ use crate::{
             Cause, DiagnosisInput, Evidence, Facts, Fix, Runbook, Via,
             engine::{context::Context, findings::Finding, placeholders},
             logs::gist::gist,
-            runbook::{command::fill_command, statement::Statements, template::fill},
+            runbook::{statement::Statements, template::fill},
         },
-        incidents::is_known_cause,
+        incidents::{is_known_cause, says_why},
     },
     mask::Masked,
+    text::shell_word,
 };
 
+/// The start of the step that a cause gets if the rules cannot say what to change.
+pub(crate) const ASK: &str = "Ask a model";
 /// Maximum length of a title, in characters. The evidence contains the full quote.
 const MAX_TITLE_CHARS: usize = 280;
 /// Maximum length of an error in a title.
@@ -113,7 +116,7 @@ fn is_repeat(existing: &str, line: &str) -> bool {
 /// Returns the placeholder values for a title. A pod is named by its workload, because the pod name
 /// means nothing a day later. An address in the evidence is added with the profile network that
 /// contains it.
-fn title_facts(case: &DiagnosisInput<'_>, finding: &Finding) -> Facts {
+pub(super) fn title_facts(case: &DiagnosisInput<'_>, finding: &Finding) -> Facts {
     let mut facts = finding.facts.clone();
     if let Some(workload) = finding.facts.get("workload")
         && finding.facts.get("name") == finding.facts.get("pod")
@@ -172,9 +175,6 @@ fn fix(cx: &Context<'_>, finding: &Finding, runbook: &Runbook, statements: &Stat
     );
     let mut steps = sentences(cx, finding, &statements.fix, &display_facts);
     let is_specific = !steps.is_empty();
-    if !is_specific {
-        steps.push("Start from the evidence: the objects do not show what to change".into());
-    }
     if let Some(meant) = facts.get("intended_object") {
         steps.insert(
             0,
@@ -197,6 +197,13 @@ fn fix(cx: &Context<'_>, finding: &Finding, runbook: &Runbook, statements: &Stat
             "Check whether this explains it: {sibling} logs: {logged}"
         ));
     }
+    steps.extend(facts.get("remark").cloned());
+    if !is_specific || !says_why(&finding.cause, finding.confidence) {
+        let ask = facts
+            .get("subject")
+            .map(|subject| format!("{ASK}: `redbutton diagnose {} --ask`", shell_word(subject)));
+        steps.extend(ask);
+    }
     let summary = steps.first().cloned().unwrap_or_default();
     if let Some(path) = facts.get("path")
         && runbook.via == Via::Git
@@ -210,13 +217,10 @@ fn fix(cx: &Context<'_>, finding: &Finding, runbook: &Runbook, statements: &Stat
     }
     let manual = commands(cx, finding, &statements.glass).into_iter();
     steps.extend(manual.map(|command| format!("Break-glass: {command}")));
-    let verify = runbook.verify.iter();
     let fix = Fix {
         summary,
         steps,
-        verify: verify
-            .filter_map(|line| fill_command(line, facts))
-            .collect(),
+        verify: checks(cx, finding, &runbook.verify),
         via: runbook.via,
     };
     super::client::for_cluster(cx.inventory(), fix)

@@ -1,5 +1,6 @@
 //! Chooses the steps of a runbook that apply to a finding, and warns of their risks.
 
+use super::typed;
 use crate::insight::diagnosis::{
     Facts, confidence,
     engine::{context::Context, findings::Finding},
@@ -39,6 +40,27 @@ pub(super) fn sentences(
     out
 }
 
+/// Whether a step of the finding's runbook applies.
+pub(super) fn has_any(cx: &Context<'_>, finding: &Finding) -> bool {
+    let Some(statements) = cx.case.runbooks.statements(&finding.runbook) else {
+        return false;
+    };
+    let facts = super::render::title_facts(&cx.case, finding);
+    let mut steps = statements.fix.iter();
+    steps.any(|step| render(cx, finding, step, &facts, fill_step).is_some())
+        || !commands(cx, finding, &statements.glass).is_empty()
+}
+
+/// Returns the commands that verify a fix.
+pub(super) fn checks(cx: &Context<'_>, finding: &Finding, lines: &[String]) -> Vec<String> {
+    let typed = lines
+        .iter()
+        .filter_map(|line| typed::resolve(cx, finding, line, &finding.facts));
+    typed
+        .filter_map(|line| fill_command(&line.template, &line.facts))
+        .collect()
+}
+
 /// Returns the break-glass commands, each with its risks in a comment.
 pub(super) fn commands(cx: &Context<'_>, finding: &Finding, steps: &[Statement]) -> Vec<String> {
     let command = |step| {
@@ -52,7 +74,7 @@ pub(super) fn commands(cx: &Context<'_>, finding: &Finding, steps: &[Statement])
     steps.iter().filter_map(command).collect()
 }
 
-/// Fills in a step and its risks, if its premise is known to hold and all their facts are known.
+/// Fills in a step and its risks, if its premise is known to hold and all that they name is known.
 fn render(
     cx: &Context<'_>,
     finding: &Finding,
@@ -65,5 +87,9 @@ fn render(
     }
     // A line break would end the comment of a command.
     let risk = fill_known(&step.risks.join(", and "), facts)?.replace(['\n', '\r'], " ");
-    Some((fill(&step.text, facts)?, (!risk.is_empty()).then_some(risk)))
+    let line = typed::resolve(cx, finding, &step.text, facts)?;
+    Some((
+        fill(&line.template, &line.facts)?,
+        (!risk.is_empty()).then_some(risk),
+    ))
 }

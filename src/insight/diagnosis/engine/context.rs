@@ -33,6 +33,8 @@ pub(crate) struct Context<'a> {
     pub findings: Findings,
     /// Checks that were run.
     pub checks: Vec<Check>,
+    /// The error that ended each of the examined containers.
+    pub fatal_errors: Vec<Evidence>,
     /// Logs that the diagnosis needs but that were not fetched yet.
     pub wanted: Vec<LogKey>,
     /// Work that is shared with other diagnoses.
@@ -50,6 +52,7 @@ impl<'a> Context<'a> {
             case,
             findings: Findings::default(),
             checks: Vec::new(),
+            fatal_errors: Vec::new(),
             wanted: Vec::new(),
             memo: memo.clone(),
             inputs: RefCell::default(),
@@ -279,9 +282,20 @@ impl<'a> Context<'a> {
         since: Mark,
         at_least: f64,
     ) -> bool {
-        let deeper = self.findings.root_causes(since, at_least);
-        let deeper =
-            deeper.filter(|found| !is_effect(found) && found.cause != causes::APP_ERROR_UNKNOWN);
+        self.explain_by(is_effect, |_| true, since, at_least)
+    }
+
+    /// Like [`Self::explain`], for only the root causes that `is_cause` accepts.
+    pub(crate) fn explain_by(
+        &mut self,
+        is_effect: impl Fn(&Finding) -> bool,
+        is_cause: impl Fn(&Finding) -> bool,
+        since: Mark,
+        at_least: f64,
+    ) -> bool {
+        let deeper = self.findings.root_causes(since, at_least).filter(|found| {
+            is_cause(found) && !is_effect(found) && found.cause != causes::APP_ERROR_UNKNOWN
+        });
         let ids: Vec<usize> = deeper.flat_map(|found| &found.ids).copied().collect();
         if ids.is_empty() {
             return false;

@@ -73,6 +73,8 @@ impl Finding {
 pub(crate) enum Remark {
     /// This evidence speaks for it too.
     Supported(Vec<Evidence>),
+    /// A placeholder has this value.
+    Fact(&'static str, String),
     /// The evidence allows no more than this confidence.
     AtMost(f64),
     /// It follows from the findings at these positions. It is at most likely, and ranks below them.
@@ -120,6 +122,9 @@ impl Entry {
         for remark in &self.remarks {
             match remark {
                 Remark::Supported(evidence) => finding.quote(evidence.iter().cloned()),
+                Remark::Fact(name, value) => {
+                    _ = finding.facts.insert((*name).into(), value.clone())
+                }
                 Remark::Explained(ids) => finding.explained_by.extend(ids),
                 _ => {}
             }

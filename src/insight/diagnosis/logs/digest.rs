@@ -11,7 +11,9 @@ use crate::{
         logs::{
             clock::Stamp,
             csi::{self, VolumeError},
-            echo, fatal, formats,
+            echo,
+            fatal::{self, work},
+            formats,
             line::{self, Role},
             lines::{self, Line, Log, Shape},
             record,
@@ -71,6 +73,8 @@ pub(crate) struct Entry {
     pub matches: bool,
     /// Whether its record has a deeper cause.
     pub is_wrapper: bool,
+    /// Whether the program went on with its work after it, and the fatal error is about something else.
+    pub is_outlived: bool,
     /// How much a match counts: less if a runbook also knows that deeper cause.
     pub weight: f64,
     /// When it last occurred, for an error among [`Digest::entries`].
@@ -153,7 +157,18 @@ impl Digest {
             runbooks,
         };
         let texts = |lines: &[Line<'_>]| lines.iter().map(|line| line.text.to_owned()).collect();
-        let (entries, count) = (reader.entries(), log.lines.len());
+        let count = log.lines.len();
+        let (fatal, outlived) = reader.ending();
+        let mut entries = reader.entries();
+        for entry in &mut entries {
+            entry.is_outlived = entry.distance >= outlived
+                && match &fatal {
+                    Some(fatal) => {
+                        fatal.text != entry.text && !work::are_tied(&entry.text, &fatal.text)
+                    }
+                    None => entry.count < MIN_OCCURRENCES,
+                };
+        }
         let repeated = reader.repeated(&entries);
         let head = 0..count.min(END_LINES);
         let ends = head
@@ -178,7 +193,7 @@ impl Digest {
             entries,
             repeated,
             volume_errors: csi::volume_errors(&log),
-            fatal: reader.fatal(),
+            fatal,
             retry: reader.retry(),
             listening,
             listening_since: announced.and_then(|at| log.time(at)),
@@ -202,6 +217,17 @@ fn is_usage(lower: &str) -> bool {
 }
 
 impl Entry {
+    /// Whether it can be the reason of the fatal error. An exception has a reason of its own, so only
+    /// its trace and the lines about the same thing lead to it.
+    pub(crate) fn leads_to(&self, fatal: &Self) -> bool {
+        !self.is_outlived
+            && (!work::has_own_reason(&fatal.text, fatal.role)
+                || self.role >= Role::Exception
+                || self.is_wrapper
+                || self.distance < fatal.distance
+                || work::are_tied(&self.text, &fatal.text))
+    }
+
     /// Returns the message on one line, without its timestamp and level.
     pub(crate) fn message(&self) -> String {
         let below = self
@@ -278,12 +304,22 @@ impl Reader<'_> {
         found.into_iter().map(with_entry).collect()
     }
 
-    fn fatal(&self) -> Option<Entry> {
+    /// Returns the fatal error, and the distance from the end at which the outlived lines begin.
+    fn ending(&self) -> (Option<Entry>, usize) {
         let from = self.log.lines.len().saturating_sub(FATAL_LINES);
         let lines = self.log.lines[from..].iter();
         let lines: Vec<_> = lines.map(|line| (line.text, line.role)).collect();
-        let found = fatal::find(&lines).filter(|found| lines[found.start].1 != Role::Frame)?;
-        Some(self.entry(from + found.start..from + found.end))
+        let found = fatal::find(&lines).filter(|found| lines[found.start].1 != Role::Frame);
+        let outlived = match &found {
+            Some(found) => work::outlived_before(&lines, found.start),
+            None => work::outlived(&lines),
+        };
+        let distance = match outlived {
+            0 => usize::MAX,
+            _ => self.log.length - self.log.lines[from + outlived].ordinal,
+        };
+        let fatal = found.map(|found| self.entry(from + found.start..from + found.end));
+        (fatal, distance)
     }
 
     fn retry(&self) -> Option<Entry> {
@@ -326,6 +362,7 @@ impl Reader<'_> {
             distance: self.log.length.saturating_sub(line.ordinal + 1),
             count: 1,
             is_wrapper: false,
+            is_outlived: false,
             weight: 1.0,
             time: None,
         }

@@ -5,7 +5,7 @@ use std::{borrow::Cow, ops::Range};
 use super::{line, nested};
 
 /// Fields that repeat what a program was asked to do.
-const REQUESTS: [&str; 19] = [
+const REQUESTS: [&str; 20] = [
     "args",
     "call",
     "headers",
@@ -21,6 +21,7 @@ const REQUESTS: [&str; 19] = [
     "settings",
     "sql",
     "statement",
+    "stdindata",
     "user_agent",
     "volume_capabilities",
     "volume_capability",
@@ -44,6 +45,45 @@ pub(crate) fn without_echoes(text: &str) -> Cow<'_, str> {
     plain
 }
 
+/// Like [`without_echoes`], and also blanks the name of the logger, which is no part of the message.
+fn matchable(text: &str) -> Cow<'_, str> {
+    let mut plain = without_echoes(text);
+    if let Some(name) = line::logger(text) {
+        let blank = " ".repeat(name.len());
+        plain.to_mut().replace_range(name, &blank);
+    }
+    plain
+}
+
+/// Returns a text for a reader, with `…` in place of each long echo and of each embedded JSON object
+/// that holds no error.
+pub(crate) fn without_payloads(text: &str) -> String {
+    const LONG: usize = 60;
+    let (mut short, mut done) = (String::new(), 0);
+    for at in memchr::memchr2_iter(b':', b'=', text.as_bytes()) {
+        if at >= done
+            && let Some(value) = echo_after(text, at).or_else(|| object_after(text, at))
+            && value.len() > LONG
+        {
+            short.extend([&text[done..value.start], "…"]);
+            done = value.end;
+        }
+    }
+    short + &text[done..]
+}
+
+/// Returns the place of a JSON object after a `:` or `=`, unless it holds an error.
+fn object_after(text: &str, separator: usize) -> Option<Range<usize>> {
+    let value = text[separator + 1..].trim_start();
+    if !value.starts_with("{\"") {
+        return None;
+    }
+    let (start, object) = (text.len() - value.len(), &value[..bracketed(value)]);
+    let keys = ["err", "message", "msg", "reason", "detail", "status"];
+    let has_error = line::has_error_word(object) || keys.iter().any(|key| object.contains(key));
+    (!has_error).then_some(start..start + object.len())
+}
+
 /// Returns the texts on which patterns are tried in turn: a record's first line, the whole record,
 /// and the decoded message of a JSON record.
 pub(crate) fn readings<'t>(first: &'t str, rest: &'t str) -> impl Iterator<Item = Cow<'t, str>> {
@@ -54,8 +94,8 @@ pub(crate) fn readings<'t>(first: &'t str, rest: &'t str) -> impl Iterator<Item 
         wrapped.or_else(|| is_escaped.then(|| line::message(first)))
     });
     let others = whole.chain(decoded).flatten();
-    let others = others.map(|text| without_echoes(&text).into_owned().into());
-    std::iter::once(without_echoes(first)).chain(others)
+    let others = others.map(|text| matchable(&text).into_owned().into());
+    std::iter::once(matchable(first)).chain(others)
 }
 
 /// Returns where a stack trace or a long echo begins after the position `from`.
@@ -153,6 +193,34 @@ mod tests {
         ] {
             assert_eq!(without_echoes(text), text);
         }
+    }
+
+    #[test]
+    fn patterns_do_not_see_the_logger() {
+        for text in [
+            "2026-03-01 10:00:00 shop.config ERROR : no theme",
+            "2026-03-01 10:00:00,123 - config - ERROR - no theme",
+            "ERROR:shop.config:no theme",
+            "10:00:00 ERROR [shop.config] no theme",
+            r#"{"logger":"config","level":"error","msg":"no theme"}"#,
+            r#"logger=config level=error msg="no theme""#,
+        ] {
+            let plain = matchable(text);
+            assert!(!plain.contains("config"), "{plain}");
+            assert_eq!(plain.find("no theme"), text.find("no theme"));
+        }
+        for text in ["Configuration ERROR: no port", "ERROR config.yaml: no port"] {
+            assert_eq!(matchable(text), text);
+        }
+    }
+
+    #[test]
+    fn a_reader_gets_no_payload_unless_it_holds_the_error() {
+        let filler = "x".repeat(80);
+        let payload = format!(r#"bad MTU: Input: {{"dir":"{filler}"}}, giving up"#);
+        assert_eq!(without_payloads(&payload), "bad MTU: Input: …, giving up");
+        let answer = format!(r#"bad request: {{"message":"{filler}"}}"#);
+        assert_eq!(without_payloads(&answer), answer);
     }
 
     #[test]

@@ -15,8 +15,8 @@ static REFUSAL: LazyLock<LazyRegex> = LazyLock::new(|| {
     LazyRegex::built_in(r#"[\w.][^ ]*: Invalid value|[Uu]ser \\?"[^ ]+ (?:cannot|… is attempting)|violates PodSecurity"#.into())
 });
 
-/// Returns an error in about `max` characters. It drops ids first, then the errors that wrap the
-/// innermost one.
+/// Returns an error in about `max` characters. It drops payloads and ids first, then the errors
+/// that wrap the innermost one.
 pub(crate) fn gist(error: &str, max: usize) -> String {
     let fits = |text: &str| text.chars().nth(max).is_none();
     if fits(error) {
@@ -27,6 +27,7 @@ pub(crate) fn gist(error: &str, max: usize) -> String {
     if text.starts_with('{') || text.contains("level=") {
         text = super::line::message(&text);
     }
+    text = super::echo::without_payloads(&text);
     text = text.split_whitespace().collect::<Vec<_>>().join(" ");
     if let Some(ids) = IDS.get() {
         text = ids.replace_all(&text, "…").into_owned();

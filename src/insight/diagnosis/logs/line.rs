@@ -1,6 +1,6 @@
 //! Classifies one log line: its level, whether it is a stack frame, and its message.
 
-use std::sync::LazyLock;
+use std::{ops::Range, sync::LazyLock};
 
 use serde_json::Value;
 
@@ -292,6 +292,41 @@ fn header_level(text: &str) -> Option<(Role, usize)> {
         at += length + 1;
     }
     None
+}
+
+/// Returns the place of the logger's name: a field of a structured line, or a word beside the level.
+pub(super) fn logger(text: &str) -> Option<Range<usize>> {
+    let is_part = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
+    let name_at = |start: usize| {
+        let rest = &text[start..];
+        start..start + rest.find(|c| !is_part(c)).unwrap_or(rest.len())
+    };
+    for key in ["\"logger\":\"", "\"logger_name\":\"", "logger="] {
+        if let Some(at) = text.find(key) {
+            return Some(name_at(at + key.len()));
+        }
+    }
+    if text.starts_with('{') {
+        return None;
+    }
+    let (_, end) = header_level(text)?;
+    let head = text[..end].trim_end_matches(|c: char| c.is_ascii_alphabetic());
+    let head = head.trim_end_matches([' ', '-', '|']);
+    let before = head.trim_end_matches(is_part);
+    let name = &head[before.len()..];
+    // Without a time before it, a plain word may begin the message.
+    let is_logger = name.starts_with(|c: char| c.is_ascii_lowercase())
+        && (name.contains('.') || before.contains(|c: char| c.is_ascii_digit()));
+    if is_logger {
+        return Some(before.len()..head.len());
+    }
+    let enclosed = [(" [", ']'), (":", ':')].into_iter();
+    let mut after = enclosed.filter_map(|(open, close)| {
+        text[end..].strip_prefix(open)?;
+        let name = name_at(end + open.len());
+        text[name.end..].starts_with(close).then_some(name)
+    });
+    after.find(|name| text[name.clone()].contains('.'))
 }
 
 fn named_level(word: &str) -> Option<Role> {

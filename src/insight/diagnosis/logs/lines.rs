@@ -237,17 +237,32 @@ pub(crate) fn without_colours(text: &str) -> Cow<'_, str> {
     (plain + &text[from..]).into()
 }
 
-/// Splits off the kubelet's timestamp prefix, which is recognized by its nine decimals.
+/// Splits off the kubelet's timestamp, and drops that of the s6 supervisor. Both have nine decimals.
 fn split_timestamp(line: &str) -> (&str, &str) {
     let bytes = line.as_bytes();
-    let is_stamped = bytes.get(10) == Some(&b'T')
-        && bytes.get(19) == Some(&b'.')
-        && matches!(bytes.get(29), Some(b'Z' | b'+' | b'-'))
-        && bytes[20..29].iter().all(u8::is_ascii_digit);
-    match is_stamped {
-        true => line.split_once(' ').unwrap_or((line, "")),
-        false => ("", line),
+    let has_decimals = bytes.get(19) == Some(&b'.')
+        && bytes
+            .get(20..29)
+            .is_some_and(|digits| digits.iter().all(u8::is_ascii_digit));
+    if !has_decimals {
+        return ("", line);
     }
+    match (bytes[10], &bytes[29..]) {
+        (b'T', [b'Z' | b'+' | b'-', ..]) => {
+            let (stamp, text) = line.split_once(' ').unwrap_or((line, ""));
+            (stamp, split_supervisor(text))
+        }
+        _ => ("", split_supervisor(line)),
+    }
+}
+
+/// Removes `2026-03-01 10:00:00.000000000` and two spaces, which would hide a stack trace.
+fn split_supervisor(line: &str) -> &str {
+    let bytes = line.as_bytes();
+    let is_stamped = bytes.get(29..31) == Some(b"  ")
+        && (bytes[10], bytes[19]) == (b' ', b'.')
+        && bytes[20..29].iter().all(u8::is_ascii_digit);
+    if is_stamped { &line[31..] } else { line }
 }
 
 #[cfg(test)]

@@ -100,9 +100,14 @@ pub(crate) fn last_errors(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus)
         .chain(others)
         .filter(|entry| is_own(pod, entry))
         .take(MAX_ERRORS);
-    errors
-        .map(|entry| Signal::entry("log:app", &key, entry, None))
-        .collect()
+    let signal = |entry: &Entry| {
+        let mut signal = Signal::entry("log:app", &key, entry, None);
+        if entry.is_outlived {
+            signal.reference.push_str(", an error that it outlived");
+        }
+        signal
+    };
+    errors.map(signal).collect()
 }
 
 /// Like `last_errors`, followed by the very last lines, because a program may exit without any

@@ -1,6 +1,7 @@
 //! Helpers that find facts about an object for the rules. Some match what they find against the
 //! runbooks, but none diagnoses another object.
 
+pub(crate) mod attachments;
 pub(crate) mod conditions;
 pub(crate) mod controller_logs;
 pub(crate) mod csi_drivers;

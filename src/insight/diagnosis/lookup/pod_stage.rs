@@ -309,8 +309,10 @@ fn awaits_scheduler(cx: &Context<'_>, pod: &Pod) -> bool {
                         .time()
                         .is_some_and(|at| cx.is_older_than(at, SCHEDULER_DELAY)))
     };
-    (message.contains("unbound immediate") || message.contains("waiting for ephemeral volume"))
-        && !claims.any(is_failing)
+    // The scheduler's last word may be older than the deletion of a PVC.
+    let is_absent = |key| cx.inventory().exists(&Kind::Claim.at(&key)).is_absent();
+    let is_provisioned = message.contains("unbound immediate") && !pod.claims().any(is_absent);
+    (is_provisioned || message.contains("waiting for ephemeral volume")) && !claims.any(is_failing)
 }
 
 /// Whether the kubelet failed to set up a new pod for a reason other than a startup race.

@@ -199,6 +199,8 @@ impl Setting {
 /// The settings of a container: variables first, then files, then the command and other code.
 pub(crate) struct Settings<'a> {
     all: Vec<Setting>,
+    /// The lines of files that look like comments. They set nothing, but a parser may reject them.
+    comments: Vec<Setting>,
     /// The files of mounted ConfigMaps and Secrets.
     pub files: Vec<File<'a>>,
     /// The objects in `envFrom` that were not read. They may set any variable.
@@ -213,6 +215,7 @@ impl<'a> Settings<'a> {
     pub(crate) fn of(cx: &Context<'a>, pod: &Pod, container: &Container) -> Self {
         let mut settings = Self {
             all: Vec::new(),
+            comments: Vec::new(),
             files: mounts::files(cx, pod, container),
             unread: Vec::new(),
             secret_addresses: Vec::new(),
@@ -234,11 +237,13 @@ impl<'a> Settings<'a> {
             let is_code = is_script || text.starts_with("#!");
             for (line, number) in text.lines().zip(1..=MAX_LINES) {
                 let line = line.trim();
-                if !line.is_empty() && !line.starts_with(['#', ';']) && !line.starts_with("//") {
+                let list = match line.starts_with(['#', ';']) || line.starts_with("//") {
+                    true => &mut settings.comments,
+                    false => &mut settings.all,
+                };
+                if !line.is_empty() {
                     let source = Source::Line(file.object.clone(), file.key.clone(), number);
-                    settings
-                        .all
-                        .push(setting(source, Some(line.into()), is_code));
+                    list.push(setting(source, Some(line.into()), is_code));
                 }
             }
         }
@@ -331,6 +336,13 @@ impl<'a> Settings<'a> {
             }
             _ => None,
         })
+    }
+
+    /// Returns the line of a mounted file that has this number, unless it is blank.
+    pub(crate) fn line(&self, file: &File<'_>, number: usize) -> Option<&Setting> {
+        let source = Source::Line(file.object.clone(), file.key.clone(), number);
+        let mut lines = self.iter().chain(&self.comments);
+        lines.find(|setting| setting.source == source)
     }
 
     /// Returns every address in the settings.

@@ -10,7 +10,7 @@ use std::{
     iter::{repeat, repeat_n},
 };
 
-use super::{Diagnosis, DiagnosisInput};
+use super::{Diagnosis, DiagnosisInput, lookup::attachments};
 use crate::{
     domain::{ContainerState, Kind, LogKey, LogSize, Pod, Text, distinct},
     insight::graph::{Graph, config_of},
@@ -115,6 +115,10 @@ impl Reads {
         self.details
             .extend(distinct(config).take(MAX_CONFIG_OBJECTS));
         self.details.extend(permissions(diagnosis));
+        let waiting = pods.iter().filter(|pod| pod.phase == "Pending");
+        let networks = waiting.flat_map(|pod| attachments::of(pod));
+        self.details
+            .extend(networks.map(|network| list(attachments::KIND, &network.key.namespace)));
         if diagnosis.fault
             && involved::objects(diagnosis).any(|object| object.kind == Kind::Node.as_str())
         {

@@ -248,7 +248,7 @@ fn check(text: &str) -> Result<(), RegexError> {
 }
 
 /// The prefixes of signal topics.
-const TOPIC_PREFIXES: [&str; 12] = [
+const TOPIC_PREFIXES: [&str; 13] = [
     "app",
     "condition",
     "ended",
@@ -258,6 +258,7 @@ const TOPIC_PREFIXES: [&str; 12] = [
     "log",
     "migration",
     "pod",
+    "pve",
     "status",
     "sync",
     "waiting",
@@ -472,12 +473,18 @@ impl Reader<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::insight::{diagnosis::confidence, incidents::says_why};
 
     #[test]
     fn bundled_runbooks_are_valid() {
         let all = bundled_runbooks().unwrap();
         for runbook in &all {
-            assert!(!runbook.fix.is_empty(), "{} has no fix", runbook.id);
+            let is_unknown = !says_why(&runbook.cause, confidence::POSSIBLE);
+            assert!(
+                is_unknown || !runbook.fix.is_empty(),
+                "{} has no fix",
+                runbook.id
+            );
             for pattern in &runbook.patterns {
                 let all = std::iter::once(&pattern.text).chain(&pattern.not);
                 for regex in all {

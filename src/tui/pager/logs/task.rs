@@ -16,7 +16,10 @@ pub(super) fn failed_task(inventory: &Inventory, object: &ObjectRef) -> Option<O
     let (host, name) = (&object.key.namespace, &object.key.name);
     let is_relevant = |task: &&PveTask| match &*object.kind {
         "pve-node" => task.node == *name && &*task.kind == "vzdump",
-        _ => object.is_guest() && task.about == *name,
+        _ => {
+            let is_in_job = name.parse().is_ok_and(|id| task.error_of(id).is_some());
+            object.is_guest() && (task.about == *name || is_in_job)
+        }
     };
     let mut ended = inventory.proxmox.get(host)?.tasks.iter();
     let newest = ended.find(|task| task.ended.is_some() && is_relevant(task))?;

@@ -2,12 +2,14 @@
 
 mod calls;
 mod comparisons;
+mod facts;
 mod fuse;
 mod logs;
 mod look_alikes;
 mod network;
 mod one_cause;
 mod openshift;
+mod own_error;
 mod pipelines;
 mod platform;
 mod premises;

@@ -1,6 +1,8 @@
 //! Follows each finding to what lies behind it, and then the findings that this adds.
 
 mod absence;
+mod attachment;
+mod down;
 mod node_identity;
 mod siblings;
 mod sync;
@@ -49,6 +51,7 @@ pub(crate) fn subject(cx: &mut Context<'_>, object: &Object) {
             finding(cx, found, object.meta().namespace());
         }
     }
+    down::explain(cx);
     sync_wave::examine(cx);
     cluster::examine(cx);
     controller_logs::match_mentions(cx);
@@ -78,5 +81,13 @@ fn finding(cx: &mut Context<'_>, found: &Finding, namespace: &Text) {
     sync::follow(cx, found);
     if !found.symptom {
         upstream::follow(cx, found, namespace);
+    }
+    if [
+        causes::SANDBOX_CNI_FAILED,
+        causes::CNI_MASTER_INTERFACE_MISSING,
+    ]
+    .contains(&&*found.runbook)
+    {
+        attachment::follow(cx, found);
     }
 }

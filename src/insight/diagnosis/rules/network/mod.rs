@@ -1,6 +1,7 @@
 //! Rules for faults in which every pod is ready, but objects are inconsistent with each other.
 
 pub(crate) mod dns;
+pub(crate) mod egress;
 mod ingress_to_route;
 pub(crate) mod listening;
 pub(crate) mod load_balancer;

@@ -47,7 +47,7 @@ pub(crate) fn blocks(
     true
 }
 
-fn name_of(cx: &Context<'_>, client: &Pod) -> String {
+pub(super) fn name_of(cx: &Context<'_>, client: &Pod) -> String {
     cx.inventory().workload_of(&client.reference()).short()
 }
 
@@ -188,7 +188,7 @@ pub(crate) fn blocking(
 }
 
 /// The policies that isolate a pod in one direction.
-fn isolating(cx: &Context<'_>, pod: &Pod, inbound: bool) -> Vec<Arc<NetworkPolicy>> {
+pub(crate) fn isolating(cx: &Context<'_>, pod: &Pod, inbound: bool) -> Vec<Arc<NetworkPolicy>> {
     let direction = if inbound { "Ingress" } else { "Egress" };
     let own = cx
         .inventory()
@@ -245,7 +245,7 @@ fn allows(
         })
 }
 
-fn has_port(rule: &PolicyRule<'_>, port: i32, protocol: &str, names: &[&str]) -> bool {
+pub(super) fn has_port(rule: &PolicyRule<'_>, port: i32, protocol: &str, names: &[&str]) -> bool {
     rule.ports.is_empty()
         || rule
             .ports
@@ -253,7 +253,7 @@ fn has_port(rule: &PolicyRule<'_>, port: i32, protocol: &str, names: &[&str]) ->
             .any(|allowed| allowed.protocol == protocol && allowed.ports.includes(port, names))
 }
 
-fn report(
+pub(super) fn report(
     cx: &mut Context<'_>,
     policy: &NetworkPolicy,
     inbound: bool,
@@ -274,6 +274,17 @@ fn report(
         ("direction", direction),
     ];
     cx.confirm(values, cause, &object, confidence, Vec::new(), &facts);
+}
+
+/// Whether the cluster has policies of a kind that can open what a NetworkPolicy closes.
+pub(super) fn may_be_overruled(cx: &Context<'_>) -> bool {
+    let kinds = [
+        "CiliumNetworkPolicy",
+        "CiliumClusterwideNetworkPolicy",
+        "AdminNetworkPolicy",
+    ];
+    let mut tables = kinds.iter().filter_map(|kind| cx.inventory().custom(kind));
+    tables.any(|all| !all.is_empty())
 }
 
 /// Reports a port that a Service offers outside the cluster, and that no rule opens to anyone.
@@ -319,18 +330,7 @@ pub(crate) fn closes_port(cx: &mut Context<'_>, service: &Service, pod: &Pod) ->
     else {
         return false;
     };
-    // These can open what a NetworkPolicy closes.
-    if [
-        "CiliumNetworkPolicy",
-        "CiliumClusterwideNetworkPolicy",
-        "AdminNetworkPolicy",
-    ]
-    .iter()
-    .any(|kind| {
-        cx.inventory()
-            .custom(kind)
-            .is_some_and(|all| !all.is_empty())
-    }) {
+    if may_be_overruled(cx) {
         return false;
     }
     let (object, target) = (

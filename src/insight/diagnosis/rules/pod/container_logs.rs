@@ -6,6 +6,7 @@ use crate::{
         causes, confidence,
         engine::{
             context::Context,
+            findings::Remark,
             signal::{Signal, field},
         },
         logs::{
@@ -22,6 +23,12 @@ use crate::{
 pub(super) const MAX_LINES_BEFORE_FATAL: usize = 12;
 /// An error that a log has this often is more than a slow start.
 const MIN_REPEATS: usize = 3;
+
+/// The weight of an outlived error of a program that did not end by itself. It may have kept a part
+/// of the program from starting.
+const OUTLIVED: f64 = 0.45;
+/// The exit codes of SIGKILL and SIGTERM.
+const STOPPED: [i32; 2] = [137, 143];
 
 /// Reads the logs of a container, and requests those that are not fetched yet. Returns whether they
 /// point to a cause.
@@ -61,18 +68,27 @@ pub(crate) fn read(
     for (key, digest) in digests {
         let crashed = exit.is_some_and(|code| code != 0);
         let fatal = digest.fatal.as_ref().filter(|_| crashed);
+        let has_ended = exit.is_some_and(|code| !STOPPED.contains(&code));
         let is_other = |entry: &&Entry| fatal.is_none_or(|fatal| fatal.text != entry.text);
         let entries = fatal
             .into_iter()
             .chain(digest.entries.iter().filter(is_other));
         for entry in entries.filter(|entry| entry.matches && log_tail::is_own(pod, entry)) {
+            if entry.is_outlived && has_ended {
+                continue;
+            }
             let signal = Signal::entry(topic, &key, entry, exit);
             let mut signal = containers::with_container_facts(signal, pod, status);
             signal.weight *= weight(entry, fatal);
+            let mark = cx.findings.mark();
             cx.match_runbooks(&signal);
+            if fatal.is_some_and(|fatal| !entry.leads_to(fatal)) {
+                let limit = Remark::AtMost(confidence::POSSIBLE);
+                cx.findings.remark(mark, |_| true, limit);
+            }
         }
     }
-    // The fatal error speaks for the most likely cause, also if that is in an earlier line.
+    // The last error speaks for the most likely cause, also if that is in an earlier line.
     let object = pod.reference();
     let own = cx
         .findings
@@ -80,12 +96,28 @@ pub(crate) fn read(
         .filter(|found| found.object == object);
     let likeliest = own.max_by(|a, b| a.confidence.total_cmp(&b.confidence));
     if let Some(cause) = likeliest.map(|found| found.cause.clone())
-        && let Some(fatal) = log_tail::last_errors(cx, pod, status).first()
+        && let Some(last) = log_tail::last_errors(cx, pod, status).first()
     {
-        cx.support(&cause, &[fatal.evidence()]);
+        cx.support(&cause, &[last.evidence()]);
     }
     let mut found = cx.findings.since(before);
     found.any(|found| found.confidence >= confidence::SUPPORTED)
+}
+
+/// Returns the error with which a container ended by itself. Some programs log one and exit with 0.
+pub(crate) fn fatal_error(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> Option<Signal> {
+    let end = status.last_termination()?;
+    if STOPPED.contains(&end.exit_code) || end.reason == "OOMKilled" {
+        return None;
+    }
+    let Some((key, digest)) = log_tail::failure_log(cx, pod, status) else {
+        return log_tail::termination_error(cx, pod, status).map(|(signal, _)| signal);
+    };
+    let fatal = digest.fatal.as_ref()?;
+    let is_running = !key.previous && matches!(status.state, ContainerState::Running(_));
+    let is_failure = end.exit_code != 0 || fatal.role >= Role::Error;
+    (is_failure && !is_running && log_tail::is_own(pod, fatal))
+        .then(|| Signal::entry("log:app", &key, fatal, None))
 }
 
 /// Returns the weight of a line: full for the fatal error, less for errors that the program
@@ -93,6 +125,7 @@ pub(crate) fn read(
 fn weight(entry: &Entry, fatal: Option<&Entry>) -> f64 {
     match fatal {
         Some(fatal) if fatal.text == entry.text => 1.0,
+        _ if entry.is_outlived => OUTLIVED,
         Some(fatal)
             if entry.role == Role::Warning
                 && fatal.role >= Role::Error
@@ -137,6 +170,7 @@ fn no_quote_reason(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> Str
 fn most_frequent(digest: &Digest) -> Option<&Entry> {
     let repeated = digest.errors().filter(|entry| {
         entry.count >= MIN_REPEATS
+            && !entry.is_outlived
             && entry.role >= Role::Error
             && !entry.text.contains(" HTTP/1.1\" 5")
     });
@@ -175,7 +209,8 @@ pub(crate) fn unexplained(
     status: &ContainerStatus,
     exit: Option<i32>,
 ) {
-    let Some(code) = exit.filter(|code| *code != 0) else {
+    let Some(code) = exit.filter(|code| *code != 0 || fatal_error(cx, pod, status).is_some())
+    else {
         repeated_error(cx, pod, status, "");
         return;
     };

@@ -48,11 +48,16 @@ pub(crate) fn examine(cx: &mut Context<'_>, pod: &Pod, status: &ContainerStatus)
     let is_matched = container_logs::read(cx, pod, status, exit);
     let is_resolved = resolve::errors(cx, pod, name, &errors::of(cx, pod, status));
     probes::examine(cx, pod, status, is_matched || is_resolved);
+    let was_stopped = cx.has_any_cause(&[causes::LIVENESS_PROBE_KILL, causes::STARTUP_PROBE_KILL]);
+    let fatal = match was_stopped {
+        true => None,
+        false => container_logs::fatal_error(cx, pod, status),
+    };
+    cx.fatal_errors.extend(fatal.as_ref().map(Signal::evidence));
     let is_explained = is_resolved
-        || cx.has_cause(causes::LIVENESS_PROBE_KILL)
-        || cx.has_cause(causes::STARTUP_PROBE_KILL)
+        || was_stopped
         || exit.is_some_and(|code| resolve::exit(cx, pod, name, code, is_matched));
-    if let Some(end) = end.filter(|end| end.exit_code == 0 && !is_explained) {
+    if let Some(end) = end.filter(|end| end.exit_code == 0 && !is_explained && fatal.is_none()) {
         clean_exit(cx, pod, status, end);
     }
     let is_own_cause = |found: &Finding| {

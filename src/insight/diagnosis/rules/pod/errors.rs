@@ -36,12 +36,15 @@ pub(crate) fn of(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> Vec<S
             }
             None => entry.count > 1 || entry.matches,
         };
-        let is_fatal = |entry: &Entry| digest.fatal.as_ref().is_some_and(|f| f.text == entry.text);
         let fatal = digest.fatal.iter().filter(|_| exit.is_some());
         let others = digest.entries.iter().rev().filter(is_telling);
         let others = others.filter(|entry| {
             let is_last_words = exit.is_some_and(|code| code != 0) && entry.distance < 4;
-            (entry.is_error || is_last_words) && (exit.is_none() || !is_fatal(entry))
+            let bears_on_end = match digest.fatal.as_ref().filter(|_| exit.is_some()) {
+                Some(fatal) => fatal.text != entry.text && entry.leads_to(fatal),
+                None => !entry.is_outlived,
+            };
+            (entry.is_error || is_last_words) && bears_on_end
         });
         let entries = fatal
             .chain(others)

@@ -68,6 +68,9 @@ struct Outdated {
     evidence: Vec<Evidence>,
     values: Option<Comparison>,
     facts: Vec<(&'static str, String)>,
+    /// The object that changed after a crash, if nothing shows that this was a repair. That is only a
+    /// reason to wait.
+    awaited: Option<String>,
 }
 
 /// Examines the pods whose failures the findings quote.
@@ -95,6 +98,14 @@ pub(crate) fn examine(cx: &mut Context<'_>) {
         let Some(outdated) = old_revision.or_else(|| old_settings(cx, pod, &own, is_open)) else {
             continue;
         };
+        if let Some(holder) = &outdated.awaited {
+            let remark = format!(
+                "{holder} has changed since that run began. The next restart, within five minutes, shows whether this repairs it"
+            );
+            cx.findings
+                .remark(Mark::START, is_own, Remark::Fact("remark", remark));
+            continue;
+        }
         if outdated.confidence >= confidence::STRONG {
             cx.findings.remark(Mark::START, is_own, Remark::Symptom);
         }
@@ -147,6 +158,7 @@ fn old_revision(cx: &Context<'_>, pod: &Pod, failure: &Finding) -> Option<Outdat
         evidence: vec![field(&pod.reference(), &path, &**hash)],
         values: None,
         facts: vec![("changes", summary(&changes))],
+        awaited: None,
     })
 }
 
@@ -155,6 +167,7 @@ struct Run<'a> {
     pod: &'a Pod,
     container: &'a Container,
     started: Time,
+    is_running: bool,
     /// The findings that show on its pod, the most telling first.
     findings: &'a [&'a Finding],
 }
@@ -186,6 +199,7 @@ fn old_settings(
         pod,
         container,
         started,
+        is_running,
         findings,
     };
     let settings = lines.peek().map(|_| Settings::of(cx, pod, container));
@@ -266,6 +280,7 @@ impl Run<'_> {
                 evidence: vec![setting.evidence()],
                 values: values.filter(|_| confidence >= confidence::CONFIRMED),
                 facts,
+                awaited: None,
             })
         })
     }
@@ -326,6 +341,7 @@ impl Run<'_> {
             )],
             values: None,
             facts: vec![("service", service.meta.name().to_string())],
+            awaited: None,
         })
     }
 
@@ -367,6 +383,17 @@ impl Run<'_> {
             evidence: vec![field(object, "data", format!("changed at {changed}"))],
             values: None,
             facts: vec![("holder", name(object)), ("delay", span(delay))],
+            awaited: (!self.is_running && !self.has_dropped_host(cx, object)).then(|| name(object)),
         })
+    }
+
+    /// Whether the error names a host that no setting has, although a changed ConfigMap was read.
+    fn has_dropped_host(&self, cx: &Context<'_>, changed: &ObjectRef) -> bool {
+        let settings = Settings::of(cx, self.pod, self.container);
+        let mut hosts = self
+            .findings
+            .iter()
+            .filter_map(|found| found.facts.get("host"));
+        changed.kind == "ConfigMap" && hosts.any(|host| settings.containing(host).next().is_none())
     }
 }

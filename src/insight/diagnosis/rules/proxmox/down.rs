@@ -7,9 +7,14 @@ use crate::{
         engine::{
             comparison::Comparison,
             context::{Context, span},
+            findings::Mark,
             signal::field,
         },
-        rules::proxmox::{guest::report, task},
+        rules::proxmox::{
+            error::{self, PveError},
+            guest::{self, report},
+            task,
+        },
     },
 };
 
@@ -118,12 +123,22 @@ pub(super) fn failed_start(cx: &mut Context<'_>, guest: &Guest, start: &PveTask)
     let cause = causes::GUEST_START_FAILED;
     if start.names_its_cause() {
         facts.push(("error", reason));
+        let before = cx.findings.mark();
+        confirm(cx, cause, guest, confidence::CONFIRMED, evidence, &facts);
         // A storage that is offline or full is the deeper cause.
-        let level = match cx.findings.is_empty() {
-            true => confidence::CONFIRMED,
-            false => confidence::STRONG,
-        };
-        return confirm(cx, cause, guest, level, evidence, &facts);
+        if !cx.demote_if_deeper(cause, Mark::START) {
+            let failure = format!("{} failed to start", guest::name(guest));
+            error::refine(
+                cx,
+                before,
+                &PveError {
+                    topic: &start.kind,
+                    text: reason,
+                    failure,
+                },
+            );
+        }
+        return;
     }
     let volumes = guest.volumes().into_iter();
     let on_host = volumes.filter(|volume| volume.storage().is_none());

@@ -14,7 +14,7 @@ use crate::{
                 context::{Context, span},
                 signal::field,
             },
-            rules::proxmox::{down, host, storage, task},
+            rules::proxmox::{backup, down, host, storage, task},
         },
         pve_health,
     },
@@ -41,6 +41,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, subject: &ObjectRef) -> Option<(Stri
 }
 
 fn has_fault(cx: &mut Context<'_>, guest: &Guest, state: &PveState) -> bool {
+    let before = cx.findings.mark();
     let node = state.node(&guest.node);
     if node.is_some_and(|node| host::reports_nothing(cx, state, node)) {
         let details = cx
@@ -72,8 +73,9 @@ fn has_fault(cx: &mut Context<'_>, guest: &Guest, state: &PveState) -> bool {
     }
     let lacks_room = root_disk(cx, guest) | memory(cx, guest);
     let has_stale_lock = lock(cx, guest, state);
-    backups(cx, guest, state);
-    is_down || start.is_some() || lacks_room || has_stale_lock
+    backups(cx, guest);
+    let has_failed_backup = backup::examine(cx, guest, state, before);
+    is_down || start.is_some() || lacks_room || has_stale_lock || has_failed_backup
 }
 
 fn run_state(cx: &mut Context<'_>, guest: &Guest, status: &str) {
@@ -111,6 +113,15 @@ fn expected_state(cx: &mut Context<'_>, guest: &Guest) {
     }
 }
 
+/// Names a guest as in `git (LXC 101)`.
+pub(super) fn name(guest: &Guest) -> String {
+    let word = match guest.kind {
+        GuestKind::Lxc => "LXC",
+        GuestKind::Qemu => "VM",
+    };
+    format!("{} ({word} {})", guest.name, guest.id)
+}
+
 /// Reports a cause of a guest, with the facts that the runbooks of all such causes use.
 pub(super) fn report(
     cx: &mut Context<'_>,
@@ -121,12 +132,15 @@ pub(super) fn report(
     evidence: Vec<Evidence>,
     more: &[(&str, &str)],
 ) {
-    let (word, tool) = match guest.kind {
-        GuestKind::Lxc => ("LXC", "pct"),
-        GuestKind::Qemu => ("VM", "qm"),
+    let tool = match guest.kind {
+        GuestKind::Lxc => "pct",
+        GuestKind::Qemu => "qm",
     };
+    let mut settings = guest.config.iter();
+    let is_unprivileged = settings.any(|(key, value)| key == "unprivileged" && value == "1");
     let facts = [
-        ("guest", &*format!("{} ({word} {})", guest.name, guest.id)),
+        ("guest", &*name(guest)),
+        ("unprivileged", &is_unprivileged.to_string()),
         ("id", &guest.id.to_string()),
         ("kind", guest.kind.as_str()),
         ("node", &guest.node),
@@ -225,7 +239,7 @@ fn is_full(
     level > Level::Ok
 }
 
-fn backups(cx: &mut Context<'_>, guest: &Guest, state: &PveState) {
+fn backups(cx: &mut Context<'_>, guest: &Guest) {
     match guest.backup_status() {
         GuestBackup::Usable(at) => {
             let text = format!("{} ago", span(cx.age(at)));
@@ -264,11 +278,6 @@ fn backups(cx: &mut Context<'_>, guest: &Guest, state: &PveState) {
             let reason = reason.unwrap_or("they could not be read");
             cx.unknown("backups were not checked", reason);
         }
-    }
-    let own_error = format!("Backup of VM {} failed", guest.id);
-    let failed = state.failed_backup(&guest.node);
-    if let Some(task) = failed.filter(|task| task.error.starts_with(&own_error)) {
-        cx.fail("a backup of the guest failed", task.failure_reason());
     }
 }
 

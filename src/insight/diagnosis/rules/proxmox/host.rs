@@ -1,16 +1,24 @@
-//! Rules for Proxmox VE hosts: offline, not reporting, or a failed backup.
+//! Rules for Proxmox VE hosts: offline, not reporting, an inactive storage or a failed backup.
 
 use crate::{
-    domain::{ObjectRef, PveNode, PveState, counted, distinct},
+    domain::{ObjectRef, PveNode, PveState, PveTask, counted, distinct},
     insight::diagnosis::{
         causes, confidence,
-        engine::{comparison::Comparison, context::Context, signal::field},
-        rules::proxmox::{hardware, task},
+        engine::{comparison::Comparison, context::Context, findings::Mark, signal::field},
+        rules::proxmox::{
+            backup,
+            error::{self, PveError},
+            hardware, storage, task,
+        },
     },
 };
 
 fn reference(node: &PveNode) -> ObjectRef {
-    ObjectRef::new("pve-node", &node.host, &node.name)
+    named(&node.host, &node.name)
+}
+
+pub(super) fn named(installation: &str, node: &str) -> ObjectRef {
+    ObjectRef::new("pve-node", installation, node)
 }
 
 /// Examines a host. Returns whether it has a fault.
@@ -20,8 +28,12 @@ pub(super) fn examine(cx: &mut Context<'_>, state: &PveState, node: &PveNode) ->
         return true;
     }
     let has_bad_hardware = hardware::examine(cx, &reference(node), state);
-    let has_failed_backup = last_backup(cx, state, node);
-    reports_nothing || has_bad_hardware || has_failed_backup
+    let lacks_storage = !reports_nothing && storage::examine_those_on(cx, state, &node.name);
+    let has_failed_job = last_backup(cx, state, node);
+    let guests = state.guests.iter().filter(|guest| guest.node == node.name);
+    let unsaved = guests.filter(|guest| backup::examine(cx, guest, state, Mark::START));
+    let has_unsaved_guest = unsaved.count() > 0;
+    reports_nothing || has_bad_hardware || lacks_storage || has_failed_job || has_unsaved_guest
 }
 
 /// Reports a host that is offline or silent, which is also the cause for its guests and storages.
@@ -76,9 +88,12 @@ fn silent(cx: &mut Context<'_>, state: &PveState, node: &PveNode) {
     cx.confirm(values, cause, &object, level, vec![status], &facts);
 }
 
-/// Reports the host's newest unresolved backup failure.
+/// Reports the host's newest unresolved backup job that failed as a whole.
 fn last_backup(cx: &mut Context<'_>, state: &PveState, node: &PveNode) -> bool {
-    let Some(failed) = state.failed_backup(&node.name) else {
+    let Some(failed) = state.failed_job(&node.name) else {
+        if state.failed_backup(&node.name).is_some() {
+            return false;
+        }
         let mut tasks = state.tasks.iter().filter(|task| task.node == node.name);
         let succeeded = tasks.find(|task| task.is_ended_backup() && task.succeeded());
         match (succeeded, state.hidden_tasks(&node.name)) {
@@ -92,8 +107,10 @@ fn last_backup(cx: &mut Context<'_>, state: &PveState, node: &PveNode) -> bool {
     };
     cx.fail("the last backup failed", &*failed.status);
     let evidence = task::failure_evidence(cx, failed);
-    let mut facts = vec![("node", &*node.name), ("reason", failed.failure_reason())];
-    facts.extend(failed.target_without_space().map(|it| ("full_storage", it)));
+    let reason = failed.failure_reason();
+    let mut facts = vec![("node", &*node.name), ("reason", reason)];
+    facts.extend(PveTask::target_without_space(reason).map(|name| ("full_storage", name)));
+    let before = cx.findings.mark();
     // A fault of the host itself comes first.
     let level = match cx.findings.is_empty() {
         true => confidence::CERTAIN,
@@ -102,6 +119,16 @@ fn last_backup(cx: &mut Context<'_>, state: &PveState, node: &PveNode) -> bool {
     let values = Comparison::differs(task::status_evidence(failed), "OK");
     let (cause, object) = (causes::PVE_BACKUP_FAILED, reference(node));
     cx.confirm(values, cause, &object, level, evidence, &facts);
+    let failure = format!("the last backup of {} failed", node.name);
+    error::refine(
+        cx,
+        before,
+        &PveError {
+            topic: "vzdump",
+            text: reason,
+            failure,
+        },
+    );
     true
 }
 

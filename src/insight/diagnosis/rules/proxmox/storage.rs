@@ -1,14 +1,18 @@
 //! Rules for Proxmox VE storages: offline, full, or in a pool that has a fault.
 
 use crate::{
-    domain::{Fill, Guest, GuestState, ObjectRef, PveState, PveStorage, Store},
+    domain::{Fill, Guest, GuestState, ObjectRef, PveState, PveStorage, PveTask, Store},
     insight::{
         Level,
         diagnosis::{
             causes, confidence,
             engine::{comparison::Comparison, context::Context, signal::field},
+            logs::error_text::has_word,
             rules::{
-                proxmox::{hardware, host},
+                proxmox::{
+                    error::{self, PveError},
+                    hardware, host,
+                },
                 storage::filling,
             },
         },
@@ -98,6 +102,36 @@ pub(super) fn examine_those_of(cx: &mut Context<'_>, guest: &Guest, state: &PveS
     }
 }
 
+/// Checks the storages that the error of a guest's backup names.
+pub(super) fn examine_target(cx: &mut Context<'_>, guest: &Guest, state: &PveState, error: &str) {
+    let reachable = state
+        .storages
+        .iter()
+        .filter(|own| own.shared || own.node == guest.node);
+    let is_named = |own: &&PveStorage| {
+        ["storage ", "storage '"]
+            .iter()
+            .any(|lead| has_word(error, &format!("{lead}{}", own.name)))
+    };
+    for storage in reachable.filter(is_named) {
+        if !is_offline(cx, state, storage)
+            && PveTask::target_without_space(error).is_some()
+            && let Some((fill, level)) = low_on_space(cx, storage)
+        {
+            report_full(cx, storage, fill, level);
+        }
+    }
+}
+
+/// Reports the storages of a host that are not active. Returns whether there is one.
+pub(super) fn examine_those_on(cx: &mut Context<'_>, state: &PveState, node: &str) -> bool {
+    let own = state
+        .storages
+        .iter()
+        .filter(|storage| *storage.node == *node);
+    own.filter(|storage| is_offline(cx, state, storage)).count() > 0
+}
+
 /// Reports a storage that is not active, with the reason that Proxmox VE gives.
 fn is_offline(cx: &mut Context<'_>, state: &PveState, storage: &PveStorage) -> bool {
     if storage.active != Some(false) {
@@ -121,10 +155,18 @@ fn is_offline(cx: &mut Context<'_>, state: &PveState, storage: &PveStorage) -> b
         ("host", &storage.host),
         ("node", &storage.node),
         ("reason", reason.unwrap_or_default()),
+        ("storage_type", &storage.kind),
     ];
+    let before = cx.findings.mark();
     let values = Comparison::differs(field(&object, "active", "0"), "1");
     let (cause, level) = (causes::PVE_STORAGE_OFFLINE, confidence::CERTAIN);
     cx.confirm(values, cause, &object, level, evidence, &facts);
+    let error = PveError {
+        topic: "storage",
+        text: reason.unwrap_or_default(),
+        failure: format!("storage {} on {} is not active", storage.name, storage.host),
+    };
+    error::refine(cx, before, &error);
     true
 }
 

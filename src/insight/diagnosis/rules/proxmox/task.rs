@@ -1,5 +1,6 @@
 //! The rule for a Proxmox VE task, and failed tasks as evidence.
 
+use super::error::{self, PveError};
 use crate::{
     domain::{ObjectRef, PveState, PveTask, task_words},
     insight::diagnosis::{
@@ -8,7 +9,7 @@ use crate::{
     },
 };
 
-fn reference(task: &PveTask) -> ObjectRef {
+pub(super) fn reference(task: &PveTask) -> ObjectRef {
     ObjectRef::new("task", &task.host, &task.upid)
 }
 
@@ -53,6 +54,7 @@ pub(super) fn examine(
         &*task.status,
     );
     if failed {
+        let before = cx.findings.mark();
         let facts = [
             ("what", what),
             ("reason", task.failure_reason()),
@@ -69,6 +71,12 @@ pub(super) fn examine(
             Vec::from_iter(log),
             &facts,
         );
+        let error = PveError {
+            topic: &task.kind,
+            text: task.failure_reason(),
+            failure: format!("{what} failed"),
+        };
+        error::refine(cx, before, &error);
     }
     let state = if failed { "failed" } else { "done" };
     Some((format!("{what} by {}, {state}", task.user), failed))

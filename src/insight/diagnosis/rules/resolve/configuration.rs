@@ -133,15 +133,14 @@ fn line_of<'f>(failure: &'f Failure<'f>, file: &'f File<'f>) -> Option<(&'f Sett
         let mut words = quoted.iter().filter(|word| **word != file.path);
         words.any(|word| setting.text().contains(word))
     };
-    let lines = || failure.settings.lines_of(file);
     let number = failure.error.line_in(file.name());
-    // An error at the end of a file is reported for a line that is blank or does not exist.
-    let numbered = lines().take_while(|(at, _)| Some(*at) <= number).last();
-    match numbered {
-        Some((_, setting)) if is_quoted(setting) => Some((setting, true)),
-        _ => numbered
-            .or_else(|| lines().find(|(_, setting)| is_quoted(setting)))
-            .map(|(_, setting)| (setting, false)),
+    match number.and_then(|number| failure.settings.line(file, number)) {
+        Some(setting) => Some((setting, is_quoted(setting))),
+        None => {
+            let mut lines = failure.settings.lines_of(file);
+            let (_, setting) = lines.find(|(_, setting)| is_quoted(setting))?;
+            Some((setting, false))
+        }
     }
 }
 

@@ -9,12 +9,15 @@ use crate::{
         engine::{context::Context, findings::Mark, signal::Signal},
         logs::{
             csi::{self, Operation},
+            digest::last_lines,
             error_text::has_word,
             retry::{Indirect, follows_from},
         },
         lookup::controller_logs,
         rules::resolve,
     },
+    mask::{Masked, mask_across_lines},
+    text::fit,
 };
 
 const TOPIC: &str = "log:driver";
@@ -22,6 +25,13 @@ const TOPIC: &str = "log:driver";
 const UNTIED: f64 = 0.9;
 /// Maximum number of records that are quoted.
 const MAX_QUOTED: usize = 2;
+
+/// Maximum number of lines in the record of an attempt, besides its error.
+const MAX_RECORD_LINES: usize = 4;
+/// Number of lines above an error in which its request is searched.
+const SEARCHED_LINES: usize = 40;
+/// Maximum length of a line of that record, in cells.
+const MAX_RECORD_WIDTH: usize = 600;
 
 /// An operation that a driver was asked for.
 pub(super) struct Request<'a> {
@@ -41,6 +51,10 @@ pub(super) struct Errors {
     own: Vec<Signal>,
     /// Those about the driver itself, or about such a request for an unknown volume.
     general: Vec<Signal>,
+    /// The last error about the driver itself from before the request.
+    pub earlier: Option<Signal>,
+    /// The lines of the last attempt, from the request to its error.
+    record: Vec<Evidence>,
 }
 
 impl<'a> Request<'a> {
@@ -143,6 +157,9 @@ impl<'a> Request<'a> {
             .filter(|entry| !csi::is_about_volume(&entry.text))
         {
             if controller_logs::is_outdated(entry, self.since) {
+                if !controller_logs::names_an_object(&entry.text) {
+                    errors.earlier = Some(signal(&entry.text));
+                }
                 continue;
             }
             if self.is_named_in(&entry.text) {
@@ -151,14 +168,40 @@ impl<'a> Request<'a> {
                 errors.general.push(signal(&entry.text));
             }
         }
+        let last = errors
+            .own
+            .last()
+            .filter(|last| last.log.as_ref() == Some(key));
+        if let Some((last, Ok(log))) = last.zip(cx.case.logs.at(key)) {
+            let lines = self.attempt(log, &last.text).into_iter();
+            errors.record = lines.map(|line| signal(&line).evidence()).collect();
+        }
+    }
+
+    /// Returns what a driver logged at any level from the last request for the volume to its error.
+    fn attempt(&self, log: &str, error: &str) -> Vec<String> {
+        let Some(end) = log.rfind(error) else {
+            return Vec::new();
+        };
+        let above = mask_across_lines(last_lines(&log[..end], SEARCHED_LINES));
+        let lines: Vec<&str> = above.lines().collect();
+        let start = lines.iter().rposition(|line| self.is_named_in(line));
+        let attempt = start.map_or(&[][..], |start| &lines[start..]);
+        let quoted = attempt.iter().filter(|line| line.contains(' '));
+        let quoted = quoted.map(|line| fit(&Masked::log_entry(line), MAX_RECORD_WIDTH));
+        quoted.take(MAX_RECORD_LINES).collect()
     }
 }
 
 impl Errors {
-    /// Returns the last errors about the volume.
+    /// Returns the last errors about the volume, the rest of the last attempt, and what failed before.
     pub(super) fn quotes(&self) -> Vec<Evidence> {
-        let newest = self.own.iter().rev().take(MAX_QUOTED);
-        newest.map(Signal::evidence).collect()
+        let newest = self.own.iter().rev().take(MAX_QUOTED).map(Signal::evidence);
+        let earlier = self.earlier.iter().map(|error| Evidence {
+            reference: format!("{}, before the request", error.reference),
+            ..error.evidence()
+        });
+        newest.chain(self.record.clone()).chain(earlier).collect()
     }
 
     /// Looks for a cause, unless the object's own error has given one since `before`: then the records

@@ -121,6 +121,36 @@ fn a_retry_follows_from_the_first_error() {
 }
 
 #[test]
+fn a_volume_that_is_named_after_its_pvc_is_no_leftover() {
+    let lost = json!({"level": "error", "message": "method: Probe error: connect ECONNREFUSED 192.0.2.20:443", "timestamp": ago(9000)});
+    for own in [
+        "a different size, existing size: -, required_bytes: 5",
+        "the name pvc-5eed",
+    ] {
+        let cause = failing(&format!(
+            "code = AlreadyExists desc = volume has already been created with {own}"
+        ))
+        .log_file(DRIVER_LOG, &format!("{lost}\n"))
+        .assert_one_incident("volume-left-unfinished", AT_CONTROLLER);
+        assert!(
+            cause.fix.summary.starts_with("Restart the controller nas"),
+            "{cause:#?}"
+        );
+        assert!(
+            quotes(&cause, "ECONNREFUSED") && !advises(&cause, "rename"),
+            "{cause:#?}"
+        );
+    }
+    let certainty = |error| {
+        failing(error)
+            .assert_one_incident("orphaned-backend-volume", AT_PVC)
+            .certainty()
+    };
+    assert_eq!(certainty("dataset tank/shop-data already exists"), "likely");
+    assert_eq!(certainty(EXISTS), "possible");
+}
+
+#[test]
 fn a_locked_request_is_a_copy_only_with_a_data_source() {
     let locked = after(
         failing("code = Aborted desc = operation locked"),

@@ -22,7 +22,10 @@ use crate::{
         engine::{context::Context, findings::Mark, signal::Signal},
         logs::call::Fault,
         lookup::settings::{Setting, Settings},
-        rules::{network::dns, resolve},
+        rules::{
+            network::{dns, egress},
+            resolve,
+        },
     },
 };
 use callee::{Call, Target, Tie};
@@ -42,6 +45,11 @@ fn examine(cx: &mut Context<'_>, call: &Call<'_>) -> bool {
         return true;
     }
     match call.fault {
+        Fault::Unreachable | Fault::Slow
+            if egress::blocks(cx, failure.pod, &failure.error, failure.signal) =>
+        {
+            true
+        }
         Fault::Unresolved | Fault::LookupUnanswered => unresolved(cx, call),
         Fault::Unreachable => unconnected(cx, call) || server::reachable(cx, call),
         Fault::Gateway => unconnected(cx, call) || server::answered(cx, call),

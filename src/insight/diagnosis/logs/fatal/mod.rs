@@ -1,5 +1,7 @@
 //! Finds the error that ended a program: the end of the last chain of causes in its log.
 
+pub(super) mod work;
+
 use crate::insight::diagnosis::logs::{
     formats,
     line::{self, Role},
@@ -9,6 +11,9 @@ use crate::insight::diagnosis::logs::{
 const WINDOW: usize = 60;
 /// Maximum number of continuation lines below an error.
 const CONTINUATION: usize = 7;
+
+/// A program that an error ends logs at most this many lines more.
+const LAST_WORDS: usize = 5;
 
 /// Phrases that only announce that the program exits.
 const ANNOUNCEMENTS: [&str; 12] = [
@@ -32,10 +37,13 @@ const MAX_ANNOUNCEMENT_LEN: usize = 64;
 
 /// Returns the line range of the fatal error, including its continuation lines.
 pub(crate) fn find(lines: &[(&str, Role)]) -> Option<std::ops::Range<usize>> {
+    let outlived = work::outlived(lines);
     let recent: Vec<usize> = (0..lines.len())
         .rev()
         .filter(|at| lines[*at].1 != Role::Frame)
         .take(WINDOW)
+        // The other programs of a container may go on after one of them has died.
+        .filter(|at| *at >= outlived || lines[*at].1 == Role::Fatal || ends_worker(lines, *at))
         .collect();
     let last = |wanted: &dyn Fn(&str, Role) -> bool| {
         let mut candidates = recent.iter().copied();
@@ -53,7 +61,8 @@ pub(crate) fn find(lines: &[(&str, Role)]) -> Option<std::ops::Range<usize>> {
         (Some(at), ..) => at,
         // The program survived the exception, so the later error is the fatal one.
         (None, Some(thrown), Some(logged))
-            if survived_exception(&lines[thrown..logged.max(thrown)]) =>
+            if survived_exception(&lines[thrown..logged.max(thrown)])
+                && !(ends_worker(lines, thrown) && lines.len() - logged > LAST_WORDS) =>
         {
             logged
         }
@@ -61,6 +70,20 @@ pub(crate) fn find(lines: &[(&str, Role)]) -> Option<std::ops::Range<usize>> {
         (None, None, logged) => logged?,
     };
     Some(head..head + 1 + continuation(lines, head))
+}
+
+/// Whether nothing caught the exception at `at`, so that it ended a thread or a child process.
+fn ends_worker(lines: &[(&str, Role)], at: usize) -> bool {
+    let is_heading = |text: &str| {
+        text.starts_with("Exception in thread")
+            || text.starts_with("Process ") && text.ends_with(':')
+    };
+    let mut above = lines[..at].iter().rev();
+    lines[at].1 == Role::Exception
+        && (is_heading(lines[at].0)
+            || above
+                .find(|(_, role)| *role != Role::Frame)
+                .is_some_and(|(text, _)| is_heading(text)))
 }
 
 /// Whether the program logged ordinary work after the exception that begins these lines.

@@ -1,5 +1,7 @@
 //! Provisioner rules: finds the provisioner of a StorageClass and checks its health and logs.
 
+mod leftover;
+
 use std::{collections::BTreeSet, sync::Arc};
 
 use crate::{
@@ -100,6 +102,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, class: &StorageClass,
             creation.errors(cx, &healthy).weigh(cx, own_error, before);
         }
     }
+    leftover::examine(cx, claim, &controllers, &errors, before);
     lvms::examine(cx, &driver);
     backend::probes(cx, class);
     // Provisioning was requested long ago, with no response and no error.
@@ -117,7 +120,12 @@ pub(crate) fn examine(cx: &mut Context<'_>, claim: &Claim, class: &StorageClass,
         || failed && !cx.has_root_cause_since(before, confidence::POSSIBLE)
     {
         fallback::claim(cx, claim);
-        cx.support(causes::PROVISIONER_ERROR_DATASET, &errors.quotes());
+    }
+    for open in [
+        causes::PROVISIONER_ERROR_DATASET,
+        causes::ORPHANED_BACKEND_VOLUME,
+    ] {
+        cx.support(open, &errors.quotes());
     }
 }
 
