@@ -33,7 +33,7 @@ pub(crate) struct AssistantConfig {
     /// Maximum size of the evidence in the first message, in kB (8 to 60).
     pub max_evidence_kb: usize,
     /// Maximum number of answers to one question (1 to 5). With 1, the model cannot ask for more
-    /// reading.
+    /// reading, and gets all the evidence at once.
     pub max_rounds: usize,
 }
 

@@ -117,7 +117,7 @@ pub const TEMPLATE: &str = r##"# Configuration of redbutton. Every setting is op
 #: values-variable = "HELM_VALUES"
 
 # A language model for `redbutton diagnose SUBJECT --ask` and the console. Masked evidence is sent to it only
-# when you ask, and the first question is shown to you before it is sent.
+# when you ask, and the first question is shown to you before it is sent. `redbutton init` sets one up.
 #: [assistant]
 #: url = "http://127.0.0.1:11434/v1"
 #: model = "qwen3:14b"

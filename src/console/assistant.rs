@@ -1,20 +1,27 @@
 //! Serves the questions to the assistant. Each has one task, which keeps the objects and logs of the
 //! fault so that a draft runbook can be tested on them when the fault is gone.
 
-use std::{collections::HashMap, sync::Arc};
+use std::{
+    collections::HashMap,
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+    },
+};
 
 use tokio::sync::{Notify, oneshot};
 
 use crate::{
+    config::{EditError, ModelChoice},
     domain::ObjectRef,
     insight::{draft::Lesson, suggestion::Suggestion},
     runtime::{
-        assistant::{AskError, Assistant, draft},
+        assistant::{AskError, Assistant, draft, setup},
         context::Ctx,
         runbooks::LazyRunbooks,
         snapshot::Snapshot,
     },
-    tui::{AssistantReply, Disclosure, Event, EventSender, SavedDraft},
+    tui::{AssistantReply, Disclosure, Event, EventSender, ModelSetup, OfferedModel, SavedDraft},
 };
 
 /// The reason why a question has no suggestion.
@@ -22,6 +29,8 @@ use crate::{
 enum QuestionError {
     #[error(transparent)]
     Ask(#[from] AskError),
+    #[error(transparent)]
+    Save(#[from] EditError),
     #[error("nothing was sent: {} does not exist or cannot be diagnosed", .0.short())]
     Unknown(ObjectRef),
 }
@@ -29,6 +38,9 @@ enum QuestionError {
 /// What the user can tell the task of a question.
 #[derive(Default)]
 pub(super) struct Signals {
+    /// The position of the model to set up, once `chosen` is notified.
+    choice: AtomicUsize,
+    chosen: Notify,
     pub consent: Notify,
     pub learn: Notify,
 }
@@ -64,6 +76,14 @@ impl Questions {
         }
     }
 
+    /// Tells the task of a question which of the offered models to set up.
+    pub(super) fn choose(&self, id: u64, position: usize) {
+        self.signal(id, |signals| {
+            signals.choice.store(position, Ordering::Release);
+            &signals.chosen
+        });
+    }
+
     pub(super) fn close(&mut self, id: u64) {
         self.0.remove(&id);
     }
@@ -79,13 +99,8 @@ pub(super) struct QuestionWorker {
 
 impl QuestionWorker {
     async fn serve(&self, mut snapshot: Snapshot, subject: ObjectRef, signals: &Signals) {
-        let suggestion = match self.ask(&mut snapshot, subject, &signals.consent).await {
+        let suggestion = match self.ask(&mut snapshot, subject, signals).await {
             Ok(suggestion) => suggestion,
-            Err(QuestionError::Ask(AskError::NotConfigured(config_file))) => {
-                return self
-                    .reply(AssistantReply::NotConfigured { config_file })
-                    .await;
-            }
             Err(err) => return self.reply(AssistantReply::Failed(err.to_string())).await,
         };
         let case = Arc::new((self.ctx.clone(), snapshot, Lesson::of(&suggestion)));
@@ -115,9 +130,12 @@ impl QuestionWorker {
         &self,
         snapshot: &mut Snapshot,
         subject: ObjectRef,
-        consent: &Notify,
+        signals: &Signals,
     ) -> Result<Suggestion, QuestionError> {
-        let assistant = Assistant::configured(&self.ctx)?;
+        let assistant = match Assistant::configured(&self.ctx) {
+            Err(AskError::NotConfigured(_)) => self.set_up(signals).await?,
+            configured => configured?,
+        };
         let runbooks = self.runbooks.clone().await;
         let question = assistant
             .question(&self.ctx, snapshot, &runbooks, &subject)
@@ -130,7 +148,7 @@ impl QuestionWorker {
                 message: question.text().to_owned(),
             };
             self.reply(AssistantReply::NeedsConsent(disclosure)).await;
-            consent.notified().await;
+            signals.consent.notified().await;
             assistant.record_consent()?;
         }
         let asking = assistant.ask(&self.ctx, snapshot, question, |progress| {
@@ -138,6 +156,25 @@ impl QuestionWorker {
             self.ui.send_progress(self.wrap(reply));
         });
         Ok(asking.await?)
+    }
+
+    /// Offers the models that the user has, and saves the one that is chosen.
+    async fn set_up(&self, signals: &Signals) -> Result<Assistant, QuestionError> {
+        let choices = setup::available().await;
+        let offered = |choice: &ModelChoice| OfferedModel {
+            label: choice.label(),
+            destination: choice.destination(),
+        };
+        let ways = ModelSetup {
+            config_file: self.ctx.config_file.clone(),
+            choices: choices.iter().map(offered).collect(),
+        };
+        self.reply(AssistantReply::NotConfigured(ways)).await;
+        signals.chosen.notified().await;
+        if let Some(choice) = choices.get(signals.choice.load(Ordering::Acquire)) {
+            setup::save(&self.ctx, choice)?;
+        }
+        Ok(Assistant::configured(&self.ctx)?)
     }
 
     const fn wrap(&self, reply: AssistantReply) -> Event {

@@ -334,6 +334,7 @@ impl Worker {
                 let task = self.questions.open(worker, snapshot, subject);
                 self.session.read(task);
             }
+            AssistantRequest::Choose(position) => self.questions.choose(id, position),
             AssistantRequest::Consent => self.questions.signal(id, |signals| &signals.consent),
             AssistantRequest::Learn => self.questions.signal(id, |signals| &signals.learn),
             AssistantRequest::Close => self.questions.close(id),

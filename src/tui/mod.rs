@@ -42,7 +42,9 @@ mod widgets;
 
 pub use crate::compat::tui::{Effect, Msg, deprecated::*, run, update, view};
 pub use app::{App, StartMode};
-pub(crate) use assistant::protocol::{AssistantReply, AssistantRequest, Disclosure, SavedDraft};
+pub(crate) use assistant::protocol::{
+    AssistantReply, AssistantRequest, Disclosure, ModelSetup, OfferedModel, SavedDraft,
+};
 pub(crate) use capacity::report::CapacityReport;
 pub use channel::ContextSwitch;
 pub(crate) use channel::{Event, Job};

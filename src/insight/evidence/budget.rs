@@ -5,13 +5,16 @@
 //! the object that it complains about.
 
 use super::{
-    Piece,
+    Extent, Piece,
+    brief::ESSENTIAL,
     draft::{ALLOWANCES, Draft},
 };
 use crate::{domain::CompactSort, text::clean};
 
 /// Maximum size of the evidence in bytes, as Markdown and as JSON.
 pub(crate) const MAX_BYTES: usize = 60_000;
+/// The size in bytes within which brief evidence takes more than its essential pieces.
+const BRIEF_BYTES: usize = 7_200;
 /// The list of what was left out has this fraction of the room.
 const LEFT_OUT_DIVISOR: usize = 24;
 /// Room for the heading and the preface.
@@ -29,7 +32,11 @@ struct Accepted {
 }
 
 /// Returns the pieces, the closest first, and what was left out.
-pub(super) fn fit(mut drafts: Vec<Draft>, max_bytes: usize) -> (Vec<Piece>, Vec<String>) {
+pub(super) fn fit(
+    mut drafts: Vec<Draft>,
+    extent: Extent,
+    max_bytes: usize,
+) -> (Vec<Piece>, Vec<String>) {
     drafts.retain(|draft| !draft.lines.is_empty());
     drafts.compact_sort_by_key(|draft| draft.distance);
     let mut offers = Vec::new();
@@ -40,14 +47,22 @@ pub(super) fn fit(mut drafts: Vec<Draft>, max_bytes: usize) -> (Vec<Piece>, Vec<
     }
     offers.compact_sort();
     let mut accepted: Vec<Option<Accepted>> = drafts.iter().map(|_| None).collect();
-    let list_bytes = max_bytes / LEFT_OUT_DIVISOR;
-    let mut room = max_bytes.saturating_sub(list_bytes + FRAME_BYTES);
-    for (_, allowance, index) in offers {
+    let list_bytes = match extent {
+        Extent::Whole => max_bytes / LEFT_OUT_DIVISOR,
+        Extent::Brief => BRIEF_BYTES / LEFT_OUT_DIVISOR,
+    };
+    let room = max_bytes.saturating_sub(list_bytes + FRAME_BYTES);
+    let mut used = 0;
+    for (distance, allowance, index) in offers {
         let (piece, cut_lines) = drafts[index].cut(allowance);
-        let bytes = size(&piece);
-        let freed = accepted[index].as_ref().map_or(0, |old| old.bytes);
-        if let Some(rest) = (room + freed).checked_sub(bytes) {
-            room = rest;
+        let (bytes, limit) = match extent {
+            Extent::Whole => (size(&piece), room),
+            Extent::Brief if distance <= ESSENTIAL => (piece.markdown().len(), room),
+            Extent::Brief => (piece.markdown().len(), room.min(BRIEF_BYTES)),
+        };
+        let total = used + bytes - accepted[index].as_ref().map_or(0, |old| old.bytes);
+        if total <= limit {
+            used = total;
             accepted[index] = Some(Accepted {
                 piece,
                 bytes,

@@ -17,6 +17,8 @@ use crate::{
     inventory::{DetailKey, Inventory},
 };
 
+/// The rank of a change in the timeline. The suspect comes before it, and a symptom after it.
+pub(super) const CHANGE: u8 = 1;
 /// Maximum number of workloads whose rollouts are read.
 const MAX_WORKLOADS: usize = 6;
 /// The newest revisions of a workload that are compared. A revert takes three.
@@ -60,7 +62,7 @@ impl Collector {
         let describe = |change: TimedChange| {
             let (kind, object) = (change.kind.word(), change.object.short());
             let text = format!("{:.0} {kind} {object}: {}", change.at, change.what);
-            (text, if change.kind.is_symptom() { 2 } else { 1 })
+            (text, CHANGE + u8::from(change.kind.is_symptom()))
         };
         let mut changes: Vec<(String, u8)> = all.into_iter().map(describe).collect();
         changes.compact_sort();

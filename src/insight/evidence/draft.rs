@@ -30,6 +30,10 @@ impl Line {
         Self { text, rank, parent }
     }
 
+    pub(super) const fn rank(&self) -> u8 {
+        self.rank
+    }
+
     /// Masks a sentence about the cluster.
     pub(super) fn message(text: &str, rank: u8) -> Self {
         Self::masked(&Masked::message(text), rank, None)

@@ -8,7 +8,7 @@ use crate::{
     domain::{CompactSort, ObjectRef},
     insight::{
         alerts::{Alerts, LinkedAlert},
-        diagnosis::{CheckResult, Diagnosis},
+        diagnosis::{ASK, CheckResult, Diagnosis},
         incidents::Incident,
     },
     inventory::Inventory,
@@ -34,7 +34,11 @@ pub(super) fn diagnosis(inventory: &Inventory, diagnosis: &Diagnosis) -> Vec<Dra
             )
         }));
         lines.push(Line::message(&format!("why: {}", cause.why), 2));
-        let steps = cause.fix.steps.iter().filter(|_| nth == 0);
+        let steps = cause
+            .fix
+            .steps
+            .iter()
+            .filter(|step| nth == 0 && !step.starts_with(ASK));
         lines.extend(steps.map(|step| Line::message(&format!("step: {step}"), 3)));
         let id = format!("cause:{}:{}", cause.id, cause.object.short());
         let noun = if diagnosis.fault { "Cause" } else { "Note" };
@@ -44,6 +48,11 @@ pub(super) fn diagnosis(inventory: &Inventory, diagnosis: &Diagnosis) -> Vec<Dra
             ..Draft::text(&id, &title, 2 * nth, lines)
         });
     }
+    drafts.push(checks(diagnosis));
+    drafts
+}
+
+pub(super) fn checks(diagnosis: &Diagnosis) -> Draft {
     let checks = diagnosis.checks.iter().map(|check| {
         let (result, rank) = match check.result {
             CheckResult::Fail => ("failed", 0),
@@ -56,13 +65,7 @@ pub(super) fn diagnosis(inventory: &Inventory, diagnosis: &Diagnosis) -> Vec<Dra
             rank,
         )
     });
-    drafts.push(Draft::text(
-        "checks",
-        "Checks of the rules",
-        1,
-        checks.collect(),
-    ));
-    drafts
+    Draft::text("checks", "Checks of the rules", 1, checks.collect())
 }
 
 /// Returns the incidents and the firing alerts that involve a related object, the closest first.

@@ -1,8 +1,9 @@
 //! Assembles all that an engineer, or a model, needs to know about one fault.
 //!
 //! `related` finds the objects. `findings`, `objects`, `changes` and `coverage` write a draft of
-//! each piece, and `budget` cuts the drafts to size.
+//! each piece, and `budget` cuts the drafts to size. `brief` writes fewer, for a question.
 
+mod brief;
 mod budget;
 mod changes;
 mod coverage;
@@ -28,7 +29,8 @@ use crate::{
     domain::{LogBook, LogKey, Lookup, ObjectRef, distinct},
     inventory::DetailKey,
 };
-use related::{MAX_OBJECTS, Search};
+use draft::Draft;
+use related::{MAX_OBJECTS, Related, Search};
 
 pub(crate) use budget::MAX_BYTES;
 pub(crate) use piece::{EvidenceBundle, Format, Piece};
@@ -38,6 +40,14 @@ const MAX_PODS: usize = 8;
 
 /// The masked manifests that were asked for, each with the answer.
 pub(crate) type Manifests = BTreeMap<ObjectRef, Lookup<Value>>;
+
+/// How much of the evidence a reader gets at once.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Extent {
+    Whole,
+    /// For a reader who can ask for more.
+    Brief,
+}
 
 /// What may be shown of the parts of a manifest that masking removes.
 pub(crate) struct Extract {
@@ -115,29 +125,15 @@ impl Collector {
         self,
         input: &DiagnosisInput<'_>,
         actions: &[TimedChange],
+        extent: Extent,
         max_bytes: usize,
     ) -> EvidenceBundle {
-        let (inventory, diagnosis) = (input.inventory, &self.diagnosis);
         let related = self.search.run(input, &self.manifests);
-        let mut drafts = findings::diagnosis(inventory, diagnosis);
-        drafts.extend(self.objects(input, &related));
-        let histories = changes::histories(inventory, &related);
-        drafts.extend(histories.map(|(found, newest)| self.rollouts(found, &newest)));
-        drafts.extend([
-            self.timeline(input, &related, actions),
-            changes::config_ages(inventory, &related),
-            coverage::empty(inventory, &related),
-        ]);
-        drafts.extend(findings::incidents_and_alerts(
-            inventory,
-            &self.incidents,
-            &related,
-        ));
-        drafts.push(coverage::not_read(input, &related, &self));
-        let namespace = diagnosis.subject.key.namespace.as_str();
-        let scopes = BTreeSet::from([namespace, ""]).into_iter();
-        drafts.extend(scopes.map(|scope| coverage::names(scope, self.search.members(scope))));
-        let (pieces, mut left_out) = budget::fit(drafts, max_bytes);
+        let drafts = match extent {
+            Extent::Whole => self.whole(input, &related, actions),
+            Extent::Brief => self.brief(input, &related, actions),
+        };
+        let (pieces, mut left_out) = budget::fit(drafts, extent, max_bytes);
         if related.len() == MAX_OBJECTS {
             left_out.push(format!(
                 "any related object beyond the closest {MAX_OBJECTS}"
@@ -149,6 +145,34 @@ impl Collector {
             pieces,
             left_out,
         }
+    }
+
+    fn whole(
+        &self,
+        input: &DiagnosisInput<'_>,
+        related: &[Related],
+        actions: &[TimedChange],
+    ) -> Vec<Draft> {
+        let (inventory, diagnosis) = (input.inventory, &self.diagnosis);
+        let mut drafts = findings::diagnosis(inventory, diagnosis);
+        drafts.extend(self.objects(input, related));
+        let histories = changes::histories(inventory, related);
+        drafts.extend(histories.map(|(found, newest)| self.rollouts(found, &newest)));
+        drafts.extend([
+            self.timeline(input, related, actions),
+            changes::config_ages(inventory, related),
+            coverage::empty(inventory, related),
+        ]);
+        drafts.extend(findings::incidents_and_alerts(
+            inventory,
+            &self.incidents,
+            related,
+        ));
+        drafts.push(coverage::not_read(input, related, self));
+        let namespace = diagnosis.subject.key.namespace.as_str();
+        let scopes = BTreeSet::from([namespace, ""]).into_iter();
+        drafts.extend(scopes.map(|scope| coverage::names(scope, self.search.members(scope))));
+        drafts
     }
 }
 

@@ -30,10 +30,7 @@ impl Collector {
     pub(super) fn objects(&self, input: &DiagnosisInput<'_>, related: &[Related]) -> Vec<Draft> {
         let inventory = input.inventory;
         let (mut drafts, mut summaries, mut writes) = (Vec::new(), Vec::new(), Vec::new());
-        let causes = self.diagnosis.causes.iter();
-        let quoted = causes.flat_map(|cause| &cause.evidence);
-        let quoted = quoted.flat_map(|evidence| words(&evidence.quote));
-        let quoted: BTreeSet<&str> = quoted.filter(|word| word.len() >= MIN_WORD_LEN).collect();
+        let quoted = self.quoted_words();
         let is_quoted = |line: &str| words(line).any(|word| quoted.contains(word));
         for found in related {
             let (body, object) = (
@@ -95,6 +92,14 @@ impl Collector {
         drafts
     }
 
+    /// Returns the distinctive words of the evidence of all causes.
+    pub(super) fn quoted_words(&self) -> BTreeSet<&str> {
+        let causes = self.diagnosis.causes.iter();
+        let quoted = causes.flat_map(|cause| &cause.evidence);
+        let quoted = quoted.flat_map(|evidence| words(&evidence.quote));
+        quoted.filter(|word| word.len() >= MIN_WORD_LEN).collect()
+    }
+
     /// Whether an object has nothing wrong, or only repeats the template of a workload that is shown.
     fn is_routine(&self, inventory: &Inventory, object: &Object, related: &[Related]) -> bool {
         let (own, subject) = (object.reference(), &self.diagnosis.subject);
@@ -122,7 +127,7 @@ impl Collector {
     }
 }
 
-fn event_line(event: &Event, about: &str) -> Line {
+pub(super) fn event_line(event: &Event, about: &str) -> Line {
     let time = event
         .last
         .map(|last| format!("{last:.0} "))
@@ -169,8 +174,9 @@ fn other_warnings(inventory: &Inventory, diagnosis: &Diagnosis, related: &[Relat
     )
 }
 
-/// Returns the logs of the related pods that were read.
-fn logs(input: &DiagnosisInput<'_>, related: &[Related]) -> Vec<Draft> {
+/// Returns the logs of the related pods that were read. A previous log that equals the current one is
+/// left out.
+pub(super) fn logs(input: &DiagnosisInput<'_>, related: &[Related]) -> Vec<Draft> {
     let close = related.iter().filter(|found| found.distance <= 1);
     let names: Vec<&str> = close.map(|found| found.object.key.name.as_str()).collect();
     let mut drafts = Vec::new();
@@ -183,13 +189,16 @@ fn logs(input: &DiagnosisInput<'_>, related: &[Related]) -> Vec<Draft> {
         let is_telling = |name: &&str| name.len() >= MIN_WORD_LEN && !pod.name.starts_with(*name);
         let names: Vec<&str> = names.iter().copied().filter(is_telling).collect();
         for (key, text) in input.logs.of_pod(&pod.namespace, &pod.name) {
+            let other = LogKey::of(pod, &key.container, !key.previous);
+            let has_twin = input.logs.at(&other) == Some(Ok(text));
+            if has_twin && key.previous {
+                continue;
+            }
             let Some(mut draft) = log::draft(input.logs, key, &names) else {
                 continue;
             };
-            let current = LogKey::of(pod, &key.container, false);
-            if key.previous && input.logs.at(&current) == Some(Ok(text)) {
-                draft.title = format!("Previous log of container {}", key.container);
-                draft.lines = vec![Line::message("(the same as the current log)", 0)];
+            if has_twin {
+                draft.title.push_str("; the previous log is the same");
             }
             // Errors say more than a manifest, and a log without any says less.
             let distance = match draft.has_decisive_line() || found.distance <= 1 {

@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::{
     NoFix,
     assignment::edit_in_file,
-    check_template,
+    check_template, file_line,
     no_fix::undecided,
     target::{Target, plain, remove, set},
 };
@@ -38,6 +38,9 @@ pub(crate) struct FieldValue {
     /// is quoted: `data["app.conf"]`. The path may go on to one setting in such a file:
     /// `data["app.ini"].db.port`.
     pub path: String,
+    /// The present text of one line, if the field holds a file and only that line changes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub line: Option<String>,
     /// The new value, of the type that the field has. Null removes the field.
     pub value: Value,
 }
@@ -52,6 +55,9 @@ impl FieldValue {
             return undecided(format!(
                 "the value for {path} contains a mask, which would replace the secret behind it: change a field without one"
             ));
+        }
+        if let Some(line) = &self.line {
+            return file_line::edit(target, path, line, &self.value);
         }
         match &self.value {
             Value::Null => Ok(remove(path)),

@@ -6,6 +6,7 @@
 
 mod assignment;
 mod causes;
+mod file_line;
 mod findings;
 mod given;
 mod losses;

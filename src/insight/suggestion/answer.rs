@@ -69,6 +69,9 @@ impl AnsweredStep {
 pub(crate) struct AnsweredEdit {
     pub object: String,
     pub path: String,
+    /// The line of a file in that field that the value replaces; empty for the whole field.
+    #[serde(default, deserialize_with = "or_default")]
+    pub line: String,
     pub value: Value,
 }
 
@@ -177,7 +180,7 @@ pub(crate) fn answer_schema() -> Value {
     let list = |length: usize, item: Value| json!({"type": "array", "maxItems": length, "items": record(item)});
     let any = json!({"type": ["string", "number", "boolean", "object", "array", "null"]});
     let what = json!({"type": "string", "enum": ["manifest", "log", "previous-log"]});
-    let edit = json!({"object": text(300), "path": text(300), "value": any});
+    let edit = json!({"object": text(300), "path": text(300), "line": text(300), "value": any});
     let read = json!({"object": text(300), "what": what, "container": text(100)});
     // The quotes come first, so that the model writes its conclusion after them.
     record(json!({

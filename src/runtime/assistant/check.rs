@@ -114,11 +114,13 @@ fn by_object(
     for AnsweredEdit {
         object,
         path,
+        line,
         value,
     } in edits
     {
         let object = find_object(&snapshot.inventory, subject, &object);
-        let value = FieldValue { path, value };
+        let line = Some(line).filter(|line| !line.trim().is_empty());
+        let value = FieldValue { path, line, value };
         match groups.iter_mut().find(|(other, _)| *other == object) {
             Some((_, values)) => values.push(value),
             None => groups.push((object, vec![value])),
@@ -134,9 +136,13 @@ async fn edit(
     values: &[FieldValue],
     reason: &str,
 ) -> Edit {
-    let describe = |FieldValue { path, value }: &FieldValue| match value.is_null() {
-        true => format!("remove {path}"),
-        false => format!("set {path} to {value}"),
+    let describe = |FieldValue { path, line, value }: &FieldValue| match (line, value.is_null()) {
+        (None, true) => format!("remove {path}"),
+        (None, false) => format!("set {path} to {value}"),
+        (Some(line), true) => format!("in {path}, remove the line {:?}", line.trim()),
+        (Some(line), false) => {
+            format!("in {path}, replace the line {:?} with {value}", line.trim())
+        }
     };
     let unchecked = Edit {
         object: named.name.clone(),

@@ -14,7 +14,7 @@ use crate::{
 /// The reason why there is no suggestion.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum AskError {
-    #[error("no model is configured: add an [assistant] section with `command`, or with `url` and `model`, to {}", .0.display())]
+    #[error("no model is configured: run `redbutton init`, or add an [assistant] section with `command`, or with `url` and `model`, to {}", .0.display())]
     NotConfigured(PathBuf),
     #[error(transparent)]
     Config(Box<ConfigError>),

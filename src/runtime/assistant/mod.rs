@@ -7,6 +7,7 @@ pub(crate) mod draft;
 mod error;
 mod model;
 mod reading;
+pub(crate) mod setup;
 
 use std::fmt;
 
@@ -20,6 +21,7 @@ use crate::{
     domain::ObjectRef,
     insight::{
         diagnosis::Runbooks,
+        evidence::Extent,
         suggestion::{Answer, MAX_READS_PER_ROUND, Question, Suggestion, follow_up},
     },
     sources::assistant::Message,
@@ -98,8 +100,14 @@ impl Assistant {
         runbooks: &Runbooks,
         object: &ObjectRef,
     ) -> Option<Question> {
-        let evidence = collect_within(ctx, snapshot, runbooks, object, self.max_bytes()).await?;
-        Some(Question::new(evidence, self.config.max_rounds > 1))
+        let may_read = self.config.max_rounds > 1;
+        let extent = if may_read {
+            Extent::Brief
+        } else {
+            Extent::Whole
+        };
+        let evidence = collect_within(ctx, snapshot, runbooks, object, extent, self.max_bytes());
+        Some(Question::new(evidence.await?, may_read))
     }
 
     /// Whether the user has agreed to this destination.

@@ -14,7 +14,7 @@ use crate::{
     domain::{Key, Kind, LogBook, LogKey, LogSize, Lookup, ObjectRef, Text},
     insight::{
         diagnosis::Runbooks,
-        evidence::{self, Collector, EvidenceBundle, Piece},
+        evidence::{self, Collector, EvidenceBundle, Extent, Piece},
     },
     sources::config_data::SecretAccess,
 };
@@ -47,15 +47,24 @@ pub(crate) async fn collect(
     runbooks: &Runbooks,
     object: &ObjectRef,
 ) -> Option<EvidenceBundle> {
-    collect_within(ctx, snapshot, runbooks, object, evidence::MAX_BYTES).await
+    collect_within(
+        ctx,
+        snapshot,
+        runbooks,
+        object,
+        Extent::Whole,
+        evidence::MAX_BYTES,
+    )
+    .await
 }
 
-/// Like [`collect`], with another limit of the size.
+/// Like [`collect`], with another extent and limit of the size.
 pub(crate) async fn collect_within(
     ctx: &Ctx,
     snapshot: &mut Snapshot,
     runbooks: &Runbooks,
     object: &ObjectRef,
+    extent: Extent,
     max_bytes: usize,
 ) -> Option<EvidenceBundle> {
     let diagnosis = investigate::diagnose_object(ctx, snapshot, runbooks, object).await?;
@@ -79,7 +88,7 @@ pub(crate) async fn collect_within(
         None if !snapshot.inventory.has_cluster() => journal::actions(ctx, ""),
         None => Vec::new(),
     };
-    Some(collector.finish(&input(ctx, snapshot, runbooks), &actions, max_bytes))
+    Some(collector.finish(&input(ctx, snapshot, runbooks), &actions, extent, max_bytes))
 }
 
 /// Reads one object as a masked piece of at most 16 kB. Of a Secret it has only the keys.

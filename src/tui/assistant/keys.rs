@@ -28,6 +28,7 @@ pub(crate) fn applies(app: &App, act: Act) -> bool {
         Act::Learn => question.obstacle_to_learning().is_none(),
         Act::Fix => question.proposal().is_some(),
         Act::AskRun => matches!(question.selected(), Some(Offer::Command(_))),
+        Act::Open => !question.choices().is_empty(),
         Act::NextPane => question.offers().len() > 1,
         _ => true,
     }
@@ -41,6 +42,9 @@ pub(crate) fn perform(app: &mut App, act: Act) -> bool {
             control(app, id, act);
         }
         (Some(_), Act::Ask | Act::AskSend | Act::AskCancel) => {}
+        (Some(id), Act::Open | Act::Down | Act::Up) if applies(app, Act::Open) => {
+            choose(app, id, act)
+        }
         (Some(_), Act::Fix) => open_fix(app),
         (Some(_), Act::AskRun) => type_command(app),
         (Some(id), Act::NextPane | Act::PreviousPane) => {
@@ -54,6 +58,19 @@ pub(crate) fn perform(app: &mut App, act: Act) -> bool {
         _ => return false,
     }
     true
+}
+
+/// Moves among the models that can be set up, or takes the selected one.
+fn choose(app: &mut App, id: u64, act: Act) {
+    let Some(question) = app.questions.get_mut(&id) else {
+        return;
+    };
+    if act != Act::Open {
+        return question.select(act == Act::Down);
+    }
+    let chosen = std::mem::take(&mut question.selected);
+    question.stage = Stage::Running("Collecting the evidence".into(), app.now);
+    request(app, id, AssistantRequest::Choose(chosen));
 }
 
 /// Sends, cancels or repeats a question.

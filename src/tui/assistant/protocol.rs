@@ -12,6 +12,8 @@ use crate::{
 pub(crate) enum AssistantRequest {
     /// Collect the evidence for an object and ask about it.
     Ask(Box<Inventory>, ObjectRef, Time),
+    /// Save the model at this position of [`ModelSetup::choices`] in the configuration, and go on.
+    Choose(usize),
     /// The user agrees to send what was shown.
     Consent,
     /// Save the suggestion as a draft runbook.
@@ -24,9 +26,7 @@ pub(crate) enum AssistantRequest {
 
 /// What has happened to a question.
 pub(crate) enum AssistantReply {
-    NotConfigured {
-        config_file: PathBuf,
-    },
+    NotConfigured(ModelSetup),
     /// Nothing is sent until [`AssistantRequest::Consent`].
     NeedsConsent(Disclosure),
     Progress(String),
@@ -34,6 +34,19 @@ pub(crate) enum AssistantReply {
     Failed(String),
     Saved(Box<SavedDraft>, Arc<Runbooks>),
     NotSaved(String),
+}
+
+/// The ways to set up a model.
+pub(crate) struct ModelSetup {
+    pub config_file: PathBuf,
+    pub choices: Vec<OfferedModel>,
+}
+
+/// A model that the user has.
+pub(crate) struct OfferedModel {
+    pub label: String,
+    /// Its command or its address.
+    pub destination: String,
 }
 
 /// What would be sent, and where.

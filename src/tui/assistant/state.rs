@@ -1,8 +1,6 @@
 //! The state of a question to the assistant.
 
-use std::path::PathBuf;
-
-use super::protocol::{Disclosure, SavedDraft};
+use super::protocol::{Disclosure, ModelSetup, OfferedModel, SavedDraft};
 use crate::{
     domain::{ObjectRef, Time, edit::Proposal},
     insight::{
@@ -19,8 +17,8 @@ pub(crate) struct Question {
     pub(super) is_resolved: bool,
     pub(super) stage: Stage,
     pub(super) learning: Learning,
-    /// Index of the selected offer.
-    selected: usize,
+    /// Index of the selected offer, or of the selected model to set up.
+    pub(super) selected: usize,
     /// Whether the next frame scrolls to the selected offer.
     pub(super) reveals_selection: bool,
     /// Scroll offset, in lines.
@@ -28,7 +26,7 @@ pub(crate) struct Question {
 }
 
 pub(super) enum Stage {
-    NotConfigured(PathBuf),
+    NotConfigured(ModelSetup),
     Consent(Disclosure),
     /// The step in progress, and when the work began.
     Running(String, Time),
@@ -95,9 +93,17 @@ impl Question {
         self.offers().get(self.selected).copied()
     }
 
-    /// Selects the next or the previous offer.
+    /// Returns the models that can be set up, while none is.
+    pub(super) fn choices(&self) -> &[OfferedModel] {
+        match &self.stage {
+            Stage::NotConfigured(setup) => &setup.choices,
+            _ => &[],
+        }
+    }
+
+    /// Selects the next or the previous offer or model.
     pub(super) fn select(&mut self, forwards: bool) {
-        let count = self.offers().len().max(1);
+        let count = (self.offers().len() + self.choices().len()).max(1);
         let by = if forwards { 1 } else { count - 1 };
         self.selected = (self.selected + by) % count;
         self.reveals_selection = true;

@@ -95,7 +95,7 @@ fn quote(theme: &Theme, quote: &Quote) -> [MarkedLine; 2] {
     [status, marked(" ", style, &quote.text)]
 }
 
-fn selectable(theme: &Theme, is_selected: bool, text: impl Into<String>) -> MarkedLine {
+pub(super) fn selectable(theme: &Theme, is_selected: bool, text: impl Into<String>) -> MarkedLine {
     if is_selected {
         marked("▸", theme.selected(), text)
     } else {

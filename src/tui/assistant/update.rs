@@ -95,6 +95,10 @@ pub(crate) fn on_reply(app: &mut App, id: u64, reply: AssistantReply) {
     if let AssistantReply::Saved(_, runbooks) = &reply {
         request(app, id, AssistantRequest::Adopt(runbooks.clone()));
     }
+    app.has_assistant |= matches!(
+        reply,
+        AssistantReply::NeedsConsent(_) | AssistantReply::Progress(_)
+    );
     let key = app.keys.key(Act::Ask).to_owned();
     let Some(question) = app.questions.get_mut(&id) else {
         return;
@@ -107,9 +111,9 @@ pub(crate) fn on_reply(app: &mut App, id: u64, reply: AssistantReply) {
             }
             return;
         }
-        AssistantReply::NotConfigured { config_file } => {
-            question.stage = Stage::NotConfigured(config_file);
-            "no assistant is configured".into()
+        AssistantReply::NotConfigured(setup) => {
+            question.stage = Stage::NotConfigured(setup);
+            "no model is set up".into()
         }
         AssistantReply::NeedsConsent(disclosure) => {
             question.stage = Stage::Consent(disclosure);

@@ -1,7 +1,5 @@
 //! Draws the assistant's screen: what would be sent, the progress, or the suggestion.
 
-use std::path::Path;
-
 use ratatui::{
     Frame,
     layout::{Constraint, Layout, Rect},
@@ -11,7 +9,7 @@ use ratatui::{
 };
 
 use super::{
-    protocol::Disclosure,
+    protocol::{Disclosure, ModelSetup},
     state::{Question, Stage},
     suggestion_view,
 };
@@ -86,7 +84,7 @@ fn content(app: &App, question: &Question, room: usize) -> Content {
             return suggestion_view::content(app, question, suggestion, room);
         }
         Stage::Consent(disclosure) => return consent(app, disclosure, room),
-        Stage::NotConfigured(file) => setup(app, file, room),
+        Stage::NotConfigured(ways) => setup(app, ways, question.selected, room),
         Stage::Running(step, since) => {
             let step = format!("{step} · {}", age(Some(*since), app.now));
             let [cancel, back] = [Act::AskCancel, Act::Back].map(|act| app.keys.key(act));
@@ -127,17 +125,32 @@ fn consent(app: &App, disclosure: &Disclosure, room: usize) -> Content {
     }
 }
 
-fn setup(app: &App, file: &Path, room: usize) -> Vec<Line<'static>> {
-    let theme = &app.theme;
-    let lines = [
-        "No assistant is configured, so nothing was sent.".into(),
-        format!("To ask a model, add this section to {}:", file.display()),
-    ];
-    let lines = lines.map(|text: String| plain(text, theme.text()));
+fn setup(app: &App, ways: &ModelSetup, selected: usize, room: usize) -> Vec<Line<'static>> {
+    let (theme, file) = (&app.theme, ways.config_file.display());
+    let paragraph = |head, text: String| section(app, head, vec![plain(text, theme.text())], room);
+    let state = paragraph("Setup", "No model is set up, so nothing was sent.".into());
+    let Some(chosen) = ways.choices.get(selected) else {
+        let advice = format!("Install pi, llm or Ollama, or add this section to {file}:");
+        let example = verbatim(EXAMPLE, theme.dim(), room);
+        return [state, paragraph("", advice), vec![Line::default()], example].concat();
+    };
+    let choices = ways.choices.iter().enumerate();
+    let choices = choices
+        .map(|(nth, choice)| suggestion_view::selectable(theme, nth == selected, &choice.label));
+    let key = app.keys.key(Act::Open);
+    let next = format!(
+        "{key} saves this in {file}, and shows the question. It is sent only if you then agree."
+    );
     [
-        section(app, "Setup", lines.into(), room),
-        vec![Line::default()],
-        verbatim(EXAMPLE, theme.dim(), room),
+        state,
+        section(app, "Found", choices.collect(), room),
+        section(
+            app,
+            "Uses",
+            vec![plain(&chosen.destination, theme.dim())],
+            room,
+        ),
+        paragraph("Next", next),
     ]
     .concat()
 }

@@ -5,7 +5,7 @@ use crate::{
     insight::{
         alerts::is_alert,
         certainty::Certainty,
-        diagnosis::{Cause, Via},
+        diagnosis::{ASK, Cause, Via},
     },
     redbutton::operation::Operation,
     tui::{
@@ -108,7 +108,10 @@ fn applicable(app: &App) -> Vec<Hint> {
                 Act::Right => guide.scrolls,
                 Act::Order => !affected::blocked_objects(app).is_empty(),
                 Act::Container => guide.has_command(),
-                Act::Ask => app.has_assistant && guide.current().is_some_and(is_unconfirmed),
+                Act::Ask => guide.current().is_some_and(|cause| {
+                    app.has_assistant && is_unconfirmed(cause)
+                        || cause.fix.steps.iter().any(|step| step.starts_with(ASK))
+                }),
                 Act::Fix => steps::has_fix(app, guide),
                 Act::SearchNext => guide.has_command(),
                 Act::Inside => interactive::can_inspect(app, &guide.subject),
@@ -429,6 +432,7 @@ const FIX: &[Hint] = &[
     (Act::Help, "keys"),
 ];
 const ASSISTANT: &[Hint] = &[
+    (Act::Open, "set up"),
     (Act::AskSend, "send"),
     (Act::AskCancel, "cancel"),
     (Act::Learn, "save runbook"),

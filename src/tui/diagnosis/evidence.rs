@@ -16,11 +16,11 @@ use crate::{
     domain::ObjectRef,
     insight::{
         certainty::Certainty,
-        diagnosis::{Cause, Evidence, Origin, Via},
+        diagnosis::{ASK, Cause, Evidence, Origin, Via},
         timeline::Suspect,
     },
     text::{breaks, clean, fit, fit_end, fit_name, seconds, width, wrap, wrap_within},
-    tui::{app::App, theme::Theme, widgets::rule},
+    tui::{app::App, keymap::action::Act, theme::Theme, widgets::rule},
 };
 
 /// The kubelet's words for the pause between two crashes. They say nothing about the crash.
@@ -208,7 +208,15 @@ pub(super) fn fix(
         } else {
             head
         };
-        lines.extend(hanging(theme, head, step, room, false));
+        let ask = || format!("{ASK}: press {}", app.keys.key(Act::Ask));
+        let here = step.starts_with(ASK).then(ask);
+        lines.extend(hanging(
+            theme,
+            head,
+            here.as_deref().unwrap_or(step),
+            room,
+            false,
+        ));
     }
     let mut command = 0;
     let mut mark = |lines: &mut Vec<Line<'static>>, text: &str, head: Span<'static>| {

@@ -125,8 +125,8 @@ fn edits_pass_the_checks_of_fix_and_are_not_written() {
     assert_eq!(ask(model.config())[0]["status"], "not_checked");
 }
 
-#[test]
-fn an_edit_can_change_one_setting_in_a_file() {
+/// Asserts that the patch for an edit of a file in a ConfigMap has these lines.
+fn assert_patch(edit: &Value, lines: &str) {
     let file = "apiVersion: v1\nkind: ConfigMap\nmetadata:\n  name: settings\n  namespace: shop\ndata:\n  app.ini: |\n    [db]\n    port = 80\n";
     let Some(repository) = Repository::with_files(&[("shop/settings.yaml", file)]) else {
         return;
@@ -135,8 +135,6 @@ fn an_edit_can_change_one_setting_in_a_file() {
     settings["data"] = json!({"app.ini": "[db]\nport = 80\n"});
     let app = repository.application("shop", "shop", &[&settings]);
     repository.dump(&[&pod, &settings, &app]);
-    let edit =
-        json!({"object": "cm/shop/settings", "path": r#"data["app.ini"].db.port"#, "value": 81});
     let model = ScriptedModel::start(vec![says(answer_with(json!({"edits": [edit]})))]);
     let checkout = format!("[[repository]]\nurl = {URL:?}\ncheckout = 'checkout'\n");
     fs::write(repository.path("config.toml"), model.config() + &checkout).unwrap();
@@ -145,8 +143,29 @@ fn an_edit_can_change_one_setting_in_a_file() {
     command.arg("--dump").arg(repository.path("dump"));
     let run = Run::of(command.args(["diagnose", POD, "--ask", "--yes", "-o", "json"]));
     let output: Value = serde_json::from_str(&run.stdout).unwrap();
-    let diff = output["suggestion"]["edits"][0]["diff"].to_string();
-    assert!(diff.contains("+    port = 81"), "{output:#}");
+    let diff = output["suggestion"]["edits"][0]["diff"].as_str();
+    let is_change = |line: &&str| line.starts_with("+ ") || line.starts_with("- ");
+    let changes: Vec<&str> = diff.unwrap_or_default().lines().filter(is_change).collect();
+    assert_eq!(changes.join("\n"), lines, "{output:#}");
+}
+
+#[test]
+fn an_edit_can_change_one_setting_in_a_file() {
+    let edit =
+        json!({"object": "cm/shop/settings", "path": r#"data["app.ini"].db.port"#, "value": 81});
+    assert_patch(&edit, "-    port = 80\n+    port = 81");
+}
+
+#[test]
+fn an_edit_can_change_remove_or_extend_one_line_of_a_file() {
+    for (value, lines) in [
+        (json!("[database]"), "-    [db]\n+    [database]"),
+        (json!(null), "-    [db]"),
+        (json!("[db]\ntls = on"), "+    tls = on"),
+    ] {
+        let edit = json!({"object": "cm/shop/settings", "path": r#"data["app.ini"]"#, "line": "[db]", "value": value});
+        assert_patch(&edit, lines);
+    }
 }
 
 #[test]

@@ -3,7 +3,9 @@
 mod checks;
 mod consent;
 mod failures;
+mod question;
 mod rounds;
+mod setup;
 
 use std::{fs, process::Command};
 

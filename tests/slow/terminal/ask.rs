@@ -89,8 +89,8 @@ fn without_an_assistant_the_key_shows_how_to_configure_one() {
     let mut session = Session::reading("", &[]);
     let screen = &mut session.screen;
     screen.send("A");
-    screen.wait("No assistant is configured");
-    screen.wait("[assistant]");
+    screen.wait("No model is set up");
+    screen.wait("config.toml");
     screen.send("K");
     screen.wait("there is no suggestion to save");
 }

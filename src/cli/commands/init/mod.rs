@@ -8,6 +8,7 @@ mod checkout;
 mod cluster;
 mod entry;
 mod login;
+mod model;
 mod prompt;
 mod secret;
 mod server;
@@ -150,6 +151,7 @@ impl Setup {
         unless_skipped(checkout::choose_for_ansible(self))?;
         unless_skipped(volumes::offer(self).await)?;
         unless_skipped(checkout::offer_hook(self))?;
+        unless_skipped(model::offer(self).await)?;
         steps::print(&self.steps);
         if self.prompter.can_ask {
             say!(

@@ -56,7 +56,8 @@ impl Prompter {
         // an empty answer is the start of the first word
         let word_of = |typed: &str| {
             let mut all = words.iter().copied().chain([SKIP]);
-            all.find(|word| word.starts_with(typed))
+            let whole = all.clone().find(|word| *word == typed);
+            whole.or_else(|| all.find(|word| word.starts_with(typed)))
         };
         loop {
             let typed = read_word(&question, |typed| word_of(typed).is_some());

@@ -166,8 +166,7 @@ impl Search {
             if next.distance > max_distance || found.len() == MAX_OBJECTS {
                 break;
             }
-            let name = (next.object.kind.as_str(), next.object.key.name.as_str());
-            let is_filler = next.distance > 0 && EVERYWHERE.contains(&name);
+            let is_filler = next.distance > 0 && is_everywhere(&next.object);
             if is_filler || found.iter().any(|known| known.object == next.object) {
                 continue;
             }
@@ -184,6 +183,11 @@ impl Search {
         }
         found
     }
+}
+
+/// Whether every namespace has such an object.
+pub(super) fn is_everywhere(object: &ObjectRef) -> bool {
+    EVERYWHERE.contains(&(object.kind.as_str(), object.key.name.as_str()))
 }
 
 /// Returns the subject, the objects that its diagnosis names or read, and the pods whose logs name it.
