@@ -1,10 +1,12 @@
 //! Changes the configuration file, and keeps what the user wrote in it.
 
 use std::{
-    fs::{self, File},
+    fs::{self, File, TryLockError},
     io::{self, Write},
     os::unix::fs::{MetadataExt, fchown},
     path::{Path, PathBuf},
+    thread,
+    time::{Duration, Instant},
 };
 
 use tempfile::NamedTempFile;
@@ -18,6 +20,8 @@ use crate::{
 
 /// The number of symbolic links that Linux follows.
 const MAX_LINKS: usize = 40;
+/// No save holds the lock for longer.
+const LOCK_WAIT: Duration = Duration::from_secs(1);
 
 /// The reason why the configuration file was not changed.
 #[derive(Debug, thiserror::Error)]
@@ -162,8 +166,7 @@ impl ConfigEditor {
         let parent = target.parent().unwrap_or(&target);
         fs::create_dir_all(parent).map_err(failed)?;
         let directory = File::open(parent).map_err(failed)?;
-        // Two consoles may save at once. Some network file systems cannot lock a directory.
-        directory.lock().ok();
+        lock_briefly(&directory);
         let bytes = text_file::encode_like(self.original.as_deref().unwrap_or_default(), &text);
         let staged = stage(parent, &target, &bytes).map_err(failed)?;
         if read_if_present(&target).map_err(failed)? != self.original {
@@ -173,6 +176,16 @@ impl ConfigEditor {
         // the file is replaced by now, so a failure must not be reported as "not saved"
         directory.sync_all().ok();
         Ok(())
+    }
+}
+
+/// Waits for another console that is saving. Another program may keep its lock, and some network
+/// file systems cannot lock a directory, so this then goes on without it.
+fn lock_briefly(directory: &File) {
+    let deadline = Instant::now() + LOCK_WAIT;
+    while matches!(directory.try_lock(), Err(TryLockError::WouldBlock)) && Instant::now() < deadline
+    {
+        thread::sleep(LOCK_WAIT / 100);
     }
 }
 

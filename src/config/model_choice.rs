@@ -46,7 +46,7 @@ impl ModelChoice {
     /// Names it, and says where a question would go.
     pub(crate) fn label(&self) -> String {
         let destination = match self {
-            Self::Pi => "its default model, without tools, extensions or context files",
+            Self::Pi => "its default model, without tools or context files",
             Self::Llm => "its default model, without tools or a log",
             Self::Ollama { .. } => "Ollama on this machine",
         };

@@ -114,7 +114,8 @@ fn source_label(evidence: &Evidence, subject: &ObjectRef, room: usize) -> String
     let (source, owner) = match (&evidence.log, evidence.from) {
         (Some(key), _) => {
             let previous = if key.previous { "previous " } else { "" };
-            let source = format!("{previous}log of {}", key.container);
+            let remark = reference.find(", ").map_or("", |at| &reference[at..]);
+            let source = format!("{previous}log of {}{remark}", key.container);
             (source, format!("{}/{}", key.namespace, key.pod))
         }
         (None, Origin::Event) => match detail {

@@ -83,3 +83,10 @@ fn the_name_of_a_thing_is_no_failure() {
     }
     assert!(matched.is_empty(), "{matched:#?}");
 }
+
+#[test]
+fn no_step_sends_the_reader_to_a_log_or_back_to_the_evidence() {
+    let idle =
+        Regex::new(r"(?i)\bread (the|its) ([\w-]+ )?logs?\b|^Start from the quoted \w+$").unwrap();
+    assert_no_step(|step| idle.is_match(step));
+}

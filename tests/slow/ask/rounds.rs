@@ -72,7 +72,10 @@ fn the_evidence_is_cut_to_the_configured_size_and_keeps_the_fatal_line() {
         home.ask();
         last_message(&model.take_bodies()[0]).to_owned()
     };
-    let (whole, small) = (sent(""), sent("max-evidence-kb = 8\n"));
+    let (whole, small) = (
+        sent("max-rounds = 1\n"),
+        sent("max-rounds = 1\nmax-evidence-kb = 8\n"),
+    );
     let evidence = |message: &str| message.len() - message.find("# Evidence").unwrap();
     assert!(evidence(&whole) > 8000, "{whole}");
     assert!(

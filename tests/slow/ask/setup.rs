@@ -79,6 +79,9 @@ fn init_offers_the_programs_and_the_local_models() {
 #[test]
 fn the_key_sets_up_a_model_and_then_shows_the_question() {
     let (home, ollama) = equipped();
+    // A lock that another program keeps on the folder does not block the save.
+    let folder = fs::File::open(home.0.path()).unwrap();
+    folder.lock().unwrap();
     let mut screen = start(&home, &ollama, &["--dump", "dump"]);
     screen.wait("fast-mode");
     screen.send("\r");

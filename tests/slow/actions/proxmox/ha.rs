@@ -32,7 +32,7 @@ async fn the_ha_state_decides_whether_a_guest_is_a_symptom() {
         let found = symptom_lines(&read_once(&settings).await);
         let line = found
             .iter()
-            .find(|line| line.starts_with(&format!("{id}:")));
+            .find(|line| line.starts_with(&format!("{id}:")) && !line.contains("backup failed"));
         match reason {
             Some(reason) => assert!(
                 line.is_some_and(|line| line.contains(reason)),

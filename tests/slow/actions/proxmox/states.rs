@@ -121,9 +121,11 @@ async fn a_failed_backup_outlasts_newer_tasks_and_backups_of_other_guests() {
     for newer in ["tasks/vncproxy/30", "tasks/vzdump/80"] {
         let (_lab, settings, _) = lab_with(&[newer]).await;
         let found = symptom_lines(&read_once(&settings).await);
-        let failure = "wow-prox1: the last backup failed: Backup of VM 213 failed";
+        let failure = "the last backup failed: mount error";
         assert!(
-            found.iter().any(|line| line.starts_with(failure)),
+            found
+                .iter()
+                .any(|line| line.starts_with("213: ") && line.contains(failure)),
             "{newer}: {found:?}"
         );
     }

@@ -24,9 +24,9 @@ use crate::{common::runbooks::runbooks, support::console::Console};
 /// The incidents that the lab starts with.
 const USUAL: [&str; 4] = [
     "213 guest-stopped",
+    "213 pve-backup-failed",
     "216 guest-locked",
     "local-zfs pve-storage-full",
-    "wow-prox1 pve-backup-failed",
 ];
 
 /// An installation as it was read.

@@ -97,7 +97,7 @@ pub(super) fn examine(cx: &mut Context<'_>, guest: &Guest, state: &PveState, own
     true
 }
 
-/// Says since when the backups fail, and what there is to restore.
+/// Says since when the backups fail, and what there is to restore. Only the newest logs are read.
 fn history(guest: &Guest, failures: &[&PveTask]) -> Evidence {
     let first = failures.last().and_then(|task| task.started);
     let since = first
@@ -109,7 +109,7 @@ fn history(guest: &Guest, failures: &[&PveTask]) -> Evidence {
         GuestBackup::Unknown => "its backups could not all be read".into(),
     };
     let text = format!(
-        "{} failed{since}; {left}",
+        "at least {} failed{since}; {left}",
         counted(failures.len(), "backup")
     );
     field(&guest.reference(), "(history)", text)
@@ -225,7 +225,10 @@ mod tests {
         );
         let quotes: Vec<&str> = cause.evidence.iter().map(|item| &*item.quote).collect();
         assert!(quotes.contains(&"it is unprivileged"), "{quotes:?}");
-        assert!(quotes.contains(&"1 backup failed since 2026-03-01T02:00:00Z; it has no backup"));
+        assert!(
+            quotes
+                .contains(&"at least 1 backup failed since 2026-03-01T02:00:00Z; it has no backup")
+        );
     }
 
     #[test]

@@ -55,7 +55,8 @@ pub(super) fn rejected(cx: &Context<'_>, failure: &Failure<'_>) -> Option<Lead> 
     let line = named.and_then(|file| line_of(failure, file));
     // An error that numbers a line and quotes from it is about that line, in whatever words.
     let is_exact = line.is_some_and(|(setting, agrees)| agrees && !setting.is_code);
-    if !is_exact && !failure.error.has(&REJECTIONS) {
+    // An "unknown authority" is no unknown setting.
+    if !is_exact && (!failure.error.has(&REJECTIONS) || failure.error.has(&["x509: "])) {
         return None;
     }
     let message = line::message(&failure.signal.text);
