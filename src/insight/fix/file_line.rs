@@ -72,7 +72,8 @@ fn change<'t>(
         [] => return Err(LineError::Missing),
         _ => return Err(LineError::Repeated(found.len())),
     };
-    let (present, old) = (lines[at], line.trim());
+    let present = lines[at];
+    let old = line.trim();
     if count_masks(old) > 0 {
         return Err(LineError::MaskedLine);
     }

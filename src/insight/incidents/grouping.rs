@@ -298,10 +298,10 @@ fn of_guest<'d>(symptom: &Symptom, diagnosis: &'d Diagnosis) -> Option<&'d Cause
             .filter(|item| item.object.kind == "task");
         tasks.any(|item| item.object.key.name.contains(":vzdump:"))
     };
-    let mut causes = diagnosis
-        .causes
-        .iter()
-        .filter(|_| symptom.object.is_guest());
+    if !symptom.object.is_guest() {
+        return None;
+    }
+    let mut causes = diagnosis.causes.iter();
     match symptom.what.ends_with(pve_health::BACKUP_FAILED) {
         true => causes.find(|cause| cause.id == causes::PVE_BACKUP_FAILED || quotes_backup(cause)),
         false => causes.find(|cause| cause.id != causes::PVE_BACKUP_FAILED),

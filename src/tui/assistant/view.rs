@@ -126,7 +126,8 @@ fn consent(app: &App, disclosure: &Disclosure, room: usize) -> Content {
 }
 
 fn setup(app: &App, ways: &ModelSetup, selected: usize, room: usize) -> Vec<Line<'static>> {
-    let (theme, file) = (&app.theme, ways.config_file.display());
+    let theme = &app.theme;
+    let file = ways.config_file.display();
     let paragraph = |head, text: String| section(app, head, vec![plain(text, theme.text())], room);
     let state = paragraph("Setup", "No model is set up, so nothing was sent.".into());
     let Some(chosen) = ways.choices.get(selected) else {

@@ -24,7 +24,7 @@ const FAULT: &str = "fault/home-denied";
 const SUBJECT: &str = "deploy/external-secrets/bitwarden-cli";
 const LOGGED: &str = "mkdir: cannot create directory '//.config': Permission denied";
 const INVENTED: &str = "the vault has rejected the master key";
-const ANY_CRASH: &str = "Back-off restarting failed container";
+const ANY_CRASH: &str = "restarting failed container";
 const DRAFT: &str = "draft-the-cli-has-no-home-directory";
 
 fn with_model() -> Session {

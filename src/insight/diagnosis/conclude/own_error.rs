@@ -29,7 +29,8 @@ pub(super) fn show(cx: &Context<'_>, finding: &Finding, cause: &mut Cause) {
     let Some(error) = own.or(cx.fatal_errors.first()) else {
         return;
     };
-    let (place, quoted) = (usize::from(own.is_none()), position(error));
+    let place = usize::from(own.is_none());
+    let quoted = position(error);
     if quoted.is_some_and(|at| at <= place) {
         return;
     }

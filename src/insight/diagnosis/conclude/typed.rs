@@ -4,7 +4,7 @@
 use std::{borrow::Cow, iter::successors};
 
 use crate::{
-    domain::{Kind, ObjectRef, distinct},
+    domain::{Kind, ObjectRef},
     insight::diagnosis::{
         Facts,
         engine::{context::Context, findings::Finding},
@@ -67,7 +67,8 @@ fn kind_before(text: &str) -> Option<Kind> {
 }
 
 fn name_of(cx: &Context<'_>, finding: &Finding, kind: Kind) -> Option<String> {
-    let (inventory, own) = (cx.inventory(), &finding.object);
+    let inventory = cx.inventory();
+    let own = &finding.object;
     let given = finding.facts.get("name")?;
     // A pattern or a rule may have chosen the name.
     if own.kind == kind.as_str() || *given != *own.key.name {
@@ -84,9 +85,9 @@ fn name_of(cx: &Context<'_>, finding: &Finding, kind: Kind) -> Option<String> {
     let namesake = ObjectRef::new(kind.as_str(), namespace, given);
     let namesake = inventory.object(&namesake).map(|found| found.reference());
     let near = owners(cx, own).chain(namesake).chain(quoted).find(fits);
-    let examined = || {
-        let mut all = distinct(cx.seen().filter(|object| fits(object)));
-        all.next().filter(|_| all.next().is_none()).cloned()
+    let examined = || match Vec::from_iter(cx.seen().filter(|object| fits(object)))[..] {
+        [only] => Some(only.clone()),
+        _ => None,
     };
     Some(near.or_else(examined)?.key.name.to_string())
 }

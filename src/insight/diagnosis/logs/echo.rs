@@ -59,7 +59,8 @@ fn matchable(text: &str) -> Cow<'_, str> {
 /// that holds no error.
 pub(crate) fn without_payloads(text: &str) -> String {
     const LONG: usize = 60;
-    let (mut short, mut done) = (String::new(), 0);
+    let mut short = String::new();
+    let mut done = 0;
     for at in memchr::memchr2_iter(b':', b'=', text.as_bytes()) {
         if at >= done
             && let Some(value) = echo_after(text, at).or_else(|| object_after(text, at))
@@ -78,7 +79,8 @@ fn object_after(text: &str, separator: usize) -> Option<Range<usize>> {
     if !value.starts_with("{\"") {
         return None;
     }
-    let (start, object) = (text.len() - value.len(), &value[..bracketed(value)]);
+    let start = text.len() - value.len();
+    let object = &value[..bracketed(value)];
     let keys = ["err", "message", "msg", "reason", "detail", "status"];
     let has_error = line::has_error_word(object) || keys.iter().any(|key| object.contains(key));
     (!has_error).then_some(start..start + object.len())

@@ -9,7 +9,7 @@ use super::{
     Collector, changes, coverage,
     draft::{Draft, Line},
     findings, manifest, objects,
-    related::Related,
+    related::{Related, is_everywhere, words},
 };
 use crate::{
     domain::{Event, Kind, Object, ObjectRef, distinct, join_truncated},
@@ -194,10 +194,9 @@ impl Collector {
         if let Some(body) = self.manifest(own) {
             let source = inventory.workload_of(own);
             let is_copy = source != *own && shown.iter().any(|other| other.object == source);
-            let template = self.manifest(&source).filter(|_| is_copy);
+            let template = is_copy.then(|| self.manifest(&source)).flatten();
             let quoted = self.quoted_words();
-            let is_quoted =
-                |line: &str| super::related::words(line).any(|word| quoted.contains(word));
+            let is_quoted = |line: &str| words(line).any(|word| quoted.contains(word));
             let note = match template {
                 Some(_) => ", without what equals its template",
                 None => "",
@@ -234,18 +233,17 @@ impl Collector {
         drafts
     }
 
-    /// Lists the other related objects and the rest of the subject's namespace, those that fail first.
+    /// Lists the other related objects and the rest of the subject's namespace.
     fn listed(&self, inventory: &Inventory, related: &[Related], shown: &[Related]) -> Draft {
         let namespace = &self.diagnosis.subject.key.namespace;
-        let members = self
-            .search
-            .members(namespace)
-            .iter()
-            .filter(|_| !namespace.is_empty());
+        let members = match namespace.as_str() {
+            "" => &[],
+            own => self.search.members(own),
+        };
         let others =
             distinct(related.iter().map(|found| &found.object).chain(members)).filter(|object| {
                 !GENERATED.iter().any(|kind| object.kind == kind.as_str())
-                    && !super::related::is_everywhere(object)
+                    && !is_everywhere(object)
                     && !shown.iter().any(|found| found.object == **object)
                     && (self.manifest(object).is_some() || inventory.object(object).is_some())
             });

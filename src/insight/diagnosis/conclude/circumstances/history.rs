@@ -25,7 +25,7 @@ pub(super) fn of_pod(cx: &Context<'_>, pod: &Pod) -> Vec<Evidence> {
     let inventory = cx.inventory();
     let ready = pod.conditions.as_slice().condition("Ready");
     let unready_since = ready
-        .filter(|_| !pod.is_ready())
+        .filter(|ready| ready.is_bad())
         .and_then(|ready| ready.since.time());
     let created = pod.meta.created.time();
     let mut changes: Vec<(ObjectRef, String, Time)> = Vec::new();
@@ -136,7 +136,7 @@ pub(super) fn of_claim(cx: &Context<'_>, claim: &Claim) -> Vec<Evidence> {
     let class = claim
         .class_name()
         .and_then(|name| inventory.classes.find("", name));
-    let Some(class) = class.filter(|_| claim.phase == "Pending") else {
+    let (Some(class), "Pending") = (class, &*claim.phase) else {
         return Vec::new();
     };
     let others = inventory.claims.iter();

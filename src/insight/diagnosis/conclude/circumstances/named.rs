@@ -2,7 +2,7 @@
 //! attachment, and the policies on the way out.
 
 use crate::{
-    domain::{Backend, Claim, Container, NetworkPolicy, Pod, join_truncated},
+    domain::{Backend, Claim, Container, Kind, Labels, NetworkPolicy, Pod, join_truncated},
     insight::diagnosis::{
         Evidence, Origin,
         engine::{context::Context, signal::field},
@@ -122,7 +122,7 @@ fn egress(policy: &NetworkPolicy) -> Evidence {
             join_truncated(&blocks, MAX_NAMES)
         ),
     };
-    let object = crate::domain::Kind::NetworkPolicy.at(&policy.meta.key);
+    let object = Kind::NetworkPolicy.at(&policy.meta.key);
     field(
         &object,
         "spec.egress",
@@ -133,7 +133,7 @@ fn egress(policy: &NetworkPolicy) -> Evidence {
 /// Describes the PV of a PVC, or else the StorageClass that should provide one.
 pub(super) fn storage(cx: &Context<'_>, claim: &Claim) -> Vec<Evidence> {
     let inventory = cx.inventory();
-    let pairs = |pairs: &crate::domain::Labels| {
+    let pairs = |pairs: &Labels| {
         let plain = pairs
             .iter()
             .filter(|(name, _)| !name.starts_with("storage.kubernetes.io/"));

@@ -46,7 +46,8 @@ enum LineSort {
 
 /// Returns the number of lines that the program outlived before the fatal error at `fatal`.
 pub(crate) fn outlived_before(lines: &[(&str, Role)], fatal: usize) -> usize {
-    let (above, (text, role)) = (&lines[..fatal], lines[fatal]);
+    let above = &lines[..fatal];
+    let (text, role) = lines[fatal];
     let separated = last_before(above, BEFORE_ERROR, BARE_LINE);
     match has_own_reason(text, role) {
         true => separated.max(last_before(above, RECORD, 0)),

@@ -1,7 +1,7 @@
 //! The rule for a NetworkPolicy that keeps a pod from an address that is no pod: the API server, the
 //! LAN or the internet. The client's own policies decide that.
 
-use std::net::IpAddr;
+use std::{net::IpAddr, sync::Arc};
 
 use super::network_policy::{has_port, isolating, may_be_overruled, name_of, report};
 use crate::{
@@ -110,7 +110,7 @@ fn destination(cx: &Context<'_>, client: &Pod, at: &Endpoint) -> Option<Destinat
     let inventory = cx.inventory();
     let port = at.port?;
     let Some(service) = hostnames::service(cx, client.meta.namespace(), &at.host) else {
-        let is_pod = |pod: &std::sync::Arc<Pod>| *pod.ip == *at.host && !pod.spec.host_network;
+        let is_pod = |pod: &Arc<Pod>| *pod.ip == *at.host && !pod.spec.host_network;
         if at.host.contains(".svc") || !at.host.contains('.') || inventory.pods.iter().any(is_pod) {
             return None;
         }
@@ -118,7 +118,10 @@ fn destination(cx: &Context<'_>, client: &Pod, at: &Endpoint) -> Option<Destinat
         let may_be_api = port == 443 && at.ip().is_some_and(|ip| ip.octets()[3] == 1);
         return Some(Destination {
             name: at.to_string(),
-            addresses: Vec::from_iter(at.ip().filter(|_| !may_be_api).map(IpAddr::from)),
+            addresses: match at.ip() {
+                Some(ip) if !may_be_api => vec![ip.into()],
+                _ => Vec::new(),
+            },
             ports: [port]
                 .into_iter()
                 .chain(may_be_api.then_some(API_PORT))

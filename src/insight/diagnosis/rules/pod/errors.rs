@@ -40,7 +40,7 @@ pub(crate) fn of(cx: &Context<'_>, pod: &Pod, status: &ContainerStatus) -> Vec<S
         let others = digest.entries.iter().rev().filter(is_telling);
         let others = others.filter(|entry| {
             let is_last_words = exit.is_some_and(|code| code != 0) && entry.distance < 4;
-            let bears_on_end = match digest.fatal.as_ref().filter(|_| exit.is_some()) {
+            let bears_on_end = match exit.and(digest.fatal.as_ref()) {
                 Some(fatal) => fatal.text != entry.text && entry.leads_to(fatal),
                 None => !entry.is_outlived,
             };

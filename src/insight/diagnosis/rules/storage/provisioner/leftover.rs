@@ -60,7 +60,8 @@ pub(super) fn examine(
         }
         return;
     }
-    let (own, replaced) = (claim.reference(), cx.findings.supersede(since, is_leftover));
+    let own = claim.reference();
+    let replaced = cx.findings.supersede(since, is_leftover);
     let controller = controllers.first().map(|workload| workload.reference());
     let object = controller.as_ref().unwrap_or(&own);
     let mut finding = cx.finding(causes::VOLUME_LEFT_UNFINISHED, object, confidence::STRONG);
