@@ -49,6 +49,11 @@ pub(crate) fn guest_problem(state: &PveState, guest: &Guest) -> Option<(Level, S
 /// The state of a guest or a host whose backup has failed.
 pub(crate) const BACKUP_FAILED: &str = "the last backup failed";
 
+/// Whether a symptom is the failed backup of a guest.
+pub(crate) fn is_failed_backup(symptom: &Symptom) -> bool {
+    symptom.object.is_guest() && symptom.what.ends_with(BACKUP_FAILED)
+}
+
 /// A fault of a host. Unlike those of other objects, each is an incident of its own.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum HostFault {

@@ -302,7 +302,7 @@ fn of_guest<'d>(symptom: &Symptom, diagnosis: &'d Diagnosis) -> Option<&'d Cause
         return None;
     }
     let mut causes = diagnosis.causes.iter();
-    match symptom.what.ends_with(pve_health::BACKUP_FAILED) {
+    match pve_health::is_failed_backup(symptom) {
         true => causes.find(|cause| cause.id == causes::PVE_BACKUP_FAILED || quotes_backup(cause)),
         false => causes.find(|cause| cause.id != causes::PVE_BACKUP_FAILED),
     }

@@ -19,7 +19,7 @@ use crate::{
             Conclusion, Description, Diagnosis, DiagnosisInput, Keep, confidence, is_large,
             is_shipped,
         },
-        pve_health::HostFault,
+        pve_health::{HostFault, is_failed_backup},
         symptoms::{Symptom, symptoms},
     },
 };
@@ -313,9 +313,12 @@ fn symptom_subjects(case: &DiagnosisInput<'_>) -> Vec<Symptom> {
     }));
     let subjects = inventory.message_subjects();
     all.extend(subjects.map(|subject| warning(subject.object.clone(), String::new(), None)));
-    // the worst symptom of an object comes first
+    // The worst symptom of an object comes first. A failed backup counts beside it.
     let mut seen = BTreeSet::new();
-    all.retain(|symptom| seen.insert((symptom.object.clone(), HostFault::of(symptom))));
+    all.retain(|symptom| {
+        let apart = (HostFault::of(symptom), is_failed_backup(symptom));
+        seen.insert((symptom.object.clone(), apart))
+    });
     all
 }
 

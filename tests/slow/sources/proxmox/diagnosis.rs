@@ -211,8 +211,9 @@ async fn faults_of_guests_are_explained_also_from_a_capture() {
     assert_has(&container.fix.summary, "pct start 211 --debug");
     assert_has(&container.fix.steps.join("\n"), "mp0 /mnt/share");
     let vm = &seen.diagnose("qemu", "221").causes[0];
-    assert_has(&vm.title, "Cannot allocate memory");
-    assert!(vm.confidence >= 0.9);
+    assert_has(&vm.title, "wow-prox1 cannot provide its memory");
+    assert_has(&vm.evidence[0].quote, "Cannot allocate memory");
+    assert_eq!(vm.certainty(), "likely", "only the error says why");
     // The stop has left the recent tasks too.
     assert_eq!(seen.diagnose("lxc", "213").causes[0].id, "guest-stopped");
 }
@@ -235,6 +236,9 @@ async fn each_fault_of_a_host_is_an_incident_also_in_a_capture() {
         ]
     );
     assert_eq!(seen.incidents().len(), USUAL.len() + 3);
+    let host = seen.diagnose("pve-node", "wow-prox1");
+    let last = host.causes.last().unwrap();
+    assert_eq!(last.id, "pve-backup-failed", "no pool explains its error");
     let guest = seen.diagnose("lxc", "219");
     assert!(!guest.fault, "a degraded pool still serves its guests");
     assert_eq!(
@@ -274,7 +278,8 @@ async fn offline_storages_have_their_reason_and_their_backups_do_not_count() {
     let quote = &share.evidence[0].quote;
     assert_eq!(quote, "storage 'truenas-nfs' is not online");
     let directory = &seen.diagnose("storage", "local").causes[0];
-    assert_has(&directory.title, "is not mounted");
+    assert_has(&directory.title, "nothing is mounted at /var/lib/vz");
+    assert_has(&directory.evidence[0].quote, "is not mounted");
     let guest = seen.guest(210);
     assert!(guest.backups.is_empty() && guest.last_backup.is_none());
 }

@@ -45,7 +45,9 @@ pub(super) fn examine(cx: &mut Context<'_>, guest: &Guest, state: &PveState, own
         causes::PVE_STORAGE_OFFLINE | causes::PVE_STORAGE_FULL => {
             has_word(reason, &found.object.key.name)
         }
-        causes::PVE_THIN_POOL_FULL | causes::PVE_ZFS_POOL_UNHEALTHY => true,
+        causes::PVE_THIN_POOL_FULL | causes::PVE_ZFS_POOL_UNHEALTHY => {
+            has_word(reason, "pool") || reason.contains("Input/output error")
+        }
         _ => false,
     };
     if cx.findings.since(own).any(explains) {
@@ -53,9 +55,12 @@ pub(super) fn examine(cx: &mut Context<'_>, guest: &Guest, state: &PveState, own
             .remark(own, explains, Remark::Supported(evidence));
         return true;
     }
-    // A fault of the guest itself comes first.
-    let others = cx.findings.since(own).map(|found| found.confidence - 0.01);
-    let level = others.fold(confidence::CERTAIN, f64::min);
+    // A fault of the guest or the host itself comes first.
+    let faults = cx.findings.since(own);
+    let level = faults
+        .filter(|found| found.cause != causes::PVE_BACKUP_FAILED)
+        .map(|found| confidence::CONFIRMED.min(found.confidence - 0.01))
+        .fold(confidence::CERTAIN, f64::min);
     let alike = alike(state, guest, last);
     let names: Vec<String> = alike.iter().map(|other| guest::name(other)).collect();
     let names = join_truncated(&names, MAX_NAMED);
