@@ -160,7 +160,9 @@ pub(crate) fn components(
             noun: "thin pool",
             name: pool.name.clone(),
             state: pool.describe(),
-            level: level(pool.data).max(level(pool.metadata)),
+            level: level(pool.data)
+                .max(level(pool.metadata))
+                .filter(|_| pool.is_measured()),
             blocks_writes: pool.metadata.is_some_and(Fill::is_exhausted),
             shows_in_storage: has_storage && level(pool.metadata) <= Some(Level::Ok),
         }
@@ -199,4 +201,32 @@ pub(crate) fn unread_components(host: &HostDetails) -> Vec<(&'static str, Text)>
         Lookup::Found(()) | Lookup::Absent => None,
     });
     unread.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::domain::ThinPool;
+
+    #[test]
+    fn an_inactive_thin_pool_is_not_an_empty_one() {
+        let level = |metadata_used| {
+            let pool = ThinPool {
+                name: "pve/data".into(),
+                data: Fill::of(Some(0), Some(1000)),
+                metadata: Fill::of(Some(metadata_used), Some(100)),
+            };
+            let host = HostDetails {
+                thin_pools: Lookup::Found(vec![pool]),
+                ..HostDetails::default()
+            };
+            let details = PveDetails {
+                hosts: [("pve1".into(), host)].into(),
+                ..PveDetails::default()
+            };
+            components(&PveState::default(), &details, "pve1", &Profile::default())[0].level
+        };
+        assert_eq!(level(0), None);
+        assert_eq!(level(1), Some(Level::Ok));
+    }
 }

@@ -86,7 +86,17 @@ pub(crate) struct ThinPool {
 }
 
 impl ThinPool {
+    /// Whether its usage is known. LVM has none for a pool that is not active, and Proxmox VE
+    /// reports that as zero. An active pool uses metadata even while it is empty.
+    pub(crate) fn is_measured(&self) -> bool {
+        let mut fills = self.data.iter().chain(&self.metadata);
+        fills.any(|fill| fill.used > 0)
+    }
+
     pub(crate) fn describe(&self) -> String {
+        if !self.is_measured() {
+            return "no usage is reported, so it may be inactive".into();
+        }
         let text = |fill: Option<Fill>| fill.map_or_else(|| "unknown".into(), Fill::percent_full);
         format!("data {}, metadata {}", text(self.data), text(self.metadata))
     }
