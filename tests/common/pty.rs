@@ -19,7 +19,11 @@ use rustix::{
     fs::{Mode, OFlags},
 };
 
-use crate::common::{dialog, lines::flat, system::search_path_from};
+use crate::common::{
+    dialog,
+    lines::flat,
+    system::{search_path_from, search_path_without_models},
+};
 
 pub const TIMEOUT: Duration = Duration::from_secs(180);
 /// When a wait first prints the screen. An outcome leaves the tray long before [`TIMEOUT`].
@@ -69,7 +73,14 @@ pub fn program(arguments: &[&str], state: &Path, kubeconfig: Option<&Path>) -> C
     command.env("XDG_CONFIG_HOME", state);
     command.env("HOME", state);
     // Tests can put their own tools in `bin`.
-    command.env("PATH", search_path_from(&state.join("bin")));
+    let tools = state.join("bin");
+    let path = match arguments.contains(&"init") {
+        true => search_path_without_models(&tools),
+        false => search_path_from(&tools),
+    };
+    command.env("PATH", path);
+    // Nothing can listen on port 0, so the developer's own Ollama is not found.
+    command.env("OLLAMA_HOST", "127.0.0.1:0");
     match kubeconfig {
         Some(file) => command.env("KUBECONFIG", file),
         None => command.env_remove("KUBECONFIG"),

@@ -22,6 +22,14 @@ pub fn search_path_from(tools: &Path) -> OsString {
     env::join_paths(iter::once(tools.to_owned()).chain(env::split_paths(&rest))).unwrap()
 }
 
+/// Like [`search_path_from`], without the developer's own `pi` and `llm`, which `init` would offer.
+pub fn search_path_without_models(tools: &Path) -> OsString {
+    let has_model = |folder: &Path| ["pi", "llm"].iter().any(|name| folder.join(name).exists());
+    let all = search_path_from(tools);
+    let kept = env::split_paths(&all).filter(|folder| folder == tools || !has_model(folder));
+    env::join_paths(kept).unwrap()
+}
+
 /// Returns the kernel's letter for the state of a process, or `None` if it is gone.
 fn state(pid: &str) -> Option<char> {
     if cfg!(target_os = "linux") {
