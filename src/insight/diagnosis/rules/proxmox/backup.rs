@@ -18,6 +18,7 @@ use crate::{
         },
         logs::error_text::has_word,
     },
+    insight::pve_health::{Component, components},
 };
 
 /// Maximum number of guests that a title names.
@@ -40,13 +41,17 @@ pub(super) fn examine(cx: &mut Context<'_>, guest: &Guest, state: &PveState, own
     evidence.push(task::status_evidence(last));
     evidence.push(history(guest, &failures));
     storage::examine_target(cx, guest, state, reason);
+    let details = cx.inventory().pve_details(&guest.host);
+    let hardware = components(state, details, &guest.node, cx.case.profile);
     let explains = |found: &Finding| match &*found.cause {
         causes::GUEST_LOCKED => reason.contains("lock"),
         causes::PVE_STORAGE_OFFLINE | causes::PVE_STORAGE_FULL => {
             has_word(reason, &found.object.key.name)
         }
         causes::PVE_THIN_POOL_FULL | causes::PVE_ZFS_POOL_UNHEALTHY => {
-            has_word(reason, "pool") || reason.contains("Input/output error")
+            let name = found.facts.get("component").map(String::as_str);
+            let pool = hardware.iter().find(|pool| name == Some(&*pool.name));
+            pool.is_some_and(|pool| pool_explains(pool, reason))
         }
         _ => false,
     };
@@ -56,11 +61,13 @@ pub(super) fn examine(cx: &mut Context<'_>, guest: &Guest, state: &PveState, own
         return true;
     }
     // A fault of the guest or the host itself comes first.
-    let faults = cx.findings.since(own);
-    let level = faults
-        .filter(|found| found.cause != causes::PVE_BACKUP_FAILED)
-        .map(|found| confidence::CONFIRMED.min(found.confidence - 0.01))
-        .fold(confidence::CERTAIN, f64::min);
+    let mut level = confidence::CERTAIN;
+    for other in cx.findings.since(own) {
+        if other.cause != causes::PVE_BACKUP_FAILED {
+            let below_other = other.confidence - 0.01;
+            level = level.min(below_other).min(confidence::CONFIRMED);
+        }
+    }
     let alike = alike(state, guest, last);
     let names: Vec<String> = alike.iter().map(|other| guest::name(other)).collect();
     let names = join_truncated(&names, MAX_NAMED);
@@ -162,11 +169,20 @@ fn traits(guest: &Guest) -> BTreeSet<String> {
     storages.chain(settings).collect()
 }
 
+/// Whether a pool explains the error of a backup. One that still takes writes does not.
+fn pool_explains(pool: &Component, error: &str) -> bool {
+    let is_named = has_word(error, &pool.name);
+    let is_io_error = error.contains("Input/output error");
+    pool.blocks_writes && (is_named || is_io_error)
+}
+
 #[cfg(test)]
 mod tests {
+    use super::{Component, pool_explains};
     use crate::{
         domain::{Backup, Guest, PveState, PveStorage, PveTask},
         insight::diagnosis::rules::proxmox::guest::tests::{container, diagnosed, first, state},
+        insight::pve_health::HostFault,
     };
 
     const DENIED: &str =
@@ -254,6 +270,28 @@ mod tests {
             first(&diagnosed(offline, "lxc", "101")),
             "pve-storage-offline"
         );
+    }
+
+    #[test]
+    fn only_a_pool_that_takes_no_writes_explains_a_failed_backup() {
+        let tank = |blocks_writes| Component {
+            fault: HostFault::ZfsPool,
+            noun: "ZFS pool",
+            name: "tank".into(),
+            state: String::new(),
+            level: None,
+            blocks_writes,
+            shows_in_storage: false,
+        };
+        let suspended = "cannot open 'tank/subvol-101-disk-0': pool I/O is currently suspended";
+        let io_error = "job failed with err -5 - Input/output error";
+        for error in [suspended, io_error] {
+            assert!(pool_explains(&tank(true), error), "{error}");
+            assert!(!pool_explains(&tank(false), error), "{error}");
+        }
+        for error in [DENIED, "cannot import 'other': no such pool available"] {
+            assert!(!pool_explains(&tank(true), error), "{error}");
+        }
     }
 
     #[test]
