@@ -155,16 +155,21 @@ pub(crate) fn components(
     let thin_pools = found(&host.thin_pools).iter().map(|pool| {
         let mut storages = state.storages.iter().filter(|it| *it.node == *node);
         let has_storage = storages.any(|storage| details.is_in_pool(storage, &pool.name));
+        let data_level = level(pool.data);
+        let metadata_level = level(pool.metadata);
+        let pool_level = if pool.is_measured() {
+            data_level.max(metadata_level)
+        } else {
+            None
+        };
         Component {
             fault: HostFault::ThinPool,
             noun: "thin pool",
             name: pool.name.clone(),
             state: pool.describe(),
-            level: level(pool.data)
-                .max(level(pool.metadata))
-                .filter(|_| pool.is_measured()),
+            level: pool_level,
             blocks_writes: pool.metadata.is_some_and(Fill::is_exhausted),
-            shows_in_storage: has_storage && level(pool.metadata) <= Some(Level::Ok),
+            shows_in_storage: has_storage && metadata_level <= Some(Level::Ok),
         }
     });
     let disks = found(&host.disks).iter().map(|disk| Component {

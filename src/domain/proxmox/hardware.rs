@@ -86,8 +86,8 @@ pub(crate) struct ThinPool {
 }
 
 impl ThinPool {
-    /// Whether its usage is known. LVM has none for a pool that is not active, and Proxmox VE
-    /// reports that as zero. An active pool uses metadata even while it is empty.
+    /// Whether its usage is known. Proxmox VE reports zero usage for an inactive pool, while an
+    /// active pool uses some metadata even when it is empty.
     pub(crate) fn is_measured(&self) -> bool {
         let mut fills = self.data.iter().chain(&self.metadata);
         fills.any(|fill| fill.used > 0)

@@ -313,11 +313,12 @@ fn symptom_subjects(case: &DiagnosisInput<'_>) -> Vec<Symptom> {
     }));
     let subjects = inventory.message_subjects();
     all.extend(subjects.map(|subject| warning(subject.object.clone(), String::new(), None)));
-    // The worst symptom of an object comes first. A failed backup counts beside it.
+    // The worst symptom of an object comes first. A failed backup is kept in addition.
     let mut seen = BTreeSet::new();
     all.retain(|symptom| {
-        let apart = (HostFault::of(symptom), is_failed_backup(symptom));
-        seen.insert((symptom.object.clone(), apart))
+        let host_fault = HostFault::of(symptom);
+        let is_backup = is_failed_backup(symptom);
+        seen.insert((symptom.object.clone(), host_fault, is_backup))
     });
     all
 }
