@@ -91,13 +91,16 @@ async fn add_storage_cases(world: &World, add: &mut impl FnMut(Action, &'static 
         kind,
         &path(to_expand, "/api/v1", plural),
     );
-    let volume = json!({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": "left-over"}, "spec": {"capacity": {"storage": "1Gi"}, "persistentVolumeReclaimPolicy": "Retain"}, "status": {"phase": "Released"}});
+    let volume = json!({"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": "left-over"}, "spec": {"capacity": {"storage": "1Gi"}, "persistentVolumeReclaimPolicy": "Retain"}});
     world.create("/api/v1/persistentvolumes", volume).await;
-    add(
-        Action::DeleteVolume,
-        "PersistentVolume",
-        "/api/v1/persistentvolumes/left-over",
-    );
+    // The controller's first write would conflict with an action on the version before it.
+    let volume_path = "/api/v1/persistentvolumes/left-over";
+    world
+        .wait_until(volume_path, |current| {
+            current.is_some_and(|now| now["status"]["phase"] == "Available")
+        })
+        .await;
+    add(Action::DeleteVolume, "PersistentVolume", volume_path);
 }
 
 async fn add_node_cases(world: &World, add: &mut impl FnMut(Action, &'static str, &str)) {
