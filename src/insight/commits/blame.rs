@@ -16,8 +16,8 @@ use crate::{
     },
     insight::{
         diagnosis::{Cause, Diagnosis, Origin, Via, addresses, causes, confidence},
+        graph::secrets::Writer,
         graph::spec_of,
-        push::future::written_secret,
         revisions::diff,
         timeline::timeline,
     },
@@ -424,7 +424,10 @@ impl Failure {
 /// Whether a manifest is an object, or generates it.
 pub(super) fn provides(manifest: &Value, object: &ObjectRef) -> bool {
     is_rendered_as(object, &object_of(manifest))
-        || written_secret(manifest).as_ref() == Some(object)
+        || Writer::declared(manifest)
+            .and_then(|writer| writer.secret())
+            .as_ref()
+            == Some(object)
 }
 
 fn decides_behavior(path: &FieldPath) -> bool {

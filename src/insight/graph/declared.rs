@@ -6,6 +6,7 @@ use super::{
     Graph,
     Relation::{self, Calls, DeployedBy, MadeFrom, Mounts, Owns, RefersTo, RunsOn, Selects},
     pod_spec::{spec_of, uses},
+    secrets::{Credential, Source, Writer},
 };
 use crate::domain::{
     Custom, Kind, Object, ObjectRef, Owner, Selector, Text, VmSpec, distinct, group_of,
@@ -85,7 +86,7 @@ impl Graph<'_> {
             (RefersTo, Object::Volume(pv)) => found.push(known(Kind::StorageClass, &pv.class)),
             (RefersTo, Object::VolumeAttachment(of)) => found.push(known(Kind::Volume, &of.volume)),
             (RefersTo, Object::Migration(of)) => found.push(known(Kind::Vmi, &of.vmi)),
-            (RefersTo, Object::Custom(own)) => self.references(own, "", &own.body, &mut found),
+            (RefersTo, Object::Custom(own)) => found = self.referred_to(own),
             (RunsOn, Object::Pod(pod)) => {
                 found.extend(pod.node.iter().map(|node| known(Kind::Node, node)));
             }
@@ -116,6 +117,23 @@ impl Graph<'_> {
             _ => {}
         }
         distinct(found.into_iter().filter(|to| !to.key.name.is_empty())).collect()
+    }
+
+    /// Returns what a custom resource names.
+    fn referred_to(&self, custom: &Custom) -> Vec<ObjectRef> {
+        let mut found = Vec::new();
+        self.references(custom, "", &custom.body, &mut found);
+        if let Some(writer) = Writer::of(custom) {
+            found.extend(writer.sources().into_iter().map(|source| source.object));
+        }
+        if let Some(source) = Source::of(custom) {
+            // A cluster-scoped issuer does not state the namespace of its Secrets.
+            found.retain(|to| to.kind != Kind::Secret.as_str() || !to.key.namespace.is_empty());
+            let needed = self.credentials(&source);
+            let secrets = needed.iter().filter_map(Credential::secret);
+            found.extend(secrets.map(|secret| Kind::Secret.at(&secret)));
+        }
+        found
     }
 
     /// Returns the object that a name in a namespace refers to, which may be cluster-scoped.

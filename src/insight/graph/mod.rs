@@ -8,6 +8,7 @@ mod names;
 mod namespace;
 mod neighbours;
 mod pod_spec;
+pub(crate) mod secrets;
 #[cfg(test)]
 mod tests;
 

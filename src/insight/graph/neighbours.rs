@@ -10,9 +10,10 @@ use super::{
     Relation::{self, MadeFrom, Mounts, Owns, RefersTo, RunsOn, Selects},
     pod_spec::{PLATFORM_CONFIG_MAPS, need, spec_of},
     scope,
+    secrets::Writer,
 };
 use crate::domain::{
-    CompactSort, Ingress, Kind, Labels, Object, ObjectRef, WorkloadKind, distinct_by,
+    CompactSort, Ingress, Key, Kind, Labels, Object, ObjectRef, WorkloadKind, distinct_by,
 };
 
 /// The role of an object's owner.
@@ -54,11 +55,19 @@ impl Graph<'_> {
         object: Option<&Object>,
     ) -> Vec<Neighbour> {
         let mut found = Vec::new();
+        if let Some(Object::Custom(custom)) = object {
+            let written = Writer::of(custom).and_then(|writer| writer.secret());
+            found.extend(written.map(|secret| ("writes", secret)));
+        }
         if let Some(object) = object {
             for (relation, role) in STATED {
                 found.extend(in_role(role, self.declared(object, relation)));
             }
             found.extend(self.by_kind(object));
+        }
+        if reference.kind == Kind::Secret.as_str() {
+            let writers = self.writers_of(&reference.key);
+            found.extend(writers.iter().map(|own| ("written by", own.reference())));
         }
         // Little names these, and the search would cost the most.
         if !matches!(
@@ -105,21 +114,12 @@ impl Graph<'_> {
         }
     }
 
-    /// Returns the Certificates that write the Secrets of an Ingress.
+    /// Returns the objects that write the Secrets of an Ingress.
     fn certificates(&self, ingress: &Ingress) -> Vec<ObjectRef> {
-        let table = self
-            .inventory
-            .custom(Kind::Certificate.as_str())
-            .into_iter();
-        let all = table.flat_map(|table| table.in_namespace(ingress.meta.namespace()));
-        let own = all.filter(|certificate| {
-            let written = certificate.text("spec.secretName");
-            ingress
-                .tls
-                .iter()
-                .any(|(_, secret)| written == Some(secret.as_str()))
-        });
-        own.map(|certificate| certificate.reference()).collect()
+        let names = ingress.tls.iter().map(|(_, secret)| secret.as_str());
+        let secrets = names.map(|name| Key::new(ingress.meta.namespace(), name));
+        let writers = secrets.flat_map(|secret| self.writers_of(&secret));
+        writers.map(|writer| writer.reference()).collect()
     }
 
     /// Returns what uses an object, and what it owns, newest first and without past revisions.

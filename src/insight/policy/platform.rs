@@ -1,7 +1,10 @@
 //! Recognizes objects that the platform or its controllers create without an owner reference.
 
 use super::{context::PolicyContext, secret_patterns::has_word};
-use crate::domain::{Meta, Object};
+use crate::{
+    domain::{Kind, Meta, Object},
+    insight::graph::Graph,
+};
 
 /// Kinds that are records or one-off requests rather than desired state.
 const TRANSIENT_KINDS: &str = "Event Endpoints EndpointSlice CSIStorageCapacity ControllerRevision Lease PodMetrics \
@@ -110,15 +113,8 @@ pub(super) fn is_cert_manager_secret(cx: &PolicyContext<'_>, meta: &Meta) -> boo
 
 /// Whether a Secret is the target of an ExternalSecret, which may not own it.
 pub(super) fn is_external_secret_target(cx: &PolicyContext<'_>, meta: &Meta) -> bool {
-    let external_secrets = cx.inventory.custom("ExternalSecret");
-    let mut in_namespace = external_secrets
-        .into_iter()
-        .flat_map(|table| table.in_namespace(&meta.key.namespace));
-    in_namespace.any(|external| {
-        let target = external
-            .text("spec.target.name")
-            .filter(|name| !name.is_empty());
-        *target.unwrap_or(&external.meta.key.name) == *meta.key.name
-            && external.text("spec.target.creationPolicy") != Some("None")
-    })
+    let writers = Graph::new(cx.inventory).writers_of(&meta.key);
+    writers
+        .iter()
+        .any(|writer| writer.kind == Kind::ExternalSecret.as_str())
 }

@@ -4,13 +4,16 @@ use std::sync::Arc;
 
 use serde_json::Value;
 
+use super::Changed;
 use crate::{
     domain::{
-        Custom, Freshness, Key, Kind, Labels, Lookup, Object, ObjectRef, SecretData, Time,
-        declared::manifest::{annotation, kind, namespace, object_of},
-        json::{items, name, text},
+        Custom, Freshness, Kind, Labels, Lookup, Object, ObjectRef, SecretData, Time,
+        declared::manifest::object_of,
     },
-    insight::diagnosis::preview::pod_of,
+    insight::{
+        diagnosis::preview::pod_of,
+        graph::secrets::{Writer, Writing},
+    },
     inventory::{Detail, DetailKey, Inventory, Update},
 };
 
@@ -117,89 +120,50 @@ fn replace_in_list(inventory: &mut Inventory, object: &ObjectRef, new: Option<Ar
     }
 }
 
-/// Returns the Secret that an object writes to.
-pub(crate) fn written_secret(manifest: &Value) -> Option<ObjectRef> {
-    let spec = &manifest["spec"];
-    let target = match kind(manifest) {
-        "SealedSecret" => name(manifest),
-        "ExternalSecret" => spec["target"]["name"].as_str().unwrap_or(name(manifest)),
-        "Certificate" => text(&spec["secretName"]),
-        _ => return None,
-    };
-    Some(Kind::Secret.at(&Key::new(namespace(manifest), target)))
-}
-
-fn creates_secret(manifest: &Value) -> bool {
-    !matches!(
-        text(&manifest["spec"]["target"]["creationPolicy"]),
-        "Merge" | "None"
-    )
-}
-
 /// Returns the Secret that is deleted with an object.
 pub(super) fn owned_secret(manifest: &Value) -> Option<ObjectRef> {
-    let is_owner = kind(manifest) != "Certificate"
-        && matches!(
-            text(&manifest["spec"]["target"]["creationPolicy"]),
-            "" | "Owner"
-        )
-        && !manifest["metadata"]["annotations"]
-            .to_string()
-            .contains("sealedsecrets.bitnami.com/skip-set-owner-references");
-    written_secret(manifest).filter(|_| is_owner)
+    Writer::declared(manifest)?.owned_secret()
 }
 
-/// Returns the keys that an object writes to its Secret, if the manifest tells them all.
-fn written_keys(manifest: &Value) -> Option<Vec<&str>> {
-    fn keys(map: &Value) -> impl Iterator<Item = &str> {
-        map.as_object()
-            .into_iter()
-            .flat_map(|map| map.keys().map(String::as_str))
-    }
-    let (spec, template) = (&manifest["spec"], &manifest["spec"]["target"]["template"]);
-    match kind(manifest) {
-        "SealedSecret"
-            if annotation(&spec["template"], "sealedsecrets.bitnami.com/patch").is_empty() =>
-        {
-            Some(
-                keys(&spec["encryptedData"])
-                    .chain(keys(&spec["template"]["data"]))
-                    .collect(),
-            )
-        }
-        "ExternalSecret" if template["templateFrom"].is_array() => None,
-        "ExternalSecret" if template["data"].is_object() && template["mergePolicy"] != "Merge" => {
-            Some(keys(&template["data"]).collect())
-        }
-        "ExternalSecret" if items(&spec["dataFrom"]).is_empty() => Some(
-            items(&spec["data"])
-                .iter()
-                .map(|entry| text(&entry["secretKey"]))
-                .chain(keys(&template["data"]))
-                .collect(),
-        ),
-        _ => None,
+/// Returns the Secret that an ExternalSecret deletes, because it gets another target.
+pub(super) fn replaced_secret(change: Changed<'_>) -> Option<ObjectRef> {
+    let old = owned_secret(change.before)?;
+    let new = owned_secret(change.after)?;
+    (old != new).then_some(old)
+}
+
+/// Records what becomes of the Secret that a writer had before a change.
+pub(crate) fn leave_secret(inventory: &mut Inventory, change: Changed<'_>) {
+    if let Some(secret) = replaced_secret(change) {
+        inventory.forget(&secret);
+        inventory.set_checked(secret, Lookup::Absent);
+    } else if let Some(writer) = Writer::declared(change.before)
+        && writer.writing() == Writing::Creates
+        && let Some(secret) = writer.secret()
+    {
+        inventory.set_checked(secret, Lookup::Found(()));
     }
 }
 
 /// Adds the Secrets that operators generate from some manifests. Key names are not encrypted.
 pub(crate) fn generate_secrets(inventory: &mut Inventory, manifests: &[&Value]) {
-    let writers: Vec<(ObjectRef, &Value)> = manifests
+    let writers: Vec<(ObjectRef, Writer<'_>)> = manifests
         .iter()
-        .filter_map(|manifest| Some((written_secret(manifest)?, *manifest)))
+        .filter_map(|manifest| Writer::declared(manifest))
+        .filter_map(|writer| Some((writer.secret()?, writer)))
         .collect();
     for (secret, _) in &writers {
         let own = || {
             writers
                 .iter()
                 .filter(|(other, _)| other == secret)
-                .map(|(_, writer)| *writer)
+                .map(|(_, writer)| writer)
         };
-        let is_created = own().any(creates_secret);
-        let keys = own()
-            .map(written_keys)
-            .collect::<Option<Vec<_>>>()
-            .filter(|_| is_created);
+        let is_created = own().any(|writer| writer.writing() != Writing::Merges);
+        let keys = match is_created {
+            true => own().map(Writer::keys).collect::<Option<Vec<_>>>(),
+            false => None,
+        };
         let data = keys.map(|keys| SecretData {
             values: keys
                 .concat()

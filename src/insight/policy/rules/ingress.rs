@@ -4,7 +4,8 @@ use jiff::SignedDuration;
 use serde_json::json;
 
 use crate::{
-    domain::{Conditions, Custom, Ingress, Kind, Service, ServicePort, Time, counted},
+    domain::{Conditions, Custom, Ingress, Key, Kind, Service, ServicePort, Time, counted},
+    insight::graph::Graph,
     insight::policy::{Finding, Severity, context::PolicyContext, patch::patch},
 };
 
@@ -114,12 +115,12 @@ fn certificate(cx: &PolicyContext<'_>, ingress: &Ingress) -> Option<Finding> {
     }) {
         return None;
     }
-    let certificates = cx.inventory.custom(Kind::Certificate.as_str());
+    let graph = Graph::new(cx.inventory);
     let has = |secret: &str| {
-        certificates
-            .into_iter()
-            .flat_map(|table| table.in_namespace(&meta.key.namespace))
-            .any(|certificate| certificate.text("spec.secretName") == Some(secret))
+        let writers = graph.writers_of(&Key::new(meta.namespace(), secret));
+        writers
+            .iter()
+            .any(|writer| writer.kind == Kind::Certificate.as_str())
     };
     let unmanaged = ingress.tls.iter().find(|(_, secret)| !has(secret));
     let quote = match unmanaged {

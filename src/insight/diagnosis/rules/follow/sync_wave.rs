@@ -8,10 +8,9 @@ use crate::{
         lookup::mounts::{self, Use},
         rules::argocd::sync,
     },
+    insight::graph::secrets::Operator,
 };
 
-/// Kinds that create a Secret, usually under their own name.
-const SECRET_SOURCES: [&str; 3] = ["ExternalSecret", "SealedSecret", "Certificate"];
 /// Runbooks for what a pod shows when it lacks a Secret or ConfigMap.
 const OF_ABSENCE: [&str; 7] = [
     causes::APP_ERROR_UNKNOWN,
@@ -79,7 +78,8 @@ fn unapplied_provider(
 ) -> Option<ObjectRef> {
     let inventory = cx.inventory();
     let resource = app.resources.iter().find(|own| {
-        let is_source = missing.kind == "Secret" && SECRET_SOURCES.contains(&&*own.kind);
+        // A writer that is not applied cannot be read, but usually has the name of its Secret.
+        let is_source = missing.kind == "Secret" && Operator::of_writer(&own.kind).is_some();
         (is_source || own.kind == missing.kind) && own.reference().key == missing.key
     })?;
     let provider = resource.reference();

@@ -81,12 +81,13 @@ pub(super) fn is_converted(cx: &Context<'_>, ingress: &Ingress) -> bool {
 /// Whether the controller has rejected an Ingress for which no certificate is being issued.
 pub(super) fn is_rejected(cx: &Context<'_>, ingress: &Ingress) -> bool {
     let mut annotations = ingress.meta.annotations.iter();
-    let tables = cx.inventory().custom("Certificate").into_iter();
-    let mut certificates = tables.flat_map(|table| table.in_namespace(ingress.meta.namespace()));
-    let is_used = |name: &str| ingress.tls.iter().any(|(_, secret)| secret == name);
+    let has_writer = |name: &str| {
+        let secret = Key::new(ingress.meta.namespace(), name);
+        !cx.graph().writers_of(&secret).is_empty()
+    };
     !events(cx, ingress).is_empty()
         && !annotations.any(|(name, _)| name.starts_with("cert-manager.io/"))
-        && !certificates.any(|own| own.text("spec.secretName").is_some_and(is_used))
+        && !ingress.tls.iter().any(|(_, secret)| has_writer(secret))
 }
 
 /// Returns the controller's complaints, newest first.

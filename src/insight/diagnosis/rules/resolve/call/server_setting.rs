@@ -141,10 +141,8 @@ pub(super) fn certificate(cx: &mut Context<'_>, call: &Call<'_>) -> bool {
         return false;
     }
     let before = cx.findings.mark();
-    let issued = cx.inventory().custom("Certificate").into_iter();
-    let mut issued = issued.flat_map(|table| table.in_namespace(&secret.key.namespace));
-    if let Some(issued) = issued.find(|it| it.text("spec.secretName") == Some(&*secret.key.name)) {
-        rules::resource(cx, &issued.reference());
+    for writer in cx.graph().writers_of(&secret.key) {
+        rules::resource(cx, &writer.reference());
     }
     let lead = Lead::new(causes::SERVER_CERTIFICATE_EXPIRED, confidence::STRONG)
         .with("secret", &secret.key.name)
