@@ -13,6 +13,9 @@ use crate::domain::secret_patterns::{Sensitivity, groups_secrets, has_word};
 const IDENTIFIERS: &str = "name namespace uid kind apiVersion image imageID containerID labels matchLabels \
     nodeSelector selector";
 
+/// The field that stands beside `secretKey` in an ExternalSecret.
+pub(super) const REMOTE_REF: &str = "remoteRef";
+
 /// Masks secrets at every depth, because templates, histories and revisions repeat the contents of
 /// a spec.
 pub(crate) fn mask_fields(value: &mut Value) {
@@ -20,14 +23,22 @@ pub(crate) fn mask_fields(value: &mut Value) {
         Value::Object(fields) => {
             mask_config_map(fields);
             mask_related_fields(fields);
+            let has_remote_ref = fields.contains_key(REMOTE_REF);
             for (name, value) in fields {
-                mask_field(name, value);
+                if !is_key_name(name, has_remote_ref) {
+                    mask_field(name, value);
+                }
             }
         }
         Value::Array(items) => items.iter_mut().for_each(mask_fields),
         Value::String(text) => mask_string(text),
         _ => {}
     }
+}
+
+/// Whether a field is the `secretKey` of an ExternalSecret, which names a key and holds no value.
+pub(super) fn is_key_name(field: &str, has_remote_ref: bool) -> bool {
+    has_remote_ref && field == "secretKey"
 }
 
 /// Masks the values of a ConfigMap as configuration files.

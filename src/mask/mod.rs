@@ -91,7 +91,11 @@ fn mask_field(name: &str, value: &mut Value, is_below_secret: bool) {
         Value::Object(fields) => {
             let is_secret = is_secret || SECRET_FIELDS.contains(&name);
             let is_reference = fields.contains_key("name") && !SECRET_FIELDS.contains(&name);
+            let has_remote_ref = fields.contains_key(fields::REMOTE_REF);
             for (name, value) in fields {
+                if fields::is_key_name(name, has_remote_ref) {
+                    continue;
+                }
                 let is_pointer = (is_reference && REFERENCE.contains(&name.as_str()))
                     || ["Name", "Namespace"].iter().any(|end| name.ends_with(end));
                 mask_field(name, value, is_secret && !is_pointer);
