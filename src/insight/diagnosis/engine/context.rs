@@ -1,6 +1,6 @@
 //! The state of one diagnosis: the objects examined, the findings and the checks.
 
-use std::{cell::RefCell, collections::BTreeSet, sync::Arc};
+use std::{cell::RefCell, collections::BTreeMap, sync::Arc};
 
 use super::findings::NAMED_CONTAINER;
 use crate::{
@@ -21,9 +21,9 @@ use crate::{
     inventory::Inventory,
 };
 
-/// Maximum depth of a chain of objects. No real chain is longer: pod, PVC, provisioner, its pod,
-/// its Secret.
-const MAX_DEPTH: usize = 6;
+/// Maximum depth of a chain of objects. No real chain is longer: pod, Certificate, the ExternalSecret of
+/// its issuer's token, store, Service, pod, its SealedSecret, controller.
+const MAX_DEPTH: usize = 8;
 
 /// The diagnosis of one subject.
 pub(crate) struct Context<'a> {
@@ -42,7 +42,8 @@ pub(crate) struct Context<'a> {
     /// The inputs that were read, for cache invalidation.
     pub inputs: RefCell<Inputs>,
     depth: usize,
-    seen: BTreeSet<ObjectRef>,
+    /// Each object whose examination has begun, and whether that has ended.
+    seen: BTreeMap<ObjectRef, bool>,
 }
 
 impl<'a> Context<'a> {
@@ -57,7 +58,7 @@ impl<'a> Context<'a> {
             memo: memo.clone(),
             inputs: RefCell::default(),
             depth: 0,
-            seen: BTreeSet::new(),
+            seen: BTreeMap::new(),
         }
     }
 
@@ -68,24 +69,33 @@ impl<'a> Context<'a> {
 
     /// Runs `examine` one level deeper, at most once per object. Returns whether it added findings.
     pub(crate) fn descend(&mut self, object: &ObjectRef, examine: impl FnOnce(&mut Self)) -> bool {
-        if self.depth >= MAX_DEPTH || !self.seen.insert(object.clone()) {
+        if self.depth >= MAX_DEPTH || self.has_seen(object) {
             return false;
         }
+        self.visit(object);
         let before = self.findings.mark();
         self.depth += 1;
         examine(self);
         self.depth -= 1;
+        if let Some(has_ended) = self.seen.get_mut(object) {
+            *has_ended = true;
+        }
         self.findings.has_since(before)
     }
 
     /// Whether an object was examined already.
     pub(crate) fn has_seen(&self, object: &ObjectRef) -> bool {
-        self.seen.contains(object)
+        self.seen.contains_key(object)
+    }
+
+    /// Whether [`Self::descend`] has come back from an object, so that its findings are complete.
+    pub(crate) fn has_examined(&self, object: &ObjectRef) -> bool {
+        self.seen.get(object) == Some(&true)
     }
 
     /// Returns the objects that were examined.
     pub(crate) fn seen(&self) -> impl Iterator<Item = &ObjectRef> {
-        self.seen.iter()
+        self.seen.keys()
     }
 
     /// Returns the examined PVCs that are still pending.
@@ -101,7 +111,7 @@ impl<'a> Context<'a> {
 
     /// Marks an object as examined.
     pub(crate) fn visit(&mut self, object: &ObjectRef) {
-        self.seen.insert(object.clone());
+        self.seen.entry(object.clone()).or_default();
     }
 
     /// Matches a signal against the runbooks and keeps the matches that the objects do not

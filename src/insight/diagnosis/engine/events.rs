@@ -7,6 +7,7 @@ use crate::{
     insight::diagnosis::{
         engine::{context::Context, signal::Signal},
         logs::retry::{Indirect, follows_from},
+        lookup::success,
     },
 };
 
@@ -72,8 +73,16 @@ impl<'a> Context<'a> {
         hits
     }
 
+    /// Whether the custom resource that an event is about has worked since.
+    fn has_worked_since(&self, event: &Event) -> bool {
+        let table = self.inventory().custom(&event.about_kind);
+        let object = table.and_then(|table| table.get(&event.about));
+        let success = object.and_then(|object| success::last_success(object));
+        event.last.is_some() && event.last < success
+    }
+
     /// Whether a failure event no longer counts: another one among `events` reports success or says
-    /// why the operation fails, or its pod has got past that step. The success event may have expired.
+    /// why the operation fails, or its object has got past that step. The success event may have expired.
     pub(crate) fn is_past(&self, event: &Event, events: &[&Arc<Event>]) -> bool {
         let pod = || {
             let pods = &self.inventory().pods;
@@ -87,6 +96,7 @@ impl<'a> Context<'a> {
             pod.is_finished() && ends.any(|end| end.started.is_some())
         };
         is_resolved(event, events)
+            || self.has_worked_since(event)
             || other_attempts(event, events)
                 .any(|other| is_retry_of(event, other) || is_replaced_by(event, other))
             || match &*event.reason {

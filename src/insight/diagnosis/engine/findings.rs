@@ -234,6 +234,9 @@ impl Findings {
 /// The fact with the container that a rule has named. The placeholder `container` has a default, which is a guess.
 pub(crate) const NAMED_CONTAINER: &str = "named_container";
 
+/// The fact that says what is left of a Secret that is no longer written. The title ends with it.
+pub(crate) const REMAINS: &str = "remains";
+
 /// Returns the name of the fact which says that the pods do not serve a port of their Service.
 pub(crate) fn unserved_port(port: i32) -> String {
     format!("unserved_{port}")

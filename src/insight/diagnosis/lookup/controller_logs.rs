@@ -11,7 +11,7 @@ use crate::{
         Evidence, LazyRegex, confidence,
         engine::{context::Context, signal::Signal},
         logs::{compact, digest::Entry},
-        lookup::words,
+        lookup::{operator_records, success, words},
     },
 };
 
@@ -58,8 +58,16 @@ pub(crate) fn is_outdated(entry: &Entry, created: Option<Time>) -> bool {
     times.is_some_and(|(created, last)| created.duration_since(last).as_secs() > RETRY_SECONDS)
 }
 
-fn creation_time(cx: &Context<'_>, object: &ObjectRef) -> Option<Time> {
-    cx.inventory().object(object)?.meta().created.time()
+/// Whether a record is from before an object was created, or before it last worked.
+fn is_past(cx: &Context<'_>, entry: &Entry, object: &ObjectRef) -> bool {
+    let Some(found) = cx.inventory().object(object) else {
+        return false;
+    };
+    let success = match &found {
+        Object::Custom(custom) => success::last_success(custom),
+        _ => None,
+    };
+    is_outdated(entry, found.meta().created.time()) || entry.time.is_some() && entry.time < success
 }
 
 /// Returns the errors in the fetched logs of a pod.
@@ -79,12 +87,12 @@ pub(crate) fn errors(cx: &Context<'_>, pod: &Pod, topic: &str) -> Vec<Signal> {
 /// Returns a controller's last error about an object, or else its last one about itself.
 fn last_error(cx: &Context<'_>, key: &LogKey, object: &ObjectRef) -> Option<Entry> {
     let digest = cx.digest(key)?;
-    let created = creation_time(cx, object);
-    let current = || digest.errors().filter(|entry| !is_outdated(entry, created));
+    let current = || digest.errors().filter(|entry| !is_past(cx, entry, object));
     let named = current().rfind(|entry| line_mentions(key, &entry.text, object));
-    named
-        .or_else(|| current().rfind(|entry| !names_an_object(&entry.text)))
-        .cloned()
+    let is_about_itself = |entry: &&Entry| {
+        !names_an_object(&entry.text) && !operator_records::is_about_an_item(&entry.text)
+    };
+    named.or_else(|| current().rfind(is_about_itself)).cloned()
 }
 
 /// Returns the last lines of the fetched logs of a pod, at any level. They are for quoting: only
@@ -161,7 +169,7 @@ pub(crate) fn match_mentions(cx: &mut Context<'_>) {
                 !cx.has_seen(&ObjectRef::new("Pod", &key.namespace, &key.pod))
                     && matches_namespace(key, &entry.text, object)
                     && names_kind(&entry.text, object)
-                    && !is_outdated(entry, creation_time(cx, object))
+                    && !is_past(cx, entry, object)
             });
             let last: BTreeMap<&LogKey, &Entry> = lines.take(MAX_CONTAINERS * 8).collect();
             for (key, entry) in last {
@@ -175,20 +183,12 @@ pub(crate) fn match_mentions(cx: &mut Context<'_>) {
     }
 }
 
-/// Matches the last error of each container whose name contains `name_part`, preferring an error
-/// about `object`. Requests the logs that were not fetched yet.
-pub(crate) fn match_controller_errors(cx: &mut Context<'_>, object: &ObjectRef, name_part: &str) {
-    let pods = cx.inventory().pods.iter().filter(|pod| !pod.is_finished());
-    let containers = pods.flat_map(|pod| {
-        pod.spec
-            .containers
-            .iter()
-            .map(move |container| (pod, container))
-    });
-    let matching = containers.filter(|(_, container)| container.name.contains(name_part));
-    for (pod, container) in matching.take(MAX_CONTAINERS) {
-        cx.request_log(pod, &container.name);
-        let key = LogKey::of(&pod.meta.key, &container.name, false);
+/// Matches the last error of each container of a controller, preferring an error about `object`.
+/// Requests the logs that were not fetched yet.
+pub(crate) fn match_errors_of(cx: &mut Context<'_>, controller: &Pod, object: &ObjectRef) {
+    for container in &controller.spec.containers {
+        cx.request_log(controller, &container.name);
+        let key = LogKey::of(&controller.meta.key, &container.name, false);
         if let Some(entry) = last_error(cx, &key, object) {
             cx.match_runbooks(&Signal::line(object, "event:Said", &key, &entry.text, None));
         }
@@ -311,10 +311,13 @@ fn line_mentions(key: &LogKey, line: &str, object: &ObjectRef) -> bool {
     words::contains_word(line, &object.key.name) && matches_namespace(key, line, object)
 }
 
-/// Whether a line comes from an object's namespace or mentions that namespace.
+/// Whether a line comes from an object's namespace or mentions that namespace, and its fields name no other.
 fn matches_namespace(key: &LogKey, line: &str, object: &ObjectRef) -> bool {
     let namespace = &object.key.namespace;
-    namespace.is_empty() || key.namespace == *namespace || words::contains_word(line, namespace)
+    let is_near = namespace.is_empty()
+        || key.namespace == *namespace
+        || words::contains_word(line, namespace);
+    is_near && !operator_records::names_other_namespace(line, namespace)
 }
 
 /// Quotes the lines of a log that support a cause which was already found.

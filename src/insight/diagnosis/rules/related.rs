@@ -109,10 +109,15 @@ pub(crate) fn examine(
     for named in related.iter().filter(|_| !is_matched) {
         missing_reference(cx, object, named, problems);
     }
+    let secrets = related.iter().filter(|named| named.kind == "Secret");
+    let writers: Vec<_> = secrets
+        .flat_map(|secret| graph.writers_of(&secret.key))
+        .collect();
+    related.extend(writers.iter().map(|writer| writer.reference()));
     related.extend(by_convention(cx, object, problems));
     let failing = cx.memo.failing_resources(&cx.case);
     let failing = failing.iter().filter(|other| {
-        let named = |problem: &Problem| names(&problem.text, other);
+        let named = |problem: &Problem| names(&problem.text, object, other);
         (owns(object, &other.meta) || problems.iter().any(named)) && !owns(other, &object.meta)
     });
     related.extend(failing.map(|other| other.reference()));
@@ -167,10 +172,17 @@ pub(crate) fn owns(owner: &Custom, meta: &Meta) -> bool {
         && (owner.meta.namespace().is_empty() || owner.meta.namespace() == meta.namespace())
 }
 
-/// Whether a message names an object together with its kind.
-fn names(message: &str, object: &Custom) -> bool {
+/// Whether a message of `speaker` names an object together with its kind. Of an object in another
+/// namespace, it must give that too.
+fn names(message: &str, speaker: &Custom, object: &Custom) -> bool {
     let kind = object.kind.split('.').next().unwrap_or_default();
-    message.contains(&**object.meta.name())
+    let namespace = object.meta.namespace();
+    let is_in_reach = namespace.is_empty()
+        || speaker.meta.namespace().is_empty()
+        || speaker.meta.namespace() == namespace
+        || words::contains_word(message, namespace);
+    is_in_reach
+        && message.contains(&**object.meta.name())
         && words::contains_word(message, object.meta.name())
         && message.to_lowercase().contains(&kind.to_lowercase())
 }

@@ -15,7 +15,7 @@ use crate::{
             wording::{Sense, Wording},
         },
         lookup::{
-            csi_drivers, log_tail,
+            csi_drivers, log_tail, operator_records,
             repeated_errors::{self, RunningLog},
         },
         rules::{
@@ -87,7 +87,8 @@ fn container(cx: &mut Context<'_>, pod: &Pod, log: &RunningLog<'_>) -> bool {
         .digest
         .repeated
         .iter()
-        .filter(|error| log_tail::is_own(pod, &error.entry));
+        .filter(|error| log_tail::is_own(pod, &error.entry))
+        .filter(|error| !operator_records::is_left_to_resource(cx, pod, &error.entry));
     let (ongoing, stopped): (Vec<_>, Vec<_>) = all.partition(|error| log.is_ongoing(cx, error));
     let (mut frequent, rare): (Vec<_>, Vec<_>) = ongoing
         .into_iter()
