@@ -1,7 +1,9 @@
 //! Services of type LoadBalancer that get no address.
 
+use std::sync::Arc;
+
 use crate::{
-    domain::Service,
+    domain::{Custom, Service, json::texts},
     insight::diagnosis::{
         Evidence, causes, confidence,
         engine::{
@@ -52,6 +54,7 @@ pub(crate) fn examine(cx: &mut Context<'_>, service: &Service) -> bool {
         .collect();
     evidence.push(field(&object, "status.loadBalancer.ingress", "none"));
     if shared_address(cx, service, &evidence)
+        || exhausted_pool(cx, service, &evidence)
         || cx.read_events("Service", &service.meta, |event| event.warning) > 0
     {
         return true;
@@ -120,6 +123,55 @@ fn shared_address(cx: &mut Context<'_>, service: &Service, prior_evidence: &[Evi
         confidence::CERTAIN,
         prior_evidence.to_vec(),
         &facts,
+    );
+    true
+}
+
+/// Reports the pool of a Service, if every pool that may serve it says that it has no free address.
+fn exhausted_pool(cx: &mut Context<'_>, service: &Service, prior_evidence: &[Evidence]) -> bool {
+    if annotated(service, "/loadBalancerIPs").is_some() || service.requested_address().is_some() {
+        return false;
+    }
+    let requested = annotated(service, "/address-pool");
+    let may_serve = |pool: &&Arc<Custom>| match &requested {
+        Some(name) => **pool.meta.name() == **name,
+        None => pool.body["spec"]["autoAssign"] != false,
+    };
+    let all = cx.inventory().custom("IPAddressPool").into_iter();
+    let pools: Vec<_> = all
+        .flat_map(|table| table.iter())
+        .filter(may_serve)
+        .collect();
+    let is_reported = prior_evidence
+        .iter()
+        .any(|item| item.quote.contains("no available IPs"));
+    let is_full = |pool: &&Arc<Custom>| match pool.at("status.availableIPv4") {
+        Some(free) => *free == 0 && pool.body["status"]["assignedIPv4"] != 0,
+        // Releases before 0.15 give a pool no status.
+        None => is_reported,
+    };
+    let Some(pool) = pools.first() else {
+        return false;
+    };
+    if !pools.iter().all(is_full) {
+        return false;
+    }
+    let object = pool.reference();
+    let addresses = texts(&pool.body["spec"]["addresses"]).join(", ");
+    let mut evidence = vec![field(&object, "spec.addresses", &addresses)];
+    evidence.extend_from_slice(prior_evidence);
+    let free = pool
+        .at("status.availableIPv4")
+        .map(|free| field(&object, "status.availableIPv4", free.to_string()));
+    let values = free.and_then(|free| Comparison::against(prior_evidence.last(), &free));
+    let cause = causes::METALLB_POOL_FULL;
+    cx.confirm(
+        values,
+        cause,
+        &object,
+        confidence::CERTAIN,
+        evidence,
+        &[("addresses", &addresses)],
     );
     true
 }
